@@ -1,8 +1,8 @@
-// Package bench measures what the paths cost. It runs each path's operations
-// under load from bench/load, in random order, and records the results.
+// Package bench measures what the paths cost. Within a round the paths take turns in
+// short slices on one open-loop schedule from bench/load.
 //
-// Start reading at Run, which works off the plan in blocks. Setup.Drive makes
-// one run, and caller.do is one operation.
+// Start reading at Run. A Testbed holds the prepared servers, Rounds.Measure runs the
+// rounds, Testbed.Measure runs one schedule, and caller.do is one operation.
 package bench
 
 import (
@@ -19,7 +19,7 @@ import (
 	"lockcost/workloads"
 )
 
-// Range of the number of workers that DefaultWorkers chooses.
+// Range of the number of workers if the plan does not set it.
 const (
 	minWorkers = 64
 	maxWorkers = 4096
@@ -29,36 +29,29 @@ const (
 type Plan struct {
 	Paths     []workloads.Path // without ping, which is always measured as well
 	Rate      float64
-	Duration  time.Duration // of one run, without its warm-up
-	Warmup    time.Duration
-	Runs      int // of each path
+	Duration  time.Duration // measured time of each path in a round
+	Slice     time.Duration // minimum length of a path's turn
+	Warmup    time.Duration // before each schedule
+	Rounds    int           // on each network
 	Arrivals  load.Arrivals
-	Workers   int // highest number of operations in flight; 0 for DefaultWorkers
+	Workers   int // highest number of operations in flight; 0 to derive it from the rate
 	OpTimeout time.Duration
 	Seed      uint64 // for the order of the paths and for Poisson arrivals
 	TTL       time.Duration
 	Hold      time.Duration
-	Keys      int // how many keys operations take in turn; 0: each has a new key
-	// Highest is the highest percentile to report; "" for all that have enough
-	// samples.
-	Highest results.Percentile
-	// Orders is how many hot orders operations take in turn, each with its own
+	Keys      int // how many keys operations draw from; 0: each has a new key
+	// Orders is how many hot orders operations draw from, each with its own
 	// lock; 0: each operation has a new order.
-	Orders int
-	// ChargeEvery says how many operations do the whole job: one in this many.
-	// The others only lock and unlock. With 1 every operation does the job; 0
-	// leaves it to NewSetup.
-	ChargeEvery    int
+	Orders         int
 	AcquireTimeout time.Duration
 	WaitReplicas   int
 	WaitTimeout    time.Duration
-	// ReplicaRTTs and ClientRTTs are round trips that links add. Each path that
-	// depends on one of them runs at every value; without values it runs
-	// without links.
-	ReplicaRTTs []time.Duration
-	ClientRTTs  []time.Duration
-	RTTJitter   time.Duration // width of the range in which one-way delays vary, half on either side
-	Ledger      bool          // whether there is a ledger; without one, paths only acquire and release
+	// The RTTs to add. The i-th values form the i-th network; a single value applies to
+	// all networks.
+	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
+
+	RTTJitter time.Duration // width of the range in which one-way delays vary, half on either side
+	Ledger    bool          // whether there is a ledger; without one, paths only acquire and release
 	// Durability is passed to the servers: see env.Spec.
 	Durability env.Durability
 	// RelaxedLedger is passed to the servers: see env.Spec.
@@ -76,18 +69,45 @@ type Plan struct {
 // DefaultPlan has the defaults of `lockcost run`, without paths.
 func DefaultPlan() Plan {
 	return Plan{
-		Rate: 1000, Duration: 2500 * time.Millisecond, Warmup: 300 * time.Millisecond, Runs: 9,
+		Rate: 1000, Rounds: 20,
+		Duration: 500 * time.Millisecond, Slice: 100 * time.Millisecond, Warmup: 150 * time.Millisecond,
 		Arrivals: load.Constant, OpTimeout: time.Second, TTL: 30 * time.Second,
 		WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond, Ledger: true,
 	}
 }
 
-// DefaultWorkers is twice what is needed if every operation takes until its
-// timeout. So the number of workers never limits the system.
-func (p Plan) DefaultWorkers() int {
+// workers defaults to twice what is needed if every operation takes until its timeout,
+// so that the workers never limit the system.
+func (p Plan) workers(rate float64) int {
 	longest := max(p.OpTimeout, p.AcquireTimeout, p.WaitTimeout)
-	need := 2 * p.ownRate() * (longest + p.Hold).Seconds()
-	return int(min(max(math.Ceil(need), minWorkers), maxWorkers))
+	need := 2 * rate / float64(max(p.Shard.Of, 1)) * (longest + p.Hold).Seconds()
+	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
+}
+
+// DefaultDuration is long enough for each round to have a P99 of its own, from 200
+// arrivals a second. Several drivers pause between runs, so theirs are longer.
+func (p Plan) DefaultDuration() time.Duration {
+	const samples, longest = 500, 2500 * time.Millisecond
+	if p.Shard.Of > 0 || !(p.Rate > samples/longest.Seconds()) {
+		return longest
+	}
+	return max(DefaultPlan().Duration, time.Duration(samples/p.Rate*float64(time.Second)).Round(time.Millisecond))
+}
+
+// DefaultRounds gives each path about as much time as the default plan. With nine rounds
+// or more, a single stall does not widen a confidence interval.
+func (p Plan) DefaultRounds() int {
+	d := DefaultPlan()
+	return max(9, int(time.Duration(d.Rounds)*d.Duration/max(p.Duration, p.Hold, d.Duration)))
+}
+
+// Conditions returns the plan's rate and effect on a network.
+func (p Plan) Conditions(n results.Network) results.Conditions {
+	c := results.Conditions{RatePerS: p.Rate, Effect: results.EffectNone, Network: n}
+	if p.Ledger {
+		c.Effect = results.EffectCharge
+	}
+	return c
 }
 
 // waits tells whether a path of the plan uses WAIT.
@@ -95,19 +115,19 @@ func (p Plan) waits() bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Needs(p.settings()).Replicas > 0 })
 }
 
-// load returns the load generator's plan for one run of a block.
-func (p Plan) load(block int) load.Plan {
+// load returns the load generator's plan for a schedule.
+func (p Plan) load(s Schedule) load.Plan {
 	return load.Plan{
-		Rate: p.Rate, Arrivals: p.Arrivals, Seed: p.Seed + uint64(block),
-		Warmup: p.Warmup, Duration: p.Duration,
-		Workers: cmp.Or(p.Workers, p.DefaultWorkers()), Timeout: p.OpTimeout, Hold: p.Hold,
+		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
+		Warmup: p.Warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
+		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout, Hold: p.Hold,
 		Stages: stages, Classify: classify, Shard: p.Shard.ofLoad(),
 	}
 }
 
 // Spec returns the servers that the plan's paths need.
 func (p Plan) Spec() env.Spec {
-	spec := env.Spec{Ledger: p.Ledger, Links: p.distant(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger} // with a Redis, because ping always runs
+	spec := env.Spec{Ledger: p.Ledger, Links: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger} // with a Redis, because ping always runs
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.settings()))
 	}
@@ -119,7 +139,7 @@ func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
 		OpTimeout: p.OpTimeout, AcquireTimeout: p.AcquireTimeout,
 		WaitReplicas: p.WaitReplicas, WaitTimeout: p.WaitTimeout, TTL: p.TTL,
-		Workers: p.load(0).Workers, Drivers: p.Shard.Of, Ledger: p.Ledger,
+		Workers: p.workers(p.Rate), Drivers: p.Shard.Of, Ledger: p.Ledger,
 		Nodes: p.Nodes,
 	}
 }

@@ -172,11 +172,11 @@ func list(variable string) []string {
 func BenchmarkAcquire(b *testing.B) { benchmark(b, Plan{}, results.SpanAcquire) }
 
 // BenchmarkCharge does the whole protected job at each arrival.
-func BenchmarkCharge(b *testing.B) { benchmark(b, Plan{Ledger: true}, results.SpanTotal) }
+func BenchmarkCharge(b *testing.B) { benchmark(b, Plan{Ledger: true}, results.SpanJob) }
 
 // BenchmarkHotOrder does it for one order, again and again: whoever comes
 // while it is locked is refused, and whoever is not finds it paid.
-func BenchmarkHotOrder(b *testing.B) { benchmark(b, Plan{Ledger: true, Orders: 1}, results.SpanTotal) }
+func BenchmarkHotOrder(b *testing.B) { benchmark(b, Plan{Ledger: true, Orders: 1}, results.SpanJob) }
 
 // benchmark has the ledger and the orders of a plan, and else the defaults.
 // Without a ledger a path that has a guard takes its lock and releases it.

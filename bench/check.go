@@ -8,6 +8,7 @@ import (
 
 	"lockcost/bench/load"
 	"lockcost/env"
+	"lockcost/results"
 	"lockcost/workloads"
 )
 
@@ -35,7 +36,8 @@ const (
 func (p Plan) Check() error {
 	err := cmp.Or(
 		Refuse(len(p.Paths) == 0, "--paths: name at least one path"),
-		Refuse(p.Runs < 1, "--runs %d: must be at least 1", p.Runs),
+		Refuse(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
+		Refuse(p.Slice <= 0, "--slice %v: must be above 0", p.Slice),
 		Refuse(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
 		Refuse(p.Keys < 0, "--keys %d: must be 0, for a fresh key each time, or above", p.Keys),
 		Refuse(p.Orders < 0, "--orders %d: must be 0, for a fresh order each time, or above", p.Orders),
@@ -56,13 +58,14 @@ func (p Plan) Check() error {
 			"--durability %q: must be %s or %s, or be left out to keep the servers' own settings", p.Durability, env.Relaxed, env.Strict),
 		p.checkPaths(),
 		p.checkNodes(),
-		p.checkDistances(),
+		p.checkNetworks(),
 		p.checkShard(),
 	)
 	if err != nil {
 		return err
 	}
-	if err := p.load(0).Check(); err != nil {
+	first := Schedule{Paths: p.Paths[:1], Conditions: p.Conditions(results.Network{}), Duration: p.Duration}
+	if err := p.load(first).Check(); err != nil {
 		return fmt.Errorf("--%w", err)
 	}
 	return Refuse(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: not one operation would be due", p.Rate, p.Duration)
@@ -104,30 +107,41 @@ func (p Plan) checkNodes() error {
 	return nil
 }
 
-// checkDistances checks the round trips to add.
-func (p Plan) checkDistances() error {
-	for _, list := range []struct {
-		flag string
-		rtts []time.Duration
-	}{{"--replica-rtt", p.ReplicaRTTs}, {"--client-rtt", p.ClientRTTs}} {
-		for i, rtt := range list.rtts {
+// checkNetworks checks the RTTs to add.
+func (p Plan) checkNetworks() error {
+	networks := p.Networks()
+	for _, hop := range results.Hops {
+		rtts := *p.RTTs(hop)
+		if len(rtts) > 1 && len(rtts) < len(networks) {
+			return fmt.Errorf("--%s has %d values for %d networks: give one for each, or one for all", hop, len(rtts), len(networks))
+		}
+		for _, rtt := range rtts {
 			if err := cmp.Or(
-				Refuse(rtt < 0, "%s %v: must not be negative", list.flag, rtt),
-				Refuse(slices.Contains(list.rtts[:i], rtt), "%s: %v is named twice", list.flag, rtt),
-				Refuse(rtt >= p.OpTimeout, "%s %v: must be below --op-timeout %v, at which an operation is given up on", list.flag, rtt, p.OpTimeout),
-				Refuse(rtt > 0 && p.RTTJitter > rtt, "--rtt-jitter %v: must not exceed the round trip of %v, half of which each way varies within it", p.RTTJitter, rtt),
+				Refuse(rtt < 0, "--%s %v: must not be negative", hop, rtt),
+				Refuse(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
+				Refuse(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v", p.RTTJitter, hop, rtt),
 			); err != nil {
 				return err
 			}
 		}
 	}
-	replica := slices.Max(roundTrips(p.ReplicaRTTs, true))
+	for i, n := range networks {
+		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
+		if err := cmp.Or(
+			Refuse(slices.Contains(networks[:i], n), "--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
+			Refuse(replica > 0 && ledger == 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
+				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
+			Refuse(replica >= p.WaitTimeout && p.waits(), "--replica-rtt %v: must be below --wait-timeout %v", replica, p.WaitTimeout),
+			Refuse(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
+			Refuse(maxLedgerRoundTrips*ledger >= p.OpTimeout,
+				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v", ledger, maxLedgerRoundTrips, p.OpTimeout),
+		); err != nil {
+			return err
+		}
+	}
 	return cmp.Or(
-		Refuse(replica > 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
-			"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
-		Refuse(replica >= p.WaitTimeout && p.waits(), "--replica-rtt %v: must be below --wait-timeout %v, or no WAIT would be answered in time", replica, p.WaitTimeout),
 		Refuse(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
-		Refuse(p.RTTJitter > 0 && !p.distant(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary", p.RTTJitter),
+		Refuse(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary", p.RTTJitter),
 	)
 }
 

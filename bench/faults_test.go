@@ -128,10 +128,10 @@ func TestFrozenDriverIsNotChargedToTheServer(t *testing.T) {
 			// The shell stops us and lets us go on; we could not do both.
 			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
 		})
-		if run.Verdict != results.Valid || run.Instrument.SetAside == 0 {
-			t.Errorf("verdict %s, %v; %d operations were set aside", run.Verdict, run.Reasons, run.Instrument.SetAside)
+		if run.Verdict != results.Valid || run.Instrument.Excluded == 0 {
+			t.Errorf("verdict %s, %v; %d operations were set aside", run.Verdict, run.Reasons, run.Instrument.Excluded)
 		}
-		if pause := time.Duration(run.Instrument.PauseMaxNS); pause < 150*time.Millisecond {
+		if pause := time.Duration(run.Instrument.StallMaxNS); pause < 150*time.Millisecond {
 			t.Errorf("the longest pause found is %v, of 200 ms", pause)
 		}
 		if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
-	"strconv"
 	"time"
 
 	"lockcost/bench/load"
@@ -22,7 +20,7 @@ import (
 var stages = []results.SpanName{
 	stageAcquire: results.SpanAcquireService, stageEffect: results.SpanEffect, stageRelease: results.SpanRelease,
 	stageWait: results.SpanWait, stageClientCall: results.SpanClientCall,
-	stageClientWay: results.SpanClientWay, stageClientPlain: results.SpanClientPlain,
+	stageClientIPC: results.SpanClientIPC, stageClientPlain: results.SpanClientPlain,
 }
 
 // Indexes of the stages.
@@ -32,7 +30,7 @@ const (
 	stageRelease
 	stageWait // part of acquire
 	stageClientCall
-	stageClientWay
+	stageClientIPC
 	stageClientPlain
 )
 
@@ -42,21 +40,11 @@ const (
 	kindUnreplicated = "unreplicated"
 )
 
-// task is what every operation of one run does: take the lock, do the protected
+// task is what every operation of one path does: acquire the lock, do the protected
 // job, release the lock.
 type task struct {
-	path        workloads.Path
-	plan        load.Plan
-	session     *workloads.Session
-	ttl         time.Duration
-	keys        string // prefix of the run's keys
-	slots       int64  // number of operations
-	distinct    int64  // number of keys; 0: one for each slot
-	chargeEvery int64  // one in this many operations does the job
-	hot         bool   // there are as many orders as keys, and operations take them in turn
-	firstOrder  int64  // the order of slot 0
-	orders      int64  // number of orders, counted from firstOrder
-	seeded      int64  // how many of them the ledger has
+	*dataset
+	session *workloads.Session
 }
 
 // caller does operations one after the other. Its context carries the traces,
@@ -82,12 +70,9 @@ func (c *caller) do(ctx context.Context, o *load.Op) error {
 		return err
 	}
 	o.End(stageAcquire)
-	switch {
-	case c.session.Guard != nil && o.Slot%c.chargeEvery == 0:
+	if c.session.Guard != nil {
 		err = c.underLock(ctx, c.order(o.Slot), lease)
 		o.End(stageEffect)
-	case c.session.Guard != nil:
-		o.Partial()
 	}
 	if c.plan.Hold > 0 {
 		o.Sleep(c.plan.Hold)
@@ -120,15 +105,6 @@ func (t *task) underLock(ctx context.Context, order int64, lease lock.Lease) err
 	return err
 }
 
-// order returns the order of a slot. Orders that are not hot have no gaps on
-// this driver.
-func (t *task) order(slot int64) int64 {
-	if t.hot {
-		return t.firstOrder + slot%t.distinct
-	}
-	return t.firstOrder + t.plan.Shard.Nth(slot)
-}
-
 // effect is the protected job: read the order; if it is unpaid, charge it.
 func (t *task) effect(ctx context.Context, order int64, token uint64) error {
 	read, err := t.session.Guard.Read(ctx, order, token)
@@ -146,38 +122,6 @@ func (t *task) effect(ctx context.Context, order int64, token uint64) error {
 		return &effectError{ledger.ErrStale}
 	}
 	return nil // charged now, or by an earlier holder
-}
-
-// key returns the key of a slot's lock.
-func (t *task) key(slot int64) string {
-	if t.distinct > 0 {
-		slot %= t.distinct
-	}
-	return t.numbered(slot)
-}
-
-// all yields the keys that may still be locked. Of new keys these are only the
-// latest, since the others have expired.
-func (t *task) all() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		living := 2*int64(t.plan.Rate*(t.ttl+t.plan.Hold+t.plan.Timeout).Seconds()) + seedLeast // a generous estimate
-		first, n, number := max(0, t.slots-living), t.slots, t.plan.Shard.Slot
-		if t.distinct > 0 && t.distinct <= t.plan.Shard.Slot(n) {
-			first, n, number = 0, t.distinct, func(i int64) int64 { return i }
-		}
-		for i := first; i < n; i++ {
-			if !yield(t.numbered(number(i))) {
-				return
-			}
-		}
-	}
-}
-
-// numbered returns the key with this number.
-func (t *task) numbered(n int64) string {
-	buffer := make([]byte, 0, 64)
-	buffer = append(buffer, t.keys...)
-	return string(strconv.AppendInt(buffer, n, 10))
 }
 
 // effectError marks an error of the ledger, to tell it from one of the lock.
@@ -211,7 +155,7 @@ func (t *task) try(ctx context.Context, slot int64) error {
 	if err != nil {
 		return fmt.Errorf("taking a lock: %w", err)
 	}
-	if t.session.Guard != nil && slot%t.chargeEvery == 0 {
+	if t.session.Guard != nil {
 		err = t.underLock(ctx, t.order(slot), lease)
 	}
 	if unlockErr := lease.Unlock(ctx); unlockErr != nil {

@@ -12,6 +12,7 @@ import (
 	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
 
@@ -28,8 +29,9 @@ const (
 // waits. Spinning is more exact if the machine has a CPU to spare, and worse by
 // milliseconds if it has not. So both ways measure a known delay under the load
 // of the real job. The driver keeps the better one for all runs.
-func (s *Setup) choosePacing(ctx context.Context) (results.Driver, error) {
-	plan := s.plan.load(0)
+func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
+	conditions := s.plan.Conditions(results.Network{})
+	plan := s.plan.load(Schedule{Conditions: conditions})
 	if s.plan.hasClients() || s.stack.Unplaced() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
@@ -42,11 +44,16 @@ func (s *Setup) choosePacing(ctx context.Context) (results.Driver, error) {
 	plan.Arrivals, plan.Shard, plan.Stages = load.Constant, load.Shard{}, plan.Stages[:1]
 	all := plan
 	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
-	t, err := s.prepare(ctx, baseline(), all)
+	baseline, _ := workloads.Find(results.Baseline)
+	open, err := s.open(ctx, conditions, baseline)
 	if err != nil {
 		return results.Driver{}, err
 	}
-	defer t.session.Close()
+	defer open.close()
+	t := task{s.namespace.allocate(s.plan, all, conditions.Effect), open.paths[0]}
+	if err := t.seed(ctx); err != nil {
+		return results.Driver{}, err
+	}
 	plan.Warmup, plan.Duration = pacingWarmup, pacingWindow
 	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
 	for trial := range int64(2 * pacingTrials) {

@@ -10,7 +10,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
-	"lockcost/results"
 )
 
 // primaryWatch finds out whether another server became the primary during a
@@ -100,22 +99,21 @@ func (w *primaryWatch) primary(ctx context.Context) string {
 	return ""
 }
 
-// end stops the watch, and returns a warning for each change. began is the
-// start of the run's measured window.
-func (w *primaryWatch) end(ctx context.Context, began time.Time) (warnings []string) {
+// end stops the watch, and describes each change.
+func (w *primaryWatch) end(ctx context.Context) (changes []string) {
 	w.stop()
 	w.ended.Wait()
 	for _, s := range w.switches {
-		warnings = append(warnings, fmt.Sprintf(results.WarnFailover+"the primary changed from %s to %s at %s, %s into the window, as Sentinel told clients",
-			s.from, s.to, s.at.UTC().Format("15:04:05.0 UTC"), s.at.Sub(began).Round(100*time.Millisecond)))
+		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
+			s.from, s.to, s.at.UTC().Format("15:04:05.0 UTC")))
 	}
 	if w.role == "" {
-		return warnings
+		return changes
 	}
 	if now := w.primary(ctx); now == "" {
-		warnings = append(warnings, fmt.Sprintf(results.WarnFailover+"the primary was %s when the run began, and none of the servers was when it ended", w.role))
+		changes = append(changes, fmt.Sprintf("the primary was %s when the run began, and none of the servers was when it ended", w.role))
 	} else if now != w.role {
-		warnings = append(warnings, fmt.Sprintf(results.WarnFailover+"the primary changed from %s to %s while the run went on, by their roles before and after", w.role, now))
+		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s while the run went on, by their roles before and after", w.role, now))
 	}
-	return warnings
+	return changes
 }

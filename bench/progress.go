@@ -19,19 +19,13 @@ type Progress struct {
 	Last        string        // what ended last, in words; "" if nothing has
 	Left        time.Duration // estimated time to the end
 
-	// About the run in progress:
-	Path     string        // the path of the run; "" between runs
-	PerS     float64       // operations that completed in the last second
-	P99      time.Duration // of acquire responses in the last second; 0 if unknown
-	Second   *Second       // the last second; valid only during the call, nil if unknown
-	Finished *results.Run  // the run that has just ended, or nil
+	Path     string       // label of the path that the next two are about
+	Interval *Interval    // its latest interval, or nil; valid only during the call
+	Finished *results.Run // its run that has just ended, or nil
 }
 
-// During adds what is known about the last second of the run in progress.
-func (p Progress) During(in Second) Progress {
-	p.Second, p.P99 = &in, time.Duration(in.P99)
-	if in.Length > 0 {
-		p.PerS = float64(in.Completed) / in.Length.Seconds()
-	}
+// During adds the latest interval of a run in progress.
+func (p Progress) During(in Interval) Progress {
+	p.Path, p.Interval = in.Path, &in
 	return p
 }

@@ -1,13 +1,44 @@
 package bench
 
 import (
+	"context"
 	"math"
 
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
+	"lockcost/workloads/ledger"
 )
+
+// resourceWatch measures what a long slice uses of the servers and the pools.
+type resourceWatch struct {
+	meter      *usage.Meter
+	before     usage.Usage
+	pools      pools
+	ledger     *ledger.DB // may be nil
+	roundTrips int64      // to the ledger, before the slice
+}
+
+func watchResources(ctx context.Context, meter *usage.Meter, open *sessions) *resourceWatch {
+	session := open.paths[0]
+	w := &resourceWatch{meter: meter, before: meter.Read(ctx), ledger: open.ledger, pools: newPools(
+		poolUse{name: results.LockPool, size: session.PoolSize, inUse: session.LockInUse},
+		poolUse{name: results.LedgerPool, size: session.LedgerPoolSize, inUse: session.LedgerInUse},
+	)}
+	if w.ledger != nil {
+		w.roundTrips = w.ledger.RoundTrips()
+	}
+	return w
+}
+
+func (w *resourceWatch) end(ctx context.Context, recording *load.Recording, drivers int, run *results.Run) {
+	run.Resources = toResources(w.meter.Read(ctx).Since(w.before), recording, drivers)
+	run.Connections = w.pools.results()
+	if w.ledger != nil && recording.Slots > 0 {
+		run.LedgerRoundTrips = new(float64(w.ledger.RoundTrips()-w.roundTrips) / float64(recording.Slots))
+	}
+}
 
 // toResources returns what a run used per operation, including the warm-up.
 // What the driver sent and received is taken from the servers' counters. Those

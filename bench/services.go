@@ -25,16 +25,16 @@ func (p Plan) services() []*lock.Service {
 // durability says, from the servers' real settings, how many servers have a
 // lock in memory and on disk when it is granted, and how the ledger commits. It
 // returns nil if the path has neither a lock nor a ledger.
-func (s *Setup) durability(path workloads.Path) *results.Durability {
-	servers := make([]env.Server, len(s.Environment.Servers))
+func durability(path workloads.Path, e results.Environment, settings workloads.Settings) *results.Durability {
+	servers := make([]env.Server, len(e.Servers))
 	ledger := ""
-	for i, v := range s.Environment.Servers {
+	for i, v := range e.Servers {
 		servers[i] = env.Server{Name: v.Name, Settings: v.Settings}
-		if v.Name == "ledger" && s.plan.Ledger {
+		if v.Name == "ledger" && settings.Ledger {
 			ledger = commits(v.Settings)
 		}
 	}
-	d, ok := path.Durability(servers, s.settings())
+	d, ok := path.Durability(servers, settings)
 	if !ok && (path.Floor || ledger == "") {
 		return nil
 	}

@@ -1,11 +1,10 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -45,9 +44,6 @@ func (p Plan) DefaultGap() time.Duration {
 	return time.Duration(math.Ceil(gap.Seconds())) * time.Second
 }
 
-// ownRate returns this driver's part of the rate.
-func (p Plan) ownRate() float64 { return p.Rate / float64(max(p.Shard.Of, 1)) }
-
 // ofLoad returns this driver's part of the schedule.
 func (s Shard) ofLoad() load.Shard {
 	if s.Of == 0 {
@@ -56,43 +52,51 @@ func (s Shard) ofLoad() load.Shard {
 	return load.Shard{Index: s.Number - 1, Of: s.Of}
 }
 
-// begins returns when a run begins on every driver. For a single driver it is
-// the zero time: it begins when it is ready.
-func (p Plan) begins(turn int) time.Time {
-	if p.Shard.Of == 0 {
+// timetable gives each schedule the same start time on every driver.
+type timetable struct {
+	next time.Time
+	gap  time.Duration
+}
+
+// reserve returns when the schedule begins. A nil timetable returns the zero time: a
+// single driver begins when it is ready.
+func (t *timetable) reserve(schedule load.Plan) time.Time {
+	if t == nil {
 		return time.Time{}
 	}
-	return p.Shard.StartAt.Add(time.Duration(turn) * (p.Warmup + p.Duration + cmp.Or(p.Shard.Gap, p.DefaultGap())))
+	start := t.next
+	t.next = start.Add(schedule.Warmup + schedule.Duration + t.gap)
+	return start
 }
 
 // missed returns an invalid run if this driver is too late for it, or else nil.
 // The run is not repeated, because the other drivers have already begun it.
-func (p Plan) missed(turn, index int) *results.Run {
-	begins := p.begins(turn)
+func missed(p load.Plan, round int) *results.Run {
+	begins := p.Start
 	left := time.Until(begins.Add(-assemblingFor / 2))
 	if begins.IsZero() || left >= 0 {
 		return nil
 	}
 	return &results.Run{
-		Index: index, StartedAt: begins.Add(p.Warmup).UTC(), Verdict: results.Invalid,
+		Round: round, Interleaved: 1, StartedAt: begins.Add(p.Warmup).UTC(), Verdict: results.Invalid,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
 		Reasons: []string{fmt.Sprintf("this driver was ready %s too late for the run, and left it out: begin later (--start-at), or leave more time between runs (--gap)",
 			units.Duration(int64(-left)))},
 	}
 }
 
-// meet waits until just before the run begins. It returns how far this driver's
+// awaitShards waits until just before the run begins. It returns how far this driver's
 // clock is off, or nil for a single driver.
-func (s *Setup) meet(ctx context.Context, t *task) (*results.Clock, error) {
-	if !s.shared {
+func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*results.Clock, error) {
+	if start.IsZero() {
 		return nil, nil
 	}
-	offset, uncertainty, err := env.ClockOffset(ctx, s.stack.Redis)
+	offset, uncertainty, err := env.ClockOffset(ctx, stack.Redis)
 	if err != nil {
 		return nil, err
 	}
-	t.plan.Start = s.plan.begins(s.turn)
-	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)}, until(ctx, t.plan.Start.Add(-assemblingFor))
+
+	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)}, until(ctx, start.Add(-assemblingFor))
 }
 
 // until waits for a time of the wall clock.
@@ -109,27 +113,24 @@ func until(ctx context.Context, at time.Time) error {
 // share. Hot orders belong to all drivers, and have lower numbers.
 const ordersApart = 1 << 40
 
-// join moves this driver to the keys and tables that all drivers share. Until
-// then it had its own, to check the servers. Each driver creates what is
-// missing, and removes everything after the last run. It also does so if it is
-// interrupted, since the load is then useless to the others too.
-func (s *Setup) join(ctx context.Context) error {
-	if _, _, err := env.ClockOffset(ctx, s.stack.Redis); err != nil { // fail now, not in the middle of the load
-		return err
+// sharedNamespace opens the namespace of all drivers. Each driver creates what is missing,
+// and removes everything at the end. It also does so if it is interrupted, since the load
+// is then useless to the others too.
+func sharedNamespace(ctx context.Context, plan Plan, stack *env.Stack) (*namespace, error) {
+	id, err := plan.sharedID()
+	if err != nil {
+		return nil, err
 	}
-	id, err := s.plan.meetingPlace()
-	if err = errors.Join(err, s.remove(ctx)); err != nil {
-		return err
+	n := &namespace{name: hex.EncodeToString(id), nextOrder: int64(plan.Shard.Number) * ordersApart}
+	if plan.Ledger {
+		n.tables, err = ledger.ShareTables(ctx, stack.Ledger, n.settings(plan).Tables)
 	}
-	s.tasks, s.tables, s.orders = nil, nil, int64(s.plan.Shard.Number)*ordersApart
-	err = s.makeTables(ctx, id, ledger.ShareTables)
-	s.shared = err == nil // else Leave would wait for the common start before the error is shown
-	return err
+	return n, err
 }
 
-// meetingPlace returns a name that follows from the plan. So drivers with the
+// sharedID returns a name that follows from the plan. So drivers with the
 // same plan use the same keys and tables, and others do not.
-func (p Plan) meetingPlace() (id []byte, err error) {
+func (p Plan) sharedID() (id []byte, err error) {
 	plan := p.record()
 	plan.Shard = 0
 	text, err := json.Marshal(plan)

@@ -40,7 +40,7 @@ func TestPathsRunAtTheDistancesTheyDependOn(t *testing.T) {
 func TestDistanceIsInTheAcquireAndIsRecorded(t *testing.T) {
 	plan := distantPlan(t)
 	stack := processtest.Start(t, plan.Spec())
-	p50 := map[results.Distance]time.Duration{}
+	p50 := map[results.Network]time.Duration{}
 	for _, v := range plan.variants() {
 		if v.Path.Floor {
 			continue
@@ -51,9 +51,9 @@ func TestDistanceIsInTheAcquireAndIsRecorded(t *testing.T) {
 		}
 		p50[v.Distance] = time.Duration(*run.Spans[results.SpanAcquire].P50NS)
 		for whose, of := range map[string]struct {
-			trip  *results.Trip
+			trip  *results.MeasuredRTT
 			asked int64
-		}{"replica": {run.ReplicaTrip, v.Distance.ReplicaNS}, "client": {run.ClientTrip, v.Distance.ClientNS}} {
+		}{"replica": {run.ReplicaRTT, v.Distance.ReplicaNS}, "client": {run.ClientRTT, v.Distance.ClientNS}} {
 			if (of.trip != nil) != (of.asked > 0) {
 				t.Fatalf("%s: the %s's trip is %+v", v.Label(), whose, of.trip)
 			}
@@ -62,9 +62,9 @@ func TestDistanceIsInTheAcquireAndIsRecorded(t *testing.T) {
 			}
 		}
 	}
-	near, both := p50[results.Distance{}], p50[results.Distance{ReplicaNS: int64(far), ClientNS: int64(far)}]
+	near, both := p50[results.Network{}], p50[results.Network{ReplicaNS: int64(far), ClientNS: int64(far)}]
 	for d, took := range p50 {
-		one := d != (results.Distance{}) && took != both
+		one := d != (results.Network{}) && took != both
 		if one && (took < far || took > both) {
 			t.Errorf("at %v: %v", d, took)
 		}
@@ -78,7 +78,7 @@ func TestRunThatWentAroundItsLinkIsInvalid(t *testing.T) {
 	plan := distantPlan(t)
 	plan.Duration = 2 * time.Second
 	stack := processtest.Start(t, plan.Spec())
-	v := Variant{Path: plan.Paths[0], Distance: results.Distance{ReplicaNS: int64(far)}}
+	v := Variant{Path: plan.Paths[0], Distance: results.Network{ReplicaNS: int64(far)}}
 	run := driveAt(t, stack, plan, v, during, func() {
 		replica := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
 		defer replica.Close()
@@ -87,8 +87,8 @@ func TestRunThatWentAroundItsLinkIsInvalid(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict != results.Invalid || !strings.Contains(run.LinkFault, "replica-1") {
-		t.Errorf("verdict %s, reasons %v, fault %q", run.Verdict, run.Reasons, run.LinkFault)
+	if run.Verdict != results.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
+		t.Errorf("verdict %s, reasons %v, fault %q", run.Verdict, run.Reasons, run.ProxyFault)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestDistanceIsRefusedWhereThereIsNoLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := Variant{Path: plan.Paths[0], Distance: results.Distance{ClientNS: int64(far)}}
+	v := Variant{Path: plan.Paths[0], Distance: results.Network{ClientNS: int64(far)}}
 	if err := setup.check(t.Context(), v); err == nil || !strings.Contains(err.Error(), "--client-rtt") {
 		t.Errorf("got %v", err)
 	}

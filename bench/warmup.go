@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockcost/env/placement"
+	"lockcost/results"
 	"lockcost/workloads"
 )
 
@@ -19,40 +20,43 @@ const (
 	warmUpAtOnce  = 16
 )
 
-// warmUp warms up those servers started by lockcost that are slow at first, and
-// every lock client in another language.
-func (s *Setup) warmUp(ctx context.Context) error {
-	took := min(longestWarmUp, time.Duration(s.plan.Runs)*(s.plan.Warmup+s.plan.Duration)) // no longer than one path is measured
+// warmUp warms up the JVMs among the servers that lockcost started, and every lock client
+// in another language. It returns notes for the record.
+func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(step string)) (notes []string, err error) {
+	length := min(longestWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
 	for _, service := range workloads.Services() {
 		if service.Cold == "" || !s.stack.Ours || !s.plan.Uses(service) {
 			continue
 		}
 		path, err := workloads.Find(service.Path)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if err := s.warmUpPath(ctx, Variant{Path: path}, service.Cold, took); err != nil {
-			return err
+		watch(fmt.Sprintf("warming up %s for %v", service.Cold, length))
+		if err := warmUpPath(ctx, s, path, results.Network{}, length); err != nil {
+			return nil, err
 		}
-		s.note("%s had been started for this, and were warmed up with locks for %v before the first run.", service.Cold, took)
+		notes = append(notes, fmt.Sprintf("%s were warmed up for %v before the first round.", service.Cold, length))
 	}
 	if !s.plan.hasClients() {
-		return nil
+		return notes, nil
 	}
-	for _, v := range s.variants {
-		if v.Path.Client() == nil {
-			continue
-		}
-		if err := s.warmUpPath(ctx, v, v.Label(), took); err != nil {
-			return err
+	for _, network := range s.plan.Networks() { // a client that dials a proxy is another process
+		for _, path := range paths {
+			if path.Client() == nil {
+				continue
+			}
+			watch(fmt.Sprintf("warming up %s for %v", path.Label(), length))
+			if err := warmUpPath(ctx, s, path, network, length); err != nil {
+				return nil, err
+			}
 		}
 	}
 	where := "on all CPUs"
 	if place := placement.Current(); place.Pinned {
-		where = "beside the driver, on CPU " + placement.Format(place.Driver)
+		where = "with the driver on CPU " + placement.Format(place.Driver)
 	}
-	s.note("The lock clients ran %s, and were warmed up for %v. The driver slept between operations, to leave them the CPU.", where, took)
-	return nil
+	return append(notes, fmt.Sprintf("The lock clients ran %s and were warmed up for %v. The driver did not spin.", where, length)), nil
 }
 
 // hasClients tells whether a path of the plan locks with a library's own client.
@@ -60,17 +64,15 @@ func (p Plan) hasClients() bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil })
 }
 
-// warmUpPath takes locks for some time, so that what is named gets as fast as it
-// will be.
-func (s *Setup) warmUpPath(ctx context.Context, v Variant, name string, length time.Duration) error {
-	s.watch(fmt.Sprintf("warming up %s for %v", name, length))
-	settings := s.settings()
-	settings.Ledger, settings.AcquireTimeout = false, 0
-	t, err := s.open(ctx, v, settings, s.plan.load(0))
+// warmUpPath acquires and releases locks as fast as it can.
+func warmUpPath(ctx context.Context, s servers, path workloads.Path, n results.Network, length time.Duration) error {
+	conditions := results.Conditions{RatePerS: s.plan.Rate, Effect: results.EffectNone, Network: n}
+	settings := s.settings(conditions)
+	open, err := s.open(ctx, conditions, path)
 	if err != nil {
 		return err
 	}
-	defer t.session.Close()
+	defer open.close()
 	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
 	var workers sync.WaitGroup
@@ -78,7 +80,7 @@ func (s *Setup) warmUpPath(ctx context.Context, v Variant, name string, length t
 		workers.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				key := fmt.Sprintf("%swarm-up:%d:%d", settings.Prefix, worker, i)
-				if lease, err := t.session.Locker.TryLock(ctx, key, s.plan.TTL); err == nil {
+				if lease, err := open.paths[0].Locker.TryLock(ctx, key, s.plan.TTL); err == nil {
 					_ = lease.Unlock(ctx) // if something is wrong, the measured runs will show it
 				}
 			}

@@ -1,33 +1,29 @@
 package plots
 
 import (
-	"math"
-	"slices"
 	"strings"
 
 	"lockcost/plots/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
-	"lockcost/results/units"
 )
 
 // sweep draws the record of a sweep.
 type sweep struct {
 	record *results.Capacity
-	looks  map[string]look // by path and distance
+	looks  map[string]look // by name
 }
 
-// newSweep gives each path of the record its look.
 func newSweep(record *results.Capacity) sweep {
-	s := sweep{record: record, looks: map[string]look{}}
-	known := looks{}
+	var paths []results.Path
 	for _, p := range record.Points {
-		if _, had := s.looks[p.Label()]; !had {
-			s.looks[p.Label()] = known.next(p.Path.Path)
-		}
+		paths = append(paths, p.Path)
 	}
-	return s
+	for _, s := range record.Varied {
+		paths = append(paths, s.Paths...)
+	}
+	return sweep{record, looksOf(paths)}
 }
 
 // figures returns the figures that the record has data for, in reading order.
@@ -35,7 +31,7 @@ func newSweep(record *results.Capacity) sweep {
 func (s sweep) figures() []figure {
 	all := append(pages("knee", s.knees()...), pages("rtt", s.roundTrips()...)...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("What each operation takes of the servers", resourceMethod, resourceChart(rows)))...)
+		all = append(all, pages("resources", s.page("Server resources per operation", resourceMethod, resourceChart(rows)))...)
 	}
 	if len(all) == 0 {
 		all = pages("knee", s.page("How much load each path can take", "Nothing was measured yet.", chart.Panels{}))
@@ -55,34 +51,18 @@ func (s sweep) page(title, method string, body chart.Body) chart.Page {
 	return page
 }
 
-// resources has a row for each path. It uses the step that is nearest to the
-// planned rate. Without a planned rate, it uses the step at the path's highest
-// rate.
+// resources has a row for each limit of the first SLO, at the highest rate that passed.
 func (s sweep) resources() (rows []resourceRow) {
-	want := map[string]float64{}
-	for _, a := range s.record.Paths {
-		if rate := s.record.Plan.RatePerS; rate > 0 {
-			want[a.Label()] = rate
-		} else if a.MaxRatePerS != nil && want[a.Label()] == 0 {
-			want[a.Label()] = *a.MaxRatePerS
-		}
-	}
-	var nearest []results.Point
-	for _, p := range s.record.Points {
-		if !p.IsStep() || p.RatePerS <= 0 || want[p.Label()] == 0 || analysis.ResourcesByRole(p.Path) == nil {
+	for _, l := range s.record.Limits {
+		if l.LowPerS == nil || l.SLO != s.record.Search.SLOs[0] {
 			continue
 		}
-		off := func(p results.Point) float64 { return math.Abs(math.Log(p.RatePerS / want[p.Label()])) }
-		at := slices.IndexFunc(nearest, func(o results.Point) bool { return o.Label() == p.Label() })
-		if at < 0 {
-			nearest = append(nearest, p)
-		} else if off(p) < off(nearest[at]) {
-			nearest[at] = p
+		at := results.Conditions{RatePerS: *l.LowPerS, Effect: l.Effect, Network: l.Network}
+		for _, p := range s.record.Points {
+			if used := analysis.ResourcesByRole(p.Path); used != nil && p.Name() == l.Name() && p.Conditions == at {
+				rows = append(rows, resourceRow{chart.Row{Name: l.Name(), Detail: text.Conditions(s.record.Plan, at)}, used})
+			}
 		}
-	}
-	for _, p := range nearest {
-		detail := text.Joined(", ", detailOf([]results.Path{p.Path}, p.Path), "at "+units.Rate(p.RatePerS)+"/s")
-		rows = append(rows, resourceRow{chart.Row{Name: p.Path.Path, Detail: detail}, analysis.ResourcesByRole(p.Path)})
 	}
 	return rows
 }

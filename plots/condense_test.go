@@ -80,7 +80,7 @@ func TestMeansAreWeighed(t *testing.T) {
 		return results.Run{Spans: map[results.SpanName]results.Span{
 			results.SpanAcquire: {Count: count, MeanNS: acquire},
 			results.SpanRelease: {Count: count, MeanNS: release},
-			results.SpanTotal:   {Count: count, MeanNS: acquire + release + held},
+			results.SpanJob:     {Count: count, MeanNS: acquire + release + held},
 		}}
 	}
 	for _, c := range []struct {

@@ -4,74 +4,63 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"lockcost/plots/chart"
 	"lockcost/results"
 	"lockcost/results/text"
-	"lockcost/results/units"
 )
 
-// cost draws how much longer a span takes with each path than with setnx. It has
-// one line of text above and at most two below, because the table has the rest.
-func (s *study) cost(title string, span results.SpanName) chart.Page {
-	rows := chart.Rows{Rows: s.costRows(span)}
-	rows.Dense = len(rows.Rows) > slideRows
-	for _, at := range s.costPercentiles(span) {
-		rows.Columns = append(rows.Columns, chart.Column{Kind: chart.Dots, Title: at.Title(), Zero: s.setnxLevel(span, at)})
-	}
-	page := chart.Page{Title: title, Alarm: s.alarm(), Caption: []string{text.Headline(s.record)}, Notes: []string{s.costMethod(span)}, Body: rows}
-	if commit := s.record.Environment.SyncCommitNS; span == results.SpanTotal && commit > 0 {
-		page.Notes = append(page.Notes, fmt.Sprintf("Each commit in the ledger counts %s: what a sync to this disk takes.", units.Duration(commit)))
-	} else if left := s.record.Plan.NotRun; len(left) > 0 {
-		page.Notes = append(page.Notes, "Not run: "+strings.Join(left, "; "))
-	}
-	return page
-}
-
-// costPercentiles returns P50 and P99. If the rounds are too short for a P99 of any
-// path, it returns P50 and P90.
-func (s *study) costPercentiles(span results.SpanName) []results.Percentile {
-	for _, tail := range []results.Percentile{results.P99, results.P90} {
-		if slices.ContainsFunc(s.series, func(one series) bool { return one.path.Cost[span][tail].N > 0 }) {
-			return []results.Percentile{results.P50, tail}
-		}
-	}
-	return []results.Percentile{results.P50}
+// metric is one percentile of one span.
+type metric struct {
+	span results.SpanName
+	at   results.Percentile
 }
 
 // slideRows is how many rows fit on a slide.
 const slideRows = 9
 
-// costRows has a row for each path except setnx, even if there is nothing to draw.
-func (s *study) costRows(span results.SpanName) (rows []chart.Row) {
-	for i, path := range s.record.Paths {
-		if path.Floor || path.IsBaseline() {
+// cost draws each path's difference from the baseline, with a column for each metric that
+// was measured.
+func (s *study) cost(title string, metrics ...metric) chart.Page {
+	rows, paths := s.rows(func(p results.Path) bool {
+		return !p.IsBaseline() && slices.ContainsFunc(metrics, func(m metric) bool { return s.record.Reports(p, m.span) })
+	})
+	metrics = slices.DeleteFunc(metrics, func(m metric) bool {
+		return !slices.ContainsFunc(paths, func(p results.Path) bool { return p.Cost[m.span][m.at].Rounds > 0 })
+	})
+	body := chart.Rows{Rows: rows, Dense: len(rows) > slideRows}
+	for _, m := range metrics {
+		body.Columns = append(body.Columns, chart.Column{Kind: chart.Dots, Title: string(m.span) + " " + m.at.Title(), Zero: "vs setnx"})
+	}
+	notes := []string{"Dots: difference from setnx in a typical round. Bars: 95 % confidence interval; hollow dots are not resolved."}
+	if len(metrics) == 0 {
+		notes = []string{"There is nothing to compare: that needs usable rounds of setnx and of another path."}
+	}
+	for i, p := range paths {
+		if rows[i].Instead = notDrawn(p); rows[i].Instead != "" {
 			continue
 		}
-		row := chart.Row{Name: path.Path, Detail: detailOf(s.record.Paths, path)}
-		drawn := slices.IndexFunc(s.series, func(one series) bool { return one.position == i })
-		if drawn < 0 {
-			row.Instead = failureOf(path.Runs)
-		} else {
-			one := s.series[drawn]
-			row.Color, row.Warning = one.look.color, one.mark
-			for _, at := range s.costPercentiles(span) {
-				row.Cells = append(row.Cells, s.costDot(one.path, span, at))
+		for _, m := range metrics {
+			var cost results.Cost
+			if s.record.Reports(p, m.span) {
+				cost = p.Cost[m.span][m.at]
 			}
+			if cost.Rounds > 0 && cost.MarginNS == nil {
+				notes = append(notes[:1], fmt.Sprintf("An interval needs %d rounds; a difference without one may be noise.", results.MinRounds))
+			}
+			rows[i].Cells = append(rows[i].Cells, costDot(cost))
 		}
-		rows = append(rows, row)
 	}
-	return rows
+	caption := text.Joined(" · ", text.Headline(s.record), text.OnDisk(s.record))
+	return chart.Page{Title: title, Alarm: s.alarm(), Caption: []string{caption}, Notes: notes, Body: body}
 }
 
-// costDot is one difference from setnx, with the same words as the text summary.
-func (s *study) costDot(path results.Path, span results.SpanName, at results.Percentile) chart.Cell {
-	cost, words := text.Beside(s.compared, path, span, at)
-	if cost.N == 0 || cost.Bound == results.BoundUnknown {
-		return chart.Cell{Text: words, Value: math.NaN()}
+func costDot(c results.Cost) chart.Cell {
+	if c.Rounds == 0 {
+		return chart.Cell{Text: text.Cost(c), Value: math.NaN()}
 	}
-	return chart.Cell{Text: words, Value: float64(cost.DeltaNS), Low: known(cost.DeltaLowNS), High: known(cost.DeltaHighNS)}
+	diff, margin := float64(c.DiffNS), known(c.MarginNS)
+	return chart.Cell{Text: text.Cost(c), Value: diff, Low: diff - margin, High: diff + margin}
 }
 
 // known returns a number, or NaN if it is missing.
@@ -80,40 +69,4 @@ func known[N int64 | float64](n *N) float64 {
 		return math.NaN()
 	}
 	return float64(*n)
-}
-
-// setnxLevel says how long setnx takes, because setnx is at zero. If the client was
-// measured at several distances, each distance has its own setnx.
-func (s *study) setnxLevel(span results.SpanName, at results.Percentile) string {
-	level := ""
-	for _, one := range s.series {
-		if one.path.IsBaseline() {
-			if level != "" {
-				return "setnx"
-			}
-			_, words := text.Beside(s.compared, one.path, span, at)
-			level = "setnx: " + words
-		}
-	}
-	return level
-}
-
-// costMethod explains the dots and lines.
-func (s *study) costMethod(span results.SpanName) string {
-	confident, unsure := false, false
-	for _, one := range s.series {
-		if cost, ok := one.path.Cost[span][results.P50]; ok {
-			confident, unsure = confident || cost.Confident(), unsure || !cost.Confident()
-		}
-	}
-	method := "Dot: the median difference from setnx; hollow where there may be none. Line: how far off it may be, at 95 % confidence."
-	switch {
-	case !confident && !unsure:
-		return "There is nothing to compare: it takes setnx and another path."
-	case !confident:
-		return "Dot: the median difference from setnx. Line: all rounds. It takes 6 rounds to say how far off it may be."
-	case unsure:
-		return method + " With fewer than 6 rounds, the line covers them all."
-	}
-	return method
 }

@@ -8,29 +8,29 @@ import (
 // percentiles draws whole distributions with a stretched tail. One page is for
 // taking the lock, the other for the whole job.
 func (s *study) percentiles() []chart.Page {
-	all := []chart.Page{s.distribution("How long it takes to get the lock", results.SpanAcquire)}
+	all := []chart.Page{s.distribution("Acquire latency by percentile", results.SpanAcquire)}
 	if s.whole() {
-		all = append(all, s.distribution("How long the whole job takes", results.SpanTotal))
+		all = append(all, s.distribution("Job latency by percentile", results.SpanJob))
 	}
 	return all
 }
 
 func (s *study) distribution(title string, span results.SpanName) chart.Page {
 	end := 0.5
-	panels := s.panels(func(one series) (chart.Line, bool) {
-		line := chart.Line{Stroke: one.look.stroke(1.7), Points: one.curves[span]}
-		if len(line.Points) == 0 || one.path.Lockless() && span == results.SpanAcquire {
-			return line, false
+	panels := s.panels(func(one series) []chart.Point {
+		curve := one.curves[span]
+		if len(curve) == 0 || !s.record.Reports(*one.path, span) {
+			return nil
 		}
-		end = max(end, line.Points[len(line.Points)-1].X)
-		return line, true
+		end = max(end, curve[len(curve)-1].X)
+		return curve
 	})
 	heights := heightsOf(panels)
 	for i := range panels {
-		panels[i].Tall = 100
+		panels[i].Tall = 130
 		panels[i].X = chart.Percentiles(end)
-		panels[i].Y = chart.Log("response", chart.Duration, heights...)
+		panels[i].Y = chart.Log("latency", chart.Duration, heights...)
 	}
-	return s.page(title, "P99: 99 of 100 took no longer. All runs together; each line ends where there are too few operations for more.",
+	return s.page(title, "All operations of each path. A line ends at the highest percentile that its samples support.",
 		chart.Panels{Panels: panels})
 }

@@ -14,13 +14,12 @@ import (
 const resourceMethod = "Lock: the servers that grant it, with their Sentinels. Network: all that clients and servers send. ?: not known."
 
 // resources has a row for each path whose use of resources was measured.
-func (s *study) resources() (rows []resourceRow) {
-	for _, p := range s.record.Paths {
-		if roles := analysis.ResourcesByRole(p); roles != nil && !p.Floor {
-			rows = append(rows, resourceRow{chart.Row{Name: p.Path, Detail: detailOf(s.record.Paths, p)}, roles})
-		}
+func (s *study) resources() (all []resourceRow) {
+	rows, paths := s.rows(func(p results.Path) bool { return analysis.ResourcesByRole(p) != nil })
+	for i, p := range paths {
+		all = append(all, resourceRow{rows[i], analysis.ResourcesByRole(p)})
 	}
-	return rows
+	return all
 }
 
 // resourceRow is a path with what an operation uses on the servers, by role.

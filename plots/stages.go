@@ -14,11 +14,10 @@ import (
 // unlike percentiles.
 func (s *study) stages() chart.Page {
 	parts := []part{{"acquire", chart.Blue}, {"effect", chart.Yellow}, {"release", chart.Orange}, {"rest", chart.LightGrey}}
-	var rows []chart.Row
+	rows, paths := s.rows(func(p results.Path) bool { return notDrawn(p) == "" })
 	var means [][]float64
-	for _, one := range s.paths() {
-		rows = append(rows, chart.Row{Name: one.path.Path, Detail: one.detail, Warning: one.mark})
-		means = append(means, stageMeans(one))
+	for _, p := range paths {
+		means = append(means, stageMeans(p))
 	}
 	method := "The mean time of each stage, over all runs."
 	if slices.ContainsFunc(means, func(own []float64) bool { return own[3] > 0 }) {
@@ -29,16 +28,17 @@ func (s *study) stages() chart.Page {
 
 // stageMeans returns the mean times of acquire, effect and release, and the rest of
 // the whole job, in nanoseconds. A tiny rest becomes 0.
-func stageMeans(one series) []float64 {
+func stageMeans(p results.Path) []float64 {
+	runs := p.Usable()
 	means := make([]float64, 4)
-	means[3] = meanOf(one.runs, results.SpanTotal)
+	means[3] = meanOf(runs, results.SpanJob)
 	for i, span := range []results.SpanName{results.SpanAcquire, results.SpanEffect, results.SpanRelease} {
-		if span == results.SpanEffect || !one.path.Lockless() {
-			means[i] = meanOf(one.runs, span)
+		if span == results.SpanEffect || !p.Lockless() {
+			means[i] = meanOf(runs, span)
 			means[3] -= means[i]
 		}
 	}
-	if means[3] < 0.05*meanOf(one.runs, results.SpanTotal) {
+	if means[3] < 0.05*meanOf(runs, results.SpanJob) {
 		means[3] = 0
 	}
 	return means

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,30 +17,20 @@ import (
 	"lockcost/results/units"
 )
 
-// study has a run's record, and for each path the runs that the figures use.
+// study is a run's record with what the figures need of its interval logs.
 type study struct {
-	record   *results.Record
-	compared *results.Record // the same, with costs from invalid runs for paths that have no others
-	series   []series
-	notes    []string // what is not drawn, and why
+	record      *results.Record
+	comparisons []results.Comparison
+	series      []series
+	notes       []string // what is not drawn, and why
 }
 
-// series is one path at one distance.
+// series is one path under one set of conditions, with at least one usable sample.
 type series struct {
-	path      results.Path
-	detail    string // what distinguishes it from others with the same name; "" if nothing does
-	look      look
-	position  int    // index in the record's paths
-	mark      string // markInvalid, markSaturated or ""
-	runs      []results.Run
-	condensed // data of those runs only
+	path *results.Path
+	look look
+	condensed
 }
-
-// These words mark a series whose numbers cannot be fully trusted.
-const (
-	markInvalid   = "INVALID"
-	markSaturated = "SATURATED"
-)
 
 // load reads a run's folder.
 func load(dir string) (*study, error) {
@@ -56,15 +45,17 @@ func load(dir string) (*study, error) {
 
 // figures returns the figures of the run in reading order.
 func (s *study) figures() []figure {
-	all := pages("cost", s.cost("What each remedy adds to taking the lock", results.SpanAcquire))
+	all := pages("cost", s.cost("What each remedy adds to setnx",
+		metric{results.SpanAcquire, results.P50}, metric{results.SpanAcquire, results.P99}, metric{results.SpanJob, results.P50}))
 	if s.whole() {
-		all = append(all, pages("job", s.cost("What each remedy adds to the whole job", results.SpanTotal))...)
+		all = append(all, pages("job", s.cost("What each remedy adds to the job",
+			metric{results.SpanJob, results.P50}, metric{results.SpanJob, results.P99}))...)
 	}
 	all = append(all, pages("percentiles", s.percentiles()...)...)
 	all = append(all, pages("stages", s.stages())...)
 	all = append(all, pages("timeseries", s.timeseries())...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("What each operation takes of the servers", resourceMethod, resourceChart(rows)))...)
+		all = append(all, pages("resources", s.page("Server resources per operation", resourceMethod, resourceChart(rows)))...)
 	}
 	return all
 }
@@ -78,154 +69,131 @@ func (s *study) page(title, method string, body chart.Body) chart.Page {
 // whole tells whether the run measured a whole job, not only the lock.
 func (s *study) whole() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// alarm warns if setnx has no valid run, or if the run was interrupted.
+// alarm warns if the run was interrupted, or if the baseline is inconclusive.
 func (s *study) alarm() string {
 	switch {
-	case slices.ContainsFunc(s.series, func(one series) bool { return one.path.IsBaseline() && one.mark == markInvalid }):
-		return "INVALID: setnx itself, and so every difference from it"
 	case s.record.Interrupted:
 		return "INTERRUPTED: this run was stopped before its end"
+	case slices.ContainsFunc(s.record.Paths, func(p results.Path) bool { return p.IsBaseline() && warning(p) != "" }):
+		return "INCONCLUSIVE: setnx itself, and so every difference from it"
 	}
 	return ""
 }
 
-// newStudy selects the runs to draw. It gets the intervals of each path from read.
+// warning marks a path whose numbers cannot be trusted. The summary has the reason.
+func warning(p results.Path) string {
+	if analysis.Problem(p) == "" {
+		return ""
+	}
+	return "INCONCLUSIVE"
+}
+
+// newStudy selects the paths to draw from a summarized record. It gets their intervals
+// from read.
 func newStudy(record *results.Record, read func(results.Path) ([]hlog.Interval, error)) (*study, error) {
-	s := &study{record: record}
-	known := looks{}
+	s := &study{record: record, comparisons: results.Comparisons(record.Paths)}
+	looks := looksOf(record.Paths)
 	for i, path := range record.Paths {
-		one := series{path: path, position: i, detail: detailOf(record.Paths, path), look: known.next(path.Path)}
-		if !one.choose() {
-			s.notes = append(s.notes, fmt.Sprintf("%s is not drawn: %s.", path.Label(), failureOf(path.Runs)))
+		if reason := notDrawn(path); reason != "" {
+			s.notes = append(s.notes, fmt.Sprintf("%s is not drawn: %s.", path.Label(), reason))
 			continue
 		}
-		lacks, err := one.readLog(record.Plan, read)
+		one := series{path: &record.Paths[i], look: looks[path.Name()]}
+		missing, err := one.readLog(read)
 		if err != nil {
 			return nil, fmt.Errorf("interval log of %s: %w", path.Label(), err)
 		}
-		if lacks != "" {
-			s.notes = append(s.notes, lacks)
+		if missing != "" {
+			s.notes = append(s.notes, missing)
 		}
 		s.series = append(s.series, one)
 	}
-	s.compare()
 	return s, nil
 }
 
-// choose selects the runs to draw for a series. It takes the runs that count in the
-// record's summary. If there are none, it takes invalid runs and marks the series.
-// It always skips runs without a grant. It returns false if no runs are left.
-func (one *series) choose() bool {
-	granted := func(runs []results.Run) []results.Run {
-		return slices.DeleteFunc(slices.Clone(runs), func(run results.Run) bool { return run.Granted == 0 })
-	}
-	one.runs = granted(one.path.Usable())
-	if len(one.runs) == 0 {
-		one.runs, one.mark = granted(believed(one.path).Usable()), markInvalid
-	} else if slices.ContainsFunc(one.runs, func(run results.Run) bool { return run.Verdict == results.Saturated }) {
-		one.mark = markSaturated
-	}
-	return len(one.runs) > 0
-}
-
-// believed returns the path with all its runs marked as usable, even invalid ones.
-func believed(path results.Path) results.Path {
-	path.Runs = slices.Clone(path.Runs)
-	for i := range path.Runs {
-		path.Runs[i].Verdict = results.Saturated
-	}
-	return path
-}
-
-// compare computes the costs again, from invalid runs for paths that have no
-// others. The figures draw those with a warning. The record itself does not change.
-func (s *study) compare() {
-	compared := *s.record
-	compared.Paths = slices.Clone(s.record.Paths)
-	for _, one := range s.series {
-		if one.mark == markInvalid {
-			compared.Paths[one.position] = believed(one.path)
+// looksOf gives each path the same look under all conditions, by name.
+func looksOf(paths []results.Path) map[string]look {
+	byName, known := map[string]look{}, looks{}
+	for _, p := range paths {
+		if _, ok := byName[p.Name()]; !ok {
+			byName[p.Name()] = known.next(p.Path)
 		}
 	}
-	analysis.Summarize(&compared)
-	for i, one := range s.series {
-		s.series[i].path = compared.Paths[one.position]
-	}
-	s.compared = &compared
+	return byName
 }
 
-// readLog reads the path's interval log, for the runs of the series. lacks says
-// what is missing from the log.
-func (one *series) readLog(plan results.Plan, read func(results.Path) ([]hlog.Interval, error)) (lacks string, err error) {
-	all, err := read(one.path)
+// readLog reads the intervals of the path's usable runs. missing says what the log lacks.
+func (one *series) readLog(read func(results.Path) ([]hlog.Interval, error)) (missing string, err error) {
+	intervals, err := read(*one.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return one.path.Label() + " has no interval log, so its percentiles and seconds are not drawn.", nil
+		return one.path.Label() + " has no interval log, so its percentiles and time series are not drawn.", nil
 	}
 	if err != nil {
 		return "", err
 	}
-	recorded := int64(0)
-	var own []hlog.Interval
-	for _, run := range one.runs {
-		recorded += run.Spans[results.SpanTotal].Count
-		for _, i := range all {
-			if i.Run == run.Index {
-				own = append(own, i)
+	one.condensed = condense(intervals, one.path.Usable())
+	lacking := -one.logged
+	for _, run := range one.path.Usable() {
+		lacking += run.Spans[results.SpanJob].Count
+	}
+	if lacking > 0 {
+		missing = fmt.Sprintf("%s: its interval log is damaged and lacks %s.", one.path.Label(), units.Count(int(lacking), "operation"))
+	}
+	return missing, nil
+}
+
+// maxLines is how many lines can be told apart in one panel.
+const maxLines = 7
+
+// panels makes a panel for each comparison, with a line for each path that has points. A
+// comparison with too many paths gets a panel for each kind, each with the baseline.
+func (s *study) panels(points func(series) []chart.Point) (panels []chart.Panel) {
+	for _, c := range s.comparisons {
+		drawn := slices.DeleteFunc(slices.Clone(s.series), func(one series) bool {
+			return one.path.Conditions != c.Conditions || len(points(one)) == 0 || one.path.Floor && len(c.Subjects()) > 0
+		})
+		kind := func(one series) results.Kind {
+			if len(drawn) <= maxLines {
+				return ""
 			}
+			return one.path.Kind
 		}
-	}
-	one.condensed = condense(own, one.runs, plan)
-	if missing := recorded - one.logged; missing > 0 {
-		lacks = fmt.Sprintf("%s: its interval log is damaged and lacks %s.", one.path.Label(), units.Count(int(missing), "operation"))
-	}
-	return lacks, nil
-}
-
-// doubts warns about a series' percentiles.
-func (one *series) doubts() string {
-	if one.mark == "" && slices.ContainsFunc(one.runs, func(run results.Run) bool { return run.Censored() > 0 }) {
-		return "at least"
-	}
-	return one.mark
-}
-
-// paths returns the series that are not floors. If there are only floors, it
-// returns them all.
-func (s *study) paths() []series {
-	paths := slices.DeleteFunc(slices.Clone(s.series), func(one series) bool { return one.path.Floor })
-	if len(paths) == 0 {
-		return s.series
-	}
-	return paths
-}
-
-// panels makes a panel for each kind of path, with a line for each path that has
-// one. For comparison, setnx is grey in the other panels, and the floor is grey in
-// the panel of setnx.
-func (s *study) panels(lineOf func(series) (chart.Line, bool)) (panels []chart.Panel) {
-	for _, g := range results.GroupByKind(s.paths(), func(one series) results.Kind { return one.path.Kind }) {
-		panel := chart.Panel{Title: g.Kind.Title()}
-		for _, one := range s.series {
-			line, ok := lineOf(one)
-			switch {
-			case !ok:
-				continue
-			case one.path.Kind == g.Kind:
-			case one.path.IsBaseline():
-				line.Stroke = chart.Stroke(2.4, chart.LightGrey)
-			case one.path.Path == "ping" && g.Kind == results.KindOneServer:
-				line.Stroke = chart.Stroke(1, chart.Grey)
-			default:
-				continue
+		for _, g := range results.GroupByKind(drawn, kind) {
+			panel := chart.Panel{Title: text.Joined(": ", text.Conditions(s.record.Plan, c.Conditions), g.Kind.Title())}
+			for _, one := range drawn {
+				if kind(one) == g.Kind || one.path.IsBaseline() {
+					panel.Lines = append(panel.Lines, chart.Line{
+						Name: one.path.Path, Detail: optionsOf(*one.path), Warning: warning(*one.path),
+						Stroke: one.look.stroke(1.7), Points: points(one),
+					})
+				}
 			}
-			line.Name, line.Detail, line.Warning = one.path.Path, one.detail, one.doubts()
-			panel.Lines = append(panel.Lines, line)
-		}
-		if len(panel.Lines) > 0 {
 			panels = append(panels, panel)
 		}
 	}
 	return panels
+}
+
+// rows returns a row for each path that keep accepts, with a heading for each comparison.
+// It also returns those paths.
+func (s *study) rows(keep func(results.Path) bool) (rows []chart.Row, paths []results.Path) {
+	looks := looksOf(s.record.Paths)
+	for _, c := range s.comparisons {
+		heading := text.Conditions(s.record.Plan, c.Conditions)
+		for _, p := range c.Subjects() {
+			if !keep(*p) {
+				continue
+			}
+			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p), Color: looks[p.Name()].color}
+			if p.IsClient() {
+				row.Detail = text.Joined(", ", row.Detail, "includes IPC")
+			}
+			rows = append(rows, row)
+			paths = append(paths, *p)
+			heading = ""
+		}
+	}
+	return rows, paths
 }
 
 // heightsOf returns the heights of all panels, so that they can share an axis.
@@ -236,55 +204,20 @@ func heightsOf(panels []chart.Panel) (all []float64) {
 	return all
 }
 
-// detailOf says how a path differs from others with the same name: by its options,
-// and by the distance of the replica and of the client.
-func detailOf(all []results.Path, p results.Path) string {
-	parts := []string{optionsOf(p)}
-	for _, trip := range []struct {
-		whose string
-		of    func(results.Path) int64
-	}{
-		{"replica", func(p results.Path) int64 { return p.ReplicaRTTNS }},
-		{"client", func(p results.Path) int64 { return p.ClientRTTNS }},
-	} {
-		switch far := trip.of(p); {
-		case far != 0:
-			parts = append(parts, trip.whose+" "+chart.Duration(float64(far))+" away")
-		case slices.ContainsFunc(all, func(o results.Path) bool {
-			return o.Path == p.Path && maps.Equal(o.Options, p.Options) && trip.of(o) != 0
-		}):
-			parts = append(parts, trip.whose+" beside it")
-		}
-	}
-	return text.Joined(", ", parts...)
-}
-
 // optionsOf returns a path's options, in a fixed order.
 func optionsOf(p results.Path) string {
 	_, options, _ := strings.Cut(p.Name(), ":")
 	return strings.ReplaceAll(options, ":", ", ")
 }
 
-// failureOf says how the operations ended in runs without a grant.
-func failureOf(runs []results.Run) string {
-	if len(runs) == 0 {
-		return "it was not run"
+// notDrawn says why a path has nothing to draw, or returns "".
+func notDrawn(p results.Path) string {
+	o := analysis.CountOutcomes(&p)
+	switch {
+	case slices.ContainsFunc(p.Usable(), func(run results.Run) bool { return run.Granted > 0 }):
+		return ""
+	case len(p.Usable()) == 0:
+		return analysis.Problem(p)
 	}
-	offered, became := 0, map[string]int64{}
-	for _, run := range runs {
-		offered += int(run.Offered)
-		became["held"] += run.Held
-		became["unreplicated"] += run.Unreplicated
-		became["expired"] += run.Expired
-		for kind, n := range run.Errors {
-			became[kind] += n
-		}
-	}
-	text := "no grant in " + units.Count(offered, "operation")
-	for _, kind := range slices.Sorted(maps.Keys(became)) {
-		if became[kind] > 0 {
-			text += fmt.Sprintf(", %s × %s", units.Rate(float64(became[kind])), kind)
-		}
-	}
-	return text
+	return text.Joined(": ", "no grant in "+units.Count(int(o.Offered), "operation"), o.Kinds())
 }

@@ -3,10 +3,10 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v2"
+const CapacitySchema = "lockcost/capacity/v3"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
-// Points has all measurements. Paths and Sensitivity are computed from them by
+// Points and Varied have the measurements. Limits are computed from them by
 // analysis.Conclude.
 type Capacity struct {
 	Schema      string      `json:"schema"`
@@ -14,8 +14,7 @@ type Capacity struct {
 	EndedAt     time.Time   `json:"ended_at"`
 	Interrupted bool        `json:"interrupted"` // not everything was measured; the same command continues the sweep
 	Environment Environment `json:"environment"`
-	// Plan applies to all points, except for the round trip that is varied. Its
-	// rate and runs are those of the sensitivity points.
+	// The rate, duration and rounds of Plan are those of Varied.
 	Plan   Plan   `json:"plan"`
 	Search Search `json:"search"`
 	// Arguments are the flags of the command, so that it can be continued with the
@@ -23,213 +22,113 @@ type Capacity struct {
 	// they may contain passwords.
 	Arguments []string `json:"arguments,omitempty"`
 	// Down lists the nodes that were stopped before the measurements began.
-	Down        []string      `json:"down,omitempty"`
-	Points      []Point       `json:"points"`
-	Paths       []Answer      `json:"paths"`
-	Sensitivity []Sensitivity `json:"sensitivity"`
+	Down   []string `json:"down,omitempty"`
+	Points []Point  `json:"points"`
+	Limits []Limit  `json:"limits"`
+	Varied []Series `json:"varied"`
 }
 
-// Search describes the search for the highest rate at which each path meets each
-// SLO.
-type Search struct {
-	SLOs []SLO `json:"slos"` // empty if nothing was searched for
-	// FromPerS is the rate of the first step. The search doubles it until a step
-	// fails, or halves it if the first step fails. It tries no rate above ToPerS or
-	// below LeastPerS.
-	FromPerS       float64 `json:"from_per_s"`
-	ToPerS         float64 `json:"to_per_s"`
-	LeastPerS      float64 `json:"least_per_s"`
-	PrecisionRatio float64 `json:"precision_ratio"` // how far the first failing rate may be above the highest passing one
-	Runs           int     `json:"runs"`            // for each of the two steps at the boundary
-	StepNS         int64   `json:"step_ns"`         // minimum length of a step; it is longer if the percentile needs more samples
-	Varied         []Vary  `json:"varied"`          // the round trips that were varied for the sensitivity
-}
-
-// The round trips that a sweep can vary, named like the flags that set them.
-const (
-	ReplicaRTT = "replica-rtt"
-	ClientRTT  = "client-rtt"
-)
-
-// Vary is one round trip and the values it was set to.
-type Vary struct {
-	Name   string   `json:"name"`   // ReplicaRTT or ClientRTT
-	Values []string `json:"values"` // as the user wrote them
-}
-
-// Value is a round trip's value at a point.
-type Value struct {
-	Name   string  `json:"name"`
-	Text   string  `json:"value"`  // as the user wrote it
-	Number float64 `json:"number"` // nanoseconds
-}
-
-// Point is one path at one rate under one set of conditions, with all its runs.
-// Run.Index is unique among all points of a path, because they share an interval
-// log.
-type Point struct {
-	Path
-	RatePerS float64 `json:"rate_per_s"` // the offered rate
-	// DurationNS is the measured window of each run.
-	DurationNS int64 `json:"duration_ns"`
-	// Varied is the round trip that was varied, or nil.
-	Varied *Value `json:"varied,omitempty"`
-	// Blocks has the block of each run, in the order of Runs. Runs in the same
-	// block are compared with each other. A negative number means that the run is
-	// in no block.
-	Blocks []int `json:"blocks,omitempty"`
-}
-
-// Same tells whether the other point has the same path, rate and conditions.
-func (p Point) Same(o Point) bool {
-	return p.Label() == o.Label() && p.RatePerS == o.RatePerS &&
-		(p.Varied == nil) == (o.Varied == nil) && (p.Varied == nil || *p.Varied == *o.Varied)
-}
-
-// InBlock returns how many runs of the point are in a block, and whether at least
-// one of them is not invalid.
-func (p Point) InBlock(block int) (runs int, counts bool) {
-	for i, run := range p.Runs {
-		if i < len(p.Blocks) && p.Blocks[i] == block {
-			runs++
-			counts = counts || run.Verdict != Invalid
+// Count returns the number of runs.
+func (c *Capacity) Count() (n int) {
+	for _, p := range c.Points {
+		n += len(p.Probes) + len(p.Runs)
+	}
+	for _, s := range c.Varied {
+		for _, p := range s.Paths {
+			n += len(p.Runs)
 		}
 	}
-	return runs, counts
+	return n
 }
 
-// IsStep tells whether the point is a step of the search, which varies no round
-// trip.
-func (p Point) IsStep() bool { return p.Varied == nil }
+// Search holds the settings of the search for the limits.
+type Search struct {
+	SLOs     []SLO   `json:"slos"`       // empty if there was no search
+	FromPerS float64 `json:"from_per_s"` // the first rate
+	MinPerS  float64 `json:"min_per_s"`
+	MaxPerS  float64 `json:"max_per_s"`
+	StepNS   int64   `json:"step_ns"` // minimum length of a run that confirms a rate
+	Repeat   int     `json:"repeat"`  // such runs at each end of a range
+}
 
-// Limit says what stopped the search at a rate.
-type Limit string
+// Point is one path at one rate. Its Runs are the long ones, which confirm.
+type Point struct {
+	Path
+	Probes []Run `json:"probes"` // short runs, which only steer the search
+}
 
+// Limit is the range of rates within which a path stops meeting an SLO. With
+// EffectNone it is the limit of the lock alone, with EffectCharge that of the job.
+type Limit struct {
+	Path    string            `json:"path"`
+	Options map[string]string `json:"options"`
+	Effect  Effect            `json:"effect"`
+	Network
+	SLO SLO `json:"slo"`
+	// LowPerS is the highest rate up to which every step passed; nil if there is none.
+	LowPerS *float64 `json:"low_per_s"`
+	// HighPerS is the lowest rate at which every run failed; nil if there is none.
+	HighPerS   *float64   `json:"high_per_s"`
+	Bottleneck Bottleneck `json:"bottleneck,omitempty"` // at HighPerS
+	// Confirmed is set if both ends have Search.Repeat long runs.
+	Confirmed bool   `json:"confirmed"`
+	Steps     []Step `json:"steps"` // ordered by rate
+}
+
+// Label returns the name of the path with its options and added RTTs.
+func (l Limit) Label() string { return l.Name() + l.suffix() }
+
+// Name returns the name of the path with its options.
+func (l Limit) Name() string { return Path{Path: l.Path, Options: l.Options}.Name() }
+
+// Bottleneck is what kept a path from meeting its SLO at a rate.
+type Bottleneck string
+
+// The bottlenecks.
 const (
-	// LimitSystem: at the next higher step, the system missed the SLO or did not
-	// keep up.
-	LimitSystem Limit = "system"
-	// LimitInstrument: the driver could not produce the next higher rate. The
-	// system's limit is higher, but unknown.
-	LimitInstrument Limit = "instrument"
-	// LimitNone: even the highest rate that was tried passed.
-	LimitNone Limit = "none found"
+	BottleneckDriver    Bottleneck = "driver" // the servers' own limit is unknown
+	BottleneckLockCPU   Bottleneck = "lock server CPU"
+	BottleneckLedgerCPU Bottleneck = "ledger CPU"
+	BottleneckLedger    Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated
+	BottleneckPool      Bottleneck = "connection pool"
+	BottleneckErrors    Bottleneck = "errors"
+	BottleneckLatency   Bottleneck = "latency" // the SLO was missed with nothing known to be saturated
 )
-
-// Answer is the result of the search for one path and one SLO.
-type Answer struct {
-	Path         string            `json:"path"`
-	Options      map[string]string `json:"options"`
-	ReplicaRTTNS int64             `json:"replica_rtt_ns"`
-	ClientRTTNS  int64             `json:"client_rtt_ns"`
-	SLO          SLO               `json:"slo"`
-	// MaxRatePerS is the highest rate that passed, below the first that did not. It
-	// is nil if no rate met the SLO, or if nothing was measured yet.
-	MaxRatePerS *float64 `json:"max_rate_per_s"`
-	// FirstFailingPerS is the lowest rate that failed or, with LimitInstrument,
-	// that the driver could not produce. It is nil with LimitNone.
-	FirstFailingPerS *float64 `json:"first_failing_rate_per_s"`
-	Limit            Limit    `json:"limit"`
-	Reason           string   `json:"reason"` // why the first failing step did not pass
-	// Confirmed tells whether both steps at the boundary have as many runs as
-	// requested. If not, the rates may still change.
-	Confirmed bool `json:"confirmed"`
-	// KneeRatePerS is the knee (see KneeDefinition), or nil if the measured rates
-	// show none.
-	KneeRatePerS *float64 `json:"knee_rate_per_s"`
-	Steps        []Step   `json:"steps"` // ordered by rate
-}
-
-// KneeDefinition says what KneeRatePerS is.
-const KneeDefinition = "the knee is the rate with the greatest power, rate over the SLO's percentile of the response (Kleinrock 1979), " +
-	"among the steps that were driven, where a higher one has less"
 
 // StepOutcome is the result of a step.
 type StepOutcome string
 
 // The outcomes of a step.
 const (
-	StepPassed     StepOutcome = "passed"
-	StepFailed     StepOutcome = "failed"
-	StepInstrument StepOutcome = "instrument" // the driver could not produce the rate
-	StepUndecided  StepOutcome = "undecided"  // runs were disturbed, and there are too few good ones yet
+	StepPassed StepOutcome = "passed"
+	StepMixed  StepOutcome = "mixed" // some long runs passed and some failed
+	StepFailed StepOutcome = "failed"
 )
 
-// Step is one rate of one path, compared with one SLO.
+// Step is a Point judged by one SLO: by its long runs, or by its best probe if it has
+// none.
 type Step struct {
-	RatePerS     float64 `json:"rate_per_s"`
-	AchievedPerS float64 `json:"achieved_per_s"` // median over the runs that count
-	Runs         int     `json:"runs"`           // number of runs that count
-	Invalid      int     `json:"invalid_runs"`
-	// ValueNS is the median of the SLO's percentile over the runs. UpperNS is its
-	// upper bound, which is compared with the SLO. With enough runs it is the end
-	// of the median's interval, otherwise the median of the runs' own upper bounds
-	// (Run.UpperNS). Either is nil if it is unknown, because runs were saturated or
-	// too short.
-	ValueNS *int64      `json:"value_ns"`
-	UpperNS *int64      `json:"upper_ns"`
-	Outcome StepOutcome `json:"outcome"`
-	Reason  string      `json:"reason,omitempty"`
+	RatePerS float64 `json:"rate_per_s"`
+	Probes   int     `json:"probes"`
+	Runs     int     `json:"runs"`
+	// ValueNS is the SLO's percentile in the slowest of the runs that were judged; nil
+	// with too few samples.
+	ValueNS    *int64      `json:"value_ns"`
+	Outcome    StepOutcome `json:"outcome"`
+	Reason     string      `json:"reason,omitempty"` // why a run failed
+	Bottleneck Bottleneck  `json:"bottleneck,omitempty"`
 }
 
-// Sensitivity says how one percentile of one path depends on one round trip.
-type Sensitivity struct {
-	Name       string            `json:"name"` // of the round trip
-	Path       string            `json:"path"`
-	Options    map[string]string `json:"options"`
-	Span       SpanName          `json:"span"`
-	Percentile Percentile        `json:"percentile"`
-	RatePerS   float64           `json:"rate_per_s"`
-	// Of says what the line goes through: cost, which is the difference from setnx
-	// in the same blocks, or level, which is the path's own time.
-	Of     string           `json:"of"`
-	Values []SensitivityAt  `json:"values"` // ordered by number
-	Line   *SensitivityLine `json:"line,omitempty"`
+// Series compares the paths at several RTTs of one hop.
+type Series struct {
+	Hop   Hop    `json:"hop"`
+	Paths []Path `json:"paths"` // ordered by RTT
 }
 
-// SensitivityAt is the result for one value of the round trip.
-type SensitivityAt struct {
-	Value
-	Level Level  `json:"level"`
-	Cost  *Cost  `json:"cost,omitempty"`  // compared with setnx at the same distance; nil for setnx itself
-	Doubt string `json:"doubt,omitempty"` // why the runs may be wrong, such as saturated
+// Span returns the metric that the hop affects first.
+func (s Series) Span() SpanName {
+	if s.Hop == LedgerRTT {
+		return SpanJob
+	}
+	return SpanAcquire
 }
-
-// SensitivityLine is a straight line through the values: y = InterceptNS + Slope ×
-// the round trip. It is fitted by least squares in each block. The numbers are
-// medians over the blocks, with the same kind of interval as a Level.
-type SensitivityLine struct {
-	N             int      `json:"n"`     // blocks
-	Slope         float64  `json:"slope"` // ns per ns of the round trip
-	SlopeLow      *float64 `json:"slope_low"`
-	SlopeHigh     *float64 `json:"slope_high"`
-	InterceptNS   float64  `json:"intercept_ns"`
-	InterceptLow  *float64 `json:"intercept_low_ns"`
-	InterceptHigh *float64 `json:"intercept_high_ns"`
-	Confidence    float64  `json:"confidence"` // 0 to 1; 0 if there are too few blocks
-	// R2Ratio is the share of the values' variance that the line explains. WorstNS
-	// is the largest distance of a value's median from the line.
-	R2Ratio  float64 `json:"r2_ratio"`
-	WorstNS  float64 `json:"worst_ns"`
-	Expected string  `json:"expected"` // the expected slope, and the reason for it
-}
-
-// If the instrument was at fault in a run, the run is repeated. The search gives up
-// on a step, as one that the driver cannot produce, in two cases: none of
-// InstrumentTries runs counts, or after Tries runs fewer than half of the requested
-// runs count.
-const (
-	InstrumentTries = 6
-	triesForEach    = 3
-)
-
-// Tries is the maximum number of runs of a step, including invalid ones.
-func (s Search) Tries() int { return max(InstrumentTries, triesForEach*s.Runs) }
-
-// Label is the name of the path, with its options and distance.
-func (a Answer) Label() string {
-	return Path{Path: a.Path, Options: a.Options, ReplicaRTTNS: a.ReplicaRTTNS, ClientRTTNS: a.ClientRTTNS}.Label()
-}
-
-// Label names the path.
-func (s Sensitivity) Label() string { return Path{Path: s.Path, Options: s.Options}.Name() }

@@ -52,7 +52,7 @@ type Doctor struct {
 
 	// What Go's runtime did while the driver ran at 1000/s.
 	GCCycles          int64 `json:"gc_cycles"`
-	GCPauseMaxNS      int64 `json:"gc_pause_max_ns"`
+	GCStallMaxNS      int64 `json:"gc_pause_max_ns"`
 	SchedLatencyP99NS int64 `json:"sched_latency_p99_ns"`
 }
 

@@ -8,10 +8,9 @@ import (
 
 // Path is one path with its runs and results.
 type Path struct {
-	Path         string            `json:"path"`
-	Options      map[string]string `json:"options"`
-	ReplicaRTTNS int64             `json:"replica_rtt_ns"` // added between primary and replicas
-	ClientRTTNS  int64             `json:"client_rtt_ns"`  // added between the client and Redis
+	Path    string            `json:"path"`
+	Options map[string]string `json:"options"`
+	Conditions
 	// Floor marks null and ping. They take no lock and have no cost.
 	Floor bool `json:"floor"`
 	// Kind says what makes the path safe, if anything does. Figures and tables
@@ -20,11 +19,15 @@ type Path struct {
 	// Durability says which servers have the lock when the acquire returns, and how
 	// the ledger commits. It is nil for the floors and in older records.
 	Durability *Durability `json:"durability,omitempty"`
-	Runs       []Run       `json:"runs"`
-	// Summary is the median over the runs, for each span and percentile.
-	Summary map[SpanName]map[Percentile]Level `json:"summary"`
-	// Cost is the difference from setnx in the same blocks. setnx itself and the
-	// floors have none.
+	// Solo is one long slice of the path alone, before the rounds. It shows whether
+	// the path sustains the rate, and what it uses of the servers. It is in no
+	// percentile. It is nil for the control, in sweeps and with several drivers.
+	Solo *Run  `json:"solo,omitempty"`
+	Runs []Run `json:"runs"` // one for each round
+	// Summary has the percentiles of all operations, for each of PooledSpans.
+	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
+	// Cost has the differences from the baseline, for acquire and job. It lacks those
+	// for which either side is only a lower bound.
 	Cost map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
 }
 
@@ -48,9 +51,9 @@ func (k Kind) Title() string {
 	case KindFloor:
 		return "floor"
 	case KindOneServer:
-		return "one server's word"
+		return "acknowledged by one server"
 	case KindServers:
-		return "granted by several servers"
+		return "acknowledged by several servers"
 	case KindDownstream:
 		return "checked by the ledger"
 	}
@@ -88,45 +91,54 @@ func (d *Durability) Text() string {
 // Baseline is the path that all costs are compared with.
 const Baseline = "setnx"
 
-const (
-	// NullPath takes no lock, so it has no response time to compare a delay with.
-	NullPath = "null"
-	// control takes the same lock as the baseline.
-	control = "idempotent"
-)
+// NullPath takes no lock, so it has no latency to compare a delay with.
+const NullPath = "null"
 
 // lockless are the paths that take no lock. They rely on the ledger alone.
 var lockless = map[string]bool{"optimistic": true, "row-lock": true}
 
-// replicated are the paths whose acquire waits for a replica, so it includes the
-// round trip to it.
-var replicated = map[string]bool{"setnx-wait": true, "combined": true, "waitaof": true, "redisson": true}
+// replicaRoundTrips is how often a job waits for a replica. Redisson sends WAIT when
+// it locks and when it unlocks.
+var replicaRoundTrips = map[string]int{"setnx-wait": 1, "combined": 1, "waitaof": 1, "redisson": 2}
 
 // IsBaseline tells whether costs are compared with this path: setnx without
 // options.
 func (p Path) IsBaseline() bool { return p.Path == Baseline && len(p.Options) == 0 }
 
-// IsControl tells whether the path takes the same lock as setnx. Its cost shows the
-// noise.
-func (p Path) IsControl() bool { return p.Path == control && len(p.Options) == 0 }
+// IsClient reports whether the path locks with a library in another process, so that
+// its latencies include IPC overhead. The path must be summarized.
+func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
+
+// Measures reports whether a span means anything for the path: acquire needs a lock,
+// and job needs a ledger.
+func (p Path) Measures(span SpanName) bool {
+	switch span {
+	case SpanAcquire, SpanAcquireIntended:
+		return !p.Lockless()
+	case SpanJob, SpanJobIntended, SpanEffect:
+		return p.Effect == EffectCharge
+	}
+	return true
+}
 
 // Lockless tells whether the path takes no lock, so that its acquire does nothing.
 // It is false for the floors.
 func (p Path) Lockless() bool { return lockless[p.Path] }
 
-// Replicated tells whether the path waits for replicas.
-func (p Path) Replicated() bool { return replicated[p.Path] }
+// Replicated reports whether the path waits for replicas.
+func (p Path) Replicated() bool { return p.ReplicaRoundTrips() > 0 }
 
-// Label returns the path's name with its options, sorted, and its distance if it
-// has one: setnx-wait:round-trips=2@1ms.
-func (p Path) Label() string {
-	return p.Name() + p.Distance().String()
-}
+// ReplicaRoundTrips returns how often one job waits for a replica.
+func (p Path) ReplicaRoundTrips() int { return replicaRoundTrips[p.Path] }
 
-// FileName is the name of the path's interval log. All distances share one log.
-func (p Path) FileName() string { return LogName(p.Name()) }
+// Label returns the path's name with its options and added RTTs, such as
+// setnx-wait:round-trips=2@replica=1ms.
+func (p Path) Label() string { return p.Name() + p.suffix() }
 
-// Name returns the path's name with its options, without the distance.
+// FileName is the name of the path's interval log. All conditions share one log.
+func (p Path) FileName() string { return safeName(p.Name()) + LogExtension }
+
+// Name returns the path's name with its options, without the network.
 func (p Path) Name() string {
 	parts := []string{p.Path}
 	keys := make([]string, 0, len(p.Options))
@@ -142,13 +154,6 @@ func (p Path) Name() string {
 
 // LogExtension is the file extension of interval logs.
 const LogExtension = ".hlog"
-
-// LogName returns the file name of the interval log for a label, with or without a
-// distance.
-func LogName(label string) string {
-	label, _ = splitDistance(label)
-	return safeName(label) + LogExtension
-}
 
 // safeName replaces colons with plus signs. It replaces other characters that can
 // cause trouble in a file system or a shell with underscores.

@@ -59,16 +59,6 @@ func (s Span) At(p Percentile) (ns int64, ok bool) {
 	return 0, false
 }
 
-// Upto returns the span without the percentiles above p.
-func (s Span) Upto(p Percentile) Span {
-	for _, other := range Percentiles {
-		if other.Quantile() > p.Quantile() {
-			*s.field(other) = nil
-		}
-	}
-	return s
-}
-
 // Highest returns the highest percentile that the span has, and its value in
 // nanoseconds. ok is false if it has none.
 func (s Span) Highest() (p Percentile, ns int64, ok bool) {

@@ -4,11 +4,14 @@
 // every table can be made again from the folder alone.
 package results
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v2"
+const Schema = "lockcost/run/v3"
 
 // Record is the content of run.json: the record of one `lockcost run`. All times
 // are in nanoseconds.
@@ -45,33 +48,30 @@ const (
 
 // Plan is what the user asked for, with the defaults filled in.
 type Plan struct {
-	Paths      []string `json:"paths"` // as the user named them, floors first
-	Effect     Effect   `json:"effect"`
-	RatePerS   float64  `json:"rate_per_s"`
-	DurationNS int64    `json:"duration_ns"` // measured window of one run
-	WarmupNS   int64    `json:"warmup_ns"`   // before the window, and not part of it
-	Runs       int      `json:"runs"`        // of each path; every block has one
-	// ChargeEvery is how many locks are taken for each order that is charged. It is
-	// above 1 if the ledger cannot keep up with the rate of the locks.
-	ChargeEvery      int     `json:"charge_every,omitempty"`
-	Arrivals         string  `json:"arrivals"` // constant or poisson
-	Workers          int     `json:"workers"`  // maximum number of operations in flight
-	OpTimeoutNS      int64   `json:"op_timeout_ns"`
-	Seed             uint64  `json:"seed"`
-	TTLNS            int64   `json:"ttl_ns"`
-	HoldNS           int64   `json:"hold_ns"`
-	Keys             int     `json:"keys"`   // 0: a new key for each operation
-	Orders           int     `json:"orders"` // number of hot orders, each with its own key, that operations use in turn; 0: a new order for each operation
-	AcquireTimeoutNS int64   `json:"acquire_timeout_ns"`
-	WaitReplicas     int     `json:"wait_replicas"`
-	WaitTimeoutNS    int64   `json:"wait_timeout_ns"`
-	ReplicaRTTNS     []int64 `json:"replica_rtt_ns"` // each path that depends on it was run at each value
-	ClientRTTNS      []int64 `json:"client_rtt_ns"`
-	RTTJitterNS      int64   `json:"rtt_jitter_ns"`
-	Env              string  `json:"env"`
-	Replicas         int     `json:"replicas"`
-	Sentinels        int     `json:"sentinels"`
-	Durability       string  `json:"durability"` // relaxed or strict; "": the servers' own defaults
+	Paths            []string  `json:"paths"` // as the user named them, floors first
+	Effect           Effect    `json:"effect"`
+	RatePerS         float64   `json:"rate_per_s"`
+	DurationNS       int64     `json:"duration_ns"` // measured time of each path in a round
+	WarmupNS         int64     `json:"warmup_ns"`   // before the window, and not part of it
+	SliceNS          int64     `json:"slice_ns"`    // shortest turn of a path within a round
+	Rounds           int       `json:"rounds"`      // on each network
+	Arrivals         string    `json:"arrivals"`    // constant or poisson
+	Workers          int       `json:"workers"`     // maximum number of operations in flight
+	OpTimeoutNS      int64     `json:"op_timeout_ns"`
+	Seed             uint64    `json:"seed"`
+	TTLNS            int64     `json:"ttl_ns"`
+	HoldNS           int64     `json:"hold_ns"`
+	Keys             int       `json:"keys"`   // 0: a new key for each operation
+	Orders           int       `json:"orders"` // number of hot orders, each with its own key, drawn at random; 0: a new order for each operation
+	AcquireTimeoutNS int64     `json:"acquire_timeout_ns"`
+	WaitReplicas     int       `json:"wait_replicas"`
+	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
+	Networks         []Network `json:"networks"`
+	RTTJitterNS      int64     `json:"rtt_jitter_ns"`
+	Env              string    `json:"env"`
+	Replicas         int       `json:"replicas"`
+	Sentinels        int       `json:"sentinels"`
+	Durability       string    `json:"durability"` // relaxed or strict; "": the servers' own defaults
 	// Shard and Shards are set if several drivers made the load together: this
 	// record is from driver number Shard of Shards. Shard is 0 in a merged record.
 	// RatePerS is the rate of all drivers together. All drivers begin the warm-up
@@ -84,9 +84,6 @@ type Plan struct {
 	// NotRun lists paths of `--paths all` that could not be run, each with the
 	// reason.
 	NotRun []string `json:"not_run,omitempty"`
-	// Blocks has the order of the runs: for each block a shuffled list of path
-	// labels.
-	Blocks [][]string `json:"blocks"`
 }
 
 // Environment describes the machine and the servers.
@@ -106,7 +103,7 @@ type Environment struct {
 	Servers     []Server  `json:"servers"`
 	// SyncCommitNS is how much longer a commit in the ledger takes if it waits for
 	// the disk, by the median. It is 0 if every commit waited anyway, or if it was
-	// not measured. See analysis.SyncTime.
+	// not measured. It is never added to a latency.
 	SyncCommitNS int64    `json:"sync_commit_ns,omitempty"`
 	Notes        []string `json:"notes,omitempty"` // limits that the reader of the numbers must know
 }
@@ -130,4 +127,24 @@ type Server struct {
 	Version  string            `json:"version"`
 	Address  string            `json:"address"` // never with a password
 	Settings map[string]string `json:"settings"`
+}
+
+// Reports reports whether p is the entry that answers for a span. If the job had to
+// run at a lower rate, a path has two entries on a network, and the acquire is
+// reported by the one at the full rate.
+func (r *Record) Reports(p Path, span SpanName) bool {
+	if !p.Measures(span) {
+		return false
+	}
+	return span != SpanAcquire || !slices.ContainsFunc(r.Paths, func(other Path) bool {
+		return other.RatePerS > p.RatePerS && other.Label() == p.Label()
+	})
+}
+
+// Title returns "whole job" or "lock alone".
+func (e Effect) Title() string {
+	if e == EffectCharge {
+		return "whole job"
+	}
+	return "lock alone"
 }

@@ -12,21 +12,24 @@ type Verdict string
 const (
 	Valid     Verdict = "valid"
 	Saturated Verdict = "saturated" // the system did not keep up
+	Failing   Verdict = "failing"   // over 1 % of the operations failed, or lacked an acknowledgement
 	Invalid   Verdict = "invalid"   // the instrument was at fault
 )
 
-// Run is one run of a path for the planned duration, with new keys and new
-// connections.
+// Run is one path's part of a round: all its slices, on new keys and new connections.
 //
 //	Offered   = Completed + Expired
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
 type Run struct {
-	Index        int               `json:"index"` // number of the block, from 0
+	Round        int               `json:"round"`       // from 0
+	Interleaved  int               `json:"interleaved"` // number of paths that took turns on the schedule; 1 for a long slice
 	StartedAt    time.Time         `json:"started_at"`
 	Interrupted  bool              `json:"interrupted"`
+	Aborted      string            `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Verdict      Verdict           `json:"verdict"`
 	Reasons      []string          `json:"reasons"`
-	Warnings     []string          `json:"warnings,omitempty"` // such as drift or missing pinning; they do not affect the verdict
+	Warnings     []string          `json:"warnings,omitempty"`  // such as drift or missing pinning; they do not affect the verdict
+	Failovers    []string          `json:"failovers,omitempty"` // each change of the primary, in words
 	Offered      int64             `json:"offered"`
 	Completed    int64             `json:"completed"`
 	Expired      int64             `json:"expired"` // not started within the operation timeout
@@ -37,22 +40,21 @@ type Run struct {
 	AchievedPerS float64           `json:"achieved_per_s"` // operations that completed inside the window, divided by its length
 	Spans        map[SpanName]Span `json:"spans"`
 	Instrument   Instrument        `json:"instrument"`
-	// The measured round trips, if a link was used. LinkFault says that some
-	// traffic bypassed its link, which makes the run invalid.
-	ReplicaTrip *Trip  `json:"replica_trip,omitempty"`
-	ClientTrip  *Trip  `json:"client_trip,omitempty"`
-	LinkFault   string `json:"link_fault,omitempty"`
-	// Resources is what each server and the driver used, by name.
+	// The measured RTTs, if a proxy was used. ProxyFault says that some
+	// traffic bypassed its proxy, which makes the run invalid.
+	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`
+	ClientRTT  *MeasuredRTT `json:"client_rtt,omitempty"`
+	ProxyFault string       `json:"proxy_fault,omitempty"`
+	// Resources is what each server and the driver used, by name. It is nil for
+	// interleaved runs, as are Connections and LedgerRoundTrips.
 	Resources map[string]Resources `json:"resources,omitempty"`
 	// Connections is how many connections were in use, by pool: LockPool,
 	// LedgerPool.
 	Connections map[string]Connections `json:"connections,omitempty"`
-	// UpperNS has upper bounds of percentiles, by span. Each is the upper end of
-	// the two-sided 95 % interval from the run's own samples
-	// (analysis.UpperBounds). It is nil if it was not computed.
-	UpperNS  map[SpanName]map[Percentile]int64 `json:"upper_ns,omitempty"`
-	Renewals *Renewals                         `json:"renewals,omitempty"` // by a watchdog; warm-up included
-	Clock    *Clock                            `json:"clock,omitempty"`    // only with several drivers
+	// LedgerRoundTrips is the mean number of requests to the ledger, counted by the client.
+	LedgerRoundTrips *float64  `json:"ledger_round_trips_per_op,omitempty"`
+	Renewals         *Renewals `json:"renewals,omitempty"` // by a watchdog; warm-up included
+	Clock            *Clock    `json:"clock,omitempty"`    // only with several drivers
 }
 
 // Renewals counts how often the locks of a run were renewed.
@@ -66,32 +68,39 @@ type Renewals struct {
 // SpanName names a measured part of an operation.
 type SpanName string
 
-// The spans. Acquire and total are response times: they count from the start of the
-// operation, or from its due time if it had to wait for a worker.
+// The spans. Acquire and job count from the start of the
+// operation, or from its intended start time if it had to wait for a worker.
 const (
 	SpanAcquire        SpanName = "acquire"
 	SpanAcquireService SpanName = "acquire_service" // the same from the start of the operation
 	SpanWait           SpanName = "wait"            // part of acquire_service: WAIT alone, if it has its own round trip
 	SpanEffect         SpanName = "effect"
 	SpanRelease        SpanName = "release"
-	SpanTotal          SpanName = "total"
+	SpanJob            SpanName = "job"
 	SpanLag            SpanName = "lag"       // all operations: the delay that the driver caused
 	SpanQueueing       SpanName = "queueing"  // operations that started late because all workers were busy: the delay that the system caused
 	SpanPoolWait       SpanName = "pool_wait" // all operations: waiting for a client connection
 	SpanRefused        SpanName = "refused"   // response time of operations that found the lock held, or whose lock was not replicated
 	SpanFailed         SpanName = "failed"    // response time of operations that ended with an error
-	SpanSetAside       SpanName = "set_aside" // response time of operations that started in a burst, after the driver had stood still
+	SpanExcluded       SpanName = "excluded"  // response time of operations that started in a burst, after a driver stall
+	// Acquire and job from the intended start time, with nothing excluded, as wrk2
+	// measures them. They include the driver's own lag and stalls.
+	SpanAcquireIntended SpanName = "acquire_intended"
+	SpanJobIntended     SpanName = "job_intended"
+
 	// Only for lock clients in other languages.
 	SpanClientCall  SpanName = "client_call"  // part of acquire_service: the library's own call
-	SpanClientWay   SpanName = "client_way"   // to the client's process and back
+	SpanClientIPC   SpanName = "client_ipc"   // to the client's process and back
 	SpanClientPlain SpanName = "client_plain" // a plain write through the library's connection, without a lock
 )
 
-// SpanNames lists the spans in the order of the tables.
-var SpanNames = []SpanName{
-	SpanAcquire, SpanAcquireService, SpanWait, SpanEffect, SpanRelease, SpanTotal,
-	SpanLag, SpanQueueing, SpanPoolWait, SpanRefused, SpanFailed, SpanSetAside,
-	SpanClientCall, SpanClientWay, SpanClientPlain,
+// Metrics are the spans that paths are compared by.
+var Metrics = []SpanName{SpanAcquire, SpanJob}
+
+// PooledSpans are the spans that Path.Summary has.
+var PooledSpans = []SpanName{
+	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait, SpanRefused,
+	SpanClientCall, SpanClientIPC, SpanClientPlain,
 }
 
 // Span has the distribution of one span in one run, in nanoseconds. Minimum and
@@ -107,6 +116,28 @@ type Span struct {
 	P999NS *int64 `json:"p99_9_ns"`
 	MaxNS  int64  `json:"max_ns"`
 	Bounds
+
+	// Histogram has the samples in HdrHistogram's compressed V2 encoding, so that runs
+	// can be merged. ShortestHistogram has them without the driver stalls that they
+	// overlapped, if there were any. Both are set only for PooledSpans.
+	Histogram         string `json:"histogram,omitempty"`
+	ShortestHistogram string `json:"shortest_histogram,omitempty"`
+	// Stalls lists the longest server stalls, at most MaxStalls, for acquire and job.
+	Stalls []Stall `json:"stalls,omitempty"`
+}
+
+// Stall is the slowest of a cluster of slow operations that overlapped in time.
+type Stall struct {
+	StartNS   int64 `json:"start_ns"`   // since Run.StartedAt
+	LatencyNS int64 `json:"latency_ns"` // without driver stalls
+}
+
+// MaxStalls limits Span.Stalls.
+const MaxStalls = 16
+
+// Overlaps reports whether both operations were in flight at the same time.
+func (s Stall) Overlaps(o Stall) bool {
+	return s.StartNS < o.StartNS+o.LatencyNS && o.StartNS < s.StartNS+s.LatencyNS
 }
 
 // Bounds says how exact the percentiles of a span are.
@@ -151,42 +182,15 @@ type Level struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 }
 
-// Cost compares a path's percentile with that of setnx, block by block. It has the
-// median of the ratios and of the differences, with the same kind of interval as
-// Level.
-type Cost struct {
-	N           int      `json:"n"` // number of blocks
-	Ratio       float64  `json:"ratio"`
-	RatioLow    *float64 `json:"ratio_low"`
-	RatioHigh   *float64 `json:"ratio_high"`
-	DeltaNS     int64    `json:"delta_ns"`
-	DeltaLowNS  *int64   `json:"delta_low_ns"`
-	DeltaHighNS *int64   `json:"delta_high_ns"`
-	Confidence  float64  `json:"confidence"`
-	// Bound is set if the slowest operations are missing from one side. It says
-	// which kind of bound the numbers then are.
-	Bound Bound `json:"bound,omitempty"`
-}
-
-// Bound says whether the true value is higher or lower than a number.
-type Bound string
-
-// The bounds. If the slowest operations of both paths are missing, the cost is
-// unknown.
-const (
-	BoundLower   Bound = "lower"
-	BoundUpper   Bound = "upper"
-	BoundUnknown Bound = "unknown"
-)
-
-// Instrument is what the driver measured about itself during one run.
+// Instrument is what the driver measured about itself during one run. Queued,
+// LateByDriver, Excluded and Overflow are of the path; the rest is of the whole schedule.
 type Instrument struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
 	WorkersStarted   int     `json:"workers_started"`     // the driver starts a worker only when it needs one
 	WorkersBusyMax   int     `json:"workers_busy_max"`    // highest number of operations in flight
 	Queued           int64   `json:"queued"`              // operations that waited because all workers were busy
 	LateByDriver     int64   `json:"late_by_driver"`      // operations that started late for any other reason
-	SetAside         int64   `json:"set_aside"`           // operations that started in a burst after the driver had stood still; they are in no percentile
+	Excluded         int64   `json:"excluded"`            // operations that started in a burst after a driver stall; they are in no percentile
 	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
 	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // operations in flight when the window ended, including those that were due but had not started
 	LateAtEnd        int64   `json:"late_at_end"`         // of these, operations that only the driver kept from starting
@@ -194,8 +198,8 @@ type Instrument struct {
 	LedgerPoolSize   int     `json:"ledger_pool_size"`    // connections to the ledger
 	PoolWaitNS       int64   `json:"pool_wait_ns"`        // time that all operations together waited for a connection of the lock client
 	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // the same for connections to the ledger
-	Pauses           int64   `json:"pauses"`              // how often the driver stood still
-	PauseMaxNS       int64   `json:"pause_max_ns"`
+	Stalls           int64   `json:"driver_stalls"`
+	StallMaxNS       int64   `json:"driver_stall_max_ns"`
 	Polled           bool    `json:"polled"`         // the driver never slept: it polled its network and its clock
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // of the driver's CPUs, 0 to 1; without the time for polling
 	CPUNS            int64   `json:"cpu_ns"`         // the same as CPU time in the window
@@ -203,7 +207,7 @@ type Instrument struct {
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
 	SchedP99NS       int64   `json:"sched_latency_p99_ns"`
 	GCCycles         int64   `json:"gc_cycles"`
-	GCPauseMaxNS     int64   `json:"gc_pause_max_ns"`
+	GCStallMaxNS     int64   `json:"gc_pause_max_ns"`
 	GCPauseTotalNS   int64   `json:"gc_pause_total_ns"`
 }
 
@@ -223,39 +227,13 @@ func (r Run) Failed() (n int64) {
 	return n
 }
 
-// Shown tells whether the runs show a difference: the interval does not contain 0,
-// and the slowest operations are not missing from both sides.
-func (c Cost) Shown() bool {
-	return c.DeltaLowNS != nil && c.DeltaHighNS != nil && c.Bound != BoundUnknown && (*c.DeltaLowNS > 0 || *c.DeltaHighNS < 0)
-}
-
-// Confident tells whether the interval has a confidence of at least 95 %. That takes
-// 6 blocks.
-func (c Cost) Confident() bool { return c.Confidence >= 0.95 }
-
-// Unfinished tells whether the run stopped before everything was measured.
-func (r *Record) Unfinished() bool {
-	return r.Interrupted || r.Count() < r.Plan.Runs*len(r.Paths)
-}
-
-// BaselineOf returns the path to compare p's cost with: setnx at the same distance
-// from the client. The distance of the replica does not affect setnx.
-func (r *Record) BaselineOf(p Path) (base Path, found bool) {
-	for _, other := range r.Paths {
-		if other.IsBaseline() && other.ClientRTTNS == p.ClientRTTNS {
-			return other, true
-		}
-	}
-	return Path{}, false
-}
-
-// Usable returns the runs whose numbers count: valid or saturated, and not
+// Usable returns the runs whose numbers count: neither invalid nor
 // interrupted. If all of those were interrupted, it returns them anyway.
 func (p Path) Usable() []Run {
 	var whole, short []Run
 	for _, run := range p.Runs {
 		switch {
-		case run.Verdict != Valid && run.Verdict != Saturated:
+		case run.Verdict == Invalid:
 		case run.Interrupted:
 			short = append(short, run)
 		default:
@@ -283,9 +261,3 @@ func (r Run) Censored() int64 {
 // IsTimeout tells whether a kind of error is a timeout: redis-timeout,
 // ledger-timeout or pool-timeout.
 func IsTimeout(kind string) bool { return strings.HasSuffix(kind, "timeout") }
-
-// Warnings with these prefixes are also written on the figures of the run.
-const (
-	WarnFailover   = "failover: "
-	WarnUnfinished = "unfinished: "
-)

@@ -10,7 +10,7 @@ import (
 )
 
 // SLO is a service level objective: one percentile of one span is at most LimitNS
-// nanoseconds. People write p99=5ms for the acquire response, and total:p99=20ms
+// nanoseconds. People write p99=5ms for the acquire response, and job:p99=20ms
 // for another span. JSON has the same text.
 type SLO struct {
 	Span       SpanName
@@ -19,12 +19,9 @@ type SLO struct {
 }
 
 // sloSpans are the spans that can have an SLO.
-var sloSpans = []SpanName{SpanAcquire, SpanTotal, SpanEffect, SpanRelease}
+var sloSpans = []SpanName{SpanAcquire, SpanJob, SpanEffect, SpanRelease}
 
-// HasSLO tells whether the span can have an SLO.
-func HasSLO(span SpanName) bool { return slices.Contains(sloSpans, span) }
-
-// ParseSLO reads an SLO such as total:p99=20ms. Its error says what is wrong, and
+// ParseSLO reads an SLO such as job:p99=20ms. Its error says what is wrong, and
 // how to write one.
 func ParseSLO(text string) (SLO, error) {
 	s := SLO{Span: SpanAcquire}
@@ -34,7 +31,10 @@ func ParseSLO(text string) (SLO, error) {
 	}
 	if span, percentile, found := strings.Cut(name, ":"); found {
 		s.Span, name = SpanName(span), percentile
-		if !HasSLO(s.Span) {
+		if span == "total" { // the former name
+			s.Span = SpanJob
+		}
+		if !slices.Contains(sloSpans, s.Span) {
 			return s, fmt.Errorf("SLO %q: %q is no span: give one of %s, or none for acquire", text, span, list(sloSpans))
 		}
 	}

@@ -13,7 +13,7 @@ func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
 		"p99=5ms":           {SpanAcquire, P99, 5e6},
 		" P99.9=10ms ":      {SpanAcquire, P999, 10e6},
 		"p99_9=10ms":        {SpanAcquire, P999, 10e6},
-		"total:p50=20ms":    {SpanTotal, P50, 20e6},
+		"total:p50=20ms":    {SpanJob, P50, 20e6},
 		"acquire:p90=800us": {SpanAcquire, P90, 800e3},
 	} {
 		got, err := ParseSLO(text)

@@ -41,6 +41,7 @@ type Session struct {
 	watchdog *redis.Watchdog  // nil if no lock is renewed
 	adapter  *clients.Adapter // nil for our own code
 	kept     bool             // the adapter outlasts the session
+	ownsDB   bool
 }
 
 type connections struct {
@@ -69,13 +70,13 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.PoolSize += client.PoolSize()
 	}
 	if s.Ledger {
-		session.LedgerPoolSize = min(s.Workers, max(ledgerPool/max(s.Drivers, 1), 1))
-		if session.db, err = ledger.Open(ctx, stack.Ledger, s.Tables, session.LedgerPoolSize); err != nil {
-			return err
+		if session.db = s.DB; s.DB == nil {
+			if session.db, err = OpenLedger(ctx, stack, s); err != nil {
+				return err
+			}
+			session.ownsDB = true
 		}
-		if err := session.db.Fill(ctx); err != nil {
-			return err
-		}
+		session.LedgerPoolSize = session.db.PoolSize()
 		session.Guard = p.guarding()(session.db)
 	}
 	if p.client != nil {
@@ -93,6 +94,19 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.Locker = lock.Persist(session.Locker, s.AcquireTimeout)
 	}
 	return nil
+}
+
+// OpenLedger opens a pool to the ledger with all its connections established.
+func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
+	size := min(s.Workers, max(ledgerPool/max(s.Drivers, 1), 1))
+	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
+	if err != nil {
+		return nil, err
+	}
+	if err := db.Fill(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return db, nil
 }
 
 // connect connects to the services. config is for Redis only.
@@ -295,7 +309,7 @@ func (s *Session) Close() error {
 	for _, client := range s.services {
 		errs = append(errs, client.Close())
 	}
-	if s.db != nil {
+	if s.ownsDB {
 		errs = append(errs, s.db.Close())
 	}
 	return errors.Join(errs...)

@@ -70,6 +70,8 @@ type Settings struct {
 	// Clients keeps lock clients running between sessions and measures them; nil
 	// starts one for each session.
 	Clients *Clients `json:"-"`
+	// DB is a pool to the ledger that several sessions share; nil opens one for each.
+	DB *ledger.DB `json:"-"`
 	// Together keeps lock clients in this process's group.
 	Together bool
 }

@@ -1,12 +1,9 @@
-// Package capacity finds out how much the paths can take: the highest rate at
-// which each keeps an SLO, and how its cost grows with a round trip.
+// Package capacity finds the rate up to which each path meets an SLO, for the lock alone and
+// for the whole job, and measures how latency grows with an RTT.
 //
-// The search doubles the rate until a step fails. Then it narrows down the
-// range between the highest rate that passed and the lowest that failed. At the
-// end it measures these two again for all paths, in random order.
-//
-// The next step follows only from the record of the earlier ones. So an
-// interrupted search can continue from its folder.
+// The search brackets a limit with short probes and then confirms both ends with long runs,
+// which overrule the probes. The next step follows from the record alone, so an interrupted
+// sweep can be resumed.
 package capacity
 
 import (
@@ -21,31 +18,25 @@ import (
 )
 
 // Plan says what to find out. The embedded plan has the conditions. It also has
-// the rate, the runs and the duration for Vary.
+// the rate, the rounds and the duration for Vary.
 type Plan struct {
 	bench.Plan
 	SLOs []results.SLO // none: no search for the highest rate
-	// From is the rate of the first step. To is the highest rate to try, and
-	// Least the lowest, per second.
-	From, To, Least float64
-	// Step is the shortest measured window of a step. Steps are longer if a low
-	// rate gives too few samples for the SLOs' percentiles.
+	// From is the first rate to try, To the highest and Min the lowest, per second.
+	From, To, Min float64
+	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
+	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
-	Repeat int // runs at each of the two rates at the limit
+	Repeat int // such runs at each end of a range
 	Vary   []Variation
 	Down   []string // nodes to kill before the first measurement
 }
 
-// precision is how far the lowest failing rate may be above the highest passing
-// one, as a share of the latter.
-const precision = 0.05
-
 // DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths, SLOs
 // and what to vary.
 func DefaultPlan() Plan {
-	p := Plan{Plan: bench.DefaultPlan(), From: 500, To: 64000, Least: 10, Step: time.Second, Repeat: 6}
-	p.Warmup, p.Duration = 500*time.Millisecond, 2*time.Second
-	p.ChargeEvery = 1 // the ledger is part of the limit
+	p := Plan{Plan: bench.DefaultPlan(), From: 1000, To: 64000, Min: 10, Step: 10 * time.Second, Repeat: 2}
+	p.Warmup = 300 * time.Millisecond
 	return p
 }
 
@@ -53,11 +44,12 @@ func DefaultPlan() Plan {
 func (p Plan) Check() error {
 	lockless := func(path workloads.Path) bool { return path.Floor }
 	err := cmp.Or(
+		bench.Refuse(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
 		bench.Refuse(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to find out: give --slo, such as p99=5ms, or --vary"),
 		bench.Refuse(!(p.From >= 1 && p.From <= load.MaxRate), "--from %v: must be from 1 to %d per second", p.From, load.MaxRate),
 		bench.Refuse(!(p.To >= p.From && p.To <= load.MaxRate), "--to %v: must be from --from %v to %d per second", p.To, p.From, load.MaxRate),
-		bench.Refuse(!(p.Least >= 0.1 && p.Least <= p.From), "--least %v: must be from 0.1 to --from %v per second", p.Least, p.From),
-		bench.Refuse(p.Step < 500*time.Millisecond || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
+		bench.Refuse(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second", p.Min, p.From),
+		bench.Refuse(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.Refuse(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
 		bench.Refuse(slices.ContainsFunc(p.Paths, lockless), "--paths: the floors null and ping have no lock, and so no limit to find"),
 	)
@@ -70,8 +62,8 @@ func (p Plan) Check() error {
 		)
 	}
 	for i, v := range p.Vary {
-		twice := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Name == v.Name })
-		err = cmp.Or(err, bench.Refuse(twice, "--vary %s: is given twice", v.Name), v.check(p.Plan))
+		twice := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Hop == v.Hop })
+		err = cmp.Or(err, bench.Refuse(twice, "--vary %s: is given twice", v.Hop), v.check(p.Plan))
 	}
 	for _, node := range p.Down {
 		role := results.RoleOf(node)
@@ -80,10 +72,12 @@ func (p Plan) Check() error {
 	}
 	first := p.Plan
 	if err == nil && len(p.SLOs) > 0 {
-		first = p.at(p.From)
+		first.Rate, first.Duration = p.From, p.length(p.From, false)
 	}
 	return cmp.Or(err, first.Check())
 }
+
+const minStep = 500 * time.Millisecond
 
 // longestStep is the longest measured window of a step. At very low rates, a
 // high percentile would need more, but is not worth the wait.
@@ -93,34 +87,23 @@ const longestStep = 2 * time.Minute
 // should have.
 const sampleFactor = 2
 
-// at returns the plan of a step at this rate. The step lasts long enough for
-// the SLOs' percentiles, up to longestStep. It reports no percentile above the
-// highest of them, but always P99: the verdict needs it to find waits for
-// connections.
-func (p Plan) at(rate float64) bench.Plan {
-	step := p.Plan
-	step.Rate, step.Duration, step.Runs, step.Highest = rate, p.Step, 1, results.P99
+// length returns the measured time of a probe or of a long run at a rate.
+func (p Plan) length(rate float64, long bool) time.Duration {
+	length := p.Step
+	if !long {
+		length = max(p.Step/10, minStep)
+	}
 	for _, slo := range p.SLOs {
 		need := time.Duration(sampleFactor * float64(results.SamplesFor(slo.Percentile)) / rate * float64(time.Second))
-		step.Duration = max(step.Duration, min(need, longestStep))
-		if slo.Percentile.Quantile() > step.Highest.Quantile() {
-			step.Highest = slo.Percentile
-		}
+		length = max(length, min(need, longestStep))
 	}
-	return step
+	return length
 }
 
 // search returns the plan in the form that is stored.
 func (p Plan) search() results.Search {
-	s := results.Search{
-		SLOs: p.SLOs, FromPerS: p.From, ToPerS: p.To, LeastPerS: p.Least, PrecisionRatio: precision,
-		Runs: p.Repeat, StepNS: int64(p.Step), Varied: []results.Vary{},
+	return results.Search{
+		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.From, MinPerS: p.Min, MaxPerS: p.To,
+		StepNS: int64(p.Step), Repeat: p.Repeat,
 	}
-	if s.SLOs == nil {
-		s.SLOs = []results.SLO{}
-	}
-	for _, v := range p.Vary {
-		s.Varied = append(s.Varied, v.record())
-	}
-	return s
 }

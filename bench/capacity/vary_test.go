@@ -67,7 +67,7 @@ func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 		"floors":              func(p *Plan) { p.Paths = paths(t, "ping") },
 		"below --op-timeout":  func(p *Plan) { p.SLOs[0].LimitNS = 1e9 },
 		"is given twice":      func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
-		"no whole job":        func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanTotal },
+		"no whole job":        func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },
 		"at least two values": func(p *Plan) { p.Vary = []Variation{variation(t, "client-rtt=1ms")} },
 		"none depends on it":  func(p *Plan) { p.Paths = paths(t, "setnx"); p.Vary = []Variation{variation(t, "replica-rtt=0,1ms")} },
 		"--vary client-rtt: is given": func(p *Plan) {

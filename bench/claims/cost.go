@@ -1,6 +1,7 @@
 package claims
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,7 +17,7 @@ import (
 var waitCost = Claim{
 	ID:         "wait-cost",
 	Statement:  "WAIT costs one to a few milliseconds per acquire.",
-	Method:     "setnx against setnx-wait in shuffled blocks at 500 acquisitions a second, the replica at round trips of 0 to 10 ms.",
+	Method:     "setnx against setnx-wait in interleaved rounds at 500 acquisitions a second, the replica at round trips of 0 to 10 ms.",
 	Needs:      []Need{Replication, Sentinels, Quiet},
 	Takes:      105 * time.Second,
 	experiment: test(priceWait, judgeWaitCost),
@@ -27,31 +28,33 @@ type waitCosts []waitCostAt
 
 type waitCostAt struct {
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
-	Blocks       int   `json:"blocks"`
-	P50NS        int64 `json:"p50_ns"` // median over blocks of the difference from setnx
+	Rounds       int   `json:"rounds"`
+	P50NS        int64 `json:"p50_ns"` // median over rounds of the difference from setnx
 	P99NS        int64 `json:"p99_ns"`
 }
 
 func priceWait(ctx context.Context, l *lab) (costs waitCosts, err error) {
-	plan := shortRuns(500, 3)
+	plan := shortRuns(500, results.MinRounds)
 	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond}
 	measured, err := l.run(ctx, plan, "setnx", "setnx-wait")
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range measured[1:] {
+	for _, p := range measured {
+		if p.IsBaseline() {
+			continue
+		}
 		cost := p.Cost[results.SpanAcquire]
-		costs = append(costs, waitCostAt{p.ReplicaRTTNS, cost[results.P50].N, cost[results.P50].DeltaNS, cost[results.P99].DeltaNS})
+		costs = append(costs, waitCostAt{p.ReplicaRTTNS, cost[results.P50].Rounds, cost[results.P50].DiffNS, cost[results.P99].DiffNS})
 	}
 	return costs, nil
 }
 
-// shortRuns is a plan for runs that only acquire and release, and report up to
-// P99. That is enough for claims about tenths of a millisecond and more.
-func shortRuns(rate float64, runs int) bench.Plan {
+// shortRuns is a plan for runs that only acquire and release.
+func shortRuns(rate float64, rounds int) bench.Plan {
 	plan := bench.DefaultPlan()
-	plan.Rate, plan.Runs, plan.Ledger, plan.Highest = rate, runs, false, results.P99
-	plan.Duration, plan.Warmup = 2*time.Second, 500*time.Millisecond
+	plan.Rate, plan.Rounds, plan.Ledger = rate, rounds, false
+	plan.Duration = plan.DefaultDuration()
 	return plan
 }
 
@@ -67,10 +70,10 @@ func (c waitCosts) String() string {
 	return "WAIT adds to the acquire's P50: " + strings.Join(parts, ", ") + "."
 }
 
-// usable returns the distances with at least two blocks in which both paths
+// usable returns the distances with at least two rounds in which both paths
 // count.
 func (c waitCosts) usable() waitCosts {
-	return slices.DeleteFunc(slices.Clone(c), func(at waitCostAt) bool { return at.Blocks < 2 })
+	return slices.DeleteFunc(slices.Clone(c), func(at waitCostAt) bool { return at.Rounds < 2 })
 }
 
 // judgeWaitCost accepts 1 to 5 ms at P50 as "one to a few milliseconds".
@@ -78,7 +81,7 @@ func judgeWaitCost(c waitCosts) Judgement {
 	const least, most, enough = time.Millisecond, 5 * time.Millisecond, 3
 	some := c.usable()
 	if len(some) < enough {
-		return notRun("only %d of %d distances have two blocks that count, and it takes %d", len(some), len(c), enough)
+		return notRun("only %d of %d distances have two rounds that count, and it takes %d", len(some), len(c), enough)
 	}
 	inside, worst := 0, time.Duration(0)
 	for _, at := range some {
@@ -106,7 +109,7 @@ var waitLatency = Claim{
 	experiment: test(timeWait, judgeWaitLatency),
 }
 
-// waitTimes has the percentiles of a WAIT, each the median over the runs.
+// waitTimes has the percentiles of a WAIT, over all runs.
 type waitTimes struct {
 	Runs  int   `json:"runs"` // that count
 	Count int64 `json:"count"`
@@ -117,13 +120,13 @@ type waitTimes struct {
 }
 
 func timeWait(ctx context.Context, l *lab) (m waitTimes, err error) {
-	measured, err := l.run(ctx, shortRuns(500, 4), "setnx-wait:round-trips=2")
+	measured, err := l.run(ctx, shortRuns(500, 10), "setnx-wait:round-trips=2")
 	if err != nil {
 		return m, err
 	}
 	levels := measured[0].Summary[results.SpanWait]
-	m.Runs = levels[results.P99].N
-	m.P50NS, m.P90NS, m.P99NS = levels[results.P50].MedianNS, levels[results.P90].MedianNS, levels[results.P99].MedianNS
+	m.Runs = len(measured[0].Usable())
+	m.P50NS, m.P90NS, m.P99NS = levels[results.P50].ValueNS, levels[results.P90].ValueNS, levels[results.P99].ValueNS
 	for _, run := range measured[0].Usable() {
 		m.Count += run.Spans[results.SpanWait].Count
 		m.MaxNS = max(m.MaxNS, run.Spans[results.SpanWait].MaxNS)
@@ -161,16 +164,16 @@ var waitSharedConnection = Claim{
 	Method: "The highest rate at which the acquire's P99 stays below 20 ms and callers do not queue for a connection, by search, with one " +
 		"connection for all callers and with a pool; the replica 1 ms away.",
 	Needs:      []Need{Replication, Sentinels, Quiet},
-	Takes:      38 * time.Second,
+	Takes:      55 * time.Second,
 	experiment: test(searchShared, judgeShared),
 }
 
 // sharedRates are the highest rates that keep the SLO, per second.
 type sharedRates struct {
-	Shared    float64       `json:"shared_per_s"`
-	Pooled    float64       `json:"pooled_per_s"`
-	SharedWhy results.Limit `json:"shared_limit"`
-	PooledWhy results.Limit `json:"pooled_limit"` // if this is not the system, the pool may reach more
+	Shared    float64            `json:"shared_per_s"`
+	Pooled    float64            `json:"pooled_per_s"`
+	SharedWhy results.Bottleneck `json:"shared_bottleneck"`
+	PooledWhy results.Bottleneck `json:"pooled_bottleneck"` // if this is empty or the driver, the pool may reach more
 }
 
 func searchShared(ctx context.Context, l *lab) (m sharedRates, err error) {
@@ -180,29 +183,29 @@ func searchShared(ctx context.Context, l *lab) (m sharedRates, err error) {
 	}
 	plan := capacity.DefaultPlan()
 	plan.Plan = shortRuns(500, 1)
-	plan.SLOs, plan.From, plan.To, plan.Repeat, plan.Step = []results.SLO{slo}, 250, 4000, 1, time.Second
+	plan.SLOs, plan.From, plan.To, plan.Repeat = []results.SLO{slo}, 500, 4000, 1
 	plan.ReplicaRTTs = []time.Duration{time.Millisecond}
 	record, err := l.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")
 	if err != nil {
 		return m, err
 	}
-	for _, a := range record.Paths {
+	for _, a := range record.Limits {
 		rate := 0.0
-		if a.MaxRatePerS != nil {
-			rate = *a.MaxRatePerS
+		if a.LowPerS != nil {
+			rate = *a.LowPerS
 		}
 		if a.Options["pool"] == "1" {
-			m.Shared, m.SharedWhy = rate, a.Limit
+			m.Shared, m.SharedWhy = rate, a.Bottleneck
 		} else {
-			m.Pooled, m.PooledWhy = rate, a.Limit
+			m.Pooled, m.PooledWhy = rate, a.Bottleneck
 		}
 	}
 	return m, nil
 }
 
 func (m sharedRates) String() string {
-	return fmt.Sprintf("Highest rate with an acquire P99 below 20 ms and no queue for a connection: %s on one shared connection (limit: %s), %s on a pool (limit: %s).",
-		rateOrNone(m.Shared), m.SharedWhy, rateOrNone(m.Pooled), m.PooledWhy)
+	return fmt.Sprintf("Highest rate with an acquire P99 below 20 ms and no queue for a connection: %s on one shared connection (bottleneck: %s), %s on a pool (bottleneck: %s).",
+		rateOrNone(m.Shared), cmp.Or(m.SharedWhy, "not reached"), rateOrNone(m.Pooled), cmp.Or(m.PooledWhy, "not reached"))
 }
 
 func rateOrNone(perS float64) string {
@@ -212,21 +215,21 @@ func rateOrNone(perS float64) string {
 	return units.Rate(perS) + "/s"
 }
 
-// judgeShared accepts the shared connection if it reaches at least 90 % of the
-// pool's rate, since two searches differ by about a tenth. It rejects it below
+// judgeShared accepts the shared connection if it reaches at least 75 % of the
+// pool's rate, which is one step of the search. It rejects it below
 // half of that rate. If the pool's real limit is unknown, it can only be
 // higher, so the rejection still stands. Other ratios are undecided if the
 // driver's limit came first.
 func judgeShared(m sharedRates) Judgement {
-	const same, half = 0.9, 0.5
-	const driver = results.LimitInstrument
-	found, most := m.PooledWhy == results.LimitSystem, ""
+	const same, half = 0.75, 0.5
+	const driver = results.BottleneckDriver
+	found, most := m.PooledWhy != "" && m.PooledWhy != driver, ""
 	if !found {
 		most = "at most "
 	}
 	switch {
 	case m.Shared < half*m.Pooled && m.SharedWhy != driver:
-		return fails("it takes %s%.0f %% of what a pool takes: WAIT blocks its connection, so that each caller waits for those before it", most, 100*m.Shared/m.Pooled)
+		return fails("it takes %s%.0f %% of what a pool takes: WAIT rounds its connection, so that each caller waits for those before it", most, 100*m.Shared/m.Pooled)
 	case m.SharedWhy == driver || m.PooledWhy == driver:
 		return undecided("this machine's driver reached its own limit before the locks did; by then one connection took %s, and a pool %s",
 			rateOrNone(m.Shared), rateOrNone(m.Pooled))
@@ -243,7 +246,7 @@ func judgeShared(m sharedRates) Judgement {
 var zookeeperCost = Claim{
 	ID:        "zookeeper-cost",
 	Statement: "A ZooKeeper lock costs 2 to 5 times a Redis lock.",
-	Method: "setnx against zookeeper with three nodes, in shuffled blocks at 200 acquisitions a second, on keys that are used again and again, so that " +
+	Method: "setnx against zookeeper with three nodes, in interleaved rounds at 200 acquisitions a second, on keys that are used again and again, so that " +
 		"ZooKeeper need not make a lock's own node each time. ZooKeeper syncs its log, Redis does not.",
 	Needs:      []Need{Replication, Sentinels, ZooKeeper, Quiet, OwnCPUs},
 	Takes:      90 * time.Second,
@@ -257,17 +260,16 @@ type serviceCost struct {
 }
 
 type levelled struct {
-	Blocks  int     `json:"blocks"` // in which both paths count
+	Rounds  int     `json:"rounds"` // in which both paths count
 	RedisNS int64   `json:"setnx_ns"`
 	OtherNS int64   `json:"zookeeper_ns"`
-	Ratio   float64 `json:"ratio"` // median over blocks
+	Ratio   float64 `json:"ratio"` // median over rounds
 }
 
 func priceZooKeeper(ctx context.Context, l *lab) (m serviceCost, err error) {
 	plan := shortRuns(200, 4)
-	// With 50 keys at 200 per second, each key is asked for four times a
-	// second, long after its last release.
-	plan.Keys, plan.Duration = 50, 2500*time.Millisecond
+	// With 50 keys at 200 per second, each key is drawn about four times a second.
+	plan.Keys = 50
 	measured, err := l.run(ctx, plan, "setnx", "zookeeper")
 	if err != nil {
 		return m, err
@@ -275,31 +277,31 @@ func priceZooKeeper(ctx context.Context, l *lab) (m serviceCost, err error) {
 	redis, other := measured[0].Summary[results.SpanAcquire], measured[1].Summary[results.SpanAcquire]
 	at := func(level results.Percentile) levelled {
 		cost := measured[1].Cost[results.SpanAcquire][level]
-		return levelled{cost.N, redis[level].MedianNS, other[level].MedianNS, cost.Ratio}
+		return levelled{cost.Rounds, redis[level].ValueNS, other[level].ValueNS, cost.Ratio}
 	}
 	return serviceCost{at(results.P50), at(results.P99)}, nil
 }
 
 func (m serviceCost) String() string {
-	if m.blocks() == 0 {
+	if m.rounds() == 0 {
 		return "Nothing that counts."
 	}
-	return fmt.Sprintf("Acquire P50 %s against setnx's %s, ×%.1f (%d blocks); P99 %s against %s, ×%.1f (%d blocks).",
-		units.Duration(m.P50.OtherNS), units.Duration(m.P50.RedisNS), m.P50.Ratio, m.P50.Blocks,
-		units.Duration(m.P99.OtherNS), units.Duration(m.P99.RedisNS), m.P99.Ratio, m.P99.Blocks)
+	return fmt.Sprintf("Acquire P50 %s against setnx's %s, ×%.1f (%d rounds); P99 %s against %s, ×%.1f (%d rounds).",
+		units.Duration(m.P50.OtherNS), units.Duration(m.P50.RedisNS), m.P50.Ratio, m.P50.Rounds,
+		units.Duration(m.P99.OtherNS), units.Duration(m.P99.RedisNS), m.P99.Ratio, m.P99.Rounds)
 }
 
-// blocks returns how many blocks count at both percentiles.
-func (m serviceCost) blocks() int { return min(m.P50.Blocks, m.P99.Blocks) }
+// rounds returns how many rounds count at both percentiles.
+func (m serviceCost) rounds() int { return min(m.P50.Rounds, m.P99.Rounds) }
 
 // judgeZooKeeperCost requires both P50 and P99 within the stated range. If only
 // one of them is, that is a limit.
 func judgeZooKeeperCost(m serviceCost) Judgement {
-	const least, most, leastBlocks = 2.0, 5.0, 2
+	const least, most, leastRounds = 2.0, 5.0, 2
 	inside := func(l levelled) bool { return l.Ratio >= least && l.Ratio <= most }
 	switch {
-	case m.blocks() < leastBlocks:
-		return notRun("only %d blocks have runs of both that count, and it takes %d", m.blocks(), leastBlocks)
+	case m.rounds() < leastRounds:
+		return notRun("only %d rounds have runs of both that count, and it takes %d", m.rounds(), leastRounds)
 	case inside(m.P50) && inside(m.P99):
 		return holds("at P50 and at P99")
 	case inside(m.P50):
@@ -313,8 +315,8 @@ func judgeZooKeeperCost(m serviceCost) Judgement {
 var p99At1000 = Claim{
 	ID:        "p99-at-1000",
 	Statement: "At 1000 acquisitions a second each of the four strategies acquires within 5 ms at P99.",
-	Method: "setnx, setnx-wait (the replica at no distance and 1 ms away), fencing and idempotent in shuffled blocks at 1000 a second, each charging an " +
-		"order under its lock.",
+	Method: "setnx, setnx-wait, fencing and idempotent in interleaved rounds at 1000 a second, each charging an " +
+		"order under its lock; on loopback, and with replica and ledger 1 ms away.",
 	Needs:      []Need{Replication, Sentinels, Ledger, Quiet},
 	Takes:      85 * time.Second,
 	experiment: test(acquireAt1000, judgeAt1000),
@@ -325,23 +327,28 @@ type p99 struct {
 	Path  string `json:"path"`
 	Runs  int    `json:"runs"` // that count
 	Of    int    `json:"of_runs"`
-	P50NS int64  `json:"p50_ns"`   // median over the runs
-	P99NS int64  `json:"p99_ns"`   // median over the runs
+	P50NS int64  `json:"p50_ns"`   // of all operations
+	P99NS int64  `json:"p99_ns"`   // of all operations
 	Bound bool   `json:"at_least"` // the real value may be higher, because the slowest operations are missing
 }
 
 func acquireAt1000(ctx context.Context, l *lab) (all list[p99], err error) {
-	plan := shortRuns(1000, 3)
-	plan.Ledger, plan.ReplicaRTTs = true, []time.Duration{0, time.Millisecond}
+	plan := shortRuns(1000, 10)
+	plan.Ledger, plan.RelaxedLedger = true, true
+	plan.ReplicaRTTs = []time.Duration{0, time.Millisecond}
+	plan.LedgerRTTs = plan.ReplicaRTTs
 	measured, err := l.run(ctx, plan, "setnx", "setnx-wait", "fencing", "idempotent")
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range measured {
+		if p.RatePerS < plan.Rate {
+			continue
+		}
 		levels := p.Summary[results.SpanAcquire]
 		all = append(all, p99{
-			Path: p.Label(), Runs: levels[results.P99].N, Of: len(p.Runs), P50NS: levels[results.P50].MedianNS,
-			P99NS: levels[results.P99].MedianNS, Bound: levels[results.P99].LowerBound,
+			Path: p.Label(), Runs: len(p.Usable()), Of: len(p.Runs), P50NS: levels[results.P50].ValueNS,
+			P99NS: levels[results.P99].ValueNS, Bound: levels[results.P99].AtLeast,
 		})
 	}
 	return all, nil

@@ -57,7 +57,7 @@ func (e *examination) drive(ctx context.Context, n int64, operation load.Operati
 	}
 	in := recording.Instrument
 	e.instrument.GCCycles += in.GCCycles
-	e.instrument.GCPauseMaxNS = max(e.instrument.GCPauseMaxNS, in.GCPauseMaxNS)
+	e.instrument.GCStallMaxNS = max(e.instrument.GCStallMaxNS, in.GCStallMaxNS)
 	e.instrument.SchedP99NS = max(e.instrument.SchedP99NS, in.SchedP99NS)
 	return recording, nil
 }

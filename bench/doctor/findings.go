@@ -16,7 +16,7 @@ func (e *examination) findings() results.Doctor {
 		PacerLagP50NS: e.pacer.Quantile(0.5), PacerLagP90NS: e.pacer.Quantile(0.9),
 		PacerLagP99NS: e.pacer.Quantile(0.99), PacerLagP999NS: e.pacer.Quantile(0.999),
 		PacerSamples: e.pacer.Count(),
-		GCCycles:     e.instrument.GCCycles, GCPauseMaxNS: e.instrument.GCPauseMaxNS,
+		GCCycles:     e.instrument.GCCycles, GCStallMaxNS: e.instrument.GCStallMaxNS,
 		SchedLatencyP99NS: e.instrument.SchedP99NS,
 		Linearity:         []results.Linearity{},
 	}

@@ -29,7 +29,7 @@ const drainMargin = 5 * time.Second
 // driver is one run.
 type driver struct {
 	plan     Plan
-	job      Job
+	jobs     []Job
 	ctx      context.Context // for operations; stopping the run does not cancel it
 	clock    *timer.Clock
 	poller   *poller // nil if the driver sleeps
@@ -49,7 +49,7 @@ type driver struct {
 	early   atomic.Int64 // warm-up operations that completed in the window
 }
 
-func newDriver(ctx context.Context, plan Plan, job Job) *driver {
+func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 	if plan.Classify == nil {
 		plan.Classify = func(error) (Outcome, string) { return Failed, "error" }
 	}
@@ -58,7 +58,7 @@ func newDriver(ctx context.Context, plan Plan, job Job) *driver {
 		clock = clock.Later(plan.Start.Sub(clock.Base))
 	}
 	return &driver{
-		plan: plan, job: job, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan), backlog: newBacklog(plan),
+		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan), backlog: newBacklog(plan),
 		pauses: &pauses{clock: clock, keep: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
 	}
 }
@@ -112,9 +112,11 @@ func (d *driver) collect(ctx context.Context, c *collector) (err error) {
 		case <-tick.C:
 			if at == d.plan.Warmup {
 				c.windowBegins()
-			} else if drained := c.drain(at); drained != nil && err == nil {
-				err = drained
-				d.stop(nil)
+			} else if !d.short() {
+				if drained := c.drain(at); drained != nil && err == nil {
+					err = drained
+					d.stop(nil)
+				}
 			}
 			if at < end {
 				at = min(at+time.Second, end)
@@ -129,6 +131,10 @@ func (d *driver) collect(ctx context.Context, c *collector) (err error) {
 		}
 	}
 }
+
+// short reports whether the samples can wait until the run is over. A drain would
+// disturb whichever job has its turn. The window must be shorter than drainMargin.
+func (d *driver) short() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
 
 // startWorker starts one more worker, unless all are started or the run is
 // being stopped.

@@ -27,9 +27,9 @@ func TestAStoppedDriverReportsWhatItReportsWithout(t *testing.T) {
 				t.Errorf("P%v is %v, and %v when the driver is stopped", 100*q, time.Duration(a), time.Duration(b))
 			}
 		}
-		if in := stopped.Instrument; in.PauseMaxNS < int64(250*time.Millisecond) || in.SetAside < 600 {
+		if in := stopped.Instrument; in.StallMaxNS < int64(250*time.Millisecond) || in.Excluded < 600 {
 			t.Errorf("longest standstill %v, %d operations set aside, want 300 ms and those that were due in two of them",
-				time.Duration(in.PauseMaxNS), in.SetAside)
+				time.Duration(in.StallMaxNS), in.Excluded)
 		}
 		return
 	}

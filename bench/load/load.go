@@ -1,6 +1,6 @@
 // Package load is an open-loop load generator. Operations start on a schedule,
 // whether or not earlier ones have finished. So if a server stalls, every
-// operation that was due meanwhile counts its wait.
+// operation that was due meanwhile counts its wait. This avoids coordinated omission.
 //
 // A schedule says when each slot is due. An idle worker claims the next slot,
 // waits until it is due, and runs the operation itself. If the driver has a CPU
@@ -54,11 +54,15 @@ const (
 type Plan struct {
 	Rate     float64       // arrivals per second, MinRate to MaxRate
 	Arrivals Arrivals      // "" means Constant
-	Seed     uint64        // for Poisson arrivals
+	Seed     uint64        // for Poisson arrivals and the order of slices
 	Warmup   time.Duration // before the measured window; its operations run, but are not recorded
 	Duration time.Duration // the measured window
 	Workers  int           // highest number of operations in flight, 1 to MaxWorkers
 	Timeout  time.Duration // an operation is given up this long after its due time
+	// Slice is the minimum length of a job's turn in Interleave. With 0, each job has
+	// a single turn.
+	Slice time.Duration
+
 	// Shard says which of the arrivals belong to this driver, if several share
 	// the schedule. Rate and Seed are those of the whole schedule.
 	Shard Shard
@@ -76,7 +80,7 @@ type Plan struct {
 	// Classify says what an operation's error means. If it is nil, every error
 	// is a failure of kind "error".
 	Classify func(error) (Outcome, string)
-	// Observe gets each second's samples, on one of the driver's goroutines. It
+	// Observe gets each job's samples after each Interval, on one of the driver's goroutines. It
 	// may use the interval only during the call. An error ends the run. Observe
 	// may be nil.
 	Observe func(Interval) error
@@ -131,12 +135,12 @@ type Op struct {
 	// sets it.
 	PoolWait time.Duration
 
-	clock   *timer.Clock
-	timer   timer.Timer
-	marked  time.Duration
-	stages  [MaxStages]time.Duration // notReached for a stage that the operation did not reach
-	ends    [MaxStages]time.Duration // since the start of the run; 0 for a part of another stage
-	partial bool
+	clock  *timer.Clock
+	timer  timer.Timer
+	marked time.Duration
+	stages [MaxStages]time.Duration // notReached for a stage that the operation did not reach
+	ends   [MaxStages]time.Duration // since the start of the run; 0 for a part of another stage
+
 }
 
 const notReached = time.Duration(-1)
@@ -153,10 +157,6 @@ func (o *Op) End(stage int) {
 // end the current one.
 func (o *Op) Took(stage int, d time.Duration) { o.stages[stage] = d }
 
-// Partial leaves the operation out of the times of whole operations, because a
-// part of it was skipped on purpose.
-func (o *Op) Partial() { o.partial = true }
-
 // Skip leaves the time since the last mark out of every stage. The time of the
 // whole operation still includes it.
 func (o *Op) Skip() { o.marked = o.clock.Now() }
@@ -171,8 +171,9 @@ func (o *Op) Sleep(d time.Duration) {
 
 // Interval is what completed in one second of the measured window, or in its
 // last part of a second. The last interval also has the operations that were in
-// flight when the window ended.
+// flight when the window ended. A short interleaved window is a single interval.
 type Interval struct {
+	Job           int                          // index in the jobs of Interleave
 	Began         time.Time                    // start of the window
 	Start, Length time.Duration                // Start is counted from Began
 	Samples       map[results.SpanName][]int64 // nanoseconds
@@ -183,7 +184,8 @@ type Interval struct {
 }
 
 // Recording is the outcome of a run. Offered = Completed + Expired, and
-// Completed = Done + the sums of Refused and Failed.
+// Completed = Done + the sums of Refused and Failed. After Interleave, Slots, InWindow
+// and Window are those of the whole schedule.
 type Recording struct {
 	Offered   int64
 	Completed int64
@@ -203,10 +205,10 @@ type Recording struct {
 	Began       time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
 	// Spans has each operation's times as the driver saw them, except for
-	// operations that were set aside (Instrument.SetAside).
+	// those excluded after driver stalls (Instrument.Excluded).
 	Spans map[results.SpanName]*hlog.Histogram
-	// Bounds says how exact the percentiles of the spans are.
-	Bounds     map[results.SpanName]results.Bounds
+	// Recorded has the same spans in the form that is stored, with their bounds.
+	Recorded   map[results.SpanName]results.Span
 	Instrument results.Instrument
 }
 
@@ -239,13 +241,24 @@ func (p Plan) Check() error {
 // and marks the recording as interrupted; that is no error. If Run returns both
 // an error and a recording, the recording ends where the error occurred.
 func Run(ctx context.Context, plan Plan, job Job) (*Recording, error) {
+	recordings, err := Interleave(ctx, plan, []Job{job})
+	if recordings == nil {
+		return nil, err
+	}
+	return recordings[0], err
+}
+
+// Interleave is like Run for one or more jobs that take turns on one unbroken schedule,
+// in slices of at least Plan.Slice. Each job gets the full rate during its slices, and
+// an equal share of the warm-up and of the window. It returns a recording for each job.
+func Interleave(ctx context.Context, plan Plan, jobs []Job) ([]*Recording, error) {
 	if err := plan.Check(); err != nil {
 		return nil, err
 	}
 	if !plan.Unwatched {
 		runtime.GC()
 	}
-	d := newDriver(ctx, plan, job)
+	d := newDriver(ctx, plan, jobs)
 	unwatch, err := d.watch()
 	if err != nil {
 		return nil, fmt.Errorf("starting the load generator: %w", err)

@@ -58,10 +58,10 @@ func TestEverySlotIsAccountedFor(t *testing.T) {
 	if got := samples(r, results.SpanPoolWait); got != 500 {
 		t.Errorf("%d waits for connections, want one for each operation", got)
 	}
-	if got := samples(r, results.SpanTotal, results.SpanRefused, results.SpanFailed, results.SpanSetAside); got != 500 {
+	if got := samples(r, results.SpanJob, results.SpanRefused, results.SpanFailed, results.SpanExcluded); got != 500 {
 		t.Errorf("%d operations have a time, want 500", got)
 	}
-	if acquire, total := samples(r, results.SpanAcquire), samples(r, results.SpanTotal); acquire != total {
+	if acquire, total := samples(r, results.SpanAcquire), samples(r, results.SpanJob); acquire != total {
 		t.Errorf("%d acquires of %d operations that were done", acquire, total)
 	}
 }
@@ -172,7 +172,7 @@ func TestStalledServerShowsInFull(t *testing.T) {
 		acquire := r.Spans[results.SpanAcquire]
 		// On a machine that is busy with other things the driver is stopped
 		// too, which is not the server's, and the freeze lasts longer.
-		slack := 25e6 + float64(r.Instrument.Pauses*r.Instrument.PauseMaxNS)
+		slack := 25e6 + float64(r.Instrument.Stalls*r.Instrument.StallMaxNS)
 		for q, want := range map[float64]float64{0.99: 290e6, 0.90: 200e6} {
 			if got := float64(acquire.Quantile(q)); math.Abs(got-want) > slack {
 				t.Errorf("%d workers: response P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
@@ -276,7 +276,7 @@ func TestOperationIsGivenUpOnAtItsDeadline(t *testing.T) {
 	if got := r.Spans[results.SpanFailed].Max(); got < int64(150*time.Millisecond) {
 		t.Errorf("given up on after %v at most, want 200 ms", time.Duration(got))
 	}
-	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanTotal} {
+	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
 		if samples(r, span) == 0 || r.Bounds[span].TimedOutNS == 0 {
 			t.Errorf("%s leaves out what timed out", span)
 		}
@@ -312,7 +312,7 @@ func TestObserverSeesEverySampleAndMayEndTheRun(t *testing.T) {
 	var seen int
 	var lengths []time.Duration
 	p.Observe = func(in Interval) error {
-		seen += len(in.Samples[results.SpanTotal]) + len(in.Samples[results.SpanSetAside])
+		seen += len(in.Samples[results.SpanJob]) + len(in.Samples[results.SpanExcluded])
 		lengths = append(lengths, in.Length)
 		return nil
 	}
@@ -356,7 +356,7 @@ func TestHoldIsInTheWholeButInNoStage(t *testing.T) {
 		o.End(1)
 		return nil
 	})
-	if got := r.Spans[results.SpanTotal].Min(); got < int64(p.Hold) {
+	if got := r.Spans[results.SpanJob].Min(); got < int64(p.Hold) {
 		t.Errorf("total is %v, less than the hold", time.Duration(got))
 	}
 	if got := r.Spans[results.SpanRelease].Quantile(0.5); got > int64(p.Hold)/2 {

@@ -93,7 +93,7 @@ func (p *pauses) windowEnds() {
 func (p *pauses) record(in *results.Instrument) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	in.Pauses, in.PauseMaxNS = p.count, int64(p.longest)
+	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
 }
 
 // ticker looks for pauses when the driver sleeps.

@@ -41,13 +41,13 @@ type poller struct {
 
 	mu      sync.Mutex
 	waiting waiters
-	turns   turns
+	turns   pollTimes
 	last    time.Duration // end of the last turn
 	pauses  *pauses
 }
 
-// turns says how the poller spent its time.
-type turns struct {
+// pollTimes says how the poller spent its time.
+type pollTimes struct {
 	least time.Duration // the shortest turn, in which nothing else ran
 	busy  time.Duration // total of the turns in which something ran
 }

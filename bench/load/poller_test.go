@@ -133,8 +133,8 @@ func TestPollerNoticesThatItStoodStill(t *testing.T) {
 		}
 		return nil
 	})
-	if in := r.Instrument; in.Pauses == 0 || in.PauseMaxNS < int64(7*time.Millisecond) {
-		t.Errorf("%d pauses, the longest %d ns, of one of 8 ms", in.Pauses, in.PauseMaxNS)
+	if in := r.Instrument; in.Stalls == 0 || in.StallMaxNS < int64(7*time.Millisecond) {
+		t.Errorf("%d pauses, the longest %d ns, of one of 8 ms", in.Stalls, in.StallMaxNS)
 	}
 }
 

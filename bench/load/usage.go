@@ -52,7 +52,7 @@ func (u usage) since(before usage, in *results.Instrument) {
 	}
 	in.GCCycles = int64(u.cycles - before.cycles)
 	gc := difference(u.gc, before.gc)
-	in.GCPauseMaxNS, in.GCPauseTotalNS = gc.quantile(1), gc.total()
+	in.GCStallMaxNS, in.GCPauseTotalNS = gc.quantile(1), gc.total()
 	in.SchedP99NS = difference(u.latency, before.latency).quantile(0.99)
 }
 

@@ -11,30 +11,36 @@ import (
 
 // worker claims slots and runs them one after the other.
 type worker struct {
-	driver    *driver
-	timer     timer.Timer
-	ctx       context.Context
-	operation Operation
-	op        Op
-	busy      bool // counted in driver.inFlight, without a break if the next slot is due already
+	driver *driver
+	timer  timer.Timer
+	turns  turns
+	jobs   []boundJob
+	op     Op
+	busy   bool // counted in driver.inFlight, without a break if the next slot is due already
 
 	mu      sync.Mutex // protects the samples from the drain, once a second
 	samples []sample
 	drained []sample // what the last drain took; only the collector reads it
 }
 
+// boundJob is what a Job returned for one worker.
+type boundJob struct {
+	ctx       context.Context
+	operation Operation
+}
+
 // sample is what is kept of a slot until the next drain.
 type sample struct {
 	slot             int64
+	job              int
 	due, begun, done time.Duration // since the start of the run
 	late             lateness
-	aside            bool // set aside: see backlog
+	excluded         bool // see backlog
 	expired          bool
 	outcome          Outcome
 	kind             string // of a refusal or failure
 	poolWait         time.Duration
 	stages, ends     [MaxStages]time.Duration
-	partial          bool
 }
 
 // lateness says why a slot did not start at its due time.
@@ -52,7 +58,11 @@ func newWorker(d *driver) (*worker, error) {
 		return nil, err
 	}
 	w := &worker{driver: d, timer: timer.Exactly(t, d.clock)}
-	w.ctx, w.operation = d.job(d.ctx)
+	w.turns = newTurns(d.plan, len(d.jobs))
+	for _, job := range d.jobs {
+		ctx, operation := job(d.ctx)
+		w.jobs = append(w.jobs, boundJob{ctx, operation})
+	}
 	w.op = Op{clock: d.clock, timer: w.timer}
 	return w, nil
 }
@@ -72,21 +82,22 @@ func (w *worker) run() {
 			w.keep(s)
 			continue
 		}
-		ctx, cancel := context.WithDeadline(w.ctx, d.clock.Base.Add(s.due+d.plan.Timeout+d.plan.Hold))
-		o.Slot, o.PoolWait, o.partial = s.slot, 0, false
+		job := w.jobs[s.job]
+		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.due+d.plan.Timeout+d.plan.Hold))
+		o.Slot, o.PoolWait = s.slot, 0
 		for i := range o.stages {
 			o.stages[i], o.ends[i] = notReached, 0
 		}
 		s.begun = d.clock.Now()
-		s.aside = s.late != lateBySystem && d.backlog.includes(s.begun, s.begun-s.due)
+		s.excluded = s.late != lateBySystem && d.backlog.includes(s.begun, s.begun-s.due)
 		o.marked = s.begun
-		err := w.operation(ctx, o)
+		err := job.operation(ctx, o)
 		s.done = d.clock.Now()
 		cancel()
 		if err != nil {
 			s.outcome, s.kind = d.plan.Classify(err)
 		}
-		s.poolWait, s.stages, s.ends, s.partial = o.PoolWait, o.stages, o.ends, o.partial
+		s.poolWait, s.stages, s.ends = o.PoolWait, o.stages, o.ends
 		w.keep(s)
 	}
 }
@@ -97,6 +108,7 @@ func (w *worker) claim() (s sample, ok bool) {
 	d := w.driver
 	if !d.stopped.Load() {
 		s.slot, s.due, ok = d.schedule.next()
+		s.job = w.turns.job(s.due)
 	}
 	s.begun = d.clock.Now()
 	if ok && s.begun >= s.due {

@@ -23,7 +23,7 @@ import (
 )
 
 // Server has the metrics of one `lockcost run`, and answers scrapes. The label
-// of a path includes its options and its distance.
+// of a path includes its options and its network.
 type Server struct {
 	registry *prometheus.Registry
 	http     *http.Server
@@ -31,8 +31,8 @@ type Server struct {
 
 	spans                    map[results.SpanName]*prometheus.HistogramVec
 	operations, errors, runs *prometheus.CounterVec
-	driving                  *prometheus.GaugeVec
-	left                     prometheus.Gauge
+
+	left prometheus.Gauge
 }
 
 // buckets are the upper bounds of the histograms' buckets, in seconds.
@@ -55,18 +55,18 @@ func Serve(address, revision string) (*Server, error) {
 		registry: prometheus.NewPedanticRegistry(), listener: listener,
 		spans: map[results.SpanName]*prometheus.HistogramVec{
 			results.SpanAcquire: histogram("acquire", "Time until a lock was granted, as the caller waits for it, or until the operation timed out."),
-			results.SpanTotal:   histogram("total", "Time of the whole operation, or until it timed out."),
+			results.SpanJob:     histogram("job", "Time of the whole operation, or until it timed out."),
 			results.SpanLag:     histogram("lag", "How late operations start: the instrument's own error."),
 		},
 		operations: counter("operations", "Operations of measured windows by how they ended.", "outcome"),
 		errors:     counter("errors", "Failed operations by the kind of error.", "kind"),
 		runs:       counter("runs", "Finished runs by their verdict.", "verdict"),
-		driving:    gauge("driving", "1 for the path that is being driven.", "path"),
-		left:       prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_runs_left", Help: "Runs that are still to be made."}),
+
+		left: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Rounds that remain."}),
 	}
 	build := gauge("build_info", "1, with the revision of the program and the version of Go.", "revision", "goversion")
 	build.WithLabelValues(revision, runtime.Version()).Set(1)
-	s.registry.MustRegister(s.operations, s.errors, s.runs, s.driving, s.left, build)
+	s.registry.MustRegister(s.operations, s.errors, s.runs, s.left, build)
 	for _, h := range s.spans {
 		s.registry.MustRegister(h)
 	}
@@ -114,29 +114,28 @@ func (s *Server) Watch(p bench.Progress) {
 		return
 	}
 	s.left.Set(float64(max(0, p.Total-p.Done)))
-	s.driving.Reset()
+
 	if p.Finished != nil {
 		s.runs.WithLabelValues(p.Path, string(p.Finished.Verdict)).Inc()
-	} else if p.Path != "" {
-		s.driving.WithLabelValues(p.Path).Set(1)
+
 	}
-	if p.Second == nil {
+	if p.Interval == nil {
 		return
 	}
 	for span, histogram := range s.spans {
-		if samples := p.Second.Samples[span]; len(samples) > 0 {
+		if samples := p.Interval.Samples[span]; len(samples) > 0 {
 			h := histogram.WithLabelValues(p.Path)
 			for _, ns := range samples {
 				h.Observe(float64(ns) / 1e9)
 			}
 		}
 	}
-	outcomes := map[string]int64{"granted": p.Second.Completed, "expired": p.Second.Expired}
-	for kind, n := range p.Second.Refused {
+	outcomes := map[string]int64{"granted": p.Interval.Completed, "expired": p.Interval.Expired}
+	for kind, n := range p.Interval.Refused {
 		outcomes[kind] += n
 		outcomes["granted"] -= n
 	}
-	for kind, n := range p.Second.Failed {
+	for kind, n := range p.Interval.Failed {
 		outcomes["failed"] += n
 		outcomes["granted"] -= n
 		s.errors.WithLabelValues(p.Path, kind).Add(float64(n))

@@ -10,8 +10,8 @@ package scribe
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"lockcost/env/placement"
@@ -27,9 +27,10 @@ const (
 	mostBehind = 600
 )
 
-// Scribe writes the logs of runs, one after the other. The program must pass
+// Scribe writes the logs of runs. The program must pass
 // Part to reexec.Main.
 type Scribe struct {
+	mu      sync.Mutex // the logs of interleaved runs take turns
 	process *reexec.Process
 }
 
@@ -56,6 +57,8 @@ func (s *Scribe) Close() error {
 
 // do carries out an order, in the process or, if that fails, here.
 func (s *Scribe) do(o order) (end int64, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for range 2 {
 		if s.process == nil {
 			ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -78,7 +81,7 @@ func (s *Scribe) do(o order) (end int64, err error) {
 }
 
 // Log is the log of one run. Only one goroutine may use it. A nil Log can be
-// ended and forgotten.
+// ended.
 type Log struct {
 	scribe  *Scribe
 	opened  hlog.RunLog
@@ -147,12 +150,4 @@ func (l *Log) End() error {
 	default:
 		return nil
 	}
-}
-
-// Forget removes the run from the log.
-func (l *Log) Forget() error {
-	if l == nil {
-		return nil
-	}
-	return errors.Join(l.End(), l.opened.Cut())
 }

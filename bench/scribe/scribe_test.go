@@ -39,7 +39,7 @@ func begin(t *testing.T, dir string) (*Scribe, *Log) {
 // add logs ten operations of a second.
 func add(t *testing.T, l *Log, second int) error {
 	t.Helper()
-	samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanTotal: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
+	samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanJob: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
 	return l.Add(time.Unix(1e9, 0), hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
 }
 

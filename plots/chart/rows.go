@@ -35,6 +35,7 @@ const (
 
 // Row is one row.
 type Row struct {
+	Heading      string // a line above the row that starts a group; "" for none
 	Name, Detail string
 	Warning      string // below the name, in the warning colour
 	Color        color.Color
@@ -119,6 +120,13 @@ func (r Rows) name(row Row) []paragraph {
 	return all
 }
 
+func (row Row) headingHeight() vg.Length {
+	if row.Heading == "" {
+		return 0
+	}
+	return 24
+}
+
 func (r Rows) rowHeight(row Row) vg.Length {
 	_, _, least := r.sizes()
 	return max(least, heightOf(r.name(row))+5)
@@ -127,7 +135,7 @@ func (r Rows) rowHeight(row Row) vg.Length {
 func (r Rows) height() vg.Length {
 	height := r.head() + rowFoot
 	for _, row := range r.Rows {
-		height += r.rowHeight(row)
+		height += row.headingHeight() + r.rowHeight(row)
 	}
 	return height
 }
@@ -158,6 +166,7 @@ func (r Rows) draw(c draw.Canvas) {
 	middles := make([]vg.Length, len(r.Rows))
 	foot := c.Max.Y - r.head()
 	for i, row := range r.Rows {
+		foot -= row.headingHeight()
 		top := foot
 		foot -= r.rowHeight(row)
 		middles[i] = (top + foot) / 2
@@ -181,5 +190,12 @@ func (r Rows) draw(c draw.Canvas) {
 			r.drawTexts(c, i, area, middles)
 		}
 		left += width
+	}
+	for i, row := range r.Rows { // last, to cover the grid
+		if row.Heading != "" {
+			top := middles[i] + r.rowHeight(row)/2
+			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top}, Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight()}})
+			put(c, bold(textStyle(11.5, softInk)), c.Min.X+4, top+6, row.Heading)
+		}
 	}
 }

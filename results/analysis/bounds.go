@@ -20,41 +20,36 @@ func exact(values []float64, atLeast bool) (all []within) {
 	return all
 }
 
-// Within returns the lowest and the highest value that a run's percentile can have,
-// in nanoseconds. The two differ if the driver stood still during the run. atLeast
-// means that the true value may be higher, because operations timed out or a
-// backlog grew. ok is false if there are too few samples.
-func Within(r results.Run, name results.SpanName, p results.Percentile) (low, high int64, atLeast, ok bool) {
+// valueOf returns the bounds of a run's percentile, which differ after a driver stall.
+// ok is false if there are too few samples.
+func valueOf(r results.Run, name results.SpanName, p results.Percentile) (value within, ok bool) {
 	span := r.Spans[name]
-	high, ok = span.At(p)
-	if !ok {
-		return 0, 0, false, false
+	high, ok := span.At(p)
+	low, stalled := span.ShortestNS[p]
+	if !stalled {
+		low = high
 	}
-	low = high
-	if shortest, found := span.ShortestNS[p]; found {
-		low = shortest
-	}
-	atLeast = span.TimedOutNS > 0 && high >= span.TimedOutNS || fellBehind(r, name)
-	return low, high, atLeast, true
+	atLeast := span.TimedOutNS > 0 && high >= span.TimedOutNS || fellBehind(r, name)
+	return within{float64(low), float64(high), atLeast}, ok
 }
 
 // fellBehind tells whether a longer run would have measured higher values, because
 // a backlog grew. If only the ledger fell behind, the times of the lock are still
 // exact.
 func fellBehind(r results.Run, name results.SpanName) bool {
-	if r.Verdict != results.Saturated || name == results.SpanLag {
+	if r.Verdict != results.Saturated {
 		return false
 	}
-	locked := name == results.SpanAcquire || name == results.SpanAcquireService || name == results.SpanWait
-	return !locked || r.Expired > 0 || float64(r.Instrument.Queued) > (1-rateShare)*float64(r.Offered)
+	job := name == results.SpanJob || name == results.SpanJobIntended
+	return job || r.Expired > 0 || float64(r.Instrument.Queued) > (1-rateShare)*float64(r.Offered)
 }
 
 // valuesOf returns the percentile's value in each run that has it.
 func valuesOf(runs []results.Run, span results.SpanName, p results.Percentile) []within {
 	var values []within
 	for _, run := range runs {
-		if low, high, atLeast, ok := Within(run, span, p); ok {
-			values = append(values, within{float64(low), float64(high), atLeast})
+		if value, ok := valueOf(run, span, p); ok {
+			values = append(values, value)
 		}
 	}
 	return values

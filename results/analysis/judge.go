@@ -12,7 +12,7 @@ import (
 
 // The thresholds of a verdict.
 const (
-	awayShare = 0.50 // of the operations were set aside, because the driver had stood still
+	awayShare = 0.50 // of the operations were excluded after driver stalls
 	rateShare = 0.99 // of the rate that was due must be achieved
 	redisBusy = 0.90 // of the time; the kernel stops a real-time process at 95 %
 	idleShare = 0.10 // of the operations did not start in the window, although workers were idle
@@ -30,11 +30,11 @@ const (
 // interrupted run.
 func Judge(r results.Run, p results.Path, plan results.Plan) (results.Verdict, []string) {
 	j := judgement{run: r, plan: plan, lockless: p.Lockless()}
-	j.faultIf(r.LinkFault != "", "%s", r.LinkFault)
+	j.faultIf(r.ProxyFault != "", "%s", r.ProxyFault)
 	in := r.Instrument
 	j.faultIf(in.Overflow > 0, "%d samples were outside the histograms' range", in.Overflow)
-	j.faultIf(float64(in.SetAside) > awayShare*float64(r.Offered),
-		"the driver stood still too often: %d of %d operations started in a burst after a standstill", in.SetAside, r.Offered)
+	j.faultIf(float64(in.Excluded) > awayShare*float64(r.Offered),
+		"too many driver stalls: %d of %d operations were excluded", in.Excluded, r.Offered)
 	j.rate()
 	j.expired()
 	j.redis()
@@ -43,9 +43,11 @@ func Judge(r results.Run, p results.Path, plan results.Plan) (results.Verdict, [
 	}
 	switch {
 	case len(j.invalid) > 0:
-		return results.Invalid, append(j.invalid, j.saturated...)
+		return results.Invalid, slices.Concat(j.invalid, j.saturated, failures(r))
 	case len(j.saturated) > 0:
-		return results.Saturated, j.saturated
+		return results.Saturated, append(j.saturated, failures(r)...)
+	case failures(r) != nil:
+		return results.Failing, failures(r)
 	}
 	return results.Valid, []string{}
 }
@@ -74,7 +76,7 @@ func (j *judgement) saturatedIf(limit bool, format string, args ...any) {
 // response returns the span to compare the wait for connections with. That is
 // acquire, or the next span with a percentile if too few locks were granted.
 func (j *judgement) response() (results.SpanName, results.Span, bool) {
-	for _, name := range []results.SpanName{results.SpanAcquire, results.SpanTotal, results.SpanRefused, results.SpanFailed} {
+	for _, name := range []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused, results.SpanFailed} {
 		if name == results.SpanAcquire && j.lockless {
 			continue
 		}
@@ -100,7 +102,7 @@ func (j *judgement) rate() {
 	if j.run.Interrupted || missing <= max((1-rateShare)*due*seconds, chance) {
 		return
 	}
-	achieved := fmt.Sprintf("%.4g/s of %.4g/s were achieved", j.run.AchievedPerS, due)
+	achieved := fmt.Sprintf("%s/s of %s/s were achieved", units.Rate(j.run.AchievedPerS), units.Rate(due))
 	if idle := float64(in.LateAtEnd); idle > missing/2 || in.InFlightAtEnd == 0 && j.run.Expired == 0 {
 		// If the driver stands still near the end, some operations are not started.
 		// The others still count.
@@ -111,11 +113,10 @@ func (j *judgement) rate() {
 		achieved, in.InFlightAtStart, in.InFlightAtEnd)
 }
 
-// dueRate is the rate of the schedule, per second. For random arrivals it is
-// computed from the number of operations that were offered. For constant arrivals
-// it is the planned rate.
+// dueRate is the rate of the schedule, per second. For random arrivals and for
+// slices it follows from the number of operations that were offered.
 func dueRate(r results.Run, plan results.Plan) float64 {
-	if plan.Arrivals == "poisson" && plan.DurationNS > 0 {
+	if (plan.Arrivals == "poisson" || r.Interleaved > 1) && plan.DurationNS > 0 {
 		return float64(r.Offered) / (float64(plan.DurationNS) / 1e9)
 	}
 	return plan.OwnRate()
@@ -132,11 +133,8 @@ func (j *judgement) expired() {
 	}
 	few := (1 - rateShare) * float64(j.run.Offered)
 	timeouts := j.run.Censored() - j.run.Expired
-	failed := j.run.Failed() - timeouts
-	j.saturatedIf(float64(timeouts) > few, "%d of %d operations were given up on at their timeout", timeouts, j.run.Offered)
-	j.saturatedIf(float64(failed) > few, "%d of %d operations failed", failed, j.run.Offered)
-	j.saturatedIf(float64(j.run.Unreplicated) > few, "%d of %d locks were not acknowledged by enough replicas",
-		j.run.Unreplicated, j.run.Offered)
+
+	j.saturatedIf(float64(timeouts) > few, "%d of %d operations timed out", timeouts, j.run.Offered)
 	if len(j.saturated) > 0 || float64(in.Queued) > few {
 		j.workers()
 	}
@@ -176,8 +174,8 @@ func (j *judgement) pool() {
 	pool, size := "lock client", in.PoolSize
 	if in.LedgerPoolWaitNS > in.PoolWaitNS {
 		pool, size = "ledger", in.LedgerPoolSize
-		if total, there := j.run.Spans[results.SpanTotal]; there { // the acquire does not use the ledger's pool
-			name, span = results.SpanTotal, total
+		if total, there := j.run.Spans[results.SpanJob]; there { // the acquire does not use the ledger's pool
+			name, span = results.SpanJob, total
 		}
 	}
 	response, okP99 := span.At(results.P99)
@@ -187,4 +185,30 @@ func (j *judgement) pool() {
 	j.saturatedIf(size > 0 && size < in.Workers,
 		"pool: operations waited %s for a connection at P99, over a tenth of the %s response's %s; the %s has %d connections for %d workers",
 		units.Duration(wait), name, units.Duration(response), pool, size, in.Workers)
+}
+
+// failures returns a reason for each way in which too many operations failed fast.
+func failures(r results.Run) (reasons []string) {
+	few := MaxErrorShare * float64(r.Offered)
+	if failed := r.Failed() - (r.Censored() - r.Expired); float64(failed) > few {
+		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed, r.Offered))
+	}
+	if float64(r.Unreplicated) > few {
+		reasons = append(reasons, fmt.Sprintf("%d of %d locks were not acknowledged by enough replicas", r.Unreplicated, r.Offered))
+	}
+	return reasons
+}
+
+// FirstReason returns the first reason of the first complete run with this verdict,
+// or "" if there is no such run.
+func FirstReason(runs []results.Run, v results.Verdict) string {
+	for _, run := range runs {
+		if run.Verdict == v && !run.Interrupted {
+			if len(run.Reasons) > 0 {
+				return run.Reasons[0]
+			}
+			return string(v)
+		}
+	}
+	return ""
 }

@@ -15,11 +15,11 @@ func judged() (results.Run, results.Path, results.Plan) {
 	run := results.Run{Offered: 6000, Completed: 6000, Granted: 6000, AchievedPerS: 1000,
 		Spans: map[results.SpanName]results.Span{
 			results.SpanAcquire:  ms(200_000, 300_000, 500_000, 1_000_000),
-			results.SpanTotal:    ms(1_000_000, 1_500_000, 2_000_000, 4_000_000),
+			results.SpanJob:      ms(1_000_000, 1_500_000, 2_000_000, 4_000_000),
 			results.SpanLag:      ms(20_000, 50_000, 80_000, 100_000),
 			results.SpanPoolWait: ms(0, 0, 50_000, 60_000),
 		},
-		Instrument: results.Instrument{Workers: 2000, PoolSize: 100, LedgerPoolSize: 2000, SetAside: 2900},
+		Instrument: results.Instrument{Workers: 2000, PoolSize: 100, LedgerPoolSize: 2000, Excluded: 2900},
 	}
 	plan := results.Plan{Effect: results.EffectCharge, RatePerS: 1000, DurationNS: 6e9, OpTimeoutNS: 1e9, Arrivals: "constant"}
 	return run, results.Path{Path: "setnx"}, plan
@@ -40,7 +40,7 @@ func TestJudge(t *testing.T) {
 		reason string // must start one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
-		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.SetAside = 3001 }, results.Invalid, "the driver stood still too often: 3001 of 6000"},
+		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "the driver stood still too often: 3001 of 6000"},
 		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Overflow = 1 }, results.Invalid, "1 samples"},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
 		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "899.9/s of 1000/s"},
@@ -102,7 +102,9 @@ func TestJudge(t *testing.T) {
 			setP99(r, results.SpanPoolWait, 200_000)
 			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
-		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.LinkFault = "replica-1 goes around its link" }, results.Invalid, "replica-1 goes around"},
+		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.ProxyFault = "replica-1 goes around its link"
+		}, results.Invalid, "replica-1 goes around"},
 		{"pool as large as the workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 50_001)
 			r.Instrument.PoolSize = 2000

@@ -51,7 +51,7 @@ func emptySweep() *results.Capacity {
 func stepRun(index int, rate float64, p99, upper int64) results.Run {
 	return results.Run{
 		Index: index, Verdict: results.Valid, Reasons: []string{}, AchievedPerS: rate, Offered: int64(2 * rate), Granted: int64(2 * rate), Completed: int64(2 * rate),
-		Spans:   map[results.SpanName]results.Span{results.SpanAcquire: {Count: int64(2 * rate), MeanNS: p99 / 3, P50NS: new(p99 / 4), P90NS: new(p99 / 2), P99NS: &p99}, results.SpanTotal: {MeanNS: p99}},
+		Spans:   map[results.SpanName]results.Span{results.SpanAcquire: {Count: int64(2 * rate), MeanNS: p99 / 3, P50NS: new(p99 / 4), P90NS: new(p99 / 2), P99NS: &p99}, results.SpanJob: {MeanNS: p99}},
 		UpperNS: map[results.SpanName]map[results.Percentile]int64{results.SpanAcquire: {results.P99: upper}},
 	}
 }

@@ -64,8 +64,8 @@ func TestAStepPassesOnlyWhereItsUpperBoundDoes(t *testing.T) {
 
 func TestAPathWithoutALockIsHeldToItsWholeJob(t *testing.T) {
 	run := stepRun(0, 1000, 1e6, 1e6)
-	run.Spans = map[results.SpanName]results.Span{results.SpanTotal: {P99NS: new(int64(6e6))}}
-	run.UpperNS = map[results.SpanName]map[results.Percentile]int64{results.SpanTotal: {results.P99: 6e6}}
+	run.Spans = map[results.SpanName]results.Span{results.SpanJob: {P99NS: new(int64(6e6))}}
+	run.UpperNS = map[results.SpanName]map[results.Percentile]int64{results.SpanJob: {results.P99: 6e6}}
 	p := stepOf(1000, run)
 	p.Path.Path = "optimistic"
 	if step := Step(emptySweep(), p, p99of5ms); step.Outcome != results.StepFailed || !strings.Contains(step.Reason, "total P99") {

@@ -7,10 +7,42 @@ import (
 	"lockcost/results"
 )
 
-// ResourcesByRole returns the mean use of resources over the runs that count, by
+// ResourcesByRole returns the mean use of resources over the long slices, by
 // role. Servers with the same role are added up.
 func ResourcesByRole(p results.Path) map[string]results.Resources {
-	return MeanResources(p.Usable(), results.RoleOf)
+	return MeanResources(longSlices(p), results.RoleOf)
+}
+
+// longSlices returns the runs in which the path had the servers to itself.
+func longSlices(p results.Path) []results.Run {
+	runs := slices.DeleteFunc(p.Usable(), func(r results.Run) bool { return r.Interleaved > 1 })
+	if len(runs) == 0 && p.Solo != nil && p.Solo.Verdict != results.Invalid {
+		return []results.Run{*p.Solo}
+	}
+	return runs
+}
+
+// Work counts the round trips and commits of one job. A count is nil if it is unknown.
+type Work struct {
+	ReplicaRoundTrips int  // by design of the path
+	LedgerRoundTrips  *int // counted by the client
+	Commits           *int // counted by the ledger, if lockcost started it
+}
+
+// WorkOf returns the work of one job, from a long slice in which nearly every job
+// succeeded.
+func WorkOf(p results.Path) Work {
+	work := Work{ReplicaRoundTrips: p.ReplicaRoundTrips()}
+	for _, run := range longSlices(p) {
+		if run.LedgerRoundTrips == nil || float64(run.Granted) < rateShare*float64(run.Offered) {
+			continue
+		}
+		work.LedgerRoundTrips = new(int(round(*run.LedgerRoundTrips)))
+		if commits := run.Resources["ledger"].Commits; commits != nil {
+			work.Commits = new(int(round(*commits)))
+		}
+	}
+	return work
 }
 
 // MeanResources returns the mean use of resources over the runs that have measured

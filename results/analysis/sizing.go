@@ -29,12 +29,15 @@ type ServerLoad struct {
 	BytesPerS *float64 `json:"bytes_per_s"`
 }
 
-// SizeFor returns what the path needs at ratePerS, computed from its runs at
-// measuredPerS. It returns nil if nothing was measured, or if the path did not keep
-// up in one of the runs that count: a backlog uses every connection there is.
-func SizeFor(p results.Path, measuredPerS, ratePerS float64) *Sizing {
-	runs := p.Usable()
-	if len(runs) == 0 || slices.ContainsFunc(runs, func(r results.Run) bool { return r.Verdict != results.Valid }) {
+// SizeFor returns what the path needs at ratePerS, computed from its long slices. It
+// returns nil unless all of them did the whole job and kept up: the lock alone uses
+// too little, and a backlog uses every connection there is.
+func SizeFor(p results.Path, ratePerS float64) *Sizing {
+	runs, measuredPerS := longSlices(p), p.RatePerS
+	incomplete := func(r results.Run) bool {
+		return r.Verdict != results.Valid || float64(r.Granted) < rateShare*float64(r.Offered)
+	}
+	if p.Effect != results.EffectCharge || len(runs) == 0 || slices.ContainsFunc(runs, incomplete) {
 		return nil
 	}
 	s := &Sizing{MeasuredPerS: measuredPerS, Connections: map[string]int{}, Servers: map[string]ServerLoad{}}

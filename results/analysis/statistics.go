@@ -3,12 +3,10 @@ package analysis
 import (
 	"math"
 	"slices"
-	"sort"
 
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 )
 
 // intervalConfidence is the lowest confidence that an interval may have.
@@ -76,29 +74,4 @@ func ShareOf(happened, of int) results.Share {
 		s.High = distuv.Beta{Alpha: yes + 1, Beta: no}.Quantile(1 - results.TailChance)
 	}
 	return s
-}
-
-// UpperBounds returns an upper bound for each percentile that has enough samples
-// (SamplesFor). It is the upper end of the exact two-sided 95 % interval from order
-// statistics: the value with the smallest rank r that Binomial(n, q) reaches with a
-// probability of at most 2.5 %. See David and Nagaraja, Order Statistics, 7.1.
-//
-// This assumes independent samples, which is wrong if a run has stalls. So use it
-// only if there are too few runs for an interval.
-func UpperBounds(h *hlog.Histogram) map[results.Percentile]int64 {
-	bounds := map[results.Percentile]int64{}
-	for _, p := range results.Percentiles {
-		if rank, ok := upperRank(h.Count(), p.Quantile()); ok {
-			bounds[p] = h.Quantile(float64(rank) / float64(h.Count()))
-		}
-	}
-	return bounds
-}
-
-// upperRank returns the smallest rank, from 1, whose value is an upper bound for
-// the quantile. ok is false if even the largest of n values is not.
-func upperRank(n int64, q float64) (rank int64, ok bool) {
-	below := distuv.Binomial{N: float64(n), P: q}
-	rank = 1 + int64(sort.Search(int(n), func(k int) bool { return 1-below.CDF(float64(k)) <= results.TailChance }))
-	return rank, rank <= n
 }

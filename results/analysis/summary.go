@@ -3,58 +3,153 @@
 package analysis
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
 	"lockcost/results"
+	"lockcost/results/hlog"
 )
 
-// costSpans are the spans for which we compute a cost. The other spans measure the
-// instrument, or operations that did not get the lock.
-var costSpans = []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanEffect, results.SpanRelease, results.SpanTotal}
-
-// Summarize computes Summary and Cost of every path from the runs that count
-// (Path.Usable). N is the number of these runs. You can call it again: the result
-// is the same.
-func Summarize(r *results.Record) {
-	for i := range r.Paths {
-		p := &r.Paths[i]
-		usable := p.Usable()
-		p.Summary = summarize(usable)
-		p.Cost = nil
-		if base, found := r.BaselineOf(*p); found && !p.Floor && !p.IsBaseline() {
-			p.Cost = costs(usable, base.Usable())
-			if p.Lockless() {
-				for _, span := range lockSpans {
-					delete(p.Cost, span)
-				}
+// Summarize computes Summary and Cost of every path from its usable runs. It is
+// idempotent. It returns an error if a stored histogram is damaged.
+func Summarize(paths []results.Path) error {
+	for _, c := range results.Comparisons(paths) {
+		base := c.Baseline()
+		for _, p := range c.Paths {
+			var err error
+			if p.Summary, err = pool(p.Usable()); err != nil {
+				return fmt.Errorf("%s: %w", p.Label(), err)
+			}
+			p.Cost = nil
+			if base != nil && p != base && !p.Floor {
+				p.Cost = costs(p, base)
 			}
 		}
 	}
+	return nil
 }
 
-// lockSpans have no cost if the path takes no lock: there is nothing to compare
-// with setnx.
-var lockSpans = []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanRelease}
-
-func summarize(runs []results.Run) map[results.SpanName]map[results.Percentile]results.Level {
-	summary := map[results.SpanName]map[results.Percentile]results.Level{}
-	for _, span := range results.SpanNames {
-		levels := map[results.Percentile]results.Level{}
+// pool reads the percentiles from the merged histograms of the runs. A median of the
+// runs' percentiles would hide every stall that hits fewer than half of them.
+func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]results.Latency, error) {
+	summary := map[results.SpanName]map[results.Percentile]results.Latency{}
+	for _, span := range results.PooledSpans {
+		seen, shortest, err := hlog.MergeRuns(runs, span)
+		if err != nil {
+			return nil, err
+		}
+		latencies := map[results.Percentile]results.Latency{}
 		for _, p := range results.Percentiles {
-			if values := valuesOf(runs, span, p); len(values) > 0 {
-				levels[p] = level(values)
+			ns, ok := seen.At(p)
+			if !ok {
+				continue
 			}
+			l := results.Latency{
+				ValueNS: ns, LowNS: min(ns, shortest.Quantile(p.Quantile())),
+				Samples: seen.Count(), AtLeast: censored(runs, span, ns),
+			}
+			if values := valuesOf(runs, span, p); len(values) > 0 {
+				typical, _ := medianWithin(values)
+				l.TypicalNS = round(typical.center)
+			}
+			latencies[p] = l
 		}
-		if len(levels) > 0 {
-			summary[span] = levels
+		if len(latencies) > 0 {
+			summary[span] = latencies
 		}
 	}
-	return summary
+	return summary, nil
 }
 
-func saturated(runs []results.Run) bool {
-	return slices.ContainsFunc(runs, func(r results.Run) bool { return r.Verdict == results.Saturated })
+// censored reports whether a pooled percentile of ns is only a lower bound.
+func censored(runs []results.Run, span results.SpanName, ns int64) bool {
+	behind := 0
+	for _, run := range runs {
+		if timeout := run.Spans[span].TimedOutNS; timeout > 0 && ns >= timeout {
+			return true
+		}
+		if fellBehind(run, span) {
+			behind++
+		}
+	}
+	return 2*behind > len(runs)
+}
+
+func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]results.Cost {
+	all := map[results.SpanName]map[results.Percentile]results.Cost{}
+	for _, span := range results.Metrics {
+		if !p.Measures(span) {
+			continue
+		}
+		all[span] = map[results.Percentile]results.Cost{}
+		for _, at := range results.Percentiles {
+			if c, ok := cost(p.Usable(), base.Usable(), span, at); ok {
+				all[span][at] = c
+			}
+		}
+	}
+	return all
+}
+
+// cost pairs the runs by round. ok is false if there is no pair, or if half of the
+// pairs have a side that is only a lower bound.
+func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
+	baseline := map[int]within{}
+	for _, run := range base {
+		if value, ok := valueOf(run, span, at); ok {
+			baseline[run.Round] = value
+		}
+	}
+	var diffs []within
+	var logRatios []float64 // so that 2× and ½× are equally far from 1×
+	for _, run := range runs {
+		a, ok := valueOf(run, span, at)
+		if b, paired := baseline[run.Round]; ok && paired {
+			diffs = append(diffs, within{a.low - b.high, a.high - b.low, a.atLeast || b.atLeast})
+			logRatios = append(logRatios, math.Log(max(a.middle(), 1)/max(b.middle(), 1)))
+		}
+	}
+	if len(diffs) == 0 {
+		return c, false
+	}
+	diff, unknown := medianWithin(diffs)
+	c = results.Cost{Rounds: len(diffs), DiffNS: round(diff.center), Ratio: math.Exp(Median(logRatios))}
+	if diff.bounded {
+		// The wider side of the order-statistic interval keeps its coverage.
+		c.MarginNS = new(round(max(diff.high-diff.center, diff.center-diff.low)))
+	}
+	return c, !unknown
+}
+
+// Cheapest returns the path with the lowest job cost at P50, followed by those whose
+// confidence intervals overlap its own. It ranks neither the baseline's variants nor
+// lock clients, whose latencies include IPC. It returns nil unless there are at least
+// two paths to rank, and all of them have an interval and a trustworthy result.
+func Cheapest(c results.Comparison) []*results.Path {
+	cost := func(p *results.Path) results.Cost { return p.Cost[results.SpanJob][results.P50] }
+	var ranked []*results.Path
+	for _, p := range c.Subjects() {
+		switch {
+		case Problem(*p) != "":
+			return nil
+		case p.Path == results.Baseline || p.IsClient():
+		case cost(p).MarginNS == nil:
+			return nil
+		default:
+			ranked = append(ranked, p)
+		}
+	}
+	if len(ranked) < 2 {
+		return nil
+	}
+	slices.SortStableFunc(ranked, func(a, b *results.Path) int { return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS) })
+	_, limit, _ := cost(ranked[0]).Interval()
+	return slices.DeleteFunc(ranked, func(p *results.Path) bool {
+		low, _, _ := cost(p).Interval()
+		return low > limit
+	})
 }
 
 // level returns the median over runs. Its interval includes the uncertainty of each
@@ -66,93 +161,6 @@ func level(values []within) results.Level {
 		l.LowNS, l.HighNS = new(round(m.low)), new(round(m.high))
 	}
 	return l
-}
-
-func costs(runs, base []results.Run) map[results.SpanName]map[results.Percentile]results.Cost {
-	all := map[results.SpanName]map[results.Percentile]results.Cost{}
-	for _, span := range costSpans {
-		costs := map[results.Percentile]results.Cost{}
-		for _, p := range results.Percentiles {
-			if ours, theirs := paired(runs, base, span, p); len(ours) > 0 {
-				costs[p] = cost(ours, theirs)
-			}
-		}
-		if len(costs) > 0 {
-			all[span] = costs
-		}
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	return all
-}
-
-func boundOf(ours, theirs bool) results.Bound {
-	switch {
-	case ours && theirs:
-		return results.BoundUnknown
-	case ours:
-		return results.BoundLower
-	case theirs:
-		return results.BoundUpper
-	}
-	return ""
-}
-
-// paired returns the percentile of both paths for each block that has both.
-func paired(runs, base []results.Run, span results.SpanName, p results.Percentile) (ours, theirs []within) {
-	for _, run := range runs {
-		a := valuesOf([]results.Run{run}, span, p)
-		other, found := inBlock(base, run.Index)
-		b := valuesOf([]results.Run{other}, span, p)
-		if found && len(a) > 0 && len(b) > 0 && a[0].low > 0 && b[0].low > 0 {
-			ours, theirs = append(ours, a[0]), append(theirs, b[0])
-		}
-	}
-	return ours, theirs
-}
-
-func inBlock(runs []results.Run, index int) (run results.Run, found bool) {
-	for _, run := range runs {
-		if run.Index == index {
-			return run, true
-		}
-	}
-	return results.Run{}, false
-}
-
-// cost compares values from the same blocks, in the same order.
-func cost(ours, theirs []within) results.Cost {
-	var ratios, deltas []within
-	for i, a := range ours {
-		b := theirs[i]
-		ratios = append(ratios, within{a.low / b.high, a.high / b.low, a.atLeast})
-		deltas = append(deltas, within{a.low - b.high, a.high - b.low, a.atLeast})
-	}
-	_, theirBound := medianWithin(theirs)
-	ratio, _ := medianWithin(ratios)
-	delta, ourBound := medianWithin(deltas)
-	c := results.Cost{N: len(ours), Ratio: middleRatio(ratios), DeltaNS: round(delta.center), Confidence: ratio.confidence, Bound: boundOf(ourBound, theirBound)}
-	if len(ours) > 1 {
-		c.RatioLow, c.RatioHigh = &ratio.low, &ratio.high
-		c.DeltaLowNS, c.DeltaHighNS = new(round(delta.low)), new(round(delta.high))
-	}
-	return c
-}
-
-// middleRatio returns the median of ratios. If there are two in the middle, it
-// takes their geometric mean, because 2× and ½× are equally far from 1×.
-func middleRatio(ratios []within) float64 {
-	var sorted []float64
-	for _, r := range ratios {
-		sorted = append(sorted, math.Sqrt(r.low*r.high))
-	}
-	slices.Sort(sorted)
-	a, b := sorted[(len(sorted)-1)/2], sorted[len(sorted)/2]
-	if a == b {
-		return a
-	}
-	return math.Sqrt(a * b)
 }
 
 func round(x float64) int64 { return int64(math.Round(x)) }

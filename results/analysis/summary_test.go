@@ -81,11 +81,11 @@ func TestPercentilesMadeUpOfTimeoutsAreLowerBounds(t *testing.T) {
 // A ledger that falls behind makes the whole job longer and longer. The lock was
 // there long before.
 func TestLockIsExactWhereOnlyTheLedgerFellBehind(t *testing.T) {
-	run := results.Run{Verdict: results.Saturated, Offered: 1000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanTotal: resultstest.SpanOf(900)}}
+	run := results.Run{Verdict: results.Saturated, Offered: 1000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanJob: resultstest.SpanOf(900)}}
 	if _, _, atLeast, ok := Within(run, results.SpanAcquire, results.P50); atLeast || !ok {
 		t.Error("the acquire is called a lower bound")
 	}
-	if _, _, atLeast, _ := Within(run, results.SpanTotal, results.P50); !atLeast {
+	if _, _, atLeast, _ := Within(run, results.SpanJob, results.P50); !atLeast {
 		t.Error("the whole job is not called a lower bound")
 	}
 	run.Instrument.Queued = 500 // for a worker, and so for the lock

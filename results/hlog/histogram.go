@@ -3,6 +3,9 @@
 package hlog
 
 import (
+	"fmt"
+	"slices"
+
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
 	"lockcost/results"
@@ -185,4 +188,51 @@ func (h *Histogram) Shorter(seen *Histogram) map[results.Percentile]int64 {
 		shorter[p] = ns
 	}
 	return shorter
+}
+
+// Encode returns the samples in HdrHistogram's compressed V2 encoding, as base64. It
+// returns "" for an empty histogram.
+func (h *Histogram) Encode() string {
+	if h.Count() == 0 {
+		return ""
+	}
+	text, _ := h.hdr.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // fails only for other versions
+	return string(text)
+}
+
+// Record converts the samples of a span for storage. shortest has the same
+// operations without the driver stalls that they overlapped.
+func Record(name results.SpanName, seen, shortest *Histogram) results.Span {
+	span := seen.Span()
+	span.ShortestNS = shortest.Shorter(seen)
+	if slices.Contains(results.PooledSpans, name) {
+		span.Histogram = seen.Encode()
+		if shortest.sum < seen.sum {
+			span.ShortestHistogram = shortest.Encode()
+		}
+	}
+	return span
+}
+
+// MergeRuns merges the histograms that Record stored for one span of several runs.
+// It returns an error if one of them is damaged.
+func MergeRuns(runs []results.Run, name results.SpanName) (seen, shortest *Histogram, err error) {
+	seen, shortest = NewHistogram(), NewHistogram()
+	for _, run := range runs {
+		span := run.Spans[name]
+		if span.Histogram == "" {
+			continue
+		}
+		all, err := hdrhistogram.DecodePacked([]byte(span.Histogram))
+		short := all
+		if err == nil && span.ShortestHistogram != "" {
+			short, err = hdrhistogram.DecodePacked([]byte(span.ShortestHistogram))
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("the %s histogram of round %d is damaged: %w", name, run.Round, err)
+		}
+		seen.Add(&Samples{all, span.MaxNS})
+		shortest.Add(&Samples{short, span.MaxNS})
+	}
+	return seen, shortest, nil
 }

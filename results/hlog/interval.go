@@ -11,7 +11,7 @@ import (
 // Interval has one span of one run during a second, or during a step of a long run
 // (see StepOf). Times count from the start of the measured window.
 type Interval struct {
-	Run      int // index of the run
+	Round    int
 	Span     results.SpanName
 	StartNS  int64
 	LengthNS int64
@@ -75,13 +75,4 @@ func StepOf(window time.Duration) time.Duration {
 	}
 	last := stepLengths[len(stepLengths)-1]
 	return last * ((window + mostSteps*last - 1) / (mostSteps * last))
-}
-
-// StepAt returns the start of the step that an interval begins in. Everything that
-// completed after the window is one more step.
-func StepAt(startNS int64, window time.Duration) int64 {
-	if startNS >= int64(window) {
-		return int64(window)
-	}
-	return startNS - startNS%int64(StepOf(window))
 }

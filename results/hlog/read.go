@@ -20,7 +20,7 @@ import (
 	"lockcost/results/disk"
 )
 
-// Read returns the intervals of a path at its distance, from the folder of a run.
+// Read returns the intervals of a path under its conditions, from the folder of a run.
 // They are seconds, or steps if the runs have a long window (StepOf). With a window
 // of 0 they are always seconds. If spans are named, Read returns only those, which
 // saves most of the time.
@@ -36,17 +36,17 @@ func Read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 	return log.intervals, nil
 }
 
-// reader reads the interval log of a path at one distance. All distances share one
+// reader reads the interval log of a path under one set of conditions. All share one
 // file.
 type reader struct {
-	distance  results.Distance
-	window    time.Duration
-	spans     []results.SpanName // to read; empty for all
-	base      time.Time
-	starts    map[int]time.Time // by run
-	tallies   map[int]Tally
-	intervals []Interval
-	last      map[results.SpanName]int // position of the span's last interval
+	conditions string // as in a tag
+	window     time.Duration
+	spans      []results.SpanName // to read; empty for all
+	base       time.Time
+	starts     map[int]time.Time // by run
+	tallies    map[int]Tally
+	intervals  []Interval
+	last       map[results.SpanName]int // position of the span's last interval
 }
 
 func read(p results.Path, dir string, window time.Duration, spans ...results.SpanName) (*reader, error) {
@@ -57,7 +57,7 @@ func read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 	}
 	defer file.Close()
 	r := &reader{
-		distance: p.Distance(), window: window, spans: spans,
+		conditions: conditionsTag(p.Conditions), window: window, spans: spans,
 		starts: map[int]time.Time{}, tallies: map[int]Tally{}, last: map[results.SpanName]int{},
 	}
 	lines := bufio.NewReaderSize(file, 64<<10)
@@ -96,29 +96,26 @@ func (r *reader) line(line string) error {
 }
 
 func (r *reader) tally(text string) error {
-	var so runTally
-	err := json.Unmarshal([]byte(text), &so)
-	if r.distance == (results.Distance{ReplicaNS: so.ReplicaRTTNS, ClientNS: so.ClientRTTNS}) {
-		r.tallies[so.Run] = so.Tally
+	round, value, ours, err := r.parseTag(text, "tally")
+	if !ours {
+		return err
 	}
+	var tally Tally
+	err = json.Unmarshal([]byte(value), &tally)
+	r.tallies[round] = tally
 	return err
 }
 
 func (r *reader) start(text string) error {
-	var run int
-	var began int64
-	var d results.Distance
-	_, err := fmt.Sscanf(text, "%d rtt=%d client-rtt=%d start=%d]", &run, &d.ReplicaNS, &d.ClientNS, &began)
-	if err != nil { // older logs have no client distance
-		_, err = fmt.Sscanf(text, "%d rtt=%d start=%d]", &run, &d.ReplicaNS, &began)
-	}
+	round, value, ours, errTag := r.parseTag(strings.TrimSuffix(text, "]"), "start")
+	began, err := strconv.ParseInt(value, 10, 64)
 	if r.base.IsZero() { // its line is missing: the first run began in that second
 		r.base = time.Unix(began/1e9, 0)
 	}
-	if d == r.distance {
-		r.starts[run] = time.Unix(0, began)
+	if ours {
+		r.starts[round] = time.Unix(0, began)
 	}
-	return err
+	return cmp.Or(errTag, err)
 }
 
 // interval reads tag,start,length,max,histogram.
@@ -127,13 +124,14 @@ func (r *reader) interval(line string) error {
 	if len(fields) != 5 {
 		return fmt.Errorf("%d fields where an interval has 5", len(fields))
 	}
-	i, distance, err := parseTag(fields[0])
-	if err != nil || distance != r.distance || len(r.spans) > 0 && !slices.Contains(r.spans, i.Span) {
+	round, span, ours, err := r.parseTag(fields[0], "span")
+	i := Interval{Round: round, Span: results.SpanName(span)}
+	if !ours || len(r.spans) > 0 && !slices.Contains(r.spans, i.Span) {
 		return err
 	}
-	began, known := r.starts[i.Run]
+	began, known := r.starts[i.Round]
 	if !known {
-		return fmt.Errorf("run %d has no line that states its start", i.Run)
+		return fmt.Errorf("run %d has no line that states its start", i.Round)
 	}
 	start, errStart := strconv.ParseFloat(fields[1], 64)
 	length, errLength := strconv.ParseFloat(fields[2], 64)
@@ -149,34 +147,25 @@ func (r *reader) interval(line string) error {
 	return nil
 }
 
-func parseTag(tag string) (i Interval, d results.Distance, err error) {
-	for part := range strings.SplitSeq(tag, ";") {
-		key, value, _ := strings.Cut(part, "=")
-		switch key {
-		case "run":
-			i.Run, err = strconv.Atoi(value)
-		case "rtt":
-			d.ReplicaNS, err = strconv.ParseInt(value, 10, 64)
-		case "client-rtt":
-			d.ClientNS, err = strconv.ParseInt(value, 10, 64)
-		case "span":
-			i.Span = results.SpanName(value)
-		}
-		if err != nil {
-			return i, d, fmt.Errorf("tag %q: %w", tag, err)
-		}
+// parseTag parses round=N;<conditions>;<key>=<value>. ours reports whether the tag is
+// well-formed and has the reader's conditions.
+func (r *reader) parseTag(tag, key string) (round int, value string, ours bool, err error) {
+	head, value, found := strings.Cut(tag, ";"+key+"=")
+	number, conditions, _ := strings.Cut(strings.TrimPrefix(head, "round="), ";")
+	if round, err = strconv.Atoi(number); err != nil || !found {
+		return 0, "", false, fmt.Errorf("malformed tag %q", tag)
 	}
-	return i, d, nil
+	return round, value, conditions == r.conditions, nil
 }
 
 // add adds an interval. In a long run it merges those of the same step, so that the
 // memory does not grow with the length of the run.
 func (r *reader) add(i Interval) {
 	if StepOf(r.window) > time.Second {
-		start := StepAt(i.StartNS, r.window)
+		start := i.StartNS - i.StartNS%int64(StepOf(r.window))
 		i.LengthNS += i.StartNS - start
 		i.StartNS = start
-		if at, found := r.last[i.Span]; found && r.intervals[at].Run == i.Run && r.intervals[at].StartNS == start {
+		if at, found := r.last[i.Span]; found && r.intervals[at].Round == i.Round && r.intervals[at].StartNS == start {
 			step := &r.intervals[at]
 			step.LengthNS = i.LengthNS
 			step.Samples.Merge(i.Samples)
@@ -189,7 +178,7 @@ func (r *reader) add(i Interval) {
 
 // unfinishedRemark is the warning for a run that is not in the record, because its
 // driver was killed or is still running.
-const unfinishedRemark = results.WarnUnfinished + "the run had not ended when this was recorded: its numbers are from its interval log, which knows nothing of the driver's pauses and CPU, nor of the servers"
+const unfinishedRemark = "unfinished: the run had not ended when this was recorded: its numbers are from its interval log, which knows nothing of the driver's pauses and CPU, nor of the servers"
 
 // Unfinished returns the runs that are in the path's interval log but not in its
 // record.
@@ -199,8 +188,8 @@ func Unfinished(dir string, p results.Path, window time.Duration) ([]results.Run
 		return nil, err
 	}
 	var runs []results.Run
-	for index := range log.tallies { // older logs have no tallies, and have only runs that ended
-		if !slices.ContainsFunc(p.Runs, func(run results.Run) bool { return run.Index == index }) {
+	for index := range log.tallies {
+		if !slices.ContainsFunc(p.Runs, func(run results.Run) bool { return run.Round == index }) {
 			runs = append(runs, log.run(index))
 		}
 	}
@@ -211,23 +200,24 @@ func Unfinished(dir string, p results.Path, window time.Duration) ([]results.Run
 func (r *reader) run(index int) results.Run {
 	so := r.tallies[index]
 	run := results.Run{
-		Index: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedRemark},
+		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedRemark},
 		Offered: so.Offered, Completed: so.Offered - so.Expired, Expired: so.Expired,
 		Held: so.Held, Unreplicated: so.Unreplicated, Errors: so.Errors, Spans: map[results.SpanName]results.Span{},
 	}
 	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()
 	var end int64
 	for name := range r.last {
-		pooled := Pool(r.intervals, func(i Interval) bool { return i.Run == index && i.Span == name })
+		pooled := Pool(r.intervals, func(i Interval) bool { return i.Round == index && i.Span == name })
 		if pooled.Count() > 0 {
-			run.Spans[name] = pooled.Span()
+			run.Spans[name] = Record(name, pooled, pooled)
 		}
 	}
 	for _, i := range r.intervals {
-		if i.Run == index {
+		if i.Round == index {
 			end = max(end, i.StartNS+i.LengthNS)
 		}
 	}
+	run.Instrument.Excluded = run.Spans[results.SpanExcluded].Count
 	run.Instrument.Queued = run.Spans[results.SpanQueueing].Count
 	if end > 0 {
 		run.AchievedPerS = float64(run.Completed) / (float64(end) / 1e9)

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"lockcost/results"
@@ -44,11 +45,11 @@ const (
 // RunLog describes one run's part of its path's interval log. It has everything
 // that is needed to continue writing, so another process can take over at any time.
 type RunLog struct {
-	Dir      string
-	Label    string // of the path
-	Run      int    // index
-	Distance results.Distance
-	Began    time.Time // start of the measured window
+	Dir        string
+	File       string // see results.Path.FileName
+	Round      int
+	Conditions results.Conditions
+	Began      time.Time // start of the measured window
 	// Base is the BaseTime of an existing log, in seconds since the epoch.
 	Base int64
 	// End is the position, in bytes, up to which the log is written. Everything
@@ -101,15 +102,16 @@ type Tally struct {
 	Errors       map[string]int64 `json:"errors,omitempty"`
 }
 
-// runTally is the form of a tally in a log.
-type runTally struct {
-	Run          int   `json:"run"`
-	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
-	ClientRTTNS  int64 `json:"client_rtt_ns"`
-	Tally
+// conditionsTag returns the part of a tag that identifies the conditions. A whole
+// tag is round=N;<conditions>;span=NAME. RTTs are in nanoseconds.
+func conditionsTag(c results.Conditions) string {
+	return fmt.Sprintf("rate=%s;effect=%s;replica-rtt=%d;ledger-rtt=%d;client-rtt=%d",
+		strconv.FormatFloat(c.RatePerS, 'f', -1, 64), c.Effect, c.ReplicaRTTNS, c.LedgerRTTNS, c.ClientRTTNS)
 }
 
-func (l RunLog) path() string { return filepath.Join(l.Dir, results.LogName(l.Label)) }
+func (l RunLog) tag() string { return fmt.Sprintf("round=%d;%s", l.Round, conditionsTag(l.Conditions)) }
+
+func (l RunLog) path() string { return filepath.Join(l.Dir, l.File) }
 
 // Open sets End to the end of the path's log, and Base to its base. It ignores half
 // a line, which a writer may leave when it is killed.
@@ -141,7 +143,7 @@ func (l *RunLog) Open() error {
 
 // Write appends a second to the run's log, and returns the new end.
 func (l RunLog) Write(s Second) (end int64, err error) {
-	text, err := json.Marshal(runTally{l.Run, l.Distance.ReplicaNS, l.Distance.ClientNS, s.SoFar})
+	text, err := json.Marshal(s.SoFar)
 	if err != nil {
 		return l.End, err
 	}
@@ -151,7 +153,7 @@ func (l RunLog) Write(s Second) (end int64, err error) {
 			intervals = append(intervals, Interval{Span: name, StartNS: int64(s.Start), LengthNS: int64(s.Length), Samples: samples})
 		}
 	}
-	return l.write(fmt.Sprintf("%s%s]\n", logTally, text), intervals)
+	return l.write(fmt.Sprintf("%s%s;tally=%s]\n", logTally, l.tag(), text), intervals)
 }
 
 // WriteIntervals appends intervals of the run, and returns the new end.
@@ -184,12 +186,8 @@ func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (en
 	if l.End == 0 {
 		l.header(out, base)
 	}
-	d := l.Distance
-	fmt.Fprintf(out, "%s%d rtt=%d client-rtt=%d start=%d]\n%s", logRun, l.Run, d.ReplicaNS, d.ClientNS, l.Began.UnixNano(), comment)
-	tag := fmt.Sprintf("run=%d;rtt=%d", l.Run, d.ReplicaNS)
-	if d.ClientNS > 0 {
-		tag += fmt.Sprintf(";client-rtt=%d", d.ClientNS)
-	}
+	tag := l.tag()
+	fmt.Fprintf(out, "%s%s;start=%d]\n%s", logRun, tag, l.Began.UnixNano(), comment)
 	for _, i := range intervals {
 		histogram, err := i.Samples.packed.Encode()
 		if err != nil {
@@ -218,12 +216,4 @@ func (l RunLog) Sync() error {
 		err = cmp.Or(file.Sync(), file.Close())
 	}
 	return disk.Explain("write the interval log", l.path(), err)
-}
-
-// Cut removes the run from the log. l must be as Open left it.
-func (l RunLog) Cut() error {
-	if l.End == 0 {
-		return disk.Remove(l.path())
-	}
-	return disk.Explain("cut the interval log", l.path(), os.Truncate(l.path(), l.End))
 }

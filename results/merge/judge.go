@@ -48,7 +48,7 @@ func judge(r *results.Run, parts []results.Run, path results.Path, plan results.
 			r.Warnings = append(r.Warnings, fmt.Sprintf("clocks: the drivers' may have been over %s apart, and with them the seconds of the logs: %s", units.Duration(int64(apartSecond)), c.Text()))
 		}
 	}
-	for _, v := range []results.Verdict{results.Invalid, results.Saturated} {
+	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
 		reason := reasonOfParts(parts, v)
 		if reason == "" {
 			continue

@@ -28,7 +28,7 @@ func (s Shards) log(i int) (sum []hlog.Interval, err error) {
 			return nil, fmt.Errorf("shard %d, %s: %w", n+1, shard.dir, err)
 		}
 		for _, i := range intervals {
-			key := second{i.Run, i.StartNS, i.Span}
+			key := second{i.Round, i.StartNS, i.Span}
 			if at, found := position[key]; found {
 				sum[at].Samples.Merge(i.Samples)
 				sum[at].LengthNS = max(sum[at].LengthNS, i.LengthNS)
@@ -46,9 +46,9 @@ func (s Shards) log(i int) (sum []hlog.Interval, err error) {
 func whole(p results.Path, intervals []hlog.Interval) error {
 	for _, run := range p.Runs {
 		for name, span := range run.Spans {
-			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == run.Index && i.Span == name }).Count()
+			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == run.Round && i.Span == name }).Count()
 			if n != span.Count {
-				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the folder is not whole, copy it again", p.FileName(), n, span.Count, name, run.Index)
+				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the folder is not whole, copy it again", p.FileName(), n, span.Count, name, run.Round)
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func whole(p results.Path, intervals []hlog.Interval) error {
 
 // write appends a run to the path's log in dir, in the same form as a driver.
 func write(dir string, p results.Path, run results.Run, intervals []hlog.Interval) error {
-	log := hlog.RunLog{Dir: dir, Label: p.Label(), Run: run.Index, Distance: p.Distance(), Began: run.StartedAt}
+	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Began: run.StartedAt}
 	if err := log.Open(); err != nil {
 		return err
 	}

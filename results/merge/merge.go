@@ -49,7 +49,9 @@ func (s Shards) Merge(folder *store.Folder[results.Record]) (_ *results.Record, 
 		merged.Paths = append(merged.Paths, path)
 	}
 	merged.Environment.Notes = append(merged.Environment.Notes, clockNote(merged))
-	analysis.Summarize(merged)
+	if err := analysis.Summarize(merged.Paths); err != nil {
+		return nil, err
+	}
 	return merged, folder.Save(merged)
 }
 
@@ -61,13 +63,16 @@ func (s Shards) path(i int, merged *results.Record, dir string) (results.Path, e
 		return path, err
 	}
 	path.Runs = nil
-	for n := range merged.Plan.Runs {
+	for n := range merged.Plan.Rounds {
 		runs := make([]results.Run, len(s))
 		for j, r := range s {
 			runs[j] = r.Paths[i].Runs[n]
 		}
-		own := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Run != runs[0].Index })
-		run := mergeRuns(runs, own)
+		own := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
+		run, err := mergeRuns(runs, own)
+		if err != nil {
+			return path, err
+		}
 		judge(&run, runs, path, merged.Plan)
 		if err := write(dir, path, run, own); err != nil {
 			return path, err

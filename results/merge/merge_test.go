@@ -83,7 +83,7 @@ func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
 				all.Record(ns)
 			}
 		}
-		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: ours, results.SpanTotal: ours})
+		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: ours, results.SpanJob: ours})
 		end, err := log.Write(hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
 		if err != nil {
 			m.t.Fatal(err)
@@ -94,9 +94,9 @@ func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
 	cpu := 1000.0
 	return results.Run{
 		Index: run, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n, Granted: n, Errors: map[string]int64{},
-		AchievedPerS: float64(n) / madeSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: all.Span(), results.SpanTotal: all.Span()},
-		UpperNS:    map[results.SpanName]map[results.Percentile]int64{results.SpanAcquire: analysis.UpperBounds(all), results.SpanTotal: analysis.UpperBounds(all)},
-		Instrument: results.Instrument{Workers: 600 / shards, PauseMaxNS: 1000},
+		AchievedPerS: float64(n) / madeSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: all.Span(), results.SpanJob: all.Span()},
+		UpperNS:    map[results.SpanName]map[results.Percentile]int64{results.SpanAcquire: analysis.UpperBounds(all), results.SpanJob: analysis.UpperBounds(all)},
+		Instrument: results.Instrument{Workers: 600 / shards, StallMaxNS: 1000},
 		Resources:  map[string]results.Resources{"primary": {CPUNS: &cpu}},
 	}
 }
@@ -136,7 +136,7 @@ func TestMergedShardsAreAsOneDriverWouldHaveLeftThem(t *testing.T) {
 			span.MeanNS = got.Spans[name].MeanNS
 			want.Spans[name] = span
 		}
-		if want.Instrument.Pauses = got.Instrument.Pauses; !reflect.DeepEqual(got, want) {
+		if want.Instrument.Stalls = got.Instrument.Stalls; !reflect.DeepEqual(got, want) {
 			t.Errorf("run %d:\n got %+v\nwant %+v", i, got, want)
 		}
 	}

@@ -78,8 +78,8 @@ func loadShard(dir string) (*results.Record, error) {
 		return nil, fmt.Errorf("%s was interrupted, and the others' load with it: run all shards anew", dir)
 	}
 	for _, p := range r.Paths {
-		if len(p.Runs) < r.Plan.Runs {
-			return nil, fmt.Errorf("%s is not whole: it has %d of %d runs of %s; its driver is still running, or was ended", dir, len(p.Runs), r.Plan.Runs, p.Label())
+		if len(p.Runs) < r.Plan.Rounds {
+			return nil, fmt.Errorf("%s is not whole: it has %d of %d runs of %s; its driver is still running, or was ended", dir, len(p.Runs), r.Plan.Rounds, p.Label())
 		}
 	}
 	return r, nil

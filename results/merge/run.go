@@ -11,10 +11,11 @@ import (
 
 // mergeRuns adds up one run of all drivers, without a verdict. log has the run's
 // part of their interval logs.
-func mergeRuns(runs []results.Run, log []hlog.Interval) results.Run {
+func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 	sum := results.Run{
-		Index: runs[0].Index, StartedAt: runs[0].StartedAt,
-		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{}, UpperNS: map[results.SpanName]map[results.Percentile]int64{},
+		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
+		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
+		Failovers: runs[0].Failovers, LedgerRoundTrips: runs[0].LedgerRoundTrips,
 		Renewals: mergeRenewals(runs), Clock: clocksApart(runs),
 		// A mean, because each driver has already divided the servers' use by the
 		// operations of all drivers.
@@ -48,24 +49,26 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) results.Run {
 		pooled[i.Span].Add(i.Samples)
 	}
 	for name, h := range pooled {
-		sum.Spans[name] = mergeSpan(runs, name, h)
-		if upper := analysis.UpperBounds(h); len(upper) > 0 && results.HasSLO(name) {
-			sum.UpperNS[name] = upper
+		_, shortest, err := hlog.MergeRuns(runs, name)
+		if err != nil {
+			return sum, err
 		}
+		sum.Spans[name] = mergeSpan(runs, name, h, shortest)
 	}
-	return sum
+	return sum, nil
 }
 
 // mergeSpan reads the percentiles from the pooled samples. It takes minimum,
 // maximum, mean and bounds from the records, because the logs do not have them
 // exactly.
-func mergeSpan(runs []results.Run, name results.SpanName, pooled *hlog.Histogram) results.Span {
-	sum := pooled.Span()
+func mergeSpan(runs []results.Run, name results.SpanName, pooled, shortest *hlog.Histogram) results.Span {
+	sum := hlog.Record(name, pooled, shortest)
 	sum.MinNS, sum.MaxNS = math.MaxInt64, 0
 	total := 0.0
 	for _, run := range runs {
 		if span, ok := run.Spans[name]; ok {
 			sum.MinNS, sum.MaxNS = min(sum.MinNS, span.MinNS), max(sum.MaxNS, span.MaxNS)
+			sum.Stalls = append(sum.Stalls, span.Stalls...)
 			total += float64(span.MeanNS) * float64(span.Count)
 			if t := span.TimedOutNS; t > 0 && (sum.TimedOutNS == 0 || t < sum.TimedOutNS) {
 				sum.TimedOutNS = t
@@ -73,31 +76,8 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled *hlog.Histogram
 		}
 	}
 	sum.MeanNS = int64(math.Round(total / float64(sum.Count)))
-	sum.ShortestNS = shortest(runs, name, sum)
-	return sum
-}
 
-// shortest returns the percentiles that may be shorter than in the logs, because a
-// driver stood still. A percentile of all operations is at least as long as the
-// shortest one of a single driver.
-func shortest(runs []results.Run, name results.SpanName, sum results.Span) map[results.Percentile]int64 {
-	all := map[results.Percentile]int64{}
-	for _, p := range results.Percentiles {
-		seen, ok := sum.At(p)
-		least, stoodStill := seen, false
-		for _, run := range runs {
-			if low, high, _, known := analysis.Within(run, name, p); known {
-				least, stoodStill = min(least, low), stoodStill || low < high
-			}
-		}
-		if ok && stoodStill && least < seen {
-			all[p] = least
-		}
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	return all
+	return sum
 }
 
 // mergeInstrument adds the numbers of another driver. For numbers that cannot be
@@ -108,7 +88,7 @@ func mergeInstrument(in *results.Instrument, o results.Instrument) {
 	in.WorkersBusyMax += o.WorkersBusyMax // an upper limit: not all drivers peak at the same moment
 	in.Queued += o.Queued
 	in.LateByDriver += o.LateByDriver
-	in.SetAside += o.SetAside
+	in.Excluded += o.Excluded
 	in.InFlightAtStart += o.InFlightAtStart
 	in.InFlightAtEnd += o.InFlightAtEnd
 	in.LateAtEnd += o.LateAtEnd
@@ -116,15 +96,15 @@ func mergeInstrument(in *results.Instrument, o results.Instrument) {
 	in.LedgerPoolSize += o.LedgerPoolSize
 	in.PoolWaitNS += o.PoolWaitNS
 	in.LedgerPoolWaitNS += o.LedgerPoolWaitNS
-	in.Pauses += o.Pauses
-	in.PauseMaxNS = max(in.PauseMaxNS, o.PauseMaxNS)
+	in.Stalls += o.Stalls
+	in.StallMaxNS = max(in.StallMaxNS, o.StallMaxNS)
 	in.Polled = in.Polled && o.Polled
 	in.CPUBusyRatio = max(in.CPUBusyRatio, o.CPUBusyRatio)
 	in.CPUNS += o.CPUNS
 	in.Overflow += o.Overflow
 	in.SchedP99NS = max(in.SchedP99NS, o.SchedP99NS)
 	in.GCCycles += o.GCCycles
-	in.GCPauseMaxNS = max(in.GCPauseMaxNS, o.GCPauseMaxNS)
+	in.GCStallMaxNS = max(in.GCStallMaxNS, o.GCStallMaxNS)
 	in.GCPauseTotalNS += o.GCPauseTotalNS
 }
 

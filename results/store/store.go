@@ -27,11 +27,10 @@ import (
 // Kind describes one kind of record, and the files in its folder.
 type Kind[R any] struct {
 	file, schema string
-	what         string                       // name of the record in errors
-	page         string                       // name of a second file, for people or other programs; "" for none
-	subfolder    string                       // for further files; "" for none
-	write        func(io.Writer, *R) error    // writes that second file
-	complete     func(dir string, r *R) error // computes what the file lacks if lockcost was killed; may be nil
+	what         string                               // name of the record in errors
+	views        map[string]func(io.Writer, *R) error // files derived from the record, by name
+	subfolder    string                               // for further files; "" for none
+	complete     func(dir string, r *R) error         // computes what the file lacks if lockcost was killed; may be nil
 	// start returns the arguments that the record was started with, and whether it
 	// was interrupted.
 	start func(*R) (arguments *[]string, interrupted bool)
@@ -41,17 +40,15 @@ type Kind[R any] struct {
 var (
 	Runs = Kind[results.Record]{
 		file: "run.json", schema: results.Schema, what: "a run",
-		page: "bench.txt", write: text.WriteBench,
+		views: map[string]func(io.Writer, *results.Record) error{"bench.txt": text.WriteBench, "summary.csv": text.WriteCSV},
 		complete: func(dir string, r *results.Record) error {
-			err := addUnfinished(dir, r)
-			analysis.Summarize(r)
-			return err
+			return errors.Join(addUnfinished(dir, r), analysis.Summarize(r.Paths))
 		},
 		start: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
 	}
 	Sweeps = Kind[results.Capacity]{
 		file: "capacity.json", schema: results.CapacitySchema, what: "a sweep",
-		complete: func(_ string, c *results.Capacity) error { analysis.Conclude(c); return nil },
+		complete: func(_ string, c *results.Capacity) error { return analysis.Conclude(c) },
 		start:    func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 	Failovers = Kind[results.Failover]{
@@ -61,7 +58,7 @@ var (
 	}
 	Claims = Kind[results.Claims]{
 		file: "claims.json", schema: results.ClaimsSchema, what: "tests of claims",
-		page: ClaimsPage, write: text.WriteClaimsPage,
+		views: map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
 		start: func(c *results.Claims) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 )
@@ -167,7 +164,7 @@ func (f *Folder[R]) Dir() string { return f.dir }
 // forward slashes.
 func (f *Folder[R]) Path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
-// Save writes the record, and the second file that is made from it. Call it after
+// Save writes the record, and the files that are derived from it. Call it after
 // every run or trial, so that a crash loses only the current one.
 func (f *Folder[R]) Save(r *R) error {
 	arguments, _ := f.kind.start(r)
@@ -176,22 +173,27 @@ func (f *Folder[R]) Save(r *R) error {
 	if err != nil {
 		return fmt.Errorf("encode the record of %s: %w", f.kind.what, err)
 	}
-	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.file), append(content, '\n')); err != nil || f.kind.page == "" {
+	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.file), append(content, '\n')); err != nil {
 		return err
 	}
-	var page bytes.Buffer
-	if err := f.kind.write(&page, r); err != nil {
-		return fmt.Errorf("write %s: %w", f.kind.page, err)
+	for name, write := range f.kind.views {
+		var view bytes.Buffer
+		if err := write(&view, r); err != nil {
+			return fmt.Errorf("write %s: %w", name, err)
+		}
+		if err := disk.WriteFile(f.Path(name), view.Bytes()); err != nil {
+			return err
+		}
 	}
-	return disk.WriteFile(filepath.Join(f.dir, f.kind.page), page.Bytes())
+	return nil
 }
 
 // Discard removes a folder in which nothing was measured. It keeps the folder if
 // other files are in it.
 func (f *Folder[R]) Discard() error {
 	err := disk.Remove(filepath.Join(f.dir, f.kind.file))
-	if f.kind.page != "" {
-		err = errors.Join(err, disk.Remove(filepath.Join(f.dir, f.kind.page)))
+	for name := range f.kind.views {
+		err = errors.Join(err, disk.Remove(f.Path(name)))
 	}
 	os.Remove(filepath.Join(f.dir, f.kind.subfolder)) // fails if the folder has other files
 	os.Remove(f.dir)

@@ -20,8 +20,7 @@ const benchPackage = "lockcost/bench"
 // lines:
 //
 // BenchmarkAcquire has the acquire response, if the path takes a lock.
-// BenchmarkCharge has the whole job, if orders were charged. It is called
-// BenchmarkHotOrder if all operations charged the same order.
+// BenchmarkCharge has the whole job, if orders were charged.
 //
 // An iteration is a completed operation. A run without any has no line, and
 // percentiles with too few samples are left out. The verdict and unusual conditions
@@ -44,7 +43,7 @@ func WriteBench(w io.Writer, r *results.Record) error {
 	for _, job := range benchJob(r.Plan) {
 		config(job[0], job[1])
 	}
-	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Invalid} {
+	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Failing, results.Invalid} {
 		if lines := benchLines(r, verdict); len(lines) > 0 {
 			config("verdict", string(verdict))
 			fmt.Fprintln(out, strings.Join(lines, "\n"))
@@ -70,20 +69,17 @@ func benchJob(p results.Plan) (all [][2]string) {
 // benchLines returns the lines of all runs with this verdict.
 func benchLines(r *results.Record, verdict results.Verdict) []string {
 	var lines []string
-	whole := "Charge"
-	if r.Plan.Orders == 1 {
-		whole = "HotOrder"
-	}
+
 	for _, p := range baselineFirst(r) {
 		for _, run := range p.Runs {
 			if run.Verdict != verdict || run.Completed == 0 {
 				continue
 			}
-			if !p.Lockless() {
-				lines = append(lines, benchLine("Acquire", results.SpanAcquire, r.Plan, p, run))
+			if r.Reports(p, results.SpanAcquire) {
+				lines = append(lines, benchLine("Acquire", results.SpanAcquire, p, run))
 			}
-			if r.Plan.Effect == results.EffectCharge {
-				lines = append(lines, benchLine(whole, results.SpanTotal, r.Plan, p, run))
+			if r.Reports(p, results.SpanJob) {
+				lines = append(lines, benchLine("Charge", results.SpanJob, p, run))
 			}
 		}
 	}
@@ -106,8 +102,8 @@ func baselineFirst(r *results.Record) []results.Path {
 	return append(append(first, middle...), floors...)
 }
 
-func benchLine(name string, span results.SpanName, plan results.Plan, p results.Path, run results.Run) string {
-	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), plain(plan.RatePerS), run.Completed)
+func benchLine(name string, span results.SpanName, p results.Path, run results.Run) string {
+	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), plain(p.RatePerS), run.Completed)
 	for _, metric := range []struct {
 		span results.SpanName
 		p    results.Percentile

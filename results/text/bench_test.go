@@ -26,7 +26,7 @@ func benchText(t *testing.T, r *results.Record) string {
 
 func TestOneMillisecondInBenchText(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 3000, Spans: map[results.SpanName]results.Span{
-		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanTotal: resultstest.SpanOf(2_000_000), results.SpanLag: resultstest.SpanOf(50_000)}}
+		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000), results.SpanLag: resultstest.SpanOf(50_000)}}
 	r := &results.Record{Plan: results.Plan{Effect: results.EffectCharge, RatePerS: 1_000_000}, Environment: results.Environment{OS: "linux", CPU: "a CPU"},
 		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"}, ReplicaRTTNS: 1_000_000, Runs: []results.Run{run}}}}
 	const want = `goos: linux
@@ -46,7 +46,7 @@ BenchmarkCharge/path=setnx-wait:round-trips=2@1ms/rate=1000000	6000	2000000 p50-
 }
 
 func TestAPathWithoutALockHasNoAcquireInBenchText(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanTotal: resultstest.SpanOf(2_000_000)}}
+	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge}, Paths: []results.Path{{Path: "optimistic", Runs: []results.Run{run}}}})
 	if strings.Contains(text, "BenchmarkAcquire") || !strings.Contains(text, "BenchmarkCharge/path=optimistic/") {
 		t.Error(text)
@@ -54,7 +54,7 @@ func TestAPathWithoutALockHasNoAcquireInBenchText(t *testing.T) {
 }
 
 func TestOtherJobsAreToldApartInBenchText(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanTotal: resultstest.SpanOf(2_000_000)}}
+	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6}, Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
 	for _, want := range []string{"\norders: 1\nhold: 5ms\n", "\nBenchmarkHotOrder/path=setnx/"} {
 		if !strings.Contains(text, want) {

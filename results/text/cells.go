@@ -17,7 +17,7 @@ func Verdict(p results.Path) string {
 		count[run.Verdict]++
 	}
 	var parts []string
-	for _, v := range []results.Verdict{results.Invalid, results.Saturated} {
+	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
 		switch n := count[v]; {
 		case n == len(p.Runs) && n > 0:
 			return string(v)
@@ -47,16 +47,65 @@ func Level(l results.Level) string {
 	return cell
 }
 
-var boundSigns = map[results.Bound]string{results.BoundLower: "≥ ", results.BoundUpper: "≤ ", results.BoundUnknown: "? "}
-
-// Cost returns a difference from setnx with its interval: +1.10 ms [+1.07, +1.16].
-// A bound has ≥ or ≤ in front. A question mark means that the number is only a
-// hint.
+// Cost formats a difference from the baseline with its 95 % confidence interval, such
+// as "+64 ± 2 µs". With too few rounds there is no interval. The zero Cost is "–".
 func Cost(c results.Cost) string {
-	if c.DeltaLowNS == nil || c.DeltaHighNS == nil {
-		return boundSigns[c.Bound] + units.Signed(c.DeltaNS) + ", n too small"
+	switch {
+	case c.Rounds == 0:
+		return absent
+	case c.MarginNS == nil:
+		return units.Signed(c.DiffNS)
 	}
-	return boundSigns[c.Bound] + units.SignedInterval(c.DeltaNS, *c.DeltaLowNS, *c.DeltaHighNS)
+	return units.PlusMinus(c.DiffNS, *c.MarginNS)
+}
+
+// Latency formats a percentile. It has ≥ in front if it is a lower bound, and ≤ if
+// driver stalls may have inflated it. The zero Latency is "–".
+func Latency(l results.Latency) string {
+	switch {
+	case l.Samples == 0:
+		return absent
+	case l.AtLeast:
+		return "≥" + units.Duration(l.ValueNS)
+	case inflated(l):
+		return "≤" + units.Duration(l.ValueNS)
+	}
+	return units.Duration(l.ValueNS)
+}
+
+// inflated reports whether driver stalls may account for over a tenth of a latency.
+func inflated(l results.Latency) bool { return 10*(l.ValueNS-l.LowNS) > l.ValueNS }
+
+// Network describes a network of the plan, such as "loopback" or "replica RTT 1 ms,
+// ledger RTT 1 ms".
+func Network(plan results.Plan, n results.Network) string {
+	var parts []string
+	for _, hop := range results.Hops {
+		if rtt := n.RTT(hop); rtt > 0 {
+			parts = append(parts, fmt.Sprintf("%s RTT %g ms", hop.Peer(), float64(rtt)/1e6))
+		}
+	}
+	switch {
+	case plan.Env == "external":
+		return "your network"
+	case parts == nil:
+		return "loopback"
+	case n.LedgerRTTNS == 0 && plan.Effect == results.EffectCharge:
+		parts = append(parts, "ledger on loopback")
+	case n.ReplicaRTTNS == 0 && plan.Replicas > 0:
+		parts = append(parts, "replica on loopback")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Conditions describes the rate and the network of a comparison, such as
+// "1,000 jobs/s, loopback".
+func Conditions(plan results.Plan, c results.Conditions) string {
+	what := " jobs/s, "
+	if c.Effect != results.EffectCharge {
+		what = " acquires/s without a job, "
+	}
+	return units.Rate(c.RatePerS) + what + Network(plan, c.Network)
 }
 
 // Share returns a share of trials with its interval: 93 of 237 [33–46 %]. For an

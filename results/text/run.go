@@ -1,7 +1,6 @@
 package text
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -14,15 +13,17 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteRun writes all tables and notes of a run, from which WriteAnswer takes its
-// numbers. The record must be summarized.
-func WriteRun(w io.Writer, r *results.Record) error {
-	sections := []Section{runHeader(r), latencies(r, "The lock, as the caller waits for it", results.SpanAcquire)}
-	if r.Plan.Effect == results.EffectCharge {
-		sections = append(sections, latencies(r, "The whole job", results.SpanTotal))
+// WriteDetails writes all tables and notes of a summarized record.
+func WriteDetails(w io.Writer, r *results.Record) error {
+	sections := []Section{runHeader(r)}
+	for _, c := range results.Comparisons(r.Paths) {
+		sections = append(sections,
+			Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
+			latencies(c, "Acquire latency", results.SpanAcquire, results.SpanAcquireIntended),
+			latencies(c, "Job latency", results.SpanJob, results.SpanJobIntended),
+			outcomes(c), work(c))
+		sections = append(sections, used(c)...)
 	}
-	sections = append(sections, outcomes(r))
-	sections = append(sections, used(r)...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun}, Section{Title: "Notes", Notes: notes(r)}))
 }
 
@@ -31,17 +32,14 @@ const when = "2006-01-02 15:04 UTC"
 
 func runHeader(r *results.Record) Section {
 	plan := r.Plan
-	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v, %s%s", r.StartedAt.UTC().Format(when), job(plan),
-		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Runs, "round"), contention(plan))}
+	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s", r.StartedAt.UTC().Format(when), job(plan),
+		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"), contention(plan))}
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "The load of "+drivers)
 	}
 	lead = append(lead, stack(r.Environment, OnDisk(r)))
-	switch done, planned := r.Count(), plan.Runs*len(r.Paths); {
-	case r.Interrupted:
+	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: this is what was measured until then.")
-	case done < planned:
-		lead = append(lead, fmt.Sprintf("INCOMPLETE: lockcost was ended after %d of %d runs.", done, planned))
 	}
 	return Section{Lead: lead}
 }
@@ -81,93 +79,70 @@ func OnDisk(r *results.Record) string {
 	if level := r.Plan.Durability; level != "" {
 		facts = append(facts, "durability "+level)
 	}
-	for _, p := range r.Paths {
-		if p.Durability != nil && p.Durability.Ledger != "" {
-			facts = append(facts, "commits in the ledger "+p.Durability.Ledger)
-			break // there is only one ledger
-		}
+	if commits := ledgerCommits(r.Paths); commits != "" {
+		facts = append(facts, "ledger commits "+commits)
 	}
 	return strings.Join(facts, ", ")
 }
 
-// inOrder returns the paths ordered by kind, with setnx first in its kind.
-func inOrder(r *results.Record) []results.Path {
-	rank := func(p results.Path) int {
-		if p.IsBaseline() {
-			return 0
-		}
-		return 1
-	}
-	return slices.SortedStableFunc(slices.Values(r.Paths), func(a, b results.Path) int {
-		return cmp.Or(cmp.Compare(a.Kind.Rank(), b.Kind.Rank()), cmp.Compare(rank(a), rank(b)))
-	})
-}
-
-// latencies has a row for each percentile of a span, with its cost.
-func latencies(r *results.Record, title string, span results.SpanName) Section {
-	rows := [][]string{{"path", "at", "median [interval]", "more than setnx"}}
-	for _, p := range inOrder(r) {
-		label := p.Label()
-		for _, percentile := range []results.Percentile{results.P50, results.P99, results.P999} {
-			level, ok := p.Summary[span][percentile]
-			if !ok || span == results.SpanAcquire && p.Lockless() || span != results.SpanAcquire && p.Floor {
+// latencies has a row for each path and percentile.
+func latencies(c results.Comparison, title string, span, intended results.SpanName) Section {
+	rows := [][]string{{"path", "", "all operations", "typical round", "from intended start", "vs setnx"}}
+	for _, p := range c.Paths {
+		name := p.Name()
+		for _, at := range reported {
+			l, ok := p.Summary[span][at]
+			if !ok || !p.Measures(span) {
 				continue
 			}
-			row := []string{label, percentile.Title(), Level(level), ""}
-			if cost, ok := p.Cost[span][percentile]; ok {
-				row[3] = Cost(cost)
+			pooled, typical := Latency(l), absent
+			if inflated(l) && !l.AtLeast {
+				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
-			rows, label = append(rows, row), ""
+			if l.TypicalNS > 0 {
+				typical = units.Duration(l.TypicalNS)
+			}
+			rows = append(rows, []string{name, at.Title(), pooled, typical, Latency(p.Summary[intended][at]), Cost(p.Cost[span][at])})
+			name = ""
 		}
 	}
 	return Section{Title: title, Rows: rows}
 }
 
-// outcomes shows how operations ended, over the runs that count.
-func outcomes(r *results.Record) Section {
-	rows := [][]string{{"path", "runs", "lock is in", "achieved", "granted", "held", "unreplicated", "errors", "expired", "refused after"}}
-	for _, p := range inOrder(r) {
-		sum := results.Run{Errors: map[string]int64{}}
-		var rates []float64
-		for _, run := range p.Usable() {
-			sum.Completed, sum.Granted, sum.Held = sum.Completed+run.Completed, sum.Granted+run.Granted, sum.Held+run.Held
-			sum.Unreplicated, sum.Expired = sum.Unreplicated+run.Unreplicated, sum.Expired+run.Expired
-			sum.Errors[""] += run.Failed()
-			rates = append(rates, run.AchievedPerS)
+func outcomes(c results.Comparison) Section {
+	rows := [][]string{{"path", "rounds", "operations", "granted", "held", "errors", "excluded", "refusal P50"}}
+	for _, p := range c.Paths {
+		o := analysis.CountOutcomes(p)
+		row := []string{p.Name(), Verdict(*p)}
+		for _, n := range []int64{o.Offered, o.Granted, o.Held, o.Errors, o.Excluded} {
+			row = append(row, units.Rate(float64(n)))
 		}
-		row := []string{p.Label(), Verdict(p), "", "", "", "", "", "", "", ""}
-		if p.Durability != nil || p.Lockless() {
-			row[2] = p.Durability.Text()
-		}
-		share := func(n int64) string {
-			if n == 0 || sum.Completed == 0 {
-				return ""
-			}
-			return units.Percent(float64(n) / float64(sum.Completed))
-		}
-		if rates != nil {
-			row[3] = units.Rate(analysis.Median(rates)) + "/s"
-		}
-		row[4], row[5], row[6] = share(sum.Granted), share(sum.Held), share(sum.Unreplicated)
-		for i, n := range []int64{sum.Failed(), sum.Expired} {
-			if n > 0 {
-				row[7+i] = fmt.Sprint(n)
-			}
-		}
-		if refused, ok := p.Summary[results.SpanRefused][results.P50]; ok {
-			row[9] = units.Duration(refused.MedianNS)
-		}
-		rows = append(rows, row)
+		rows = append(rows, append(row, Latency(p.Summary[results.SpanRefused][results.P50])))
 	}
-	return Section{Title: "How operations ended", Rows: filled(rows)}
+	return Section{Title: "Outcomes", Rows: filled(rows)}
+}
+
+func work(c results.Comparison) Section {
+	count := func(n *int) string {
+		if n == nil {
+			return absent
+		}
+		return fmt.Sprint(*n)
+	}
+	rows := [][]string{{"path", "lock is in", "replica round trips", "ledger round trips", "commits"}}
+	for _, p := range c.Subjects() {
+		w := analysis.WorkOf(*p)
+		rows = append(rows, []string{p.Name(), p.Durability.Text(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips), count(w.Commits)})
+	}
+	return Section{Title: "Work of each operation", Rows: filled(rows)}
 }
 
 // used shows what an operation uses of the driver and of each server.
-func used(r *results.Record) (sections []Section) {
+func used(c results.Comparison) (sections []Section) {
 	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "independent"}
 	others := map[string]bool{} // lock services other than Redis
-	for _, p := range r.Paths {
-		for role := range analysis.ResourcesByRole(p) {
+	for _, p := range c.Paths {
+		for role := range analysis.ResourcesByRole(*p) {
 			if !slices.Contains(roles, role) {
 				others[role] = true
 			}
@@ -200,9 +175,9 @@ func used(r *results.Record) (sections []Section) {
 		{"Syncs to a disk for each operation", func(u results.Resources) string { return number(u.Fsyncs) }},
 	} {
 		rows := [][]string{append([]string{"path"}, roles...)}
-		for _, p := range inOrder(r) {
-			row := []string{p.Label()}
-			by := analysis.ResourcesByRole(p)
+		for _, p := range c.Subjects() {
+			row := []string{p.Name()}
+			by := analysis.ResourcesByRole(*p)
 			for _, role := range roles {
 				row = append(row, figure.of(by[role]))
 			}
@@ -219,32 +194,20 @@ func used(r *results.Record) (sections []Section) {
 // and other warnings.
 func notes(r *results.Record) (notes []string) {
 	for _, p := range r.Paths {
-		for _, verdict := range []results.Verdict{results.Invalid, results.Saturated} {
+		for _, verdict := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
 			if reason := analysis.FirstReason(p.Runs, verdict); reason != "" {
 				notes = append(notes, fmt.Sprintf("%s, %s: %s.", p.Label(), Verdict(p), reason))
 			}
 		}
 		notes = append(notes, warnings(p)...)
-		errors := map[string]int64{}
-		for _, run := range p.Runs {
-			for kind, n := range run.Errors {
-				errors[kind] += n
-			}
-		}
-		var kinds []string
-		for _, kind := range slices.Sorted(maps.Keys(errors)) {
-			kinds = append(kinds, fmt.Sprintf("%s %d", kind, errors[kind]))
-		}
-		if kinds != nil {
-			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), strings.Join(kinds, ", ")))
-		}
-		if cost, ok := p.Cost[results.SpanAcquire][results.P50]; ok && p.IsControl() {
-			notes = append(notes, fmt.Sprintf("%s takes the same lock as setnx, and differs by %s at P50. Do not believe smaller costs.", p.Label(), units.Signed(cost.DeltaNS)))
+		if o := analysis.CountOutcomes(&p); o.Errors > 0 {
+			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
 		}
 	}
 	notes = append(notes,
-		"A cost is the median of the differences from setnx in the same round, not the difference of the medians.",
-		"≥ and ≤ mark bounds: operations were given up on, so the slowest are missing. ? is no more than a hint.")
+		"A cost is the median of the differences from setnx in the same round, not the difference of two percentiles.",
+		"Rare stalls decide the job's P99, so its difference is often not resolved.",
+		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, oneMachine(r.Plan.Env)...), r.Environment.Notes...)
 }
 
@@ -261,7 +224,7 @@ func oneMachine(env string) []string {
 func warnings(p results.Path) (notes []string) {
 	runs := map[string]int{}
 	for _, run := range p.Runs {
-		for _, warning := range run.Warnings {
+		for _, warning := range slices.Concat(run.Failovers, run.Warnings) {
 			kind, _, _ := strings.Cut(warning, ":")
 			if runs[kind]++; runs[kind] == 1 {
 				notes = append(notes, warning)

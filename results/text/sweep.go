@@ -1,9 +1,13 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"strings"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -18,8 +22,11 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	for i, p := range c.Points {
 		paths[i] = p.Path
 	}
+	for _, s := range c.Varied {
+		paths = append(paths, s.Paths...)
+	}
 	header := Section{Lead: []string{
-		fmt.Sprintf("%s: capacity, %s, %s arrivals%s", c.StartedAt.UTC().Format(when), job(c.Plan), c.Plan.Arrivals, contention(c.Plan)),
+		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(when), c.Plan.Arrivals, contention(c.Plan)),
 		stack(c.Environment, OnDisk(&results.Record{Plan: c.Plan, Paths: paths})),
 	}}
 	if len(c.Down) > 0 {
@@ -28,81 +35,100 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "UNFINISHED: this is what is known so far; the same command with --out continues it.")
 	}
-	sections := []Section{header}
-	for _, slo := range c.Search.SLOs {
-		sections = append(sections, highestRates(c, slo))
-	}
-	for _, vary := range c.Search.Varied {
-		sections = append(sections, sensitivity(c, vary.Name))
+	sections := append([]Section{header}, LimitTables(c)...)
+	for _, s := range c.Varied {
+		sections = append(sections, series(c, s))
 	}
 	var notes []string
-	for _, doubt := range analysis.SweepDoubts(c) {
-		notes = append(notes, doubt+".")
+	for _, problem := range analysis.SweepProblems(c) {
+		notes = append(notes, problem+".")
+	}
+	if len(c.Limits) > 0 {
+		notes = append(notes, fmt.Sprintf("Each end of a range has %s of at least %v: all passed at the lower rate, and all failed at the higher.",
+			units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
+	}
+	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
+		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is higher and unknown.")
 	}
 	notes = append(append(notes, oneMachine(c.Plan.Env)...), c.Environment.Notes...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun}, Section{Title: "Notes", Notes: notes}))
 }
 
-// highestRates has a row for each path, and says why the next higher rate failed.
-func highestRates(c *results.Capacity, slo results.SLO) Section {
+// Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver gave
+// out first, the servers' limit has no upper end.
+func Limit(l results.Limit) string {
+	open := l.HighPerS == nil || l.Bottleneck == results.BottleneckDriver
+	var text string
+	switch {
+	case l.LowPerS == nil && open:
+		return "unknown"
+	case l.LowPerS == nil:
+		text = "below " + units.Rate(*l.HighPerS) + "/s"
+	case open:
+		text = "at least " + units.Rate(*l.LowPerS) + "/s"
+	default:
+		text = units.Rate(*l.LowPerS) + " to " + units.Rate(*l.HighPerS) + "/s"
+	}
+	if !l.Confirmed {
+		text += " (unconfirmed)"
+	}
+	return text
+}
+
+// LimitTables returns a table of limits for each SLO and network.
+func LimitTables(c *results.Capacity) (tables []Section) {
+	for _, slo := range c.Search.SLOs {
+		for _, network := range c.Plan.Networks {
+			tables = append(tables, limits(c, slo, network))
+		}
+	}
+	return tables
+}
+
+func limits(c *results.Capacity, slo results.SLO, network results.Network) Section {
+	rows := [][]string{{"path", "", "limit", "bottleneck", slo.Percentile.Title() + " at the lower rate"}}
+	for _, l := range c.Limits {
+		if l.SLO != slo || l.Network != network {
+			continue
+		}
+		value := absent
+		if low, _ := analysis.Bracket(l.Steps); low >= 0 {
+			value = units.Duration(*l.Steps[low].ValueNS)
+		}
+		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"), value})
+	}
+	return Section{Title: fmt.Sprintf("Highest sustained rate with %s, %s", slo.Title(), Network(c.Plan, network)), Rows: rows}
+}
+
+// series shows each path's latency and cost at each RTT.
+func series(c *results.Capacity, s results.Series) Section {
+	span := s.Span()
 	section := Section{
-		Title: "Highest rate at " + slo.Title(),
-		Rows:  [][]string{{"path", "passes", "fails", "limit", string(slo.Span) + " " + slo.Percentile.Title() + " there", "at most", "runs"}},
+		Title: fmt.Sprintf("Latency of the %s by %s RTT, at %s/s", span, s.Hop.Peer(), units.Rate(c.Plan.RatePerS)),
+		Rows:  [][]string{{"path", string(s.Hop), "P50", "P99", "P50 vs setnx", "P99 vs setnx"}},
 	}
-	for _, a := range c.Paths {
-		if a.SLO != slo {
-			continue
+	for _, t := range analysis.Trends(s) {
+		for _, p := range t.Paths {
+			section.Rows = append(section.Rows, []string{
+				t.Name, p.RTT(s.Hop).String(),
+				Latency(p.Summary[span][results.P50]), Latency(p.Summary[span][results.P99]),
+				Cost(p.Cost[span][results.P50]), Cost(p.Cost[span][results.P99]),
+			})
 		}
-		row := []string{a.Label(), absent, absent, string(a.Limit), absent, absent, absent}
-		passed, failed := analysis.Boundary(a.Steps)
-		if passed != nil {
-			row[1], row[6] = units.Rate(passed.RatePerS)+"/s", fmt.Sprint(passed.Runs)
-			row[4], row[5] = units.Duration(*passed.ValueNS), units.Duration(*passed.UpperNS)
-		} else if failed != nil {
-			row[1] = "no rate"
+		if t.Fit != nil {
+			section.Notes = append(section.Notes, fmt.Sprintf("%s: P50 = %s, to within %s.",
+				t.Name, Fit(*t.Fit), units.Duration(int64(t.Fit.MaxResidualNS))))
 		}
-		if failed != nil {
-			row[2] = units.Rate(failed.RatePerS) + "/s"
-			section.Notes = append(section.Notes, fmt.Sprintf("%s at %s: %s.", a.Label(), row[2], failed.Reason))
-		}
-		section.Rows = append(section.Rows, row)
 	}
+	section.Rows = filled(section.Rows)
 	return section
 }
 
-// sensitivity shows the time and the cost of each path for each value of a round
-// trip.
-func sensitivity(c *results.Capacity, name string) Section {
-	section := Section{Rows: [][]string{{"path", name, "at", "median [interval]", "more than setnx"}}}
-	for _, s := range c.Sensitivity {
-		if s.Name != name {
-			continue
-		}
-		section.Title = fmt.Sprintf("What depends on %s, at %s/s: %s", name, units.Rate(s.RatePerS), s.Span)
-		for _, at := range s.Values {
-			row := []string{s.Label(), at.Text, s.Percentile.Title(), absent, ""}
-			if at.Level.N > 0 {
-				row[3] = Level(at.Level)
-			}
-			if at.Cost != nil {
-				row[4] = Cost(*at.Cost)
-			}
-			section.Rows = append(section.Rows, row)
-		}
-		if s.Line != nil {
-			section.Notes = append(section.Notes, line(s))
-		}
+// Fit formats a fitted line, such as "140 µs + 1.00 × RTT".
+func Fit(f analysis.Fit) string {
+	sign := "+"
+	if f.Slope <= -0.005 {
+		sign = "-"
 	}
-	return section
-}
-
-// line describes a fitted line in a sentence.
-func line(s results.Sensitivity) string {
-	l := s.Line
-	slope := fmt.Sprintf("%.3g", l.Slope)
-	if l.SlopeLow != nil {
-		slope += fmt.Sprintf(" [%.3g, %.3g]", *l.SlopeLow, *l.SlopeHigh)
-	}
-	return fmt.Sprintf("%s, %s of the %s %s: %s plus %s × %s; at most %s off. Expected: %s.",
-		s.Label(), s.Of, s.Span, s.Percentile.Title(), units.Duration(int64(l.InterceptNS)), slope, s.Name, units.Duration(int64(l.WorstNS)), l.Expected)
+	return fmt.Sprintf("%s %s %.2f × RTT", units.Duration(int64(f.InterceptNS)), sign, math.Abs(f.Slope))
 }

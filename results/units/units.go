@@ -59,14 +59,6 @@ func ThreeDigits(x float64) string {
 	return fmt.Sprintf("%.3f", x)
 }
 
-// signed does the same as number, with a sign in front.
-func (u durationUnit) signed(ns int64) string {
-	if ns > 0 {
-		return "+" + u.number(ns)
-	}
-	return u.number(ns)
-}
-
 // Signed does the same as Duration, with a sign in front. Use it for differences.
 func Signed(ns int64) string {
 	if ns > 0 {
@@ -118,32 +110,23 @@ func Interval(ns, low, high int64) string {
 	return fmt.Sprintf("%s %s [%s, %s]", unit.number(ns), unit.name, unit.number(low), unit.number(high))
 }
 
-// SignedInterval writes a difference and its interval: +1.10 ms [+1.07, +1.16]. The
-// unit is that of the largest number, because the difference itself may be close to
-// 0.
-func SignedInterval(ns, low, high int64) string {
-	unit := unitOf(max(size(ns), size(low), size(high)))
-	return fmt.Sprintf("%s %s [%s, %s]", unit.signed(ns), unit.name, unit.signed(low), unit.signed(high))
-}
-
 func size(ns int64) int64 { return max(ns, -ns) }
 
-// Roughly writes a difference with two digits.
-func Roughly(ns int64) string {
-	unit := unitOf(ns)
-	places := int(min(max(1-math.Floor(math.Log10(max(math.Abs(float64(ns))/unit.ns, 1))), 0), 1))
-	return fmt.Sprintf("%+.*f %s", places, float64(ns)/unit.ns, unit.name)
-}
-
-// PlusMinus writes a difference with its uncertainty. The uncertainty has one digit
-// or no decimals, and the difference is rounded to the same place.
-func PlusMinus(ns, off int64) string {
-	unit := unitOf(ns)
-	if off == 0 {
-		return Signed(ns)
+// PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The
+// margin is rounded up. The unit is µs below 10 ms, so that most rows of a table
+// share it.
+func PlusMinus(ns, margin int64) string {
+	unit := durationUnit{"µs", 1e3}
+	if max(size(ns), margin) >= 10e6 {
+		unit = durationUnit{"ms", 1e6}
 	}
-	uncertain := float64(off) / unit.ns
-	places := int(min(max(-math.Floor(math.Log10(uncertain)), 0), 2))
-	uncertain = max(uncertain, 0.01) // never ± 0.00
-	return fmt.Sprintf("%+.*f %s ± %.*f", places, float64(ns)/unit.ns, unit.name, places, uncertain)
+	places, scale := 0, 1.0
+	if float64(margin) < 3*unit.ns && float64(size(ns)) < 100*unit.ns {
+		places, scale = 1, 10
+	}
+	value := math.Round(float64(ns)*scale/unit.ns) / scale
+	if value == 0 {
+		value = 0 // not -0
+	}
+	return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, max(1, math.Ceil(float64(margin)*scale/unit.ns))/scale, unit.name)
 }

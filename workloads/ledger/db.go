@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -23,20 +24,29 @@ type DB struct {
 	gate   *pool.Gate
 	cfg    *mysql.Config
 	tables names
+
+	rtt      time.Duration
+	requests atomic.Int64
 }
+
+// Option changes how Open connects.
+type Option func(*DB)
+
+// WithRTT adds rtt to every round trip to the ledger.
+func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.rtt = rtt } }
 
 // Open prepares a session with at most size connections to the ledger. It uses
 // the tables that CreateTables made under prefix. It checks that the ledger
 // answers, accepts us, has the tables, and allows that many connections.
-func Open(ctx context.Context, dsn, prefix string, size int) (*DB, error) {
+func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) (*DB, error) {
 	cfg, err := Config(dsn)
 	if err != nil {
 		return nil, err
 	}
-	return open(ctx, cfg, prefix, size)
+	return open(ctx, cfg, prefix, size, options...)
 }
 
-func open(ctx context.Context, cfg *mysql.Config, prefix string, size int) (*DB, error) {
+func open(ctx context.Context, cfg *mysql.Config, prefix string, size int, options ...Option) (*DB, error) {
 	if size < 1 {
 		return nil, fmt.Errorf("ledger: a session needs at least 1 connection, not %d", size)
 	}
@@ -44,13 +54,18 @@ func open(ctx context.Context, cfg *mysql.Config, prefix string, size int) (*DB,
 	if err != nil {
 		return nil, err
 	}
-	p, err := newPool(cfg, size)
-	if err != nil {
+	d := &DB{gate: pool.NewGate(size), cfg: cfg.Clone(), tables: tables}
+	for _, option := range options {
+		option(d)
+	}
+	if d.cfg.DialFunc == nil {
+		d.cfg.DialFunc = d.dial
+	}
+	if d.pool, err = newPool(d.cfg, size); err != nil {
 		return nil, err
 	}
-	d := &DB{pool: p, gate: pool.NewGate(size), cfg: cfg, tables: tables}
 	if err := d.check(ctx, size); err != nil {
-		p.Close()
+		d.Close()
 		return nil, err
 	}
 	return d, nil
@@ -112,6 +127,9 @@ func (d *DB) Close() error { return d.pool.Close() }
 
 // PoolWait returns the total time that stages have waited for a connection.
 func (d *DB) PoolWait() time.Duration { return d.gate.Waited() }
+
+// PoolSize returns the number of connections.
+func (d *DB) PoolSize() int { return d.gate.Size() }
 
 // InUse returns how many connections are in use.
 func (d *DB) InUse() int { return d.gate.InUse() }

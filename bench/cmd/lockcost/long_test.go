@@ -42,7 +42,7 @@ func TestALongRunCanBeStoppedAtAnyTime(t *testing.T) {
 			_ = c.Wait()
 
 			after := soFar(dir)
-			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanTotal].Count != after.Granted || !after.Interrupted {
+			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanJob].Count != after.Granted || !after.Interrupted {
 				t.Errorf("%d operations were logged, and of the run is kept: %+v", during.Offered, after)
 			}
 			killed := strings.Contains(strings.Join(after.Warnings, ""), "had not ended")

@@ -60,7 +60,11 @@ func (p *progress) show(now bench.Progress) {
 	case now.Done == p.done || now.Done < now.Total && now.Done%max(1, now.Total/mostLines) != 0:
 		return
 	default:
-		line = fmt.Sprintf("%d of %d %s done, last %s%s", now.Done, now.Total, now.Unit, now.Last, left(now))
+		line = fmt.Sprintf("%d of %d %s done", now.Done, now.Total, now.Unit)
+		if now.Last != "" {
+			line += ", last " + now.Last
+		}
+		line += left(now)
 	}
 	if line != p.last {
 		fmt.Fprintln(p.out, line)
@@ -69,19 +73,13 @@ func (p *progress) show(now bench.Progress) {
 }
 
 // mostLines is roughly how many progress lines a log gets.
-const mostLines = 50
+const mostLines = 10
 
 // beside returns the text next to the bar.
 func beside(now bench.Progress) string {
 	text := now.Step
-	if now.Path != "" {
-		text = now.Path
-	}
-	if now.PerS > 0 {
-		text += fmt.Sprintf(" %.0f/s", now.PerS)
-	}
-	if now.P99 > 0 {
-		text += ", acquire P99 " + units.Duration(int64(now.P99))
+	if in := now.Interval; in != nil && in.P99 > 0 {
+		text += fmt.Sprintf(" (%s: acquire P99 %s)", in.Path, units.Duration(in.P99))
 	}
 	return text + left(now)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench"
 	"lockcost/bench/metrics"
@@ -50,9 +51,9 @@ func newRun() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Measure paths at a rate, on a stack of real servers",
-		Long: `Run starts the servers that the paths need, or uses yours. It measures each path
-at the given rate, in rounds with a random order, and ends with what each path
-costs compared with setnx. --details prints every table too.
+		Long: `Run starts the servers that the paths need, or uses yours. In each round the paths
+take turns at the given rate, in short slices in random order. The summary has each
+path's latency and its difference from setnx. --details prints every table too.
 
 Everything is kept in a folder, from which lockcost plot draws the figures. A run
 may take hours: lockcost plot draws what there is so far. A failover does not end
@@ -62,17 +63,17 @@ A client tries once to get a lock, and is refused if somebody else holds it. Wit
 --acquire-timeout it keeps trying.
 
 ` + pathsHelp(),
-		Example: `  # the four paths at 1000 a second: some three minutes
+		Example: `  # the four paths at 1000 a second: about a minute
   lockcost run
 
   # a quick look at two of them
-  lockcost run --paths setnx,setnx-wait --runs 2 --duration 2s
+  lockcost run --paths setnx,setnx-wait --rounds 6
 
   # WAIT in a second round trip, beside the pipelined form
   lockcost run --paths setnx,setnx-wait,setnx-wait:round-trips=2
 
-  # what WAIT costs with the replica beside the primary, and 1 ms away
-  lockcost run --paths setnx,setnx-wait --replica-rtt 0,1ms
+  # on two networks: loopback, and replica and ledger both 1 ms away
+  lockcost run --replica-rtt 0,1ms --ledger-rtt 0,1ms
 
   # every path, on servers that all sync their disks
   lockcost run --paths all --durability strict
@@ -80,11 +81,11 @@ A client tries once to get a lock, and is refused if somebody else holds it. Wit
   # clients compete for ten locks, and hold each for 5 ms
   lockcost run --paths setnx,redlock,etcd,zookeeper --keys 10 --hold 5ms --acquire-timeout 1s
 
-  # one order, charged again and again
+  # one hot order: the first job charges it, and the others only read it
   lockcost run --paths setnx,fencing,optimistic --orders 1
 
   # one path for two hours; ping is measured as long, so this takes four
-  lockcost run --paths setnx --runs 1 --duration 2h
+  lockcost run --paths setnx --rounds 1 --duration 2h
 
   # live numbers for Prometheus, on this machine only
   lockcost run --duration 10m --metrics 9464
@@ -135,30 +136,38 @@ func (f *runFlags) flags(c *cobra.Command) {
 	set.SortFlags = false
 	set.StringVar(&f.paths, "paths", "setnx,setnx-wait,fencing,idempotent", "paths to measure; or all: every path that the servers can run. ping is always measured too")
 	set.Float64Var(&p.Rate, "rate", p.Rate, fmt.Sprintf("arrivals per second (%v with lock clients in other languages)", clientsRate))
-	set.DurationVar(&p.Duration, "duration", p.Duration, "measured time of each run")
-	set.DurationVar(&p.Warmup, "warmup", p.Warmup, "time before that, which does not count (at least --hold)")
-	set.IntVar(&p.Runs, "runs", p.Runs, "runs of each path, one a round; intervals need 6")
+	set.DurationVar(&p.Duration, "duration", p.Duration, "measured time of each path in a round; longer by default below 1000/s")
+	set.DurationVar(&p.Slice, "slice", p.Slice, "minimum length of a path's turn within a round")
+	set.DurationVar(&p.Warmup, "warmup", p.Warmup, "unmeasured load before each round (at least --hold)")
+	set.IntVar(&p.Rounds, "rounds", p.Rounds, "rounds on each network; fewer by default if they are long; a confidence interval needs 6")
+	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "runs" { // the former name, which scripts may use
+			name = "rounds"
+		}
+		return pflag.NormalizedName(name)
+	})
 	set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "constant or poisson")
 	set.IntVar(&p.Workers, "workers", p.Workers, "most operations in flight (0: 2 × rate × (longest timeout + hold), at least 64, at most 4096)")
 	set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "time after which an operation is given up")
 	set.Uint64Var(&p.Seed, "seed", p.Seed, "of the random order and of Poisson arrivals (0: a new one, which is recorded)")
 	set.DurationVar(&p.TTL, "ttl", p.TTL, "of the locks")
 	set.DurationVar(&p.Hold, "hold", p.Hold, "how long each lock is held on purpose")
-	set.IntVar(&p.Keys, "keys", p.Keys, "number of lock keys, used in turn (0: a new key each time)")
-	set.IntVar(&p.Orders, "orders", p.Orders, "number of orders, used in turn (0: a new order each time)")
+	set.IntVar(&p.Keys, "keys", p.Keys, "number of lock keys, drawn at random (0: a new key each time)")
+	set.IntVar(&p.Orders, "orders", p.Orders, "number of orders, drawn at random (0: a new order each time)")
 	set.DurationVar(&p.AcquireTimeout, "acquire-timeout", p.AcquireTimeout, "how long to keep trying for a lock that somebody else holds (0: try once)")
 	set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "replicas that WAIT waits for")
 	set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "of WAIT; whole milliseconds, at least 1ms")
 	near := []time.Duration{0}
-	set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", near, "round `trips` to add between primary and replicas, such as 0,1ms; paths that wait for replicas run at each")
-	set.DurationSliceVar(&p.ClientRTTs, "client-rtt", near, "round `trips` to add between the client and Redis, such as 0,1ms; paths that use Redis run at each")
-	set.DurationVar(&p.RTTJitter, "rtt-jitter", 0, "how much each one-way delay varies, from the least to the greatest")
+	set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", near, "`RTTs` to add between primary and replicas, one for each network, such as 0,1ms")
+	set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", near, "`RTTs` to add between the client and the ledger, one for each network")
+	set.DurationSliceVar(&p.ClientRTTs, "client-rtt", near, "`RTTs` to add between the client and the lock service, one for each network")
+	set.DurationVar(&p.RTTJitter, "rtt-jitter", 0, "range of each one-way delay of --replica-rtt and --client-rtt")
 	f.clients.flags(set)
 	f.envFlag(set, "where the servers come from: process or container (lockcost starts them), or external (yours)")
 	set.IntVar(&f.replicas, "replicas", 1, "replicas to start")
 	set.IntVar(&f.sentinels, "sentinels", 3, "Sentinels to start")
 	f.nodes = newNodeFlags(set, func(s *lock.Service) int { return s.Nodes })
-	set.StringVar((*string)(&p.Durability), "durability", "", "relaxed (no server waits for a disk) or strict (every server does); left out, each server's default, but the ledger does not wait, and its commits count with what a sync takes")
+	set.StringVar((*string)(&p.Durability), "durability", "", "relaxed (no server waits for a disk) or strict (every server does); left out, each server's default, but the ledger does not wait")
 	f.programFlag(set)
 	f.imageFlags(set)
 	set.StringVar(&f.servers.Redis, "redis", "", "external: the primary, host:port or redis[s]://user:password@host:port/db")
@@ -196,6 +205,12 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	}
 	if err := f.checkShard(time.Now()); err != nil {
 		return err
+	}
+	if !c.Flags().Changed("duration") {
+		p.Duration = p.DefaultDuration()
+	}
+	if !c.Flags().Changed("rounds") {
+		p.Rounds = p.DefaultRounds()
 	}
 	if p.Seed == 0 {
 		p.Seed = uint64(time.Now().UnixNano())
@@ -237,7 +252,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
 			}
-			return analysis.Doubts(r)
+			return analysis.Problems(r.Paths)
 		},
 	})
 }
@@ -249,9 +264,9 @@ func detailsFlag(c *cobra.Command, details *bool) {
 
 // writeRun prints the answer. With details it also prints every table.
 func writeRun(w io.Writer, record *results.Record, details bool) error {
-	if err := text.WriteAnswer(w, record); err != nil || !details {
+	if err := text.WriteSummary(w, record); err != nil || !details {
 		return err
 	}
 	fmt.Fprintln(w)
-	return text.WriteRun(w, record)
+	return text.WriteDetails(w, record)
 }

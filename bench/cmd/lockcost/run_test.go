@@ -81,7 +81,7 @@ func drawnAgain(t *testing.T, dir, table string, figures ...string) {
 // timed tells whether n is the number of grants whose times were recorded:
 // all but those that were set aside, as the driver had stood still.
 func timed(r results.Run, n int64) bool {
-	return n <= r.Granted && n >= r.Granted-r.Instrument.SetAside
+	return n <= r.Granted && n >= r.Granted-r.Instrument.Excluded
 }
 
 func checkPath(t *testing.T, dir string, p results.Path) {
@@ -107,7 +107,7 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if !timed(r, r.Spans[results.SpanEffect].Count) {
 			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[results.SpanEffect].Count, r.Granted)
 		}
-		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == r.Index && i.Span == results.SpanTotal })
+		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == r.Index && i.Span == results.SpanJob })
 		if !timed(r, logged.Count()) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}

@@ -30,7 +30,7 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 		yours, started = append(yours, s.Name), append(started, s.Name+"-nodes")
 	}
 	if !ours {
-		started, far := firstSet(c, started...), firstSet(c, "replica-rtt", "client-rtt", "rtt-jitter")
+		started, far := firstSet(c, started...), firstSet(c, "replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter")
 		return cmp.Or(
 			bench.Refuse(far != "", "--%s needs servers that lockcost starts: it cannot add distance between your own", far),
 			bench.Refuse(started != "", "--%s is about servers to start: with --env external give the addresses of yours, as they are", started),

@@ -31,25 +31,22 @@ func newSweep() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sweep",
 		Short: "Find the highest rate that keeps an SLO, and what distance costs",
-		Long: `Sweep finds the highest rate at which each path keeps each --slo. It doubles the
-rate until a step fails, narrows the limit down to 5 %, and measures the steps
-beside it again. If the driver could not make the load, sweep says so: the limit
-is then not the system's.
+		Long: `Sweep finds the rate up to which each path meets each --slo, for the lock alone and
+for the whole job. It brackets each limit with short probes, confirms both ends with
+long runs, and reports the range and the bottleneck.
 
 An SLO is a percentile (p50, p90, p99 or p99.9) and its limit, such as p99=5ms.
-It is of the time to get the lock, or of total, effect or release:
-total:p99=20ms.
+It applies to the acquire, unless it names job, effect or release: job:p99=20ms.
 
-With --vary it measures what the paths cost at each length of a round trip:
-replica-rtt is between the primary and its replicas, client-rtt between the
-client and Redis.
+With --vary it compares the paths at each value of replica-rtt, ledger-rtt or
+client-rtt.
 
 Ctrl-C keeps what is known. The same --out continues the sweep.`,
 		Example: `  # the highest rate of the four paths at a P99 of 5 ms: some ten minutes
   lockcost sweep
 
   # two SLOs, one of the whole job
-  lockcost sweep --paths setnx,setnx-wait --slo p99=5ms --slo total:p99=20ms
+  lockcost sweep --paths setnx,setnx-wait --slo p99=5ms --slo job:p99=20ms
 
   # what WAIT costs at the distances that replicas have
   lockcost sweep --paths setnx,setnx-wait --vary replica-rtt=0,250us,500us,1ms,2ms,5ms,10ms
@@ -74,18 +71,18 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	set := c.Flags()
 	set.SortFlags = false
 	set.StringSliceVar(&f.slos, "slo", nil, "percentile and limit to search the highest rate for, such as p99=5ms; may be given several times (default p99=5ms, and none with --vary)")
-	set.StringArrayVar(&f.vary, "vary", nil, "round trip and its values, such as replica-rtt=0,1ms,5ms or client-rtt=0,1ms; may be given twice")
+	set.StringArrayVar(&f.vary, "vary", nil, "round trip and its values, such as replica-rtt=0,1ms,5ms or ledger-rtt=0,1ms; may be repeated")
 	set.Float64Var(&f.sweep.From, "from", f.sweep.From, "rate of the search's first step, per second")
 	set.Float64Var(&f.sweep.To, "to", f.sweep.To, "highest rate to try")
-	set.Float64Var(&f.sweep.Least, "least", f.sweep.Least, "lowest rate to try, if no higher one keeps the SLO")
-	set.DurationVar(&f.sweep.Step, "step", f.sweep.Step, "least measured time of a step; longer if its percentile needs it")
-	set.IntVar(&f.sweep.Repeat, "repeat", f.sweep.Repeat, "runs of each of the two steps at the boundary; intervals need 6")
+	set.Float64Var(&f.sweep.Min, "min", f.sweep.Min, "lowest rate to try, if no higher one keeps the SLO")
+	set.DurationVar(&f.sweep.Step, "step", f.sweep.Step, "length of a run that confirms a rate; a probe takes a tenth")
+	set.IntVar(&f.sweep.Repeat, "repeat", f.sweep.Repeat, "confirming runs at each end of a range")
 	set.StringSliceVar(&f.sweep.Down, "down", nil, "servers to stop first, such as replica-1 or etcd-2")
 	f.runFlags.flags(c)
 	for name, text := range map[string]string{
 		"rate":       "with --vary: arrivals per second",
-		"duration":   "with --vary: measured time of each run",
-		"runs":       "with --vary: runs at each value; intervals need 6",
+		"duration":   "with --vary: measured time of each path in a round",
+		"rounds":     "with --vary: rounds at each value; intervals need 6",
 		"durability": "relaxed (no server waits for a disk) or strict (every server does); left out, each server's default",
 		"out":        "folder of the sweep (default results/<UTC time>); a sweep that is there is continued",
 	} {
@@ -111,8 +108,8 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 			return err
 		}
 		if err := cmp.Or(
-			bench.Refuse(f.env == envExternal, "--vary %s needs servers that lockcost starts: it cannot add distance between your own", vary.Name),
-			bench.Refuse(c.Flags().Changed(vary.Name), "--%s is given and varied: give only one of them", vary.Name),
+			bench.Refuse(f.env == envExternal, "--vary %s needs servers that lockcost starts: it cannot add distance between your own", vary.Hop),
+			bench.Refuse(c.Flags().Changed(string(vary.Hop)), "--%s is given and varied: give only one of them", vary.Hop),
 		); err != nil {
 			return err
 		}
@@ -130,6 +127,9 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 		if !f.starts(node) {
 			return fmt.Errorf("--down %s: the stack will have no such node", node)
 		}
+	}
+	if !c.Flags().Changed("from") && f.sweep.To >= 1 {
+		f.sweep.From = min(f.sweep.From, f.sweep.To)
 	}
 	return f.sweep.Check()
 }
@@ -161,8 +161,8 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, answer[results.Capacity]{
-		count:  func(r *results.Capacity) int { return len(r.Points) },
+		count:  (*results.Capacity).Count,
 		write:  text.WriteSweep,
-		doubts: func(r *results.Capacity) string { return strings.Join(analysis.SweepDoubts(r), "; ") },
+		doubts: func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
 	})
 }

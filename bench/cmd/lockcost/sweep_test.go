@@ -74,7 +74,7 @@ func checkPoints(t *testing.T, dir string, record *results.Capacity) {
 				t.Errorf("%s has two runs with the number %d", p.FileName(), run.Index)
 			}
 			seen[p.FileName()][run.Index] = true
-			total := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == run.Index && i.Span == results.SpanTotal })
+			total := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == run.Index && i.Span == results.SpanJob })
 			if !timed(run, total.Count()) {
 				t.Errorf("%s, run %d: %d jobs in the log, %d granted", p.Label(), run.Index, total.Count(), run.Granted)
 			}

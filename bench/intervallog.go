@@ -8,15 +8,15 @@ import (
 	"lockcost/results/hlog"
 )
 
-// diary passes a run to its log, second by second. Without a log it does
+// intervalLog passes a run to its log, second by second. Without a log it does
 // nothing.
-type diary struct {
+type intervalLog struct {
 	log   *scribe.Log
 	soFar hlog.Tally
 }
 
-func (d *diary) add(in load.Interval) error {
-	if d.log == nil {
+func (d *intervalLog) add(in load.Interval) error {
+	if d.log == nil || d.soFar.Offered+in.Completed+in.Expired == 0 && in.Length == 0 {
 		return nil
 	}
 	so := &d.soFar

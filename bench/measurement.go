@@ -1,0 +1,131 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/env/usage"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
+)
+
+// Interval is what one path did since the last report, usually a second ago.
+type Interval struct {
+	load.Interval
+	Path     string // label
+	P50, P99 int64  // of the acquire, in nanoseconds; 0 if nothing was granted
+}
+
+// measurement runs the load of one schedule and watches the servers meanwhile.
+type measurement struct {
+	schedule Schedule
+	stack    *env.Stack
+	meter    *usage.Meter
+	sessions *sessions
+	data     *dataset
+	logs     []intervalLog
+	watch    func(Interval)
+
+	medians [][]int64 // acquire P50 by path and step, for the drift warning
+}
+
+// run returns a run for each path, without verdicts, or nil if nothing was measured.
+func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
+	stopProxies, err := watchProxies(ctx, m.stack)
+	if err != nil {
+		return nil, err
+	}
+	primary := watchPrimary(ctx, m.stack.Redis)
+	plan := m.data.plan
+	plan.Observe = m.observe
+	m.medians = make([][]int64, len(m.schedule.Paths))
+	var resources *resourceWatch
+	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
+		resources = watchResources(ctx, m.meter, m.sessions)
+		plan.Sample = resources.pools.sample
+	}
+	var jobs []load.Job
+	for _, session := range m.sessions.paths {
+		jobs = append(jobs, (&task{m.data, session}).job)
+	}
+
+	stopFeed := m.data.feed(ctx)
+	recordings, err := load.Interleave(ctx, plan, jobs)
+	stopFeed()
+
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	runs := toRuns(recordings, m.schedule.Round)
+	failovers := primary.end(cleanup)
+	err = errors.Join(err, stopProxies(cleanup, runs), m.sessions.err())
+	if len(runs) == 0 {
+		return nil, err
+	}
+	m.data.slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
+	if resources != nil {
+		resources.end(cleanup, recordings[0], max(plan.Shard.Of, 1), &runs[0])
+	}
+	for _, l := range m.logs {
+		err = errors.Join(err, l.log.End())
+	}
+	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
+		return nil, err
+	}
+	m.annotate(ctx, runs, failovers)
+	return runs, err
+}
+
+// maxLiveSamples limits how many samples are sorted each second on the driver's CPU.
+const maxLiveSamples = 2000
+
+func (m *measurement) observe(in load.Interval) error {
+	entry := toPath(m.schedule.Paths[in.Job])
+	entry.Conditions = m.schedule.Conditions
+	now := Interval{Interval: in, Path: entry.Label()}
+	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
+		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
+		now.P50, now.P99 = sorted[len(sorted)/2], sorted[len(sorted)*99/100]
+	}
+	// There are at most a few hundred steps, however long the window is.
+	if window := m.data.plan.Duration; in.Start < window && in.Start%hlog.StepOf(window) == 0 {
+		m.medians[in.Job] = append(m.medians[in.Job], now.P50)
+	}
+	m.watch(now)
+	return errors.Join(m.sessions.err(), m.logs[in.Job].add(in))
+}
+
+// annotate adds what the sessions and the ledger know about the runs.
+func (m *measurement) annotate(ctx context.Context, runs []results.Run, failovers []string) {
+	var done int64
+	for _, run := range runs {
+		done += run.Granted
+	}
+	audit := m.data.audit(ctx, done)
+	for i, session := range m.sessions.paths {
+		run := &runs[i]
+		run.Failovers = failovers
+		run.Renewals = toRenewals(session)
+		lockWait, ledgerWait := session.PoolWaits()
+		run.Instrument.PoolSize, run.Instrument.PoolWaitNS = session.PoolSize, int64(lockWait)
+		run.Instrument.LedgerPoolSize, run.Instrument.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
+		if lost := session.Lost(); lost > 0 {
+			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
+		}
+		if !m.schedule.Paths[i].Floor { // the control takes no lock, so it may charge a hot order twice
+			warn(run, audit)
+			warn(run, analysis.Drift(m.medians[i]))
+		}
+	}
+}
+
+// warn adds a warning to the run, unless it is empty.
+func warn(run *results.Run, warning string) {
+	if warning != "" {
+		run.Warnings = append(run.Warnings, warning)
+	}
+}

@@ -1,0 +1,92 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/env"
+	"lockcost/results"
+)
+
+// RTTs returns the plan's field for a hop.
+func (p *Plan) RTTs(hop results.Hop) *[]time.Duration {
+	switch hop {
+	case results.ReplicaRTT:
+		return &p.ReplicaRTTs
+	case results.LedgerRTT:
+		return &p.LedgerRTTs
+	}
+	return &p.ClientRTTs
+}
+
+// Networks returns the networks to measure on, at least one.
+func (p Plan) Networks() []results.Network {
+	networks := make([]results.Network, max(1, len(p.ReplicaRTTs), len(p.LedgerRTTs), len(p.ClientRTTs)))
+	for i := range networks {
+		for _, hop := range results.Hops {
+			if rtts := *p.RTTs(hop); len(rtts) > 0 {
+				networks[i] = networks[i].WithRTT(hop, rtts[min(i, len(rtts)-1)])
+			}
+		}
+	}
+	return networks
+}
+
+// proxied reports whether any network needs a proxy.
+func (p Plan) proxied() bool {
+	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return n.ReplicaRTTNS > 0 || n.ClientRTTNS > 0 })
+}
+
+// setProxies sets the replica's and the client's RTT. The ledger's is added by its pool.
+func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter time.Duration) error {
+	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
+	if stack.Distance == nil {
+		return Refuse(replica > 0 || client > 0, "--replica-rtt and --client-rtt need servers that lockcost starts")
+	}
+	if err := stack.Distance.Set(ctx, replica, client, jitter); err != nil {
+		return err
+	}
+	stack.Redis.Via = stack.Distance.Via()
+	return nil
+}
+
+// watchProxies probes the proxies until stop is called, which adds the measured RTTs to
+// the runs and checks that no traffic bypassed a proxy.
+func watchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []results.Run) error, err error) {
+	if stack.Distance == nil {
+		return func(context.Context, []results.Run) error { return nil }, nil
+	}
+	measured, err := stack.Distance.Watch(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("probing the proxies: %w", err)
+	}
+	return func(ctx context.Context, runs []results.Run) error {
+		fault := stack.Distance.Check(ctx)
+		replica, client, err := measured(ctx)
+		for i := range runs {
+			run := &runs[i]
+			if fault != nil {
+				run.ProxyFault = fault.Error()
+			}
+			run.ReplicaRTT, run.ClientRTT = toMeasuredRTT(replica), toMeasuredRTT(client)
+			warn(run, run.ReplicaRTT.Warning(results.ReplicaRTT))
+			warn(run, run.ClientRTT.Warning(results.ClientRTT))
+		}
+		if err != nil {
+			return fmt.Errorf("probing the proxies: %w", err)
+		}
+		return nil
+	}, nil
+}
+
+func toMeasuredRTT(t env.Trip) *results.MeasuredRTT {
+	if t.Asked == 0 {
+		return nil
+	}
+	return &results.MeasuredRTT{
+		TargetNS: int64(t.Asked), P50NS: int64(t.P50), P90NS: int64(t.P90), P99NS: int64(t.P99),
+		DirectNS: int64(t.Direct), OverheadNS: int64(t.Overhead), Probes: t.Probes, Failed: t.Failed,
+	}
+}

@@ -1,0 +1,242 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/scribe"
+	"lockcost/env"
+	"lockcost/env/usage"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Testbed is a stack that is ready to be measured: its servers were checked and warmed up,
+// it has lockcost's tables, and the driver was calibrated on it. Its plan never changes.
+// It is not safe for concurrent use.
+type Testbed struct {
+	Environment results.Environment
+	Driver      results.Driver
+	Paths       []workloads.Path // the control, and those of the plan that the servers can run
+
+	servers
+	notRun    []string // the other paths, each with the reason
+	meter     *usage.Meter
+	logs      *scribe.Scribe // nil until a schedule needs it
+	timetable *timetable     // nil for a single driver
+}
+
+// Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
+// paths take turns in slices; a single path has one long slice.
+type Schedule struct {
+	Paths []workloads.Path
+	results.Conditions
+	Duration time.Duration // measured time of each path
+	Round    int           // with the plan's seed, decides the arrivals and the order of slices
+	LogDir   string        // "" for no interval logs
+}
+
+// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+const cleanupTimeout = 30 * time.Second
+
+// NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
+// The caller must call Close.
+func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(step string)) (*Testbed, error) {
+	t, err := openTestbed(ctx, plan, stack)
+	if err != nil {
+		return nil, err
+	}
+	watch("checking the servers and calibrating the driver")
+	if err := t.prepare(ctx, watch); err != nil {
+		return nil, errors.Join(err, t.Close(ctx))
+	}
+	return t, nil
+}
+
+// openTestbed creates the tables, and checks nothing.
+func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, error) {
+	namespace, err := newNamespace(ctx, plan, stack)
+	if err != nil {
+		return nil, err
+	}
+	return &Testbed{
+		servers: servers{plan, stack, namespace, new(workloads.Clients)},
+		notRun:  plan.NotRun, meter: usage.NewMeter(stack),
+	}, nil
+}
+
+func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
+	for _, path := range t.plan.withFloors() {
+		switch err := t.check(ctx, path); {
+		case err == nil:
+			t.Paths = append(t.Paths, path)
+		case t.plan.Lenient && errors.Is(err, lock.ErrUnsupported):
+			t.notRun = append(t.notRun, err.Error())
+		default:
+			return err
+		}
+	}
+	if err := t.describe(ctx); err != nil {
+		return err
+	}
+	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
+		return err
+	}
+	if t.plan.Shard.Of > 0 { // other drivers may be measuring already, and a warm-up would disturb them
+		return t.join(ctx)
+	}
+	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
+	t.Environment.Notes = append(t.Environment.Notes, notes...)
+	return err
+}
+
+func (t *Testbed) describe(ctx context.Context) (err error) {
+	if err := t.configure(ctx, results.Network{}); err != nil {
+		return err
+	}
+	if t.Environment, err = Describe(ctx, t.stack); err != nil {
+		return err
+	}
+	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
+	if unguarded := t.plan.Unguarded(); unguarded != "" {
+		t.Environment.Notes = append(t.Environment.Notes, unguarded)
+	}
+	if t.plan.Ledger && t.stack.Ours {
+		took, err := env.SyncCommit(ctx, t.stack.Ledger)
+		if err != nil {
+			return fmt.Errorf("timing a synced commit: %w", err)
+		}
+		t.Environment.SyncCommitNS = int64(took)
+	}
+	return nil
+}
+
+// join replaces the driver's own namespace, in which it checked the servers, with the one
+// that all drivers share.
+func (t *Testbed) join(ctx context.Context) error {
+	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil { // fail now, not under load
+		return err
+	}
+	shared, err := sharedNamespace(ctx, t.plan, t.stack)
+	if err != nil {
+		return err
+	}
+	own := t.namespace
+	t.namespace = shared
+	if err := own.remove(ctx, t.plan, t.stack); err != nil {
+		return err
+	}
+	t.timetable = &timetable{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
+	return nil
+}
+
+// Close removes lockcost's keys and tables, and nothing else. If other drivers share them,
+// it first waits until their last schedule has ended.
+func (t *Testbed) Close(ctx context.Context) error {
+	if t.timetable != nil {
+		_ = until(ctx, t.timetable.next)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	return errors.Join(t.namespace.remove(ctx, t.plan, t.stack), t.meter.Close(), t.clients.Close(), t.logs.Close())
+}
+
+// Plan returns the plan for the record, with what is known about the servers.
+func (t *Testbed) Plan() results.Plan {
+	plan := t.plan.record()
+	plan.Env = t.stack.Provider
+	plan.Replicas = len(t.stack.Redis.Replicas)
+	plan.Sentinels = len(t.stack.Redis.Sentinels)
+	plan.NotRun = t.notRun
+	return plan
+}
+
+// Entries returns an empty record for each path that can run under the conditions.
+func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
+	for _, path := range t.Paths {
+		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
+			entry := toPath(path)
+			entry.Conditions = c
+			entry.Durability = durability(path, t.Environment, t.settings(c))
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// Path returns the path that one of Entries stands for.
+func (t *Testbed) Path(entry results.Path) workloads.Path {
+	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
+}
+
+// Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls
+// watch with each interval. The runs are nil if nothing was measured, for example because
+// ctx has ended. Runs that come with an error are still good.
+func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval)) ([]results.Run, error) {
+	if ctx.Err() != nil {
+		return nil, nil
+	}
+	plan := t.plan.load(s)
+	plan.Sleep = !t.Driver.Spins || t.stack.Unplaced()
+	plan.Start = t.timetable.reserve(plan)
+	data := t.namespace.allocate(t.plan, plan, s.Effect)
+	if run := missed(plan, s.Round); run != nil {
+		return []results.Run{*run}, nil
+	}
+
+	open, err := t.reopen(ctx, s.Conditions, s.Paths...)
+	if err != nil {
+		return nil, err
+	}
+	defer open.close()
+	if err := data.seed(ctx); err != nil {
+		return nil, err
+	}
+	logs, err := t.openLogs(ctx, s) // may start a process, for which there is no time after awaitShards
+	if err != nil {
+		return nil, err
+	}
+	clock, err := awaitShards(ctx, t.stack, plan.Start)
+	if err != nil {
+		return nil, err
+	}
+	if run := missed(plan, s.Round); run != nil {
+		return []results.Run{*run}, nil
+	}
+
+	m := measurement{schedule: s, stack: t.stack, meter: t.meter, sessions: open, data: data, logs: logs, watch: watch}
+	runs, err := m.run(ctx)
+	judged := t.plan.record()
+	judged.RatePerS, judged.DurationNS = s.RatePerS, int64(s.Duration)
+	for i := range runs {
+		runs[i].Clock = clock
+		runs[i].Verdict, runs[i].Reasons = analysis.Judge(runs[i], toPath(s.Paths[i]), judged)
+	}
+	return runs, err
+}
+
+func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog, err error) {
+	logs = make([]intervalLog, len(s.Paths))
+	if s.LogDir == "" {
+		return logs, nil
+	}
+	if t.logs == nil {
+		if t.logs, err = scribe.New(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for i, path := range s.Paths {
+		run := hlog.RunLog{Dir: s.LogDir, File: toPath(path).FileName(), Round: s.Round, Conditions: s.Conditions}
+		if logs[i].log, err = t.logs.Begin(run); err != nil {
+			return nil, err
+		}
+	}
+	return logs, nil
+}

@@ -1,0 +1,195 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// Conclude computes the limits of a sweep and summarizes its series. It is idempotent.
+// It returns an error if a stored histogram is damaged.
+func Conclude(c *results.Capacity) error {
+	c.Limits = []results.Limit{}
+	for i, p := range c.Points {
+		if slices.ContainsFunc(c.Points[:i], func(o results.Point) bool { return sameSearch(o.Path, p.Path) }) {
+			continue
+		}
+		for _, slo := range c.Search.SLOs {
+			if Applies(slo, p.Path) {
+				c.Limits = append(c.Limits, limit(c, p.Path, slo))
+			}
+		}
+	}
+	for _, s := range c.Varied {
+		if err := Summarize(s.Paths); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Applies reports whether a path can be judged by an SLO. The lock alone cannot be
+// judged by an SLO of the job.
+func Applies(slo results.SLO, p results.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
+
+func sameSearch(a, b results.Path) bool { return a.Effect == b.Effect && a.Label() == b.Label() }
+
+func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
+	l := results.Limit{Path: p.Path, Options: p.Options, Effect: p.Effect, Network: p.Network, SLO: slo, Steps: Steps(c, p, slo)}
+	low, high := Bracket(l.Steps)
+	lowConfirmed := l.Steps[0].RatePerS <= c.Search.MinPerS
+	if low >= 0 {
+		l.LowPerS = new(l.Steps[low].RatePerS)
+		lowConfirmed = l.Steps[low].Runs >= c.Search.Repeat
+	}
+	highConfirmed := l.Steps[len(l.Steps)-1].RatePerS >= c.Search.MaxPerS
+	if high < len(l.Steps) {
+		l.HighPerS, l.Bottleneck = new(l.Steps[high].RatePerS), l.Steps[high].Bottleneck
+		highConfirmed = l.Steps[high].Runs >= c.Search.Repeat
+	}
+	l.Confirmed = lowConfirmed && highConfirmed
+	return l
+}
+
+// Bracket returns the index of the last step up to which all passed, or -1, and that
+// of the first failed step, or len(steps). The steps must be ordered by rate.
+func Bracket(steps []results.Step) (low, high int) {
+	for high < len(steps) && steps[high].Outcome == results.StepPassed {
+		high++
+	}
+	low = high - 1
+	for high < len(steps) && steps[high].Outcome != results.StepFailed {
+		high++
+	}
+	return low, high
+}
+
+// Steps judges the points that differ from p only in their rate, and orders them by
+// rate.
+func Steps(c *results.Capacity, p results.Path, slo results.SLO) (steps []results.Step) {
+	slo.Span = spanOf(p, slo.Span)
+	for _, point := range c.Points {
+		if sameSearch(point.Path, p) {
+			steps = append(steps, step(point, slo, len(c.Environment.Placement.ServerCPUs)))
+		}
+	}
+	slices.SortFunc(steps, func(a, b results.Step) int { return cmp.Compare(a.RatePerS, b.RatePerS) })
+	return steps
+}
+
+func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
+	s := results.Step{RatePerS: p.RatePerS, Probes: len(p.Probes), Runs: len(p.Runs)}
+	runs := p.Runs
+	if len(runs) == 0 {
+		runs = p.Probes
+		// One stall fails a short probe, so one probe that passes is enough.
+		if i := slices.IndexFunc(runs, func(r results.Run) bool { return violation(r, slo) == "" }); i >= 0 {
+			runs = runs[i : i+1]
+		}
+	}
+	failed := 0
+	for _, run := range runs {
+		if ns, ok := run.Spans[slo.Span].At(slo.Percentile); ok && (s.ValueNS == nil || ns > *s.ValueNS) {
+			s.ValueNS = &ns
+		}
+		if reason := violation(run, slo); reason != "" {
+			failed++
+			s.Reason, s.Bottleneck = reason, bottleneck(run, p.RatePerS, serverCPUs)
+		}
+	}
+	switch failed {
+	case len(runs):
+		s.Outcome = results.StepFailed
+	case 0:
+		s.Outcome = results.StepPassed
+	default:
+		s.Outcome = results.StepMixed
+	}
+	return s
+}
+
+// maxExcludedShare is how many operations a passing run may lose to driver stalls. A
+// driver at its limit excludes the slowest periods, which would flatter the SLO.
+const maxExcludedShare = 0.1
+
+// violation says how a run misses the SLO, or returns "".
+func violation(run results.Run, slo results.SLO) string {
+	ns, ok := run.Spans[slo.Span].At(slo.Percentile)
+	switch {
+	case run.Verdict != results.Valid:
+		return cmp.Or(FirstReason([]results.Run{run}, run.Verdict), string(run.Verdict))
+	case !ok:
+		return fmt.Sprintf("too few samples for the %s %s", slo.Span, slo.Percentile.Title())
+	case ns > slo.LimitNS:
+		return fmt.Sprintf("%s %s was %s", slo.Span, slo.Percentile.Title(), units.Duration(ns))
+	case driverStalled(run):
+		return fmt.Sprintf("too many driver stalls: %d of %d operations were excluded", run.Instrument.Excluded, run.Offered)
+	}
+	return ""
+}
+
+func driverStalled(run results.Run) bool {
+	return float64(run.Instrument.Excluded) > maxExcludedShare*float64(run.Offered)
+}
+
+// saturatedCPU is the utilization from which a CPU counts as the bottleneck.
+const saturatedCPU = 0.85
+
+// bottleneck names the likely cause of a failed run. serverCPUs is the number of CPUs
+// that all servers shared, or 0 if it is unknown.
+func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottleneck {
+	var lock, primary, ledger float64 // in cores
+	for name, used := range run.Resources {
+		if used.CPUNS == nil || name == results.DriverResources {
+			continue
+		}
+		switch cores := *used.CPUNS * ratePerS / 1e9; name {
+		case "ledger":
+			ledger = cores
+		case "primary":
+			primary = cores
+			lock += cores
+		default:
+			lock += cores
+		}
+	}
+	serversBusy := serverCPUs > 0 && lock+ledger >= saturatedCPU*float64(serverCPUs)
+	mean := func(span results.SpanName) int64 { return run.Spans[span].MeanNS }
+	switch {
+	case run.Verdict == results.Failing:
+		return results.BottleneckErrors
+	case serversBusy && ledger > lock:
+		return results.BottleneckLedgerCPU
+	case run.Verdict == results.Invalid || driverStalled(run) || run.Instrument.CPUBusyRatio >= saturatedCPU:
+		return results.BottleneckDriver
+	case serversBusy || primary >= saturatedCPU: // Redis runs commands on one thread
+		return results.BottleneckLockCPU
+	case run.Verdict == results.Saturated && mean(results.SpanEffect) > mean(results.SpanAcquireService):
+		return results.BottleneckLedger
+	case run.Verdict == results.Saturated && run.Instrument.PoolWaitNS > 0:
+		return results.BottleneckPool
+	}
+	return results.BottleneckLatency
+}
+
+// SweepProblems lists what a concluded sweep could not find out.
+func SweepProblems(c *results.Capacity) (problems []string) {
+	for _, l := range c.Limits {
+		name := fmt.Sprintf("%s, %s", l.Label(), l.Effect.Title())
+		switch {
+		case !l.Confirmed:
+			problems = append(problems, name+": the range is not confirmed")
+		case l.LowPerS == nil:
+			problems = append(problems, fmt.Sprintf("%s: no rate met %s: %s", name, l.SLO.Title(), l.Steps[0].Reason))
+		}
+	}
+	for _, s := range c.Varied {
+		if problem := Problems(s.Paths); problem != "" {
+			problems = append(problems, problem)
+		}
+	}
+	return problems
+}

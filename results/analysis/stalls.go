@@ -1,0 +1,83 @@
+package analysis
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"lockcost/results"
+)
+
+const (
+	// stallFactor is how many times a path's normal P99 an operation must take to count
+	// as stalled.
+	stallFactor = 2
+	// maxNormalTail caps the normal P99 at a multiple of P50, for runs in which every
+	// round has a stall.
+	maxNormalTail = 10
+	// longStall is worth a mention even if it does not reach the P99.
+	longStall = 100 * time.Millisecond
+)
+
+// Stalls describes the server stalls in one metric.
+type Stalls struct {
+	Count     int
+	Truncated bool // a run had more than it could record, so Count is a lower bound
+	LongestNS int64
+	Hit       []string // names of the paths that met a stall
+	// Worst is the path whose P99 the stalls raised most. It is nil if they doubled none.
+	Worst *results.Path
+}
+
+// Matter reports whether a summary must mention the stalls.
+func (s Stalls) Matter() bool { return s.Worst != nil || s.LongestNS >= int64(longStall) }
+
+// FindStalls counts the stalls of summarized paths. A stall that spans the slices of
+// several paths counts once.
+func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
+	var found Stalls
+	var all []results.Stall // with Unix times
+	worst := float64(stallFactor)
+	for _, p := range paths {
+		p99 := p.Summary[span][results.P99]
+		normal := maxNormalTail * p.Summary[span][results.P50].ValueNS
+		if normal == 0 || !p.Measures(span) {
+			continue
+		}
+		if p99.TypicalNS > 0 {
+			normal = min(normal, p99.TypicalNS)
+		}
+		if factor := float64(p99.LowNS) / float64(normal); factor > worst {
+			worst, found.Worst = factor, p
+		}
+		for _, run := range p.Usable() {
+			own := stallsAbove(run, span, stallFactor*normal)
+			all = append(all, own...)
+			found.Truncated = found.Truncated || len(own) >= results.MaxStalls
+			if len(own) > 0 && !slices.Contains(found.Hit, p.Name()) {
+				found.Hit = append(found.Hit, p.Name())
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b results.Stall) int { return cmp.Compare(a.StartNS, b.StartNS) })
+	end := int64(math.MinInt64)
+	for _, s := range all {
+		if s.StartNS >= end {
+			found.Count++
+		}
+		end = max(end, s.StartNS+s.LatencyNS)
+		found.LongestNS = max(found.LongestNS, s.LatencyNS)
+	}
+	return found
+}
+
+func stallsAbove(run results.Run, span results.SpanName, ns int64) (stalls []results.Stall) {
+	for _, s := range run.Spans[span].Stalls {
+		if s.LatencyNS > ns {
+			s.StartNS += run.StartedAt.UnixNano()
+			stalls = append(stalls, s)
+		}
+	}
+	return stalls
+}

@@ -1,0 +1,111 @@
+package results
+
+import (
+	"math"
+	"slices"
+)
+
+// Conditions are what two paths must have in common to be compared.
+type Conditions struct {
+	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
+	Effect   Effect  `json:"effect"`
+	Network
+}
+
+// Comparison is a set of paths that were measured in the same rounds, under the
+// same conditions. Costs and rankings exist only within a Comparison.
+type Comparison struct {
+	Conditions
+	Paths []*Path // including the control
+}
+
+// Comparisons groups paths by their conditions, in order of first appearance. The
+// result points into paths.
+func Comparisons(paths []Path) []Comparison {
+	var all []Comparison
+	for i := range paths {
+		p := &paths[i]
+		at := slices.IndexFunc(all, func(c Comparison) bool { return c.Conditions == p.Conditions })
+		if at < 0 {
+			at = len(all)
+			all = append(all, Comparison{Conditions: p.Conditions})
+		}
+		all[at].Paths = append(all[at].Paths, p)
+	}
+	return all
+}
+
+// Baseline returns setnx, or nil if it was not measured.
+func (c Comparison) Baseline() *Path {
+	for _, p := range c.Paths {
+		if p.IsBaseline() {
+			return p
+		}
+	}
+	return nil
+}
+
+// Subjects returns the paths without the control.
+func (c Comparison) Subjects() []*Path {
+	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Floor })
+}
+
+// Rounds returns how many rounds every path has completed.
+func (c Comparison) Rounds() int {
+	rounds := math.MaxInt
+	for _, p := range c.Paths {
+		n := 0
+		for _, run := range p.Runs {
+			if !run.Interrupted {
+				n++
+			}
+		}
+		rounds = min(rounds, n)
+	}
+	return rounds
+}
+
+// Latency is a percentile of all operations of a path, read from the merged
+// histogram of its runs. Times are in nanoseconds.
+type Latency struct {
+	ValueNS int64 `json:"value_ns"`
+	// LowNS is the same percentile with driver stalls taken out of the operations that
+	// they overlapped. Without such stalls it equals ValueNS.
+	LowNS int64 `json:"low_ns"`
+	// TypicalNS is the median of the rounds' own percentiles, or 0 if a round has too
+	// few samples. It ignores stalls that hit fewer than half of the rounds.
+	TypicalNS int64 `json:"typical_round_ns,omitempty"`
+	Samples   int64 `json:"samples"`
+	// AtLeast is set if the true value is higher, because operations timed out or a
+	// backlog kept growing.
+	AtLeast bool `json:"at_least,omitempty"`
+}
+
+// MinRounds is the number of rounds that a 95 % confidence interval needs.
+const MinRounds = 6
+
+// Cost is how much a path's percentile exceeds that of the baseline in a typical
+// round: the median of the paired differences, in nanoseconds.
+type Cost struct {
+	Rounds int   `json:"rounds"`
+	DiffNS int64 `json:"diff_ns"`
+	// MarginNS is the half-width of a confidence interval of at least 95 % around
+	// DiffNS. It is nil with fewer than MinRounds.
+	MarginNS *int64  `json:"margin_ns"`
+	Ratio    float64 `json:"ratio"` // median of the paired ratios
+}
+
+// Interval returns the ends of the confidence interval, if there is one.
+func (c Cost) Interval() (low, high int64, ok bool) {
+	if c.MarginNS == nil {
+		return 0, 0, false
+	}
+	return c.DiffNS - *c.MarginNS, c.DiffNS + *c.MarginNS, true
+}
+
+// Resolved reports whether the cost has a confidence interval that excludes zero.
+// An unresolved cost is not the same as no cost.
+func (c Cost) Resolved() bool {
+	low, high, ok := c.Interval()
+	return ok && (low > 0 || high < 0)
+}

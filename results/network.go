@@ -1,0 +1,98 @@
+package results
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"lockcost/results/units"
+)
+
+// Network holds the RTTs that lockcost added, in nanoseconds. The zero value adds
+// none: it is loopback, or the real network to the user's servers.
+type Network struct {
+	ReplicaRTTNS int64 `json:"replica_rtt_ns"` // between the primary and its replicas
+	LedgerRTTNS  int64 `json:"ledger_rtt_ns"`  // between the client and the ledger
+	ClientRTTNS  int64 `json:"client_rtt_ns"`  // between the client and the lock service
+}
+
+// Hop is one RTT of a Network, named like the flag that sets it.
+type Hop string
+
+// The hops of a Network.
+const (
+	ReplicaRTT Hop = "replica-rtt"
+	LedgerRTT  Hop = "ledger-rtt"
+	ClientRTT  Hop = "client-rtt"
+)
+
+// Hops lists all hops.
+var Hops = []Hop{ReplicaRTT, LedgerRTT, ClientRTT}
+
+// Peer returns "replica", "ledger" or "client".
+func (h Hop) Peer() string { return strings.TrimSuffix(string(h), "-rtt") }
+
+func (n *Network) field(h Hop) *int64 {
+	switch h {
+	case ReplicaRTT:
+		return &n.ReplicaRTTNS
+	case LedgerRTT:
+		return &n.LedgerRTTNS
+	}
+	return &n.ClientRTTNS
+}
+
+// RTT returns the RTT added to a hop.
+func (n Network) RTT(h Hop) time.Duration { return time.Duration(*n.field(h)) }
+
+// WithRTT returns a copy of the network with another RTT for one hop.
+func (n Network) WithRTT(h Hop, rtt time.Duration) Network {
+	*n.field(h) = int64(rtt)
+	return n
+}
+
+// suffix returns the end of a label, such as @replica=1ms,ledger=1ms, or "" for the
+// zero Network.
+func (n Network) suffix() string {
+	var parts []string
+	for _, h := range Hops {
+		if rtt := n.RTT(h); rtt > 0 {
+			parts = append(parts, h.Peer()+"="+rtt.String())
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "@" + strings.Join(parts, ",")
+}
+
+// MeasuredRTT is the RTT that a proxy added during a run, according to probes. Every
+// second probe bypasses the proxy.
+type MeasuredRTT struct {
+	TargetNS int64 `json:"target_ns"`
+	// Percentiles of the probes through the proxy, minus DirectNS.
+	P50NS      int64 `json:"p50_ns"`
+	P90NS      int64 `json:"p90_ns"`
+	P99NS      int64 `json:"p99_ns"`
+	DirectNS   int64 `json:"direct_p50_ns"` // median of the probes that bypass the proxy
+	OverheadNS int64 `json:"overhead_ns"`   // what the proxy adds when it delays nothing
+	Probes     int64 `json:"probes"`
+	Failed     int64 `json:"failed_probes"`
+}
+
+// rttTolerance is how far the median may be from the target without a warning.
+const rttTolerance = 50 * time.Microsecond
+
+// Warning describes an RTT that missed its target. It returns "" otherwise, and for
+// a nil MeasuredRTT.
+func (m *MeasuredRTT) Warning(h Hop) string {
+	switch {
+	case m == nil:
+	case m.DirectNS >= m.TargetNS:
+		return fmt.Sprintf("%s RTT not verified: a direct PING took %s, more than the target of %s",
+			h.Peer(), units.Duration(m.DirectNS), units.Duration(m.TargetNS))
+	case time.Duration(m.P50NS-m.TargetNS).Abs() > rttTolerance:
+		return fmt.Sprintf("%s RTT: median %s, target %s", h.Peer(), units.Duration(m.P50NS), units.Duration(m.TargetNS))
+	}
+	return ""
+}

@@ -1,0 +1,288 @@
+package text
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// Notes returns the sentences below the summary table, warnings first.
+func Notes(r *results.Record) []string {
+	return nonEmpty(append(Warnings(r), ranking(r), extraWork(r), ledgerSync(r), legend(r)))
+}
+
+// Warnings returns what disturbed or limits the numbers of a summarized record, one
+// sentence each.
+func Warnings(r *results.Record) []string {
+	var paths []*results.Path
+	for _, c := range results.Comparisons(r.Paths) {
+		paths = append(paths, c.Subjects()...)
+	}
+	return nonEmpty([]string{
+		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
+		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
+	})
+}
+
+func nonEmpty(texts []string) []string {
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+func errorNote(paths []*results.Path) string {
+	all := analysis.CountOutcomes(paths...)
+	if all.Errors == 0 {
+		return ""
+	}
+	var shares []string
+	for _, name := range names(paths) {
+		same := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return p.Name() != name })
+		if o := analysis.CountOutcomes(same...); o.Errors > 0 {
+			shares = append(shares, name+" "+units.Percent(o.Share(o.Errors)))
+		}
+	}
+	return fmt.Sprintf("Errors: %s (%s). Only timeouts count in the percentiles.", all.Kinds(), strings.Join(shares, ", "))
+}
+
+// names returns the distinct names of the paths.
+func names(paths []*results.Path) (all []string) {
+	for _, p := range paths {
+		if !slices.Contains(all, p.Name()) {
+			all = append(all, p.Name())
+		}
+	}
+	return all
+}
+
+func problemNote(r *results.Record) string {
+	if problems := analysis.Problems(r.Paths); problems != "" {
+		return "Inconclusive: " + problems + "."
+	}
+	return ""
+}
+
+func abortedNote(r *results.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if run.Aborted == "" {
+				continue
+			}
+			fate := "was repeated"
+			if r.Interrupted {
+				fate = "is repeated on resume"
+			}
+			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, fate, run.Aborted)
+		}
+	}
+	return ""
+}
+
+func failoverNote(r *results.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if len(run.Failovers) > 0 {
+				return fmt.Sprintf("Failover in round %d: %s.", run.Round+1, run.Failovers[0])
+			}
+		}
+	}
+	return ""
+}
+
+func lowerRateNote(r *results.Record) string {
+	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }) {
+		return ""
+	}
+	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.", units.Rate(r.Plan.RatePerS))
+}
+
+// stallNote reports stalls of the acquire, which the job inherits, or else those of
+// the job alone.
+func stallNote(r *results.Record, paths []*results.Path) string {
+	for _, span := range results.Metrics {
+		s := analysis.FindStalls(paths, span)
+		if !s.Matter() {
+			continue
+		}
+		note := "Server stalls"
+		if r.Plan.AcquireTimeoutNS > 0 {
+			note += " or lock waits"
+		}
+		count, hit := fmt.Sprint(s.Count), "only "+List(s.Hit, "and")
+		if s.Truncated {
+			count = "at least " + count
+		}
+		if all := len(names(paths)); len(s.Hit) == all {
+			hit = "all paths"
+		} else if len(s.Hit) > 3 {
+			hit = fmt.Sprintf("%d of %d paths", len(s.Hit), all)
+		}
+		if s.Count == 0 {
+			note += fmt.Sprintf(" in the %s: many short ones.", span)
+		} else {
+			note += fmt.Sprintf(" in the %s: %s, the longest %s, hitting %s.", span, count, units.Duration(s.LongestNS), hit)
+		}
+		if s.Worst != nil {
+			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 {
+				note += fmt.Sprintf(" The %s P99 of %s is %s, and %s in a typical round.",
+					span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
+			}
+		}
+		return note
+	}
+	return ""
+}
+
+// notableShare is the share of excluded samples that can hide a P99.
+const notableShare = 0.01
+
+func excludedNote(paths []*results.Path) string {
+	var share float64
+	var p99 int64
+	for _, p := range paths {
+		o := analysis.CountOutcomes(p)
+		share = max(share, o.Share(o.Excluded))
+		p99 = max(p99, p.Summary[results.SpanAcquireIntended][results.P99].ValueNS)
+	}
+	if share <= notableShare {
+		return ""
+	}
+	note := fmt.Sprintf("Driver stalls: up to %s of a path's samples are excluded.", units.Percent(share))
+	if p99 > 0 {
+		note += fmt.Sprintf(" With them, and from the intended start time, the acquire P99 is up to %s.", units.Duration(p99))
+	}
+	return note
+}
+
+func contentionNote(r *results.Record, paths []*results.Path) string {
+	var held, polled, paid string
+	if o := analysis.CountOutcomes(paths...); o.Held > 0 {
+		held = units.Percent(o.Share(o.Held)) + " of the acquires found the lock held and are in no percentile."
+	}
+	clients := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.IsClient() })
+	if r.Plan.AcquireTimeoutNS > 0 && len(clients) > 0 {
+		polled = fmt.Sprintf("For %s, waiting for a held lock is lockcost's polling, not the library's own.", List(names(clients), "and"))
+	}
+	if r.Plan.Orders > 0 {
+		paid = "A hot order is charged once; later jobs only read it."
+	}
+	return Joined(" ", held, polled, paid)
+}
+
+func notRunNote(r *results.Record) string {
+	if len(r.Plan.NotRun) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Not run: %s; --details says why.", units.Count(len(r.Plan.NotRun), "path"))
+}
+
+// ranking names the cheapest remedy of each comparison.
+func ranking(r *results.Record) string {
+	if r.Plan.Effect != results.EffectCharge {
+		return "There was no ledger, so no guard ran and the paths are not ranked."
+	}
+	var parts []string
+	for _, c := range results.Comparisons(r.Paths) {
+		cheapest := names(analysis.Cheapest(c))
+		where := Network(r.Plan, c.Network)
+		if len(cheapest) > 1 {
+			where += "; their intervals overlap"
+		}
+		if len(cheapest) > 0 {
+			parts = append(parts, fmt.Sprintf("%s (%s)", List(cheapest, "or"), where))
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "Cheapest by job P50, besides setnx: " + strings.Join(parts, "; ") + "."
+}
+
+// extraWork lists each path's extra work, which is the same on every network.
+func extraWork(r *results.Record) string {
+	for _, c := range results.Comparisons(r.Paths) {
+		if c.Baseline() == nil || c.Effect != r.Plan.Effect {
+			continue
+		}
+		var parts []string
+		for _, p := range c.Subjects() {
+			if extra := ExtraWork(*p, *c.Baseline()); extra != "" {
+				parts = append(parts, p.Name()+" "+extra)
+			}
+		}
+		if parts != nil {
+			return "Extra work: " + strings.Join(parts, "; ") + "."
+		}
+	}
+	return ""
+}
+
+// ExtraWork lists the replica and ledger round trips and the commits by which a job of
+// p differs from one of base, such as "+1 ledger round trip, +1 commit".
+func ExtraWork(p, base results.Path) string {
+	var parts []string
+	add := func(noun string, n, baseline *int) {
+		switch {
+		case n == nil || baseline == nil:
+		case *n > *baseline:
+			parts = append(parts, "+"+units.Count(*n-*baseline, noun))
+		case *n < *baseline:
+			parts = append(parts, "-"+units.Count(*baseline-*n, noun))
+		}
+	}
+	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
+	add("replica round trip", &a.ReplicaRoundTrips, &b.ReplicaRoundTrips)
+	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
+	add("commit", a.Commits, b.Commits)
+	return strings.Join(parts, ", ")
+}
+
+func ledgerSync(r *results.Record) string {
+	commits := ledgerCommits(r.Paths)
+	if commits == "" {
+		return ""
+	}
+	note := "Ledger commits are " + commits + "."
+	if ns := r.Environment.SyncCommitNS; ns > 0 {
+		note += fmt.Sprintf(" A sync takes %s on this disk and is not included.", units.Duration(ns))
+	}
+	return note
+}
+
+// ledgerCommits says whether the ledger synced its commits, or "" without a ledger.
+func ledgerCommits(paths []results.Path) string {
+	for _, p := range paths {
+		if p.Durability != nil && p.Durability.Ledger != "" {
+			return p.Durability.Ledger
+		}
+	}
+	return ""
+}
+
+// legend explains the notation that the table uses.
+func legend(r *results.Record) string {
+	var interval, unresolved, few, lower, upper string
+	for _, p := range r.Paths {
+		for _, c := range summaryColumns {
+			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
+			switch {
+			case p.Floor || !r.Reports(p, c.span):
+			case !c.cost && latency.AtLeast:
+				lower = "≥: timeouts or a growing backlog."
+			case !c.cost && inflated(latency):
+				upper = "≤: inflated by driver stalls."
+			case !c.cost || cost.Rounds == 0:
+			case cost.MarginNS == nil:
+				few = fmt.Sprintf("A confidence interval needs %d rounds; a difference without one may be noise.", results.MinRounds)
+			default:
+				interval = "Differences are of a typical round, with a 95 % confidence interval."
+				if !cost.Resolved() {
+					unresolved = "One that includes zero is not resolved."
+				}
+			}
+		}
+	}
+	return Joined(" ", "Percentiles are of all operations.", interval, unresolved, few, lower, upper)
+}

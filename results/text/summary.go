@@ -1,0 +1,148 @@
+package text
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// WriteSummary writes the latencies and costs of a summarized record, with what a
+// reader must know to trust them. Four paths on two networks fit in 30 lines of 100
+// columns.
+func WriteSummary(w io.Writer, r *results.Record) error {
+	lines := append(Wrap("", "", Headline(r)), "")
+	lines = append(lines, summaryTable(r)...)
+	lines = append(lines, clientTable(r)...)
+	lines = append(lines, "")
+	for _, note := range Notes(r) {
+		lines = append(lines, Wrap("", "  ", note)...)
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+// Headline names what all comparisons of a record share: servers, rounds and CPUs.
+func Headline(r *results.Record) string {
+	var parts []string
+	for _, s := range r.Environment.Servers {
+		version, _, _ := strings.Cut(strings.ReplaceAll(s.Version, "-", " "), " ")
+		switch s.Name {
+		case "primary":
+			parts = append(parts, fmt.Sprintf("%s %s with %s", s.Kind, version, units.Count(r.Plan.Replicas, "replica")))
+		case "ledger":
+			parts = append(parts, s.Kind+" "+version)
+		}
+	}
+	rounds := r.Plan.Rounds
+	for _, c := range results.Comparisons(r.Paths) {
+		rounds = min(rounds, c.Rounds())
+	}
+	planned := units.Count(r.Plan.Rounds, "round")
+	if rounds < r.Plan.Rounds {
+		planned = fmt.Sprintf("%d of %s", rounds, planned)
+	}
+	parts = append(parts, planned+contention(r.Plan), r.Plan.Drivers())
+	if r.Environment.CPUs > 0 {
+		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
+	}
+	return Joined(" · ", parts...)
+}
+
+// column is a column of the summary.
+type column struct {
+	span results.SpanName
+	at   results.Percentile
+	cost bool
+}
+
+// summaryColumns leaves out the difference in job P99, which rare stalls decide. It is
+// in the details and in summary.csv.
+var summaryColumns = []column{
+	{results.SpanAcquire, results.P50, false}, {results.SpanAcquire, results.P99, false},
+	{results.SpanJob, results.P50, false}, {results.SpanJob, results.P99, false},
+	{results.SpanAcquire, results.P50, true}, {results.SpanAcquire, results.P99, true},
+	{results.SpanJob, results.P50, true},
+}
+
+func (c column) cell(r *results.Record, p results.Path) string {
+	switch {
+	case !r.Reports(p, c.span), c.cost && p.Cost == nil:
+		return ""
+	case c.cost:
+		return Cost(p.Cost[c.span][c.at])
+	}
+	return Latency(p.Summary[c.span][c.at])
+}
+
+// summaryTable returns one table with a heading for each comparison.
+func summaryTable(r *results.Record) []string {
+	rows := [][]string{{""}, {""}}
+	var columns []column
+	for _, c := range summaryColumns {
+		if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return c.cell(r, p) != "" }) {
+			continue
+		}
+		columns = append(columns, c)
+		top, bottom := string(c.span), c.at.Title()
+		if c.cost {
+			top, bottom = top+" "+bottom, "vs "+results.Baseline
+		}
+		rows[0] = append(rows[0], top)
+		rows[1] = append(rows[1], bottom)
+	}
+	above := map[int][]string{} // lines to insert, by row
+	for _, c := range results.Comparisons(r.Paths) {
+		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
+		paths := c.Subjects()
+		if len(paths) == 0 {
+			paths = c.Paths
+		}
+		for _, p := range paths {
+			row := []string{p.Name()}
+			for _, column := range columns {
+				row = append(row, column.cell(r, *p))
+			}
+			rows = append(rows, row)
+		}
+	}
+	// The longest names get lines of their own until the table fits.
+	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
+	for length := width; length > 0 && slices.ContainsFunc(Columns(rows), tooWide); length-- {
+		for i, row := range rows {
+			if len(row[0]) >= length {
+				above[i] = append(above[i], "  "+row[0])
+				row[0] = ""
+			}
+		}
+	}
+	var lines []string
+	for i, line := range Columns(rows) {
+		lines = append(append(lines, above[i]...), line)
+	}
+	return lines
+}
+
+// clientTable splits the acquire of lock clients into its parts. It returns nil if
+// there are none.
+func clientTable(r *results.Record) []string {
+	rows := [][]string{{"lock client, P50", "lock call", "plain SET", "IPC (included above; twice in a job)"}}
+	for _, p := range r.Paths {
+		if !p.IsClient() || !r.Reports(p, results.SpanAcquire) {
+			continue
+		}
+		row := []string{p.Label()}
+		for _, span := range []results.SpanName{results.SpanClientCall, results.SpanClientPlain, results.SpanClientIPC} {
+			row = append(row, Latency(p.Summary[span][results.P50]))
+		}
+		rows = append(rows, row)
+	}
+	if len(rows) == 1 {
+		return nil
+	}
+	return append([]string{""}, Columns(rows)...)
+}

@@ -1,0 +1,85 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"syscall"
+
+	"lockcost/env/timer"
+)
+
+// dial opens a connection that counts the DB's requests and adds its RTT to them.
+func (d *DB) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	raw, err := new(net.Dialer).DialContext(ctx, network, addr)
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{socket: raw.(socket), db: d}
+	if d.rtt > 0 {
+		c.clock = timer.NewClock()
+		if c.timer, err = timer.New(c.clock); err != nil {
+			return nil, errors.Join(err, raw.Close())
+		}
+	}
+	return c, nil
+}
+
+// socket is a TCP or Unix connection. The MySQL driver needs syscall.Conn to notice
+// that the server has closed an idle connection.
+type socket interface {
+	net.Conn
+	syscall.Conn
+}
+
+// conn delays each write by a whole RTT. For a protocol of one request and one reply
+// that equals half an RTT each way. Unlike a proxy, it takes no CPU from the servers.
+type conn struct {
+	socket
+	db    *DB
+	clock *timer.Clock
+	timer timer.Timer // nil without an RTT
+
+	// waiting keeps Close, which the driver calls when a context ends, from closing the
+	// timer during a wait.
+	waiting sync.Mutex
+	closed  bool
+}
+
+func (c *conn) Write(p []byte) (int, error) {
+	c.db.requests.Add(1)
+	if c.timer != nil && !isQuit(p) {
+		if err := c.wait(); err != nil {
+			return 0, err
+		}
+	}
+	return c.socket.Write(p)
+}
+
+// isQuit reports whether p is COM_QUIT, which has no reply. A pool closes its
+// connections one by one, so a delay would add up.
+func isQuit(p []byte) bool { return string(p) == "\x01\x00\x00\x00\x01" }
+
+func (c *conn) wait() error {
+	c.waiting.Lock()
+	defer c.waiting.Unlock()
+	if c.closed {
+		return net.ErrClosed
+	}
+	return c.timer.Wait(c.clock.Now() + c.db.rtt)
+}
+
+func (c *conn) Close() error {
+	if c.timer == nil {
+		return c.socket.Close()
+	}
+	c.timer.Stop()
+	c.waiting.Lock()
+	defer c.waiting.Unlock()
+	c.closed = true
+	return errors.Join(c.timer.Close(), c.socket.Close())
+}
+
+// RoundTrips returns how many requests were sent so far, including handshakes.
+func (d *DB) RoundTrips() int64 { return d.requests.Load() }
