@@ -125,10 +125,24 @@ func Catalogue() []Path {
 		{
 			Name: "idempotent", Kind: KindDownstream,
 			Summary: "the lock of setnx; the ledger ignores a repeat by a unique key",
-			options: []option{poolOption},
+			options: []option{
+				{
+					name: "key", values: []string{"marker", "charge"},
+					help: "the unique key is on an extra marker row, or on the charge itself",
+				},
+				poolOption,
+			},
 			service: Redis,
 			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
 			guard:   (*ledger.DB).UniqueKey, column: "a unique key",
+		},
+		{
+			Name: "conditional", Kind: KindDownstream,
+			Summary: "the lock of setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
+			options: []option{poolOption},
+			service: Redis,
+			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
+			guard:   (*ledger.DB).Conditional,
 		},
 		{
 			Name: "optimistic", Kind: KindDownstream,

@@ -209,6 +209,8 @@ func (p Path) guarding() func(*ledger.DB) ledger.Guard {
 	switch {
 	case p.value("guard") == "token":
 		return (*ledger.DB).Token
+	case p.value("key") == "charge":
+		return (*ledger.DB).UniqueCharge
 	case p.guard == nil:
 		return (*ledger.DB).Plain
 	}

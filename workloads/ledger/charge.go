@@ -23,6 +23,7 @@ type charge struct {
 	attempt uint64 // the same in every try, so that a retry finds the work of an earlier one
 	token   uint64
 	marker  bool   // insert a marker row first
+	unique  bool   // subject the charge to the unique key of its table
 	update  string // marks the order as paid, under the guard's conditions
 	args    []any  // of update
 	refused error  // the error if update matches no row
@@ -96,7 +97,7 @@ func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
 	return 0, fmt.Errorf("charging order %d: %w", c.order, err)
 }
 
-// errDuplicate is returned by write if the order already has its marker.
+// errDuplicate is returned by write if the order has been charged already.
 var errDuplicate = errors.New("the order has been charged already")
 
 // isVerdict tells whether err is the guard's decision and not a fault. The
@@ -160,8 +161,12 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	} else if n == 0 {
 		return c.refused
 	}
-	_, err = conn.ExecContext(ctx, "INSERT INTO "+d.tables.charges+" (order_id, attempt, token) VALUES (?, ?, ?)",
-		c.order, c.attempt, c.token)
+	_, err = conn.ExecContext(ctx,
+		"INSERT INTO "+d.tables.charges+" (order_id, attempt, token, once) VALUES (?, ?, ?, ?)",
+		c.order, c.attempt, c.token, sql.NullBool{Bool: true, Valid: c.unique})
+	if c.unique && number(err) == erDuplicateEntry {
+		return errDuplicate
+	}
 	return err
 }
 

@@ -23,7 +23,9 @@ func TestOverlappingHolders(t *testing.T) {
 			overlap(t, d.UniqueKey(), 3, Charged, Duplicate)
 			overlap(t, d.Version(), 4, Charged, Stale)
 			overlap(t, d.Combined(), 5, Stale, Charged)
-			if got, want := f.audit(t), (Audit{Orders: 5, Charges: 6, Doubled: 1}); got != want {
+			overlap(t, d.Conditional(), 6, Charged, Duplicate)
+			overlap(t, d.UniqueCharge(), 7, Charged, Duplicate)
+			if got, want := f.audit(t), (Audit{Orders: 7, Charges: 8, Doubled: 1}); got != want {
 				t.Errorf("audit %+v, want %+v", got, want)
 			}
 		})
@@ -95,10 +97,16 @@ func TestUnknownOrder(t *testing.T) {
 	}
 }
 
-func TestSameOrderAtTheSameTime(t *testing.T) {
+func TestCharge_Concurrent(t *testing.T) {
+	for _, name := range []string{"unique key", "unique charge", "conditional"} {
+		t.Run(name, func(t *testing.T) { testConcurrentCharges(t, name) })
+	}
+}
+
+func testConcurrentCharges(t *testing.T, guard string) {
 	for _, holders := range []int{2, 3} {
 		f := newFixture(t)
-		g := f.UniqueKey()
+		g := guards(f.DB)[guard]
 		for id := int64(1); id <= orders; id++ {
 			counts := atOnce(t, holders, func(int) (Outcome, error) {
 				o, err := g.Read(t.Context(), id, 0)
@@ -113,6 +121,9 @@ func TestSameOrderAtTheSameTime(t *testing.T) {
 		}
 		if got, want := f.audit(t), (Audit{Orders: orders, Charges: orders}); got != want {
 			t.Errorf("%d holders: audit %+v, want %+v", holders, got, want)
+		}
+		if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.orders+" WHERE version <> 1"); n != 0 {
+			t.Errorf("%d holders: rejected charges changed %d orders, want 0", holders, n)
 		}
 	}
 }

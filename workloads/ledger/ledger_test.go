@@ -96,7 +96,9 @@ func mustCharge(t *testing.T, g Guard, o Order, token uint64, want Outcome) {
 // guards are a session's guards by name.
 func guards(d *DB) map[string]Guard {
 	return map[string]Guard{
-		"none": d.Plain(), "token": d.Token(), "unique key": d.UniqueKey(), "version": d.Version(), "combined": d.Combined(), "row lock": d.RowLock(),
+		"none": d.Plain(), "token": d.Token(), "unique key": d.UniqueKey(), "version": d.Version(),
+		"combined": d.Combined(), "row lock": d.RowLock(),
+		"conditional": d.Conditional(), "unique charge": d.UniqueCharge(),
 	}
 }
 

@@ -62,7 +62,10 @@ func TestAnyMessageLost(t *testing.T) {
 }
 
 // roundTrips is the length of a job, Read and Charge, by guard.
-var roundTrips = map[string]int{"none": 1 + 4, "token": 2 + 4, "unique key": 1 + 5, "version": 1 + 4, "combined": 2 + 5, "row lock": 2 + 3}
+var roundTrips = map[string]int{
+	"none": 1 + 4, "token": 2 + 4, "unique key": 1 + 5, "version": 1 + 4, "combined": 2 + 5, "row lock": 2 + 3,
+	"conditional": 1 + 4, "unique charge": 1 + 4,
+}
 
 // A job makes the round trips that its guard's documentation says: the last
 // of them can be lost, and there is no further one.

@@ -36,8 +36,9 @@ func (n names) all() []string {
 
 // create returns the statements that create the tables.
 //
-// Only the table's own key is unique in charges. The guard must prevent double
-// charges, and the audit must be able to see that it failed.
+// The unique key of charges applies only to UniqueCharge. All other guards leave
+// once NULL, and NULLs never collide, so the audit sees their duplicate charges.
+// All guards thus write to the same table with the same indexes.
 func (n names) create() []string {
 	return []string{
 		`CREATE TABLE ` + n.orders + ` (
@@ -52,7 +53,8 @@ func (n names) create() []string {
 			order_id BIGINT NOT NULL,
 			attempt BIGINT UNSIGNED NOT NULL,
 			token BIGINT UNSIGNED NOT NULL,
-			KEY (order_id)
+			once BOOL NULL,
+			UNIQUE KEY (order_id, once)
 		) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.markers + ` (
 			order_id BIGINT NOT NULL PRIMARY KEY

@@ -1,0 +1,22 @@
+package workloads
+
+import (
+	"testing"
+
+	"lockcost/workloads/ledger"
+)
+
+func TestPath_Guard(t *testing.T) {
+	db := new(ledger.DB)
+	for spec, want := range map[string]ledger.Guard{
+		"setnx":                 db.Plain(),
+		"conditional":           db.Conditional(),
+		"idempotent":            db.UniqueKey(),
+		"idempotent:key=charge": db.UniqueCharge(),
+		"etcd:guard=token":      db.Token(),
+	} {
+		if got := found(t, spec).guarding()(db); got != want {
+			t.Errorf("%s: guard is %T, want %T", spec, got, want)
+		}
+	}
+}
