@@ -21,6 +21,8 @@ type Failover struct {
 	Plan        FailoverPlan `json:"plan"`
 	Scenarios   []Scenario   `json:"scenarios"`
 	Windows     []Window     `json:"windows,omitempty"`
+	// Coverage has every fault class for every path of the plan, by path label.
+	Coverage map[string]map[FaultClass]Coverage `json:"coverage,omitempty"`
 }
 
 // FailoverPlan is what the user asked for.
@@ -54,7 +56,9 @@ type FailoverPlan struct {
 type Scenario struct {
 	Scenario    string            `json:"scenario"`
 	Variant     string            `json:"variant,omitempty"` // what differs from the plain scenario, such as min-replicas
-	Summary     string            `json:"summary"`           // what is done, in one line
+	Class       FaultClass        `json:"class"`
+	Core        bool              `json:"core"`    // see Coverage
+	Summary     string            `json:"summary"` // what is done, in one line
 	Path        string            `json:"path"`
 	Options     map[string]string `json:"options"`
 	Kind        Kind              `json:"kind"`              // of the path, as in a run's record
@@ -79,6 +83,7 @@ type Scenario struct {
 	OrphanedLocks   int64 `json:"orphaned_locks"`
 	LostGrants      int64 `json:"lost_grants"`
 	OutlivedLeases  int64 `json:"outlived_leases"`
+	DuplicateCalls  int64 `json:"duplicate_calls"`
 
 	Granted        int64            `json:"granted"`
 	Held           int64            `json:"held"`
@@ -112,10 +117,17 @@ const (
 	OrphanedLock    Event = "orphaned_locks"   // locks on the primary at the end that nobody holds
 	LostGrant       Event = "lost_grants"      // locks that were held at the promotion, but that the promoted server does not have
 	OutlivedLease   Event = "outlived_leases"  // locks that were granted while an earlier holder still worked after the end of its lease
+	// DuplicateCall counts the orders for which two holders read "unpaid" and passed
+	// their last check of the lease. Both would have called a payment provider,
+	// whatever the ledger then did with their writes.
+	DuplicateCall Event = "duplicate_calls"
 )
 
 // Events lists the events in the order of the tables.
-var Events = []Event{DoubleGrant, DoubleCharge, LostCharge, RepeatedToken, RightfulRefused, OrphanedLock, LostGrant, OutlivedLease}
+var Events = []Event{
+	DoubleGrant, DoubleCharge, DuplicateCall, LostCharge, RepeatedToken, RightfulRefused,
+	OrphanedLock, LostGrant, OutlivedLease,
+}
 
 // Words returns the event's name with blanks: double charges.
 func (e Event) Words() string { return strings.ReplaceAll(string(e), "_", " ") }
@@ -208,6 +220,14 @@ type Trial struct {
 	StillWithoutGrant bool             `json:"still_without_grant,omitempty"`
 	Facts             map[string]int64 `json:"facts,omitempty"`   // numbers that only this scenario has, such as writes_before_refusal; names of durations end in _ns
 	History           string           `json:"history,omitempty"` // its file in the folder of the record, see HistoryName
+
+	// HeldAtFault is how many locks were held when the fault was injected.
+	HeldAtFault int64 `json:"held_at_fault"`
+	// Intervened means that the scenario restored a replica after the failover, as
+	// an operator would. WithoutGrant then depends on when it did so.
+	Intervened bool `json:"intervened,omitempty"`
+	// Liveness is nil if the trial ended early.
+	Liveness *Liveness `json:"liveness,omitempty"`
 }
 
 // Window is the replication window: how long a granted lock is missing on the

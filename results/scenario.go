@@ -12,6 +12,17 @@ import (
 // setnx-wait:round-trips=2.
 func (s Scenario) PathLabel() string { return Path{Path: s.Path, Options: s.Options}.Name() }
 
+// ID names the scenario as --scenario does: "partition:min-replicas".
+func (s Scenario) ID() string {
+	if s.Variant == "" {
+		return s.Scenario
+	}
+	return s.Scenario + ":" + s.Variant
+}
+
+// JobsPerS is the rate of new orders. Both clients request each order.
+func (s Scenario) JobsPerS() float64 { return s.RatePerS / 2 }
+
 // Label names the scenario and its variant, without the path: "partition" or
 // "partition, min-replicas".
 func (s Scenario) Label() string {
@@ -123,6 +134,7 @@ func (s *Scenario) EventSum(event Event) *int64 {
 	return map[Event]*int64{
 		DoubleGrant: &s.DoubleGrants, DoubleCharge: &s.DoubleCharges, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
 		RightfulRefused: &s.RightfulRefused, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants, OutlivedLease: &s.OutlivedLeases,
+		DuplicateCall: &s.DuplicateCalls,
 	}[event]
 }
 

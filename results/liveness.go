@@ -1,0 +1,37 @@
+package results
+
+// Liveness is the result of retrying every unpaid order at the end of a trial.
+// By then the network has healed, paused processes run, and any failover is over.
+// A killed server stays down unless the scenario restarts it.
+type Liveness struct {
+	RetryNS int64 `json:"retry_ns"` // time limit of the retries; every order gets at least one
+	Retried int64 `json:"retried"`  // orders that were requested but not paid before the retries
+	// Unpaid counts the orders that were still unpaid afterwards, by cause.
+	Unpaid map[Blocker]int64 `json:"unpaid,omitempty"`
+	// TokenGap is how far the fencing counter was still behind the highest token
+	// of an order that is BlockedByStaleToken. Each grant closes the gap by one.
+	TokenGap uint64 `json:"token_gap,omitempty"`
+}
+
+// Blocker is why an order cannot be paid.
+type Blocker string
+
+const (
+	BlockedByOrphanedLock Blocker = "orphaned_lock" // until the lock expires
+	BlockedByNoReplica    Blocker = "no_replica"    // a grant needs a replica, and the primary has none
+	BlockedByNoPrimary    Blocker = "no_primary"    // no replica could be promoted
+	BlockedByStaleToken   Blocker = "stale_token"   // the fencing counter is behind the ledger
+	BlockedByError        Blocker = "error"         // any other failure; how long it lasts is unknown
+)
+
+// Blockers lists the blockers in the order of the tables.
+var Blockers = []Blocker{
+	BlockedByNoPrimary, BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByError,
+}
+
+// NeedsOperator reports whether orders stay blocked until an operator restores a
+// server or raises the fencing counter. A counter also catches up by itself, but
+// only after Liveness.TokenGap more grants.
+func (b Blocker) NeedsOperator() bool {
+	return b == BlockedByNoReplica || b == BlockedByNoPrimary || b == BlockedByStaleToken
+}
