@@ -77,6 +77,7 @@ func TestEachPathNeedsWhatItUses(t *testing.T) {
 		"fencing:token=zookeeper":  {Services: env.Services{zookeeper.Servers: 3}},
 		"fencing:token=ledger":     {Ledger: true},
 		"idempotent":               {},
+		"conditional":              {},
 		"optimistic":               {NoRedis: true, Ledger: true},
 		"row-lock":                 {NoRedis: true, Ledger: true},
 		"combined":                 {Replicas: 2},
