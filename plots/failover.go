@@ -14,7 +14,7 @@ type failovers struct{ record *results.Failover }
 
 // figures returns the figures that the record has data for, in reading order.
 func (f failovers) figures() []figure {
-	all := pages("safety", f.safety()...)
+	all := pages("safety", f.safety())
 	all = append(all, pages("timeline", f.timeline()...)...)
 	return append(all, pages("failover-time", f.times()...)...)
 }

@@ -134,7 +134,7 @@ func Catalogue() []Path {
 			},
 			service: Redis,
 			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
-			guard:   (*ledger.DB).UniqueKey, column: "a unique key",
+			guard:   (*ledger.DB).UniqueKey, column: "a unique key on the charge",
 		},
 		{
 			Name: "conditional", Kind: KindDownstream,

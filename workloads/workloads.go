@@ -192,14 +192,16 @@ func (p Path) NeedsLedger() bool {
 	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
 }
 
-// Downstream returns what the ledger must have for the path, such as a version
+// SchemaChange returns what the ledger must have for the path, such as a version
 // column.
-func (p Path) Downstream() string {
+func (p Path) SchemaChange() string {
 	switch {
 	case p.value("guard") == "token":
 		return fenceColumn
+	case p.value("key") == "marker":
+		return "a marker table with a unique key"
 	case p.column == "":
-		return "nothing"
+		return "none"
 	}
 	return p.column
 }

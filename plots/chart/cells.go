@@ -17,15 +17,10 @@ func (r Rows) each(column int, does func(i int, cell Cell)) {
 	}
 }
 
-// drawTexts writes the texts of a column. Numbers beside a chart are aligned to the
-// right, other texts are centred.
+// drawTexts writes the texts of a column, aligned to the right.
 func (r Rows) drawTexts(c draw.Canvas, column int, area vg.Rectangle, middles []vg.Length) {
 	_, size, _ := r.sizes()
 	align, x := draw.XRight, area.Max.X
-	if r.count(Texts) == len(r.Columns) {
-		area.Min.X -= rowGap - 4
-		align, x = draw.XCenter, (area.Min.X+area.Max.X)/2
-	}
 	title := r.title(column, area.Size().X)
 	for i, line := range title.lines {
 		put(c, aligned(title.style, align), x, area.Max.Y+6+vg.Length(len(title.lines)-1-i)*leading(title.style), line)
@@ -35,16 +30,7 @@ func (r Rows) drawTexts(c draw.Canvas, column int, area vg.Rectangle, middles []
 		outlined(c, swatch, vg.Rectangle{Min: vg.Point{X: right - 8, Y: area.Max.Y + 5.5}, Max: vg.Point{X: right, Y: area.Max.Y + 13.5}})
 	}
 	r.each(column, func(i int, cell Cell) {
-		if cell.Fill != nil {
-			fill(c, cell.Fill, vg.Rectangle{
-				Min: vg.Point{X: area.Min.X, Y: middles[i] - 0.8*size}, Max: vg.Point{X: area.Max.X, Y: middles[i] + 0.8*size},
-			})
-		}
-		clr := ink
-		if align == draw.XCenter && cell.Fill == nil {
-			clr = softInk
-		}
-		putMiddle(c, aligned(textStyle(size, clr), align), x, middles[i], cell.Text)
+		putMiddle(c, aligned(textStyle(size, ink), align), x, middles[i], cell.Text)
 	})
 }
 

@@ -45,7 +45,6 @@ type Row struct {
 // Cell is the content of one row in one column. All durations are in nanoseconds.
 type Cell struct {
 	Text string
-	Fill color.Color // background of the text; nil for none
 
 	Value     float64 // for Dots; NaN for no dot
 	Low, High float64 // the interval of the dot; drawn only if Low is below High
@@ -136,13 +135,10 @@ func (r Rows) height() vg.Length {
 // beside a chart get the width that they need. The other columns share the rest.
 func (r Rows) widths(all vg.Length) []vg.Length {
 	texts := r.count(Texts)
-	if texts == len(r.Columns) {
-		texts = 0
-	}
 	widths := make([]vg.Length, len(r.Columns))
 	for i, column := range r.Columns {
 		widths[i] = rowNumber
-		if texts == 0 || column.Kind != Texts {
+		if column.Kind != Texts {
 			widths[i] = (all - vg.Length(texts)*rowNumber) / vg.Length(len(r.Columns)-texts)
 		}
 	}

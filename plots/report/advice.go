@@ -6,175 +6,181 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/plots"
 	"lockcost/results"
 	"lockcost/results/text"
 	"lockcost/results/units"
 )
 
-// advise recommends the cheapest path that charged no order twice in any of the
-// faults. If the rounds cannot tell several paths apart, it recommends them all.
-func (r *Report) advise(o Options) Advice {
-	safe := r.safe()
-	switch {
-	case !r.any(func(p Path) bool { return p.Adds != nil }):
-		return r.undecided("Measure first what the paths cost.", "the cost")
-	case !r.any(func(p Path) bool { return p.Faults != nil }):
-		return r.undecided("Measure first what the paths let through.", "what is let through")
-	case len(safe) == 0 && r.any(func(p Path) bool { return p.Faults != nil && p.Faults.ChargedTwice == 0 && !p.triedEnough() }):
-		return Advice{
-			Lead:    fmt.Sprintf("Try more kinds of faults first: a recommendation takes %d.", fewestFaults),
-			Reasons: []string{"lockcost failover --quick"},
-		}
-	case len(safe) == 0:
-		return r.undecided("No path can be recommended: each that was measured charged orders twice, or lacks a number.", "")
-	}
-	best := safe[0]
-	a := Advice{}
-	for _, p := range safe {
-		if p.Adds.DeltaNS <= *best.Adds.DeltaHighNS {
-			a.Take = append(a.Take, p.measured.Name())
-		}
-	}
-	a.Lead = "Take " + text.List(a.Take, "or") + "."
-	if o.Is != nil && len(a.Take) == 1 {
-		a.Lead = "Take " + a.Take[0] + ": " + o.Is(a.Take[0]) + "."
-	}
-	if len(a.Take) > 1 {
-		a.Lead = "Take " + text.List(a.Take, "or") + ": the rounds show no difference between them."
-	}
-	held := 0
-	for _, p := range safe[:len(a.Take)] {
-		a.Reasons = append(a.Reasons, r.reason(p))
-		held = max(held, p.Faults.DoubleGrants)
-	}
-	if setnx := r.find(results.Baseline); setnx != nil && setnx.Faults != nil {
-		a.Reasons = append(a.Reasons, fmt.Sprintf("With plain setnx, %d of %d kinds of faults charged orders twice.", setnx.Faults.ChargedTwice, setnx.Faults.Kinds))
-	}
-	if held > 0 {
-		a.Reasons = append(a.Reasons, fmt.Sprintf("Two clients can still hold the same lock at once, as they did in %d trials. "+
-			"The ledger stops the second charge, but not what they do elsewhere, such as a call to a card provider.", held))
-	}
-	if paths, kinds := r.lockless(*best.Adds.DeltaHighNS); len(paths) > 0 {
-		a.Reasons = append(a.Reasons, fmt.Sprintf("You may not need a lock at all: %s charged no order twice in %s of faults, and we measured no higher cost.",
-			text.List(paths, "and"), units.Count(kinds, "kind")))
-	}
-	return a
+// Advice is the recommendation, for the two places that a job's effect can be in.
+type Advice struct {
+	InDatabase Recommendation `json:"effect_in_database"`
+	Outside    Recommendation `json:"effect_outside"`
 }
 
-// lockless names the safe paths without a lock that may cost as little as most, in
-// nanoseconds. It also returns the least number of kinds of faults that one of them
-// went through.
-func (r *Report) lockless(most int64) (paths []string, kinds int) {
+// Recommendation says what to do, and why.
+type Recommendation struct {
+	Paths   []string `json:"paths"` // empty if the measurements support none
+	Lead    string   `json:"lead"`
+	Reasons []string `json:"reasons"`
+}
+
+// candidates returns the paths that protected the ledger in every fault class.
+// Paths without a lock count only if there are no others: dropping the lock is a
+// change of design, not a remedy.
+func (r *Report) candidates() (paths, lockless []string) {
 	for _, p := range r.Paths {
-		if !p.measured.Lockless() || p.Adds == nil || *p.Adds.DeltaLowNS > most || p.Faults == nil || p.Faults.ChargedTwice > 0 {
-			continue
-		}
-		if len(paths) == 0 || p.Faults.Kinds < kinds {
-			kinds = p.Faults.Kinds
-		}
-		paths = append(paths, p.Path)
-	}
-	return paths, kinds
-}
-
-// costed says what the costs are about.
-func (r *Report) costed() string {
-	if r.costSpan() == results.SpanAcquire {
-		return "taking the lock"
-	}
-	return "the whole job"
-}
-
-// reason says why a path is recommended, and what it needs.
-func (r *Report) reason(p Path) string {
-	reason := fmt.Sprintf("%s adds %s to %s", p.measured.Name(), strings.TrimPrefix(p.AddsText, "+"), r.costed())
-	if *p.Adds.DeltaLowNS <= 0 {
-		reason = fmt.Sprintf("%s shows no cost for %s", p.measured.Name(), r.costed())
-	}
-	if r.RatePerS > 0 {
-		reason += " at " + units.Rate(r.RatePerS) + " locks a second"
-	}
-	reason += fmt.Sprintf(". It charged no order twice in %d trials of %d kinds of faults.", p.Faults.Trials, p.Faults.Kinds)
-	if p.Needs != "" {
-		reason += " It needs " + p.Needs + "."
-	}
-	if h := p.Highest; h != nil && h.MaxPerS != nil && !h.AtLeast && *h.MaxPerS < r.RatePerS {
-		reason += fmt.Sprintf(" But it did not keep that rate here: %s was its highest.", units.Rate(*h.MaxPerS))
-	}
-	return reason
-}
-
-// undecided says what to measure first, if no path can be recommended yet.
-func (r *Report) undecided(lead, lacks string) Advice {
-	a := Advice{Lead: lead}
-	for _, m := range r.Missing {
-		if lacks != "" && strings.HasPrefix(m.What, lacks) {
-			a.Reasons = append(a.Reasons, m.Command)
-		}
-	}
-	return a
-}
-
-// fewestFaults is how many kinds of faults a path must go through before we call it
-// safe.
-const fewestFaults = 5
-
-// triedEnough tells whether a path went through enough kinds of faults. A path
-// without a lock needs fewer, because fewer can harm it.
-func (p Path) triedEnough() bool {
-	return p.Faults != nil && (p.Faults.Kinds >= fewestFaults || p.measured.Lockless())
-}
-
-// safe returns the locks that charged no order twice, the cheapest first. If a path
-// was measured at several distances, only the longest counts, because production
-// has a distance too.
-func (r *Report) safe() (all []Path) {
-	for _, p := range r.Paths {
-		if p.Adds == nil || p.Faults == nil || p.Faults.ChargedTwice > 0 || !p.triedEnough() || p.measured.IsBaseline() || p.measured.Lockless() {
-			continue
-		}
-		name := p.measured.Name()
-		i := slices.IndexFunc(all, func(o Path) bool { return o.measured.Name() == name })
 		switch {
-		case i < 0:
-			all = append(all, p)
-		case p.measured.ReplicaRTTNS > all[i].measured.ReplicaRTTNS:
-			all[i] = p
+		case !p.ProtectsLedger():
+		case p.lockless:
+			lockless = append(lockless, p.Path)
+		default:
+			paths = append(paths, p.Path)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Path) int { return cmp.Compare(a.Adds.DeltaNS, b.Adds.DeltaNS) })
-	return all
+	if paths == nil {
+		return lockless, nil
+	}
+	return paths, lockless
 }
 
-func (r *Report) any(holds func(Path) bool) bool { return slices.ContainsFunc(r.Paths, holds) }
-
-func (r *Report) find(path string) *Path {
-	for i := range r.Paths {
-		if r.Paths[i].Path == path {
-			return &r.Paths[i]
-		}
+// adviseInDatabase recommends the cheapest candidate.
+func (r *Report) adviseInDatabase() Recommendation {
+	const condition = "If the effect is a write to your database: "
+	candidates, lockless := r.candidates()
+	var a Recommendation
+	switch network, ranked := r.rank(candidates); {
+	case len(candidates) == 0:
+		a.Lead = condition + "these results support no path."
+		a.Reasons = []string{"No path went through every fault class with a correct ledger."}
+	case len(ranked) == 0:
+		a.Paths = candidates
+		a.Reasons = []string{"Not ranked by cost: no run has a confidence interval for the whole job."}
+	default:
+		a.Paths, a.Reasons = cheapest(network, ranked, candidates)
 	}
-	return nil
+	if len(a.Paths) > 0 {
+		a.Lead = condition + "use " + text.List(a.Paths, "or") + "."
+	}
+	var evidence []string
+	for _, path := range a.Paths {
+		evidence = append(evidence, r.evidence(r.path(path)))
+	}
+	a.Reasons = append(evidence, a.Reasons...)
+	if len(lockless) > 0 {
+		a.Reasons = append(a.Reasons, "You may not need a lock service: "+
+			text.List(lockless, "and")+" kept the ledger correct without one.")
+	}
+	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && len(p.Corrupted()) == 0 })
+	if len(untested) > 0 {
+		a.Reasons = append(a.Reasons, "Not considered, because fault classes are untested: "+pathList(untested)+".")
+	}
+	return a
 }
 
-// picture shows the paths with a known cost and known safety. It returns nil for
-// fewer than two.
-func (r *Report) picture() (*plots.Drawing, error) {
-	var choices []plots.Choice
-	for _, p := range r.Paths {
-		if !p.triedEnough() || p.Adds == nil && !p.measured.IsBaseline() {
-			continue
+// rank orders the candidates by cost within one network of one run, because other
+// costs cannot be compared. It takes the first run that has a candidate, and there
+// the farthest network, on which extra round trips cost most.
+func (r *Report) rank(candidates []string) (Comparison, []Cost) {
+	for _, run := range r.Runs {
+		if !run.WholeJob {
+			continue // the acquire alone does not show the cost of a guard
 		}
-		c := plots.Choice{Path: p.Path, ChargedTwice: p.Faults.ChargedTwice, Kinds: p.Faults.Kinds}
-		if p.Adds != nil {
-			c.AddsNS = p.Adds.DeltaNS
+		for _, network := range slices.Backward(run.Comparisons) {
+			ranked := slices.DeleteFunc(slices.Clone(network.Costs), func(c Cost) bool {
+				return c.Diff == nil || !slices.Contains(candidates, c.Path)
+			})
+			if len(ranked) > 0 {
+				slices.SortStableFunc(ranked, func(a, b Cost) int { return cmp.Compare(a.Diff.NS, b.Diff.NS) })
+				return network, ranked
+			}
 		}
-		choices = append(choices, c)
 	}
-	if len(choices) < 2 {
-		return nil, nil
+	return Comparison{}, nil
+}
+
+// cheapest returns the first of the ranked paths, and those whose interval overlaps its own.
+func cheapest(network Comparison, ranked []Cost, candidates []string) (paths, reasons []string) {
+	var costs, unresolved []string
+	unranked := slices.Clone(candidates)
+	for _, c := range ranked {
+		if c.Diff.LowNS <= ranked[0].Diff.HighNS {
+			paths = append(paths, c.Path)
+		}
+		if c.Diff.LowNS <= 0 && c.Diff.HighNS >= 0 {
+			unresolved = append(unresolved, c.Path)
+		}
+		costs = append(costs, c.Path+" "+c.Text)
+		unranked = slices.DeleteFunc(unranked, func(path string) bool { return path == c.Path })
 	}
-	drawing, err := plots.Decision(r.costed(), choices)
-	return &drawing, err
+	reason := fmt.Sprintf("Job P50 against setnx (%s): %s.", network.Title, strings.Join(costs, "; "))
+	if len(unresolved) > 0 {
+		reason += " The cost of " + text.List(unresolved, "and") + " is not resolved: the interval includes zero."
+	}
+	if len(paths) > 1 {
+		reason += " The intervals of the recommended paths overlap."
+	}
+	reasons = []string{reason}
+	if len(unranked) > 0 {
+		reasons = append(reasons, "Also correct in every fault class, but without a cost under these conditions: "+
+			strings.Join(unranked, ", ")+".")
+	}
+	return paths, reasons
+}
+
+// evidence says what a recommended path is, what it went through, and what it needs.
+func (r *Report) evidence(p Path) string {
+	s := p.Path
+	if p.Summary != "" {
+		s += ": " + p.Summary + ". It"
+	}
+	s += fmt.Sprintf(" charged no order twice in %s, which cover every fault class that applies.",
+		units.Count(p.Trials, "trial"))
+	if p.SchemaChange != "" {
+		s += " Schema change: " + p.SchemaChange + "."
+	}
+	for _, b := range r.Blockages {
+		// Losing the primary stops every Redis path alike, so it is no price of this one.
+		if b.Cause.NeedsOperator() && b.Cause != results.BlockedByNoPrimary && slices.Contains(b.Paths, p.Path) {
+			s += " But " + text.BlockageCause(b) + "."
+		}
+	}
+	return s
+}
+
+// adviseOutside never recommends a path. Even under a perfect lock, a holder can
+// die between its call and its commit, and the next holder then calls again.
+func (r *Report) adviseOutside(recommended []string) Recommendation {
+	a := Recommendation{Lead: "If the effect is outside it, such as a call to a payment provider: " +
+		"also send the provider an idempotency key, the same for every attempt at an order."}
+	tried := r.names(func(p Path) bool { return p.Trials > 0 })
+	clean := r.names(func(p Path) bool { return p.Trials > 0 && p.DuplicateCalls == 0 })
+	const seen = "Two clients reached the call for the same order with every path tested"
+	switch {
+	case len(clean) == len(tried):
+	case len(clean) == 0:
+		a.Reasons = append(a.Reasons, seen+".")
+	default:
+		a.Reasons = append(a.Reasons, seen+", except in the trials of "+pathList(clean)+".")
+	}
+	for _, path := range recommended {
+		if p := r.path(path); p.DuplicateCalls > 0 {
+			a.Reasons = append(a.Reasons, fmt.Sprintf(
+				"A guard rejects the second write only after the call: the %s of %s had no duplicate charge, "+
+					"but %s with a duplicate call.",
+				units.Count(p.Trials, "trial"), p.Path, units.Count(int(p.DuplicateCalls), "order")))
+			break
+		}
+	}
+	a.Reasons = append(a.Reasons, "Even a perfect lock repeats the call if a holder dies between the call and its "+
+		"commit. That is reasoning, not a measurement: the trials have no provider, and count the clients "+
+		"that read an order as unpaid and went on to charge it.")
+	return a
+}
+
+// pathList names a few paths, and counts many.
+func pathList(paths []string) string {
+	if len(paths) > 4 {
+		return units.Count(len(paths), "path")
+	}
+	return strings.Join(paths, ", ")
 }

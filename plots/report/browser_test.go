@@ -49,7 +49,9 @@ func open(t *testing.T) *tab {
 		t.Skip("Debian's chromium is not installed:", err)
 	}
 	b := &tab{T: t, path: filepath.Join(t.TempDir(), "report.html")}
-	if err := Make(reference(t), Options{Needs: needs}).Save(b.path); err != nil {
+	// The first table has known costs in two units, for the test of sorting.
+	known := runSource(measured(loopback, costs{"idempotent": 80, "fencing": 1200}))
+	if err := Make(append([]Source{known}, reference(t)...), Options{}).Save(b.path); err != nil {
 		t.Fatal(err)
 	}
 	limited, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -139,7 +141,7 @@ func (b *tab) on(t *testing.T) *tab {
 
 // looks opens everything, and checks the figures, and how the page is laid out and coloured.
 func (b *tab) looks() {
-	figures := 1 // the decision
+	figures := 0
 	for _, s := range reference(b.T) {
 		figures += len(s.figures)
 	}
@@ -164,33 +166,29 @@ func (b *tab) looks() {
 func (b *tab) sorts() {
 	b.media("screen", "light")
 	b.do(chromedp.EmulateViewport(1280, 900))
-	const rates = `[...document.querySelectorAll("#answer tbody tr")].map((row) => row.cells[4].textContent).filter((rate) => rate.endsWith("/s")).join(" ")`
+	const paths = `[...document.querySelector(".matrix tbody").rows].map((row) => row.cells[0].textContent)`
 	for range 40 {
 		b.do(chromedp.KeyEvent("\t"))
-		if strings.HasPrefix(evaluate[string](b, `document.activeElement.textContent`), "Highest rate") {
+		if strings.HasPrefix(evaluate[string](b, `document.activeElement.textContent`), "1,000 jobs/s") {
 			break
 		}
 	}
 	if style := evaluate[string](b, `getComputedStyle(document.activeElement).outlineStyle`); style != "solid" {
 		b.Errorf("the focus is shown as %q", style)
 	}
-	perS := func(rate string) (n int) {
-		fmt.Sscanf(strings.ReplaceAll(rate, ",", ""), "%d/s", &n)
-		return n
-	}
 	for _, c := range []struct {
 		key, order string
-		compare    func(a, b string) int
+		want       []string
 	}{
-		{"\r", "ascending", func(a, b string) int { return perS(a) - perS(b) }},
-		{" ", "descending", func(a, b string) int { return perS(b) - perS(a) }},
+		{"\r", "ascending", []string{"setnx", "idempotent", "fencing"}},
+		{" ", "descending", []string{"fencing", "idempotent", "setnx"}},
 	} {
 		b.do(chromedp.KeyEvent(c.key))
 		if order := evaluate[string](b, `document.activeElement.parentElement.ariaSort`); order != c.order {
 			b.Errorf("aria-sort is %q, want %s", order, c.order)
 		}
-		if got := strings.Fields(evaluate[string](b, rates)); len(got) < 4 || !slices.IsSortedFunc(got, c.compare) {
-			b.Errorf("%s: %q", c.order, got)
+		if got := evaluate[[]string](b, paths); !slices.Equal(got, c.want) {
+			b.Errorf("%s: got %q, want %q", c.order, got, c.want)
 		}
 	}
 }
@@ -203,7 +201,7 @@ func (b *tab) prints() {
 	if err != nil {
 		b.Fatal(err)
 	}
-	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); pages < 1 || pages > 3 {
+	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); pages < 1 || pages > 5 {
 		b.Errorf("%d pages are A4", pages)
 	}
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"encoding/base64"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/results/analysis"
 	"lockcost/results/text"
 )
 
@@ -27,24 +29,22 @@ type gallery struct {
 // view is the data for the template.
 type view struct {
 	*Report
-	Answer, Failover  text.Section
-	Unmeasured        text.Section
-	Sizing            text.Section
-	Picture           template.HTML
-	PictureTitle      string
-	Reading, Method   []term
-	Galleries         []gallery
-	Claims            []text.Section
-	Numbers           []numbers
-	Folders, Settings text.Section
-	Style             template.CSS
-	Script            template.JS
-	JSON              template.URL
+	Cases, Matrix, Findings []text.Section
+	Sizing, Exemptions      text.Section
+	Method                  []term
+	Galleries               []gallery
+	Claims                  []text.Section
+	Numbers                 []numbers
+	Folders, Settings       text.Section
+	Style                   template.CSS
+	Script                  template.JS
+	JSON                    template.URL
 }
 
 // WriteHTML writes the page.
 func (r *Report) WriteHTML(w io.Writer) error {
-	page, err := template.New("page.html.tmpl").Funcs(template.FuncMap{"marked": marked}).ParseFS(files, "page.html.tmpl")
+	funcs := template.FuncMap{"marked": marked, "shade": shade}
+	page, err := template.New("page.html.tmpl").Funcs(funcs).ParseFS(files, "page.html.tmpl")
 	if err != nil {
 		return err
 	}
@@ -70,15 +70,10 @@ func (r *Report) view() (*view, error) {
 		return nil, err
 	}
 	v := &view{
-		Report: r, Answer: r.AnswerTable(), Failover: r.FailoverTable(), Unmeasured: r.missingTable(), Sizing: r.SizingTable(),
-		Reading: reading, Method: method, PictureTitle: plots.DecisionTitle, Galleries: r.galleries(),
+		Report: r, Cases: r.Advice.sections(), Matrix: r.matrixTables(), Findings: r.findings(),
+		Sizing: r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
 		Folders: r.sourcesTable(), Settings: r.settingsTable(),
 		Style: template.CSS(style), Script: template.JS(script),
-	}
-	if picture, err := r.picture(); err != nil {
-		return nil, err
-	} else if picture != nil {
-		v.Picture = template.HTML(inline(*picture, "decision"))
 	}
 	summary, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -106,6 +101,17 @@ func marked(cell string) template.HTML {
 		plain = "<code>" + plain + "</code>"
 	}
 	return template.HTML(plain)
+}
+
+// shade returns the CSS class for a cell of the safety matrix, and "" for other cells.
+func shade(cell string) string {
+	plain, _ := text.Unmarked(cell)
+	for _, a := range analysis.Anomalies {
+		if name, _ := text.SafetyCell(analysis.SafetyCell{Worst: a, Tested: true}); strings.HasPrefix(plain, name) {
+			return cmp.Or(string(a), "no_anomaly")
+		}
+	}
+	return ""
 }
 
 // download returns a link to content that is inside the page.

@@ -4,37 +4,46 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
-	"lockcost/plots"
 	"lockcost/results/text"
 )
 
-// WriteText writes the decision for a terminal. Tables may have lines of over 100
-// columns, because a command is never broken.
+// findings returns the sections that follow the matrix in every format.
+func (r *Report) findings() []text.Section {
+	all := slices.Concat([]text.Section{r.acquireTable()}, r.availability(), r.capacityTables())
+	all = append(all, r.missingTable())
+	return slices.DeleteFunc(all, text.Section.Empty)
+}
+
+// sections returns the two cases, without titles.
+func (a Advice) sections() (all []text.Section) {
+	for _, c := range []Recommendation{a.InDatabase, a.Outside} {
+		all = append(all, text.Section{Lead: []string{text.Bold(c.Lead)}, Notes: c.Reasons})
+	}
+	return all
+}
+
+// WriteText writes the report for a terminal. A line with a command may be wider
+// than 100 columns, because commands are never wrapped.
 func (r *Report) WriteText(w io.Writer) error {
-	sections := r.decision()
-	sections[0].Title = "" // whoever asks knows what it is about
+	return render(w, text.Write, slices.Concat(r.Advice.sections(), r.compactTables(), r.findings()))
+}
+
+// WriteMarkdown writes the report without its details, for a pull request.
+func (r *Report) WriteMarkdown(w io.Writer) error {
+	sections := slices.Concat(r.Advice.sections(), r.matrixTables(), r.findings())
+	sections[0].Title = r.Title
+	return render(w, text.Markdown, append(sections, text.Section{Title: "Sources", Lead: []string{r.from()}}))
+}
+
+func render(w io.Writer, format func(io.Writer, []text.Section) error, sections []text.Section) error {
 	var out bytes.Buffer
-	if err := text.Write(&out, sections); err != nil {
+	if err := format(&out, sections); err != nil {
 		return err
 	}
 	_, err := w.Write(withoutPasswords(out.Bytes()))
-	return err
-}
-
-// WriteMarkdown writes the decision, short enough for a pull request. picture is
-// the path of its picture, or "".
-func (r *Report) WriteMarkdown(w io.Writer, picture string) error {
-	var out bytes.Buffer
-	if err := text.Markdown(&out, append(r.decision(), text.Section{Title: "Source", Lead: []string{r.from()}})); err != nil {
-		return err
-	}
-	page := out.Bytes()
-	if picture != "" { // after the advice
-		page = bytes.Replace(page, []byte("\n## "), fmt.Appendf(nil, "\n![%s](%s)\n\n## ", plots.DecisionTitle, picture), 1)
-	}
-	_, err := w.Write(withoutPasswords(page))
 	return err
 }
 

@@ -1,27 +1,19 @@
 package report
 
-import "lockcost/results"
-
-// term is a word or question that needs an explanation.
+// term is a word that needs an explanation.
 type term struct{ Name, Text string }
 
-// reading explains how to read the answer.
-var reading = []term{
-	{"Adds to the whole job", "how much longer it takes to lock, charge an order and unlock than with setnx: the median over the rounds, and how far off it may be."},
-	{"Charged an order twice", "two clients asked for the same order, a fault was injected, and the ledger was searched. It shows what can happen, not how often it will."},
-	{"@1ms", "measured with a replica that far away."},
-}
-
-// method explains how it was measured.
+// method explains how the numbers were measured.
 var method = []term{
-	{"Load", "operations start on schedule, whether or not earlier ones have finished. So a stall of the servers shows in full."},
-	{"Unit", "the run. Each path runs several times, in rounds with a random order, on fresh keys and connections. Intervals come from the differences between runs."},
-	{"Invalid", "nothing in the run can be used, for example because the driver was away for most of it. Such runs do not count."},
-	{"Saturated", "the system did not keep up. Where a longer run would have measured more, its numbers are bounds."},
-	{"Percentiles", "are read from merged histograms and never averaged. One with too few samples is left out."},
-	{"Highest rate", "a rate passes when the upper bound of its percentile's interval keeps the SLO, and the rate was achieved."},
-	{"Pools", "have connections enough for 99.9 % of the time: by Little's law and a Poisson count, or what was in use if that is more, since operations stall together."},
-	{"Servers", "their processor time, and all that they received and sent. Those of one kind are added up."},
-	{"Knee", results.KneeDefinition + "."},
-	{"Faults", "two clients ask for every order, the second while the first holds its lock. Then the primary is killed, stopped, cut off or replaced, and the ledger is searched for orders that were charged twice."},
+	{"Job", "acquire the lock, read the order in the ledger (the SQL database), charge it if it is unpaid, release."},
+	{"Load", "open loop: operations start on schedule, whether or not earlier ones have finished."},
+	{"Cost", "in each round the paths take turns in random order. A cost is the difference from setnx " +
+		"in the same round, and its interval comes from the variation between rounds."},
+	{"Percentiles", "come from merged histograms and are never averaged."},
+	{"Faults", "two clients request every order, the second while the first holds the lock. A fault is injected " +
+		"on real servers, and the clients' history and the ledger are checked afterwards."},
+	{"Tested", "a fault class is tested once each of its core scenarios has a conclusive trial. " +
+		"All paths on one lock service have the same core scenarios."},
+	{"Pools", "have enough connections for 99.9 % of the time, by Little's law and a Poisson count, " +
+		"or as many as were in use if that is more."},
 }

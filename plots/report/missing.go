@@ -7,101 +7,60 @@ import (
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/text"
 )
 
-// The SLOs for suggested commands, if no sweep has one.
-const (
-	usualSLO = "p99=5ms"
-	jobSLO   = "total:p99=20ms" // for paths without an acquire
-)
+// Missing is something that the folders do not answer.
+type Missing struct {
+	What    string `json:"what"`
+	Command string `json:"command"` // measures it
+}
 
-// missing lists what the folders do not answer, with the commands that measure it.
 func (r *Report) missing() []Missing {
-	if len(r.Paths) == 0 {
-		return []Missing{
-			{What: "the cost of any path", Command: "lockcost run"}, {What: "what is let through", Command: "lockcost failover"},
-			{What: "the highest rate", Command: "lockcost sweep --slo " + usualSLO},
-		}
-	}
-	all := r.missingCosts()
-	all = append(all, r.lacking("what is let through", "lockcost failover", func(p Path) bool { return p.Faults == nil })...)
-	slo := usualSLO
-	for _, s := range r.Sources {
-		if s.capacity != nil && len(s.capacity.Search.SLOs) > 0 {
-			slo = s.capacity.Search.SLOs[0].String()
-			break
-		}
-	}
-	const rate = "the highest rate"
-	all = append(all, r.lackingAt(rate, "lockcost sweep --slo "+slo, func(p Path) bool { return p.Highest == nil && !p.measured.Lockless() })...)
-	all = append(all, r.lackingAt(rate, "lockcost sweep --slo "+jobSLO, func(p Path) bool { return p.Highest == nil && p.measured.Lockless() })...)
-	if !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.claims != nil }) {
-		all = append(all, Missing{What: "what people say of these locks, put to the test", Command: "lockcost claims"})
-	}
-	return all
-}
-
-// missingCosts returns the paths without a cost. The command always includes setnx,
-// because costs are compared with it.
-func (r *Report) missingCosts() []Missing {
-	command := "lockcost run"
-	if r.RatePerS > 0 {
-		command += fmt.Sprintf(" --rate %.6g", r.RatePerS)
-	}
-	all := r.lackingAt("the cost", command, func(p Path) bool { return p.Run == 0 })
-	all = append(all, r.lackingAt("a cost that counts (no run is valid)", command, func(p Path) bool {
-		return p.Run > 0 && len(p.measured.Usable()) == 0
-	})...)
-	for i := range all {
-		if !strings.Contains(all[i].Command+",", "--paths setnx,") {
-			all[i].Command = strings.Replace(all[i].Command, "--paths ", "--paths setnx,", 1)
-		}
-	}
-	return all
-}
-
-// lackingAt calls lacking for each distance, and adds the distance to the command.
-func (r *Report) lackingAt(what, command string, lacks func(Path) bool) []Missing {
-	var distances []results.Distance
-	for _, p := range r.Paths {
-		if d := p.measured.Distance(); lacks(p) && !slices.Contains(distances, d) {
-			distances = append(distances, d)
-		}
-	}
 	var all []Missing
-	for _, d := range distances {
-		at := command
-		for _, way := range []struct {
-			flag string
-			ns   int64
-		}{{"--replica-rtt", d.ReplicaNS}, {"--client-rtt", d.ClientNS}} {
-			if way.ns > 0 {
-				at += fmt.Sprintf(" %s %s", way.flag, time.Duration(way.ns))
-			}
+	if len(r.Paths) == 0 {
+		all = []Missing{{"cost", "lockcost run"}, {"safety", "lockcost failover"}}
+	}
+	if paths := r.names(r.lacksJobCost); len(paths) > 0 {
+		command := "lockcost run"
+		if r.RatePerS > 0 {
+			command += fmt.Sprintf(" --rate %.6g", r.RatePerS)
 		}
-		all = append(all, r.lacking(what, at, func(p Path) bool { return lacks(p) && p.measured.Distance() == d })...)
+		command += pathsFlag(append([]string{results.Baseline}, paths...))
+		all = append(all, Missing{"job cost of " + pathList(paths), command})
+	}
+	if paths := r.names(func(p Path) bool { return len(p.Untested()) > 0 }); len(paths) > 0 {
+		all = append(all, Missing{"safety of " + pathList(paths), "lockcost failover" + pathsFlag(paths)})
+	}
+	atPlannedLoad := func(c analysis.Crash) bool { return c.JobsPerS == r.RatePerS && c.HoldNS == r.HoldNS }
+	if r.RatePerS > 0 && r.Estimate == nil && !slices.ContainsFunc(r.Crashes, atPlannedLoad) {
+		// The rate of a trial counts acquires, and two clients request each order.
+		command := fmt.Sprintf("lockcost failover --scenario %s --rate %.6g --hold %v",
+			analysis.SteadyScenario, 2*r.RatePerS, time.Duration(r.HoldNS))
+		all = append(all, Missing{"one failover at " + load(r.RatePerS, r.HoldNS), command})
+	}
+	if len(r.Limits) == 0 {
+		all = append(all, Missing{"capacity", "lockcost sweep --slo p99=5ms"})
 	}
 	return all
 }
 
-// lacking returns one entry with all paths that lack something, or nothing if no
-// path does.
-func (r *Report) lacking(what, command string, lacks func(Path) bool) []Missing {
-	var labels, names []string
-	for _, p := range r.Paths {
-		if !lacks(p) {
-			continue
-		}
-		labels = append(labels, p.Path)
-		if name := p.measured.Name(); !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	if labels == nil {
-		return nil
-	}
-	return []Missing{{What: what, Paths: labels, Command: command + " --paths " + quoted(strings.Join(names, ","))}}
+// lacksJobCost reports whether no run has an interval for what the path adds to the job.
+func (r *Report) lacksJobCost(p Path) bool {
+	_, ranked := r.rank([]string{p.Path})
+	return len(ranked) == 0 && p.Path != results.Baseline
 }
+
+func (r *Report) missingTable() text.Section {
+	t := text.Section{Title: "Not measured", Rows: [][]string{{"what", "command"}}}
+	for _, m := range r.Missing {
+		t.Rows = append(t.Rows, []string{m.What, text.Code(m.Command)})
+	}
+	return t
+}
+
+func pathsFlag(paths []string) string { return " --paths " + quoted(strings.Join(paths, ",")) }
 
 // quoted returns the argument with quotes, if a shell needs them.
 func quoted(argument string) string {
@@ -110,16 +69,4 @@ func quoted(argument string) string {
 		return argument
 	}
 	return "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
-}
-
-// Text names the missing part and the paths that lack it. If there are many paths,
-// only the command has their names.
-func (m Missing) Text() string {
-	switch n := len(m.Paths); {
-	case n == 0:
-		return m.What
-	case n > 3:
-		return fmt.Sprintf("%s of %d paths", m.What, n)
-	}
-	return m.What + " of " + strings.Join(m.Paths, ", ")
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,11 +11,11 @@ import (
 	"lockcost/results/disk"
 )
 
-// Files returns the names of the files that Save writes: the page, its Markdown
-// version, and the picture for that.
+// Files returns the names of the files that Save writes: the page and its Markdown
+// version.
 func Files(page string) []string {
 	stem := strings.TrimSuffix(page, ".html")
-	return []string{stem + ".html", stem + ".md", stem + ".svg"}
+	return []string{stem + ".html", stem + ".md"}
 }
 
 // Free returns an error if one of the files already exists. The error names it.
@@ -34,25 +33,10 @@ func (r *Report) Save(page string) error {
 	if err := os.MkdirAll(filepath.Dir(page), 0o755); err != nil {
 		return fmt.Errorf("make the folder of the report: %w", err)
 	}
-	files := Files(page)
-	picture, err := r.picture()
-	if err != nil {
-		return err
-	}
 	var html, markdown bytes.Buffer
-	link := ""
-	if picture != nil {
-		link = (&url.URL{Path: filepath.Base(files[2])}).String()
-	}
-	if err := errors.Join(r.WriteHTML(&html), r.WriteMarkdown(&markdown, link)); err != nil {
+	if err := errors.Join(r.WriteHTML(&html), r.WriteMarkdown(&markdown)); err != nil {
 		return err
 	}
-	if err := errors.Join(write(files[0], html.Bytes()), write(files[1], markdown.Bytes())); err != nil || picture == nil {
-		return err
-	}
-	return write(files[2], picture.Whole)
-}
-
-func write(name string, content []byte) error {
-	return disk.WriteFile(name, withoutPasswords(content))
+	files := Files(page)
+	return errors.Join(disk.WriteFile(files[0], html.Bytes()), disk.WriteFile(files[1], markdown.Bytes()))
 }

@@ -13,39 +13,60 @@ import (
 	"lockcost/results/units"
 )
 
-// addSizing computes what the path needs, from the runs at the rate that is nearest
-// to the report's. If two are equally near, the first folder wins.
-func (r *Report) addSizing(row *Path) {
-	if r.RatePerS == 0 {
-		return
+// Sizing is what a path needs on one network at the report's rate.
+type Sizing struct {
+	Path string `json:"path"`
+	results.Network
+	Conditions string `json:"measured_at"`
+	analysis.Sizing
+}
+
+// sizings sizes each path and network from the measurement of the whole job whose
+// rate is nearest to the report's. Of two equally near, the first folder wins.
+func (r *Report) sizings() (all []Sizing) {
+	distance := func(s Sizing) float64 { return math.Abs(math.Log(s.MeasuredPerS / r.RatePerS)) }
+	for _, source := range r.Sources {
+		plan := source.sizingPlan()
+		if r.RatePerS == 0 || !doesWholeJob(plan) {
+			continue
+		}
+		for _, p := range source.paths() {
+			size := analysis.SizeFor(p, r.RatePerS)
+			if size == nil || p.Floor {
+				continue
+			}
+			s := Sizing{p.Name(), p.Network, text.Conditions(plan, p.Conditions), *size}
+			i := slices.IndexFunc(all, func(o Sizing) bool { return o.Path == s.Path && o.Network == s.Network })
+			if i < 0 {
+				all = append(all, s)
+			} else if distance(s) < distance(all[i]) {
+				all[i] = s
+			}
+		}
 	}
-	nearest := math.Inf(1)
-	consider := func(p results.Path, ratePerS float64) {
-		if p.Label() != row.Path || ratePerS == 0 {
-			return
-		}
-		far := math.Abs(math.Log(ratePerS / r.RatePerS))
-		if far >= nearest {
-			return
-		}
-		if s := analysis.SizeFor(p, ratePerS, r.RatePerS); s != nil {
-			row.Sizing, nearest = s, far
-		}
+	return all
+}
+
+// sizingPlan returns the plan of a run, or of a sweep with all servers up. For
+// other sources it returns the zero Plan.
+func (s Source) sizingPlan() results.Plan {
+	switch {
+	case s.run != nil:
+		return s.run.Plan
+	case s.capacity != nil && len(s.capacity.Down) == 0:
+		return s.capacity.Plan
 	}
+	return results.Plan{}
+}
+
+// capacityTables returns the limits of the sweeps in which all servers were up.
+func (r *Report) capacityTables() (tables []text.Section) {
 	for _, s := range r.Sources {
-		if s.run != nil {
-			for _, p := range s.run.Paths {
-				consider(p, s.run.Plan.RatePerS)
-			}
-		}
 		if s.capacity != nil && len(s.capacity.Down) == 0 {
-			for _, p := range s.capacity.Points {
-				if p.IsStep() {
-					consider(p.Path, p.RatePerS)
-				}
-			}
+			tables = append(tables, text.LimitTables(s.capacity)...)
 		}
 	}
+	return tables
 }
 
 // sizedServers are the servers to plan for, with a column for each group of roles.
@@ -65,31 +86,28 @@ var notLockServers = []string{"replica", "ledger", "sentinel", results.DriverRes
 // idleCores is the load below which we say that a path does not use a server.
 const idleCores = 0.005
 
-// SizingTable shows what each path needs at the report's rate. It is empty if
+// sizingTable shows what each path needs at the report's rate. It is empty if
 // nothing is known.
-func (r *Report) SizingTable() text.Section {
+func (r *Report) sizingTable() text.Section {
 	t := text.Section{
-		Title: fmt.Sprintf("Connections that are enough for %s/s, and what the servers took at the nearest rate measured", units.Rate(r.RatePerS)),
+		Title: fmt.Sprintf("Pool sizes for %s jobs/s, and measured server load", units.Rate(r.RatePerS)),
 		Rows:  [][]string{{"Path", "Lock pool", "Ledger pool", "Measured at"}},
 	}
 	for _, column := range sizedServers {
 		t.Rows[0] = append(t.Rows[0], column.title)
 	}
-	for _, p := range r.Paths {
-		if p.Sizing == nil {
-			continue
-		}
-		row := []string{text.Bold(p.Path)}
+	for _, p := range r.Sizings {
+		row := []string{text.Code(p.Path)}
 		for _, pool := range []string{results.LockPool, results.LedgerPool} {
 			cell := "–"
-			if n := p.Sizing.Connections[pool]; n > 0 {
+			if n := p.Connections[pool]; n > 0 {
 				cell = fmt.Sprint(n)
 			}
 			row = append(row, cell)
 		}
-		row = append(row, units.Rate(p.Sizing.MeasuredPerS)+"/s")
+		row = append(row, p.Conditions)
 		for _, column := range sizedServers {
-			row = append(row, loadCell(p.Sizing.Servers, column.roles))
+			row = append(row, loadCell(p.Servers, column.roles))
 		}
 		t.Rows = append(t.Rows, row)
 	}

@@ -57,8 +57,22 @@ func Read(dir string) (Source, error) {
 // different.
 func (s Source) Same(o Source) bool { return s.Kind == o.Kind && s.StartedAt.Equal(o.StartedAt) }
 
-// charged tells whether the source is a run that charged orders under the lock.
-func (s Source) charged() bool { return s.run != nil && s.run.Plan.Effect == results.EffectCharge }
+// paths returns every entry of a path in the source. A path can have several.
+func (s Source) paths() (all []results.Path) {
+	switch {
+	case s.run != nil:
+		return s.run.Paths
+	case s.capacity != nil:
+		for _, point := range s.capacity.Points {
+			all = append(all, point.Path)
+		}
+	case s.failover != nil:
+		for _, scenario := range s.failover.Scenarios {
+			all = append(all, results.Path{Path: scenario.Path, Options: scenario.Options, Kind: scenario.Kind})
+		}
+	}
+	return all
+}
 
 // nothingIn returns the error for a folder without a record, or for a missing
 // folder.
@@ -81,7 +95,7 @@ func (s *Source) readRun(dir string) (err error) {
 	for _, p := range s.run.Paths {
 		usable += len(p.Usable())
 	}
-	s.Unfinished, s.Validity = s.run.Unfinished(), fmt.Sprintf("%d of %d runs count", usable, count)
+	s.Unfinished, s.Validity = s.run.Unfinished(), fmt.Sprintf("%d of %d runs usable", usable, count)
 	return nil
 }
 
@@ -97,7 +111,8 @@ func (s *Source) readFailover(dir string) (err error) {
 	for _, scenario := range s.failover.Scenarios {
 		void += scenario.Void
 	}
-	s.Unfinished, s.Validity = s.failover.Interrupted, fmt.Sprintf("%d of %d trials count", s.failover.Count()-void, s.failover.Count())
+	s.Unfinished = s.failover.Interrupted
+	s.Validity = fmt.Sprintf("%d of %d trials conclusive", s.failover.Count()-void, s.failover.Count())
 	return nil
 }
 
@@ -109,8 +124,8 @@ func (s *Source) readCapacity(dir string) (err error) {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindCapacity, s.capacity.StartedAt, s.capacity.EndedAt
-	text := "nothing in doubt"
-	if doubts := analysis.SweepDoubts(s.capacity); len(doubts) > 0 {
+	text := "conclusive"
+	if doubts := analysis.SweepProblems(s.capacity); len(doubts) > 0 {
 		text = strings.Join(doubts, "; ")
 	}
 	s.Unfinished, s.Validity = s.capacity.Interrupted, text

@@ -13,62 +13,49 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteFailover writes what each path let through, over all scenarios. With
+// WriteFailover writes the safety matrix and the effects on availability. With
 // details, it also writes each scenario. The record must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	rows := [][]string{{"path", "charged an order twice", "two holders at once", "no lock after a crash, at worst"}}
-	var notes []string
-	for _, path := range tried(f) {
-		through := analysis.LetThrough(path, f)
-		row := []string{path, Share(through[results.DoubleCharge]), Share(through[results.DoubleGrant]), ""}
-		if outage, ok := analysis.Outage(path, f); ok {
-			row[3] = Level(results.Level{MedianNS: outage.MedianNS, LowerBound: outage.LowerBound})
-		}
-		rows = append(rows, row)
-		if in := chargedTwice(f, path); in != nil {
-			notes = append(notes, fmt.Sprintf("%s charged orders twice in %s.", path, strings.Join(in, "; ")))
-		}
-	}
-	if n := f.Doubtful(); n > 0 {
-		notes = append(notes, fmt.Sprintf("In %d of %d rows every trial was void and shows nothing.", n, len(f.Scenarios)))
-	}
-	header := Section{Lead: []string{fmt.Sprintf("%s of each scenario and path · %s", units.Count(f.Plan.Trials, "trial"), f.Environment.Topology)}}
+	header := Section{Lead: []string{
+		Joined(" · ", units.Count(f.Plan.Trials, "trial")+" of each scenario and path", f.Environment.Topology),
+	}}
 	if f.Interrupted {
-		header.Lead = append(header.Lead, "INTERRUPTED: these are the trials that had ended by then.")
+		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
-	sections := []Section{header, {Title: "Trials in which it happened [95 % interval]", Rows: filled(rows), Notes: notes}}
+	for _, s := range f.Scenarios {
+		if len(s.Runs) > 0 && len(s.Counted()) == 0 {
+			header.Notes = append(header.Notes, fmt.Sprintf("%s: no conclusive trial of %s.", s.PathLabel(), s.ID()))
+		}
+	}
+	matrix := analysis.SafetyMatrix(f)
+	sections := []Section{header, CompactSafety(matrix), duplicates(matrix)}
+	sections = append(sections, CrashTables(analysis.Crashes(f))...)
+	sections = append(sections, Blockages(analysis.Blockages(f)))
 	if details {
 		sections = append(sections, scenarios(f)...)
 	}
 	return Write(w, sections)
 }
 
-// tried returns the paths with trials, ordered by kind.
-func tried(f *results.Failover) (paths []string) {
-	byKind := slices.SortedStableFunc(slices.Values(f.Scenarios), func(a, b results.Scenario) int { return cmp.Compare(a.Kind.Rank(), b.Kind.Rank()) })
-	for _, s := range byKind {
-		if label := s.PathLabel(); len(s.Runs) > 0 && !slices.Contains(paths, label) {
-			paths = append(paths, label)
+// duplicates sets the duplicates inside the ledger beside those outside it.
+func duplicates(matrix []analysis.Safety) Section {
+	t := Section{
+		Title: "Orders affected in all trials (the faults are scripted: do not rank paths by these counts)",
+		Rows:  [][]string{{"path", "trials", "duplicate charge", "duplicate provider call"}},
+	}
+	for _, s := range matrix {
+		if s.Trials > 0 {
+			charges, calls := units.Rate(float64(s.DuplicateCharges)), units.Rate(float64(s.DuplicateCalls))
+			t.Rows = append(t.Rows, []string{s.Path, fmt.Sprint(s.Trials), charges, calls})
 		}
 	}
-	return paths
+	return t
 }
 
-// chargedTwice returns the scenarios in which the path charged an order twice.
-func chargedTwice(f *results.Failover, path string) (in []string) {
-	for _, s := range f.Scenarios {
-		if s.PathLabel() == path && s.Shares[results.DoubleCharge].Trials > 0 {
-			in = append(in, f.Label(s))
-		}
-	}
-	return in
-}
-
-// scenarios has a section for each scenario with what each path let through, and
-// one for the replication windows.
+// scenarios has a section for each scenario, and one for the replication windows.
 func scenarios(f *results.Failover) []Section {
 	sections := []Section{{Lead: []string{
-		"10/10: it happened in all ten trials. What is not named never happened. After 0 of 10 trials, up to 31 % of all such trials may still show it.",
+		"3/3: it happened in all three trials. Events that are not listed were not seen.",
 		"Times are medians, and count from the fault.",
 	}}}
 	var labels []string
@@ -84,7 +71,7 @@ func scenarios(f *results.Failover) []Section {
 		Section{Title: "Notes", Notes: append(oneMachine(f.Plan.Env), f.Environment.Notes...)})
 }
 
-// scenario shows what each path let through in one scenario, and how long it took.
+// scenario shows the events and times of each path in one scenario.
 func scenario(f *results.Failover, label string) Section {
 	section := Section{Title: label}
 	said := "" // only the first reason; failover.json has the others
@@ -102,7 +89,7 @@ func scenario(f *results.Failover, label string) Section {
 			void, said = cmp.Or(void, trial.Void), cmp.Or(said, trial.Reason)
 		}
 		if void != "" {
-			section.Notes = append(section.Notes, s.PathLabel()+", void: "+void)
+			section.Notes = append(section.Notes, s.PathLabel()+", inconclusive: "+void)
 		}
 	}
 	if said != "" {
@@ -122,7 +109,7 @@ func happened(s results.Scenario) (texts []string) {
 		texts = []string{fmt.Sprintf("nothing in %s", units.Count(s.Trials-s.Void, "trial"))}
 	}
 	if s.Void > 0 {
-		texts = append(texts, fmt.Sprintf("%d void", s.Void))
+		texts = append(texts, fmt.Sprintf("%d inconclusive", s.Void))
 	}
 	return texts
 }

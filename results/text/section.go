@@ -78,7 +78,7 @@ func Markdown(w io.Writer, sections []Section) error {
 			fmt.Fprintf(&out, "# %s\n", markdown(s.Title))
 		case s.Empty():
 			continue
-		default:
+		case s.Title != "":
 			fmt.Fprintf(&out, "\n## %s\n", markdown(s.Title))
 		}
 		for _, text := range s.Lead {

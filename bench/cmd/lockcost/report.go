@@ -22,20 +22,21 @@ type reportFlags struct {
 }
 
 func newReport() *cobra.Command {
-	f := &reportFlags{is: report.Options{Is: summary, Needs: downstream}}
+	f := &reportFlags{is: report.Options{Describe: describePath}}
 	c := &cobra.Command{
 		Use:   "report DIR…",
 		Short: "The page for a capacity review, from measured folders alone",
 		Long: `Report makes one page from any folders of lockcost run, failover, sweep and
-claims. It begins with what to do: the cheapest path that charged no order twice.
-Then it says what one failover costs at your --rate. If something was not
-measured, it names the command.
+claims. It recommends the cheapest path that kept the ledger correct in every
+fault class, and says what to do about effects outside the database. Then come
+the safety matrix with the costs, and one failover at your --rate and --hold.
+If something was not measured, it names the command.
 
-The page is one HTML file. Beside it the decision is Markdown, short enough for a
-pull request. If several folders have the same path, the first one counts.`,
+The page is one HTML file, with a Markdown version beside it. Paths are ranked
+within one run and one network: name the run that is most like production first.`,
 		Example: `  lockcost report results/20260131T120000Z
   lockcost report results/run results/failovers results/sweep --out review.html
-  lockcost report results/run results/sweep --rate 3000 --title "Orders: can we lock safely?"
+  lockcost report results/run results/failovers --rate 3000 --hold 250ms --title "Order locks"
   lockcost report results/run --format json > summary.json`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -50,8 +51,9 @@ pull request. If several folders have the same path, the first one counts.`,
 	set.SortFlags = false
 	set.StringVar(&f.out, "out", "", "the page, FILE.html (default report.html in the first folder)")
 	set.BoolVar(&f.force, "force", false, "replace an existing report")
-	set.Float64Var(&f.is.RatePerS, "rate", 0, "locks per second to plan for (default the first run's)")
-	set.StringVar(&f.is.Title, "title", "", "of the page")
+	set.Float64Var(&f.is.RatePerS, "rate", 0, "jobs per second to plan for (default the first run's)")
+	set.DurationVar(&f.is.Hold, "hold", report.DefaultHold, "how long a job holds its lock, for the failover estimate")
+	set.StringVar(&f.is.Title, "title", "", "page title")
 	return c
 }
 
@@ -93,24 +95,19 @@ func (f *reportFlags) complete(dirs []string) error {
 		f.check(),
 		bench.Refuse(!strings.HasSuffix(f.out, ".html"), "--out %s: name a file that ends in .html", f.out),
 		bench.Refuse(!(f.is.RatePerS >= 0) || f.is.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.is.RatePerS),
+		bench.Refuse(f.is.Hold <= 0, "--hold %v: must be above 0", f.is.Hold),
 	); err != nil || f.force {
 		return err
 	}
 	return report.Free(f.out)
 }
 
-// summary says what a path does. name includes its options.
-func summary(name string) string {
-	path, _ := workloads.Find(name)
-	return path.Summary
-}
-
-// downstream says what the ledger must support for a path. name includes its
-// options.
-func downstream(name string) string {
-	path, err := workloads.Find(name)
+// describePath says what a path does, and which schema change it needs. Both are
+// empty for a user's own lock client.
+func describePath(label string) (summary, schemaChange string) {
+	path, err := workloads.Find(label)
 	if err != nil {
-		return "nothing"
+		return "", ""
 	}
-	return path.Downstream()
+	return path.Summary, path.SchemaChange()
 }

@@ -1,0 +1,88 @@
+package chart
+
+import (
+	"image/color"
+
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+)
+
+// Grid is a matrix of short texts on coloured backgrounds.
+type Grid struct {
+	Columns []string
+	Rows    []GridRow
+}
+
+// GridRow is a name and one cell for each column.
+type GridRow struct {
+	Name  string
+	Cells []GridCell
+}
+
+// GridCell is one cell of a Grid.
+type GridCell struct {
+	Text string
+	Fill color.Color // nil for light grey
+	Bold bool
+}
+
+// Sizes of a grid, in points.
+const (
+	gridNames vg.Length = 104
+	gridGap   vg.Length = 2
+	gridFont  vg.Length = 8.5
+)
+
+func (g Grid) columnWidth() vg.Length { return (bodyWidth - gridNames) / vg.Length(len(g.Columns)) }
+
+// withHeader returns the rows below a row of column titles.
+func (g Grid) withHeader() []GridRow {
+	var header GridRow
+	for _, title := range g.Columns {
+		header.Cells = append(header.Cells, GridCell{Text: title, Fill: color.White, Bold: true})
+	}
+	return append([]GridRow{header}, g.Rows...)
+}
+
+// layout wraps the texts of a row and returns its height.
+func (g Grid) layout(row GridRow) (name []paragraph, cells []paragraph, height vg.Length) {
+	name = []paragraph{wrapped(bold(textStyle(gridFont+1, ink)), row.Name, gridNames-gridGap)}
+	height = heightOf(name)
+	for _, cell := range row.Cells {
+		style := aligned(textStyle(gridFont, ink), draw.XCenter)
+		if cell.Bold {
+			style = bold(style)
+		}
+		p := wrapped(style, cell.Text, g.columnWidth()-4*gridGap)
+		cells = append(cells, p)
+		height = max(height, heightOf([]paragraph{p}))
+	}
+	return name, cells, height + 2*gridGap
+}
+
+func (g Grid) height() (total vg.Length) {
+	for _, row := range g.withHeader() {
+		_, _, height := g.layout(row)
+		total += height + gridGap
+	}
+	return total
+}
+
+func (g Grid) draw(c draw.Canvas) {
+	top, width := c.Max.Y, g.columnWidth()-gridGap
+	for _, row := range g.withHeader() {
+		name, cells, height := g.layout(row)
+		middle := top - height/2
+		write(c, name, c.Min.X, middle+heightOf(name)/2)
+		for i, cell := range row.Cells {
+			left := c.Min.X + gridNames + vg.Length(i)*g.columnWidth()
+			if cell.Fill == nil {
+				cell.Fill = bandGrey
+			}
+			box := vg.Rectangle{Min: vg.Point{X: left, Y: top - height}, Max: vg.Point{X: left + width, Y: top}}
+			fill(c, cell.Fill, box)
+			write(c, cells[i:i+1], left+width/2, middle+heightOf(cells[i:i+1])/2)
+		}
+		top -= height + gridGap
+	}
+}

@@ -1,0 +1,50 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"lockcost/results/text"
+	"lockcost/results/units"
+)
+
+// availability returns what one crash costs, and which orders stay unpaid. The
+// estimate has its own section, apart from the measurements.
+func (r *Report) availability() []text.Section {
+	tables := text.CrashTables(r.Crashes)
+	if len(tables) > 0 {
+		tables[0].Notes = []string{
+			"Outage: the longest time without a grant (median). It grows with Sentinel's down-after, " +
+				"whose default is 30 s.",
+			"At risk: held at the crash, and lost if the new primary lacks them. " +
+				"Orphaned: left without a holder until the TTL. Both are means per crash.",
+		}
+	}
+	return append(tables, r.estimate(), text.Blockages(r.Blockages))
+}
+
+func (r *Report) estimate() text.Section {
+	e := r.Estimate
+	if e == nil {
+		return text.Section{}
+	}
+	var checks []string
+	for _, c := range e.Checks {
+		checks = append(checks, load(c.JobsPerS, c.HoldNS))
+	}
+	return text.Section{
+		Title: "Estimate for one failover at " + load(r.RatePerS, r.HoldNS),
+		Lead: []string{fmt.Sprintf(
+			"With the lock of setnx and the measured outage of %s (%s), about %s locks are at risk and %s are orphaned.",
+			units.Duration(e.OutageNS), text.CrashSetup(e.Checks[0].CrashSetup),
+			text.MeanCount(e.Held), text.MeanCount(e.Orphaned))},
+		Notes: []string{fmt.Sprintf(
+			"At risk = rate × hold; orphaned = rate × min(hold, outage). This is within %.0f %% of the trials at %s. "+
+				"Set your own numbers with --rate and --hold.", math.Ceil(100*e.MaxError), text.List(checks, "and at"))},
+	}
+}
+
+func load(jobsPerS float64, holdNS int64) string {
+	return fmt.Sprintf("%s jobs/s, hold %v", units.Rate(jobsPerS), time.Duration(holdNS))
+}

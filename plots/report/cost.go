@@ -1,0 +1,142 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/text"
+)
+
+// RunCosts has the costs that one run measured.
+type RunCosts struct {
+	Source      int          `json:"source"`
+	WholeJob    bool         `json:"whole_job"` // otherwise the costs are those of the acquire
+	Setup       string       `json:"setup"`
+	Warnings    []string     `json:"warnings,omitempty"`
+	Comparisons []Comparison `json:"comparisons"` // the shortest RTTs first
+}
+
+// Comparison has costs that can be compared: same run, same network, same rate.
+type Comparison struct {
+	results.Conditions
+	Title string `json:"title"` // the conditions in words
+	Costs []Cost `json:"costs"`
+}
+
+// Cost is the difference between a path's P50 and the baseline's.
+type Cost struct {
+	Path string `json:"path"`
+	Text string `json:"text"` // for the baseline, its own P50
+	// Diff is nil for the baseline, and if the run has no interval that can be trusted.
+	Diff *Interval `json:"diff,omitempty"`
+}
+
+// Interval is an estimate with its 95 % confidence interval.
+type Interval struct {
+	NS     int64 `json:"value_ns"`
+	LowNS  int64 `json:"low_ns"`
+	HighNS int64 `json:"high_ns"`
+}
+
+func costsOf(s Source) RunCosts {
+	run := RunCosts{
+		Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
+		Setup: text.Joined(" · ", text.Headline(s.run), ledgerCommits(s.run)),
+	}
+	for _, c := range results.Comparisons(s.run.Paths) {
+		if c.Effect != s.run.Plan.Effect {
+			continue // the acquire at the full rate, where the job needed a lower one
+		}
+		column := Comparison{Conditions: c.Conditions, Title: text.Conditions(s.run.Plan, c.Conditions)}
+		for _, p := range c.Subjects() {
+			column.Costs = append(column.Costs, costOf(p, c.Baseline(), run.span()))
+		}
+		run.Comparisons = append(run.Comparisons, column)
+	}
+	slices.SortStableFunc(run.Comparisons, func(a, b Comparison) int {
+		return cmp.Or(cmp.Compare(a.LedgerRTTNS, b.LedgerRTTNS), cmp.Compare(a.ReplicaRTTNS, b.ReplicaRTTNS),
+			cmp.Compare(a.ClientRTTNS, b.ClientRTTNS))
+	})
+	if slices.ContainsFunc(s.run.Paths, results.Path.IsClient) {
+		run.Warnings = append(run.Warnings,
+			"A library that runs in its own process also pays for IPC with the driver, which your service would not.")
+	}
+	return run
+}
+
+func costOf(p, baseline *results.Path, span results.SpanName) Cost {
+	measured := p.Cost[span][results.P50]
+	cost := Cost{Path: p.Name(), Text: text.Cost(measured)}
+	low, high, hasInterval := measured.Interval()
+	switch {
+	case analysis.Problem(*p) != "" || baseline != nil && analysis.Problem(*baseline) != "":
+		cost.Text = "inconclusive"
+	case p == baseline:
+		cost.Text = "baseline: " + text.Latency(p.Summary[span][results.P50])
+	case hasInterval:
+		cost.Diff = &Interval{NS: measured.DiffNS, LowNS: low, HighNS: high}
+	case measured.Rounds > 0:
+		cost.Text += " (no interval)"
+	}
+	return cost
+}
+
+// doesWholeJob reports whether every operation charged an order. A hot order is
+// charged once, and only read after that.
+func doesWholeJob(plan results.Plan) bool {
+	return plan.Effect == results.EffectCharge && plan.Orders == 0
+}
+
+func ledgerCommits(r *results.Record) string {
+	for _, p := range r.Paths {
+		if p.Durability != nil && p.Durability.Ledger != "" {
+			return "ledger commits " + p.Durability.Ledger
+		}
+	}
+	return ""
+}
+
+func (r RunCosts) span() results.SpanName {
+	if r.WholeJob {
+		return results.SpanJob
+	}
+	return results.SpanAcquire
+}
+
+func (r RunCosts) has(p Path) bool {
+	return slices.ContainsFunc(r.Comparisons, func(c Comparison) bool { return c.cost(p.Path) != nil })
+}
+
+func (c Comparison) cost(path string) *Cost {
+	if i := slices.IndexFunc(c.Costs, func(cost Cost) bool { return cost.Path == path }); i >= 0 {
+		return &c.Costs[i]
+	}
+	return nil
+}
+
+// acquireTable has the absolute latency of the acquire in the first run.
+func (r *Report) acquireTable() text.Section {
+	if len(r.Runs) == 0 {
+		return text.Section{}
+	}
+	record := r.Sources[r.Runs[0].Source-1].run
+	var columns []Comparison
+	for _, c := range results.Comparisons(record.Paths) {
+		column := Comparison{Title: text.Conditions(record.Plan, c.Conditions)}
+		for _, p := range c.Subjects() {
+			if at := p.Summary[results.SpanAcquire]; record.Reports(*p, results.SpanAcquire) {
+				cell := text.Latency(at[results.P50]) + " / " + text.Latency(at[results.P99])
+				column.Costs = append(column.Costs, Cost{Path: p.Name(), Text: cell})
+			}
+		}
+		if len(column.Costs) > 0 {
+			columns = append(columns, column)
+		}
+	}
+	return text.Section{
+		Title: "Acquire latency in the first run, P50 / P99 of all operations",
+		Rows:  r.costRows(RunCosts{Comparisons: columns}),
+	}
+}

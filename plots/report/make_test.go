@@ -1,0 +1,40 @@
+package report
+
+import (
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/resultstest"
+)
+
+func TestMake_OneFailover(t *testing.T) {
+	sources := []Source{failoverSource(&results.Failover{
+		Scenarios: []results.Scenario{resultstest.Crash(100*time.Millisecond, 50, 48)},
+	})}
+	const measured = "| `setnx` | 500 | 100ms | 1 | 2.00 s | 50 | 48 |"
+	checkMarkdown(t, Make(sources, Options{RatePerS: 3000}),
+		measured, "Estimate for one failover at 3,000 jobs/s, hold 100ms", "about 300 locks", "within 5 %")
+
+	unchecked := Make(sources, Options{RatePerS: 3000, Hold: time.Second})
+	if unchecked.Estimate != nil {
+		t.Errorf("estimate %+v for a hold time beyond the trials, want none", unchecked.Estimate)
+	}
+	checkMarkdown(t, unchecked, measured, "--scenario crash-steady --rate 6000 --hold 1s")
+}
+
+func TestMake_SizesFromNearestWholeJob(t *testing.T) {
+	at := func(rate float64, effect results.Effect) Source {
+		return runSource(measured(results.Conditions{RatePerS: rate, Effect: effect}, nil))
+	}
+	hotOrders := at(4000, results.EffectCharge)
+	hotOrders.run.Plan.Orders = 2
+	sources := []Source{
+		at(500, results.EffectCharge), at(1000, results.EffectCharge), at(4000, results.EffectNone), hotOrders,
+	}
+	for rate, want := range map[float64]float64{450: 500, 800: 1000, 4000: 1000} {
+		if got := Make(sources, Options{RatePerS: rate}).Sizings; len(got) != 1 || got[0].MeasuredPerS != want {
+			t.Errorf("at %g/s: got %+v, want one sizing from %g/s", rate, got, want)
+		}
+	}
+}

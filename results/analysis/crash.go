@@ -1,0 +1,123 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+
+	"lockcost/results"
+)
+
+// crashScenarios kill one lock server under load and do nothing else.
+var crashScenarios = []string{SteadyScenario, "leader-killed", "node-killed"}
+
+// CrashSetup is what a crash's effects depend on, apart from the path and the load.
+type CrashSetup struct {
+	Replicas     int   `json:"replicas"`
+	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
+	DownAfterNS  int64 `json:"down_after_ns"`
+	TTLNS        int64 `json:"ttl_ns"`
+}
+
+// Crash is the measured effect of killing one lock server under load.
+type Crash struct {
+	Path string `json:"path"`
+	CrashSetup
+	JobsPerS float64 `json:"jobs_per_s"`
+	HoldNS   int64   `json:"hold_ns"`
+	Trials   int     `json:"trials"`
+
+	OutageNS int64 `json:"outage_ns"` // median of the longest time without a grant
+	// OutageOpen means that trials ended during the outage, so OutageNS is a lower bound.
+	OutageOpen bool `json:"outage_open"`
+	// NeedsOperator means that the open outage would not have ended by itself.
+	NeedsOperator bool     `json:"needs_operator"`
+	Held          float64  `json:"held_locks"`     // at the crash, and so at risk; mean
+	Orphaned      *float64 `json:"orphaned_locks"` // mean; nil if no trial could count them
+}
+
+// Crashes returns an entry for each path, setup and load. It uses only timed
+// trials, because trials that share the CPUs distort each other's outage. The
+// records must be summarized.
+func Crashes(records ...*results.Failover) []Crash {
+	var all []Crash
+	for _, s := range scenariosByKind(records) {
+		outage, measured := s.Times[results.WithoutGrant]
+		if !measured || !s.Timed || !slices.Contains(crashScenarios, s.ID()) {
+			continue
+		}
+		trials := s.Counted()
+		c := Crash{
+			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTT, s.DownAfterNS, s.TTLNS},
+			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS, Trials: len(trials),
+			OutageNS: outage.MedianNS, OutageOpen: outage.LowerBound,
+		}
+		for _, trial := range trials {
+			c.Held += float64(trial.HeldAtFault) / float64(len(trials))
+			for _, cause := range results.Blockers {
+				if c.OutageOpen && cause.NeedsOperator() && unpaid(trial, cause) > 0 {
+					c.NeedsOperator = true
+				}
+			}
+		}
+		if n := s.Shares[results.OrphanedLock].Of; n > 0 {
+			c.Orphaned = new(float64(s.OrphanedLocks) / float64(n))
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// CrashEstimate is the effect of a crash on the baseline, scaled to another load.
+//
+// By Little's law, rate × hold locks are held at any time. A lock is orphaned if its
+// release falls into the outage, which makes rate × min(hold, outage).
+type CrashEstimate struct {
+	OutageNS int64   `json:"outage_ns"` // measured, not scaled
+	Held     float64 `json:"held_locks"`
+	Orphaned float64 `json:"orphaned_locks"`
+	// Checks are the measurements that the rule was compared with, and MaxError
+	// is its largest relative error in them.
+	Checks   []Crash `json:"checked_against"`
+	MaxError float64 `json:"max_error_ratio"`
+}
+
+// maxRuleError is how far the rule may be from a measurement and still be used.
+const maxRuleError = 0.5
+
+// EstimateCrash scales the baseline's crashes to a rate and a hold time. It returns
+// nil unless the rule fits the nearest measured hold time on each side. It uses
+// only the setup of the baseline's first crash.
+func EstimateCrash(crashes []Crash, jobsPerS float64, holdNS int64) *CrashEstimate {
+	crashes = slices.DeleteFunc(slices.Clone(crashes), func(c Crash) bool {
+		return c.Path != results.Baseline || c.OutageOpen || c.Orphaned == nil
+	})
+	var below, above *Crash
+	for _, c := range crashes {
+		if c.CrashSetup != crashes[0].CrashSetup {
+			continue
+		}
+		if c.HoldNS <= holdNS && (below == nil || c.HoldNS > below.HoldNS) {
+			below = &c
+		}
+		if c.HoldNS >= holdNS && (above == nil || c.HoldNS < above.HoldNS) {
+			above = &c
+		}
+	}
+	if below == nil || above == nil || jobsPerS <= 0 {
+		return nil
+	}
+	e := &CrashEstimate{OutageNS: above.OutageNS, Checks: slices.Compact([]Crash{*below, *above})}
+	for _, c := range e.Checks {
+		held, orphaned := crashRule(c.JobsPerS, c.HoldNS, c.OutageNS)
+		e.MaxError = max(e.MaxError, math.Abs(held/c.Held-1), math.Abs(orphaned / *c.Orphaned - 1))
+	}
+	if math.IsNaN(e.MaxError) || e.MaxError > maxRuleError {
+		return nil
+	}
+	e.Held, e.Orphaned = crashRule(jobsPerS, holdNS, e.OutageNS)
+	return e
+}
+
+func crashRule(jobsPerS float64, holdNS, outageNS int64) (held, orphaned float64) {
+	return jobsPerS * float64(holdNS) / 1e9, jobsPerS * float64(min(holdNS, outageNS)) / 1e9
+}

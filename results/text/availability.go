@@ -1,0 +1,103 @@
+package text
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// CrashTables shows the measured effect of one crash, in a table for each setup.
+func CrashTables(crashes []analysis.Crash) []Section {
+	var setups []analysis.CrashSetup
+	var tables []Section
+	for _, c := range crashes {
+		if !slices.Contains(setups, c.CrashSetup) {
+			setups = append(setups, c.CrashSetup)
+			tables = append(tables, Section{
+				Title: "One lock server killed under load (" + CrashSetup(c.CrashSetup) + ")",
+				Rows:  [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned"}},
+			})
+		}
+		orphaned := absent
+		if c.Orphaned != nil {
+			orphaned = MeanCount(*c.Orphaned)
+		}
+		t := &tables[slices.Index(setups, c.CrashSetup)]
+		t.Rows = append(t.Rows, []string{
+			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
+			outage(c), MeanCount(c.Held), orphaned,
+		})
+	}
+	return tables
+}
+
+// CrashSetup describes the servers' settings: "1 replica, down-after 500ms, TTL 30s".
+func CrashSetup(s analysis.CrashSetup) string {
+	var parts []string
+	if s.Replicas > 0 {
+		parts = append(parts, units.Count(s.Replicas, "replica"), "down-after "+time.Duration(s.DownAfterNS).String())
+	}
+	if s.ReplicaRTTNS > 0 {
+		parts = append(parts, "replica RTT "+time.Duration(s.ReplicaRTTNS).String())
+	}
+	return Joined(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
+}
+
+func outage(c analysis.Crash) string {
+	switch {
+	case c.NeedsOperator:
+		return Bold("until an operator acts")
+	case c.OutageOpen:
+		return "over " + units.Duration(c.OutageNS)
+	}
+	return units.Duration(c.OutageNS)
+}
+
+// MeanCount formats a mean of counts, with a decimal only below ten.
+func MeanCount(n float64) string {
+	if n < 10 {
+		return units.Rate(math.Round(n*10) / 10)
+	}
+	return units.Rate(math.Round(n))
+}
+
+// Blockages says why orders stayed unpaid, and what ends that.
+func Blockages(all []analysis.Blockage) Section {
+	const maxNames = 6
+	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
+	for _, b := range all {
+		paths := List(b.Paths, "and")
+		if len(b.Paths) > maxNames {
+			paths = units.Count(len(b.Paths), "path")
+		}
+		w := b.Worst
+		conditions := w.Scenario
+		if w.JobsPerS > 0 {
+			conditions += fmt.Sprintf(", %s jobs/s, hold %v", units.Rate(w.JobsPerS), time.Duration(w.HoldNS))
+		}
+		t.Notes = append(t.Notes, fmt.Sprintf("%s: %s. Worst trial: %s (%s).",
+			paths, BlockageCause(b), units.Count(int(w.Unpaid), "order"), conditions))
+	}
+	return t
+}
+
+// BlockageCause says what blocks the orders, and until when.
+func BlockageCause(b analysis.Blockage) string {
+	switch b.Cause {
+	case results.BlockedByNoPrimary:
+		return "if no replica can be promoted, nothing is granted until an operator acts"
+	case results.BlockedByNoReplica:
+		return "if a failover leaves no replica, nothing is granted until an operator restores one"
+	case results.BlockedByStaleToken:
+		return "if the token counter falls back, orders with a higher token reject valid holders " +
+			"until it catches up or an operator raises it"
+	case results.BlockedByOrphanedLock:
+		return fmt.Sprintf("an orphaned lock blocks its order until it expires (TTL %v)", time.Duration(b.Worst.TTLNS))
+	}
+	return fmt.Sprintf("retries still failed with errors after %v", time.Duration(b.Worst.RetryNS))
+}

@@ -1,0 +1,133 @@
+package text
+
+import (
+	"slices"
+	"strings"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// anomalyNames has each anomaly's name, its abbreviation for a terminal, and its meaning.
+var anomalyNames = map[analysis.Anomaly]struct{ long, short, meaning string }{
+	analysis.NoAnomaly:  {"none", "none", ""},
+	analysis.TwoHolders: {"two holders", "holders", "two clients held one lock, but only one went on to charge"},
+	analysis.DuplicateCall: {
+		"duplicate call", "call", "the ledger is right, but two clients would have called a payment provider",
+	},
+	analysis.LostCharge:      {"lost charge", "LOST", "the ledger lacks a charge that it acknowledged"},
+	analysis.DuplicateCharge: {"duplicate charge", "CHARGE", "the ledger has two charges for one order"},
+}
+
+// classHeads has each class's title in two short lines.
+var classHeads = map[results.FaultClass][2]string{
+	results.ClassCrash:           {"crash", "with lag"},
+	results.ClassDoubleCrash:     {"double", "crash"},
+	results.ClassPartition:       {"network", "partition"},
+	results.ClassPlannedFailover: {"planned", "failover"},
+	results.ClassRestart:         {"server", "restart"},
+	results.ClassEviction:        {"lock", "evicted"},
+	results.ClassPausedHolder:    {"paused", "holder"},
+	results.ClassDelayedWrite:    {"delayed", "write"},
+}
+
+// SafetyTitle is the title of the safety matrix.
+const SafetyTitle = "Worst anomaly in each fault class"
+
+// SafetyCell returns the text of a cell, and its abbreviation for a terminal.
+func SafetyCell(c analysis.SafetyCell) (long, short string) {
+	name := anomalyNames[c.Worst]
+	switch {
+	case partlyTested(c):
+		return name.long + " or worse", name.short + "+"
+	case c.Tested || c.Worst != analysis.NoAnomaly:
+		return name.long, name.short
+	case c.NotApplicable != "":
+		return "does not apply", "n/a"
+	}
+	return "not tested", "untested"
+}
+
+// partlyTested reports whether the cell has an anomaly, but the scenarios that did
+// not run could show a worse one.
+func partlyTested(c analysis.SafetyCell) bool {
+	return !c.Tested && c.Worst != analysis.NoAnomaly && !c.Worst.CorruptsLedger()
+}
+
+// SafetyRows returns the matrix for a page, with a header row.
+func SafetyRows(matrix []analysis.Safety) [][]string {
+	rows := [][]string{append([]string{"path"}, ClassTitles(results.FaultClasses)...)}
+	for _, s := range matrix {
+		row := []string{Code(s.Path)}
+		for _, class := range results.FaultClasses {
+			cell, _ := SafetyCell(s.Cells[class])
+			if s.Cells[class].Worst.CorruptsLedger() {
+				cell = Bold(cell)
+			}
+			row = append(row, cell)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// SafetyLegend explains the anomalies that occur in the matrix, the worst first.
+func SafetyLegend(matrix []analysis.Safety) (legend []string) {
+	for _, a := range anomaliesIn(matrix) {
+		name := anomalyNames[a]
+		legend = append(legend, strings.ToUpper(name.long[:1])+name.long[1:]+": "+name.meaning+".")
+	}
+	if anyCell(matrix, partlyTested) {
+		legend = append(legend, "Or worse: not all scenarios of the class were tested.")
+	}
+	return legend
+}
+
+// CompactSafety returns the matrix with its legend, abbreviated for a terminal.
+func CompactSafety(matrix []analysis.Safety) Section {
+	if len(matrix) == 0 {
+		return Section{}
+	}
+	t := Section{Title: SafetyTitle, Rows: [][]string{{""}, {"path"}}}
+	for _, class := range results.FaultClasses {
+		for line, head := range classHeads[class] {
+			t.Rows[line] = append(t.Rows[line], head)
+		}
+	}
+	for _, s := range matrix {
+		row := []string{s.Path}
+		for _, class := range results.FaultClasses {
+			_, cell := SafetyCell(s.Cells[class])
+			row = append(row, cell)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	for _, a := range anomaliesIn(matrix) {
+		t.Notes = append(t.Notes, anomalyNames[a].short+": "+anomalyNames[a].meaning+".")
+	}
+	if anyCell(matrix, partlyTested) {
+		t.Notes = append(t.Notes, "+: or worse; not all scenarios of the class were tested.")
+	}
+	return t
+}
+
+// ClassTitles returns the titles of the classes.
+func ClassTitles(classes []results.FaultClass) (titles []string) {
+	for _, class := range classes {
+		titles = append(titles, class.Title())
+	}
+	return titles
+}
+
+func anomaliesIn(matrix []analysis.Safety) (found []analysis.Anomaly) {
+	for _, a := range slices.Backward(analysis.Anomalies) {
+		if a != analysis.NoAnomaly && anyCell(matrix, func(c analysis.SafetyCell) bool { return c.Worst == a }) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+func anyCell(matrix []analysis.Safety, match func(analysis.SafetyCell) bool) bool {
+	return slices.ContainsFunc(matrix, func(s analysis.Safety) bool { return len(s.Classes(match)) > 0 })
+}
