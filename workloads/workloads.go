@@ -194,14 +194,16 @@ func (p Path) NeedsLedger() bool {
 	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
 }
 
-// Downstream returns what the ledger must have for the path, such as a version
+// SchemaChange returns what the ledger must have for the path, such as a version
 // column.
-func (p Path) Downstream() string {
+func (p Path) SchemaChange() string {
 	switch {
 	case p.value("guard") == "token":
 		return fenceColumn
+	case p.value("key") == "marker":
+		return "a marker table with a unique key"
 	case p.column == "":
-		return "nothing"
+		return "none"
 	}
 	return p.column
 }
@@ -211,6 +213,8 @@ func (p Path) guarding() func(*ledger.DB) ledger.Guard {
 	switch {
 	case p.value("guard") == "token":
 		return (*ledger.DB).Token
+	case p.value("key") == "charge":
+		return (*ledger.DB).UniqueCharge
 	case p.guard == nil:
 		return (*ledger.DB).Plain
 	}
