@@ -95,7 +95,7 @@ func (s *Source) readRun(dir string) (err error) {
 	for _, p := range s.run.Paths {
 		usable += len(p.Usable())
 	}
-	s.Unfinished, s.Validity = s.run.Unfinished(), fmt.Sprintf("%d of %d runs usable", usable, count)
+	s.Unfinished, s.Validity = s.run.Interrupted, fmt.Sprintf("%d of %d runs usable", usable, count)
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (s *Source) numbers() (string, error) {
 	var err error
 	switch {
 	case s.run != nil:
-		err = text.WriteRun(&out, s.run)
+		err = text.WriteDetails(&out, s.run)
 	case s.failover != nil:
 		err = text.WriteFailover(&out, s.failover, true)
 	case s.capacity != nil:
