@@ -85,11 +85,11 @@ type Latency struct {
 const MinRounds = 6
 
 // Cost is how much a path's percentile exceeds that of the baseline in a typical
-// round: the median of the paired differences, in nanoseconds.
+// round: the interquartile mean of the paired differences, in nanoseconds.
 type Cost struct {
 	Rounds int   `json:"rounds"`
 	DiffNS int64 `json:"diff_ns"`
-	// MarginNS is the half-width of a confidence interval of at least 95 % around
+	// MarginNS is the half-width of the 95 % confidence interval around
 	// DiffNS. It is nil with fewer than MinRounds.
 	MarginNS *int64  `json:"margin_ns"`
 	Ratio    float64 `json:"ratio"` // median of the paired ratios

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"lockcost/results"
@@ -74,4 +75,25 @@ func ShareOf(happened, of int) results.Share {
 		s.High = distuv.Beta{Alpha: yes + 1, Beta: no}.Quantile(1 - results.TailChance)
 	}
 	return s
+}
+
+// trimmedMean returns the interquartile mean of the values, which must not be empty, and the
+// half-width of its 95 % confidence interval (Tukey and McLaughlin, 1963, with the standard
+// error of Yuen, 1974). Like the median it ignores outliers, up to a quarter of the values on
+// each side, but its interval is narrower and symmetric. The margin of a single value is 0.
+func trimmedMean(values []float64) (mean, margin float64) {
+	sorted := slices.Sorted(slices.Values(values))
+	n := len(sorted)
+	kept := sorted[n/4 : n-n/4]
+	mean = stat.Mean(kept, nil)
+	if len(kept) < 2 {
+		return mean, 0
+	}
+	winsorized := make([]float64, n)
+	for i, v := range sorted {
+		winsorized[i] = min(max(v, kept[0]), kept[len(kept)-1])
+	}
+	h := float64(len(kept))
+	stderr := math.Sqrt(float64(n-1) * stat.Variance(winsorized, nil) / (h * (h - 1)))
+	return mean, distuv.StudentsT{Sigma: 1, Nu: h - 1}.Quantile(1-results.TailChance) * stderr
 }

@@ -114,13 +114,21 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	if len(diffs) == 0 {
 		return c, false
 	}
-	diff, unknown := medianWithin(diffs)
-	c = results.Cost{Rounds: len(diffs), DiffNS: round(diff.center), Ratio: math.Exp(Median(logRatios))}
-	if diff.bounded {
-		// The wider side of the order-statistic interval keeps its coverage.
-		c.MarginNS = new(round(max(diff.high-diff.center, diff.center-diff.low)))
+	var lows, highs []float64
+	censored := 0
+	for _, d := range diffs {
+		lows, highs = append(lows, d.low), append(highs, d.high)
+		if d.atLeast {
+			censored++
+		}
 	}
-	return c, !unknown
+	low, lowMargin := trimmedMean(lows)
+	high, highMargin := trimmedMean(highs)
+	c = results.Cost{Rounds: len(diffs), DiffNS: round((low + high) / 2), Ratio: math.Exp(Median(logRatios))}
+	if c.Rounds >= results.MinRounds {
+		c.MarginNS = new(round((high-low)/2 + max(lowMargin, highMargin)))
+	}
+	return c, 2*censored < len(diffs)
 }
 
 // Cheapest returns the path with the lowest job cost at P50, followed by those whose

@@ -205,7 +205,7 @@ func notes(r *results.Record) (notes []string) {
 		}
 	}
 	notes = append(notes,
-		"A cost is the median of the differences from setnx in the same round, not the difference of two percentiles.",
+		"A cost is the interquartile mean of the differences from setnx in the same round, not the difference of two percentiles.",
 		"Rare stalls decide the job's P99, so its difference is often not resolved.",
 		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, oneMachine(r.Plan.Env)...), r.Environment.Notes...)
