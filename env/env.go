@@ -183,6 +183,8 @@ type Faults interface {
 	Pause(node string) error
 	// Resume continues a paused node.
 	Resume(node string) error
+	// Terminate asks a node to shut down, as SIGTERM does, and returns at once.
+	Terminate(node string) error
 	// Kill ends a node like a crash, and returns when it is gone.
 	Kill(node string) error
 	// Restart starts a killed node again, at its old address and with the data

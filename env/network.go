@@ -74,6 +74,10 @@ type WayState struct {
 	// New connections seem to succeed. With HoldRequests, the link connects to
 	// the server only when the hole is closed, if the client is still there.
 	HoldRequests, HoldReplies bool
+	// HoldFrom holds back a connection's requests as HoldRequests does, but only
+	// from the first chunk that contains this text, such as "COMMIT". Text that
+	// is split over two chunks is not found.
+	HoldFrom string
 	// Cut resets (RST) both sides of every open and new connection, and
 	// discards the data on its way. It overrides all other fields.
 	Cut bool

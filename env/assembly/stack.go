@@ -148,6 +148,11 @@ func (s *stack) Resume(node string) error {
 	return s.do(node, func(v *server) error { return v.signal(syscall.SIGCONT) })
 }
 
+// Terminate is part of env.Faults.
+func (s *stack) Terminate(node string) error {
+	return s.do(node, func(v *server) error { return v.signal(syscall.SIGTERM) })
+}
+
 // Kill is part of env.Faults.
 func (s *stack) Kill(node string) error { return s.do(node, (*server).kill) }
 

@@ -181,6 +181,9 @@ func (c *conn) unqueue() {
 
 // adapt applies the door's new state.
 func (c *conn) adapt() {
+	if c.door.state.HoldFrom == "" {
+		c.ways[request].matched = false
+	}
 	if c.pending() {
 		c.dial()
 	}

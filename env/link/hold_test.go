@@ -27,6 +27,21 @@ func TestHeldDirectionPassesNothingUntilItIsMended(t *testing.T) {
 	})
 }
 
+func TestHoldFrom_DeliversAfterClientCloses(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
+		b.set(t, link.State{HoldFrom: "COMMIT"})
+		says(t, from, "UPDATE")
+		hears(t, to, "UPDATE")
+		says(t, from, "COMMIT")
+		if d.hold.HoldRequests { // replies are never held
+			from.Close()
+			hearsNothing(t, to)
+			b.set(t, link.State{})
+		}
+		hears(t, to, "COMMIT")
+	})
+}
+
 func TestHoldKeepsWhatIsUnderWay(t *testing.T) {
 	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
 		b.under(t, from, "under way")

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"container/heap"
 	"time"
 
@@ -39,6 +40,7 @@ type way struct {
 
 	free time.Duration // no data may pass before this time, because of the limit
 
+	matched bool // a chunk contained the state's HoldFrom
 	ended   bool // there is nothing more to read
 	lost    bool // the receiver is gone, so data is dropped
 	full    bool // reading has to wait
@@ -46,7 +48,7 @@ type way struct {
 }
 
 // held tells whether the door holds back this direction.
-func (w *way) held() bool { return w.conn.door.state.holds(w.direction) }
+func (w *way) held() bool { return w.matched || w.conn.door.state.holds(w.direction) }
 
 // due returns when to forward the next chunk, or the rest of it.
 func (w *way) due() time.Duration {
@@ -70,10 +72,13 @@ func (w *way) read(at time.Duration) {
 	if !w.ended {
 		c.bytes = n
 		w.bytes.put(r.buffer[:n]...)
+		if text := w.conn.door.state.HoldFrom; text != "" && w.direction == request {
+			w.matched = w.matched || bytes.Contains(r.buffer[:n], []byte(text))
+		}
 	}
 	w.chunks.put(c)
 	w.full = w.underWay() > queueBytes
-	if w.chunks.length == 1 && w.due() <= at {
+	if w.chunks.length == 1 && w.due() <= at && !w.matched {
 		w.forward()
 		return
 	}
