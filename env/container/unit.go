@@ -158,12 +158,14 @@ func (u *unit) signals() func(syscall.Signal) error {
 			// engine does that. The server does no more work, because the kill
 			// signal arrives first.
 			_, _ = cli.ContainerUnpause(ctx, u.id, client.ContainerUnpauseOptions{})
+		case s == syscall.SIGTERM:
+			_, err = cli.ContainerKill(ctx, u.id, client.ContainerKillOptions{Signal: "SIGTERM"})
 		case s == syscall.SIGSTOP && !paused.Swap(true):
 			_, err = cli.ContainerPause(ctx, u.id, client.ContainerPauseOptions{})
 		case s == syscall.SIGCONT && paused.Swap(false):
 			_, err = cli.ContainerUnpause(ctx, u.id, client.ContainerUnpauseOptions{})
 		}
-		if err != nil && s != syscall.SIGKILL {
+		if err != nil && (s == syscall.SIGSTOP || s == syscall.SIGCONT) {
 			paused.Store(s == syscall.SIGCONT) // as before, so that it can be tried again
 		}
 		return err
