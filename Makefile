@@ -25,7 +25,7 @@ help:
 	@echo "              (QUICK=1: in about a minute; RUN_FLAGS='--rate 2000': flags of lockcost run)"
 	@echo "make paths    the same for every path there is, at a rate that ZooKeeper keeps too (some ten minutes)"
 	@echo "make failover make the failovers that lose locks, count what each path lets through, draw it"
-	@echo "              (some 35 minutes; QUICK=1: four)"
+	@echo "              (some 45 minutes; QUICK=1: five)"
 	@echo "make capacity find the highest rate at which the four paths keep an SLO, and what WAIT costs at the"
 	@echo "              distances that replicas have (under 20 minutes; QUICK=1: two)"
 	@echo "make claims   put to the test what people say about these locks (some nine minutes)"

@@ -48,6 +48,9 @@ type FailoverPlan struct {
 	HoldNS        int64    `json:"hold_ns"`                  // as requested; 0 if it is computed from down-after, see Scenario.HoldNS
 	SideBySide    int      `json:"side_by_side"`             // number of trials that run at once if nothing is timed; 0 in older records
 	Windows       bool     `json:"windows"`                  // the replication window was requested too
+
+	HoldsNS []int64 `json:"holds_ns,omitempty"` // the values for crash-steady, if there are several
+	Untimed bool    `json:"untimed,omitempty"`  // no scenario was timed
 }
 
 // Scenario has all trials of one scenario and variant, for one path with one group
@@ -221,6 +224,8 @@ type Trial struct {
 	Facts             map[string]int64 `json:"facts,omitempty"`   // numbers that only this scenario has, such as writes_before_refusal; names of durations end in _ns
 	History           string           `json:"history,omitempty"` // its file in the folder of the record, see HistoryName
 
+	// Repeated has the reasons of earlier attempts at this trial that were void.
+	Repeated []string `json:"repeated,omitempty"`
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
 	// Intervened means that the scenario restored a replica after the failover, as

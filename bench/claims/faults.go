@@ -122,7 +122,7 @@ func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
 		if err != nil {
 			return err
 		}
-		each(head.FaultNS, ops)
+		each(head.FaultNS, history.WithoutRetries(ops))
 	}
 	return nil
 }

@@ -19,9 +19,12 @@ var fencingRejects = Claim{
 	Statement: "The downstream rejects a holder whose token is old.",
 	Method: "The holder's process is stopped beyond its lock's TTL, before it reads the order, between reading and charging, or after it has charged, " +
 		"while another takes the lock and does the job; then it goes on. The same without a guard.",
-	Needs:      []Need{Replication, Sentinels, Ledger},
-	Takes:      7 * time.Second,
-	experiment: test(after(faults{scenarios: "paused-holder", paths: "fencing,setnx", trials: 3}, countOversleepers), judgeOversleepers),
+	Needs: []Need{Replication, Sentinels, Ledger},
+	Takes: 7 * time.Second,
+	experiment: test(after(faults{
+		scenarios: "paused-holder:before-read,paused-holder:between-read-and-write,paused-holder:after-write",
+		paths:     "fencing,setnx", trials: 3,
+	}, countOversleepers), judgeOversleepers),
 }
 
 // oversleeper has the holders that were stopped at one point of a path.

@@ -5,6 +5,8 @@ import (
 	"math"
 	"time"
 
+	"lockcost/bench/failover/check"
+	"lockcost/bench/failover/traffic"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -17,28 +19,16 @@ type cell struct {
 	path      workloads.Path
 	downAfter time.Duration
 	rtt       time.Duration
-	rate      float64 // acquisitions per second, of both clients together
-	hold      time.Duration
-	second    time.Duration // how long after the first client the second one asks
+	load      traffic.Schedule
 }
 
 // cells returns all cells of the plan, in the order of the catalogue.
-func (p *Plan) cells() []*cell {
-	var cells []*cell
+func (p *Plan) cells() (cells []*cell) {
 	for _, s := range p.Scenarios {
-		downs, rtts := p.DownAfter[:1], []time.Duration{0}
-		if s.Name == steadyName {
-			downs, rtts = p.DownAfter, p.ReplicaRTTs
-		}
-		for i, down := range downs {
-			for _, rtt := range rtts {
-				if i > 0 && rtt != rtts[0] {
-					continue // round trips vary at the first down-after only
-				}
-				for _, path := range p.Paths {
-					if s.applies(path) {
-						cells = append(cells, p.cell(s, path, down, rtt))
-					}
+		for _, v := range p.variations(s) {
+			for _, path := range p.Paths {
+				if s.applies(path) {
+					cells = append(cells, p.cell(s, path, v))
 				}
 			}
 		}
@@ -46,25 +36,85 @@ func (p *Plan) cells() []*cell {
 	return cells
 }
 
-func (p *Plan) cell(s Scenario, path workloads.Path, down, rtt time.Duration) *cell {
-	c := &cell{plan: p, scenario: s, path: path, downAfter: max(down, s.Needs.DownAfter), rtt: rtt, rate: p.Rate}
-	c.hold = p.hold(down)
+// variation has the settings of which a plan can have several.
+type variation struct {
+	downAfter, rtt time.Duration
+	hold           time.Duration // 0 to outlast the failover
+}
+
+// variations returns the settings that a scenario runs with. crash-steady varies
+// one at a time. Every other scenario needs locks that outlast the failover.
+func (p *Plan) variations(s Scenario) (all []variation) {
+	down, hold := p.DownAfter[0], p.Holds[0]
+	if s.Name != steadyName {
+		if hold < outlastingHold(down) {
+			hold = 0
+		}
+		return []variation{{downAfter: down, hold: hold}}
+	}
+	for _, rtt := range p.ReplicaRTTs {
+		all = append(all, variation{down, rtt, hold})
+	}
+	for _, down := range p.DownAfter[1:] {
+		all = append(all, variation{down, p.ReplicaRTTs[0], hold})
+	}
+	for _, hold := range p.Holds[1:] {
+		all = append(all, variation{down, p.ReplicaRTTs[0], hold})
+	}
+	return all
+}
+
+func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
+	if s.Timed && p.Untimed {
+		s.Timed = false
+		s.Needs.Rate = 0
+	}
+	rate := p.Rate
+	hold := outlastingHold(v.downAfter)
 	switch {
 	case !s.Timed:
-		c.rate = min(p.Rate, max(untimedRate, s.Needs.Rate))
-		c.hold += besideMargin
+		rate = min(rate, max(untimedRate, s.Needs.Rate))
+		hold += besideMargin
 	case s.Needs.Rate > 0:
-		c.rate = min(p.Rate, s.Needs.Rate)
+		rate = min(rate, s.Needs.Rate)
 	}
+	hold = cmp.Or(s.Needs.Hold, hold)
 	if path.Client() != nil {
-		c.rate = min(c.rate, clientsRate)
+		rate = min(rate, clientsRate)
+		hold += reconnectMargin
 	}
-	if s.Needs.Hold > 0 {
-		c.hold = s.Needs.Hold
+	if s.Needs.Hold == 0 && v.hold > 0 {
+		hold = v.hold
 	}
-	c.second = c.hold - holdMargin
-	return c
+	return &cell{
+		plan: p, scenario: s, path: path, downAfter: max(v.downAfter, s.Needs.DownAfter), rtt: v.rtt,
+		load: traffic.Schedule{Rate: rate, Hold: hold, Second: hold - min(holdMargin, hold/2)},
+	}
 }
+
+// setup describes the cell to the checker.
+func (c *cell) setup() check.Setup {
+	s := c.scenario
+	return check.Setup{
+		Locks:     c.path.Service() != nil,
+		Load:      !s.Needs.NoLoad,
+		Degraded:  !s.Needs.NoLoad && s.Before != nil,
+		ShortHold: s.Name == steadyName && c.load.Hold < outlastingHold(c.downAfter),
+		Pinned:    s.Needs.Pinned,
+	}
+}
+
+// orders returns how many orders a trial needs.
+func (c *cell) orders() int64 {
+	if c.scenario.Needs.NoLoad {
+		return holderOrders
+	}
+	return c.load.Orders()
+}
+
+// Connections returns how many connections each client needs at a rate of
+// acquisitions per second. Operations that wait for a dead server fill them.
+func Connections(rate float64) int { return int(min(max(24, rate/2), 128)) }
 
 // shortSession is the shortest session in any trial. Servers that allow shorter
 // ones elect another leader at every hiccup.
@@ -122,11 +172,12 @@ func (c *cell) promised() time.Duration {
 	return c.ttl()
 }
 
-// settings returns what the path is opened with. The trial adds its own prefix
-// and connections.
+// settings returns what the path is opened with. The trial adds its own prefix.
 func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.TTL = c.ttl()
+	s.Tables = tablesPrefix
+	s.Workers = Connections(c.load.Rate)
 	if c.syncsAlone() {
 		s.WaitTimeout = max(s.WaitTimeout, loneSync)
 	}
@@ -161,6 +212,7 @@ func (c *cell) entry() results.Scenario {
 	spec := c.spec()
 	e := results.Scenario{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
+		Class: c.scenario.Class, Core: c.scenario.Core,
 		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
 		TTLNS:      int64(c.ttl()),
 		ReplicaRTT: int64(c.rtt), Timed: c.scenario.Timed,
@@ -180,7 +232,7 @@ func (c *cell) entry() results.Scenario {
 		e.Nodes = spec.Services[service.Service]
 	}
 	if !c.scenario.Needs.NoLoad {
-		e.RatePerS, e.HoldNS, e.SecondNS = c.rate, int64(c.hold), int64(c.second)
+		e.RatePerS, e.HoldNS, e.SecondNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
 	}
 	return e
 }
@@ -213,7 +265,8 @@ func (c *cell) spec() env.Spec {
 		spec.LeastSession = service.Impatient
 	}
 	spec = spec.Merge(c.path.Needs(c.settings()))
-	spec.Ledger, spec.Network = false, n.Network
+	spec.Ledger = false
+	spec.Network = n.Network && c.path.Service() != nil
 	return spec
 }
 

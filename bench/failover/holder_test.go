@@ -11,7 +11,7 @@ import (
 
 // A lock that waits for a replica's disk takes up to a second where nobody else
 // asks: the holder gets all of its locks, and so does who comes after it.
-func TestAHolderWhoseLocksWaitForDisks(t *testing.T) {
+func TestHolder_WaitAOF(t *testing.T) {
 	t.Parallel()
 	for _, v := range processtest.Versions() {
 		if v == processtest.Installed {
@@ -30,9 +30,9 @@ func TestAHolderWhoseLocksWaitForDisks(t *testing.T) {
 	}
 }
 
-func TestAHolderWithoutLocksSaysWhatItWasTold(t *testing.T) {
+func TestHolder_NoLocks(t *testing.T) {
 	ended := func(result string) history.Op { return history.Op{Acquire: history.Step{Result: result}} }
-	err := grantedNone([]history.Op{ended(history.Unreplicated), ended("redis-timeout"), ended(history.Unreplicated)})
+	err := noLocksError([]history.Op{ended(history.Unreplicated), ended("redis-timeout"), ended(history.Unreplicated)})
 	if !strings.HasSuffix(err.Error(), "its attempts ended as 1 redis-timeout, 2 unreplicated") {
 		t.Error(err)
 	}

@@ -20,7 +20,7 @@ func manualCell(t *testing.T, change func(*Scenario)) *cell {
 
 // An ordered failover has the times that a crash has, and the grants that it
 // loses are counted: here those of a while in which nothing was replicated.
-func TestAnOrderedFailoverIsMeasuredLikeACrash(t *testing.T) {
+func TestManual_TimesAndLostGrants(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	g := sharedFor(t)
@@ -28,7 +28,7 @@ func TestAnOrderedFailoverIsMeasuredLikeACrash(t *testing.T) {
 		"replicated": manualCell(t, func(*Scenario) {}),
 		"unreplicated": manualCell(t, func(s *Scenario) {
 			s.Needs.Network = true
-			s.Before = []step{link(blackHole, replicas, primary), mark, wait(hole), nothingReplicated}
+			s.Before = []step{stallReplication(replicas)}
 		}),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,7 +86,7 @@ func mustBeMeasured(t *testing.T, o *outcome) {
 
 // Of two replicas the one with priority 0 is never promoted, although it has
 // all that was written, and the other one lacks some of it.
-func TestAReplicaOfPriority0IsPassedOver(t *testing.T) {
+func TestCrash_SkipsPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	g := sharedFor(t)
@@ -94,11 +94,10 @@ func TestAReplicaOfPriority0IsPassedOver(t *testing.T) {
 	// Sentinel prefers the replica with the larger offset, and among equals
 	// the smaller run id: so the one to be passed over is ahead.
 	c.scenario.Before = []step{
-		refusePromotion(secondReplica), link(blackHole, firstReplica, primary), mark, wait(hole),
-		grantedSinceMark, lacksMark(firstReplica), hasMark(secondReplica),
+		forbidPromotion(replicaTwo), stallReplication(firstReplica), requireMarker(secondReplica, true),
 	}
-	c.scenario.After = []step{failedOver, func(_ context.Context, t *trial) error {
-		t.reason("promoted " + t.nodeAt(t.primary))
+	c.scenario.After = []step{awaitFailover, func(_ context.Context, t *trial) error {
+		t.evidence.Notef("promoted %s", t.topology.Leader())
 		return nil
 	}}
 	o, err := tryCell(t, c, g)
@@ -113,10 +112,10 @@ func TestAReplicaOfPriority0IsPassedOver(t *testing.T) {
 
 // Nor is it promoted by order: the Sentinel refuses, the trial says why, and
 // the load is none the worse for it.
-func TestNoFailoverToPriority0IsOrdered(t *testing.T) {
+func TestManual_RefusesPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	c := manualCell(t, func(s *Scenario) { s.Before = []step{refusePromotion(replicas)} })
+	c := manualCell(t, func(s *Scenario) { s.Before = []step{forbidPromotion(replicaOne)} })
 	o, err := c.run(t.Context(), sharedFor(t), false)
 	if err == nil || !strings.Contains(err.Error(), "SENTINEL FAILOVER") || !strings.Contains(err.Error(), "NOGOODSLAVE") {
 		t.Fatalf("got %v, want Sentinel's refusal", err)

@@ -56,8 +56,15 @@ var expectations = map[string][]expected{
 		{"holder-cut-off", "watchdog:notify=yes", safe, allToldAndGaveUp},
 		{"holder-cut-off", "fencing", lateRefusal, nil},
 		{"holder-cut-off", "combined", lateRefusal, nil},
+		{"eviction", "setnx-wait", evicted, nil},
+		{"eviction", "conditional", onlyProviderTwice, nil},
+		{"counter-reset", "fencing", safe, blockedBy(results.BlockedByStaleToken)},
+		{"counter-reset", "fencing:token=ledger", safe, allPaid},
+		{steadyName, "setnx-wait", safe, blockedBy(results.BlockedByNoReplica)},
+		{"ledger-cut-off", "row-lock", onlyProviderTwice, allPaid},
 	},
 	"redlock": {
+		{"eviction", "redlock", evicted, nil},
 		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some}, nil},
 		{"node-killed", "redlock", nothingLost, nil},
 		{"node-paused", "redlock", safe, nil},
@@ -66,6 +73,9 @@ var expectations = map[string][]expected{
 		{beforeWrite, "redlock", lateCharge, nil},
 	},
 	"etcd": {
+		{"paused-holder:after-lease-check", "etcd", lateCharge, nil},
+		{"leader-stopped", "etcd", nothingLost, leaderIsFollowed},
+		{"ensemble-restarted", "etcd", nothingLost, nil},
 		{"leader-killed", "etcd", nothingLost, leaderIsFollowed},
 		{"leader-paused", "etcd", nothingLost, leaderIsFollowed},
 		{"no-majority", "etcd", nothingLost, nothingWithoutMajority},
@@ -90,11 +100,14 @@ var (
 	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.DoubleCharge: none, results.LostCharge: none}
 	lateCharge  = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: some}
 	lateRefusal = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: none}
+
+	evicted           = events{results.DoubleGrant: some, results.DoubleCharge: some}
+	onlyProviderTwice = events{results.DuplicateCall: some, results.DoubleCharge: none}
 )
 
-// TestWhatEachPathLetsThrough is the reason for all of this: each path, where
+// TestScenarios_Anomalies is the reason for all of this: each path, where
 // it is known what must come of it.
-func TestWhatEachPathLetsThrough(t *testing.T) {
+func TestScenarios_Anomalies(t *testing.T) {
 	for _, service := range slices.Sorted(maps.Keys(expectations)) {
 		t.Run(service, func(t *testing.T) {
 			cases := expectations[service]
@@ -203,5 +216,19 @@ func leaderIsFollowed(t *testing.T, o *outcome) {
 		if o.trial.Times[m] == 0 {
 			t.Errorf("nothing is known of when it came to this: %s", m)
 		}
+	}
+}
+
+func blockedBy(b results.Blocker) func(*testing.T, *outcome) {
+	return func(t *testing.T, o *outcome) {
+		if l := o.trial.Liveness; l.Unpaid[b] == 0 {
+			t.Errorf("liveness = %+v, want orders blocked by %s", l, b)
+		}
+	}
+}
+
+func allPaid(t *testing.T, o *outcome) {
+	if l := o.trial.Liveness; len(l.Unpaid) > 0 {
+		t.Errorf("liveness = %+v, want no unpaid order", l)
 	}
 }

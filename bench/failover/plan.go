@@ -26,9 +26,9 @@ type Plan struct {
 	// scenarios. The others run at most at untimedRate, or at a rate of their
 	// own.
 	Rate float64
-	// Hold is how long the first client holds a lock; 0 derives it from how
-	// long a failover takes.
-	Hold        time.Duration
+	// Holds are how long the first client holds a lock; 0 outlasts a failover.
+	// crash-steady runs with each. Other scenarios use the first if it is long enough.
+	Holds       []time.Duration
 	TTL         time.Duration
 	OpTimeout   time.Duration // of an acquisition
 	WaitTimeout time.Duration
@@ -42,6 +42,7 @@ type Plan struct {
 	SideBySide  int  // how many untimed trials run at once; 0 for 7 per CPU
 	Windows     bool // measure the replication window
 	Quick       bool // for a first look: two timed trials run at once
+	Untimed     bool // run timed scenarios like the others, and record no latencies
 	Seed        uint64
 }
 
@@ -58,7 +59,7 @@ const untimedRate = 30
 func DefaultPlan() Plan {
 	return Plan{
 		Trials: 10, Rate: 1000, TTL: 30 * time.Second, OpTimeout: time.Second,
-		WaitTimeout: 100 * time.Millisecond, Sentinels: 3,
+		WaitTimeout: 100 * time.Millisecond, Sentinels: 3, Holds: []time.Duration{0},
 		DownAfter: []time.Duration{500 * time.Millisecond}, ReplicaRTTs: []time.Duration{0}, Windows: true,
 	}
 }
@@ -68,6 +69,7 @@ const (
 	MaxTrials    = 1000
 	minDownAfter = 100 * time.Millisecond
 	maxDownAfter = time.Minute
+	maxHold      = 25 * time.Second // the load must last for two holds and a failover
 	// On an idle machine, a failover takes Sentinel some 300 ms longer than
 	// down-after. Sentinel tells clients once its next INFO shows the
 	// promotion, up to a second later. So the second client asks failoverMargin
@@ -76,6 +78,9 @@ const (
 	// besideMargin is added while other trials run.
 	besideMargin = 300 * time.Millisecond
 	holdMargin   = 400 * time.Millisecond
+	// reconnectMargin is added for lock libraries. Some take seconds to find the new
+	// primary, and would look safe only because the holder had finished by then.
+	reconnectMargin = 3 * time.Second
 	// A third of a session must outlast the faults that should not end it: see
 	// cell.promised. ZooKeeper allows no session over 40 s.
 	shortestSession = 24 * time.Second
@@ -99,8 +104,6 @@ func (p Plan) Check() error {
 		return fmt.Errorf("--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout)
 	case p.Sentinels < 1 || p.Sentinels > 15:
 		return fmt.Errorf("--sentinels %d: must be from 1 to 15", p.Sentinels)
-	case len(p.DownAfter) == 0:
-		return errors.New("--down-after: name at least one")
 	case p.SideBySide < 0 || p.SideBySide > 64:
 		return fmt.Errorf("--side-by-side %d: must be from 0, for 7 a CPU, to 64", p.SideBySide)
 	}
@@ -128,6 +131,9 @@ func (p Plan) Varies() bool {
 
 // Timed tells whether some of the scenarios are timed, and whether all are.
 func (p Plan) Timed() (some, all bool) {
+	if p.Untimed {
+		return false, false
+	}
 	all = true
 	for _, s := range p.Scenarios {
 		some, all = some || s.Timed, all && s.Timed
@@ -135,8 +141,8 @@ func (p Plan) Timed() (some, all bool) {
 	return some, all
 }
 
-// Holds tells whether any scenario holds its locks for the plan's Hold.
-func (p Plan) Holds() bool {
+// UsesHold reports whether any scenario holds its locks for the plan's Hold.
+func (p Plan) UsesHold() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return !s.Needs.NoLoad && s.Needs.Hold == 0 })
 }
 
@@ -150,7 +156,14 @@ func (p Plan) checkTimes() error {
 		flag        string
 		values      []time.Duration
 		least, most time.Duration
-	}{{"--down-after", p.DownAfter, minDownAfter, maxDownAfter}, {"--replica-rtt", p.ReplicaRTTs, 0, time.Second}} {
+	}{
+		{"--down-after", p.DownAfter, minDownAfter, maxDownAfter},
+		{"--replica-rtt", p.ReplicaRTTs, 0, time.Second},
+		{"--hold", p.Holds, 0, maxHold},
+	} {
+		if len(list.values) == 0 {
+			return fmt.Errorf("%s: name at least one", list.flag)
+		}
 		for i, d := range list.values {
 			if d < list.least || d > list.most {
 				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.least, list.most)
@@ -160,13 +173,13 @@ func (p Plan) checkTimes() error {
 			}
 		}
 	}
-	longest := slices.Max(p.DownAfter)
-	if least := longest + failoverMargin + holdMargin; p.Hold != 0 && p.Hold < least {
-		return fmt.Errorf("--hold %v: must be at least %v (--down-after %v, and %v for the failover to end and the second client to ask), or 0 to follow from it",
-			p.Hold, least, longest, failoverMargin+holdMargin)
+	outlasting := outlastingHold(slices.Max(p.DownAfter))
+	if !p.Varies() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
+		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
 	}
-	if hold := p.hold(longest); p.TTL < hold+2*time.Second {
-		return fmt.Errorf("--ttl %v: must be at least %v, or locks run out while they are held (%v)", p.TTL, hold+2*time.Second, hold)
+	if hold := max(outlasting, slices.Max(p.Holds)); p.TTL < hold+2*time.Second {
+		return fmt.Errorf("--ttl %v: must be at least %v, or locks run out while they are held (%v)",
+			p.TTL, hold+2*time.Second, hold)
 	}
 	for _, path := range p.Paths {
 		if s := path.Service(); s != nil && s.Sessions && (p.TTL < shortestSession || p.TTL > longestSession) {
@@ -177,10 +190,9 @@ func (p Plan) checkTimes() error {
 	return nil
 }
 
-func (p Plan) hold(downAfter time.Duration) time.Duration {
-	if p.Hold > 0 {
-		return p.Hold
-	}
+// outlastingHold is the shortest hold time with which the second request for an
+// order comes after the failover.
+func outlastingHold(downAfter time.Duration) time.Duration {
 	return downAfter + failoverMargin + holdMargin
 }
 
@@ -204,8 +216,12 @@ func (p Plan) sideBySide() int {
 // record returns the plan in the form that is stored.
 func (p Plan) record() results.FailoverPlan {
 	r := results.FailoverPlan{
-		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold), OpTimeoutNS: int64(p.OpTimeout),
+		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
+		HoldNS: int64(p.Holds[0]), Untimed: p.Untimed,
 		SideBySide: p.sideBySide(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.NotRun,
+	}
+	if len(p.Holds) > 1 {
+		r.HoldsNS = nanoseconds(p.Holds)
 	}
 	if p.Uses(workloads.Redis) {
 		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, waitReplicas, int64(p.WaitTimeout)

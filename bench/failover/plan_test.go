@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/results"
 	"lockcost/workloads"
 )
 
@@ -29,7 +30,7 @@ func planOf(t *testing.T, change func(*Plan)) Plan {
 	return p
 }
 
-func TestBadPlansAreRefusedInTheWordsOfTheFlags(t *testing.T) {
+func TestPlan_Invalid(t *testing.T) {
 	if err := planOf(t, nil).Check(); err != nil {
 		t.Fatalf("the defaults: %v", err)
 	}
@@ -45,7 +46,8 @@ func TestBadPlansAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 		"named twice":      func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
 		"--down-after 1ms": func(p *Plan) { p.DownAfter[0] = time.Millisecond },
 		"--replica-rtt":    func(p *Plan) { p.ReplicaRTTs[0] = -1 },
-		"--hold 1s":        func(p *Plan) { p.Hold = time.Second },
+		"--hold -1s":       func(p *Plan) { p.Holds[0] = -time.Second },
+		"--hold: only":     func(p *Plan) { p.Holds[0], p.Scenarios = time.Second, p.Scenarios[:1] },
 		"--ttl 4s":         func(p *Plan) { p.TTL = 4 * time.Second },
 		"--sentinels":      func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
@@ -58,8 +60,8 @@ func TestBadPlansAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 	}
 }
 
-func TestScenariosAreFoundByNameAndVariant(t *testing.T) {
-	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 3, "replica-loss": 6, "partition:min-replicas": 1, " manual ": 1} {
+func TestFind_NameAndVariant(t *testing.T) {
+	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 4, "replica-loss": 6, "partition:min-replicas": 1, " manual ": 2} {
 		if found, err := Find(name); err != nil || len(found) != want {
 			t.Errorf("%s: %d scenarios, want %d: %v", name, len(found), want, err)
 		}
@@ -81,51 +83,7 @@ func TestScenariosAreFoundByNameAndVariant(t *testing.T) {
 	}
 }
 
-// Every order must be asked for twice, by two clients, the second time within
-// the first's hold.
-func TestEveryOrderIsAskedForByTwoClients(t *testing.T) {
-	p := planOf(t, nil)
-	for _, rate := range []float64{10, 99, 100, 1000, 1001} {
-		c := p.cell(Catalogue()[0], p.Paths[0], time.Second, 0)
-		c.rate = rate
-		type asked struct {
-			client int
-			at     time.Duration
-		}
-		first, second := map[int64]asked{}, map[int64]asked{}
-		for slot := range int64(rate * 20) {
-			a, ok := c.ask(slot)
-			if !ok {
-				continue
-			}
-			where := second
-			if a.first {
-				where = first
-			}
-			if _, twice := where[a.order]; twice {
-				t.Fatalf("rate %v: order %d is asked for twice as the first, or as the second", rate, a.order)
-			}
-			where[a.order] = asked{a.client, c.due(slot)}
-		}
-		for order, s := range second {
-			f, ok := first[order]
-			if !ok {
-				t.Fatalf("rate %v: order %d has a second ask and no first", rate, order)
-			}
-			if f.client == s.client {
-				t.Errorf("rate %v: client %d asks for order %d twice", rate, f.client, order)
-			}
-			if after := s.at - f.at; after >= c.hold || after < c.second-time.Duration(4/rate*float64(time.Second)) {
-				t.Errorf("rate %v: the second ask comes %v after the first, which holds for %v", rate, after, c.hold)
-			}
-		}
-		if len(second) < len(first)/2 {
-			t.Errorf("rate %v: %d orders were asked for, and %d of them twice", rate, len(first), len(second))
-		}
-	}
-}
-
-func TestOnlyCrashSteadyIsVaried(t *testing.T) {
+func TestPlan_Variations(t *testing.T) {
 	p := planOf(t, func(p *Plan) {
 		p.DownAfter = []time.Duration{time.Second, 2 * time.Second}
 		p.ReplicaRTTs = []time.Duration{0, time.Millisecond, 5 * time.Millisecond}
@@ -139,8 +97,8 @@ func TestOnlyCrashSteadyIsVaried(t *testing.T) {
 		} else if c.downAfter != max(time.Second, c.scenario.Needs.DownAfter) || c.rtt != 0 {
 			t.Errorf("%s at a down-after of %v, the replica %v away", c.label(), c.downAfter, c.rtt)
 		}
-		if c.hold > p.hold(2*time.Second) || c.second >= c.hold {
-			t.Errorf("%s: held for %v, asked for again after %v", c.label(), c.hold, c.second)
+		if c.load.Hold > outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
+			t.Errorf("%s: held for %v, asked for again after %v", c.label(), c.load.Hold, c.load.Second)
 		}
 	}
 	if want := len(p.Scenarios) + 3; len(p.cells()) != want || steady != 4 {
@@ -151,7 +109,7 @@ func TestOnlyCrashSteadyIsVaried(t *testing.T) {
 	}
 }
 
-func TestScenariosAreRunForThePathsThatTheyConcern(t *testing.T) {
+func TestFindFor_LockService(t *testing.T) {
 	for _, c := range []struct {
 		scenario, path string
 		applies        bool
@@ -190,7 +148,7 @@ func TestScenariosAreRunForThePathsThatTheyConcern(t *testing.T) {
 		}
 	}
 	p := planOf(t, func(p *Plan) { p.Paths = append(p.Paths, find(t, "optimistic")) })
-	p.Scenarios = slices.DeleteFunc(p.Scenarios, func(s Scenario) bool { return s.Name == "paused-holder" })
+	p.Scenarios = slices.DeleteFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.NoLoad })
 	if err := p.Check(); err == nil || !strings.Contains(err.Error(), "optimistic") {
 		t.Errorf("a path that no scenario concerns: %v", err)
 	}
@@ -198,7 +156,7 @@ func TestScenariosAreRunForThePathsThatTheyConcern(t *testing.T) {
 
 // What locks promise must hold for as long as nobody ends the session, or the
 // checkers would accuse a service of what it never promised.
-func TestASessionPromisesLessThanItsLength(t *testing.T) {
+func TestCell_PromisedTTL(t *testing.T) {
 	p := planOf(t, nil)
 	for _, c := range []struct {
 		scenario, path string
@@ -214,9 +172,43 @@ func TestASessionPromisesLessThanItsLength(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cell := p.cell(found[0], find(t, c.path), p.DownAfter[0], 0)
+		cell := p.cell(found[0], find(t, c.path), variation{downAfter: p.DownAfter[0]})
 		if cell.ttl() != c.ttl || cell.promised() != c.promised {
 			t.Errorf("%s: a TTL of %v, of which %v are promised; want %v and %v", cell.label(), cell.ttl(), cell.promised(), c.ttl, c.promised)
+		}
+	}
+}
+
+func TestPlan_ShortHolds(t *testing.T) {
+	p := planOf(t, func(p *Plan) { p.Holds = []time.Duration{5 * time.Millisecond, 100 * time.Millisecond} })
+	if err := p.Check(); err != nil {
+		t.Fatal(err)
+	}
+	var holds []time.Duration
+	for _, c := range p.cells() {
+		if c.scenario.Name == steadyName {
+			holds = append(holds, c.load.Hold)
+		} else if c.load.Hold < time.Second {
+			t.Errorf("%s: hold = %v, too short to expose a lost lock", c.label(), c.load.Hold)
+		}
+	}
+	if !slices.Equal(holds, p.Holds) {
+		t.Errorf("holds of %s = %v, want %v", steadyName, holds, p.Holds)
+	}
+}
+
+func TestCoverage_EveryPathAndClass(t *testing.T) {
+	for _, path := range workloads.Catalogue() {
+		classes := coverage(path)
+		for _, class := range results.FaultClasses {
+			if c := classes[class]; c.Applies() != (len(c.Scenarios) > 0) {
+				t.Errorf("%s, %s: coverage = %+v, want either scenarios or a reason", path.Name, class, c)
+			}
+		}
+	}
+	for _, s := range Catalogue() {
+		if !slices.Contains(results.FaultClasses, s.Class) {
+			t.Errorf("%s: unknown class %q", s.Label(), s.Class)
 		}
 	}
 }

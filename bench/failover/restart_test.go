@@ -10,7 +10,7 @@ import (
 
 // The replica restarts under load: locks that nobody acknowledges meanwhile
 // are counted as unreplicated and undone, and the run goes on.
-func TestLocksAreUndoneWhileTheReplicaRestarts(t *testing.T) {
+func TestReplicaLoss_LocksUndone(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	g := sharedFor(t)
@@ -18,7 +18,7 @@ func TestLocksAreUndoneWhileTheReplicaRestarts(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel() // trials wait most of the time
 			c := wanted{"replica-loss:killed", path}.cell(t)
-			c.scenario.After = []step{wait(hole), regained(restart(firstReplica)), wait(c.hold)}
+			c.scenario.After = []step{wait(replicationLag), rejoinReplica(restart(firstReplica)), wait(c.load.Hold)}
 			o, err := tryCell(t, c, g)
 			if err != nil {
 				t.Fatal(err)
@@ -30,7 +30,7 @@ func TestLocksAreUndoneWhileTheReplicaRestarts(t *testing.T) {
 				t.Errorf("%d unreplicated, errors %v, %d failovers", o.trial.Unreplicated, o.trial.Errors, o.trial.FalseFailovers)
 			}
 			after := 0
-			for _, op := range o.ops.Ops {
+			for _, op := range history.WithoutRetries(o.ops.Ops) {
 				if op.Acquire.InvokedNS > o.ops.DuringEndNS && op.Acquire.Result == history.Granted {
 					after++
 				}

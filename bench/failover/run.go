@@ -28,15 +28,18 @@ import (
 // Parts returns the parts of fault experiments that run as separate processes.
 func Parts() []reexec.Part { return client.Parts() }
 
-// failuresMost is how many trials in a row may fail to run before Run gives up.
+// maxFailures is how many trials in a row may fail to run before Run gives up.
 // With several at once, it is how many rounds of them.
-const failuresMost = 3
+const maxFailures = 3
 
 // Run runs the plan's trials on servers of the provider, and saves each in the
 // folder when it ends. before is the record of an earlier, unfinished run in
 // the same folder, which Run continues; nil for none. When ctx ends, or on an
 // error, Run returns what was saved until then.
-func Run(ctx context.Context, plan Plan, provider env.Provider, folder *store.Folder[results.Failover], before *results.Failover, watch func(bench.Progress)) (record *results.Failover, err error) {
+func Run(
+	ctx context.Context, plan Plan, provider env.Provider, folder *store.Folder[results.Failover],
+	before *results.Failover, watch func(bench.Progress),
+) (record *results.Failover, err error) {
 	r := &runner{plan: plan, folder: folder, watch: watch}
 	watch(bench.Progress{Step: "starting the ledger, and looking at the servers"})
 	environment, err := r.start(ctx, provider)
@@ -45,16 +48,22 @@ func Run(ctx context.Context, plan Plan, provider env.Provider, folder *store.Fo
 	}
 	defer func() { err = errors.Join(err, r.shared.close()) }()
 	r.record = &results.Failover{
-		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment, Scenarios: []results.Scenario{},
+		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
+		Scenarios:   []results.Scenario{},
 		Interrupted: true, // until the end: a driver that is killed cannot write it
 	}
 	r.record.Plan = r.plan.record() // without the paths that were left out
 	r.record.Plan.Env = r.shared.stack.Provider
+	r.record.Coverage = map[string]map[results.FaultClass]results.Coverage{}
+	for _, path := range r.plan.Paths {
+		r.record.Coverage[path.Label()] = coverage(path)
+	}
 	if before != nil {
 		before.Plan.Seed = r.record.Plan.Seed     // it shuffles the trials that are left
 		before.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
 		if !reflect.DeepEqual(before.Plan, r.record.Plan) {
-			return before, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder", folder.Dir())
+			return before, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder",
+				folder.Dir())
 		}
 		r.record = before
 	}
@@ -67,7 +76,7 @@ func Run(ctx context.Context, plan Plan, provider env.Provider, folder *store.Fo
 		}
 	}
 	r.record.Interrupted = false
-	return r.record, r.keep()
+	return r.record, r.save()
 }
 
 // runner is one call of Run.
@@ -108,14 +117,15 @@ func (r *runner) trials(ctx context.Context) error {
 			r.record.Scenarios = append(r.record.Scenarios, c.entry())
 		}
 	}
-	if err := r.keep(); err != nil {
+	if err := r.save(); err != nil {
 		return err
 	}
 	var light, heavy, alone []task
 	for i, c := range r.cells {
+		done := r.record.Scenarios[i].Runs
 		for index := range r.plan.Trials {
 			switch {
-			case slices.ContainsFunc(r.record.Scenarios[i].Runs, func(t results.Trial) bool { return t.Index == index }):
+			case slices.ContainsFunc(done, func(t results.Trial) bool { return t.Index == index }):
 				// already done by an earlier run
 			case c.scenario.Timed:
 				alone = append(alone, task{i, index})
@@ -131,7 +141,7 @@ func (r *runner) trials(ctx context.Context) error {
 	shuffle := rand.New(rand.NewPCG(r.plan.Seed, 0))
 	run := func(tasks []task, atOnce int) {
 		shuffle.Shuffle(len(tasks), func(i, j int) { tasks[i], tasks[j] = tasks[j], tasks[i] })
-		r.abreast(ctx, tasks, atOnce)
+		r.parallel(ctx, tasks, atOnce)
 	}
 	run(light, r.plan.sideBySide())
 	run(heavy, r.plan.sideBySide())
@@ -142,11 +152,11 @@ func (r *runner) trials(ctx context.Context) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return errors.Join(r.failure, r.keep())
+	return errors.Join(r.failure, r.save())
 }
 
-// abreast runs up to n tasks at once. A heavy one counts as several.
-func (r *runner) abreast(ctx context.Context, tasks []task, n int) {
+// parallel runs up to n tasks at once. A heavy one counts as several.
+func (r *runner) parallel(ctx context.Context, tasks []task, n int) {
 	room := semaphore.NewWeighted(int64(n))
 	var running sync.WaitGroup
 	for _, k := range tasks {
@@ -169,7 +179,7 @@ func (r *runner) run(ctx context.Context, k task, alone bool) {
 		return
 	}
 	c := r.cells[k.cell]
-	o, err := c.run(ctx, r.shared, alone)
+	o, err := c.runConclusive(ctx, r.shared, alone)
 	if ctx.Err() != nil && (o == nil || err != nil) {
 		return
 	}
@@ -183,7 +193,7 @@ func (r *runner) run(ctx context.Context, k task, alone bool) {
 	defer r.mu.Unlock()
 	if err == nil {
 		r.failures = 0
-	} else if r.failures++; r.failures >= failuresMost*r.plan.sideBySide() {
+	} else if r.failures++; r.failures >= maxFailures*r.plan.sideBySide() {
 		r.stop(fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
 	}
 	if err := r.add(k, o); err != nil {
@@ -191,12 +201,14 @@ func (r *runner) run(ctx context.Context, k task, alone bool) {
 	}
 	r.done++
 	left := time.Since(r.began) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
-	r.watch(bench.Progress{Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Left: left})
+	r.watch(bench.Progress{
+		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Left: left,
+	})
 }
 
-// keepEvery is the shortest time between two writes of the record while trials
+// saveInterval is the shortest time between two writes of the record while trials
 // run, because the record grows to megabytes. Each history is written at once.
-const keepEvery = 5 * time.Second
+const saveInterval = 5 * time.Second
 
 // add adds a trial to the record. If its history cannot be written, it leaves
 // the trial out, so that it is made again when the run is continued.
@@ -215,10 +227,10 @@ func (r *runner) add(k task, o *outcome) error {
 			return err
 		}
 	}
-	if time.Since(r.saved) < keepEvery {
+	if time.Since(r.saved) < saveInterval {
 		return nil
 	}
-	return r.keep()
+	return r.save()
 }
 
 func (r *runner) stop(err error) {
@@ -246,7 +258,7 @@ func (r *runner) merge(entry *results.Scenario) error {
 		if err != nil {
 			return err
 		}
-		all = append(all, history.Timed{Header: head, Ops: ops})
+		all = append(all, history.Timed{Header: head, Ops: history.WithoutRetries(ops)})
 	}
 	if len(all) > 0 {
 		entry.Phases, entry.Timeline = history.Phases(all), history.Timeline(all)
@@ -261,7 +273,9 @@ const idleRate = 20
 func (r *runner) windows(ctx context.Context) error {
 	for _, rtt := range r.plan.ReplicaRTTs {
 		for _, rate := range []float64{idleRate, r.plan.Rate / 2, r.plan.Rate} {
-			if slices.ContainsFunc(r.record.Windows, func(w results.Window) bool { return w.RatePerS == rate && w.ReplicaRTT == int64(rtt) }) {
+			if slices.ContainsFunc(r.record.Windows, func(w results.Window) bool {
+				return w.RatePerS == rate && w.ReplicaRTT == int64(rtt)
+			}) {
 				continue // already measured by an earlier run
 			}
 			r.watch(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, replica %v away", rate, rtt)})
@@ -272,7 +286,7 @@ func (r *runner) windows(ctx context.Context) error {
 				return err
 			}
 			r.record.Windows = append(r.record.Windows, w)
-			if err := r.keep(); err != nil {
+			if err := r.save(); err != nil {
 				return err
 			}
 		}
@@ -280,8 +294,8 @@ func (r *runner) windows(ctx context.Context) error {
 	return nil
 }
 
-// keep writes the current record.
-func (r *runner) keep() error {
+// save writes the current record.
+func (r *runner) save() error {
 	r.saved = time.Now()
 	r.record.EndedAt = r.saved.UTC()
 	analysis.SummarizeFailover(r.record)
@@ -298,5 +312,5 @@ func (r *runner) interrupted(err error) (*results.Failover, error) {
 			err = errors.Join(err, r.merge(entry))
 		}
 	}
-	return r.record, errors.Join(err, r.keep())
+	return r.record, errors.Join(err, r.save())
 }

@@ -1,26 +1,23 @@
-// Package failover makes faults that lose locks, on real servers, and counts
-// what follows for each path. To read it, begin with
+// Package failover injects faults into real lock services, and counts the anomalies
+// of each path.
 //
-//   - scenario.go: what a scenario is. catalogue.go has all scenarios, step by
-//     step.
-//   - trial.go: how a trial runs one scenario for one path, on fresh servers.
-//     Two clients ask for the same orders. The second asks while the first still
-//     holds the lock, so it finds out if the lock was lost.
-//   - tally.go: what a trial counts, from the clients' history, the ledger, and
-//     the locks that are left in the lock service; and when it is void.
-//   - run.go: how the trials of a plan are run and saved. Timed trials run alone,
-//     the others side by side.
+// A Scenario is a list of steps (catalogue*.go, steps*.go). A trial runs one
+// scenario for one path on fresh servers (trial.go), and Run runs and saves the
+// trials of a Plan. A trial has four parts that do not import each other:
 //
-// Trials differ most in their lock service: see the interface service.
+//   - traffic makes two clients compete for the same orders;
+//   - fault kills, pauses and disconnects servers;
+//   - topology observes the lock service;
+//   - check computes the result from the history and the ledger.
 package failover
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -31,6 +28,10 @@ type Scenario struct {
 	Name    string
 	Variant string // "" if there is only one
 	Summary string // one line that says what is done
+	Class   results.FaultClass
+	// Core scenarios decide a path's verdict for their class. The others are milder
+	// variants, or measure something other than safety.
+	Core bool
 	// For has the lock services that the scenario is made for; nil in it stands
 	// for paths without a lock. Without a list it is the replicated Redis.
 	For   []*lock.Service
@@ -48,32 +49,6 @@ type Scenario struct {
 	After []step
 }
 
-// step is a step of a trial. If it returns a voidError, the trial is void: it
-// shows nothing.
-type step func(ctx context.Context, t *trial) error
-
-// inOrder makes one step of several.
-func inOrder(steps ...step) step {
-	return func(ctx context.Context, t *trial) error {
-		for _, do := range steps {
-			if err := do(ctx, t); err != nil {
-				return err
-			}
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-		}
-		return nil
-	}
-}
-
-// voidError says why a trial shows nothing.
-type voidError struct{ reason string }
-
-func (e *voidError) Error() string { return e.reason }
-
-func void(format string, args ...any) error { return &voidError{fmt.Sprintf(format, args...)} }
-
 // Needs is what a scenario's trials need.
 type Needs struct {
 	Replicas int
@@ -81,13 +56,15 @@ type Needs struct {
 	// MinReplicas makes every Redis refuse writes unless it has heard from a
 	// replica within a second.
 	MinReplicas bool
-	// Apart gives each client its own links to the servers.
-	Apart bool
+	// ClientProxies gives each client its own proxies to the lock servers.
+	ClientProxies bool
+	// LedgerProxy puts a proxy between the first client and the ledger.
+	LedgerProxy bool
 	// NoLoad means that only the scenario's steps ask for locks.
 	NoLoad bool
-	// Stays makes the first client stay with the original primary, without
+	// Pinned makes the first client stay with the original primary, without
 	// asking Sentinels.
-	Stays bool
+	Pinned bool
 	// FailoverTimeout is Sentinel's failover-timeout; 0 for the default.
 	FailoverTimeout time.Duration
 	// DownAfter is the lowest down-after at which the scenario works; 0 for
@@ -129,6 +106,11 @@ func (s Scenario) applies(p workloads.Path) bool {
 // For returns the scenarios that are made for any of the paths.
 func For(paths []workloads.Path) []Scenario { return chosen(Catalogue(), paths) }
 
+// Core returns the core scenarios that are made for any of the paths.
+func Core(paths []workloads.Path) []Scenario {
+	return slices.DeleteFunc(For(paths), func(s Scenario) bool { return !s.Core })
+}
+
 func chosen(scenarios []Scenario, paths []workloads.Path) (some []Scenario) {
 	for _, s := range scenarios {
 		if slices.ContainsFunc(paths, s.applies) {
@@ -160,7 +142,8 @@ func FindFor(name string, paths []workloads.Path) ([]Scenario, error) {
 			fit = append(fit, p.Name)
 		}
 	}
-	return nil, fmt.Errorf("scenario %s is made for %s, and none of these is among the paths", strings.TrimSpace(name), strings.Join(fit, ", "))
+	return nil, fmt.Errorf("scenario %s is made for %s, and none of these is among the paths",
+		strings.TrimSpace(name), strings.Join(fit, ", "))
 }
 
 // Find returns the scenario called name:variant, or all variants if only the
@@ -185,7 +168,8 @@ func Find(name string) ([]Scenario, error) {
 	case len(found) > 0:
 		return found, nil
 	case len(variants) > 0:
-		return nil, fmt.Errorf("scenario %s has no variant %q: its variants are %s", base, variant, strings.Join(variants, ", "))
+		return nil, fmt.Errorf("scenario %s has no variant %q: its variants are %s",
+			base, variant, strings.Join(variants, ", "))
 	}
 	return nil, fmt.Errorf("unknown scenario %q: the scenarios are %s", name, strings.Join(names, ", "))
 }

@@ -11,7 +11,7 @@ import (
 
 // What becomes of a holder that stood still beyond its lock's TTL, while
 // another did its job: with tokens each of its steps is refused; without, each late write is a second charge, and counted as one.
-func TestLateStepsAreRefusedByTokenOrChargeTwice(t *testing.T) {
+func TestPausedHolder_LateSteps(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	const read, write = "paused-holder:before-read", "paused-holder:between-read-and-write"

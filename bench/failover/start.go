@@ -59,7 +59,9 @@ func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*sh
 	}
 	for _, service := range everyService {
 		only := r.plan
-		only.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool { return p.Service() != service })
+		only.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool {
+			return p.Service() != service
+		})
 		if len(only.Paths) == 0 {
 			continue
 		}

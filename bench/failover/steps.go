@@ -2,128 +2,219 @@ package failover
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"lockcost/bench/failover/check"
+	"lockcost/bench/failover/poll"
+	"lockcost/bench/failover/topology"
 	"lockcost/env"
 )
 
-// The names of nodes.
-const (
-	primaryNode = "primary"
-	replicaOne  = "replica-1"
-	replicaTwo  = "replica-2"
-)
+// step is a step of a scenario. This file has those that work with any topology.
+// Steps named require… check a precondition, and return an inconclusiveError if it
+// does not hold.
+type step func(ctx context.Context, t *trial) error
 
-// nodes names some of a trial's servers or clients.
-type nodes func(t *trial) []string
-
-func named(names ...string) nodes { return func(*trial) []string { return names } }
-
-var (
-	primary       = named(primaryNode) // at the start
-	firstReplica  = named(replicaOne)
-	secondReplica = named(replicaTwo)
-	sentinels     = named(env.Sentinels)
-	peers         = named(env.Peers)
-	firstClient   = named(env.Clients[0])
-	secondClient  = named(env.Clients[1])
-
-	replicas  nodes = (*trial).replicas
-	members   nodes = (*trial).members
-	majority  nodes = (*trial).majority
-	lockNodes nodes = (*trial).lockNodes
-)
-
-func leader(t *trial) []string { return []string{t.service.(*ensemble).leader} }
-
-// each does something to all these nodes at once.
-func each(nodes []string, do func(node string) error) error {
-	var g errgroup.Group
-	for _, node := range nodes {
-		g.Go(func() error { return do(node) })
-	}
-	return g.Wait()
-}
-
-func kill(which nodes) step {
-	return func(_ context.Context, t *trial) error {
-		if t.faultNS != noFault {
-			t.crashNS = t.now()
-		}
-		return each(which(t), t.stack.Faults.Kill)
-	}
-}
-
-// restart starts killed servers again, all at once.
-func restart(which nodes) step {
+// inOrder makes one step of several.
+func inOrder(steps ...step) step {
 	return func(ctx context.Context, t *trial) error {
-		return each(which(t), func(node string) error {
-			_, err := t.stack.Faults.Restart(ctx, node)
-			return err
-		})
-	}
-}
-
-// pause stops servers until resume.
-func pause(which nodes) step {
-	return func(_ context.Context, t *trial) error {
-		t.paused = which(t)
-		return each(t.paused, t.stack.Faults.Pause)
-	}
-}
-
-func resume(_ context.Context, t *trial) error {
-	return each(t.paused, t.stack.Faults.Resume)
-}
-
-// link sets the state of the links from some nodes to others.
-func link(state env.WayState, from, to nodes) step {
-	return func(ctx context.Context, t *trial) error {
-		for _, f := range from(t) {
-			for _, node := range to(t) {
-				if err := t.stack.Network.Set(ctx, env.Way{From: f, To: node}, state); err != nil {
-					return err
-				}
+		for _, do := range steps {
+			err := do(ctx, t)
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if err != nil {
+				return err
 			}
 		}
 		return nil
 	}
 }
 
-// mend makes all links work again.
-func mend(ctx context.Context, t *trial) error { return t.stack.Network.Mend(ctx) }
+// inconclusiveError says why a trial shows nothing.
+type inconclusiveError struct{ reason string }
 
-func wait(d time.Duration) step {
-	return func(ctx context.Context, t *trial) error { return t.sleep(ctx, d) }
+func (e *inconclusiveError) Error() string { return e.reason }
+
+func inconclusive(format string, args ...any) error {
+	return &inconclusiveError{fmt.Sprintf(format, args...)}
 }
 
-// effectEnds records that the fault has no effect any more.
-func effectEnds(_ context.Context, t *trial) error {
-	t.duringEnd = t.now()
+// nodes selects some of a trial's servers or clients.
+type nodes func(t *trial) []string
+
+func named(names ...string) nodes { return func(*trial) []string { return names } }
+
+const (
+	replicaOne = "replica-1"
+	replicaTwo = "replica-2"
+)
+
+var (
+	primary       = named(topology.Primary) // at the start
+	firstReplica  = named(replicaOne)
+	secondReplica = named(replicaTwo)
+	sentinels     = named(env.Sentinels)
+	peers         = named(env.Peers)
+	firstClient   = named(env.Clients[0])
+	secondClient  = named(env.Clients[1])
+)
+
+func leader(t *trial) []string   { return []string{t.topology.Leader()} }
+func replicas(t *trial) []string { return t.servers.Replicas() }
+func members(t *trial) []string  { return t.servers.Of(t.cell.path.Service()) }
+func majority(t *trial) []string { return members(t)[:len(members(t))/2+1] }
+
+// lockNodes selects the servers that give the path its locks and its tokens.
+func lockNodes(t *trial) (names []string) {
+	for _, s := range t.cell.path.Services() {
+		names = append(names, t.servers.Of(s)...)
+	}
+	return names
+}
+
+func kill(which nodes) step {
+	return func(_ context.Context, t *trial) error {
+		if t.evidence.FaultNS != check.NoFault {
+			t.evidence.CrashNS = t.clock.Now()
+		}
+		return t.faults.Kill(which(t)...)
+	}
+}
+
+func terminate(which nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Terminate(which(t)...) }
+}
+
+func restart(which nodes) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.Restart(ctx, which(t)...) }
+}
+
+func pause(which nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Pause(which(t)...) }
+}
+
+var (
+	blackHole = env.WayState{HoldRequests: true, HoldReplies: true}
+	reset     = env.WayState{Cut: true}
+)
+
+func network(state env.WayState, from, to nodes) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.SetNetwork(ctx, state, from(t), to(t)) }
+}
+
+func heal(ctx context.Context, t *trial) error { return t.faults.Heal(ctx) }
+
+func wait(d time.Duration) step {
+	return func(ctx context.Context, _ *trial) error { return poll.Sleep(ctx, d) }
+}
+
+// requireProxies checks that replication does not bypass its proxies.
+func requireProxies(ctx context.Context, t *trial) (err error) {
+	if t.stack.Network != nil {
+		err = t.stack.Network.Check(ctx)
+	} else if t.cell.rtt > 0 {
+		err = t.stack.Distance.Check(ctx)
+	}
+	if err != nil {
+		return inconclusive("%v", err)
+	}
 	return nil
 }
 
-// askedAgain lets the load go on until the second client has asked for every
-// order that was locked at the fault.
-func askedAgain(ctx context.Context, t *trial) error {
-	return t.sleep(ctx, max(t.hold-t.since(t.faultNS), 300*time.Millisecond))
-}
+const falseFailover = "a failover began that the scenario did not cause"
 
-// healthy checks that all servers are up and agree. If they do not, the trial
-// still counts, and has the reason.
-func healthy(ctx context.Context, t *trial) error {
-	return t.endsWell(t.service.healthy(ctx, rejoinMost))
-}
-
-// agreed is like healthy, but checks only that all Sentinels name the same
-// primary.
-func agreed(ctx context.Context, t *trial) error { return t.endsWell(t.sentinelsAgree(ctx)) }
-
-func (t *trial) endsWell(err error) error {
+// requireNoFailover checks that the servers have not failed over by themselves, as
+// they do on an overloaded machine.
+func requireNoFailover(ctx context.Context, t *trial) error {
+	n, err := t.topology.Failovers(ctx)
 	if err != nil {
-		t.reason("not healthy afterwards: " + err.Error())
+		return inconclusive("not every server was healthy: %v", err)
+	}
+	t.evidence.Noted.FalseFailovers = n
+	if n > 0 {
+		return inconclusive(falseFailover)
+	}
+	return nil
+}
+
+func beginFault(_ context.Context, t *trial) error {
+	t.evidence.FaultNS = t.clock.Now()
+	return nil
+}
+
+func noteWritable(_ context.Context, t *trial) error {
+	t.evidence.FirstWriteNS = t.clock.Now()
+	return nil
+}
+
+func noteRecovered(_ context.Context, t *trial) error {
+	t.evidence.RecoveredNS = t.clock.Now()
+	return nil
+}
+
+// noteLost records which held locks the servers lack once they accept writes
+// again, unless all locks from before the fault have been released by then.
+func noteLost(ctx context.Context, t *trial) error {
+	if t.evidence.FirstWriteNS == 0 || t.clock.Since(t.evidence.FaultNS) > t.cell.load.Hold {
+		return nil
+	}
+	return noteLostBefore(ctx, t, t.evidence.FirstWriteNS)
+}
+
+// noteLostNow includes the locks that were granted since the first write.
+func noteLostNow(ctx context.Context, t *trial) error { return noteLostBefore(ctx, t, t.clock.Now()) }
+
+func noteLostBefore(ctx context.Context, t *trial, ns int64) error {
+	held := t.traffic.Held(ns)
+	locks, err := t.topology.Locks(ctx)
+	if err != nil {
+		return err
+	}
+	stillHeld := t.traffic.Held(ns) // a lock that was released meanwhile is not lost
+	if t.evidence.Lost == nil {
+		t.evidence.Lost = map[int64]int64{}
+	}
+	for _, order := range locks.Missing(held) {
+		if slices.Contains(stillHeld, order) {
+			t.evidence.Lost[order] = ns
+		}
+	}
+	t.evidence.Fact("held_at_promotion", int64(len(held)))
+	return nil
+}
+
+// awaitSecondRequests waits until every order that was locked at the fault has been
+// requested again.
+func awaitSecondRequests(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.FaultNS), 300*time.Millisecond))
+}
+
+// awaitReleases waits until every lock that is held now has been released.
+func awaitReleases(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, t.cell.load.Hold+200*time.Millisecond)
+}
+
+// awaitGrant lets the load run until the outage has ended, so that its length is
+// known. If it does not end, the result says so.
+func awaitGrant(ctx context.Context, t *trial) error {
+	_ = poll.Until(ctx, topology.SettleTimeout, func() error {
+		if !t.traffic.GrantedSince(t.evidence.FirstWriteNS) {
+			return errors.New("no grant")
+		}
+		return nil
+	})
+	return nil
+}
+
+// awaitHealthy waits until all servers are up and agree. If they do not, the trial
+// still counts.
+func awaitHealthy(ctx context.Context, t *trial) error {
+	if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
+		t.evidence.Notef("not healthy afterwards: %v", err)
 	}
 	return nil
 }

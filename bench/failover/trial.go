@@ -4,296 +4,269 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-	"golang.org/x/sync/errgroup"
-
+	"lockcost/bench/failover/check"
 	"lockcost/bench/failover/client"
+	"lockcost/bench/failover/fault"
 	"lockcost/bench/failover/history"
-	"lockcost/bench/load"
+	"lockcost/bench/failover/topology"
+	"lockcost/bench/failover/traffic"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/workloads"
+	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 )
 
-// Bounds of a trial.
 const (
-	patience     = 5 * time.Second  // for servers to become healthy
-	longestTrial = 45 * time.Second // from the start of the load
-	noFault      = -1
+	// retryLimit is how long unpaid orders are retried at the end of a trial.
+	retryLimit = 2 * time.Second
+	// maxRepeats is how often an inconclusive trial is repeated.
+	maxRepeats = 2
+	// minWarmup is how long the load runs before the fault, however short the hold.
+	minWarmup = time.Second
 )
 
-// trial is one run of a cell, on its own servers. Only the clients and the load
-// run at the same time as its steps.
+// trial is one run of a cell, on its own servers. It connects the parts that the
+// steps of a scenario use.
 type trial struct {
-	*cell
-	shared   *shared
-	alone    bool // no other trial runs at the same time
-	settings workloads.Settings
+	cell   *cell
+	alone  bool   // no other trial runs at the same time
+	prefix string // of all keys
+	clock  history.Clock
+	stack  *env.Stack
 
-	stack    *env.Stack
-	begun    time.Time
-	first    int64 // its first order; no other trial uses its orders
-	orders   int64 // how many orders it has
-	clients  [2]*client.Client
-	service  service  // nil until the servers are ready
-	watch    *watcher // listens to the Sentinels of a replicated Redis
-	admins   map[string]*redis.Client
-	recorder history.Recorder
-	result   results.Trial
-
-	primary string   // address of the current primary of a replicated Redis, as far as the trial knows
-	paused  []string // nodes that are stopped
-	// The holder of scenarios without load is a process of its own or the first
-	// client, which then has jobs. locked has the orders whose locks it got.
-	holder *client.Holder
-	jobs   []*client.Job
-	locked []int64
-
-	// Times are nanoseconds since the trial began; 0 for what did not happen.
-	faultNS    int64 // noFault until then
-	crashNS    int64 // when servers were last killed, at the fault or later
-	promotedNS int64 // from when on grants of a promoted replica count
-	loadNS     int64 // when the load began
-	endNS      int64 // when clients stopped asking
-	markNS     int64 // when the marker was written
-	awayNS     int64 // the majority was away from awayNS to backNS
-	backNS     int64
-	duringEnd  int64 // when the fault's effect ended, if the scenario says so
-	firstWrite int64 // when servers first accepted a write after the fault
-
-	gone      map[int64]int64 // when each lock was lost, by order
-	knowsLost bool            // whether the trial has looked for locks that are lost at the fault
+	servers  *topology.Servers
+	topology topology.Topology
+	faults   *fault.Injector
+	traffic  *traffic.Traffic
+	takeover *traffic.Takeover // nil under load
+	evidence *check.Evidence
 }
 
-// now is the time since the trial began, in nanoseconds.
-func (t *trial) now() int64 { return int64(time.Since(t.begun)) }
+// outcome is the result of a trial.
+type outcome struct {
+	trial results.Trial
+	ops   history.Timed
+}
 
-// since returns how long ago a moment of the trial was.
-func (t *trial) since(ns int64) time.Duration { return time.Duration(t.now() - ns) }
-
-// fact records a number that only this scenario has.
-func (t *trial) fact(name string, value int64) { t.result.Facts[name] = value }
-
-func (t *trial) moment(m results.Moment, ns int64) { t.result.Times[m] = ns }
-
-// reason records what the servers said. Several reasons are joined.
-func (t *trial) reason(text string) {
-	if t.result.Reason != "" {
-		text = t.result.Reason + "; " + text
+// runConclusive repeats an inconclusive trial, which a busy machine or a split vote
+// of the Sentinels can cause. It never discards an attempt that charged twice.
+func (c *cell) runConclusive(ctx context.Context, g *shared, alone bool) (*outcome, error) {
+	var reasons []string
+	for {
+		o, err := c.run(ctx, g, alone)
+		if err != nil {
+			return o, err
+		}
+		o.trial.Repeated = reasons
+		if o.trial.Void == "" || o.trial.Events[results.DoubleCharge] > 0 || len(reasons) == maxRepeats {
+			return o, nil
+		}
+		reasons = append(reasons, o.trial.Void)
 	}
-	t.result.Reason = text
 }
 
-// run runs the cell once. An error makes the trial void. The outcome then has
-// what was seen until the error, or is nil if the servers did not start.
-func (c *cell) run(ctx context.Context, g *shared, alone bool) (outcome *outcome, err error) {
+// run runs the cell once. After an error the outcome has what was observed until
+// then, or is nil if the trial did not begin.
+func (c *cell) run(ctx context.Context, g *shared, alone bool) (_ *outcome, err error) {
 	t := &trial{
-		cell: c, shared: g, alone: alone, settings: c.settings(), admins: map[string]*redis.Client{},
-		faultNS: noFault, gone: map[int64]int64{},
-		result: results.Trial{
-			Events: map[results.Event]int64{}, Errors: map[string]int64{},
-			Times: map[results.Moment]int64{}, Facts: map[string]int64{},
-		},
+		cell: c, alone: alone, evidence: check.NewEvidence(c.setup()),
+		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":",
 	}
-	t.settings.Prefix = "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":"
-	t.settings.Tables = tablesPrefix
-	t.settings.Workers = Connections(t.rate)
 	defer func() { err = errors.Join(err, t.close()) }()
-	if err := t.open(ctx); err != nil {
+	if err := t.startServers(ctx, g.provider); err != nil {
 		return nil, err
 	}
+	if err := t.connectClients(ctx, g); err != nil {
+		return nil, err
+	}
+	e := t.evidence
 	err = t.play(ctx)
-	for _, c := range t.clients {
-		err = errors.Join(err, c.Err())
+	if err == nil {
+		t.findOrphans(ctx)
+		err = t.retryUnpaid(ctx, g.tables)
 	}
-	if voided, ok := errors.AsType[*voidError](err); ok {
-		t.result.Void, err = voided.reason, nil
+	if _, ok := errors.AsType[*inconclusiveError](err); ok && ctx.Err() == nil {
+		e.Noted.Void = err.Error()
+		err = nil
 	}
-	outcome, failed := t.tally(ctx) // also after an error, to keep what the trial saw
-	return outcome, errors.Join(err, failed)
+	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, g.tables))
+	header := history.Header{
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Noted.StartedAt,
+		FaultNS: e.FaultNS, DuringEndNS: check.Recovered(e), EndNS: e.EndNS, TTLNS: int64(c.ttl()),
+	}
+	return &outcome{trial: check.Trial(e), ops: history.Timed{Header: header, Ops: e.Ops}}, err
 }
 
-// open starts the servers and connects the clients.
-func (t *trial) open(ctx context.Context) (err error) {
-	spec := t.spec()
+func (t *trial) startServers(ctx context.Context, provider env.Provider) (err error) {
+	c := t.cell
+	spec := c.spec()
 	if t.alone {
 		spec.Pin = placement.Current().Pin()
 	}
-	if t.stack, err = t.shared.provider.Start(ctx, spec); err != nil {
+	if t.stack, err = provider.Start(ctx, spec); err != nil {
 		return err
 	}
-	t.begun = time.Now()
-	t.result.StartedAt = t.begun.UTC()
-	t.orders = int64(t.rate/2*longestTrial.Seconds()) + 2
-	if t.scenario.Needs.NoLoad {
-		t.orders = holderOrders
-	}
-	if t.first, err = t.shared.seed(ctx, t.orders); err != nil {
-		return err
-	}
-	if t.service, err = t.begin(ctx); err != nil {
-		return err
-	}
-	for i := range t.clients {
-		if t.clients[i], err = client.Open(ctx, t.path, t.stackOf(i), t.terms(i)); err != nil {
+	t.clock.Start = time.Now()
+	t.evidence.Noted.StartedAt = t.clock.Start.UTC()
+	t.servers = topology.NewServers(t.stack)
+	t.faults = fault.New(t.stack)
+	if c.rtt > 0 {
+		if err := t.stack.Distance.Set(ctx, c.rtt, 0, 0); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// terms say how one of the two clients asks for locks.
-func (t *trial) terms(i int) client.Terms {
-	return client.Terms{
-		Name: env.Clients[i], Settings: t.settings, Promised: t.promised(), Timeout: t.acquireTimeout(), Begun: t.begun,
-	}
-}
-
-// stackOf returns the servers at the addresses that a client uses.
-func (t *trial) stackOf(i int) *env.Stack {
-	own := *t.stack
-	own.Ledger = t.shared.stack.Ledger
-	if t.scenario.Needs.Apart {
-		own.Redis = t.stack.Network.Redis(env.Clients[i])
-		own.Independents = t.linked(i, workloads.Independents)
-		own.Services = maps.Clone(own.Services)
-		for _, s := range workloads.Services() {
-			at := own.Services[s.Name]
-			at.Addrs = t.linked(i, s)
-			own.Services[s.Name] = at
+	if bytes := c.scenario.Needs.Dataset; bytes > 0 {
+		if err := fault.Fill(ctx, t.servers.Redis(topology.Primary), bytes); err != nil {
+			return err
 		}
 	}
-	if i == 0 && t.scenario.Needs.Stays {
-		own.Redis.Sentinels, own.Redis.MasterName = nil, ""
+	t.topology, err = topology.Open(ctx, t.servers, topology.Config{
+		Path: c.path, Prefix: t.prefix, TTL: c.ttl(), Clock: t.clock, MinReplicas: c.scenario.Needs.MinReplicas,
+	})
+	return err
+}
+
+func (t *trial) connectClients(ctx context.Context, g *shared) (err error) {
+	c := t.cell
+	config := traffic.Config{
+		Path: c.path, Orders: c.orders(),
+		Terms: client.Terms{
+			Settings: c.settings(), Promised: c.promised(), Timeout: c.acquireTimeout(), Clock: t.clock,
+		},
+	}
+	config.Terms.Settings.Prefix = t.prefix
+	if config.FirstOrder, err = g.seed(ctx, config.Orders); err != nil {
+		return err
+	}
+	for i, name := range env.Clients {
+		config.Stacks[i] = t.stackOf(name)
+		config.Stacks[i].Ledger = g.stack.Ledger
+	}
+	first := config.Stacks[0]
+	if c.scenario.Needs.Pinned {
+		first.Redis.Sentinels, first.Redis.MasterName = nil, ""
+	}
+	if c.scenario.Needs.LedgerProxy {
+		if first.Ledger, err = t.faults.ProxyLedger(ctx, first.Ledger); err != nil {
+			return err
+		}
+	}
+	t.traffic, err = traffic.Open(ctx, config)
+	return err
+}
+
+// stackOf returns a copy of the stack with the addresses that a client dials.
+func (t *trial) stackOf(client string) *env.Stack {
+	own := *t.stack
+	if !t.cell.scenario.Needs.ClientProxies || own.Network == nil {
+		return &own
+	}
+	proxies := func(s *lock.Service) (addrs []string) {
+		for _, node := range t.servers.Of(s) {
+			addrs = append(addrs, own.Network.Address(client, node))
+		}
+		return addrs
+	}
+	own.Redis = own.Network.Redis(client)
+	own.Independents = proxies(workloads.Independents)
+	own.Services = maps.Clone(own.Services)
+	for _, s := range workloads.Services() {
+		access := own.Services[s.Name]
+		access.Addrs = proxies(s)
+		own.Services[s.Name] = access
 	}
 	return &own
 }
 
-// linked returns the addresses of a lock service behind the client's own links.
-func (t *trial) linked(i int, s *lock.Service) (addrs []string) {
-	for _, node := range t.nodesOf(s) {
-		addrs = append(addrs, t.stack.Network.Address(env.Clients[i], node))
-	}
-	return addrs
-}
-
-// play runs the scenario's steps under load.
+// play runs the scenario's steps, and returns when all traffic has ended.
 func (t *trial) play(ctx context.Context) error {
-	if t.scenario.Needs.NoLoad {
-		err := t.steps(ctx)
-		t.endNS = t.now()
-		if err == nil {
-			err = t.service.undisturbed(ctx)
-		}
+	s := t.cell.scenario
+	begin := []step{requireProxies, requireNoFailover, beginFault}
+	steps := inOrder(slices.Concat(s.Before, begin, s.Fault, s.After)...)
+	if s.Needs.NoLoad {
+		ctx, cancel := context.WithCancel(ctx)
+		defer t.traffic.Wait()
+		defer cancel() // after a failed step, jobs may be blocked for good
+		err := inOrder(steps, awaitJobs, requireNoFailover)(ctx, t)
+		t.evidence.EndNS = t.clock.Now()
 		return err
 	}
-	lctx, stop := context.WithCancel(ctx)
-	defer stop()
-	var recording *load.Recording
-	var loading errgroup.Group
-	loading.Go(func() (err error) {
-		recording, err = load.Run(lctx, t.load(), t.job)
-		return err
-	})
-	err := t.sleep(ctx, t.hold+100*time.Millisecond) // until the number of held locks no longer grows
-	if err == nil {
-		err = t.steps(ctx)
-	}
-	t.endNS = t.now()
-	stop()
-	failed := loading.Wait()
-	if recording != nil {
-		t.result.Expired = recording.Expired
-		t.loadNS = int64(recording.Began.Sub(t.begun))
-	}
+	stop := t.traffic.StartLoad(ctx, t.cell.load, t.alone)
+	warmup := max(minWarmup, t.cell.load.Hold+100*time.Millisecond) // until the number of held locks is steady
+	err := inOrder(wait(warmup), steps)(ctx, t)
+	t.evidence.EndNS = t.clock.Now()
+	expired, loadErr := stop()
+	t.evidence.Noted.Expired = expired
 	switch {
 	case err != nil:
 		return err
-	case failed == nil && !recording.Interrupted:
-		return void("the load had ended, after %v, before the trial did", t.load().Duration)
+	case errors.Is(loadErr, traffic.ErrExhausted):
+		return inconclusive("%v", loadErr)
 	}
-	return failed
+	return loadErr
 }
 
-func (t *trial) steps(ctx context.Context) error {
-	if err := inOrder(slices.Concat(t.scenario.Before, []step{undisturbed})...)(ctx, t); err != nil {
+// findOrphans records the locks that are left after every holder has tried to
+// release its own.
+func (t *trial) findOrphans(ctx context.Context) {
+	locks, err := t.topology.Locks(ctx)
+	switch {
+	case !t.evidence.Locks, errors.Is(err, topology.ErrNoPrimary):
+	case err != nil:
+		t.evidence.Notef("orphaned locks were not counted: %v", err)
+	default:
+		t.evidence.Orphans = map[int64]int64{}
+		for order, ttl := range locks {
+			t.evidence.Orphans[order] = t.clock.Now() + int64(ttl)
+		}
+	}
+}
+
+// retryUnpaid tests liveness: see results.Liveness.
+func (t *trial) retryUnpaid(ctx context.Context, tables *ledger.Tables) error {
+	e := t.evidence
+	if err := t.collect(ctx, tables); err != nil {
 		return err
 	}
-	t.faultNS = t.now()
-	return inOrder(slices.Concat(t.scenario.Fault, t.scenario.After)...)(ctx, t)
+	if err := t.traffic.Retry(ctx, check.Unpaid(e.Ops, e.Charges), retryLimit); err != nil {
+		return err
+	}
+	e.RetryLimit = retryLimit
+	e.Blocker = t.topology.Blocker(ctx)
+	return nil
 }
 
-// undisturbed checks that nothing has failed before the fault, and that
-// replication goes through its links.
-func undisturbed(ctx context.Context, t *trial) error {
-	var err error
-	if t.stack.Network != nil {
-		err = t.stack.Network.Check(ctx)
-	} else if t.rtt > 0 {
-		err = t.stack.Distance.Check(ctx)
-	}
-	if err != nil {
-		return void("%v", err)
-	}
-	return t.service.undisturbed(ctx)
+// collect updates the evidence from the clients, the servers and the ledger.
+func (t *trial) collect(ctx context.Context, tables *ledger.Tables) (err error) {
+	e := t.evidence
+	e.Ops = t.traffic.History()
+	e.Milestones = t.topology.Milestones(e.OnsetNS())
+	first, n := t.traffic.Orders()
+	e.Charges, err = tables.Charges(ctx, first, n)
+	return err
 }
 
-// sleep waits for d, or until ctx ends.
-func (t *trial) sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
+// close stops everything that the trial started.
+func (t *trial) close() (err error) {
+	if t.stack == nil {
 		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
-}
-
-// until calls ask every 10 ms until it succeeds. When the time is over, it
-// returns the last error.
-func (t *trial) until(ctx context.Context, within time.Duration, ask func() error) error {
-	for over := time.Now().Add(within); ; {
-		err := ask()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(over) {
-			return fmt.Errorf("after %v: %w", within, err)
-		}
-		if err := t.sleep(ctx, 10*time.Millisecond); err != nil {
-			return err
-		}
+	if t.takeover != nil && t.takeover.Process != nil {
+		t.takeover.Process.Close()
 	}
-}
-
-// close ends everything that the trial started.
-func (t *trial) close() error {
-	var errs []error
-	if t.holder != nil {
-		t.holder.Close()
+	if t.topology != nil {
+		t.topology.Close()
 	}
-	if t.service != nil {
-		t.service.close()
+	if t.traffic != nil {
+		err = t.traffic.Close()
 	}
-	for _, c := range t.clients {
-		if c != nil {
-			errs = append(errs, c.Close())
-		}
-	}
-	for _, c := range t.admins {
-		_ = c.Close()
-	}
-	if t.stack != nil {
-		errs = append(errs, t.stack.Close())
-	}
-	return errors.Join(errs...)
+	t.servers.Close()
+	return errors.Join(err, t.faults.Close(), t.stack.Close())
 }

@@ -18,6 +18,7 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/failover/client"
 	"lockcost/bench/failover/history"
+	"lockcost/bench/failover/topology"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process"
@@ -86,9 +87,9 @@ func (w wanted) cell(t *testing.T) *cell {
 	p := planOf(t, nil)
 	p.DownAfter = []time.Duration{time.Second}
 	// Servers that share a machine with other tests are slow to fail over.
-	p.Hold = p.DownAfter[0] + 2*failoverMargin
-	c := p.cell(found[0], find(t, w.path), p.DownAfter[0], 0)
-	c.rate = min(c.rate, max(untimedRate, c.scenario.Needs.Rate))
+	hold := p.DownAfter[0] + 2*failoverMargin
+	c := p.cell(found[0], find(t, w.path), variation{downAfter: p.DownAfter[0], hold: hold})
+	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
 	return c
 }
 
@@ -125,7 +126,7 @@ func sharedOf(t *testing.T, p process.Provider) *shared {
 	return g
 }
 
-func TestWaitGrantsNothingUntilAReplicaIsBack(t *testing.T) {
+func TestCrash_WaitNeedsReplica(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	w := wanted{"crash-unreplicated", "setnx-wait"}
@@ -141,20 +142,21 @@ func TestWaitGrantsNothingUntilAReplicaIsBack(t *testing.T) {
 	}
 }
 
-func TestNobodyIsPromotedWhereNobodyIsLeft(t *testing.T) {
+func TestCrash_NoCandidate(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	for w, o := range try(t, wanted{"no-candidate:replicas-down", "setnx"}, wanted{"no-candidate:priority-0", "setnx"}) {
-		if !strings.Contains(o.trial.Reason, noGoodReplica) {
+		if !strings.Contains(o.trial.Reason, "-failover-abort-no-good-slave") {
 			t.Errorf("%s: the reason is %q, without Sentinel's own", w.scenario, o.trial.Reason)
 		}
+		blockedBy(results.BlockedByNoPrimary)(t, o)
 		if _, ok := o.trial.Times[results.Announced]; ok {
 			t.Errorf("%s: somebody was promoted", w.scenario)
 		}
 	}
 }
 
-func TestReplicaLossStopsWritesWhereReplicasAreRequired(t *testing.T) {
+func TestReplicaLoss_MinReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	guarded, plain := wanted{"replica-loss:stopped+min-replicas", "setnx"}, wanted{"replica-loss:stopped", "setnx"}
@@ -173,7 +175,7 @@ func TestReplicaLossStopsWritesWhereReplicasAreRequired(t *testing.T) {
 }
 
 // A trial's times must stand in the order in which things happen.
-func TestStepsOfAFailoverComeInOrder(t *testing.T) {
+func TestCrash_MilestoneOrder(t *testing.T) {
 	envtest.Long(t)
 	w := wanted{steadyName, "setnx"}
 	o := try(t, w)[w]
@@ -199,7 +201,7 @@ func TestStepsOfAFailoverComeInOrder(t *testing.T) {
 	}
 }
 
-func TestAPlanThatCannotRunEndsSoon(t *testing.T) {
+func TestRun_ProviderFails(t *testing.T) {
 	folder, err := store.Failovers.Create(t.TempDir() + "/run")
 	if err != nil {
 		t.Fatal(err)
@@ -230,8 +232,8 @@ func victim(dir string) {
 	}
 	stack, err := process.Provider{Dir: dir}.Start(ctx, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
 	fail(err)
-	fail(stack.Network.Set(ctx, env.Way{From: replicaOne, To: primaryNode}, blackHole))
-	fail(stack.Faults.Pause(primaryNode))
+	fail(stack.Network.Set(ctx, env.Way{From: replicaOne, To: topology.Primary}, blackHole))
+	fail(stack.Faults.Pause(topology.Primary))
 	path, err := workloads.Find("null")
 	fail(err)
 	holder, err := client.StartHolder(ctx, path, stack, client.Terms{})
@@ -244,7 +246,7 @@ func victim(dir string) {
 	select {}
 }
 
-func TestAKilledDriverLeavesNothingStopped(t *testing.T) {
+func TestTrial_DriverKilled(t *testing.T) {
 	processtest.Start(t, env.Spec{}) // says so where servers are missing
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), victimIn+"="+t.TempDir())
@@ -266,5 +268,24 @@ func TestAKilledDriverLeavesNothingStopped(t *testing.T) {
 	}
 	for _, pid := range pids {
 		envtest.Eventually(t, "what the driver started ends", func() error { return envtest.Gone(pid) })
+	}
+}
+
+func TestCrash_ShortHold(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	long := wanted{steadyName, "idempotent"}.cell(t)
+	long.plan.Rate = 100
+	c := long.plan.cell(long.scenario, long.path, variation{downAfter: long.downAfter, hold: 5 * time.Millisecond})
+	o, err := tryCell(t, c, sharedFor(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.expect(t, events{results.DoubleCharge: none})
+	if outage := time.Duration(o.trial.Times[results.WithoutGrant]); outage < c.downAfter/2 || o.trial.StillWithoutGrant {
+		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.StillWithoutGrant)
+	}
+	if limit := int64(c.load.Rate / 2 * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {
+		t.Errorf("%d locks held at the crash, want at most %d", o.trial.HeldAtFault, limit)
 	}
 }

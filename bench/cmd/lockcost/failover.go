@@ -43,10 +43,10 @@ Each path gets the scenarios of its own lock service: by default the replicated
 Redis.
 
 ` + scenariosHelp(),
-		Example: `  # every scenario for the four paths, ten trials each: some 26 minutes
+		Example: `  # every scenario for the four paths, ten trials each: about 35 minutes
   lockcost failover
 
-  # a quick look: under four minutes
+  # a quick look: under five minutes
   lockcost failover --quick
 
   # one scenario, or one of its variants
@@ -56,7 +56,10 @@ Redis.
   lockcost failover --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s
 
   # every path, each with the faults of its own lock service
-  lockcost failover --paths all --quick
+  lockcost failover --paths all --scenario core --untimed --quick
+
+  # one crash at your own numbers: 200 orders per second, locks held for 50 ms
+  lockcost failover --scenario crash-steady --rate 400 --hold 50ms
 
   # who is told, and when, that a lock is lost
   lockcost failover --scenario holder-cut-off \
@@ -74,9 +77,13 @@ Redis.
 
 // scenariosHelp lists the scenarios and their variants.
 func scenariosHelp() string {
-	text := "Scenarios, variants as name:variant:\n"
+	text := "Scenarios, variants as name:variant (* core):\n"
 	for _, s := range failover.Catalogue() {
-		text += fmt.Sprintf("  %-37s %s%s\n", s.Label(), s.Summary, servicesHelp(s))
+		label := s.Label()
+		if s.Core {
+			label += " *"
+		}
+		text += fmt.Sprintf("  %-37s %s%s\n", label, s.Summary, servicesHelp(s))
 	}
 	return strings.TrimRight(text, "\n")
 }
@@ -99,15 +106,17 @@ func servicesHelp(s failover.Scenario) string {
 func (f *failoverFlags) flags(c *cobra.Command) {
 	p, set := &f.plan, c.Flags()
 	set.SortFlags = false
-	set.StringVar(&f.scenarios, "scenario", "all", "scenarios to run (all: those of the paths' lock services)")
+	set.StringVar(&f.scenarios, "scenario", "all", "scenarios to run; all; or core: those that decide the safety matrix")
 	set.StringVar(&f.paths, "paths", "setnx,setnx-wait,fencing,idempotent", "paths to try, with options as in lockcost run; or all: every path that the servers can run")
 	set.IntVar(&p.Trials, "trials", p.Trials, "trials of each scenario and path")
 	set.BoolVar(&p.Quick, "quick", false, fmt.Sprintf("%d trial of each, unless --trials says more", quickTrials))
-	set.Float64Var(&p.Rate, "rate", p.Rate, "locks per second, in scenarios that are timed; some 30 in the others")
+	set.Float64Var(&p.Rate, "rate", p.Rate, "acquisitions per second, two for each order; about 30 in untimed scenarios")
 	set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond}, "`times` after which Sentinel takes a silent server for down (down-after-milliseconds); crash-steady runs at each, the others at the first")
 	set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0}, "round `trips` to add between primary and replica; crash-steady and the replication window are measured at each")
-	set.DurationVar(&p.Hold, "hold", p.Hold, "how long the first client holds each lock, unless the scenario says (0: down-after and 2s)")
-	set.DurationVar(&p.TTL, "ttl", p.TTL, "of the locks, unless the scenario lets them expire")
+	set.DurationSliceVar(&p.Holds, "hold", p.Holds,
+		"lock hold `times`; crash-steady runs with each, other scenarios never with less than 0 gives (0: down-after + 2.1s)")
+	set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate: faster, but without latencies")
+	set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, unless the scenario lets them expire")
 	set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "time after which an attempt to get a lock is given up")
 	set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "of WAIT; whole milliseconds, at least 1ms (a lone WAITAOF gets at least 2s)")
 	set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "Sentinels of each trial")
@@ -157,7 +166,7 @@ func (f *failoverFlags) checkUse(c *cobra.Command) error {
 		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "a path that waits for replicas"},
 		{"rate", timed || p.Windows || p.Rate < 30, "scenarios that are timed"},
 		{"side-by-side", !onlyTimed, "scenarios that are not timed"},
-		{"hold", p.Holds(), "scenarios whose locks are held for no time of their own"},
+		{"hold", p.UsesHold(), "scenarios whose locks are held for no time of their own"},
 		{"ttl", p.Lasts(), "scenarios whose locks do not run out"},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
@@ -183,11 +192,14 @@ func (f *failoverFlags) checkNames() (err error) {
 		}
 		named[path.Label()] = true
 	}
-	p.Scenarios = failover.For(p.Paths)
-	if f.scenarios == "all" {
+	switch f.scenarios {
+	case "all":
+		p.Scenarios = failover.For(p.Paths)
+		return nil
+	case "core":
+		p.Scenarios = failover.Core(p.Paths)
 		return nil
 	}
-	p.Scenarios = nil
 	for name := range strings.SplitSeq(f.scenarios, ",") {
 		found, err := failover.FindFor(name, p.Paths)
 		if err != nil {

@@ -51,6 +51,7 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 			t.Error(err)
 			continue
 		}
+		ops = history.WithoutRetries(ops)
 		granted := int64(0)
 		for _, op := range ops {
 			if op.Acquire.Result == history.Granted {

@@ -23,7 +23,7 @@ type Terms struct {
 	Settings workloads.Settings // of its path; the locks have its TTL
 	Promised time.Duration      // see history.Op.TTLNS
 	Timeout  time.Duration      // of an acquisition
-	Begun    time.Time          // when the trial began: times count from here
+	Clock    history.Clock
 }
 
 // Client has its own connections and identity. Many goroutines may use it.
@@ -31,8 +31,9 @@ type Client struct {
 	Terms
 	*workloads.Session
 
-	mu   sync.Mutex
-	held map[int64]int64 // when each lock was granted, by order, until its release begins
+	mu     sync.Mutex
+	held   map[int64]int64 // when each lock was granted, by order, until its release begins
+	latest int64           // when the latest granted lock was requested
 }
 
 // Open connects a client to the servers.
@@ -57,21 +58,18 @@ func (c *Client) Held(before int64) (orders []int64) {
 	return orders
 }
 
-func (c *Client) now() int64 { return int64(time.Since(c.Begun)) }
+// GrantedSince reports whether a lock that was requested after a time was granted.
+func (c *Client) GrantedSince(ns int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.latest > ns
+}
 
-// Do asks for an order's lock. If it is granted, the client reads the order,
-// calls hold, charges the order if it was unpaid, and releases the lock.
+func (c *Client) now() int64 { return c.Clock.Now() }
+
+// Do requests an order's lock and runs the job: see Job.Run.
 func (c *Client) Do(ctx context.Context, order int64, hold func()) history.Op {
-	j := c.Take(ctx, order)
-	if !j.Granted() {
-		return j.Op
-	}
-	if j.Read() {
-		hold()
-		j.Charge()
-	}
-	j.Release(ctx)
-	return j.Op
+	return c.Take(ctx, order).Run(ctx, hold)
 }
 
 // Take asks for an order's lock.
@@ -94,6 +92,7 @@ func (c *Client) Take(ctx context.Context, order int64) *Job {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.held[order] = j.Op.Acquire.ReturnedNS
+	c.latest = max(c.latest, asked)
 	return j
 }
 

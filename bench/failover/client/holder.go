@@ -29,7 +29,8 @@ type Point string
 
 const (
 	BeforeRead  Point = "before-read"
-	BeforeWrite Point = "between-read-and-write"
+	BeforeWrite Point = "between-read-and-write" // and before the last check of the lease
+	AfterCheck  Point = "after-lease-check"      // and before the write
 	AfterWrite  Point = "after-write"
 )
 
@@ -136,7 +137,13 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 			}
 		}
 		Each(jobs, func(j *Job) {
-			if begin.Until != BeforeRead && j.Read() && begin.Until == AfterWrite {
+			if begin.Until == BeforeRead || !j.Read() {
+				return
+			}
+			switch begin.Until {
+			case AfterCheck:
+				j.checkLeaseOnce()
+			case AfterWrite:
 				j.Charge()
 			}
 		})

@@ -53,6 +53,7 @@ func (j *Job) step(do func() (result string, err error)) *history.Step {
 	step := &history.Step{InvokedNS: j.client.now()}
 	if j.lost() {
 		step.ReturnedNS, step.Result = step.InvokedNS, history.Lost
+		step.Skipped = true
 		return step
 	}
 	result, err := do()
@@ -67,6 +68,28 @@ func (j *Job) step(do func() (result string, err error)) *history.Step {
 		step.Result = ledger.Kind(err)
 	}
 	return step
+}
+
+// Run reads the order, calls hold, charges the order if it was unpaid, and
+// releases the lock. It does nothing if the lock was not granted.
+func (j *Job) Run(ctx context.Context, hold func()) history.Op {
+	if !j.Granted() {
+		return j.Op
+	}
+	if j.Read() {
+		hold()
+		j.Charge()
+	}
+	j.Release(ctx)
+	return j.Op
+}
+
+// checkLeaseOnce checks the lease now and never again, like an application that
+// tests its lock and then writes.
+func (j *Job) checkLeaseOnce() {
+	if !j.lost() {
+		j.held = context.WithoutCancel(j.held)
+	}
 }
 
 // Read reads the order, and tells whether the job can go on.

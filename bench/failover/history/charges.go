@@ -33,3 +33,17 @@ func DoubleCharges(charges map[int64]int64) int64 {
 	}
 	return double
 }
+
+// DuplicateCalls counts the orders for which more than one holder began to
+// charge: it had read that the order was unpaid, and had passed its last check of
+// the lease. A real job calls the payment provider at that point, and no guard in
+// the ledger can undo the call.
+func DuplicateCalls(ops []Op) int64 {
+	calls := make(map[int64]int64)
+	for i := range ops {
+		if charge := ops[i].Charge; charge != nil && !charge.Skipped {
+			calls[ops[i].Order]++
+		}
+	}
+	return DoubleCharges(calls)
+}

@@ -75,3 +75,20 @@ func (o *Op) atWorkUntil() int64 {
 	}
 	return last
 }
+
+// HeldAt counts the locks that were granted by a time and whose release had not
+// begun.
+func HeldAt(ops []Op, ns int64) (n int64) {
+	for i := range ops {
+		o := &ops[i]
+		if o.granted() && o.Acquire.ReturnedNS <= ns && (o.Release == nil || o.Release.InvokedNS > ns) {
+			n++
+		}
+	}
+	return n
+}
+
+// WithoutRetries returns the operations of the scenario itself: see Op.Retry.
+func WithoutRetries(ops []Op) []Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(o Op) bool { return o.Retry })
+}

@@ -27,6 +27,9 @@ type Op struct {
 	// before its release; 0 if not. After that, it takes no further step of the
 	// job.
 	NoticedNS int64 `json:"noticed_ns,omitempty"`
+	// Retry marks an attempt after the end of the scenario, which tests whether an
+	// unpaid order can still be paid.
+	Retry bool `json:"retry,omitempty"`
 
 	// The steps after a grant; nil if the operation did not get that far.
 	Read    *Step `json:"read,omitempty"`    // Unpaid, Paid, Stale, Lost, or an error's kind
@@ -39,6 +42,9 @@ type Step struct {
 	InvokedNS  int64  `json:"invoked_ns"`
 	ReturnedNS int64  `json:"returned_ns"`
 	Result     string `json:"result"`
+	// Skipped means that the holder did not begin the step, because it knew that
+	// its lock was lost.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
 // Results of steps. Any other result is the kind of an error.

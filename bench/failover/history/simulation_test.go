@@ -83,7 +83,7 @@ func simulate(random *rand.Rand, forgetsAt int64) []Op {
 func (w *world) call(invoked int64, do func() string, done func(s Step)) {
 	w.at(invoked+w.delay(), func() {
 		result := do()
-		done(Step{invoked, w.now + w.delay(), result})
+		done(Step{InvokedNS: invoked, ReturnedNS: w.now + w.delay(), Result: result})
 	})
 }
 

@@ -1,4 +1,4 @@
-package failover
+package topology
 
 import (
 	"context"
@@ -53,7 +53,7 @@ func watch(ctx context.Context, r env.Redis, now func() int64) (*watcher, error)
 		c := redis.NewSentinelClient(r.SentinelOptions(addr))
 		s := c.PSubscribe(ctx, "*")
 		open = append(open, c, s)
-		if _, err := s.ReceiveTimeout(ctx, patience); err != nil {
+		if _, err := s.ReceiveTimeout(ctx, SettleTimeout); err != nil {
 			w.close()
 			return nil, fmt.Errorf("listening to the Sentinel on %s: %w", addr, err)
 		}
@@ -85,12 +85,12 @@ func (w *watcher) find(after int64, match func(event) bool) (event, bool) {
 	return w.events[i], true
 }
 
-// count counts the events with this name before a time.
-func (w *watcher) count(name string, before int64) (n int64) {
+// count counts the events with this name.
+func (w *watcher) count(name string) (n int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, e := range w.events {
-		if e.name == name && e.at < before {
+		if e.name == name {
 			n++
 		}
 	}

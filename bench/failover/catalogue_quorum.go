@@ -1,0 +1,127 @@
+package failover
+
+import (
+	"time"
+
+	"lockcost/results"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Acquisitions per second in timed trials of other services than the replicated
+// Redis. They are low because all servers and their disks share a machine with
+// the driver. Independent servers are asked all at once, and the slowest counts.
+// A JVM is slow just after its start.
+const (
+	leaderRate = 100
+	nodeRate   = 200
+)
+
+// leaderLosses are the scenarios in which the leader of an ensemble is lost.
+// etcd's followers wait one to two seconds before they hold an election.
+func leaderLosses() []Scenario {
+	return []Scenario{
+		{
+			Name: "leader-killed", Timed: true, Class: results.ClassCrash, Core: true,
+			Summary: "the leader is killed under load, and nothing else is done",
+			For:     ensembles,
+			Needs:   Needs{Hold: 3500 * time.Millisecond, Rate: leaderRate},
+			Fault:   []step{kill(leader)},
+			After:   []step{awaitElection, awaitService},
+		},
+		{
+			Name: "leader-stopped", Class: results.ClassPlannedFailover, Core: true,
+			Summary: "the leader is shut down with SIGTERM under load, as in a rolling restart",
+			For:     ensembles,
+			Needs:   Needs{Hold: 3500 * time.Millisecond},
+			Fault:   []step{terminate(leader)},
+			After:   []step{awaitElection, awaitService},
+		},
+		{
+			Name: "leader-paused", Timed: true, Class: results.ClassPartition, Core: true,
+			Summary: "the leader is paused under load until another is elected (ZooKeeper: tickTime 500 ms)",
+			For:     ensembles,
+			Needs:   Needs{Hold: 6 * time.Second, Rate: leaderRate, Impatient: true},
+			Fault:   []step{pause(leader)},
+			After:   []step{awaitElection, awaitService, rejoin(heal), wait(300 * time.Millisecond)},
+		},
+	}
+}
+
+// nodeLosses are the scenarios that lose one of five independent Redis servers,
+// or the only server of another lock service.
+func nodeLosses() []Scenario {
+	redlock := []*lock.Service{workloads.Independents}
+	return []Scenario{
+		{
+			Name: "server-restarted", Class: results.ClassRestart, Core: true,
+			Summary: "the only server is killed, and started again at once",
+			For:     singleServers,
+			Needs:   Needs{Hold: 4 * time.Second},
+			Fault:   []step{kill(members), restart(members)},
+			After:   []step{awaitService, awaitHealthy},
+		},
+		{
+			Name: "node-killed", Timed: true, Class: results.ClassCrash, Core: true,
+			Summary: "one of the servers is killed under load, and nothing else is done",
+			For:     redlock,
+			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate},
+			Fault:   []step{kill(lostNode)},
+			After:   []step{awaitService},
+		},
+		{
+			Name: "node-paused", Timed: true, Class: results.ClassPartition, Core: true,
+			Summary: "one of the servers is stopped under load, and goes on a while later",
+			For:     redlock,
+			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
+			Fault:   []step{pause(lostNode)},
+			After:   []step{wait(3 * time.Second), heal, noteRecovered, wait(time.Second), awaitHealthy},
+		},
+		{
+			Name: "node-empty", Class: results.ClassRestart, Core: true,
+			Summary: "the first client reaches only three of five nodes, and one of them restarts empty",
+			For:     redlock,
+			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
+			// The connections are reset. A black hole would delay every attempt
+			// until its timeout.
+			Before: []step{network(reset, firstClient, farNodes), awaitReleases, requireBareMajority},
+			Fault:  []step{kill(lostNode), restart(lostNode), requireEmptyNode},
+			After:  []step{awaitService, awaitHealthy},
+		},
+	}
+}
+
+// quorumLossHold is how long locks are held while a majority is away. It outlasts
+// the majority's return, which takes some seconds if two JVMs start on a busy
+// machine.
+const quorumLossHold = 12 * time.Second
+
+// majorityLosses are the scenarios in which the servers lose their majority.
+func majorityLosses() []Scenario {
+	return []Scenario{
+		{
+			Name: "no-majority", Class: results.ClassDoubleCrash, Core: true,
+			Summary: "a majority of the servers is killed, and restarted a while later; Redis comes back empty",
+			For:     majorities,
+			Needs:   Needs{Hold: quorumLossHold},
+			Fault:   []step{kill(majority)},
+			After:   []step{runWithoutQuorum, rejoin(restart(majority)), noteRecovered, awaitService},
+		},
+		{
+			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
+			Summary: "all members run, but the links between them are black-holed for a while",
+			For:     breakable(func(s *lock.Service) bool { return s.PeerLink }),
+			Needs:   Needs{Hold: quorumLossHold, Network: true},
+			Fault:   []step{network(blackHole, peers, members)},
+			After:   []step{runWithoutQuorum, rejoin(heal), noteRecovered, awaitService},
+		},
+		{
+			Name: "ensemble-restarted", Class: results.ClassRestart, Core: true,
+			Summary: "all members are killed, and restarted at once from their disks",
+			For:     ensembles,
+			Needs:   Needs{Hold: quorumLossHold},
+			Fault:   []step{kill(members)},
+			After:   []step{rejoin(restart(members)), awaitService},
+		},
+	}
+}

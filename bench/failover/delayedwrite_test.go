@@ -1,0 +1,57 @@
+package failover
+
+import (
+	"testing"
+
+	"lockcost/env/envtest"
+	"lockcost/env/process"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// No lease can stop a write that is already in flight, and every guard can.
+func TestDelayedWrite_EveryPath(t *testing.T) {
+	envtest.Long(t)
+	var all []wanted
+	for _, label := range []string{
+		"watchdog:notify=yes", "idempotent:key=charge", "fencing:token=ledger", "fencing:token=etcd",
+		"etcd:guard=token", "zookeeper:guard=token",
+	} {
+		all = append(all, wanted{"delayed-write", label})
+	}
+	for _, path := range workloads.All() {
+		if !path.Synced() { // the installed Redis may lack WAITAOF
+			all = append(all, wanted{"delayed-write", path.Name})
+		}
+	}
+	for _, service := range workloads.Services() {
+		needServer(t, service.Path)
+	}
+	for w, o := range try(t, all...) {
+		t.Run(w.path, func(t *testing.T) {
+			o.expect(t, events{
+				results.DoubleCharge:  !find(t, w.path).Guarded(),
+				results.DuplicateCall: w.path != "row-lock", // its lock lasts as long as the connection
+				results.LostCharge:    none,
+			})
+		})
+	}
+}
+
+func TestDelayedWrite_WaitAOF(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for _, v := range processtest.Versions() {
+		if v == processtest.Installed {
+			continue
+		}
+		g := sharedOf(t, process.Provider{RedisServer: v.Program(t)})
+		o, err := tryCell(t, wanted{"delayed-write", "waitaof"}.cell(t), g)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.expect(t, lateCharge)
+		return // one version is enough
+	}
+}

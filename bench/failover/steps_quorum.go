@@ -1,0 +1,85 @@
+package failover
+
+import (
+	"context"
+	"time"
+
+	"lockcost/bench/failover/poll"
+	"lockcost/bench/failover/topology"
+	"lockcost/results"
+)
+
+var (
+	lostNode = named("independent-3")
+	farNodes = named("independent-4", "independent-5") // the first client cannot reach them in node-empty
+)
+
+// requireBareMajority checks that the first client holds locks, and that none is on
+// a Redlock node that it cannot reach.
+func requireBareMajority(ctx context.Context, t *trial) error {
+	held := t.traffic.Clients[0].Held(t.clock.Now())
+	if len(held) == 0 {
+		return inconclusive("the first client holds no lock")
+	}
+	for _, node := range farNodes(t) {
+		locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+		if err != nil {
+			return err
+		}
+		if n := len(held) - len(locks.Missing(held)); n > 0 {
+			return inconclusive("%d locks of the first client are on %s, which it cannot reach", n, node)
+		}
+	}
+	return nil
+}
+
+// requireEmptyNode checks that the restarted Redlock node has lost its locks. It may
+// have some again: a client writes to every node before it learns that it is refused.
+func requireEmptyNode(ctx context.Context, t *trial) error {
+	node := lostNode(t)[0]
+	locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+	if err != nil {
+		return err
+	}
+	held := t.traffic.Held(t.evidence.FaultNS)
+	if kept := len(held) - len(locks.Missing(held)); 2*kept > len(held) {
+		return inconclusive("%s came back with %d of %d locks", node, kept, len(held))
+	}
+	return nil
+}
+
+// awaitService follows the moment at which the servers accept writes again.
+var awaitService = inOrder(noteWritable, noteLost, awaitGrant, awaitSecondRequests)
+
+// awaitElection waits until another member of an ensemble leads.
+func awaitElection(ctx context.Context, t *trial) error {
+	if err := t.topology.(*topology.Ensemble).AwaitElection(ctx); err != nil {
+		return inconclusive("%v", err)
+	}
+	return nil
+}
+
+// rejoin gets servers back with restore, and records how long it takes until all
+// are healthy.
+func rejoin(restore step) step {
+	return func(ctx context.Context, t *trial) error {
+		start := t.clock.Now()
+		if err := restore(ctx, t); err != nil {
+			return err
+		}
+		if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
+			return inconclusive("the servers did not come back: %v", err)
+		}
+		t.evidence.Time(results.Rejoined, t.clock.Since(start))
+		return nil
+	}
+}
+
+// runWithoutQuorum lasts until the first acquisitions have timed out, and their
+// clients have given up undoing them.
+func runWithoutQuorum(ctx context.Context, t *trial) error {
+	t.evidence.QuorumLostNS = t.clock.Now()
+	err := poll.Sleep(ctx, 3*time.Second)
+	t.evidence.QuorumBackNS = t.clock.Now()
+	return err
+}

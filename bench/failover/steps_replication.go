@@ -1,0 +1,162 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	"lockcost/bench/failover/poll"
+	"lockcost/bench/failover/topology"
+	"lockcost/results"
+)
+
+// replicationLag is how long replication is stalled before the primary is killed.
+const replicationLag = 400 * time.Millisecond
+
+// stallReplication black-holes the replication to some replicas. It checks that
+// locks are granted meanwhile, and that these replicas lack them.
+func stallReplication(which nodes) step {
+	return func(ctx context.Context, t *trial) error {
+		if err := inOrder(network(blackHole, which, primary), writeMarker)(ctx, t); err != nil {
+			return err
+		}
+		start := t.clock.Now()
+		if err := poll.Sleep(ctx, replicationLag); err != nil {
+			return err
+		}
+		mayRefuse := t.cell.path.Replicated() && len(which(t)) == len(replicas(t))
+		if !mayRefuse && !t.traffic.GrantedSince(start) {
+			return inconclusive("no lock was granted while replication was stalled")
+		}
+		return requireMarker(which, false)(ctx, t)
+	}
+}
+
+const markerKey = "marker"
+
+// writeMarker writes a key to the primary. Replication keeps its order, so a
+// replica without the marker has no later lock either.
+func writeMarker(ctx context.Context, t *trial) error {
+	if err := t.servers.Redis(topology.Primary).Set(ctx, t.prefix+markerKey, 1, 0).Err(); err != nil {
+		return fmt.Errorf("writing a marker to the primary: %w", err)
+	}
+	return nil
+}
+
+// requireMarker checks that all the nodes have the marker, or that none has.
+func requireMarker(which nodes, want bool) step {
+	return func(ctx context.Context, t *trial) error {
+		for _, node := range which(t) {
+			switch n, err := t.servers.Redis(node).Exists(ctx, t.prefix+markerKey).Result(); {
+			case err != nil:
+				return fmt.Errorf("reading the marker on %s: %w", node, err)
+			case want && n == 0:
+				return inconclusive("%s lacks a write, although its replication should work", node)
+			case !want && n > 0:
+				return inconclusive("%s received a write while its replication was black-holed", node)
+			}
+		}
+		return nil
+	}
+}
+
+// requireUnacknowledged waits until some clients are blocked in WAIT. It then checks
+// that the replica receives writes, and that the primary does not know it.
+func requireUnacknowledged(ctx context.Context, t *trial) error {
+	if err := inOrder(writeMarker, wait(t.cell.plan.WaitTimeout*6/10))(ctx, t); err != nil {
+		return err
+	}
+	conn := t.servers.Redis(topology.Primary).Conn()
+	defer conn.Close()
+	if err := conn.Set(ctx, t.prefix+markerKey, 2, 0).Err(); err != nil {
+		return err
+	}
+	switch n, err := conn.Wait(ctx, 1, 5*time.Millisecond).Result(); {
+	case err != nil:
+		return err
+	case n > 0:
+		return inconclusive("%d replicas acknowledged a write although their acknowledgements were held back", n)
+	}
+	return requireMarker(firstReplica, true)(ctx, t)
+}
+
+// restoreOldPrimary restarts the old primary and waits until Sentinel has made it a
+// replica, if the path gets no lock without one.
+func restoreOldPrimary(ctx context.Context, t *trial) error {
+	if !t.cell.path.Replicated() {
+		return nil
+	}
+	t.evidence.Noted.Intervened = true
+	start := t.clock.Now()
+	if err := t.faults.Restart(ctx, topology.Primary); err != nil {
+		return err
+	}
+	if err := sentinel(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
+		return inconclusive("the old primary did not become a replica: %v", err)
+	}
+	t.evidence.Fact("old_primary_is_replica_ns", t.clock.Now()-start)
+	return inOrder(awaitGrant, wait(500*time.Millisecond))(ctx, t)
+}
+
+// restoreReplica restarts a node as a replica of the new primary.
+func restoreReplica(node string) step {
+	return func(ctx context.Context, t *trial) error {
+		t.evidence.Noted.Intervened = true
+		host, port, err := net.SplitHostPort(t.servers.Addr(t.topology.Leader()))
+		if err != nil {
+			return err
+		}
+		if err := t.faults.Restart(ctx, node); err != nil {
+			return err
+		}
+		if err := t.servers.Redis(node).ReplicaOf(ctx, host, port).Err(); err != nil {
+			return fmt.Errorf("REPLICAOF on %s: %w", node, err)
+		}
+		return nil
+	}
+}
+
+// rejoinReplica gets the only replica back with restore, and waits until it has new
+// writes and every Sentinel knows that it is up.
+func rejoinReplica(restore step) step {
+	// INFO would not do: the primary reports a silent replica as online for a minute.
+	caughtUp := inOrder(writeMarker, requireMarker(firstReplica, true))
+	return func(ctx context.Context, t *trial) error {
+		start := t.clock.Now()
+		if err := restore(ctx, t); err != nil {
+			return err
+		}
+		if err := poll.Until(ctx, topology.RecoveryTimeout, func() error { return caughtUp(ctx, t) }); err != nil {
+			return inconclusive("the replica did not come back: %v", err)
+		}
+		t.evidence.Time(results.Rejoined, t.clock.Since(start))
+		t.evidence.RecoveredNS = t.clock.Now()
+		if err := sentinel(t).AwaitReplicaField(ctx, replicaOne, "flags", "slave"); err != nil {
+			return inconclusive("%v", err)
+		}
+		return nil
+	}
+}
+
+// awaitFullSync waits until the restarted one of two replicas has copied the
+// primary, and records how long that took.
+func awaitFullSync(ctx context.Context, t *trial) error {
+	if err := sentinel(t).AwaitReplicas(ctx, 2, time.Minute); err != nil {
+		return inconclusive("the replica did not come back: %v", err)
+	}
+	t.evidence.RecoveredNS = t.clock.Now()
+	t.evidence.Time(results.Rejoined, t.clock.Since(t.evidence.FaultNS))
+	info, err := t.servers.Info(ctx, topology.Primary, "stats")
+	if err != nil {
+		return err
+	}
+	if us, err := strconv.ParseInt(info["latest_fork_usec"], 10, 64); err == nil {
+		t.evidence.Fact("fork_ns", us*1000)
+	}
+	if n, err := strconv.ParseInt(info["sync_full"], 10, 64); err == nil && n < 3 {
+		return inconclusive("the replica did not need a full sync: there were %d in all", n)
+	}
+	return poll.Sleep(ctx, time.Second)
+}

@@ -1,0 +1,145 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"lockcost/bench/failover/poll"
+	"lockcost/bench/failover/topology"
+	"lockcost/results"
+)
+
+// maxFailover is how much longer than down-after a failover may take. That is
+// enough to repeat a failed vote, except in scenarios with proxies, whose
+// failover-timeout is longer.
+const maxFailover = 2*failoverTimeout + 5*time.Second
+
+// sentinel returns the topology of a scenario that is for workloads.Redis only.
+func sentinel(t *trial) *topology.Sentinel { return t.topology.(*topology.Sentinel) }
+
+func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx) }
+
+// awaitFailover waits until a replica is promoted and clients know it, and notes
+// which locks it lacks.
+var awaitFailover = inOrder(awaitWrite(replicas), noteLost, awaitAnnouncement, awaitSecondRequests)
+
+// awaitWrite waits until one of the nodes accepts a write. If none does,
+// awaitAnnouncement says why.
+func awaitWrite(which nodes) step {
+	return func(ctx context.Context, t *trial) error {
+		interval := 10 * time.Millisecond
+		if t.alone {
+			interval = 3 * time.Millisecond
+		}
+		for t.clock.Since(t.evidence.FaultNS) < t.cell.downAfter+maxFailover {
+			if sentinel(t).Probe(ctx, which(t)) {
+				return noteWritable(ctx, t)
+			}
+			if err := poll.Sleep(ctx, interval); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// awaitAnnouncement waits until a Sentinel tells clients about a new primary.
+func awaitAnnouncement(ctx context.Context, t *trial) error {
+	onset := t.evidence.OnsetNS()
+	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(onset), topology.SettleTimeout)
+	if err := sentinel(t).AwaitSwitch(ctx, topology.Primary, onset, timeout); err != nil {
+		return inconclusive("nobody was promoted %v", err)
+	}
+	return nil
+}
+
+// awaitAgreement is awaitHealthy for scenarios that leave a server down.
+func awaitAgreement(ctx context.Context, t *trial) error {
+	if err := sentinel(t).AwaitAgreement(ctx); err != nil {
+		t.evidence.Notef("not healthy afterwards: %v", err)
+	}
+	return nil
+}
+
+// killPromoted kills the new primary too, and waits for the next one.
+func killPromoted(ctx context.Context, t *trial) error {
+	start := t.clock.Now()
+	promoted := t.topology.Leader()
+	if err := t.faults.Kill(promoted); err != nil {
+		return err
+	}
+	timeout := t.cell.downAfter + 2*t.cell.scenario.Needs.FailoverTimeout + maxFailover
+	if err := sentinel(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
+		return inconclusive("nobody was promoted %v", err)
+	}
+	t.evidence.Fact("second_failover_ns", t.clock.Now()-start)
+	return poll.Sleep(ctx, time.Second)
+}
+
+// runWithoutReplica lets the load run on a promoted node that has no replica.
+func runWithoutReplica(ctx context.Context, t *trial) error {
+	t.evidence.PromotedNS = t.clock.Now()
+	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.CrashNS), time.Second))
+}
+
+// requireUnnoticed checks that the primary was back before Sentinel missed it.
+func requireUnnoticed(_ context.Context, t *trial) error {
+	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Noticed]; ok {
+		return inconclusive("the primary was down for so long that Sentinel noticed")
+	}
+	return nil
+}
+
+// awaitDownAfter waits until Sentinel has noticed which servers are down.
+func awaitDownAfter(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, t.cell.downAfter+time.Second)
+}
+
+// noteNoPromotion records Sentinel's reason for promoting nobody.
+func noteNoPromotion(ctx context.Context, t *trial) error {
+	err := sentinel(t).AwaitSwitch(ctx, topology.Primary, t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
+	if err != nil {
+		t.evidence.Notef("nobody was promoted %v", err)
+	} else {
+		t.evidence.Notef("%s was promoted, although no replica should have been", t.topology.Leader())
+	}
+	return nil
+}
+
+// forbidPromotion gives a replica priority 0, and waits until Sentinel knows it.
+func forbidPromotion(node string) step {
+	return func(ctx context.Context, t *trial) error {
+		if err := t.servers.Redis(node).ConfigSet(ctx, "replica-priority", "0").Err(); err != nil {
+			return fmt.Errorf("replica-priority of %s: %w", node, err)
+		}
+		return sentinel(t).AwaitReplicaField(ctx, node, "slave-priority", "0")
+	}
+}
+
+// awaitDemotion waits until the old primary is a replica, which takes Sentinel some
+// 10 s. It records for how long the old primary accepted writes.
+func awaitDemotion(ctx context.Context, t *trial) error {
+	start := t.clock.Now()
+	var accepted int64
+	var last time.Duration
+	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
+		info, err := t.servers.Info(ctx, topology.Primary, "replication")
+		if err != nil || info["role"] != "master" {
+			return err // the server closes its connections when it is demoted
+		}
+		if t.servers.Redis(topology.Primary).Set(ctx, t.prefix+"old", 1, 0).Err() == nil {
+			accepted++
+			last = t.clock.Since(start)
+		}
+		return errors.New("it is still a primary")
+	})
+	t.evidence.Fact("probes_the_old_primary_accepted", accepted)
+	if err != nil {
+		t.evidence.Notef("the old primary was not demoted %v", err)
+		return nil
+	}
+	t.evidence.Time(results.OldStopped, last)
+	return poll.Sleep(ctx, 300*time.Millisecond)
+}

@@ -1,0 +1,48 @@
+package traffic
+
+import (
+	"testing"
+	"time"
+)
+
+// Every order must be asked for twice, by two clients, the second time within
+// the first's hold.
+func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
+	for _, rate := range []float64{10, 99, 100, 1000, 1001} {
+		c := Schedule{Rate: rate, Hold: 3400 * time.Millisecond, Second: 3 * time.Second}
+		type asked struct {
+			client int
+			at     time.Duration
+		}
+		first, second := map[int64]asked{}, map[int64]asked{}
+		for slot := range int64(rate * 20) {
+			a, ok := c.request(slot)
+			if !ok {
+				continue
+			}
+			where := second
+			if a.first {
+				where = first
+			}
+			if _, twice := where[a.order]; twice {
+				t.Fatalf("rate %v: order %d is asked for twice as the first, or as the second", rate, a.order)
+			}
+			where[a.order] = asked{a.client, c.start(slot)}
+		}
+		for order, s := range second {
+			f, ok := first[order]
+			if !ok {
+				t.Fatalf("rate %v: order %d has a second ask and no first", rate, order)
+			}
+			if f.client == s.client {
+				t.Errorf("rate %v: client %d asks for order %d twice", rate, f.client, order)
+			}
+			if after := s.at - f.at; after >= c.Hold || after < c.Second-time.Duration(4/rate*float64(time.Second)) {
+				t.Errorf("rate %v: the second ask comes %v after the first, which holds for %v", rate, after, c.Hold)
+			}
+		}
+		if len(second) < len(first)/2 {
+			t.Errorf("rate %v: %d orders were asked for, and %d of them twice", rate, len(first), len(second))
+		}
+	}
+}
