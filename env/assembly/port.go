@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"lockcost/env"
 )
@@ -20,11 +22,20 @@ const (
 	portTries = 100
 )
 
+// A process goes through all ports before it uses one again. Otherwise a stack
+// could take the port of another stack's killed server, whose clients and Sentinels
+// still connect to it.
+var (
+	portOrder  = sync.OnceValue(func() []int { return rand.Perm(portLast - portFirst + 1) })
+	portsDrawn atomic.Uint64
+)
+
 // FreePort returns a loopback port on which nobody listens now. It is random,
-// so that two stacks that start at the same time rarely choose the same.
+// so that two processes that start at the same time rarely choose the same.
 func FreePort() (int, error) {
+	order := portOrder()
 	for range portTries {
-		port := portFirst + rand.IntN(portLast-portFirst+1)
+		port := portFirst + order[portsDrawn.Add(1)%uint64(len(order))]
 		l, err := net.Listen("tcp4", Loopback(port))
 		if err != nil {
 			continue
