@@ -24,8 +24,11 @@ import (
 )
 
 const (
-	// retryLimit is how long unpaid orders are retried at the end of a trial.
-	retryLimit = 2 * time.Second
+	// Unpaid orders are retried for retryPeriod at the end of a trial. That is
+	// repeated up to maxRetry while some fail for no lasting reason, for example
+	// because a replica is still being reconfigured.
+	retryPeriod = 2 * time.Second
+	maxRetry    = 16 * time.Second
 	// maxRepeats is how often an inconclusive trial is repeated.
 	maxRepeats = 2
 	// minWarmup is how long the load runs before the fault, however short the hold.
@@ -235,11 +238,16 @@ func (t *trial) retryUnpaid(ctx context.Context, tables *ledger.Tables) error {
 	if err := t.collect(ctx, tables); err != nil {
 		return err
 	}
-	if err := t.traffic.Retry(ctx, check.Unpaid(e.Ops, e.Charges), retryLimit); err != nil {
-		return err
+	for e.RetryLimit < maxRetry {
+		if err := t.traffic.Retry(ctx, check.Unpaid(e.Ops, e.Charges), retryPeriod); err != nil {
+			return err
+		}
+		e.RetryLimit += retryPeriod
+		e.Blocker = t.topology.Blocker(ctx)
+		if err := t.collect(ctx, tables); err != nil || check.Liveness(e).Unpaid[results.BlockedByError] == 0 {
+			return err
+		}
 	}
-	e.RetryLimit = retryLimit
-	e.Blocker = t.topology.Blocker(ctx)
 	return nil
 }
 

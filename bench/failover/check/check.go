@@ -102,7 +102,7 @@ func Trial(e *Evidence) results.Trial {
 	if r.Events[results.DoubleCharge] == 0 { // these reasons cast doubt on a clean result only
 		r.Void = cmp.Or(r.Void, unhealthyStart(e, ops), unexposedLoss(e, ops))
 	}
-	r.Liveness = liveness(e)
+	r.Liveness = Liveness(e)
 	if e.FaultNS == NoFault || !e.Locks {
 		return r
 	}

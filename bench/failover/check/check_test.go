@@ -59,7 +59,7 @@ func TestLiveness_Blockers(t *testing.T) {
 			Acquire: history.Step{Result: acquire}, Read: &history.Step{Result: read},
 		}
 	}
-	got := liveness(&Evidence{
+	got := Liveness(&Evidence{
 		RetryLimit: 1, Blocker: results.BlockedByNoReplica, Charges: map[int64]int64{4: 1},
 		Ops: []history.Op{
 			{Order: 1, Token: 1000},

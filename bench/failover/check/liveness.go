@@ -18,8 +18,8 @@ func Unpaid(ops []history.Op, charges map[int64]int64) (orders []int64) {
 	return slices.Compact(orders)
 }
 
-// liveness attributes each unpaid order to the cause of its last failed retry.
-func liveness(e *Evidence) *results.Liveness {
+// Liveness attributes each unpaid order to the cause of its last failed retry.
+func Liveness(e *Evidence) *results.Liveness {
 	if e.RetryLimit == 0 {
 		return nil
 	}
