@@ -7,7 +7,7 @@ import (
 	"lockcost/plots/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/units"
+	"lockcost/results/text"
 )
 
 type failovers struct{ record *results.Failover }
@@ -21,7 +21,7 @@ func (f failovers) figures() []figure {
 
 // page returns a page with the text that all figures of failovers share.
 func (f failovers) page(title, method string, body chart.Body) chart.Page {
-	page := chart.Page{Title: title, Caption: []string{about(f.record.Environment, units.Count(f.record.Plan.Trials, "trial")+" each"), method}, Body: body}
+	page := chart.Page{Title: title, Caption: []string{text.FailoverHeadline(f.record), method}, Body: body}
 	if f.record.Interrupted {
 		page.Alarm = "INTERRUPTED: this run was stopped before its end"
 	}

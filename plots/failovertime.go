@@ -3,20 +3,21 @@ package plots
 import (
 	"math"
 	"slices"
+	"strings"
+	"time"
 
 	"lockcost/plots/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
-	"lockcost/results/units"
 )
 
 // times draws how long failovers take: one figure with all paths, and one with each
 // step for several values of Sentinel's down-after, if there are several.
 func (f failovers) times() (all []chart.Page) {
-	if rows := f.withoutGrants(); len(rows.Rows) > 1 {
-		all = append(all, f.page("How long nobody gets a lock after the fault",
-			"Dot: the median of the trials. Line: from the shortest to the longest.", rows))
+	if rows := f.outages(); len(rows.Rows) > 1 {
+		all = append(all, f.page("How long nobody gets a lock after one lock server is killed",
+			"Dot: the median of the trials.", rows))
 	}
 	if panel := f.steps(); len(panel.Lines) > 0 {
 		all = append(all, f.page("How long a failover takes, by Sentinel's down-after",
@@ -26,17 +27,21 @@ func (f failovers) times() (all []chart.Page) {
 	return all
 }
 
-// withoutGrants has a row for each path, with the time from the fault to the first
-// grant after it.
-func (f failovers) withoutGrants() chart.Rows {
-	rows := chart.Rows{Columns: []chart.Column{{Kind: chart.Dots, Title: "First lock granted after", Zero: "the fault"}}}
+// outages has a row for each timed crash. Scenarios in which the script restores a
+// server are left out, because their outage is as long as the script makes it.
+func (f failovers) outages() chart.Rows {
+	rows := chart.Rows{Columns: []chart.Column{{Kind: chart.Dots, Title: "Longest time without a grant"}}}
 	known := looks{}
-	for _, s := range f.eachPath(func(s results.Scenario) bool { return s.Times[results.FirstGrant].N > 0 }) {
-		cell := chart.Cell{Text: units.Duration(s.Times[results.FirstGrant].MedianNS)}
-		cell.Value, cell.Low, cell.High = rangeOf(s, results.FirstGrant)
-		options := optionsOf(results.Path{Path: s.Path, Options: s.Options})
+	for _, c := range analysis.Crashes(f.record) {
+		cell := chart.Cell{Value: float64(c.OutageNS), Text: text.Outage(c)}
+		if c.OutageOpen {
+			cell.Value = math.NaN()
+		}
+		name, options, _ := strings.Cut(c.Path, ":")
 		rows.Rows = append(rows.Rows, chart.Row{
-			Name: s.Path, Detail: text.Joined(", ", options, f.label(s)), Color: known.next(s.Path).color, Cells: []chart.Cell{cell},
+			Name: name, Color: known.next(name).color, Cells: []chart.Cell{cell},
+			Detail: text.Joined(", ", strings.ReplaceAll(options, ":", " "), text.CrashSetup(c.CrashSetup),
+				"hold "+time.Duration(c.HoldNS).String()),
 		})
 	}
 	rows.Dense = len(rows.Rows) > slideRows

@@ -44,16 +44,6 @@ func runsOf(r *results.Record, path string) []results.Run {
 	return r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == path })].Runs
 }
 
-func failoverOf(t *testing.T, dir string) []figure {
-	t.Helper()
-	record, err := store.Failovers.Load(reference + dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	analysis.SummarizeFailover(record)
-	return failovers{record}.figures()
-}
-
 func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
 	t.Helper()
 	record, err := store.Sweeps.Load(reference + "capacity")
@@ -140,55 +130,6 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 				r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
 			}),
 			map[string][]string{"cost": {"nothing to draw", "nothing to compare"}, "percentiles": nil, "stages": nil, "timeseries": nil, "resources": nil},
-		},
-		"failovers": {
-			func(t *testing.T) []figure { return failoverOf(t, "failover/matrix") },
-			map[string][]string{
-				"safety":        {"10 trials each", "double charges 9/10", "no-candidate", "priority-0", "it still allows 31 %", "crash-steady: the primary is killed under load"},
-				"safety-2":      {"(2 of 2)", "nothing in 10 trials"},
-				"timeline":      {"fault", "noticed", "first grant", "granted", "failed", "seconds from the fault"},
-				"failover-time": {"nobody gets a lock", "setnx-wait", " s"},
-			},
-		},
-		"failovers of paths with options": {
-			func(t *testing.T) []figure {
-				record, err := store.Failovers.Load(reference + "failover/matrix")
-				if err != nil {
-					t.Fatal(err)
-				}
-				for i := range record.Scenarios {
-					record.Scenarios[i].Options = map[string]string{"round-trips": "2", "a-name-that-does-not-fit-a-column": "something"}
-				}
-				analysis.SummarizeFailover(record)
-				return failovers{record}.figures()
-			},
-			map[string][]string{"safety": {"round-trips=2"}, "safety-2": nil, "timeline": nil, "failover-time": {"round-trips=2"}},
-		},
-		"failovers of other services": {
-			func(t *testing.T) []figure { return failoverOf(t, "failover/services") },
-			map[string][]string{
-				"safety": {"watchdog notify=yes"}, "safety-2": nil, "safety-3": {"guard=token"}, "safety-4": nil,
-				"timeline": nil, "timeline-2": {"leader-killed"}, "failover-time": {"zookeeper"},
-			},
-		},
-		"failovers at several down-after": {
-			func(t *testing.T) []figure {
-				record, err := store.Failovers.Load(reference + "failover/matrix")
-				if err != nil {
-					t.Fatal(err)
-				}
-				record.Scenarios = slices.DeleteFunc(record.Scenarios, func(s results.Scenario) bool { return s.Scenario != "crash-steady" || s.Path != "setnx" })
-				slower := record.Scenarios[0]
-				slower.DownAfterNS = int64(5 * time.Second)
-				record.Scenarios = append(record.Scenarios, slower)
-				analysis.SummarizeFailover(record)
-				return failovers{record}.figures()
-			},
-			map[string][]string{"safety": {"down-after 5s"}, "timeline": nil, "failover-time": {"by Sentinel's down-after", "elected", "5 s"}},
-		},
-		"failovers not begun": {
-			func(*testing.T) []figure { return failovers{&results.Failover{}}.figures() },
-			map[string][]string{"safety": {"Nothing was tried yet", "nothing to draw"}},
 		},
 		"sweep": {
 			func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/results"
 	"lockcost/results/text"
 	"lockcost/results/units"
 )
@@ -68,7 +67,8 @@ func (r *Report) adviseInDatabase() Recommendation {
 	a.Reasons = append(evidence, a.Reasons...)
 	if len(lockless) > 0 {
 		a.Reasons = append(a.Reasons, "You may not need a lock service: "+
-			text.List(lockless, "and")+" kept the ledger correct without one.")
+			text.List(lockless, "and")+" kept the ledger correct without one. "+
+			"Concurrent attempts at an order then repeat the work or wait in the database.")
 	}
 	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && len(p.Corrupted()) == 0 })
 	if len(untested) > 0 {
@@ -139,8 +139,7 @@ func (r *Report) evidence(p Path) string {
 		s += " Schema change: " + p.SchemaChange + "."
 	}
 	for _, b := range r.Blockages {
-		// Losing the primary stops every Redis path alike, so it is no price of this one.
-		if b.Cause.NeedsOperator() && b.Cause != results.BlockedByNoPrimary && slices.Contains(b.Paths, p.Path) {
+		if b.Cause.NeedsOperator() && slices.Contains(b.Paths, p.Path) {
 			s += " But " + text.BlockageCause(b) + "."
 		}
 	}

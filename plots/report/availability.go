@@ -18,7 +18,8 @@ func (r *Report) availability() []text.Section {
 			"Outage: the longest time without a grant (median). It grows with Sentinel's down-after, " +
 				"whose default is 30 s.",
 			"At risk: held at the crash, and lost if the new primary lacks them. " +
-				"Orphaned: left without a holder until the TTL. Both are means per crash.",
+				"Orphaned: left without a holder until the TTL, mostly after the order was paid. " +
+				"Both are means per crash.",
 		}
 	}
 	return append(tables, r.estimate(), text.Blockages(r.Blockages))

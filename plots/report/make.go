@@ -40,7 +40,8 @@ func Make(sources []Source, o Options) *Report {
 	}
 	r.Crashes = analysis.Crashes(failovers...)
 	r.Estimate = analysis.EstimateCrash(r.Crashes, r.RatePerS, r.HoldNS)
-	r.Blockages = analysis.Blockages(failovers...)
+	// Only the core scenarios are the same for all paths.
+	r.Blockages = slices.DeleteFunc(analysis.Blockages(failovers...), func(b analysis.Blockage) bool { return !b.Core })
 	r.Sizings = r.sizings()
 	r.Missing = r.missing()
 	r.Advice.InDatabase = r.adviseInDatabase()

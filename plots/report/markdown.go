@@ -34,6 +34,7 @@ func (r *Report) WriteText(w io.Writer) error {
 // WriteMarkdown writes the report without its details, for a pull request.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	sections := slices.Concat(r.Advice.sections(), r.matrixTables(), r.findings())
+	sections = append(sections, r.exemptionsTable())
 	sections[0].Title = r.Title
 	return render(w, text.Markdown, append(sections, text.Section{Title: "Sources", Lead: []string{r.from()}}))
 }

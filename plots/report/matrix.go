@@ -12,7 +12,8 @@ const (
 	costNote = "Costs are differences from setnx in a typical round, with 95 % confidence intervals. " +
 		"An interval that includes zero means not resolved. Compare costs only within one column of one table."
 	faultsNote = "The faults are scripted: a cell shows the worst that happened, not how often it will, " +
-		"and “none” is no proof. The ledger itself never crashed or failed over."
+		"and “none” is no proof. A partition cuts off a lock server or a holder. " +
+		"Redis has one or two replicas, depending on the scenario. The ledger itself never crashed or failed over."
 )
 
 // matrixTables returns the safety matrix with the costs beside it. There is one

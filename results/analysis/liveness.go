@@ -10,7 +10,10 @@ import (
 type Blockage struct {
 	Cause results.Blocker `json:"cause"`
 	Paths []string        `json:"paths"` // all that it happened to
-	Worst BlockedTrial    `json:"worst_trial"`
+	// Core is false if it happened to these paths only outside the core scenarios.
+	// It may then be due to a scenario's settings, such as min-replicas-to-write.
+	Core  bool         `json:"core"`
+	Worst BlockedTrial `json:"worst_trial"`
 }
 
 // BlockedTrial is a count of unpaid orders, with the conditions that it depends on.
@@ -27,16 +30,22 @@ type BlockedTrial struct {
 // Blockages returns the causes that occurred, in the order of results.Blockers.
 func Blockages(records ...*results.Failover) []Blockage {
 	var all []Blockage
+	scenarios := scenariosByKind(records)
 	for _, cause := range results.Blockers {
-		b := Blockage{Cause: cause}
-		for _, s := range scenariosByKind(records) {
-			b.add(s)
+		core, other := Blockage{Cause: cause, Core: true}, Blockage{Cause: cause}
+		for _, s := range scenarios {
+			if s.Core {
+				core.add(s)
+			}
 		}
-		if len(b.Paths) > 0 {
-			all = append(all, b)
+		for _, s := range scenarios {
+			if !slices.Contains(core.Paths, s.PathLabel()) {
+				other.add(s)
+			}
 		}
+		all = append(all, core, other)
 	}
-	return all
+	return slices.DeleteFunc(all, func(b Blockage) bool { return len(b.Paths) == 0 })
 }
 
 func (b *Blockage) add(s *results.Scenario) {

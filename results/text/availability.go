@@ -30,7 +30,7 @@ func CrashTables(crashes []analysis.Crash) []Section {
 		t := &tables[slices.Index(setups, c.CrashSetup)]
 		t.Rows = append(t.Rows, []string{
 			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
-			outage(c), MeanCount(c.Held), orphaned,
+			Outage(c), MeanCount(c.Held), orphaned,
 		})
 	}
 	return tables
@@ -48,10 +48,11 @@ func CrashSetup(s analysis.CrashSetup) string {
 	return Joined(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
 }
 
-func outage(c analysis.Crash) string {
+// Outage says how long no lock was granted.
+func Outage(c analysis.Crash) string {
 	switch {
 	case c.NeedsOperator:
-		return Bold("until an operator acts")
+		return "until an operator acts"
 	case c.OutageOpen:
 		return "over " + units.Duration(c.OutageNS)
 	}
@@ -74,6 +75,9 @@ func Blockages(all []analysis.Blockage) Section {
 		paths := List(b.Paths, "and")
 		if len(b.Paths) > maxNames {
 			paths = units.Count(len(b.Paths), "path")
+		}
+		if !b.Core {
+			paths += ", only outside the core scenarios"
 		}
 		w := b.Worst
 		conditions := w.Scenario

@@ -16,9 +16,7 @@ import (
 // WriteFailover writes the safety matrix and the effects on availability. With
 // details, it also writes each scenario. The record must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	header := Section{Lead: []string{
-		Joined(" · ", units.Count(f.Plan.Trials, "trial")+" of each scenario and path", f.Environment.Topology),
-	}}
+	header := Section{Lead: []string{FailoverHeadline(f)}}
 	if f.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
@@ -35,6 +33,24 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		sections = append(sections, scenarios(f)...)
 	}
 	return Write(w, sections)
+}
+
+// FailoverHeadline names the trials and the servers. It does not quote the record's
+// topology, because scenarios differ in their number of replicas.
+func FailoverHeadline(f *results.Failover) string {
+	var counts []string
+	for _, s := range f.Scenarios {
+		if s.Replicas > 0 {
+			counts = append(counts, fmt.Sprint(s.Replicas))
+		}
+	}
+	slices.Sort(counts)
+	replicas := ""
+	if counts != nil {
+		replicas = "replicas: " + List(slices.Compact(counts), "or")
+	}
+	return Joined(" · ", units.Count(f.Plan.Trials, "trial")+" per scenario",
+		strings.Join(results.Versions(f.Environment.Servers), ", "), replicas)
 }
 
 // duplicates sets the duplicates inside the ledger beside those outside it.
