@@ -17,7 +17,7 @@ import (
 func (f failovers) times() (all []chart.Page) {
 	if rows := f.outages(); len(rows.Rows) > 1 {
 		all = append(all, f.page("How long nobody gets a lock after one lock server is killed",
-			"Dot: the median of the trials.", rows))
+			"Dot: the median of the trials. Line: from the shortest to the longest.", rows))
 	}
 	if panel := f.steps(); len(panel.Lines) > 0 {
 		all = append(all, f.page("How long a failover takes, by Sentinel's down-after",
@@ -30,10 +30,11 @@ func (f failovers) times() (all []chart.Page) {
 // outages has a row for each timed crash. Scenarios in which the script restores a
 // server are left out, because their outage is as long as the script makes it.
 func (f failovers) outages() chart.Rows {
-	rows := chart.Rows{Columns: []chart.Column{{Kind: chart.Dots, Title: "Longest time without a grant"}}}
+	rows := chart.Rows{Dense: true, Columns: []chart.Column{{Kind: chart.Dots, Title: "Longest time without a grant"}}}
 	known := looks{}
 	for _, c := range analysis.Crashes(f.record) {
 		cell := chart.Cell{Value: float64(c.OutageNS), Text: text.Outage(c)}
+		cell.Low, cell.High = float64(c.OutageMinNS), float64(c.OutageMaxNS)
 		if c.OutageOpen {
 			cell.Value = math.NaN()
 		}
@@ -44,7 +45,6 @@ func (f failovers) outages() chart.Rows {
 				"hold "+time.Duration(c.HoldNS).String()),
 		})
 	}
-	rows.Dense = len(rows.Rows) > slideRows
 	return rows
 }
 

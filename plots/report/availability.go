@@ -17,9 +17,10 @@ func (r *Report) availability() []text.Section {
 		tables[0].Notes = []string{
 			"Outage: the longest time without a grant (median). It grows with Sentinel's down-after, " +
 				"whose default is 30 s.",
-			"At risk: held at the crash, and lost if the new primary lacks them. " +
+			"At risk: held at the crash. " +
 				"Orphaned: left without a holder until the TTL, mostly after the order was paid. " +
-				"Both are means per crash.",
+				"Lost: still held after the failover, but missing on the new primary. All are means per crash.",
+			"These trials do not hold up replication. The matrix shows what happens if it lags.",
 		}
 	}
 	return append(tables, r.estimate(), text.Blockages(r.Blockages))

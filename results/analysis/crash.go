@@ -26,13 +26,16 @@ type Crash struct {
 	HoldNS   int64   `json:"hold_ns"`
 	Trials   int     `json:"trials"`
 
-	OutageNS int64 `json:"outage_ns"` // median of the longest time without a grant
+	OutageNS    int64 `json:"outage_ns"` // median of the longest time without a grant
+	OutageMinNS int64 `json:"outage_min_ns"`
+	OutageMaxNS int64 `json:"outage_max_ns"`
 	// OutageOpen means that trials ended during the outage, so OutageNS is a lower bound.
 	OutageOpen bool `json:"outage_open"`
 	// NeedsOperator means that the open outage would not have ended by itself.
 	NeedsOperator bool     `json:"needs_operator"`
 	Held          float64  `json:"held_locks"`     // at the crash, and so at risk; mean
 	Orphaned      *float64 `json:"orphaned_locks"` // mean; nil if no trial could count them
+	Lost          *float64 `json:"lost_locks"`     // still held, but missing on the new primary; likewise
 }
 
 // Crashes returns an entry for each path, setup and load. It uses only timed
@@ -49,9 +52,14 @@ func Crashes(records ...*results.Failover) []Crash {
 		c := Crash{
 			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTT, s.DownAfterNS, s.TTLNS},
 			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS, Trials: len(trials),
-			OutageNS: outage.MedianNS, OutageOpen: outage.LowerBound,
+			OutageNS: outage.MedianNS, OutageMinNS: outage.MedianNS, OutageOpen: outage.LowerBound,
+			Orphaned: meanOf(s, results.OrphanedLock), Lost: meanOf(s, results.LostGrant),
 		}
 		for _, trial := range trials {
+			if ns, ok := trial.Times[results.WithoutGrant]; ok {
+				c.OutageMinNS = min(c.OutageMinNS, ns)
+				c.OutageMaxNS = max(c.OutageMaxNS, ns)
+			}
 			c.Held += float64(trial.HeldAtFault) / float64(len(trials))
 			for _, cause := range results.Blockers {
 				if c.OutageOpen && cause.NeedsOperator() && unpaid(trial, cause) > 0 {
@@ -59,12 +67,17 @@ func Crashes(records ...*results.Failover) []Crash {
 				}
 			}
 		}
-		if n := s.Shares[results.OrphanedLock].Of; n > 0 {
-			c.Orphaned = new(float64(s.OrphanedLocks) / float64(n))
-		}
 		all = append(all, c)
 	}
 	return all
+}
+
+// meanOf returns an event's mean count in the trials that report it, or nil if none does.
+func meanOf(s *results.Scenario, event results.Event) *float64 {
+	if n := s.Shares[event].Of; n > 0 {
+		return new(float64(*s.EventSum(event)) / float64(n))
+	}
+	return nil
 }
 
 // CrashEstimate is the effect of a crash on the baseline, scaled to another load.

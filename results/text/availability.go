@@ -20,17 +20,13 @@ func CrashTables(crashes []analysis.Crash) []Section {
 			setups = append(setups, c.CrashSetup)
 			tables = append(tables, Section{
 				Title: "One lock server killed under load (" + CrashSetup(c.CrashSetup) + ")",
-				Rows:  [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned"}},
+				Rows:  [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned", "lost"}},
 			})
-		}
-		orphaned := absent
-		if c.Orphaned != nil {
-			orphaned = MeanCount(*c.Orphaned)
 		}
 		t := &tables[slices.Index(setups, c.CrashSetup)]
 		t.Rows = append(t.Rows, []string{
 			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
-			Outage(c), MeanCount(c.Held), orphaned,
+			Outage(c), MeanCount(c.Held), optionalCount(c.Orphaned), optionalCount(c.Lost),
 		})
 	}
 	return tables
@@ -65,6 +61,13 @@ func MeanCount(n float64) string {
 		return units.Rate(math.Round(n*10) / 10)
 	}
 	return units.Rate(math.Round(n))
+}
+
+func optionalCount(n *float64) string {
+	if n == nil {
+		return absent
+	}
+	return MeanCount(*n)
 }
 
 // Blockages says why orders stayed unpaid, and what ends that.

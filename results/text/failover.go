@@ -28,7 +28,11 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	matrix := analysis.SafetyMatrix(f)
 	sections := []Section{header, CompactSafety(matrix), duplicates(matrix)}
 	sections = append(sections, CrashTables(analysis.Crashes(f))...)
-	sections = append(sections, Blockages(analysis.Blockages(f)))
+	blockages := analysis.Blockages(f)
+	if !details { // each cause once, from the core scenarios if they show it
+		blockages = slices.CompactFunc(blockages, func(a, b analysis.Blockage) bool { return a.Cause == b.Cause })
+	}
+	sections = append(sections, Blockages(blockages))
 	if details {
 		sections = append(sections, scenarios(f)...)
 	}
