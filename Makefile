@@ -4,9 +4,8 @@ BIN   := bin/lockcost
 STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
 RUN   ?= results/$(STAMP)
 
-# WAIT costs the round trip to the replica. So it is measured with a replica beside
-# the primary, and with one as far away as in production. QUICK=1 takes fewer and shorter rounds.
-RUN_FLAGS ?= --replica-rtt 0,1ms $(if $(QUICK),--runs 4 --duration 1200ms)
+# Two networks: loopback, and replica and ledger both 1 ms away. QUICK=1 takes fewer and shorter rounds.
+RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms)
 
 # Fault experiments: every scenario, and then how long failovers take and what
 # crashes lose at several distances. QUICK=1 leaves the second out.
@@ -22,12 +21,12 @@ SHELL := /bin/bash
 
 help:
 	@echo "make plots    install what is missing, measure the four paths, draw the figures"
-	@echo "              (QUICK=1: in about a minute; RUN_FLAGS='--rate 2000': flags of lockcost run)"
+	@echo "              (2.5 minutes; QUICK=1: 45 s; RUN_FLAGS='--rate 2000': flags of lockcost run)"
 	@echo "make paths    the same for every path there is, at a rate that ZooKeeper keeps too (some ten minutes)"
 	@echo "make failover make the failovers that lose locks, count what each path lets through, draw it"
 	@echo "              (some 45 minutes; QUICK=1: five)"
 	@echo "make capacity find the highest rate at which the four paths keep an SLO, and what WAIT costs at the"
-	@echo "              distances that replicas have (under 20 minutes; QUICK=1: two)"
+	@echo "              distances that replicas have (about 15 minutes; QUICK=1: three)"
 	@echo "make claims   put to the test what people say about these locks (some nine minutes)"
 	@echo "make report   one page for the review, of DIRS='results/a results/b' (default: all that are there, the newest first)"
 	@echo "make test     install what is missing, run the tests against real servers (under eight minutes)"
@@ -52,7 +51,7 @@ plots: four-deps build
 
 # Three JVMs and three members of etcd share one CPU with all other servers, and
 # sync each of their writes. At a higher rate we would measure the CPU's limit.
-PATH_FLAGS ?= --rate 200 --duration 4s $(if $(QUICK),--runs 2)
+PATH_FLAGS ?= --rate 200 $(if $(QUICK),--rounds 2)
 
 paths: deps build
 	$(BIN) run --out $(RUN) --paths all $(PATH_FLAGS) || [ $$? -eq 3 ]
@@ -69,8 +68,8 @@ endif
 	@echo "Figures: plots/$(notdir $(RUN))*; the experiments: $(RUN)*"
 
 # What is varied is measured at a rate that one small machine keeps quietly.
-VARY           := --vary replica-rtt=0,250us,500us,1ms,2ms,5ms,10ms --rate 500
-CAPACITY_FLAGS ?= --slo p99=5ms $(if $(QUICK),--repeat 1 --runs 1) $(VARY)
+VARY           := --vary replica-rtt=0,1ms,2ms,5ms --rate 500 --duration 400ms --rounds $(if $(QUICK),2,6)
+CAPACITY_FLAGS ?= --slo p99=5ms $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
 
 capacity: four-deps build
 	$(BIN) sweep --out $(RUN) $(CAPACITY_FLAGS) || [ $$? -eq 3 ]
@@ -119,9 +118,9 @@ test-all: deps test-deps clients
 	$(GOTEST) --packages '$(RACED)' -- -race -p 1 -timeout 30m
 	$(GOTEST) --packages '$(filter-out $(RACED),$(TIMED))' -- -p 1 -timeout 30m
 
-bench: deps
+bench: four-deps
 	@mkdir -p bin
-	go test -run '^$$' -bench . -benchtime 6000x -timeout 30m ./bench | tee bin/bench.out
+	go test -bench . -count 6 ./bench | tee bin/bench.out
 	go tool benchstat -col /path bin/bench.out
 
 # The servers of the four paths, and those of all.

@@ -17,7 +17,7 @@ import (
 	"lockcost/workloads"
 )
 
-func mustFind(t *testing.T, spec string) workloads.Path {
+func mustFind(t testing.TB, spec string) workloads.Path {
 	t.Helper()
 	p, err := workloads.Find(spec)
 	if err != nil {
@@ -36,21 +36,21 @@ const (
 // drive measures the plan's first path once, with a fault.
 func drive(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) results.Run {
 	t.Helper()
-	return driveAt(t, stack, plan, Variant{Path: plan.Paths[0]}, when, inject)
+	return driveAt(t, stack, plan, results.Network{}, when, inject)
 }
 
-func driveAt(t *testing.T, stack *env.Stack, plan Plan, v Variant, when int, inject func()) results.Run {
+func driveAt(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int, inject func()) results.Run {
 	t.Helper()
-	setup, err := openSetup(t.Context(), plan, stack)
+	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := setup.Leave(t.Context()); err != nil {
+		if err := testbed.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}()
-	if err := setup.check(t.Context(), v); err != nil {
+	if err := testbed.check(t.Context(), plan.Paths[0]); err != nil {
 		t.Fatal(err)
 	}
 	var once sync.Once
@@ -58,14 +58,18 @@ func driveAt(t *testing.T, stack *env.Stack, plan Plan, v Variant, when int, inj
 	if when == before {
 		once.Do(inject)
 	}
-	run, err := setup.Drive(t.Context(), Job{Variant: v, Plan: plan, Block: 1}, func(Second) {
+	runs, err := testbed.Measure(t.Context(), schedule(plan, n), func(Interval) {
 		once.Do(func() { injected.Go(inject) })
 	})
 	injected.Wait()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return *run
+	return runs[0]
+}
+
+func schedule(plan Plan, n results.Network) Schedule {
+	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration}
 }
 
 func named(reasons []string, start string) bool {
@@ -190,7 +194,7 @@ func TestDeadRedisSaturates(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict == results.Valid || !slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "given up on at their timeout") }) {
+	if run.Verdict == results.Valid || !slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
 		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
 	if run.Censored() < run.Offered/3 {

@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/results"
 )
 
 // The primary is killed a second into the run, and Sentinel promotes the
@@ -29,23 +31,23 @@ func TestARunGoesOnAfterAFailover(t *testing.T) {
 	if run.Granted < 600 {
 		t.Errorf("%d operations were granted: none after the failover?", run.Granted)
 	}
-	want := "failover: the primary changed from " + stack.Redis.Primary + " to " + stack.Redis.Replicas[0] + " at "
-	if !named(run.Warnings, want) {
-		t.Errorf("warnings %q, want %s…", run.Warnings, want)
+	want := "the primary changed from " + stack.Redis.Primary + " to " + stack.Redis.Replicas[0] + " at "
+	if !named(run.Failovers, want) {
+		t.Errorf("warnings %q, want %s…", run.Failovers, want)
 	}
 }
 
 func TestAChangeIsToldFromRolesWithoutSentinels(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	w := watchPrimary(t.Context(), stack.Redis)
-	if warnings := w.end(t.Context(), time.Now()); len(warnings) > 0 {
+	if warnings := w.end(t.Context()); len(warnings) > 0 {
 		t.Errorf("nothing happened, and it warns of %q", warnings)
 	}
 	w = watchPrimary(t.Context(), stack.Redis)
 	if err := stack.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	if warnings := w.end(t.Context(), time.Now()); len(warnings) != 1 || !strings.Contains(warnings[0], "none of the servers was") {
+	if warnings := w.end(t.Context()); len(warnings) != 1 || !strings.Contains(warnings[0], "none of the servers was") {
 		t.Errorf("without a primary: %q", warnings)
 	}
 }
@@ -56,13 +58,15 @@ func TestMemoryDoesNotGrowWithOperations(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate, plan.Duration = 2000, 6*time.Second
-	setup, err := openSetup(t.Context(), plan, stack)
+	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer setup.Leave(t.Context())
+	defer testbed.Close(t.Context())
 	var heap []int64
-	_, err = setup.Drive(t.Context(), Job{Variant: Variant{Path: plan.Paths[0]}, Plan: plan, Dir: t.TempDir()}, func(Second) {
+	s := schedule(plan, results.Network{})
+	s.LogDir = t.TempDir()
+	_, err = testbed.Measure(t.Context(), s, func(Interval) {
 		runtime.GC()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
@@ -78,24 +82,25 @@ func TestMemoryDoesNotGrowWithOperations(t *testing.T) {
 }
 
 func TestOrdersAreSeededAheadOfTheRun(t *testing.T) {
-	plan := DefaultPlan() // 1000/s
-	if n := plan.atFirst(7_000); n != 7_000 {
+	d := &dataset{plan: load.Plan{Rate: 1000, Timeout: time.Second}, orders: 7_000}
+	if n := d.initialOrders(); n != 7_000 {
 		t.Errorf("of a short run %d of 7000 orders are seeded at first", n)
 	}
-	seeded := plan.atFirst(7_200_000)
-	if seeded != 60_000 {
-		t.Errorf("of two hours %d orders are seeded at first, want a minute's", seeded)
+	d.orders = 7_200_000
+	d.seeded = d.initialOrders()
+	if d.seeded != 60_000 {
+		t.Errorf("of two hours %d orders are seeded at first, want a minute's", d.seeded)
 	}
 	for since := time.Duration(0); since < 10*time.Minute; since += seedEvery {
-		due := int64(plan.Rate * since.Seconds())
-		from, n := plan.nextOrders(seeded, since)
-		if from != seeded || n > 101 || from+n < due+58_900 {
-			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, seeded)
+		due := d.due(since)
+		from, n := d.nextOrders(since)
+		if from != d.seeded || n > 101 || from+n < due+58_900 {
+			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, d.seeded)
 		}
-		seeded = from + n
+		d.seeded = from + n
 	}
 	// The ledger did not answer for two minutes: what is past is left out.
-	from, n := plan.nextOrders(seeded, 12*time.Minute)
+	from, n := d.nextOrders(12 * time.Minute)
 	if from != 718_000 || n != 6_200 {
 		t.Errorf("after an outage: %d orders from %d on", n, from)
 	}

@@ -28,7 +28,7 @@ const (
 // choosePacing finds out whether the driver should spin or sleep while it
 // waits. Spinning is more exact if the machine has a CPU to spare, and worse by
 // milliseconds if it has not. So both ways measure a known delay under the load
-// of the real job. The driver keeps the better one for all runs.
+// of the real job. The driver spins unless that is clearly worse.
 func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	conditions := s.plan.Conditions(results.Network{})
 	plan := s.plan.load(Schedule{Conditions: conditions})
@@ -65,7 +65,8 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 		measured[plan.Sleep] = append(measured[plan.Sleep], knownError(seen))
 	}
 	spinning, sleeping := middleOf(measured[false]), middleOf(measured[true])
-	return results.Driver{Spins: spinning <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
+	// The errors are noisy, and runs are easier to compare if the choice repeats.
+	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
 }
 
 func middleOf(values []int64) int64 {

@@ -10,5 +10,5 @@ import (
 // Parts returns the parts of a run that are separate processes. A program that
 // calls Run must first pass them to reexec.Main.
 func Parts() []reexec.Part {
-	return []reexec.Part{doctor.Part(), link.Part(), scribe.Part()}
+	return []reexec.Part{doctor.Part(), link.Part(), scribe.Part(), idlePart()}
 }

@@ -1,67 +1,187 @@
 package bench
 
 import (
-	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"lockcost/bench/load"
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
 	"lockcost/results/store"
+	"lockcost/results/text"
 )
 
-// If lockcost is killed during a run, only the run's log has its number. Another
-// run would get it again if the record did not have the run's block.
-func TestABlockIsStoredBeforeItsFirstRun(t *testing.T) {
-	plan := faultPlan(mustFind(t, "setnx"))
-	plan.Rate, plan.Runs, plan.Duration = 200, 2, 500*time.Millisecond
+func runPlan(t *testing.T, paths ...string) Plan {
+	plan := DefaultPlan()
+	plan.Rate, plan.Rounds, plan.Ledger, plan.RelaxedLedger = 200, 6, false, true
+	for _, path := range paths {
+		plan.Paths = append(plan.Paths, mustFind(t, path))
+	}
+	return plan
+}
+
+func newFolder(t *testing.T) *store.Folder[results.Record] {
+	t.Helper()
 	folder, err := store.Runs.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer folder.Close()
-	seconds := 0
-	_, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), folder, nil, func(p Progress) {
-		if p.Second == nil {
+	t.Cleanup(func() { folder.Close() })
+	return folder
+}
+
+// inSecondRound returns a watcher that calls inject once the second round has taken a lock.
+func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) func(Progress) {
+	client := redis.NewClient(stack.Redis.Options(stack.Redis.Primary))
+	var once sync.Once
+	var injecting sync.WaitGroup
+	t.Cleanup(func() { injecting.Wait(); client.Close() })
+	sets := func() string { return client.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_set") }
+	return func(p Progress) {
+		if p.Done != 1 {
 			return
 		}
-		seconds++
-		stored, err := store.Runs.Load(folder.Dir())
-		if err != nil {
+		once.Do(func() {
+			before := sets()
+			injecting.Go(func() {
+				for sets() == before && t.Context().Err() == nil {
+					time.Sleep(5 * time.Millisecond)
+				}
+				inject(client)
+			})
+		})
+	}
+}
+
+func checkWarning(t *testing.T, record *results.Record, pattern string) {
+	t.Helper()
+	if warnings := text.Warnings(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
+		t.Errorf("warnings = %q, want one that matches %q", warnings, pattern)
+	}
+}
+
+func TestRun_ServerStall(t *testing.T) {
+	const stall = 500 * time.Millisecond
+	plan, folder := runPlan(t, "setnx"), newFolder(t)
+	plan.Warmup = 0
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, folder, nil, inSecondRound(t, stack, func(c *redis.Client) {
+		c.ClientPause(t.Context(), stall)
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	setnx := record.Paths[1]
+	intervals, err := hlog.Read(setnx, folder.Dir(), 0, results.SpanAcquire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logged := hlog.Pool(intervals, func(hlog.Interval) bool { return true }).Quantile(0.99)
+	if got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS; got != logged || got < int64(stall/4) {
+		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
+	}
+	checkWarning(t, record, `^Server stalls in the acquire: .*the longest \d+ ms`)
+}
+
+func TestRun_OutOfMemory(t *testing.T) {
+	plan := runPlan(t, "setnx")
+	plan.Rounds = 4
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newFolder(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
+		c.ConfigSet(t.Context(), "maxmemory", "1")
+		time.Sleep(700 * time.Millisecond)
+		c.ConfigSet(t.Context(), "maxmemory", "0")
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkWarning(t, record, `^Errors: \d+ redis-oom \(setnx [\d.]+ %\)`)
+	if problems := analysis.Problems(record.Paths); !strings.Contains(problems, "of the operations failed") {
+		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
+	}
+}
+
+func TestRun_ResumeAfterServerDied(t *testing.T) {
+	envtest.Long(t)
+	plan, folder := runPlan(t, "setnx"), newFolder(t)
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, folder, nil, inSecondRound(t, stack, func(*redis.Client) {
+		if err := stack.Faults.Kill("primary"); err != nil {
 			t.Error(err)
-		} else if blocks := len(stored.Plan.Blocks); blocks <= p.Done/len(stored.Paths) {
-			t.Errorf("%d blocks are stored during run %d of %d paths", blocks, p.Done+1, len(stored.Paths))
 		}
-	})
-	if err != nil || seconds == 0 {
-		t.Errorf("%d seconds were measured: %v", seconds, err)
+	}))
+	if err == nil || !record.Interrupted {
+		t.Fatalf("error = %v, want an interrupted run", err)
+	}
+	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), folder, record, func(Progress) {}); err != nil {
+		t.Fatal(err)
+	}
+	if setnx := &record.Paths[1]; len(setnx.Runs) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
+		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Runs), analysis.CountOutcomes(setnx))
+	}
+	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
+}
+
+// Each remedy adds one round trip, so all of them pay for the network, not only WAIT.
+func TestRun_EveryHopPays(t *testing.T) {
+	const rtt = 5 * time.Millisecond
+	plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
+	plan.Rate, plan.Duration, plan.Ledger = 100, 400*time.Millisecond, true
+	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newFolder(t), nil, func(Progress) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{"+1 replica round trip", "+1 ledger round trip, +1 commit", "+1 ledger round trip"} {
+		p := record.Paths[2+i]
+		cost := p.Cost[results.SpanJob][results.P50]
+		if rtts := float64(cost.DiffNS) / float64(rtt); rtts < 0.7 || rtts > 1.6 || !cost.Resolved() {
+			t.Errorf("%s costs %s, want one RTT of %v", p.Path, text.Cost(cost), rtt)
+		}
+		if got := text.ExtraWork(p, record.Paths[1]); got != want {
+			t.Errorf("%s: extra work = %q, want %q", p.Path, got, want)
+		}
+		for _, run := range p.Runs {
+			if jobs := run.Spans[results.SpanEffect].Count + run.Instrument.Excluded; jobs != run.Offered || run.Interleaved != 5 {
+				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", p.Path, jobs, run.Offered, run.Interleaved)
+			}
+		}
 	}
 }
 
-func TestAnInterruptedRunIsMadeAgain(t *testing.T) {
-	run := results.Run{Verdict: results.Valid}
-	record := &results.Record{Paths: []results.Path{
-		{Path: "ping", Runs: []results.Run{run}}, {Path: "setnx", Runs: []results.Run{run}},
-	}}
-	r := &runner{setup: &Setup{plan: Plan{Runs: 1}}, record: record, random: rand.New(rand.NewPCG(1, 1))}
-	if block := r.next(); len(block) != 0 {
-		t.Errorf("every path has its run, and %d more are made", len(block))
+// A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
+func TestRun_JobAtLowerRate(t *testing.T) {
+	plan := runPlan(t, "setnx")
+	plan.Rate, plan.Rounds, plan.Ledger, plan.Workers = 300, 1, true, 12
+	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newFolder(t), nil, func(Progress) {})
+	if err != nil {
+		t.Fatal(err)
 	}
-	record.Paths[1].Runs[0].Interrupted = true
-	if block := r.next(); len(block) != 2 {
-		t.Errorf("a run of setnx was interrupted, and %d paths are measured again", len(block))
+	c := results.Comparisons(record.Paths)
+	if len(c) != 2 || c[0].RatePerS != 300 || c[0].Effect != results.EffectNone || c[1].RatePerS > 150 || c[1].Effect != results.EffectCharge {
+		t.Errorf("comparisons = %+v, want the lock at 300/s and the job at half of that or less", c)
 	}
 }
 
-// What was in flight when the window ended is drained as one more interval.
-func TestTheRestAfterTheWindowIsNoSecondOfIt(t *testing.T) {
-	const seconds = 6
-	o := &observation{task: &task{plan: load.Plan{Duration: seconds * time.Second}}}
-	for second := range seconds + 1 {
-		o.glance(load.Interval{Start: time.Duration(second) * time.Second, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1}}})
+func TestPlan_Isolated(t *testing.T) {
+	plan := DefaultPlan()
+	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
+	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true, "waitaof": true} {
+		if got := plan.isolated(mustFind(t, path), entry); got != want {
+			t.Errorf("isolated(%s) = %v, want %v", path, got, want)
+		}
 	}
-	if len(o.medians) != seconds {
-		t.Errorf("%d seconds have %d medians", seconds, len(o.medians))
+	if plan.Hold = time.Second; !plan.isolated(mustFind(t, "setnx"), entry) {
+		t.Error("a path whose locks outlast its slice is not isolated")
 	}
 }

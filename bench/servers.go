@@ -1,9 +1,11 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -53,7 +55,19 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings.Clients = s.clients
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
+	if s.stack.Ours {
+		settings.LedgerPool = ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
+	}
 	return settings
+}
+
+// ledgerPoolSize sizes the pool to a ledger that lockcost started. A much larger pool lets a
+// short stall turn into a lasting overload: with 128 busy threads on one CPU, MariaDB did a
+// third fewer jobs than with a few.
+func ledgerPoolSize(c results.Conditions, cpus int) int {
+	const perCPU, maxActive, maxSize = 24, 128, 1024
+	inTransit := c.RatePerS * maxLedgerRoundTrips * c.RTT(results.LedgerRTT).Seconds() // Little's law
+	return min(min(perCPU*cpus, maxActive)+int(inTransit), maxSize)
 }
 
 // configure sets up the network. It makes Redis sync every write if one of the paths needs

@@ -22,40 +22,32 @@ func shardPlan(number, of int) Plan {
 
 func TestAllDriversHaveTheSameTimetable(t *testing.T) {
 	first, last := shardPlan(1, 3), shardPlan(3, 3)
-	for turn := range 20 {
-		begins := first.begins(turn)
-		if !begins.Equal(last.begins(turn)) {
-			t.Errorf("run %d begins at %v and at %v", turn, begins, last.begins(turn))
-		}
-		if turn == 0 && !begins.Equal(first.Shard.StartAt) {
-			t.Errorf("the first run begins at %v", begins)
-		}
-		if free := first.begins(turn+1).Sub(begins) - first.Warmup - first.Duration; free < first.OpTimeout+openingTime {
-			t.Errorf("%v between run %d and the next", free, turn)
+	times := &timetable{next: first.Shard.StartAt, gap: 7 * time.Second}
+	for turn := range 3 {
+		got := times.reserve(load.Plan{Warmup: time.Second, Duration: 2 * time.Second})
+		if want := first.Shard.StartAt.Add(time.Duration(turn) * 10 * time.Second); !got.Equal(want) {
+			t.Errorf("schedule %d begins at %v, want %v", turn, got, want)
 		}
 	}
-	place, err := first.meetingPlace()
-	same, _ := last.meetingPlace()
+	place, err := first.sharedID()
+	same, _ := last.sharedID()
 	last.TTL++
-	other, _ := last.meetingPlace()
+	other, _ := last.sharedID()
 	if err != nil || !bytes.Equal(place, same) || bytes.Equal(place, other) {
 		t.Errorf("keys and tables are named %x, %x, and with another plan %x: %v", place, same, other, err)
 	}
 }
 
 func TestADriverThatComesTooLateLeavesTheRunOut(t *testing.T) {
-	p := shardPlan(1, 3)
-	p.Shard.StartAt = time.Now().Add(time.Hour)
-	if run := p.missed(0, 0); run != nil {
+	var p load.Plan
+	p.Start = time.Now().Add(time.Hour)
+	if run := missed(p, 0); run != nil {
 		t.Errorf("an hour before: %+v", run)
 	}
-	p.Shard.StartAt = time.Now().Add(-time.Second)
-	run := p.missed(0, 0)
+	p.Start = time.Now().Add(-time.Second)
+	run := missed(p, 0)
 	if run == nil || run.Verdict != results.Invalid || !strings.Contains(run.Reasons[0], "--start-at") {
 		t.Errorf("a second after: %+v", run)
-	}
-	if run := p.missed(1, 0); run != nil {
-		t.Errorf("the next run is missed too: %+v", run)
 	}
 }
 
@@ -73,7 +65,7 @@ func TestKeysAndOrdersOfSeveralDrivers(t *testing.T) {
 		{"fresh", 0, false, drivers * slots, drivers * slots},
 		{"five keys", 5, false, 5, drivers * slots},
 		{"five hot orders", 5, true, 5, 5},
-		{"more keys than operations", 1000, false, drivers * slots, drivers * slots},
+		{"more keys than operations", 1_000_000, false, drivers * slots, drivers * slots},
 	} {
 		var keys []string
 		var orders []int64
@@ -82,8 +74,8 @@ func TestKeysAndOrdersOfSeveralDrivers(t *testing.T) {
 			if c.hot {
 				first = 0
 			}
-			one := &task{keys: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Of: drivers}}, distinct: c.distinct, hot: c.hot, firstOrder: first}
-			removed := slices.Collect(one.all())
+			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Of: drivers}}, distinct: c.distinct, hot: c.hot, firstOrder: first}
+			removed := slices.Collect(one.liveKeys())
 			for n := range int64(slots) {
 				slot := one.plan.Shard.Slot(n)
 				keys, orders = append(keys, one.key(slot)), append(orders, one.order(slot))

@@ -51,15 +51,15 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 	plan := DefaultPlan()
 	plan.Ledger, plan.Paths = false, []workloads.Path{path}
 	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
-	setup, err := openSetup(ctx, plan, stack)
+	testbed, err := openTestbed(ctx, plan, stack)
 	if err != nil {
 		return results.Run{}, err
 	}
-	run, err := setup.Drive(ctx, Job{Variant: Variant{Path: path}, Plan: plan}, func(Second) {})
-	if err = errors.Join(err, setup.Leave(ctx)); err != nil {
+	runs, err := testbed.Measure(ctx, schedule(plan, results.Network{}), func(Interval) {})
+	if err = errors.Join(err, testbed.Close(ctx)); err != nil {
 		return results.Run{}, err
 	}
-	return *run, nil
+	return runs[0], nil
 }
 
 func TestStarvedDriverIsInvalid(t *testing.T) {

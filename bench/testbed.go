@@ -10,6 +10,7 @@ import (
 
 	"lockcost/bench/scribe"
 	"lockcost/env"
+	"lockcost/env/reexec"
 	"lockcost/env/usage"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -29,8 +30,9 @@ type Testbed struct {
 	servers
 	notRun    []string // the other paths, each with the reason
 	meter     *usage.Meter
-	logs      *scribe.Scribe // nil until a schedule needs it
-	timetable *timetable     // nil for a single driver
+	logs      *scribe.Scribe  // nil until a schedule needs it
+	idle      *reexec.Process // see keepAwake; may be nil
+	timetable *timetable      // nil for a single driver
 }
 
 // Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
@@ -89,6 +91,12 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
 	}
+	if t.Driver.Spins { // otherwise the machine has no CPU time to spare
+		if t.idle, err = keepAwake(ctx, t.stack); err != nil {
+			return err
+		}
+		t.Environment.Placement.IdlePoll = t.idle != nil
+	}
 	if t.plan.Shard.Of > 0 { // other drivers may be measuring already, and a warm-up would disturb them
 		return t.join(ctx)
 	}
@@ -145,7 +153,11 @@ func (t *Testbed) Close(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	return errors.Join(t.namespace.remove(ctx, t.plan, t.stack), t.meter.Close(), t.clients.Close(), t.logs.Close())
+	err := errors.Join(t.namespace.remove(ctx, t.plan, t.stack), t.meter.Close(), t.clients.Close(), t.logs.Close())
+	if t.idle != nil {
+		err = errors.Join(err, t.idle.Close())
+	}
+	return err
 }
 
 // Plan returns the plan for the record, with what is known about the servers.

@@ -15,7 +15,7 @@ func TestWaitAlone(t *testing.T) {
 	plan.Rate, plan.Duration = 200, time.Second
 	plan.ReplicaRTTs = []time.Duration{far}
 	stack := processtest.Start(t, plan.Spec())
-	v := Variant{Path: plan.Paths[0], Distance: results.Network{ReplicaNS: int64(far)}}
+	v := plan.Networks()[0]
 	run := driveAt(t, stack, plan, v, before, func() {})
 	wait, acquire := run.Spans[results.SpanWait], run.Spans[results.SpanAcquireService]
 	if wait.Count < run.Granted/2 || *wait.P50NS < int64(far)*9/10 || wait.MeanNS >= acquire.MeanNS {

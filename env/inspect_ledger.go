@@ -12,7 +12,7 @@ import (
 // survives. MariaDB before 11.1 calls transaction_isolation tx_isolation.
 var ledgerSettings = []string{
 	"innodb_flush_log_at_trx_commit", "sync_binlog", "log_bin", "innodb_flush_method",
-	"innodb_buffer_pool_size", "transaction_isolation", "tx_isolation", "datadir",
+	"innodb_log_file_buffering", "innodb_buffer_pool_size", "transaction_isolation", "tx_isolation", "datadir",
 }
 
 func inspectLedger(ctx context.Context, dsn string, n Node) (v Server, err error) {

@@ -29,7 +29,9 @@ func altered(t *testing.T, change func(*results.Record)) *study {
 		t.Fatal(err)
 	}
 	change(record)
-	analysis.Summarize(record)
+	if err := analysis.Summarize(record.Paths); err != nil {
+		t.Fatal(err)
+	}
 	s, err := newStudy(record, func(p results.Path) ([]hlog.Interval, error) {
 		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS))
 	})
@@ -75,12 +77,12 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 		words   map[string][]string
 	}{
 		"run": {run(func(*results.Record) {}), map[string][]string{
-			"cost":          {"1,000 locks a second", "P50", "setnx: ", "replica 1 ms away", " ms ± ", "no difference", "95 % confidence"},
-			"job":           {"whole job", "Each commit in the ledger counts "},
-			"percentiles":   {"get the lock", "P99.9", "setnx-wait", "replica beside it", "ping"},
-			"percentiles-2": {"whole job"},
+			"cost":          {"1,000 jobs/s, loopback", "ledger RTT 1 ms", "acquire P99", " ± ", "95 % confidence"},
+			"job":           {"job P99", "not synced"},
+			"percentiles":   {"Acquire latency", "P99.9", "setnx-wait", "idempotent"},
+			"percentiles-2": {"Job latency"},
 			"stages":        {"acquire", "effect", "release", "total"},
-			"timeseries":    {"second by second", "offered", "seconds since"},
+			"timeseries":    {"over time", "seconds since"},
 			"resources":     {"replicas", "ledger", " B"},
 		}},
 		"every path": {
@@ -92,7 +94,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 				return s.figures()
 			},
 			map[string][]string{
-				"cost": {"takes no lock", "token=etcd", "Not run: WAITAOF needs"}, "job": nil, "percentiles": {"zookeeper"},
+				"cost": {"token=etcd"}, "job": nil, "percentiles": {"zookeeper"},
 				"percentiles-2": {"optimistic"}, "stages": {"notify=yes"}, "timeseries": nil, "resources": nil,
 			},
 		},
@@ -107,8 +109,8 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 				}
 			}),
 			map[string][]string{
-				"cost": {"INTERRUPTED", "INVALID", "SATURATED", "no grant in 22,500 operations, 22,500 × dial"}, "job": nil,
-				"percentiles": {"INVALID", "setnx-wait is not drawn: no grant"}, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
+				"cost": {"INTERRUPTED", "INCONCLUSIVE", "no grant in 10,000 operations: 10,000 dial"}, "job": nil,
+				"percentiles": {"INCONCLUSIVE", "setnx-wait is not drawn: no grant"}, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
 			},
 		},
 		"invalid setnx": {
@@ -118,7 +120,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 				}
 			}),
 			map[string][]string{
-				"cost": {"INVALID: setnx itself"}, "job": nil, "percentiles": nil, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
+				"cost": {"INCONCLUSIVE: setnx itself"}, "job": nil, "percentiles": nil, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
 			},
 		},
 		"long names": {
@@ -193,19 +195,20 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 		"sweep": {
 			func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
 			map[string][]string{
-				"knee": {"acquire P99 ≤ 5.00 ms", "up to ", "operations per second"}, "rtt": {" × round trip", "round trip to the replica"},
-				"resources": {"at 500/s"},
+				"knee": {"acquire P99 ≤ 5.00 ms", "whole job", "operations per second"}, "rtt": {" × RTT", "replica RTT"},
+				"resources": {"jobs/s"},
 			},
 		},
 		"doubtful sweep": {
 			func(t *testing.T) []figure {
 				return sweepOf(t, func(c *results.Capacity) {
-					c.Interrupted, c.Down, c.Sensitivity, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
-					c.Paths[0].MaxRatePerS, c.Paths[0].Limit, c.Paths[1].Confirmed = nil, results.LimitInstrument, false
+					c.Interrupted, c.Down, c.Varied, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
+					c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
+					c.Limits[1].Confirmed = false
 				})
 			},
 			map[string][]string{
-				"knee":      {"UNFINISHED", "The driver could not offer more", "no rate passed", "Down while all", "Not confirmed by as many runs as were asked for: setnx-wait"},
+				"knee":      {"UNFINISHED", "unknown", "Down while all", "(unconfirmed)"},
 				"resources": {"/s"},
 			},
 		},
@@ -244,11 +247,11 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 }
 
 func TestDrawingAgainGivesTheSameBytes(t *testing.T) {
-	first, err := Draw(reference+"acquire", filepath.Join(t.TempDir(), "made", "by", "draw"))
+	first, err := Draw(reference+"charge", filepath.Join(t.TempDir(), "made", "by", "draw"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := Draw(reference+"acquire", t.TempDir())
+	second, err := Draw(reference+"charge", t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -298,7 +301,7 @@ func TestErrorsSayWhichFile(t *testing.T) {
 		dir, out string
 		want     string
 	}{
-		"below a file":          {Draw, reference + "acquire", filepath.Join(blocked, "figures"), blocked},
+		"below a file":          {Draw, reference + "charge", filepath.Join(blocked, "figures"), blocked},
 		"without a run":         {Draw, empty, empty, empty},
 		"without failovers":     {DrawFailover, empty, empty, empty},
 		"without a sweep":       {DrawCapacity, empty, empty, empty},

@@ -1,25 +1,20 @@
 package results
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
-func TestLabels(t *testing.T) {
-	p := Path{Path: "setnx-wait", Options: map[string]string{"round-trips": "2", "a": "x/y z"}, ReplicaRTTNS: 1_000_000}
-	if got := p.Label(); got != "setnx-wait:a=x/y z:round-trips=2@1ms" {
-		t.Errorf("label %q", got)
-	}
-	if got := p.FileName(); got != "setnx-wait+a=x_y_z+round-trips=2.hlog" {
-		t.Errorf("file %q", got)
-	}
-	if LogName(p.Label()) != p.FileName() {
-		t.Error("a label with its distance leads to another file")
-	}
-	if got := LogName("../up"); strings.ContainsAny(got, "/") || strings.HasPrefix(got, ".") {
-		t.Errorf("file %q leaves the folder", got)
-	}
-	if got := (Path{Path: "setnx"}).FileName(); got != "setnx.hlog" {
-		t.Errorf("file %q", got)
+func TestPath_Names(t *testing.T) {
+	far := Conditions{Network: Network{ReplicaRTTNS: 1e6, ClientRTTNS: 250e3}}
+	for _, c := range []struct {
+		path        Path
+		label, file string
+	}{
+		{Path{Path: "setnx"}, "setnx", "setnx.hlog"},
+		{Path{Path: "setnx", Conditions: far}, "setnx@replica=1ms,client=250µs", "setnx.hlog"},
+		{Path{Path: "a", Options: map[string]string{"c": "2", "b": "x/y z"}}, "a:b=x/y z:c=2", "a+b=x_y_z+c=2.hlog"},
+		{Path{Path: "../up"}, "../up", "_up.hlog"},
+	} {
+		if label, file := c.path.Label(), c.path.FileName(); label != c.label || file != c.file {
+			t.Errorf("got %q and %q, want %q and %q", label, file, c.label, c.file)
+		}
 	}
 }

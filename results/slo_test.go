@@ -13,7 +13,7 @@ func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
 		"p99=5ms":           {SpanAcquire, P99, 5e6},
 		" P99.9=10ms ":      {SpanAcquire, P999, 10e6},
 		"p99_9=10ms":        {SpanAcquire, P999, 10e6},
-		"total:p50=20ms":    {SpanJob, P50, 20e6},
+		"job:p50=20ms":      {SpanJob, P50, 20e6},
 		"acquire:p90=800us": {SpanAcquire, P90, 800e3},
 	} {
 		got, err := ParseSLO(text)
@@ -38,7 +38,7 @@ func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
 		"lag:p99=1ms":  "no span",
 		"p99=quick":    "unit",
 		"":             "such as p99=5ms",
-		"total:=20ms":  "not \"\"",
+		"job:=20ms":    "not \"\"",
 		"p99<5ms":      "such as",
 		"p99=5ms=10ms": "unit",
 	} {

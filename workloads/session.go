@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +99,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 
 // OpenLedger opens a pool to the ledger with all its connections established.
 func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
-	size := min(s.Workers, max(ledgerPool/max(s.Drivers, 1), 1))
+	size := min(s.Workers, cmp.Or(s.LedgerPool, max(ledgerPool/max(s.Drivers, 1), 1)))
 	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
 	if err != nil {
 		return nil, err

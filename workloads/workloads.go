@@ -64,6 +64,7 @@ type Settings struct {
 	Drivers        int           // programs that together load the same servers; 0 means one
 	Ledger         bool
 	Tables         string // prefix of the ledger's tables
+	LedgerPool     int    // connections to the ledger; 0 for the default
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
 	Nodes map[string]int

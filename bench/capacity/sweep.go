@@ -175,19 +175,23 @@ func (s *sweep) measure(ctx context.Context, entry results.Path, long bool, prog
 	if len(runs) == 0 || runs[0].Interrupted {
 		return err
 	}
-	i := slices.IndexFunc(s.record.Points, func(p results.Point) bool {
+	addRun(s.record, entry, runs[0], long)
+	return errors.Join(err, s.save())
+}
+
+func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool) {
+	i := slices.IndexFunc(c.Points, func(p results.Point) bool {
 		return p.Conditions == entry.Conditions && p.Name() == entry.Name()
 	})
 	if i < 0 {
-		i = len(s.record.Points)
-		s.record.Points = append(s.record.Points, results.Point{Path: entry})
+		i = len(c.Points)
+		c.Points = append(c.Points, results.Point{Path: entry})
 	}
-	if point := &s.record.Points[i]; long {
-		point.Runs = append(point.Runs, runs[0])
+	if point := &c.Points[i]; long {
+		point.Runs = append(point.Runs, run)
 	} else {
-		point.Probes = append(point.Probes, runs[0])
+		point.Probes = append(point.Probes, run)
 	}
-	return errors.Join(err, s.save())
 }
 
 // progress counts the long runs, which take most of the time.

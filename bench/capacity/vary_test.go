@@ -1,11 +1,11 @@
 package capacity
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"lockcost/bench"
 	"lockcost/results"
 	"lockcost/workloads"
 )
@@ -33,14 +33,14 @@ func variation(t *testing.T, text string) Variation {
 
 func TestWhatCanBeVariedIsReadAndOtherwiseRefused(t *testing.T) {
 	v := variation(t, "replica-rtt=1ms,0,250us")
-	if len(v.Values) != 3 || v.Values[0].Number != 0 || v.Values[1].Number != 250e3 || v.Values[2].Text != "1ms" {
-		t.Errorf("%+v", v.Values)
+	if !slices.Equal(v.RTTs, []time.Duration{0, 250 * time.Microsecond, time.Millisecond}) {
+		t.Errorf("%+v", v.RTTs)
 	}
 	for text, says := range map[string]string{
-		"keys=10,100":          "only replica-rtt and client-rtt can be varied",
-		"replica-rtt":          "write the values",
-		"replica-rtt=1":        "no duration",
-		"replica-rtt=0,1ms,1x": "no duration",
+		"keys=10,100":          "only replica-rtt, ledger-rtt and client-rtt can be varied",
+		"replica-rtt":          "values are missing",
+		"replica-rtt=1":        "not a duration",
+		"replica-rtt=0,1ms,1x": "not a duration",
 	} {
 		if _, err := ParseVariation(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", text, err)
@@ -73,7 +73,7 @@ func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 		"--vary client-rtt: is given": func(p *Plan) {
 			p.Vary = []Variation{variation(t, "client-rtt=0,1ms"), variation(t, "client-rtt=0,2ms")}
 		},
-		"0s is named twice":         func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,0ms")} },
+		"repeats an earlier one":    func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,0ms")} },
 		"--replica-rtt 200ms":       func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,200ms")} },
 		"lockcost failover to tell": func(p *Plan) { p.Down = []string{"primary"} },
 	} {
@@ -85,37 +85,16 @@ func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 	}
 }
 
-// A path is driven at every value of a round trip that it takes. Setnx, which
-// others are compared with, is driven once where it takes none.
-func TestTargetsAreThePathsThatTheRoundTripChanges(t *testing.T) {
-	p := DefaultPlan()
-	p.Paths = paths(t, "setnx", "setnx-wait")
-	p.Vary = []Variation{variation(t, "replica-rtt=0,1ms,5ms"), variation(t, "client-rtt=0,2ms")}
-	var variants []bench.Variant
-	for _, path := range append(workloads.Beside(), p.Paths...) {
-		variants = append(variants, bench.Variant{Path: path})
-	}
-	var labels []string
-	for _, target := range p.targets(variants) {
-		labels = append(labels, target.variant.Label())
-	}
-	want := "ping setnx setnx-wait setnx-wait@1ms setnx-wait@5ms setnx setnx@client=2ms setnx-wait setnx-wait@client=2ms"
-	if got := strings.Join(labels, " "); got != want {
-		t.Errorf("%s\nwant %s", got, want)
-	}
-}
-
 // A step is long enough for the percentile that it is to have.
 func TestAStepIsAsLongAsItsPercentileNeeds(t *testing.T) {
 	p := DefaultPlan()
 	p.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 	for _, rate := range []float64{10, 100, 1000, 30000} {
-		step := p.at(rate)
-		if n := rate * step.Duration.Seconds(); int64(n) < results.SamplesFor(results.P99) {
-			t.Errorf("at %v/s %v have %v samples", rate, step.Duration, n)
+		if n := rate * p.length(rate, false).Seconds(); int64(n) < results.SamplesFor(results.P99) {
+			t.Errorf("a probe at %v/s has %v samples, too few for a P99", rate, n)
 		}
-		if step.Duration < p.Step || step.Highest != results.P99 {
-			t.Errorf("at %v/s: %v, judged at %s", rate, step.Duration, step.Highest)
+		if got := p.length(rate, true); got < 10*time.Second {
+			t.Errorf("a confirming run at %v/s takes %v, want at least 10s", rate, got)
 		}
 	}
 }

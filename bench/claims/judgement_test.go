@@ -117,7 +117,7 @@ func tooFew() counted {
 func TestNothingMeasuredIsNotToldAsZero(t *testing.T) {
 	for _, m := range []fmt.Stringer{
 		waitCosts{}, waitTimes{}, serviceCost{}, list[p99]{{Path: "setnx", Of: 4}}, replicationWindows{Windows: []window{{RatePerS: 1000}}},
-		sharedRates{SharedWhy: results.LimitInstrument, PooledWhy: results.LimitInstrument},
+		sharedRates{SharedWhy: results.BottleneckDriver, PooledWhy: results.BottleneckDriver},
 	} {
 		if text := m.String(); strings.Contains(text, "0 ns") || strings.Contains(text, " 0/s") {
 			t.Errorf("%T: %s", m, text)

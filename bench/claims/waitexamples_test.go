@@ -10,12 +10,12 @@ import (
 func timeExamples() map[string][]example {
 	costs := func(p50 ...float64) (c waitCosts) {
 		for i, ns := range ms(p50...) {
-			c = append(c, waitCostAt{ReplicaRTTNS: int64(i) * int64(time.Millisecond), Blocks: 2, P50NS: ns, P99NS: 2 * ns})
+			c = append(c, waitCostAt{ReplicaRTTNS: int64(i) * int64(time.Millisecond), Rounds: 2, P50NS: ns, P99NS: 2 * ns})
 		}
 		return c
 	}
 	few := costs(1, 2, 5)
-	few[2].Blocks = 1
+	few[2].Rounds = 1
 	wait := func(runs int, p50, p99 float64) waitTimes {
 		return waitTimes{Runs: runs, Count: 2000, P50NS: ms(p50)[0], P90NS: ms(p50)[0], P99NS: ms(p99)[0], MaxNS: ms(9)[0]}
 	}
@@ -61,23 +61,23 @@ func timeExamples() map[string][]example {
 			{"too few samples", windows(50, 50, 0), results.NotRun},
 		},
 		"wait-shared-connection": {
-			{"the same", sharedRates{900, 1000, results.LimitSystem, results.LimitSystem}, results.Holds},
-			{"a little less", sharedRates{899, 1000, results.LimitSystem, results.LimitSystem}, results.HoldsWithLimit},
-			{"half", sharedRates{500, 1000, results.LimitSystem, results.LimitSystem}, results.HoldsWithLimit},
-			{"less than half", sharedRates{499, 1000, results.LimitSystem, results.LimitSystem}, results.DoesNotHold},
-			{"half of what a pool takes at least", sharedRates{500, 1000, results.LimitSystem, results.LimitInstrument}, results.Undecided},
-			{"as much as a pool takes at least", sharedRates{1000, 1000, results.LimitSystem, results.LimitNone}, results.NotRun},
-			{"less than half of it", sharedRates{499, 1000, results.LimitSystem, results.LimitInstrument}, results.DoesNotHold},
-			{"no rate", sharedRates{0, 1000, results.LimitSystem, results.LimitSystem}, results.DoesNotHold},
-			{"the driver's limit", sharedRates{499, 1000, results.LimitInstrument, results.LimitSystem}, results.Undecided},
-			{"none on a pool", sharedRates{100, 0, results.LimitSystem, results.LimitSystem}, results.NotRun},
+			{"the same", sharedRates{750, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.Holds},
+			{"a little less", sharedRates{749, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.HoldsWithLimit},
+			{"half", sharedRates{500, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.HoldsWithLimit},
+			{"less than half", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.DoesNotHold},
+			{"half of what a pool takes at least", sharedRates{500, 1000, results.BottleneckLockCPU, results.BottleneckDriver}, results.Undecided},
+			{"as much as a pool takes at least", sharedRates{1000, 1000, results.BottleneckLockCPU, ""}, results.NotRun},
+			{"less than half of it", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckDriver}, results.DoesNotHold},
+			{"no rate", sharedRates{0, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.DoesNotHold},
+			{"the driver's limit", sharedRates{499, 1000, results.BottleneckDriver, results.BottleneckLockCPU}, results.Undecided},
+			{"none on a pool", sharedRates{100, 0, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.NotRun},
 		},
 		"zookeeper-cost": {
-			{"both", serviceCost{levelled{Blocks: 2, Ratio: 2}, levelled{Blocks: 2, Ratio: 5}}, results.Holds},
-			{"P50 alone", serviceCost{levelled{Blocks: 2, Ratio: 2}, levelled{Blocks: 2, Ratio: 5.01}}, results.HoldsWithLimit},
-			{"P99 alone", serviceCost{levelled{Blocks: 2, Ratio: 1.99}, levelled{Blocks: 2, Ratio: 5}}, results.HoldsWithLimit},
-			{"neither", serviceCost{levelled{Blocks: 2, Ratio: 12}, levelled{Blocks: 2, Ratio: 9}}, results.DoesNotHold},
-			{"one block", serviceCost{levelled{Blocks: 2, Ratio: 3}, levelled{Blocks: 1, Ratio: 3}}, results.NotRun},
+			{"both", serviceCost{levelled{Rounds: 2, Ratio: 2}, levelled{Rounds: 2, Ratio: 5}}, results.Holds},
+			{"P50 alone", serviceCost{levelled{Rounds: 2, Ratio: 2}, levelled{Rounds: 2, Ratio: 5.01}}, results.HoldsWithLimit},
+			{"P99 alone", serviceCost{levelled{Rounds: 2, Ratio: 1.99}, levelled{Rounds: 2, Ratio: 5}}, results.HoldsWithLimit},
+			{"neither", serviceCost{levelled{Rounds: 2, Ratio: 12}, levelled{Rounds: 2, Ratio: 9}}, results.DoesNotHold},
+			{"one block", serviceCost{levelled{Rounds: 2, Ratio: 3}, levelled{Rounds: 1, Ratio: 3}}, results.NotRun},
 			{"no block", serviceCost{}, results.NotRun},
 		},
 		"p99-at-1000": {

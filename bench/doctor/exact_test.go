@@ -28,11 +28,13 @@ func TestADelayOf100MicrosecondsIsFound(t *testing.T) {
 			record.Paths[i].Runs = append(record.Paths[i].Runs, askKnown(t, server, round))
 		}
 	}
-	analysis.Summarize(&record)
+	if err := analysis.Summarize(record.Paths); err != nil {
+		t.Fatal(err)
+	}
 	for _, p := range []results.Percentile{results.P50, results.P99} {
 		cost := record.Paths[1].Cost[results.SpanAcquire][p]
 		t.Logf("%s: %s", p.Title(), text.Cost(cost))
-		if p == results.P50 && (!cost.Shown() || cost.DeltaNS < 50_000 || cost.DeltaNS > 200_000) {
+		if p == results.P50 && (!cost.Resolved() || cost.DiffNS < 50_000 || cost.DiffNS > 200_000) {
 			t.Errorf("a server that takes 100 µs longer costs %s at P50", text.Cost(cost))
 		}
 	}
@@ -53,7 +55,5 @@ func askKnown(t *testing.T, server *Exact, round int) results.Run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	span := recording.Spans[results.SpanAcquire].Span()
-	span.Bounds = recording.Bounds[results.SpanAcquire]
-	return results.Run{Index: round, Verdict: results.Valid, Spans: map[results.SpanName]results.Span{results.SpanAcquire: span}}
+	return results.Run{Round: round, Verdict: results.Valid, Spans: recording.Recorded}
 }

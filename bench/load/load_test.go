@@ -277,7 +277,7 @@ func TestOperationIsGivenUpOnAtItsDeadline(t *testing.T) {
 		t.Errorf("given up on after %v at most, want 200 ms", time.Duration(got))
 	}
 	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
-		if samples(r, span) == 0 || r.Bounds[span].TimedOutNS == 0 {
+		if samples(r, span) == 0 || r.Recorded[span].TimedOutNS == 0 {
 			t.Errorf("%s leaves out what timed out", span)
 		}
 	}

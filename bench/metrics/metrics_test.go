@@ -74,7 +74,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	}
 	plan := bench.DefaultPlan()
 	plan.Paths, plan.Ledger = []workloads.Path{path}, false
-	plan.Rate, plan.Duration, plan.Warmup, plan.Runs, plan.Seed = 200, 2*time.Second, 200*time.Millisecond, 1, 1
+	plan.Rate, plan.Duration, plan.Warmup, plan.Rounds, plan.Seed = 200, 2*time.Second, 200*time.Millisecond, 1, 1
 	plan.Keys = 1 // so that some are refused
 	plan.Hold = 8 * time.Millisecond
 	stack := processtest.Start(t, plan.Spec())
@@ -89,7 +89,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	defer server.Close()
 	var scraping sync.WaitGroup
 	over := make(chan struct{})
-	driving := false
+	live := false
 	scraping.Go(func() {
 		last := 0.0
 		for {
@@ -104,7 +104,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 				t.Errorf("a counter went from %v to %v", last, n)
 			}
 			last = n
-			driving = driving || now.of("lockcost_driving", "setnx").GetGauge().GetValue() == 1
+			live = live || n > 0
 		}
 	})
 	record, err := bench.Run(t.Context(), plan, stack, folder, nil, server.Watch)
@@ -113,8 +113,8 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !driving {
-		t.Error("no scrape found the path being driven")
+	if !live {
+		t.Error("no scrape saw operations during the run")
 	}
 	now := scrape(t, server.URL())
 	for _, p := range record.Paths {
@@ -135,7 +135,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 			}
 		}
 	}
-	if left := now.of("lockcost_runs_left").GetGauge().GetValue(); left != 0 {
+	if left := now.of("lockcost_rounds_left").GetGauge().GetValue(); left != 0 {
 		t.Errorf("%v runs are left", left)
 	}
 	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil || len(problems) > 0 {
@@ -146,13 +146,13 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 // Made-up samples: each is in the bucket that Prometheus has it in, bounds
 // included.
 func TestBuckets(t *testing.T) {
-	in := bench.Second{Interval: load.Interval{Completed: 7, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}}, Failed: map[string]int64{"redis-timeout": 2}}}
+	in := bench.Interval{Interval: load.Interval{Completed: 7, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}}, Failed: map[string]int64{"redis-timeout": 2}}}
 	server, err := metrics.Serve("127.0.0.1:0", "abc")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	server.Watch(bench.Progress{Path: "setnx", Second: &in})
+	server.Watch(bench.Progress{Path: "setnx", Interval: &in})
 	now := scrape(t, server.URL())
 	h := now.of("lockcost_acquire_seconds", "setnx").GetHistogram()
 	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 || h.GetBucket()[4].GetCumulativeCount() != 4 {

@@ -29,7 +29,7 @@ func begin(t *testing.T, dir string) (*Scribe, *Log) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	l, err := s.Begin(hlog.RunLog{Dir: dir, Label: "setnx"})
+	l, err := s.Begin(hlog.RunLog{Dir: dir, File: "setnx.hlog"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,16 +122,5 @@ func TestWhatCannotBeWrittenEndsTheRun(t *testing.T) {
 	}
 	if err := l.End(); err != nil {
 		t.Errorf("what was told already is told again: %v", err)
-	}
-}
-
-func TestARunCanBeForgotten(t *testing.T) {
-	dir := t.TempDir()
-	_, l := begin(t, dir)
-	if err := errors.Join(add(t, l, 0), l.Forget()); err != nil {
-		t.Fatal(err)
-	}
-	if left, _ := os.ReadDir(dir); len(left) > 0 {
-		t.Errorf("left behind: %v", left)
 	}
 }

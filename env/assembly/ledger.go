@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"fmt"
 
 	"lockcost/env"
@@ -44,6 +45,9 @@ func ledgerConfig(addr, password string) *mysql.Config {
 	return c
 }
 
+// errUnknownVariable matches ER_UNKNOWN_SYSTEM_VARIABLE.
+var errUnknownVariable = &mysql.MySQLError{Number: 1193}
+
 // ping checks that the ledger accepts its user and answers, and then runs the
 // statements.
 func ping(ctx context.Context, dsn string, statements ...string) error {
@@ -56,7 +60,11 @@ func ping(ctx context.Context, dsn string, statements ...string) error {
 		return err
 	}
 	for _, s := range statements {
-		if _, err := db.ExecContext(ctx, s); err != nil {
+		_, err := db.ExecContext(ctx, s)
+		if s == bufferedLog && errors.Is(err, errUnknownVariable) {
+			continue
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", s, err)
 		}
 	}

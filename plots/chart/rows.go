@@ -190,7 +190,7 @@ func (r Rows) draw(c draw.Canvas) {
 	for i, row := range r.Rows { // last, to cover the grid
 		if row.Heading != "" {
 			top := middles[i] + r.rowHeight(row)/2
-			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top}, Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight()}})
+			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top}, Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
 			put(c, bold(textStyle(11.5, softInk)), c.Min.X+4, top+6, row.Heading)
 		}
 	}

@@ -168,23 +168,25 @@ func (j *judgement) redis() {
 // operations waited for longest, if that pool has fewer connections than there are
 // workers.
 func (j *judgement) pool() {
-	wait, okWait := j.run.Spans[results.SpanPoolWait].At(results.P99)
+	at := results.P99
 	name, span, ok := j.response()
 	in := j.run.Instrument
 	pool, size := "lock client", in.PoolSize
 	if in.LedgerPoolWaitNS > in.PoolWaitNS {
 		pool, size = "ledger", in.LedgerPoolSize
+		at = results.P50                                         // this pool is small on purpose, and every stall exhausts it
 		if total, there := j.run.Spans[results.SpanJob]; there { // the acquire does not use the ledger's pool
 			name, span = results.SpanJob, total
 		}
 	}
-	response, okP99 := span.At(results.P99)
-	if !ok || !okWait || !okP99 || float64(wait) <= poolShare*float64(response) {
+	wait, okWait := j.run.Spans[results.SpanPoolWait].At(at)
+	response, okResponse := span.At(at)
+	if !ok || !okWait || !okResponse || float64(wait) <= poolShare*float64(response) {
 		return
 	}
 	j.saturatedIf(size > 0 && size < in.Workers,
-		"pool: operations waited %s for a connection at P99, over a tenth of the %s response's %s; the %s has %d connections for %d workers",
-		units.Duration(wait), name, units.Duration(response), pool, size, in.Workers)
+		"pool: operations waited %s for a connection at %s, over a tenth of the %s latency of %s; the %s has %d connections for %d workers",
+		units.Duration(wait), at.Title(), name, units.Duration(response), pool, size, in.Workers)
 }
 
 // failures returns a reason for each way in which too many operations failed fast.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lockcost/results"
+	"lockcost/results/resultstest"
 )
 
 // judged is a run that is valid by a hair.
@@ -40,7 +41,7 @@ func TestJudge(t *testing.T) {
 		reason string // must start one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
-		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "the driver stood still too often: 3001 of 6000"},
+		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
 		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Overflow = 1 }, results.Invalid, "1 samples"},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
 		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "899.9/s of 1000/s"},
@@ -59,14 +60,14 @@ func TestJudge(t *testing.T) {
 		}, results.Valid, ""},
 		{"given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
-		}, results.Saturated, "61 of 6000 operations were given up on"},
+		}, results.Saturated, "61 of 6000 operations timed out"},
 		{"a few given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 60, "redis-error": 60}
 		}, results.Valid, ""},
 		{"failed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-error": 61}
-		}, results.Saturated, "61 of 6000 operations failed"},
-		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Saturated, "61 of 6000 locks"},
+		}, results.Failing, "61 of 6000 operations failed"},
+		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Failing, "61 of 6000 locks"},
 		{"too few workers, though all was done", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Instrument.Queued, r.Instrument.Workers = 61, 1
 		}, results.Saturated, "workers: 1"},
@@ -95,11 +96,11 @@ func TestJudge(t *testing.T) {
 		}, results.Saturated, "workers: 2000"},
 		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) { setP99(r, results.SpanPoolWait, 50_001) }, results.Saturated, "pool: operations waited 50.0 µs"},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 200_001)
+			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
 			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
-		}, results.Saturated, "pool: operations waited 200 µs for a connection at P99, over a tenth of the total response's 2.00 ms; the ledger has 10"},
-		{"the ledger's pool, a little", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 200_000)
+		}, results.Saturated, "pool: operations waited 200 µs for a connection at P50"},
+		{"the ledger's pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			setP99(r, results.SpanPoolWait, 1_500_000)
 			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
 		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) {

@@ -20,7 +20,7 @@ func TestPoissonQuantile(t *testing.T) {
 
 func TestSizing(t *testing.T) {
 	cpu, in, out, replicated, seen := 100_000.0, 200.0, 50.0, 150.0, 9
-	path := results.Path{Path: "setnx", Runs: []results.Run{{
+	path := results.Path{Path: "setnx", Conditions: results.Conditions{RatePerS: 1000, Effect: results.EffectCharge}, Runs: []results.Run{{
 		Verdict:     results.Valid,
 		Connections: map[string]results.Connections{results.LockPool: {Mean: 1, P999: &seen}, results.LedgerPool: {Mean: 10}},
 		Resources: map[string]results.Resources{
@@ -28,14 +28,14 @@ func TestSizing(t *testing.T) {
 			"etcd-1":  {CPUNS: &cpu}, "etcd-2": {CPUNS: &cpu},
 		},
 	}}}
-	s := SizeFor(path, 1000, 10_000)
+	s := SizeFor(path, 10_000)
 	if s == nil {
 		t.Fatal("no sizing")
 	}
 	if s.Connections[results.LockPool] != 21 || s.Connections[results.LedgerPool] != 132 {
 		t.Errorf("connections at ten times the rate: %v", s.Connections)
 	}
-	if same := SizeFor(path, 1000, 1000); same.Connections[results.LockPool] != seen {
+	if same := SizeFor(path, 1000); same.Connections[results.LockPool] != seen {
 		t.Errorf("%d connections, and %d were seen in use", same.Connections[results.LockPool], seen)
 	}
 	if primary := s.Servers["primary"]; math.Abs(*primary.Cores-0.1) > 1e-9 || *primary.BytesPerS != 400_000 {
@@ -44,8 +44,13 @@ func TestSizing(t *testing.T) {
 	if etcd := s.Servers["etcd"]; math.Abs(*etcd.Cores-0.2) > 1e-9 || etcd.BytesPerS != nil {
 		t.Errorf("etcd's servers took %v cores and %v bytes a second", *etcd.Cores, etcd.BytesPerS)
 	}
+	lockOnly := path
+	lockOnly.Effect = results.EffectNone
+	if SizeFor(lockOnly, 1000) != nil {
+		t.Error("a path that did not do the job has a sizing")
+	}
 	path.Runs[0].Verdict = results.Saturated
-	if SizeFor(path, 1000, 1000) != nil {
+	if SizeFor(path, 1000) != nil {
 		t.Error("a path that did not keep up has a sizing")
 	}
 }

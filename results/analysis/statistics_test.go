@@ -90,23 +90,22 @@ func shownOf(rng *rand.Rand, times int, ratio float64, p results.Percentile) (sh
 	h := hlog.NewHistogram()
 	for range times {
 		r := results.Record{Paths: []results.Path{{Path: "setnx"}, {Path: "fencing"}}}
-		for block := range 6 {
+		for round := range 6 {
 			for i, median := range []float64{200_000, 200_000 * ratio} {
 				spans := map[results.SpanName]results.Span{results.SpanAcquire: stalledRun(rng, h, median)}
-				r.Paths[i].Runs = append(r.Paths[i].Runs, results.Run{Index: block, Verdict: results.Valid, Spans: spans})
+				r.Paths[i].Runs = append(r.Paths[i].Runs, results.Run{Round: round, Verdict: results.Valid, Spans: spans})
 			}
 		}
-		Summarize(&r)
-		if r.Paths[1].Cost[results.SpanAcquire][p].Shown() {
+		_ = Summarize(r.Paths) // there are no stored histograms to be damaged
+		if r.Paths[1].Cost[results.SpanAcquire][p].Resolved() {
 			shown++
 		}
 	}
 	return shown
 }
 
-// With no difference, an interval of 6 blocks excludes 0 in 2 of 64 cases by
-// construction, 3.1 %, however the stalls fall; 6.5 % of 200 is almost
-// three standard deviations above that.
+// With no difference, a 95 % interval excludes 0 in at most 5 % of the cases, however the
+// stalls fall.
 func TestFalseAlarmsWithStalls(t *testing.T) {
 	const times = 200
 	for _, p := range []results.Percentile{results.P50, results.P99} {
@@ -116,5 +115,29 @@ func TestFalseAlarmsWithStalls(t *testing.T) {
 	}
 	if shown := shownOf(rand.New(rand.NewPCG(5, 6)), 50, 1.2, results.P50); shown < 45 {
 		t.Errorf("a cost of 20 %% was seen in %d of 50", shown)
+	}
+}
+
+func TestTrimmedMean_Coverage(t *testing.T) {
+	const trials = 4000
+	rng := rand.New(rand.NewPCG(1, 2))
+	for name, draw := range map[string]func() float64{
+		"normal": rng.NormFloat64,
+		"Cauchy": func() float64 { return rng.NormFloat64() / rng.NormFloat64() },
+	} {
+		for _, n := range []int{results.MinRounds, 9, 20} {
+			covered, values := 0.0, make([]float64, n)
+			for range trials {
+				for i := range values {
+					values[i] = draw()
+				}
+				if mean, margin := trimmedMean(values); math.Abs(mean) <= margin {
+					covered++
+				}
+			}
+			if share := covered / trials; share < 0.935 || share > 0.99 {
+				t.Errorf("%s, %d values: coverage %.3f, want about 0.95", name, n, share)
+			}
+		}
 	}
 }

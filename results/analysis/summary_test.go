@@ -1,124 +1,126 @@
 package analysis
 
 import (
-	"encoding/json"
-	"reflect"
+	"slices"
 	"testing"
 
 	"lockcost/results"
 	"lockcost/results/resultstest"
 )
 
-func TestCostIsPairedByBlock(t *testing.T) {
-	fencing := runsOf(results.SpanAcquire, 120, 240, 360, 480, 600, 720)
-	fencing[0], fencing[5] = fencing[5], fencing[0] // order is not what pairs them
-	r := results.Record{Paths: []results.Path{
-		{Path: "setnx", Options: map[string]string{"x": "1"}, Runs: runsOf(results.SpanAcquire, 1, 1, 1, 1, 1, 1)},
-		{Path: "setnx", Runs: runsOf(results.SpanAcquire, 100, 200, 300, 400, 500, 600)},
-		{Path: "fencing", Runs: fencing},
-		{Path: "ping", Floor: true, Runs: runsOf(results.SpanAcquire, 50, 50, 50, 50, 50, 50)},
-	}}
-	Summarize(&r)
-	c := r.Paths[2].Cost[results.SpanAcquire][results.P99]
-	if c.N != 6 || !about(c.Ratio, 1.2) || !about(*c.RatioLow, 1.2) || !about(*c.RatioHigh, 1.2) {
-		t.Errorf("%+v: every block has a ratio of 1.2", c)
+func summarized(t *testing.T, paths ...results.Path) []results.Path {
+	t.Helper()
+	if err := Summarize(paths); err != nil {
+		t.Fatal(err)
 	}
-	if c.DeltaNS != 70 || *c.DeltaLowNS != 20 || *c.DeltaHighNS != 120 || !about(c.Confidence, 1-2.0/64) {
-		t.Errorf("%+v: the differences are 20 to 120, their median 70", c)
-	}
-	if r.Paths[1].Cost != nil || r.Paths[3].Cost != nil {
-		t.Error("setnx and the floors have no cost")
-	}
-	if l := r.Paths[1].Summary[results.SpanAcquire][results.P50]; l.MedianNS != 350 || *l.LowNS != 100 || *l.HighNS != 600 || l.N != 6 {
-		t.Errorf("%+v", l)
+	return paths
+}
+
+func steady(name string, us int64) results.Path {
+	return resultstest.Path(name, slices.Repeat([]int64{us}, 10)...)
+}
+
+func editSpans(p results.Path, span results.SpanName, edit func(*results.Span)) {
+	for _, run := range p.Runs {
+		s := run.Spans[span]
+		edit(&s)
+		run.Spans[span] = s
 	}
 }
 
-func TestInvalidRunsDoNotEnter(t *testing.T) {
-	r := results.Record{Paths: []results.Path{
-		{Path: "setnx", Runs: runsOf(results.SpanAcquire, 100, 100, 100, 100, 100, 100)},
-		{Path: "fencing", Runs: runsOf(results.SpanAcquire, 110, 110, 110, 110, 110, 9_000_000)},
-		{Path: "combined", Runs: runsOf(results.SpanAcquire, 1, 2)},
-	}}
-	r.Paths[1].Runs[5].Verdict = results.Invalid
-	r.Paths[2].Runs[0].Verdict, r.Paths[2].Runs[1].Verdict = results.Invalid, results.Invalid
-	Summarize(&r)
-	l, c := r.Paths[1].Summary[results.SpanAcquire][results.P99], r.Paths[1].Cost[results.SpanAcquire][results.P99]
-	if l.N != 5 || l.MedianNS != 110 || *l.HighNS != 110 || !about(l.Confidence, 1-2.0/32) {
-		t.Errorf("%+v: 5 runs count, and their range is the interval", l)
-	}
-	if c.N != 5 || c.DeltaNS != 10 || *c.DeltaHighNS != 10 {
-		t.Errorf("%+v: 5 blocks count", c)
-	}
-	if len(r.Paths[2].Summary) != 0 || r.Paths[2].Cost != nil {
-		t.Error("numbers of invalid runs alone were summed up")
+func TestSummarize_PairsByRound(t *testing.T) {
+	fencing := resultstest.Path("fencing", 165, 266, 364, 465, 566, 664)
+	slices.Reverse(fencing.Runs)
+	paths := summarized(t, resultstest.Path("setnx", 100, 200, 300, 400, 500, 600), fencing)
+	if c := paths[1].Cost[results.SpanJob][results.P50]; c.DiffNS != 65_000 || *c.MarginNS > 3000 {
+		t.Errorf("cost %d ± %d ns, want 65 µs within 3 despite the drift", c.DiffNS, *c.MarginNS)
 	}
 }
 
-// An operation that was given up on took at least that long. Where it makes up a
-// percentile in most runs, the percentile is a lower bound, and so is its cost.
-func TestPercentilesMadeUpOfTimeoutsAreLowerBounds(t *testing.T) {
-	r := results.Record{Paths: []results.Path{
-		{Path: "setnx", Runs: runsOf(results.SpanAcquire, 100, 100)},
-		{Path: "fencing", Runs: runsOf(results.SpanAcquire, 110, 110)},
-	}}
-	for i := range r.Paths[1].Runs {
-		span, most := r.Paths[1].Runs[i].Spans[results.SpanAcquire], int64(1e9)
-		span.P999NS, span.TimedOutNS = &most, most
-		r.Paths[1].Runs[i].Spans[results.SpanAcquire] = span
+func TestSummarize_StallInOneRound(t *testing.T) {
+	fencing := steady("fencing", 150)
+	fencing.Runs[3] = resultstest.Run(3, append(slices.Repeat([]int64{150e3}, 420), slices.Repeat([]int64{80e6}, 80)...)...)
+	p := summarized(t, steady("setnx", 100), fencing)[1]
+	if l := p.Summary[results.SpanAcquire][results.P99]; l.ValueNS != 80e6 || l.TypicalNS != 150e3 {
+		t.Errorf("P99 = %+v, want 80 ms, and 150 µs in a typical round", l)
 	}
-	Summarize(&r)
-	for p, want := range map[results.Percentile]bool{results.P99: false, results.P999: true} {
-		if got := r.Paths[1].Summary[results.SpanAcquire][p].LowerBound; got != want {
-			t.Errorf("%s is a lower bound: %v, want %v", p, got, want)
-		}
-		if got := r.Paths[1].Cost[results.SpanAcquire][p].Bound; (got == results.BoundLower) != want {
-			t.Errorf("the cost at %s is a bound of kind %q", p, got)
+	if c := p.Cost[results.SpanAcquire][results.P99]; c.DiffNS != 50e3 || !c.Resolved() {
+		t.Errorf("cost = %+v, want the 50 µs of the other rounds", c)
+	}
+}
+
+func TestSummarize_EqualConditionsOnly(t *testing.T) {
+	for name, change := range map[string]func(*results.Path){
+		"replica": func(p *results.Path) { p.ReplicaRTTNS = 1e6 },
+		"ledger":  func(p *results.Path) { p.LedgerRTTNS = 1e6 },
+		"rate":    func(p *results.Path) { p.RatePerS = 500 },
+		"effect":  func(p *results.Path) { p.Effect = results.EffectNone },
+	} {
+		other := steady("fencing", 150)
+		change(&other)
+		if cost := summarized(t, steady("setnx", 100), other)[1].Cost; cost != nil {
+			t.Errorf("another %s: cost = %v, want none", name, cost)
 		}
 	}
 }
 
-// A ledger that falls behind makes the whole job longer and longer. The lock was
-// there long before.
-func TestLockIsExactWhereOnlyTheLedgerFellBehind(t *testing.T) {
-	run := results.Run{Verdict: results.Saturated, Offered: 1000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanJob: resultstest.SpanOf(900)}}
-	if _, _, atLeast, ok := Within(run, results.SpanAcquire, results.P50); atLeast || !ok {
-		t.Error("the acquire is called a lower bound")
+func TestSummarize_InvalidRun(t *testing.T) {
+	fencing := resultstest.Path("fencing", 110, 110, 110, 110, 110, 9000)
+	fencing.Runs[5].Verdict = results.Invalid
+	p := summarized(t, steady("setnx", 100), fencing)[1]
+	if l := p.Summary[results.SpanAcquire][results.P99]; l.ValueNS != 110e3 || CountOutcomes(&p).Excluded != 500 {
+		t.Errorf("P99 = %+v with %+v, want the invalid run excluded", l, CountOutcomes(&p))
 	}
-	if _, _, atLeast, _ := Within(run, results.SpanJob, results.P50); !atLeast {
-		t.Error("the whole job is not called a lower bound")
-	}
-	run.Instrument.Queued = 500 // for a worker, and so for the lock
-	if _, _, atLeast, _ := Within(run, results.SpanAcquire, results.P50); !atLeast {
-		t.Error("the acquire of operations that queued is not called a lower bound")
+	if c := p.Cost[results.SpanAcquire][results.P99]; c.Rounds != 5 || c.MarginNS != nil {
+		t.Errorf("cost = %+v, want 5 rounds and no interval", c)
 	}
 }
 
-// If the driver stood still, the intervals of levels and costs get wider.
-func TestWhatTheDriverDidNotSeeWidensIntervals(t *testing.T) {
-	r := results.Record{Paths: []results.Path{
-		{Path: "setnx", Runs: runsOf(results.SpanAcquire, 100, 100, 100, 100, 100, 100)},
-		{Path: "fencing", Runs: runsOf(results.SpanAcquire, 150, 150, 150, 150, 150, 150)},
-	}}
-	for i := range r.Paths[1].Runs {
-		span := r.Paths[1].Runs[i].Spans[results.SpanAcquire]
-		span.ShortestNS = map[results.Percentile]int64{results.P99: 90}
-		r.Paths[1].Runs[i].Spans[results.SpanAcquire] = span
+func TestSummarize_LowerBounds(t *testing.T) {
+	timedOut, behind := steady("fencing", 1e6), steady("idempotent", 900)
+	editSpans(timedOut, results.SpanJob, func(s *results.Span) { s.TimedOutNS = 1e9 })
+	for i := range behind.Runs {
+		behind.Runs[i].Verdict = results.Saturated
 	}
-	Summarize(&r)
-	if l := r.Paths[1].Summary[results.SpanAcquire][results.P99]; *l.LowNS != 90 || *l.HighNS != 150 {
-		t.Errorf("P99 is from %d to %d, want 90 to 150", *l.LowNS, *l.HighNS)
-	}
-	if c := r.Paths[1].Cost[results.SpanAcquire][results.P99]; *c.DeltaLowNS != -10 || *c.DeltaHighNS != 50 || c.Shown() {
-		t.Errorf("the cost at P99 is from %d to %d, want -10 to 50", *c.DeltaLowNS, *c.DeltaHighNS)
-	}
-	if c := r.Paths[1].Cost[results.SpanAcquire][results.P50]; c.DeltaNS != 50 || !c.Shown() {
-		t.Errorf("the cost at P50 is %d, want 50 and shown", c.DeltaNS)
+	for _, p := range summarized(t, steady("setnx", 100), timedOut, behind)[1:] {
+		if !p.Summary[results.SpanJob][results.P50].AtLeast || len(p.Cost[results.SpanJob]) > 0 {
+			t.Errorf("%s: the job must be a lower bound without a cost", p.Path)
+		}
+		if p.Summary[results.SpanAcquire][results.P50].AtLeast {
+			t.Errorf("%s: the acquire is a lower bound, but only the ledger was slow", p.Path)
+		}
 	}
 }
 
-func TestRunsCutShortCountOnlyForWantOfOthers(t *testing.T) {
-	p := results.Path{Path: "setnx", Runs: runsOf(results.SpanAcquire, 100, 200)}
+func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
+	fencing := steady("fencing", 150)
+	editSpans(fencing, results.SpanAcquire, func(s *results.Span) { s.ShortestNS = map[results.Percentile]int64{results.P99: 90e3} })
+	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[results.SpanAcquire]
+	if low, high, _ := costs[results.P99].Interval(); low != -10e3 || high != 50e3 || !costs[results.P50].Resolved() {
+		t.Errorf("P99 cost from %d to %d ns, want -10 to 50 µs and a resolved P50", low, high)
+	}
+}
+
+func TestSummarize_DamagedHistogram(t *testing.T) {
+	p := steady("setnx", 100)
+	editSpans(p, results.SpanJob, func(s *results.Span) { s.Histogram = s.Histogram[:16] })
+	if err := Summarize([]results.Path{p}); err == nil {
+		t.Error("got no error")
+	}
+}
+
+func TestProblem_ErrorShare(t *testing.T) {
+	for errors, want := range map[int64]string{50: "", 51: "1.02 % of the operations failed (51 redis-oom)"} {
+		p := steady("setnx", 100)
+		p.Runs[0].Errors = map[string]int64{"redis-oom": errors}
+		if got := Problem(summarized(t, p)[0]); got != want {
+			t.Errorf("%d errors: got %q, want %q", errors, got, want)
+		}
+	}
+}
+
+func TestUsable_Interrupted(t *testing.T) {
+	p := resultstest.Path("setnx", 100, 200)
 	p.Runs[1].Interrupted = true
 	if got := p.Usable(); len(got) != 1 || got[0].Interrupted {
 		t.Errorf("%d runs count, want the whole one", len(got))
@@ -126,36 +128,5 @@ func TestRunsCutShortCountOnlyForWantOfOthers(t *testing.T) {
 	p.Runs = p.Runs[1:]
 	if got := p.Usable(); len(got) != 1 {
 		t.Errorf("%d runs count, want the only one there is", len(got))
-	}
-}
-
-func TestSummarizeTwice(t *testing.T) {
-	r := resultstest.Reference[results.Record](t, "charge/run.json")
-	Summarize(r)
-	before, err := json.Marshal(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	Summarize(r)
-	after, _ := json.Marshal(r)
-	if !reflect.DeepEqual(before, after) {
-		t.Error("summing up again changed the record")
-	}
-}
-
-func TestFailingPath(t *testing.T) {
-	r := resultstest.Reference[results.Record](t, "charge/run.json")
-	r.Paths = append(r.Paths, resultstest.FailingPath())
-	r.Paths[1].Runs[0].Spans[results.SpanAcquire] = resultstest.SpanOf(0) // and a baseline of 0 in one block
-	Summarize(r)
-	if _, err := json.Marshal(r); err != nil { // NaN and infinity do not encode
-		t.Fatal(err)
-	}
-	last := r.Paths[len(r.Paths)-1]
-	if last.Cost != nil || last.Summary[results.SpanFailed][results.P50].MedianNS != 90_000 {
-		t.Errorf("%+v", last)
-	}
-	if got, all := r.Paths[4].Cost[results.SpanAcquire][results.P50].N, len(r.Paths[4].Runs); got != all-1 {
-		t.Errorf("%d blocks, want the %d with something to divide by", got, all-1)
 	}
 }

@@ -207,7 +207,7 @@ func Record(name results.SpanName, seen, shortest *Histogram) results.Span {
 	span.ShortestNS = shortest.Shorter(seen)
 	if slices.Contains(results.PooledSpans, name) {
 		span.Histogram = seen.Encode()
-		if shortest.sum < seen.sum {
+		if shortest.sum < seen.sum*(1-1e-9) { // sums of merged histograms differ by rounding
 			span.ShortestHistogram = shortest.Encode()
 		}
 	}

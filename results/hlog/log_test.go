@@ -35,8 +35,8 @@ func logged(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {
-		p := results.Path{Path: "setnx-wait", ReplicaRTTNS: rttNS}
-		l := RunLog{Dir: dir, Label: p.Label(), Run: run, Distance: p.Distance(), Began: logStart.Add(time.Duration(run) * 10 * time.Second)}
+		p := results.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
+		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions, Began: logStart.Add(time.Duration(run) * 10 * time.Second)}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -57,19 +57,19 @@ func all(Interval) bool { return true }
 
 func TestIntervalsRoundTrip(t *testing.T) {
 	dir := logged(t)
-	far, err := Read(results.Path{Path: "setnx-wait", ReplicaRTTNS: 1_000_000}, dir, 2*time.Second)
+	far, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 2*time.Second)
 	if err != nil || len(far) != 4 {
 		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(far), err)
 	}
 	last := far[2]
-	if last.Run != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 || last.LengthNS != 1_000_000_000 {
+	if last.Round != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 || last.LengthNS != 1_000_000_000 {
 		t.Errorf("came back as %+v; want a second of acquire, to the nanosecond", last)
 	}
 	if h := Pool(far[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
 		t.Errorf("count %d, minimum %d, maximum %d", h.Count(), h.Min(), h.Max())
 	}
 	near, err := Read(results.Path{Path: "setnx-wait"}, dir, 2*time.Second)
-	if err != nil || len(near) != 4 || near[0].Run != 0 {
+	if err != nil || len(near) != 4 || near[0].Round != 0 {
 		t.Errorf("without distance: %d intervals, %v; want run 0's four", len(near), err)
 	}
 }
@@ -81,7 +81,7 @@ func TestTruncatedLogKeepsWhatIsWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	far := results.Path{Path: "setnx-wait", ReplicaRTTNS: 1_000_000}
+	far := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
 	for cut := 1; cut < 200; cut += 7 {
 		if err := os.WriteFile(path, whole[:len(whole)-cut], 0o644); err != nil {
 			t.Fatal(err)
@@ -94,7 +94,7 @@ func TestTruncatedLogKeepsWhatIsWhole(t *testing.T) {
 			t.Fatalf("cut by %d bytes: %d intervals, want all but the last one or two", cut, n)
 		}
 		// A run that is written behind it is not spoilt by half a line.
-		l := RunLog{Dir: dir, Label: far.Label(), Run: 2, Distance: far.Distance(), Began: logStart}
+		l := RunLog{Dir: dir, File: far.FileName(), Round: 2, Conditions: far.Conditions, Began: logStart}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestDamageInTheMiddleIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, near := Read(results.Path{Path: "setnx-wait"}, dir, 0)
-		_, far := Read(results.Path{Path: "setnx-wait", ReplicaRTTNS: 1_000_000}, dir, 0)
+		_, far := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 0)
 		if near == nil && far == nil {
 			t.Errorf("a log damaged at byte %d was read without an error", at)
 		}
@@ -160,29 +160,6 @@ func TestWithoutADamagedLineTheRestIsRead(t *testing.T) {
 	}
 }
 
-func TestARunCanBeTakenOutAgain(t *testing.T) {
-	dir := logged(t)
-	path := filepath.Join(dir, "setnx-wait.hlog")
-	before, _ := os.ReadFile(path)
-	for _, label := range []string{"setnx-wait", "setnx"} {
-		opened := RunLog{Dir: dir, Label: label, Run: 7, Began: logStart}
-		if err := opened.Open(); err != nil {
-			t.Fatal(err)
-		}
-		l := opened
-		writeSecond(t, &l, 0, map[results.SpanName][]int64{results.SpanLag: {1}})
-		if err := opened.Cut(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if after, _ := os.ReadFile(path); string(after) != string(before) {
-		t.Error("the log is not as it was")
-	}
-	if left, _ := filepath.Glob(filepath.Join(dir, "*")); len(left) != 1 { // the log
-		t.Errorf("left: %v", left)
-	}
-}
-
 func TestDiskFullIsSaid(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := os.Stat("/dev/full"); err != nil {
@@ -191,7 +168,7 @@ func TestDiskFullIsSaid(t *testing.T) {
 	if err := os.Symlink("/dev/full", filepath.Join(dir, "setnx.hlog")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (RunLog{Dir: dir, Label: "setnx"}).Write(Second{}); err == nil || !strings.Contains(err.Error(), "disk full") {
+	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Second{}); err == nil || !strings.Contains(err.Error(), "disk full") {
 		t.Errorf("samples for a full disk: %v", err)
 	}
 }
@@ -199,7 +176,7 @@ func TestDiskFullIsSaid(t *testing.T) {
 // A driver killed in its first run leaves a record without runs, and a log.
 func TestARunThatHadNotEndedComesFromItsLog(t *testing.T) {
 	dir := logged(t) // run 0 without distance, run 1 at 1 ms
-	far := results.Path{Path: "setnx-wait", ReplicaRTTNS: 1_000_000, Runs: []results.Run{{Index: 1}}}
+	far := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
 	if runs, err := Unfinished(dir, far, time.Minute); err != nil || len(runs) != 0 {
 		t.Errorf("a run that is in the record was added: %+v, %v", runs, err)
 	}
@@ -233,7 +210,7 @@ func TestALongRunIsReadInSteps(t *testing.T) {
 			log = append(log, Interval{Span: span, StartNS: i * 1e9, LengthNS: 1e9, Samples: SamplesOf(100_000, 100_000+i)})
 		}
 	}
-	l := RunLog{Dir: t.TempDir(), Label: "setnx", Began: logStart}
+	l := RunLog{Dir: t.TempDir(), File: "setnx.hlog", Began: logStart}
 	if _, err := l.WriteIntervals(log); err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +245,7 @@ func TestJavaReadsTheLog(t *testing.T) {
 	needJava(t)
 	log := filepath.Join(logged(t), "setnx-wait.hlog")
 	out, err := exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor",
-		"-i", log, "-tag", "run=1;rtt=1000000;span=acquire").CombinedOutput()
+		"-i", log, "-tag", "round=1;rate=0;effect=;replica-rtt=1000000;ledger-rtt=0;client-rtt=0;span=acquire").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -281,7 +258,7 @@ func TestJavaReadsTheLog(t *testing.T) {
 		}
 	}
 	out, err = exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor", "-i", log, "-listtags").CombinedOutput()
-	if err != nil || strings.Count(string(out), "run=") != 4 {
+	if err != nil || strings.Count(string(out), "round=") != 4 {
 		t.Errorf("tags: %v: %s", err, out)
 	}
 }
@@ -289,7 +266,7 @@ func TestJavaReadsTheLog(t *testing.T) {
 // Milliseconds have to survive the standard reader's floating point.
 func TestStandardReaderKeepsMilliseconds(t *testing.T) {
 	one := func(dir string, start time.Time) {
-		l := RunLog{Dir: dir, Label: "one", Began: start}
+		l := RunLog{Dir: dir, File: "one.hlog", Began: start}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -303,7 +280,7 @@ func TestStandardReaderKeepsMilliseconds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(text), "Tag=run=0;rtt=0;span=acquire,1.123000000,1.000000000,1.000000,HIST") { // its maximum is in milliseconds
+		if !strings.Contains(string(text), "Tag=round=0;rate=0;effect=;replica-rtt=0;ledger-rtt=0;client-rtt=0;span=acquire,1.123000000,1.000000000,1.000000,HIST") { // its maximum is in milliseconds
 			t.Fatalf("the log is\n%s", text)
 		}
 		reader := hdrhistogram.NewHistogramLogReader(bytes.NewReader(text))
@@ -322,7 +299,7 @@ func TestStandardReaderKeepsMilliseconds(t *testing.T) {
 // secondOfSamples is what a second at 1000 operations of 8 spans has.
 func secondOfSamples() map[results.SpanName][]int64 {
 	samples := map[results.SpanName][]int64{}
-	for _, name := range results.SpanNames[:8] {
+	for _, name := range results.PooledSpans[:8] {
 		for i := range 1000 {
 			samples[name] = append(samples[name], int64(50_000+i*997))
 		}
@@ -341,7 +318,7 @@ func BenchmarkPackSamples(b *testing.B) {
 
 // BenchmarkWrite is what a second costs whoever writes the log.
 func BenchmarkWrite(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), Label: "setnx", Began: logStart}
+	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Began: logStart}
 	second := Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}
 	for b.Loop() {
 		var err error
@@ -354,7 +331,7 @@ func BenchmarkWrite(b *testing.B) {
 
 // BenchmarkRead is what a second of eight spans costs a reader.
 func BenchmarkRead(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), Label: "setnx", Began: logStart}
+	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Began: logStart}
 	if _, err := l.Write(Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {
 		b.Fatal(err)
 	}
@@ -363,4 +340,8 @@ func BenchmarkRead(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+func replicaAt(ns int64) results.Conditions {
+	return results.Conditions{Network: results.Network{ReplicaRTTNS: ns}}
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/hlog"
 	"lockcost/results/store"
 )
@@ -51,7 +50,7 @@ func (m madeLoad) leave(shard, shards int) string {
 	}
 	r := &results.Record{
 		Schema:      results.Schema,
-		Plan:        results.Plan{Shard: shard, Shards: shards, Runs: madeRuns, DurationNS: madeSeconds * 1e9, RatePerS: madePerS, OpTimeoutNS: 1e9},
+		Plan:        results.Plan{Shard: shard, Shards: shards, Rounds: madeRuns, DurationNS: madeSeconds * 1e9, RatePerS: madePerS, OpTimeoutNS: 1e9},
 		Environment: results.Environment{Lockcost: "abc", Servers: []results.Server{{Name: "primary", Address: "10.0.0.5:6379"}}},
 		Paths:       []results.Path{{Path: "setnx"}},
 	}
@@ -70,7 +69,7 @@ func (m madeLoad) leave(shard, shards int) string {
 // run has every shards-th sample, from the shard's first on.
 func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
 	started := m.begin.Add(time.Duration(run) * time.Minute)
-	log := hlog.RunLog{Dir: dir, Label: "setnx", Run: run, Began: started}
+	log := hlog.RunLog{Dir: dir, File: "setnx.hlog", Round: run, Began: started}
 	if err := log.Open(); err != nil {
 		m.t.Fatal(err)
 	}
@@ -93,9 +92,8 @@ func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
 	n := all.Count()
 	cpu := 1000.0
 	return results.Run{
-		Index: run, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n, Granted: n, Errors: map[string]int64{},
-		AchievedPerS: float64(n) / madeSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: all.Span(), results.SpanJob: all.Span()},
-		UpperNS:    map[results.SpanName]map[results.Percentile]int64{results.SpanAcquire: analysis.UpperBounds(all), results.SpanJob: analysis.UpperBounds(all)},
+		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n, Granted: n, Errors: map[string]int64{},
+		AchievedPerS: float64(n) / madeSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
 		Instrument: results.Instrument{Workers: 600 / shards, StallMaxNS: 1000},
 		Resources:  map[string]results.Resources{"primary": {CPUNS: &cpu}},
 	}
@@ -148,10 +146,10 @@ func TestMergedShardsAreAsOneDriverWouldHaveLeftThem(t *testing.T) {
 		t.Errorf("%d intervals", len(intervals))
 	}
 	for _, i := range intervals {
-		samples, logged := load.samples(i.Run, int(i.StartNS/1e9)), hlog.NewHistogram()
+		samples, logged := load.samples(i.Round, int(i.StartNS/1e9)), hlog.NewHistogram()
 		logged.Add(i.Samples)
 		if logged.Count() != madePerS || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
-			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Run, i.StartNS, logged.Count(), i.LengthNS, logged.Max())
+			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS, logged.Max())
 		}
 	}
 }
@@ -205,14 +203,17 @@ func TestAMergedRunIsNeverBetterThanItsWorstPart(t *testing.T) {
 func TestBoundsOfAPartAreBoundsOfTheWhole(t *testing.T) {
 	load := madeLoad{t: t, begin: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
 		if span := r.Paths[0].Runs[0].Spans[results.SpanAcquire]; shard == 2 {
-			span.TimedOutNS, span.ShortestNS = 5e8, map[results.Percentile]int64{results.P99: 1000}
+			shortest := hlog.NewHistogram()
+			for range span.Count + 1 {
+				shortest.Record(1000)
+			}
+			span.TimedOutNS, span.ShortestHistogram = 5e8, shortest.Encode()
 			r.Paths[0].Runs[0].Spans[results.SpanAcquire] = span
 		}
 	}}
 	merged, _ := merge(t, load.leave(1, 2), load.leave(2, 2))
-	got, want := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds, results.Bounds{TimedOutNS: 5e8, ShortestNS: map[results.Percentile]int64{results.P99: 1000}}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, want %+v", got, want)
+	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 || got.ShortestNS[results.P50] != 1000 {
+		t.Errorf("%+v, want the timeout and the short half of shard 2", got)
 	}
 }
 

@@ -6,9 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"testing"
+	"time"
 
 	"lockcost/results"
+	"lockcost/results/hlog"
 )
 
 // Reference returns a record of results/reference, such as charge/run.json.
@@ -37,4 +40,32 @@ func FailingPath() results.Path {
 	return results.Path{Path: "etcd", Runs: []results.Run{{Verdict: results.Valid, Offered: 6000, Completed: 6000, AchievedPerS: 1000,
 		Errors: map[string]int64{"connection refused": 5900, "timeout": 100},
 		Spans:  map[results.SpanName]results.Span{results.SpanFailed: SpanOf(90_000)}}}}
+}
+
+// Run returns a valid run in which both the acquire and the job have these samples, in
+// nanoseconds.
+func Run(round int, samples ...int64) results.Run {
+	h := hlog.NewHistogram()
+	for _, ns := range samples {
+		h.Record(ns)
+	}
+	n := h.Count()
+	run := results.Run{
+		Round: round, StartedAt: time.Unix(int64(10*round), 0), Verdict: results.Valid,
+		Offered: n, Completed: n, Granted: n, Spans: map[results.SpanName]results.Span{},
+	}
+	for _, span := range results.Metrics {
+		run.Spans[span] = hlog.Record(span, h, h)
+	}
+	return run
+}
+
+// Path returns a path at 1000 jobs a second with a round for each latency, in microseconds.
+// Each round has 500 equal samples.
+func Path(name string, micros ...int64) results.Path {
+	p := results.Path{Path: name, Conditions: results.Conditions{RatePerS: 1000, Effect: results.EffectCharge}}
+	for round, us := range micros {
+		p.Runs = append(p.Runs, Run(round, slices.Repeat([]int64{us * 1000}, 500)...))
+	}
+	return p
 }

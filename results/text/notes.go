@@ -12,7 +12,11 @@ import (
 
 // Notes returns the sentences below the summary table, warnings first.
 func Notes(r *results.Record) []string {
-	return nonEmpty(append(Warnings(r), ranking(r), extraWork(r), ledgerSync(r), legend(r)))
+	notes := Warnings(r)
+	if analysis.Problems(r.Paths) == "" { // otherwise the warnings need the room
+		notes = append(notes, ranking(r), extraWork(r))
+	}
+	return nonEmpty(append(notes, ledgerSync(r), legend(r)))
 }
 
 // Warnings returns what disturbed or limits the numbers of a summarized record, one
@@ -39,8 +43,7 @@ func errorNote(paths []*results.Path) string {
 	}
 	var shares []string
 	for _, name := range names(paths) {
-		same := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return p.Name() != name })
-		if o := analysis.CountOutcomes(same...); o.Errors > 0 {
+		if o := analysis.CountOutcomes(named(paths, name)...); o.Errors > 0 {
 			shares = append(shares, name+" "+units.Percent(o.Share(o.Errors)))
 		}
 	}
@@ -55,6 +58,10 @@ func names(paths []*results.Path) (all []string) {
 		}
 	}
 	return all
+}
+
+func named(paths []*results.Path, name string) []*results.Path {
+	return slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return p.Name() != name })
 }
 
 func problemNote(r *results.Record) string {

@@ -79,7 +79,33 @@ func (c column) cell(r *results.Record, p results.Path) string {
 	return Latency(p.Summary[c.span][c.at])
 }
 
-// summaryTable returns one table with a heading for each comparison.
+// networkBlock is the paths on one network.
+type networkBlock struct {
+	heading string
+	paths   []*results.Path
+}
+
+// networkBlocks joins the two comparisons of a network whose job ran at a lower rate.
+func networkBlocks(r *results.Record) (blocks []networkBlock) {
+	comparisons := results.Comparisons(r.Paths)
+	for i, c := range comparisons {
+		paths := c.Subjects()
+		if len(paths) == 0 {
+			paths = c.Paths
+		}
+		if i == 0 || comparisons[i-1].Network != c.Network {
+			blocks = append(blocks, networkBlock{Conditions(r.Plan, c.Conditions), paths})
+			continue
+		}
+		last := &blocks[len(blocks)-1]
+		last.paths = append(last.paths, paths...)
+		last.heading = fmt.Sprintf("acquire at %s/s without a job, job at %s/s, %s",
+			units.Rate(comparisons[i-1].RatePerS), units.Rate(c.RatePerS), Network(r.Plan, c.Network))
+	}
+	return blocks
+}
+
+// summaryTable returns one table with a heading for each network.
 func summaryTable(r *results.Record) []string {
 	rows := [][]string{{""}, {""}}
 	var columns []column
@@ -96,18 +122,16 @@ func summaryTable(r *results.Record) []string {
 		rows[1] = append(rows[1], bottom)
 	}
 	above := map[int][]string{} // lines to insert, by row
-	for _, c := range results.Comparisons(r.Paths) {
-		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
-		paths := c.Subjects()
-		if len(paths) == 0 {
-			paths = c.Paths
-		}
-		for _, p := range paths {
-			row := []string{p.Name()}
-			for _, column := range columns {
-				row = append(row, column.cell(r, *p))
+	for _, block := range networkBlocks(r) {
+		above[len(rows)] = []string{block.heading}
+		for _, name := range names(block.paths) {
+			row := make([]string, len(columns))
+			for _, p := range named(block.paths, name) {
+				for i, column := range columns {
+					row[i] += column.cell(r, *p) // only one entry reports a span
+				}
 			}
-			rows = append(rows, row)
+			rows = append(rows, append([]string{name}, row...))
 		}
 	}
 	// The longest names get lines of their own until the table fits.

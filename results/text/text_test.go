@@ -14,29 +14,30 @@ import (
 // Every text fits a terminal, and says what it is there for.
 func TestTextsFitAndSayWhatMatters(t *testing.T) {
 	run, doubtful := resultstest.Reference[results.Record](t, "charge/run.json"), resultstest.Reference[results.Record](t, "charge/run.json")
-	run.Environment.SyncCommitNS = 0 // what is said of commits makes the answer wider than a terminal
 	doubtful.Interrupted = true
 	doubtful.Paths = append(doubtful.Paths, resultstest.FailingPath())
 	doubtful.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
 	bad := &doubtful.Paths[2].Runs[1]
 	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"the driver stood still"}, []string{"drift: it went up"}
-	analysis.Summarize(doubtful)
+	if err := analysis.Summarize(doubtful.Paths); err != nil {
+		t.Fatal(err)
+	}
 	failovers, sweep := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"), resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
 	for name, c := range map[string]struct {
 		write func(io.Writer) error
 		says  []string
 	}{
-		"answer": {func(w io.Writer) error { return WriteAnswer(w, run) }, []string{"1,000 locks a second", "rounds", "The cheapest path"}},
-		"run": {func(w io.Writer) error { return WriteRun(w, doubtful) }, []string{
-			"INTERRUPTED", "commits in the ledger not synced", "setnx-wait@1ms", "1 invalid of", "the driver stood still", "in 1 run: drift",
-			"Errors of etcd: connection refused 5900, timeout 100.", "idempotent takes the same lock as setnx", "waitaof: this Redis has no WAITAOF"}},
+		"answer": {func(w io.Writer) error { return WriteSummary(w, run) }, []string{"1,000 jobs/s", "rounds", "Cheapest"}},
+		"run": {func(w io.Writer) error { return WriteDetails(w, doubtful) }, []string{
+			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "the driver stood still", "in 1 run: drift",
+			"Errors of etcd: 5,900 connection refused, 100 timeout.", "waitaof: this Redis has no WAITAOF"}},
 		"failovers": {func(w io.Writer) error { return WriteFailover(w, failovers, false) }, []string{SafetyTitle}},
 		"scenarios": {func(w io.Writer) error { return WriteFailover(w, failovers, true) }, []string{
 			"crash-steady: the primary is killed under load"}},
-		"sweep": {func(w io.Writer) error { return WriteSweep(w, sweep) }, []string{"acquire P99 ≤ 5.00 ms", "system", "× replica-rtt", "Expected: 1 for each wait"}},
+		"sweep": {func(w io.Writer) error { return WriteSweep(w, sweep) }, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
 		"claims": {func(w io.Writer) error { return WriteClaims(w, madeClaims()) }, []string{
 			"holds: 1, holds with a limit: 1", "DOES NOT HOLD: what was measured says so", "“It is *so* | <always>.”", "On: no server"}},
-		"nothing": {func(w io.Writer) error { return WriteRun(w, &results.Record{}) }, nil},
+		"nothing": {func(w io.Writer) error { return WriteDetails(w, &results.Record{}) }, nil},
 	} {
 		var out strings.Builder
 		if err := c.write(&out); err != nil {

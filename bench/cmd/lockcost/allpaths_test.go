@@ -18,7 +18,7 @@ func TestRunOfAllPathsOnHotOrders(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	status, table, stderr := call(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--orders", "2",
-		"--acquire-timeout", "500ms", "--rate", "20", "--runs", "1", "--duration", "1s", "--warmup", "0s",
+		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--redlock-nodes", "3", "--out", dir, "--quiet")
 	if status != exitDone && status != exitDoubtful {
 		t.Fatalf("status %d: %s", status, stderr)
@@ -67,7 +67,7 @@ func TestRunOfWaitAOF(t *testing.T) {
 		}
 		dir := filepath.Join(t.TempDir(), "run")
 		status, _, stderr := call(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
-			"--rate", "100", "--runs", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
+			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
 		if status != exitDone && status != exitDoubtful {
 			t.Errorf("%s: status %d: %s", v.Name, status, stderr)
 			continue

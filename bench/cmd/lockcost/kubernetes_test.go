@@ -69,7 +69,7 @@ func TestWhatTheManifestsRunMakesOneLoad(t *testing.T) {
 	// that most find the lock held is the others' doing.
 	const rate, seconds = 300, 1
 	extra := []string{"--ledger=" + stack.Ledger, fmt.Sprint("--rate=", rate), fmt.Sprint("--duration=", seconds, "s"), "--keys=1", "--hold=5ms",
-		"--runs=1", "--warmup=100ms", "--gap=3s", "--paths=setnx", "--quiet"}
+		"--rounds=1", "--warmup=100ms", "--gap=3s", "--paths=setnx", "--quiet"}
 	var volume string
 	for lead := 10 * time.Second; ; lead *= 2 { // a busy machine may need longer to prepare
 		volume = t.TempDir()

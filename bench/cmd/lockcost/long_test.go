@@ -36,7 +36,7 @@ func TestALongRunCanBeStoppedAtAnyTime(t *testing.T) {
 			const enough = 100 // operations, of 3000
 			c, stderr := startUntil(t, temp, func() bool { return soFar(dir).Offered >= enough },
 				program, "run", "--out", dir, "--paths", "setnx", "--ledger", "none", "--replicas", "0", "--sentinels", "0",
-				"--runs", "1", "--rate", "50", "--duration", "1m", "--warmup", "0s")
+				"--rounds", "1", "--rate", "50", "--duration", "1m", "--warmup", "0s")
 			during := soFar(dir)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()

@@ -110,7 +110,7 @@ func (m *measurement[R]) end(record *R, err error, a answer[R]) error {
 	}
 	printed := m.output.print(m.command, record, func(w io.Writer) error { return a.write(w, record) })
 	next := strings.Replace(m.next, "lockcost ", m.command.Root().CommandPath()+" ", 1) // as the user called it
-	fmt.Fprintf(m.command.ErrOrStderr(), "Kept in %s. %s\n", m.output.out, next)
+	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, next)
 	err = errors.Join(err, printed, m.folder.Close())
 	if interrupted() {
 		again := m.command.CommandPath() + " --out " + m.output.out

@@ -40,7 +40,7 @@ func TestRunLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--runs", "2", "--duration", "1s", "--warmup", "200ms", "--quiet")
+	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2", "--duration", "1s", "--warmup", "200ms", "--quiet")
 	if status != exitDone && status != exitDoubtful {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -107,7 +107,7 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if !timed(r, r.Spans[results.SpanEffect].Count) {
 			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[results.SpanEffect].Count, r.Granted)
 		}
-		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == r.Index && i.Span == results.SpanJob })
+		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Round && i.Span == results.SpanJob })
 		if !timed(r, logged.Count()) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}
@@ -124,7 +124,7 @@ func TestJSONIsTheRecord(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing", "--ledger", "none",
-		"--runs", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas", "0", "--quiet")
+		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas", "0", "--quiet")
 	if status != exitDone && status != exitDoubtful {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -152,7 +152,7 @@ func TestOwnServersAreLeftAsTheyWere(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	status, _, stderr := call(t, "run", "--out", dir, "--env", "external", "--redis", stack.Redis.Primary,
 		"--replicas-at", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
-		"--runs", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
+		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
 	if status != exitDone && status != exitDoubtful {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -206,7 +206,7 @@ var built = sync.OnceValues(func() (string, error) {
 func start(t *testing.T, program, dir, temp string, n int) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	return startUntil(t, temp, func() bool { return kept(dir) >= n },
-		program, "run", "--out", dir, "--runs", "12", "--duration", "500ms", "--warmup", "0s", "--paths", "setnx")
+		program, "run", "--out", dir, "--rounds", "12", "--duration", "500ms", "--warmup", "0s", "--paths", "setnx")
 }
 
 // startUntil starts a command and waits until it has come so far.
@@ -262,7 +262,7 @@ func TestInterruptKeepsWhatWasMeasuredAndIsContinued(t *testing.T) {
 	}
 	nothingLeft(t, dir, temp)
 	runs, before := kept(dir), record.Paths[0].Runs[0]
-	if status, _, stderr := call(t, "run", "--out", dir, "--rate", "500"); status != exitUsage || !strings.Contains(stderr, "other flags (--runs=12") {
+	if status, _, stderr := call(t, "run", "--out", dir, "--rate", "500"); status != exitUsage || !strings.Contains(stderr, "other flags (--rounds=12") {
 		t.Errorf("with other flags: status %d: %s", status, stderr)
 	}
 	unable := exec.Command(program, "run", "--out", dir, "--quiet")
@@ -277,8 +277,8 @@ func TestInterruptKeepsWhatWasMeasuredAndIsContinued(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range record.Paths {
-		if len(p.Runs) < record.Plan.Runs {
-			t.Errorf("continued: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Runs)
+		if len(p.Runs) < record.Plan.Rounds {
+			t.Errorf("continued: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)
 		}
 	}
 	if record.Interrupted || record.Paths[0].Runs[0].StartedAt != before.StartedAt {

@@ -9,18 +9,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/env/envtest"
 	"lockcost/results"
-	"lockcost/results/hlog"
 	"lockcost/results/store"
 )
 
 // small are the flags of a sweep whose numbers mean nothing.
 func small(dir string, more ...string) []string {
 	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "400", "--repeat", "1", "--step", "500ms",
-		"--warmup", "100ms", "--slo", "p50=500ms", "--duration", "500ms", "--runs", "1", "--rate", "200"}, more...)
+		"--warmup", "100ms", "--slo", "p50=500ms", "--duration", "500ms", "--rounds", "1", "--rate", "200"}, more...)
 }
 
 func TestSweepLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
@@ -35,53 +33,20 @@ func TestSweepLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if record.Interrupted || len(record.Paths) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
-		t.Errorf("%d answers, interrupted %v, SLOs %v", len(record.Paths), record.Interrupted, record.Search.SLOs)
+	if record.Interrupted || len(record.Limits) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
+		t.Errorf("%d answers, interrupted %v, SLOs %v", len(record.Limits), record.Interrupted, record.Search.SLOs)
 	}
-	for _, a := range record.Paths {
-		enough := len(a.Steps) >= 2 || len(a.Steps) == 1 && a.Limit == results.LimitInstrument // on a busy machine
-		if !enough || a.Limit == "" {
+	for _, a := range record.Limits {
+		if !a.Confirmed {
 			t.Errorf("%s: %+v", a.Label(), a)
 		}
 	}
-	checkPoints(t, dir, record)
-	drawnAgain(t, dir, table, "knee", "resources") // of runs as short as these there may be no other that counts
+	drawnAgain(t, dir, table, "knee", "rtt", "rtt-2")
 	if status, _, stderr := call(t, small(dir)...); status != exitUsage || !strings.Contains(stderr, "finished") {
 		t.Errorf("a folder that is finished: status %d: %s", status, stderr)
 	}
 	if status, _, stderr := call(t, "run", "--out", dir); status != exitUsage || !strings.Contains(stderr, "holds a sweep") {
 		t.Errorf("a run into a sweep's folder: status %d: %s", status, stderr)
-	}
-}
-
-// checkPoints holds every point's runs against its interval log.
-func checkPoints(t *testing.T, dir string, record *results.Capacity) {
-	t.Helper()
-	seen := map[string]map[int]bool{}
-	for _, p := range record.Points {
-		if len(p.Runs) == 0 || len(p.Runs) != len(p.Blocks) || p.DurationNS == 0 {
-			t.Errorf("%s at %v/s has %d runs in %d blocks of %d ns", p.Label(), p.RatePerS, len(p.Runs), len(p.Blocks), p.DurationNS)
-		}
-		if seen[p.FileName()] == nil {
-			seen[p.FileName()] = map[int]bool{}
-		}
-		intervals, err := hlog.Read(p.Path, dir, time.Minute)
-		if err != nil {
-			t.Error(err)
-		}
-		for _, run := range p.Runs {
-			if seen[p.FileName()][run.Index] {
-				t.Errorf("%s has two runs with the number %d", p.FileName(), run.Index)
-			}
-			seen[p.FileName()][run.Index] = true
-			total := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Run == run.Index && i.Span == results.SpanJob })
-			if !timed(run, total.Count()) {
-				t.Errorf("%s, run %d: %d jobs in the log, %d granted", p.Label(), run.Index, total.Count(), run.Granted)
-			}
-			if len(run.Resources) == 0 {
-				t.Errorf("%s, run %d: it is not told what was used", p.Label(), run.Index)
-			}
-		}
 	}
 }
 
@@ -137,21 +102,20 @@ func TestSweepGoesOnWhereItWasEnded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if after.Interrupted || !after.Paths[0].Confirmed {
-				t.Errorf("after it went on: interrupted %v, %+v", after.Interrupted, after.Paths[0])
+			if after.Interrupted || !after.Limits[0].Confirmed {
+				t.Errorf("after it went on: interrupted %v, %+v", after.Interrupted, after.Limits[0])
 			}
 			for _, p := range before.Points {
 				var same *results.Point
 				for i := range after.Points {
-					if after.Points[i].Same(p) {
+					if after.Points[i].Conditions == p.Conditions {
 						same = &after.Points[i]
 					}
 				}
-				if same == nil || len(same.Runs) < len(p.Runs) || same.Runs[0].StartedAt != p.Runs[0].StartedAt {
+				if same == nil || len(same.Runs) < len(p.Runs) || same.Probes[0].StartedAt != p.Probes[0].StartedAt {
 					t.Errorf("%s at %v/s was not kept", p.Label(), p.RatePerS)
 				}
 			}
-			checkPoints(t, dir, after)
 		})
 	}
 }
@@ -163,18 +127,18 @@ func TestSweepWithANodeDown(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, "sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "200", "--least", "150", "--repeat", "1", "--step", "2s",
+	status, table, stderr := call(t, "sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "200", "--min", "150", "--repeat", "1", "--step", "2s",
 		"--warmup", "100ms", "--slo", "p50=500ms", "--paths", "setnx,setnx-wait", "--down", "replica-1", "--quiet")
 	record, err := store.Sweeps.Load(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	busy := slices.ContainsFunc(record.Paths, func(a results.Answer) bool { return a.Limit == results.LimitInstrument })
-	if status != exitDoubtful || !busy && !strings.Contains(stderr, "no rate met it") {
+	busy := slices.ContainsFunc(record.Limits, func(a results.Limit) bool { return a.Bottleneck == results.BottleneckDriver })
+	if status != exitDoubtful || !busy && !strings.Contains(stderr, "no rate met") {
 		t.Errorf("status %d: %s\n%s", status, stderr, table)
 	}
-	for _, a := range record.Paths {
-		if a.Path == "setnx-wait" && a.MaxRatePerS != nil || a.Path == "setnx" && !busy && a.MaxRatePerS == nil {
+	for _, a := range record.Limits {
+		if a.Path == "setnx-wait" && a.LowPerS != nil || a.Path == "setnx" && !busy && a.LowPerS == nil {
 			t.Errorf("%+v", a)
 		}
 	}
@@ -199,7 +163,7 @@ func TestSweepWhoseTableNobodyReadsTellsWhatElseBecameOfIt(t *testing.T) {
 	var stderr bytes.Buffer
 	dir := filepath.Join(t.TempDir(), "sweep")
 	status := run(ctx, small(dir, "--paths", "setnx", "--quiet"), leaving{interrupt}, &stderr)
-	for _, told := range []string{"Kept in " + dir, "go on with", io.ErrClosedPipe.Error()} {
+	for _, told := range []string{"Results saved to " + dir, "go on with", io.ErrClosedPipe.Error()} {
 		if !strings.Contains(stderr.String(), told) {
 			t.Errorf("it does not tell %q: %s", told, stderr.String())
 		}

@@ -21,20 +21,24 @@ func TestDoubleChargesAreReported(t *testing.T) {
 	}{
 		{"setnx", 0, "1 orders were charged more than once"},
 		{"setnx", 1, "1 orders were charged more than once"},
-		{"ping", 1, ""}, // takes no lock
 	} {
 		plan := faultPlan(mustFind(t, c.path))
 		plan.Ledger, plan.Orders = true, c.orders
-		setup, err := openSetup(t.Context(), plan, stack)
+		testbed, err := openTestbed(t.Context(), plan, stack)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer setup.Leave(t.Context())
-		task, err := setup.prepare(t.Context(), Variant{Path: plan.Paths[0]}, plan.load(1))
+		defer testbed.Close(t.Context())
+		s := schedule(plan, results.Network{})
+		open, err := testbed.open(t.Context(), s.Conditions, s.Paths...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer task.session.Close()
+		defer open.close()
+		task := task{testbed.namespace.allocate(plan, plan.load(s), s.Effect), open.paths[0]}
+		if err := task.seed(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		last := task.order(task.slots - 1)
 		unpaid, err := task.session.Guard.Read(t.Context(), last, 0)
 		if err != nil {
@@ -45,7 +49,7 @@ func TestDoubleChargesAreReported(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := setup.audit(t.Context(), task, &results.Run{Granted: 1}); got != c.want {
+		if got := task.audit(t.Context(), 1); got != c.want {
 			t.Errorf("%s with %d hot orders: %q, want %q", c.path, c.orders, got, c.want)
 		}
 	}
@@ -56,7 +60,7 @@ func TestASetupThatCannotMakeItsTablesLeavesNothingOpen(t *testing.T) {
 	stack := &env.Stack{Ledger: "user@tcp(127.0.0.1:1)/absent", Nodes: []env.Node{{Name: "ledger", Kind: env.KindLedger}}}
 	before := runtime.NumGoroutine()
 	for range tries {
-		if _, err := openSetup(t.Context(), Plan{Ledger: true}, stack); err == nil {
+		if _, err := openTestbed(t.Context(), Plan{Ledger: true}, stack); err == nil {
 			t.Fatal("there is a ledger where nobody listens")
 		}
 	}
@@ -64,5 +68,18 @@ func TestASetupThatCannotMakeItsTablesLeavesNothingOpen(t *testing.T) {
 		if time.Now().After(until) {
 			t.Fatalf("%d goroutines of %d tries are left", runtime.NumGoroutine()-before, tries)
 		}
+	}
+}
+
+func TestDataset_RandomKeys(t *testing.T) {
+	d := &dataset{distinct: 10}
+	collisions := 0
+	for slot := range int64(10_000) {
+		if d.key(slot) == d.key(slot+1) {
+			collisions++
+		}
+	}
+	if collisions < 900 || collisions > 1100 {
+		t.Errorf("%d of 10,000 consecutive slots share a key, want about a tenth", collisions)
 	}
 }

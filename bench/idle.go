@@ -1,0 +1,43 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+
+	"lockcost/env"
+	"lockcost/env/placement"
+	"lockcost/env/reexec"
+)
+
+// idlePart spins at the lowest priority, so that its CPU never halts.
+func idlePart() reexec.Part {
+	return reexec.Part{Name: "idle loop", Run: func(ctx context.Context, c *reexec.Child) error {
+		if err := c.Config(&struct{}{}); err != nil {
+			return err
+		}
+		if err := c.Ready(struct{}{}); err != nil {
+			return err
+		}
+		go func() {
+			for ctx.Err() == nil {
+				continue
+			}
+		}()
+		return c.Serve(func(json.RawMessage) (any, error) { return nil, nil })
+	}}
+}
+
+// keepAwake keeps the servers' CPU from halting, like the kernel's idle=poll. It returns nil
+// if they have more than one.
+//
+// A halted virtual CPU wakes more slowly the longer it has been idle. Where Redis shares it
+// with the ledger, a longer job would therefore shorten the next acquire: idempotent acquired
+// the very lock of setnx 7 µs faster.
+func keepAwake(ctx context.Context, stack *env.Stack) (*reexec.Process, error) {
+	if len(stack.Pinned) != 1 {
+		return nil, nil
+	}
+	return reexec.Start(ctx, reexec.Options{
+		Part: idlePart().Name, Config: struct{}{}, CPUs: stack.Pinned, Policy: placement.Yielding,
+	}, nil)
+}

@@ -1,0 +1,115 @@
+package text
+
+import (
+	"errors"
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/google/go-cmp/cmp"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/resultstest"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
+
+// fourPaths returns a record in which idempotent's cost is not resolved.
+func fourPaths() *results.Record {
+	return &results.Record{
+		Plan: results.Plan{RatePerS: 1000, Effect: results.EffectCharge, Rounds: 6},
+		Paths: []results.Path{
+			resultstest.Path("setnx", 100, 110, 120, 100, 110, 120),
+			resultstest.Path("setnx-wait", 165, 176, 184, 165, 176, 184),
+			resultstest.Path("fencing", 280, 295, 300, 275, 290, 305),
+			resultstest.Path("idempotent", 90, 250, 110, 240, 100, 260),
+		},
+	}
+}
+
+func eachPath(r *results.Record, edit func(*results.Path)) {
+	for i := range r.Paths {
+		edit(&r.Paths[i])
+	}
+}
+
+func TestSummary_Golden(t *testing.T) {
+	for name, edit := range map[string]func(*results.Record){
+		"unresolved": func(r *results.Record) {
+			r.Environment.SyncCommitNS = 5e6 // must not change a latency
+			r.Paths[0].Durability = &results.Durability{Ledger: "not synced"}
+		},
+		"two-rounds": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.Runs = p.Runs[:2] }) },
+		"no-ledger": func(r *results.Record) {
+			r.Plan.Effect = results.EffectNone
+			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
+		},
+		"lower-rate": func(r *results.Record) {
+			jobs := fourPaths()
+			eachPath(jobs, func(p *results.Path) { p.RatePerS = 500 })
+			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
+			r.Paths = append(r.Paths, jobs.Paths...)
+		},
+		"client-polling": func(r *results.Record) {
+			r.Plan.AcquireTimeoutNS = 1e9
+			r.Paths[1].Path = "redisson"
+			r.Paths[1].Options = map[string]string{"lease": "fixed", "lock": "fenced"}
+			for _, run := range r.Paths[1].Runs {
+				run.Spans[results.SpanClientCall] = run.Spans[results.SpanAcquire]
+			}
+		},
+		"disturbed": func(r *results.Record) {
+			far := fourPaths()
+			eachPath(far, func(p *results.Path) {
+				p.Network = results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6}
+				p.Runs[0].Errors = map[string]int64{"redis-oom": 375}
+				p.Runs[1].Instrument.Excluded = 90
+				p.Runs[2] = resultstest.Run(2, slices.Repeat([]int64{300e6}, 500)...)
+				span := p.Runs[2].Spans[results.SpanAcquire]
+				span.Stalls = []results.Stall{{LatencyNS: 300e6}}
+				p.Runs[2].Spans[results.SpanAcquire] = span
+			})
+			r.Paths = append(r.Paths, far.Paths...)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := fourPaths()
+			edit(r)
+			var summary, table strings.Builder
+			if err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r), WriteCSV(&table, r)); err != nil {
+				t.Fatal(err)
+			}
+			for i, line := range strings.Split(strings.TrimSpace(summary.String()), "\n") {
+				if i >= 30 || utf8.RuneCountInString(line) > 100 {
+					t.Errorf("line %d is off the screen: %q", i+1, line)
+				}
+			}
+			checkGolden(t, name+".txt", summary.String())
+			if name == "lower-rate" {
+				checkGolden(t, name+".csv", table.String())
+			}
+		})
+	}
+}
+
+func checkGolden(t *testing.T, name, got string) {
+	t.Helper()
+	file := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", name, diff)
+	}
+}
