@@ -44,16 +44,16 @@ func TestJudge(t *testing.T) {
 		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
 		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Overflow = 1 }, results.Invalid, "1 samples"},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
-		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "899.9/s of 1000/s"},
+		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "900/s of 1,000/s"},
 		{"a little less, after a standstill at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 900 }, results.Valid, ""},
 		{"less, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 989.9
 			r.Instrument.InFlightAtEnd = 61
-		}, results.Saturated, "989.9/s of 1000/s"},
+		}, results.Saturated, "990/s of 1,000/s"},
 		{"less, and the driver is to blame", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 800
 			r.Instrument.InFlightAtEnd, r.Instrument.LateAtEnd = 1200, 1000
-		}, results.Invalid, "800/s of 1000/s were achieved, with workers idle"},
+		}, results.Invalid, "800/s of 1,000/s were achieved, with workers idle"},
 		{"less by the few in flight at a low rate", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.AchievedPerS, plan.RatePerS = 9.5, 10
 			r.Instrument.InFlightAtEnd = 3
@@ -82,7 +82,7 @@ func TestJudge(t *testing.T) {
 		{"fewer than chance offered", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
-		}, results.Invalid, "900/s of 1020/s"},
+		}, results.Invalid, "900/s of 1,020/s"},
 		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Queued = 50 }, results.Valid, ""},
 		{"expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Instrument.Queued = 1, 50
@@ -112,8 +112,8 @@ func TestJudge(t *testing.T) {
 		}, results.Valid, ""},
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {
 			p.Path, r.AchievedPerS = "null", 890
-		}, results.Invalid, "890/s of 1000/s"},
-		{"nothing at all", func(r *results.Run, _ *results.Path, _ *results.Plan) { *r = results.Run{} }, results.Invalid, "0/s of 1000/s"},
+		}, results.Invalid, "890/s of 1,000/s"},
+		{"nothing at all", func(r *results.Run, _ *results.Path, _ *results.Plan) { *r = results.Run{} }, results.Invalid, "0/s of 1,000/s"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -114,12 +114,12 @@ func TestWhatIsWrongWithARecordIsSaid(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v2", `:            "incomplete or damaged",
+		`{"schema": "lockcost/run/v3", `:            "incomplete or damaged",
 		`{"schema": "lockcost/run/v1"}`:             "measure again with this version, or use the older lockcost",
-		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v2"`,
+		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v3"`,
 		`{"schema": "lockcost/claims/v1"}`:          "lockcost/claims/v1",
 		`{"a": 1}`:                                  `has the schema ""`,
-		`{"schema": "lockcost/run/v2", "paths": 3}`: "does not keep to its schema",
+		`{"schema": "lockcost/run/v3", "paths": 3}`: "does not keep to its schema",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
