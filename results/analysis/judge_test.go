@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lockcost/results"
+	"lockcost/results/resultstest"
 )
 
 // judged is a run that is valid by a hair.
@@ -40,33 +41,33 @@ func TestJudge(t *testing.T) {
 		reason string // must start one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
-		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "the driver stood still too often: 3001 of 6000"},
+		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
 		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Overflow = 1 }, results.Invalid, "1 samples"},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
-		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "899.9/s of 1000/s"},
+		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "900/s of 1,000/s"},
 		{"a little less, after a standstill at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 900 }, results.Valid, ""},
 		{"less, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 989.9
 			r.Instrument.InFlightAtEnd = 61
-		}, results.Saturated, "989.9/s of 1000/s"},
+		}, results.Saturated, "990/s of 1,000/s"},
 		{"less, and the driver is to blame", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 800
 			r.Instrument.InFlightAtEnd, r.Instrument.LateAtEnd = 1200, 1000
-		}, results.Invalid, "800/s of 1000/s were achieved, with workers idle"},
+		}, results.Invalid, "800/s of 1,000/s were achieved, with workers idle"},
 		{"less by the few in flight at a low rate", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.AchievedPerS, plan.RatePerS = 9.5, 10
 			r.Instrument.InFlightAtEnd = 3
 		}, results.Valid, ""},
 		{"given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
-		}, results.Saturated, "61 of 6000 operations were given up on"},
+		}, results.Saturated, "61 of 6000 operations timed out"},
 		{"a few given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 60, "redis-error": 60}
 		}, results.Valid, ""},
 		{"failed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-error": 61}
-		}, results.Saturated, "61 of 6000 operations failed"},
-		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Saturated, "61 of 6000 locks"},
+		}, results.Failing, "61 of 6000 operations failed"},
+		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Failing, "61 of 6000 locks"},
 		{"too few workers, though all was done", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Instrument.Queued, r.Instrument.Workers = 61, 1
 		}, results.Saturated, "workers: 1"},
@@ -81,7 +82,7 @@ func TestJudge(t *testing.T) {
 		{"fewer than chance offered", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
-		}, results.Invalid, "900/s of 1020/s"},
+		}, results.Invalid, "900/s of 1,020/s"},
 		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Queued = 50 }, results.Valid, ""},
 		{"expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Instrument.Queued = 1, 50
@@ -95,11 +96,11 @@ func TestJudge(t *testing.T) {
 		}, results.Saturated, "workers: 2000"},
 		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) { setP99(r, results.SpanPoolWait, 50_001) }, results.Saturated, "pool: operations waited 50.0 µs"},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 200_001)
+			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
 			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
-		}, results.Saturated, "pool: operations waited 200 µs for a connection at P99, over a tenth of the total response's 2.00 ms; the ledger has 10"},
-		{"the ledger's pool, a little", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 200_000)
+		}, results.Saturated, "pool: operations waited 200 µs for a connection at P50"},
+		{"the ledger's pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			setP99(r, results.SpanPoolWait, 1_500_000)
 			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
 		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) {
@@ -111,8 +112,8 @@ func TestJudge(t *testing.T) {
 		}, results.Valid, ""},
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {
 			p.Path, r.AchievedPerS = "null", 890
-		}, results.Invalid, "890/s of 1000/s"},
-		{"nothing at all", func(r *results.Run, _ *results.Path, _ *results.Plan) { *r = results.Run{} }, results.Invalid, "0/s of 1000/s"},
+		}, results.Invalid, "890/s of 1,000/s"},
+		{"nothing at all", func(r *results.Run, _ *results.Path, _ *results.Plan) { *r = results.Run{} }, results.Invalid, "0/s of 1,000/s"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
