@@ -38,7 +38,7 @@ func TestFailoverFigures_Texts(t *testing.T) {
 		}},
 		"other services": {read("failover/services"), texts{"safety": {"guard=token", "does not apply"}}},
 		"long names":     {longNames, texts{"safety": {"round-trips=2"}, "failover-time": {"round-trips=2"}}},
-		"down-afters":    {downAfters, texts{"safety": {"not tested"}, "failover-time": {"down-after", "5 s"}}},
+		"down-afters":    {downAfters, texts{"safety": {"not tested"}, "failover-time-2": {"elected", "5 s"}}},
 		"empty":          {&results.Failover{}, texts{"safety": {"No trial has finished"}}},
 	} {
 		t.Run(name, func(t *testing.T) {

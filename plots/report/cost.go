@@ -43,7 +43,7 @@ type Interval struct {
 func costsOf(s Source) RunCosts {
 	run := RunCosts{
 		Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
-		Setup: text.Joined(" · ", text.Headline(s.run), ledgerCommits(s.run)),
+		Setup: text.Joined(" · ", text.Headline(s.run), ledgerCommits(s.run.Paths)),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
 		if c.Effect != s.run.Plan.Effect {
@@ -89,8 +89,8 @@ func doesWholeJob(plan results.Plan) bool {
 	return plan.Effect == results.EffectCharge && plan.Orders == 0
 }
 
-func ledgerCommits(r *results.Record) string {
-	for _, p := range r.Paths {
+func ledgerCommits(paths []results.Path) string {
+	for _, p := range paths {
 		if p.Durability != nil && p.Durability.Ledger != "" {
 			return "ledger commits " + p.Durability.Ledger
 		}
@@ -138,5 +138,6 @@ func (r *Report) acquireTable() text.Section {
 	return text.Section{
 		Title: "Acquire latency in the first run, P50 / P99 of all operations",
 		Rows:  r.costRows(RunCosts{Comparisons: columns}),
+		Notes: []string{"A ≤ marks a value that driver stalls inflated, a ≥ one that timeouts or a backlog cut short."},
 	}
 }

@@ -25,12 +25,12 @@ function order(a, b, down) {
 	return down ? -rising : rising;
 }
 
-// number returns the first number of a cell, with its unit: 206000 for +206 µs.
+// number returns the first number of a cell, with its unit: 206000 for +206 ± 5 µs.
 // setnx is what costs are compared with, so its own latency counts as 0.
 function number(cell) {
 	if (cell.tagName === "TH") return NaN; // a name
 	if (/^baseline/.test(cell.textContent)) return 0;
-	const [, digits, unit] = cell.textContent.match(/(?:^| )([+-]?\d[\d.,]*)(?: (ns|µs|ms|s)\b)?/) ?? [];
+	const [, digits, unit] = cell.textContent.match(/(?:^| )([+-]?\d[\d.,]*)(?: ± [\d.]+)?(?: (ns|µs|ms|s)\b)?/) ?? [];
 	return parseFloat(digits?.replaceAll(",", "")) * ({ µs: 1e3, ms: 1e6, s: 1e9 }[unit] ?? 1);
 }
 

@@ -62,8 +62,14 @@ func (s Source) sizingPlan() results.Plan {
 // capacityTables returns the limits of the sweeps in which all servers were up.
 func (r *Report) capacityTables() (tables []text.Section) {
 	for _, s := range r.Sources {
-		if s.capacity != nil && len(s.capacity.Down) == 0 {
-			tables = append(tables, text.LimitTables(s.capacity)...)
+		if s.capacity == nil || len(s.capacity.Down) > 0 {
+			continue
+		}
+		env := s.capacity.Environment
+		setup := text.Joined(" · ", servers(env), units.Count(env.CPUs, "CPU"), ledgerCommits(s.paths()))
+		for _, t := range text.LimitTables(s.capacity) {
+			t.Lead = []string{s.Folder + ": " + setup}
+			tables = append(tables, t)
 		}
 	}
 	return tables
