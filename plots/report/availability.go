@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"lockcost/results/text"
@@ -19,7 +20,8 @@ func (r *Report) availability() []text.Section {
 				"whose default is 30 s.",
 			"At risk: held at the crash. " +
 				"Orphaned: left without a holder until the TTL, mostly after the order was paid. " +
-				"Lost: still held after the failover, but missing on the new primary. All are means per crash.",
+				"Lost: still held after the failover, but missing on the new primary " +
+				"(– if no lock was held that long). All are means per crash.",
 			"These trials do not hold up replication. The matrix shows what happens if it lags.",
 		}
 	}
@@ -33,7 +35,9 @@ func (r *Report) estimate() text.Section {
 	}
 	var checks []string
 	for _, c := range e.Checks {
-		checks = append(checks, load(c.JobsPerS, c.HoldNS))
+		if at := load(c.JobsPerS, c.HoldNS); !slices.Contains(checks, at) {
+			checks = append(checks, at)
+		}
 	}
 	return text.Section{
 		Title: "Estimate for one failover at " + load(r.RatePerS, r.HoldNS),
@@ -43,10 +47,10 @@ func (r *Report) estimate() text.Section {
 			text.MeanCount(e.Held), text.MeanCount(e.Orphaned))},
 		Notes: []string{fmt.Sprintf(
 			"At risk = rate × hold; orphaned = rate × min(hold, outage). This is within %.0f %% of the trials at %s. "+
-				"Set your own numbers with --rate and --hold.", math.Ceil(100*e.MaxError), text.List(checks, "and at"))},
+				"Set your own numbers with --rate and --hold.", math.Ceil(100*e.MaxError), text.List(checks, "and"))},
 	}
 }
 
 func load(jobsPerS float64, holdNS int64) string {
-	return fmt.Sprintf("%s jobs/s, hold %v", units.Rate(jobsPerS), time.Duration(holdNS))
+	return fmt.Sprintf("%s jobs/s with hold %v", units.Rate(jobsPerS), time.Duration(holdNS))
 }

@@ -14,7 +14,7 @@ func TestMake_OneFailover(t *testing.T) {
 	})}
 	const measured = "| `setnx` | 500 | 100ms | 1 | 2.00 s | 50 | 48 |"
 	checkMarkdown(t, Make(sources, Options{RatePerS: 3000}),
-		measured, "Estimate for one failover at 3,000 jobs/s, hold 100ms", "about 300 locks", "within 5 %")
+		measured, "Estimate for one failover at 3,000 jobs/s with hold 100ms", "about 300 locks", "within 5 %")
 
 	unchecked := Make(sources, Options{RatePerS: 3000, Hold: time.Second})
 	if unchecked.Estimate != nil {

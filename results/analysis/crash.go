@@ -98,8 +98,8 @@ type CrashEstimate struct {
 const maxRuleError = 0.5
 
 // EstimateCrash scales the baseline's crashes to a rate and a hold time. It returns
-// nil unless the rule fits the nearest measured hold time on each side. It uses
-// only the setup of the baseline's first crash.
+// nil unless the rule fits the nearest measured hold time on each side, at
+// every measured rate. It uses only the setup of the baseline's first crash.
 func EstimateCrash(crashes []Crash, jobsPerS float64, holdNS int64) *CrashEstimate {
 	crashes = slices.DeleteFunc(slices.Clone(crashes), func(c Crash) bool {
 		return c.Path != results.Baseline || c.OutageOpen || c.Orphaned == nil
@@ -119,8 +119,12 @@ func EstimateCrash(crashes []Crash, jobsPerS float64, holdNS int64) *CrashEstima
 	if below == nil || above == nil || jobsPerS <= 0 {
 		return nil
 	}
-	e := &CrashEstimate{OutageNS: above.OutageNS, Checks: slices.Compact([]Crash{*below, *above})}
-	for _, c := range e.Checks {
+	e := &CrashEstimate{OutageNS: above.OutageNS}
+	for _, c := range crashes {
+		if c.CrashSetup != above.CrashSetup || c.HoldNS < below.HoldNS || c.HoldNS > above.HoldNS {
+			continue
+		}
+		e.Checks = append(e.Checks, c)
 		held, orphaned := crashRule(c.JobsPerS, c.HoldNS, c.OutageNS)
 		e.MaxError = max(e.MaxError, math.Abs(held/c.Held-1), math.Abs(orphaned / *c.Orphaned - 1))
 	}
