@@ -21,7 +21,8 @@ func (f failovers) times() (all []chart.Page) {
 	}
 	if panel := f.steps(); len(panel.Lines) > 0 {
 		all = append(all, f.page("How long a failover takes, by Sentinel's down-after",
-			"Dot: the median of the trials. Line: from the shortest to the longest. Sentinel does not act before a primary was silent for down-after.",
+			"Dot: the median of the trials. Line: from the shortest to the longest. "+
+				"Sentinel does not act before a primary was silent for down-after.",
 			chart.Panels{Panels: []chart.Panel{panel}}))
 	}
 	return all
@@ -73,7 +74,8 @@ func (f failovers) steps() chart.Panel {
 		var own []results.Scenario
 		for _, s := range f.record.Scenarios {
 			same := func(o results.Scenario) bool { return o.DownAfterNS == s.DownAfterNS }
-			if s.PathLabel() == path && s.Scenario == analysis.SteadyScenario && s.Times[results.FirstGrant].N > 0 && !slices.ContainsFunc(own, same) {
+			if s.PathLabel() == path && s.Scenario == analysis.SteadyScenario &&
+				s.Times[results.FirstGrant].N > 0 && !slices.ContainsFunc(own, same) {
 				own = append(own, s)
 			}
 		}

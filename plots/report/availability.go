@@ -42,7 +42,7 @@ func (r *Report) estimate() text.Section {
 	return text.Section{
 		Title: "Estimate for one failover at " + load(r.RatePerS, r.HoldNS),
 		Lead: []string{fmt.Sprintf(
-			"With the lock of setnx and the measured outage of %s (%s), about %s locks are at risk and %s are orphaned.",
+			"With the lock of setnx and the measured outage of %s (%s), about %s locks are at risk and %s orphaned.",
 			units.Duration(e.OutageNS), text.CrashSetup(e.Checks[0].CrashSetup),
 			text.MeanCount(e.Held), text.MeanCount(e.Orphaned))},
 		Notes: []string{fmt.Sprintf(

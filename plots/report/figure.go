@@ -30,8 +30,11 @@ func inline(d plots.Drawing, id string) []byte {
 			return fmt.Appendf(nil, "var(--text-%s)", bytes.ToLower(c[1:]))
 		})
 	})
-	svg = colour.ReplaceAllFunc(svg, func(c []byte) []byte { return fmt.Appendf(nil, "var(--draw-%s)", bytes.ToLower(c[1:])) })
+	svg = colour.ReplaceAllFunc(svg, func(c []byte) []byte {
+		return fmt.Appendf(nil, "var(--draw-%s)", bytes.ToLower(c[1:]))
+	})
 	head := svgHead.FindSubmatch(svg)
-	title := fmt.Sprintf(`<svg viewBox="%s" role="img" aria-labelledby="%s-title" aria-describedby="%s-caption">`, head[1], id, id)
+	title := fmt.Sprintf(`<svg viewBox="%s" role="img" aria-labelledby="%s-title" aria-describedby="%s-caption">`,
+		head[1], id, id)
 	return append([]byte(title), bytes.TrimSpace(svg[len(head[0]):])...)
 }

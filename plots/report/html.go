@@ -116,7 +116,8 @@ func shade(cell string) string {
 
 // download returns a link to content that is inside the page.
 func download(kind string, content []byte) template.URL {
-	return template.URL("data:" + kind + ";charset=utf-8;base64," + base64.StdEncoding.EncodeToString(withoutPasswords(content)))
+	encoded := base64.StdEncoding.EncodeToString(withoutPasswords(content))
+	return template.URL("data:" + kind + ";charset=utf-8;base64," + encoded)
 }
 
 // galleries returns the figures of all sources.

@@ -80,7 +80,8 @@ func nothingIn(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("cannot read %s: %w", dir, errors.Unwrap(err))
 	}
-	return fmt.Errorf("%s holds nothing that was measured: name a folder of lockcost run, failover, sweep or claims", dir)
+	return fmt.Errorf("%s holds nothing that was measured: name a folder of lockcost run, failover, sweep or claims",
+		dir)
 }
 
 func (s *Source) readRun(dir string) (err error) {
@@ -88,7 +89,8 @@ func (s *Source) readRun(dir string) (err error) {
 		return err
 	}
 	if s.run.Plan.Shard > 0 {
-		return fmt.Errorf("%s is one driver's part of a load: put the parts together with lockcost merge, and report what that makes", dir)
+		return fmt.Errorf("%s is one driver's part of a load: "+
+			"put the parts together with lockcost merge, and report what that makes", dir)
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindRun, s.run.StartedAt, s.run.EndedAt
 	count, usable := s.run.Count(), 0
@@ -138,7 +140,8 @@ func (s *Source) readClaims(dir string) (err error) {
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindClaims, s.claims.StartedAt, s.claims.EndedAt
 	count := len(s.claims.Claims)
-	s.Unfinished, s.Validity = s.claims.Interrupted, fmt.Sprintf("%d of %d claims tested", count-s.claims.NotRun(), count)
+	s.Unfinished = s.claims.Interrupted
+	s.Validity = fmt.Sprintf("%d of %d claims tested", count-s.claims.NotRun(), count)
 	return nil
 }
 

@@ -14,11 +14,15 @@ const minutes = "2006-01-02 15:04 UTC"
 
 // sourcesTable says what each folder has, and how far it can be trusted.
 func (r *Report) sourcesTable() text.Section {
-	t := text.Section{Title: "The folders that this page is from", Rows: [][]string{{"No.", "Folder", "Holds", "Begun", "Validity", "Machine", "Servers"}}}
+	t := text.Section{
+		Title: "Sources",
+		Rows:  [][]string{{"No.", "Directory", "Kind", "Started", "Validity", "Machine", "Servers"}},
+	}
 	for _, s := range r.Sources {
 		env := s.environment()
 		t.Rows = append(t.Rows, []string{
-			fmt.Sprint(s.Number), s.Folder, string(s.Kind), s.StartedAt.UTC().Format(minutes), s.Validity, machine(env), servers(env),
+			fmt.Sprint(s.Number), s.Folder, string(s.Kind), s.StartedAt.UTC().Format(minutes), s.Validity,
+			machine(env), servers(env),
 		})
 	}
 	return t
@@ -49,7 +53,7 @@ func servers(env results.Environment) string {
 // settingsTable shows the servers' settings. Servers with the same settings share a
 // row.
 func (r *Report) settingsTable() text.Section {
-	t := text.Section{Title: "The servers' settings that matter", Rows: [][]string{{"Server", "Version", "Settings", "In"}}}
+	t := text.Section{Title: "Server settings", Rows: [][]string{{"Server", "Version", "Settings", "In"}}}
 	for _, s := range r.Sources {
 		for _, server := range s.environment().Servers {
 			if len(server.Settings) == 0 {
@@ -59,7 +63,9 @@ func (r *Report) settingsTable() text.Section {
 			for _, key := range slices.Sorted(maps.Keys(server.Settings)) {
 				settings = append(settings, key+" "+server.Settings[key])
 			}
-			row := []string{results.RoleOf(server.Name), server.Kind + " " + server.Version, strings.Join(settings, ", ")}
+			row := []string{
+				results.RoleOf(server.Name), server.Kind + " " + server.Version, strings.Join(settings, ", "),
+			}
 			number := fmt.Sprint(s.Number)
 			i := slices.IndexFunc(t.Rows, func(other []string) bool { return slices.Equal(other[:3], row) })
 			if i < 0 {
@@ -74,13 +80,14 @@ func (r *Report) settingsTable() text.Section {
 
 // claimsTable shows the results of the claims in a folder.
 func claimsTable(c *results.Claims) text.Section {
-	t := text.Section{Title: "What people say of these locks, put to the test", Rows: [][]string{{"Claim", "Verdict", "Measured"}}}
+	t := text.Section{Title: "Common claims, tested", Rows: [][]string{{"Claim", "Verdict", "Measured"}}}
 	for _, claim := range c.Claims {
 		measured := claim.Measured
 		if claim.Verdict == results.NotRun {
 			measured = claim.Reason
 		}
-		t.Rows = append(t.Rows, []string{strings.ReplaceAll(claim.Statement, "`", ""), text.Bold(string(claim.Verdict)), measured})
+		statement := strings.ReplaceAll(claim.Statement, "`", "")
+		t.Rows = append(t.Rows, []string{statement, text.Bold(string(claim.Verdict)), measured})
 	}
 	return t
 }

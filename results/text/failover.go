@@ -137,7 +137,8 @@ func happened(s results.Scenario) (texts []string) {
 func times(s results.Scenario) (texts []string) {
 	for _, moment := range results.Moments {
 		if level, ok := s.Times[moment]; ok && moment != results.FirstGrantA && moment != results.FirstGrantB {
-			texts = append(texts, moment.Title()+" "+Level(results.Level{MedianNS: level.MedianNS, LowerBound: level.LowerBound}))
+			median := results.Level{MedianNS: level.MedianNS, LowerBound: level.LowerBound}
+			texts = append(texts, moment.Title()+" "+Level(median))
 		}
 	}
 	return texts
@@ -147,7 +148,8 @@ func times(s results.Scenario) (texts []string) {
 func windows(all []results.Window) Section {
 	rows := [][]string{{"path", "replica RTT", "grants/s", "mean", "P99", "expected loss", "seen"}}
 	for _, w := range all {
-		row := []string{w.Path, time.Duration(w.ReplicaRTT).String(), units.Rate(w.RatePerS), absent, absent, absent, absent}
+		rtt := time.Duration(w.ReplicaRTT).String()
+		row := []string{w.Path, rtt, units.Rate(w.RatePerS), absent, absent, absent, absent}
 		if w.Visible.Count > 0 {
 			row[3], row[5] = units.Duration(w.Visible.MeanNS), shortPercent(w.PredictedLoss)+" %"
 		}
