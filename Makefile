@@ -5,7 +5,7 @@ STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
 RUN   ?= results/$(STAMP)
 
 # Two networks: loopback, and replica and ledger both 1 ms away. QUICK=1 takes fewer and shorter rounds.
-RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms)
+RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms,--rounds 18)
 
 # Fault experiments: every scenario, and then how long failovers take and what
 # crashes lose at several distances. QUICK=1 leaves the second out.

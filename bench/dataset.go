@@ -133,7 +133,7 @@ func (d *dataset) nextOrders(elapsed time.Duration) (from, n int64) {
 const auditPerOrder = 20 * time.Microsecond
 
 // audit compares the ledger with the number of jobs that were reported done in the
-// window. It returns a warning, or "" if they agree.
+// window. It describes the difference, or returns "" if they agree.
 func (d *dataset) audit(ctx context.Context, done int64) string {
 	if d.tables == nil || ctx.Err() != nil {
 		return ""

@@ -117,7 +117,7 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
 		if !m.schedule.Paths[i].Floor { // the control takes no lock, so it may charge a hot order twice
-			warn(run, audit)
+			run.AuditFailure = audit
 			warn(run, analysis.Drift(m.medians[i]))
 		}
 	}

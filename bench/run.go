@@ -25,6 +25,9 @@ func Run(
 	ctx context.Context, plan Plan, stack *env.Stack,
 	folder *store.Folder[results.Record], before *results.Record, watch func(Progress),
 ) (record *results.Record, err error) {
+	if before != nil {
+		plan.Seed = before.Plan.Seed
+	}
 	t, err := NewTestbed(ctx, plan, stack, func(step string) { watch(Progress{Step: step}) })
 	if err != nil {
 		return before, err
@@ -76,7 +79,6 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 // Differs says why a record cannot be resumed with another plan or on another machine. It
 // returns "" if it can.
 func Differs(before, now results.Plan, there, here results.Environment) string {
-	now.Seed = before.Seed
 	switch {
 	case !Same(before, now):
 		return changedField(before, now)

@@ -29,13 +29,13 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 	if t.plan.Shard.Of > 0 { // drivers cannot agree on another rate
 		return t.Entries(full), nil
 	}
-	jobs, err := solos(ctx, t, full)
+	jobs, err := Solos(ctx, t, full)
 	if err != nil || !t.plan.Ledger || !slices.ContainsFunc(jobs, saturated) {
 		return jobs, err
 	}
 	lockOnly := full
 	lockOnly.Effect = results.EffectNone
-	locks, err := solos(ctx, t, lockOnly)
+	locks, err := Solos(ctx, t, lockOnly)
 	ledgerBound := func(job results.Path) bool {
 		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool { return l.Name() == job.Name() && saturated(l) })
 	}
@@ -47,7 +47,7 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 		if lower.RatePerS /= 2; lower.RatePerS*t.plan.Duration.Seconds() < 1 {
 			break
 		}
-		slower, err := solos(ctx, t, lower)
+		slower, err := Solos(ctx, t, lower)
 		if err != nil || !slices.ContainsFunc(slower, ledgerBound) {
 			return append(locks, slower...), err
 		}
@@ -55,8 +55,8 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 	return jobs, nil
 }
 
-// solos returns the entries for the conditions, each with its solo run.
-func solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
+// Solos returns the entries for the conditions, each with its solo run.
+func Solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	total := time.Duration(t.plan.Rounds) * t.plan.Duration
 	length := min(max(total/10, minSolo), maxSolo)
 	entries := t.Entries(c)
@@ -67,7 +67,7 @@ func solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Pat
 		}
 		tries := soloTries
 		if slices.ContainsFunc(entries[:i], saturated) {
-			tries = 1 // the overload is already established
+			tries-- // an overload is likely, and each try is slow
 		}
 		s := Schedule{Paths: []workloads.Path{t.Path(*entry)}, Conditions: c, Duration: length}
 		for range tries {

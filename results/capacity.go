@@ -14,6 +14,7 @@ type Capacity struct {
 	EndedAt     time.Time   `json:"ended_at"`
 	Interrupted bool        `json:"interrupted"` // not everything was measured; the same command continues the sweep
 	Environment Environment `json:"environment"`
+	Driver      Driver      `json:"driver"`
 	// The rate, duration and rounds of Plan are those of Varied.
 	Plan   Plan   `json:"plan"`
 	Search Search `json:"search"`

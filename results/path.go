@@ -12,7 +12,7 @@ type Path struct {
 	Options map[string]string `json:"options"`
 	Conditions
 	// Floor marks null and ping. They take no lock and have no cost.
-	Floor bool `json:"floor"`
+	Floor bool `json:"control"`
 	// Kind says what makes the path safe, if anything does. Figures and tables
 	// group paths by it.
 	Kind Kind `json:"kind"`
@@ -21,7 +21,7 @@ type Path struct {
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is one long slice of the path alone, before the rounds. It shows whether
 	// the path sustains the rate, and what it uses of the servers. It is in no
-	// percentile. It is nil for the control, in sweeps and with several drivers.
+	// percentile. It is nil for the control, in the search of a sweep and with several drivers.
 	Solo *Run  `json:"solo,omitempty"`
 	Runs []Run `json:"runs"` // one for each round
 	// Summary has the percentiles of all operations, for each of PooledSpans.
@@ -36,7 +36,7 @@ type Kind string
 
 // The kinds, in the order of the tables.
 const (
-	KindFloor      Kind = "floor"      // null, ping
+	KindFloor      Kind = "control"    // null, ping
 	KindOneServer  Kind = "one-server" // one server alone can grant the lock
 	KindServers    Kind = "servers"    // several servers have the lock when it is granted
 	KindDownstream Kind = "downstream" // the ledger refuses the writes of a client that lost its lock
@@ -49,7 +49,7 @@ var Kinds = []Kind{KindFloor, KindOneServer, KindServers, KindDownstream}
 func (k Kind) Title() string {
 	switch k {
 	case KindFloor:
-		return "floor"
+		return "control"
 	case KindOneServer:
 		return "acknowledged by one server"
 	case KindServers:

@@ -28,8 +28,9 @@ type Run struct {
 	Aborted      string            `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Verdict      Verdict           `json:"verdict"`
 	Reasons      []string          `json:"reasons"`
-	Warnings     []string          `json:"warnings,omitempty"`  // such as drift or missing pinning; they do not affect the verdict
-	Failovers    []string          `json:"failovers,omitempty"` // each change of the primary, in words
+	Warnings     []string          `json:"warnings,omitempty"`      // such as drift or missing pinning; they do not affect the verdict
+	Failovers    []string          `json:"failovers,omitempty"`     // each change of the primary, in words
+	AuditFailure string            `json:"audit_failure,omitempty"` // how the ledger disagreed with the clients
 	Offered      int64             `json:"offered"`
 	Completed    int64             `json:"completed"`
 	Expired      int64             `json:"expired"` // not started within the operation timeout
@@ -227,23 +228,16 @@ func (r Run) Failed() (n int64) {
 	return n
 }
 
-// Usable returns the runs whose numbers count: neither invalid nor
-// interrupted. If all of those were interrupted, it returns them anyway.
-func (p Path) Usable() []Run {
-	var whole, short []Run
-	for _, run := range p.Runs {
-		switch {
-		case run.Verdict == Invalid:
-		case run.Interrupted:
-			short = append(short, run)
-		default:
-			whole = append(whole, run)
+// Usable returns the runs whose samples count: those that are not invalid, without aborted
+// runs that were repeated.
+func (p Path) Usable() (runs []Run) {
+	for i, run := range p.Runs {
+		repeated := run.Aborted != "" && i < len(p.Runs)-1
+		if run.Verdict != Invalid && !repeated {
+			runs = append(runs, run)
 		}
 	}
-	if len(whole) > 0 {
-		return whole
-	}
-	return short
+	return runs
 }
 
 // Censored counts the operations that were too slow to have a response time: they

@@ -39,7 +39,7 @@ type Path struct {
 type Kind string
 
 const (
-	KindFloor      Kind = "floor"      // no lock at all
+	KindFloor      Kind = "control"    // no lock at all
 	KindOneServer  Kind = "one-server" // one server is enough to grant a lock
 	KindServers    Kind = "servers"    // several servers have the lock when it is granted
 	KindDownstream Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock

@@ -25,6 +25,9 @@ func Sweep(
 	ctx context.Context, plan Plan, stack *env.Stack,
 	folder *store.Folder[results.Capacity], before *results.Capacity, watch func(bench.Progress),
 ) (record *results.Capacity, err error) {
+	if before != nil {
+		plan.Seed = before.Plan.Seed
+	}
 	t, err := bench.NewTestbed(ctx, plan.Plan, stack, func(step string) { watch(bench.Progress{Step: step}) })
 	if err != nil {
 		return before, err
@@ -33,17 +36,15 @@ func Sweep(
 
 	record = &results.Capacity{
 		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
-		Environment: t.Environment, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
+		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
 		Points: []results.Point{}, Varied: []results.Series{},
 	}
-	for _, v := range plan.Vary {
-		record.Varied = append(record.Varied, v.series(plan.Plan, t))
-	}
+
 	if before != nil {
 		if changed := differs(before, record); changed != "" {
 			return before, fmt.Errorf("cannot resume %s: %s", folder.Dir(), changed)
 		}
-		record = before
+		record, t.Driver = before, before.Driver
 	}
 	s := &sweep{plan: plan, testbed: t, folder: folder, watch: watch, record: record}
 	err = s.run(ctx, stack)
@@ -74,6 +75,13 @@ type sweep struct {
 func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 	if err := errors.Join(s.save(), s.down(ctx, stack)); err != nil {
 		return err
+	}
+	for _, v := range s.plan.Vary[min(len(s.record.Varied), len(s.plan.Vary)):] {
+		entries, err := v.entries(ctx, s.plan.Plan, s.testbed)
+		if err != nil {
+			return err
+		}
+		s.record.Varied = append(s.record.Varied, results.Series{Hop: v.Hop, Paths: entries})
 	}
 	// The series come first, before the search overloads the servers.
 	rounds := bench.Rounds{Testbed: s.testbed, Save: s.save, Watch: s.watch}

@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,13 +55,16 @@ func (v Variation) check(p bench.Plan) error {
 	return nil
 }
 
-// series returns the entries to measure.
-func (v Variation) series(p bench.Plan, t *bench.Testbed) results.Series {
-	s := results.Series{Hop: v.Hop}
+// entries returns the paths at each RTT, with their solo runs.
+func (v Variation) entries(ctx context.Context, p bench.Plan, t *bench.Testbed) (all []results.Path, err error) {
 	for _, network := range v.apply(p).Networks() {
-		s.Paths = append(s.Paths, t.Entries(p.Conditions(network))...)
+		entries, err := bench.Solos(ctx, t, p.Conditions(network))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, entries...)
 	}
-	return s
+	return all, nil
 }
 
 // Spec returns the servers that the plan needs.

@@ -120,7 +120,8 @@ func (c *collector) add(s sample, pauses []pause) {
 	if !s.expired {
 		c.spacing.add(c.driver.plan.Shard.Nth(s.slot), s.begun)
 	}
-	s.excluded = s.excluded || lag >= c.driver.backlog.standstill
+	// A long wait for a worker collects many short driver stalls, but is the system's doing.
+	s.excluded = s.excluded || lag >= max(c.driver.backlog.standstill, queueing)
 	c.recorders[s.job].add(s, lag, queueing, pauses)
 }
 

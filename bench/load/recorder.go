@@ -113,6 +113,7 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, pauses []pause) {
 		r.spans[ofRefused].add(latency, 0)
 	case s.outcome == Failed:
 		r.spans[ofFailed].add(latency, 0)
+		r.addStages(s, queueing, pauses) // the acquire may have succeeded
 	case s.outcome == TimedOut:
 		r.addTimedOut(s, latency)
 		r.addStages(s, queueing, pauses)
@@ -154,11 +155,13 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 
 // addIntended records the latencies from the intended start time, whoever caused them.
 func (r *recorder) addIntended(s sample) {
-	if s.outcome == Refused || s.outcome == Failed {
-		return
+	timed := s.outcome == Done || s.outcome == TimedOut
+	if timed {
+		r.spans[ofJobIntended].add(s.done-s.due, 0)
 	}
-	r.spans[ofJobIntended].add(s.done-s.due, 0)
-	r.spans[ofAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.due, 0)
+	if timed || s.ends[0] > 0 {
+		r.spans[ofAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.due, 0)
+	}
 }
 
 func (r *recorder) addTimedOut(s sample, latency time.Duration) {

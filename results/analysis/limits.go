@@ -40,7 +40,7 @@ func sameSearch(a, b results.Path) bool { return a.Effect == b.Effect && a.Label
 func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	l := results.Limit{Path: p.Path, Options: p.Options, Effect: p.Effect, Network: p.Network, SLO: slo, Steps: Steps(c, p, slo)}
 	low, high := Bracket(l.Steps)
-	lowConfirmed := l.Steps[0].RatePerS <= c.Search.MinPerS
+	lowConfirmed := AtBottom(l.Steps, c.Search)
 	if low >= 0 {
 		l.LowPerS = new(l.Steps[low].RatePerS)
 		lowConfirmed = l.Steps[low].Runs >= c.Search.Repeat
@@ -52,6 +52,13 @@ func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	}
 	l.Confirmed = lowConfirmed && highConfirmed
 	return l
+}
+
+// AtBottom reports whether there is no point in trying a lower rate: the minimum is reached,
+// or the two lowest rates both failed with errors, as they do while a server is down.
+func AtBottom(steps []results.Step, s results.Search) bool {
+	return steps[0].RatePerS <= s.MinPerS ||
+		len(steps) > 1 && steps[0].Bottleneck == results.BottleneckErrors && steps[1].Bottleneck == results.BottleneckErrors
 }
 
 // Bracket returns the index of the last step up to which all passed, or -1, and that

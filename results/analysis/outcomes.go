@@ -76,6 +76,7 @@ func Problem(p results.Path) string {
 	usable := p.Usable()
 	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return r.Verdict != results.Saturated })
 	outcomes := CountOutcomes(&p)
+	unsound := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
@@ -83,6 +84,10 @@ func Problem(p results.Path) string {
 		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Share(outcomes.Errors)), outcomes.Kinds())
 	case 2*len(saturated) > len(usable):
 		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
+	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
+		return "saturated in a long slice: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
+	case unsound >= 0:
+		return usable[unsound].AuditFailure
 	case p.Summary[spanOf(p, results.SpanAcquire)][results.P99].Samples == 0:
 		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples", results.SamplesFor(results.P99)))
 	case outcomes.Share(outcomes.Excluded) > awayShare:

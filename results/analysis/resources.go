@@ -15,7 +15,7 @@ func ResourcesByRole(p results.Path) map[string]results.Resources {
 
 // longSlices returns the runs in which the path had the servers to itself.
 func longSlices(p results.Path) []results.Run {
-	runs := slices.DeleteFunc(p.Usable(), func(r results.Run) bool { return r.Interleaved > 1 })
+	runs := slices.DeleteFunc(p.Usable(), func(r results.Run) bool { return r.Interleaved > 1 || r.Interrupted })
 	if len(runs) == 0 && p.Solo != nil && p.Solo.Verdict != results.Invalid {
 		return []results.Run{*p.Solo}
 	}

@@ -16,13 +16,15 @@ const (
 	// maxNormalTail caps the normal P99 at a multiple of P50, for runs in which every
 	// round has a stall.
 	maxNormalTail = 10
+	// stallRange keeps short blips out of the count of far longer stalls.
+	stallRange = 10
 	// longStall is worth a mention even if it does not reach the P99.
 	longStall = 100 * time.Millisecond
 )
 
 // Stalls describes the server stalls in one metric.
 type Stalls struct {
-	Count     int
+	Count     int  // of those that took at least a tenth of LongestNS
 	Truncated bool // a run had more than it could record, so Count is a lower bound
 	LongestNS int64
 	Hit       []string // names of the paths that met a stall
@@ -36,23 +38,25 @@ func (s Stalls) Matter() bool { return s.Worst != nil || s.LongestNS >= int64(lo
 // FindStalls counts the stalls of summarized paths. A stall that spans the slices of
 // several paths counts once.
 func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
+	paths = slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.Measures(span) || normalP99(p, span) == 0 })
 	var found Stalls
 	var all []results.Stall // with Unix times
+	for _, p := range paths {
+		for _, run := range p.Usable() {
+			for _, s := range stallsAbove(run, span, stallFactor*normalP99(p, span)) {
+				found.LongestNS = max(found.LongestNS, s.LatencyNS)
+			}
+		}
+	}
 	worst := float64(stallFactor)
 	for _, p := range paths {
 		p99 := p.Summary[span][results.P99]
-		normal := maxNormalTail * p.Summary[span][results.P50].ValueNS
-		if normal == 0 || !p.Measures(span) {
-			continue
-		}
-		if p99.TypicalNS > 0 {
-			normal = min(normal, p99.TypicalNS)
-		}
-		if factor := float64(p99.LowNS) / float64(normal); factor > worst {
+		normal := normalP99(p, span)
+		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Floor {
 			worst, found.Worst = factor, p
 		}
 		for _, run := range p.Usable() {
-			own := stallsAbove(run, span, stallFactor*normal)
+			own := stallsAbove(run, span, max(stallFactor*normal, found.LongestNS/stallRange))
 			all = append(all, own...)
 			found.Truncated = found.Truncated || len(own) >= results.MaxStalls
 			if len(own) > 0 && !slices.Contains(found.Hit, p.Name()) {
@@ -67,9 +71,14 @@ func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
 			found.Count++
 		}
 		end = max(end, s.StartNS+s.LatencyNS)
-		found.LongestNS = max(found.LongestNS, s.LatencyNS)
 	}
 	return found
+}
+
+// normalP99 estimates the path's P99 without stalls. It returns 0 without samples.
+func normalP99(p *results.Path, span results.SpanName) int64 {
+	limit := maxNormalTail * p.Summary[span][results.P50].ValueNS
+	return min(limit, cmp.Or(p.Summary[span][results.P99].TypicalNS, limit))
 }
 
 func stallsAbove(run results.Run, span results.SpanName, ns int64) (stalls []results.Stall) {

@@ -93,12 +93,12 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 	return all
 }
 
-// cost pairs the runs by round. ok is false if there is no pair, or if half of the
+// cost pairs the complete runs by round. ok is false if there is no pair, or if half of the
 // pairs have a side that is only a lower bound.
 func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
 	baseline := map[int]within{}
 	for _, run := range base {
-		if value, ok := valueOf(run, span, at); ok {
+		if value, ok := valueOf(run, span, at); ok && !run.Interrupted {
 			baseline[run.Round] = value
 		}
 	}
@@ -106,7 +106,7 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	var logRatios []float64 // so that 2× and ½× are equally far from 1×
 	for _, run := range runs {
 		a, ok := valueOf(run, span, at)
-		if b, paired := baseline[run.Round]; ok && paired {
+		if b, paired := baseline[run.Round]; ok && paired && !run.Interrupted {
 			diffs = append(diffs, within{a.low - b.high, a.high - b.low, a.atLeast || b.atLeast})
 			logRatios = append(logRatios, math.Log(max(a.middle(), 1)/max(b.middle(), 1)))
 		}

@@ -119,14 +119,15 @@ func TestProblem_ErrorShare(t *testing.T) {
 	}
 }
 
-func TestUsable_Interrupted(t *testing.T) {
-	p := resultstest.Path("setnx", 100, 200)
-	p.Runs[1].Interrupted = true
-	if got := p.Usable(); len(got) != 1 || got[0].Interrupted {
-		t.Errorf("%d runs count, want the whole one", len(got))
+func TestSummarize_InterruptedRound(t *testing.T) {
+	fencing := resultstest.Path("fencing", 150, 9000)
+	fencing.Runs[1].Interrupted = true
+	fencing.Runs[1].Errors = map[string]int64{"redis-oom": 272}
+	p := summarized(t, steady("setnx", 100), fencing)[1]
+	if p.Summary[results.SpanJob][results.P99].ValueNS != 9e6 || CountOutcomes(&p).Errors != 272 {
+		t.Error("the latencies or errors of the interrupted round are missing")
 	}
-	p.Runs = p.Runs[1:]
-	if got := p.Usable(); len(got) != 1 {
-		t.Errorf("%d runs count, want the only one there is", len(got))
+	if c := p.Cost[results.SpanJob][results.P50]; c.Rounds != 1 {
+		t.Errorf("cost = %+v, want only the complete round", c)
 	}
 }

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,7 +29,7 @@ func Warnings(r *results.Record) []string {
 	}
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
-		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
+		rttNote(paths), stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
 	})
 }
 
@@ -47,7 +48,7 @@ func errorNote(paths []*results.Path) string {
 			shares = append(shares, name+" "+units.Percent(o.Share(o.Errors)))
 		}
 	}
-	return fmt.Sprintf("Errors: %s (%s). Only timeouts count in the percentiles.", all.Kinds(), strings.Join(shares, ", "))
+	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.", all.Kinds(), strings.Join(shares, ", "))
 }
 
 // names returns the distinct names of the paths.
@@ -105,11 +106,29 @@ func lowerRateNote(r *results.Record) string {
 	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.", units.Rate(r.Plan.RatePerS))
 }
 
+// rttNote warns of a proxy that missed its RTT in most rounds.
+func rttNote(paths []*results.Path) string {
+	for _, p := range paths {
+		var warnings []string
+		for _, run := range p.Runs {
+			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT), run.ClientRTT.Warning(results.ClientRTT)))
+		}
+		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
+			return "Proxy off target in most rounds; " + warnings[0] + "."
+		}
+	}
+	return ""
+}
+
 // stallNote reports stalls of the acquire, which the job inherits, or else those of
 // the job alone.
 func stallNote(r *results.Record, paths []*results.Path) string {
+	var withControl []*results.Path
+	for i := range r.Paths {
+		withControl = append(withControl, &r.Paths[i])
+	}
 	for _, span := range results.Metrics {
-		s := analysis.FindStalls(paths, span)
+		s := analysis.FindStalls(withControl, span)
 		if !s.Matter() {
 			continue
 		}
@@ -121,10 +140,12 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 		if s.Truncated {
 			count = "at least " + count
 		}
-		if all := len(names(paths)); len(s.Hit) == all {
+		spared := slices.DeleteFunc(names(paths), func(name string) bool { return slices.Contains(s.Hit, name) })
+		switch {
+		case len(spared) == 0:
 			hit = "all paths"
-		} else if len(s.Hit) > 3 {
-			hit = fmt.Sprintf("%d of %d paths", len(s.Hit), all)
+		case len(spared) < len(s.Hit):
+			hit = "all but " + List(spared, "and")
 		}
 		if s.Count == 0 {
 			note += fmt.Sprintf(" in the %s: many short ones.", span)
@@ -132,9 +153,9 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 			note += fmt.Sprintf(" in the %s: %s, the longest %s, hitting %s.", span, count, units.Duration(s.LongestNS), hit)
 		}
 		if s.Worst != nil {
-			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 {
-				note += fmt.Sprintf(" The %s P99 of %s is %s, and %s in a typical round.",
-					span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
+			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
+				note += fmt.Sprintf(" Whose turn a stall hits can decide a P99: %s has %s, but %s in a typical round.",
+					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 			}
 		}
 		return note
@@ -282,7 +303,7 @@ func legend(r *results.Record) string {
 				upper = "≤: inflated by driver stalls."
 			case !c.cost || cost.Rounds == 0:
 			case cost.MarginNS == nil:
-				few = fmt.Sprintf("A confidence interval needs %d rounds; a difference without one may be noise.", results.MinRounds)
+				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; a difference without one may be noise.", results.MinRounds)
 			default:
 				interval = "Differences are of a typical round, with a 95 % confidence interval."
 				if !cost.Resolved() {

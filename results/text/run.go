@@ -60,8 +60,8 @@ func contention(plan results.Plan) string {
 			text += fmt.Sprintf(format, value)
 		}
 	}
-	add(plan.Keys > 0, "; %d keys", plan.Keys)
-	add(plan.Orders > 0, "; %d hot orders", plan.Orders)
+	add(plan.Keys > 0, "; %s", units.Count(plan.Keys, "key"))
+	add(plan.Orders > 0, "; %s", units.Count(plan.Orders, "hot order"))
 	add(plan.HoldNS > 0, "; each lock held for %v", time.Duration(plan.HoldNS))
 	add(plan.AcquireTimeoutNS > 0, "; tried for up to %v", time.Duration(plan.AcquireTimeoutNS))
 	return text

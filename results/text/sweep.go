@@ -44,7 +44,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		notes = append(notes, problem+".")
 	}
 	if len(c.Limits) > 0 {
-		notes = append(notes, fmt.Sprintf("Each end of a range has %s of at least %v: all passed at the lower rate, and all failed at the higher.",
+		notes = append(notes, fmt.Sprintf("A confirmed range has, at each end, %s of at least %v: all passed at the lower rate, and all failed at the higher.",
 			units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
@@ -97,7 +97,11 @@ func limits(c *results.Capacity, slo results.SLO, network results.Network) Secti
 		}
 		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"), value})
 	}
-	return Section{Title: fmt.Sprintf("Highest sustained rate with %s, %s", slo.Title(), Network(c.Plan, network)), Rows: rows}
+	table := Section{Title: fmt.Sprintf("Highest sustained rate with %s, %s", slo.Title(), Network(c.Plan, network)), Rows: rows}
+	if !slices.ContainsFunc(c.Search.SLOs, func(s results.SLO) bool { return s.Span == results.SpanAcquire }) {
+		table.Notes = []string{"For the limit of the lock alone, add an SLO of the acquire, such as --slo p99=5ms."}
+	}
+	return table
 }
 
 // series shows each path's latency and cost at each RTT.
@@ -120,6 +124,8 @@ func series(c *results.Capacity, s results.Series) Section {
 				t.Name, Fit(*t.Fit), units.Duration(int64(t.Fit.MaxResidualNS))))
 		}
 	}
+	record := &results.Record{Plan: c.Plan, Paths: s.Paths, Interrupted: c.Interrupted}
+	section.Notes = append(append(section.Notes, Warnings(record)...), legend(record))
 	section.Rows = filled(section.Rows)
 	return section
 }

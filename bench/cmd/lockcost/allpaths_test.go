@@ -40,10 +40,8 @@ func TestRunOfAllPathsOnHotOrders(t *testing.T) {
 		if p.Floor != (p.Durability == nil) || lockless != (p.Durability.Text() == "no lock") || !p.Floor && p.Durability.Ledger == "" {
 			t.Errorf("%s: durability %+v", p.Label(), p.Durability)
 		}
-		for _, w := range p.Runs[0].Warnings {
-			if strings.Contains(w, "charged more than once") {
-				t.Errorf("%s: %s", p.Label(), w)
-			}
+		if failure := p.Runs[0].AuditFailure; failure != "" {
+			t.Errorf("%s: %s", p.Label(), failure)
 		}
 	}
 	for _, path := range []string{"watchdog", "redlock", "etcd", "zookeeper", "optimistic", "combined"} {

@@ -111,10 +111,8 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if !timed(r, logged.Count()) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}
-		for _, warning := range r.Warnings {
-			if strings.Contains(warning, "charged") || strings.Contains(warning, "audited") {
-				t.Errorf("%s: %s", p.Label(), warning)
-			}
+		if r.AuditFailure != "" {
+			t.Errorf("%s: %s", p.Label(), r.AuditFailure)
 		}
 	}
 }
