@@ -35,7 +35,7 @@ type Plan struct {
 // DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths, SLOs
 // and what to vary.
 func DefaultPlan() Plan {
-	p := Plan{Plan: bench.DefaultPlan(), From: 1000, To: 64000, Min: 10, Step: 10 * time.Second, Repeat: 2}
+	p := Plan{Plan: bench.DefaultPlan(), From: 500, To: 64000, Min: 10, Step: 10 * time.Second, Repeat: 2}
 	p.Warmup = 300 * time.Millisecond
 	return p
 }

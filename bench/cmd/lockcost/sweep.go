@@ -128,9 +128,6 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 			return fmt.Errorf("--down %s: the stack will have no such node", node)
 		}
 	}
-	if !c.Flags().Changed("from") && f.sweep.To >= 1 {
-		f.sweep.From = min(f.sweep.From, f.sweep.To)
-	}
 	return f.sweep.Check()
 }
 
