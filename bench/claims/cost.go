@@ -229,7 +229,7 @@ func judgeShared(m sharedRates) Judgement {
 	}
 	switch {
 	case m.Shared < half*m.Pooled && m.SharedWhy != driver:
-		return fails("it takes %s%.0f %% of what a pool takes: WAIT rounds its connection, so that each caller waits for those before it", most, 100*m.Shared/m.Pooled)
+		return fails("it takes %s%.0f %% of what a pool takes: WAIT blocks its connection, so that each caller waits for those before it", most, 100*m.Shared/m.Pooled)
 	case m.SharedWhy == driver || m.PooledWhy == driver:
 		return undecided("this machine's driver reached its own limit before the locks did; by then one connection took %s, and a pool %s",
 			rateOrNone(m.Shared), rateOrNone(m.Pooled))

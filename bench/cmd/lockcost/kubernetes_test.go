@@ -118,8 +118,8 @@ func TestWhatTheManifestsRunMakesOneLoad(t *testing.T) {
 			if r.Clock == nil || r.Clock.OffsetNS > int64(time.Second) {
 				t.Errorf("%s: the clocks of one machine are apart: %+v", p.Label(), r.Clock)
 			}
-			if strings.Contains(strings.Join(r.Warnings, ""), "charged") {
-				t.Errorf("%s: %v", p.Label(), r.Warnings)
+			if r.AuditFailure != "" {
+				t.Errorf("%s: %v", p.Label(), r.AuditFailure)
 			}
 		}
 	}
