@@ -134,10 +134,17 @@ const loneSync = 2 * time.Second
 // syncsAlone tells whether the cell's locks may take loneSync longer.
 func (c *cell) syncsAlone() bool { return c.scenario.Needs.NoLoad && c.path.Synced() }
 
+// coldStart is how much longer the first locks of a new ZooKeeper may take on a busy
+// machine. Without load, nothing has warmed it up.
+const coldStart = 2 * time.Second
+
 // acquireTimeout is how long an acquisition may take.
 func (c *cell) acquireTimeout() time.Duration {
 	if c.syncsAlone() {
 		return c.plan.OpTimeout + loneSync
+	}
+	if c.scenario.Needs.NoLoad && c.sessions() {
+		return c.plan.OpTimeout + coldStart
 	}
 	return c.plan.OpTimeout
 }
