@@ -210,6 +210,7 @@ func operations() []Scenario {
 	two.Variant = "two-replicas"
 	two.Core = true
 	two.Timed = false
+	two.After = append(slices.Clone(manual.After), awaitStragglers)
 	two.Needs = Needs{Replicas: 2, Hold: 2 * failoverMargin}
 	return []Scenario{
 		manual, two,

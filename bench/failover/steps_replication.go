@@ -28,7 +28,14 @@ func stallReplication(which nodes) step {
 		}
 		mayRefuse := t.cell.path.Replicated() && len(which(t)) == len(replicas(t))
 		if !mayRefuse && !t.traffic.GrantedSince(start) {
-			return inconclusive("no lock was granted while replication was stalled")
+			// Redisson waits for every connected replica. Disconnect the stalled
+			// ones, as repl-timeout would after a minute.
+			if err := inOrder(network(reset, which, primary), wait(2*time.Second))(ctx, t); err != nil {
+				return err
+			}
+			if !t.traffic.GrantedSince(start) {
+				return inconclusive("no lock was granted while replication was stalled")
+			}
 		}
 		return requireMarker(which, false)(ctx, t)
 	}

@@ -143,3 +143,13 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 	t.evidence.Time(results.OldStopped, last)
 	return poll.Sleep(ctx, 300*time.Millisecond)
 }
+
+// awaitStragglers prolongs a planned failover if clients still lock on the old
+// primary. Some libraries do until it is demoted, and only then lose their locks.
+func awaitStragglers(ctx context.Context, t *trial) error {
+	lost := len(t.evidence.Lost)
+	if err := noteLostNow(ctx, t); err != nil || len(t.evidence.Lost) == lost {
+		return err
+	}
+	return inOrder(awaitDemotion, noteLostNow, awaitReleases)(ctx, t)
+}
