@@ -100,7 +100,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
 	if r.Events[results.DoubleCharge] == 0 { // these reasons cast doubt on a clean result only
-		r.Void = cmp.Or(r.Void, unhealthyStart(e, ops), unexposedLoss(e, ops))
+		r.Void = cmp.Or(r.Void, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
 	}
 	r.Liveness = Liveness(e)
 	if e.FaultNS == NoFault || !e.Locks {
@@ -143,7 +143,7 @@ func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 	return events
 }
 
-// maxFailedRatio is the share of acquisitions that may fail before the fault.
+// maxFailedRatio is the share of steps that may fail without a fault.
 const maxFailedRatio = 0.05
 
 // unhealthyStart returns a reason if too many acquisitions failed before the fault.
@@ -165,6 +165,27 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	}
 	if total == 0 || float64(failed) > maxFailedRatio*float64(total) {
 		return fmt.Sprintf("too many acquisitions failed before the fault: %d of %d", failed, total)
+	}
+	return ""
+}
+
+// overloadedLedger returns a reason if too many charges failed under load, where no
+// scenario breaks the ledger. A charge that timed out may have been the duplicate.
+func overloadedLedger(e *Evidence, ops []history.Op) string {
+	var total, failed int
+	for _, op := range ops {
+		if op.Charge == nil {
+			continue
+		}
+		total++
+		switch op.Charge.Result {
+		case history.Charged, history.Duplicate, history.Stale, history.Lost:
+		default:
+			failed++
+		}
+	}
+	if e.Load && float64(failed) > maxFailedRatio*float64(total) {
+		return fmt.Sprintf("too many charges failed in the ledger: %d of %d", failed, total)
 	}
 	return ""
 }

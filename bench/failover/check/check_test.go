@@ -84,3 +84,11 @@ func TestOrphanedSince_IgnoresLaterRefusals(t *testing.T) {
 		t.Errorf("orphaned since %d, granted %v; want 11 and false", since[1], granted[1])
 	}
 }
+
+func TestTrial_OverloadedLedger(t *testing.T) {
+	e := NewEvidence(Setup{Load: true})
+	e.Ops = []history.Op{{Charge: &history.Step{Result: "ledger-timeout"}}}
+	if Trial(e).Void == "" {
+		t.Error("a trial whose charges timed out is conclusive")
+	}
+}
