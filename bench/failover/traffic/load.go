@@ -14,6 +14,10 @@ import (
 // maxDuration limits a load, because its orders are created in advance.
 const maxDuration = time.Minute
 
+// ledgerTimeout is added to a job's deadline, so that it can still charge after a
+// slow acquisition.
+const ledgerTimeout = 3 * time.Second
+
 // ErrExhausted means that the load ran out of orders before it was stopped.
 var ErrExhausted = errors.New("the load ended before the scenario did")
 
@@ -63,7 +67,7 @@ func (s Schedule) start(slot int64) time.Duration {
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
 		Rate: s.Rate, Duration: maxDuration, Workers: 8192,
-		Timeout: t.config.Terms.Timeout, Hold: s.Hold, Sleep: !precise, Unwatched: !precise,
+		Timeout: t.config.Terms.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, Unwatched: !precise,
 	}
 	var ops history.Recorder
 	operation := func(ctx context.Context, o *load.Op) error {
