@@ -8,13 +8,18 @@ import (
 	"lockcost/results/text"
 )
 
-const (
-	costNote = "Costs are differences from setnx in a typical round, with 95 % confidence intervals. " +
-		"An interval that includes zero means not resolved. Compare costs only within one column of one table."
-	faultsNote = "The faults are scripted: a cell shows the worst that happened, not how often it will, " +
-		"and “none” is no proof. A partition cuts off a lock server or a holder. " +
-		"Redis has one or two replicas, depending on the scenario. The ledger itself never crashed or failed over."
-)
+const costNote = "Costs are differences from setnx in a typical round, with 95 % confidence intervals. " +
+	"An interval that includes zero means not resolved. Compare costs only within one column of one table."
+
+// faultNotes state the limits of the safety matrix.
+var faultNotes = []string{
+	"The faults are scripted: a cell shows the worst that happened, not how often it will, " +
+		"and “none” is no proof. The ledger itself never crashed or failed over.",
+	"A partition cuts off a lock server or a holder. Except in the last two classes, a holder has time to notice " +
+		"a lost lock and checks its lease before it writes, which favours clients that report the loss.",
+	"A crash kills the process, not the machine: servers with a log on disk recover from it, and Redis without " +
+		"one restarts empty. Lag is injected only for Redis replicas, of which a scenario has one or two.",
+}
 
 // matrixTables returns the safety matrix with the costs beside it. There is one
 // table for each run, so that no column mixes conditions, and one for the paths
@@ -34,7 +39,7 @@ func (r *Report) matrixTables() []text.Section {
 	if rest := r.matrix(r.lacksCost); len(rest) > 0 {
 		tables = append(tables, text.Section{Title: "Worst anomaly, cost not measured", Rows: text.SafetyRows(rest)})
 	}
-	tables[0].Notes = slices.Concat(text.SafetyLegend(r.matrix(anyPath)), []string{faultsNote}, tables[0].Notes)
+	tables[0].Notes = slices.Concat(text.SafetyLegend(r.matrix(anyPath)), faultNotes, tables[0].Notes)
 	return tables
 }
 
@@ -44,7 +49,7 @@ func (r *Report) compactTables() []text.Section {
 		return r.costTables()
 	}
 	safety := text.CompactSafety(r.matrix(anyPath))
-	safety.Notes = append(safety.Notes, faultsNote)
+	safety.Notes = append(safety.Notes, faultNotes...)
 	return append([]text.Section{safety}, r.costTables()...)
 }
 
