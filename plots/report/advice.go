@@ -165,7 +165,7 @@ func (r *Report) adviseOutside(recommended []string) Recommendation {
 		if p := r.path(path); p.DuplicateCalls > 0 {
 			a.Reasons = append(a.Reasons, fmt.Sprintf(
 				"A guard rejects the second write only after the call: the %s of %s had no duplicate charge, "+
-					"but %s with a duplicate call.",
+					"but %s with a duplicate call (a count that depends on the scenarios run).",
 				units.Count(p.Trials, "trial"), p.Path, units.Count(int(p.DuplicateCalls), "order")))
 			break
 		}

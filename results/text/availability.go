@@ -51,6 +51,8 @@ func Outage(c analysis.Crash) string {
 		return "until an operator acts"
 	case c.OutageOpen:
 		return "over " + units.Duration(c.OutageNS)
+	case 2*c.OutageMaxNS > 3*c.OutageNS: // the median alone would hide a slow failover
+		return units.Duration(c.OutageNS) + ", worst " + units.Duration(c.OutageMaxNS)
 	}
 	return units.Duration(c.OutageNS)
 }

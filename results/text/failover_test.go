@@ -33,6 +33,12 @@ func TestCompactSafety_EveryClassHasAHeader(t *testing.T) {
 	}
 }
 
+func TestOutage_SlowTrial(t *testing.T) {
+	if got, want := Outage(analysis.Crash{OutageNS: 2e9, OutageMaxNS: 21e9}), "2.00 s, worst 21.0 s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestWriteFailover_Summary(t *testing.T) {
 	f := resultstest.Failover("setnx", resultstest.Events{results.DoubleCharge: 17, results.DuplicateCall: 20})
 	f.Scenarios[0].Runs[0].Void = "too late"
