@@ -70,7 +70,7 @@ type Plan struct {
 func DefaultPlan() Plan {
 	return Plan{
 		Rate: 1000, Rounds: 20,
-		Duration: 500 * time.Millisecond, Slice: 100 * time.Millisecond, Warmup: 150 * time.Millisecond,
+		Duration: 500 * time.Millisecond, Slice: 50 * time.Millisecond, Warmup: 150 * time.Millisecond,
 		Arrivals: load.Constant, OpTimeout: time.Second, TTL: 30 * time.Second,
 		WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond, Ledger: true,
 	}
