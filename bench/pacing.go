@@ -64,8 +64,9 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 		}
 		measured[plan.Sleep] = append(measured[plan.Sleep], knownError(seen))
 	}
-	spinning, sleeping := middleOf(measured[false]), middleOf(measured[true])
-	// The errors are noisy, and runs are easier to compare if the choice repeats.
+	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
+	// driver sleeps only if even its best spinning trial is far worse.
+	spinning, sleeping := slices.Min(measured[false]), middleOf(measured[true])
 	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
 }
 
