@@ -68,8 +68,8 @@ endif
 	@echo "Figures: plots/$(notdir $(RUN))*; the experiments: $(RUN)*"
 
 # What is varied is measured at a rate that one small machine keeps quietly.
-VARY           := --vary replica-rtt=0,1ms,2ms,5ms --rate 500 --duration 400ms --rounds $(if $(QUICK),2,6)
-CAPACITY_FLAGS ?= --slo p99=5ms $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
+VARY           := --vary replica-rtt=0,1ms,5ms --rate 500 --duration 300ms --rounds 6
+CAPACITY_FLAGS ?= --slo p99=5ms --from 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
 
 capacity: four-deps build
 	$(BIN) sweep --out $(RUN) $(CAPACITY_FLAGS) || [ $$? -eq 3 ]

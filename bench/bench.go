@@ -144,8 +144,8 @@ func (p Plan) settings() workloads.Settings {
 	}
 }
 
-// withFloors returns ping, which is always measured, and the plan's paths.
-func (p Plan) withFloors() []workloads.Path {
+// withControl returns ping, which is always measured, and the plan's paths.
+func (p Plan) withControl() []workloads.Path {
 	paths := workloads.Beside()
 	for _, path := range p.Paths {
 		if path.Name != paths[0].Name {

@@ -32,7 +32,7 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 }
 
 func toPath(p workloads.Path) results.Path {
-	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Floor: p.Floor, Runs: []results.Run{}}
+	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control, Runs: []results.Run{}}
 }
 
 func (p Plan) record() results.Plan {
@@ -53,7 +53,7 @@ func (p Plan) record() results.Plan {
 		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Of
 		plan.StartAt, plan.GapNS = p.Shard.StartAt.UTC(), int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
 	}
-	for _, path := range p.withFloors() {
+	for _, path := range p.withControl() {
 		plan.Paths = append(plan.Paths, path.Label())
 	}
 	return plan

@@ -13,7 +13,7 @@ func TestResultsKnowsThePathsOfTheCatalogue(t *testing.T) {
 	baseline := false
 	for _, path := range workloads.Catalogue() {
 		recorded := toPath(path)
-		if lockless := path.Service() == nil && !path.Floor; recorded.Lockless() != lockless {
+		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
 			t.Errorf("%s takes no lock: %v, and results says %v", path.Name, lockless, recorded.Lockless())
 		}
 		if recorded.Replicated() != path.Replicated() {

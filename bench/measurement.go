@@ -116,7 +116,7 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 		if lost := session.Lost(); lost > 0 {
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
-		if !m.schedule.Paths[i].Floor { // the control takes no lock, so it may charge a hot order twice
+		if !m.schedule.Paths[i].Control { // the control takes no lock, so it may charge a hot order twice
 			run.AuditFailure = audit
 			warn(run, analysis.Drift(m.medians[i]))
 		}

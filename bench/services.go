@@ -35,7 +35,7 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 		}
 	}
 	d, ok := path.Durability(servers, settings)
-	if !ok && (path.Floor || ledger == "") {
+	if !ok && (path.Control || ledger == "") {
 		return nil
 	}
 	return &results.Durability{Memory: d.Memory, Disk: d.Disk, Nodes: d.Nodes, Ledger: ledger}

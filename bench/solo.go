@@ -62,7 +62,7 @@ func Solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Pat
 	entries := t.Entries(c)
 	for i := range entries {
 		entry := &entries[i]
-		if entry.Floor {
+		if entry.Control {
 			continue
 		}
 		tries := soloTries

@@ -75,7 +75,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 }
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
-	for _, path := range t.plan.withFloors() {
+	for _, path := range t.plan.withControl() {
 		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)

@@ -73,7 +73,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 			"percentiles-2": {"Job latency"},
 			"stages":        {"acquire", "effect", "release", "total"},
 			"timeseries":    {"over time", "seconds since"},
-			"resources":     {"replicas", "ledger", " B"},
+			"resources":     {"replicas", "ledger", " kB"},
 		}},
 		"every path": {
 			func(t *testing.T) []figure {

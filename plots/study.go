@@ -150,7 +150,7 @@ const maxLines = 7
 func (s *study) panels(points func(series) []chart.Point) (panels []chart.Panel) {
 	for _, c := range s.comparisons {
 		drawn := slices.DeleteFunc(slices.Clone(s.series), func(one series) bool {
-			return one.path.Conditions != c.Conditions || len(points(one)) == 0 || one.path.Floor && len(c.Subjects()) > 0
+			return one.path.Conditions != c.Conditions || len(points(one)) == 0 || one.path.Control && len(c.Subjects()) > 0
 		})
 		kind := func(one series) results.Kind {
 			if len(drawn) <= maxLines {

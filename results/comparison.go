@@ -47,7 +47,7 @@ func (c Comparison) Baseline() *Path {
 
 // Subjects returns the paths without the control.
 func (c Comparison) Subjects() []*Path {
-	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Floor })
+	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Control })
 }
 
 // Rounds returns how many rounds every path has completed.

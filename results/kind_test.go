@@ -6,8 +6,8 @@ import (
 )
 
 func TestKindOrder(t *testing.T) {
-	groups := GroupByKind([]Kind{"new", KindDownstream, KindFloor, KindDownstream, KindServers}, func(k Kind) Kind { return k })
-	if got, want := fmt.Sprint(groups), "[{floor [floor]} {servers [servers]} {downstream [downstream downstream]} {new [new]}]"; got != want {
+	groups := GroupByKind([]Kind{"new", KindDownstream, KindControl, KindDownstream, KindServers}, func(k Kind) Kind { return k })
+	if got, want := fmt.Sprint(groups), "[{control [control]} {servers [servers]} {downstream [downstream downstream]} {new [new]}]"; got != want {
 		t.Errorf("groups %s, want %s", got, want)
 	}
 }

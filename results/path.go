@@ -11,13 +11,13 @@ type Path struct {
 	Path    string            `json:"path"`
 	Options map[string]string `json:"options"`
 	Conditions
-	// Floor marks null and ping. They take no lock and have no cost.
-	Floor bool `json:"control"`
+	// Control marks null and ping. They take no lock and have no cost.
+	Control bool `json:"control"`
 	// Kind says what makes the path safe, if anything does. Figures and tables
 	// group paths by it.
 	Kind Kind `json:"kind"`
 	// Durability says which servers have the lock when the acquire returns, and how
-	// the ledger commits. It is nil for the floors and in older records.
+	// the ledger commits. It is nil for the controls and in older records.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is one long slice of the path alone, before the rounds. It shows whether
 	// the path sustains the rate, and what it uses of the servers. It is in no
@@ -36,19 +36,19 @@ type Kind string
 
 // The kinds, in the order of the tables.
 const (
-	KindFloor      Kind = "control"    // null, ping
+	KindControl    Kind = "control"    // null, ping
 	KindOneServer  Kind = "one-server" // one server alone can grant the lock
 	KindServers    Kind = "servers"    // several servers have the lock when it is granted
 	KindDownstream Kind = "downstream" // the ledger refuses the writes of a client that lost its lock
 )
 
 // Kinds lists the kinds in the order of the tables.
-var Kinds = []Kind{KindFloor, KindOneServer, KindServers, KindDownstream}
+var Kinds = []Kind{KindControl, KindOneServer, KindServers, KindDownstream}
 
 // Title is the kind's heading in figures and tables.
 func (k Kind) Title() string {
 	switch k {
-	case KindFloor:
+	case KindControl:
 		return "control"
 	case KindOneServer:
 		return "acknowledged by one server"
@@ -122,7 +122,7 @@ func (p Path) Measures(span SpanName) bool {
 }
 
 // Lockless tells whether the path takes no lock, so that its acquire does nothing.
-// It is false for the floors.
+// It is false for the controls.
 func (p Path) Lockless() bool { return lockless[p.Path] }
 
 // Replicated reports whether the path waits for replicas.

@@ -32,7 +32,7 @@ type Record struct {
 // load.
 type Driver struct {
 	Spins bool `json:"spins"` // it polls and never sleeps; otherwise the kernel wakes it
-	// The error of the measured time at P99. It is nil if there was no choice.
+	// The error of the measured time, at P50 plus at P99. It is nil if there was no choice.
 	SpinningErrorNS *int64 `json:"spinning_error_ns,omitempty"`
 	SleepingErrorNS *int64 `json:"sleeping_error_ns,omitempty"`
 }

@@ -36,16 +36,16 @@ func tokenOption() option {
 	return o
 }
 
-// Catalogue lists all paths: first the floors, then the others by kind.
+// Catalogue lists all paths: first the controls, then the others by kind.
 func Catalogue() []Path {
 	all := []Path{
 		{
-			Name: "null", Kind: KindFloor, Floor: true,
+			Name: "null", Kind: KindControl, Control: true,
 			Summary: "no lock: the driver's own floor",
 			locker:  noLock,
 		},
 		{
-			Name: "ping", Kind: KindFloor, Floor: true,
+			Name: "ping", Kind: KindControl, Control: true,
 			Summary: "one PING instead of a lock: the floor of a round trip",
 			service: Redis,
 			locker:  func(p parts) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
@@ -171,7 +171,7 @@ func Catalogue() []Path {
 	for _, client := range clients.Catalogue() {
 		all = append(all, clientPath(client))
 	}
-	kinds := []Kind{KindFloor, KindOneServer, KindServers, KindDownstream}
+	kinds := []Kind{KindControl, KindOneServer, KindServers, KindDownstream}
 	slices.SortStableFunc(all, func(a, b Path) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
 	return all
 }
@@ -244,10 +244,10 @@ func Beside() []Path {
 	return some(func(p Path) bool { return p.Name == "ping" })
 }
 
-// All returns all paths except the floors and the lock clients of other
+// All returns all paths except the controls and the lock clients of other
 // languages.
 func All() []Path {
-	return some(func(p Path) bool { return !p.Floor && p.client == nil })
+	return some(func(p Path) bool { return !p.Control && p.client == nil })
 }
 
 func some(which func(Path) bool) []Path {

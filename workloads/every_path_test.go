@@ -60,7 +60,7 @@ func takesItsLock(t *testing.T, p Path, stack *env.Stack, s Settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p.Floor {
+	if p.Control {
 		return
 	}
 	if _, err := session.Locker.TryLock(t.Context(), key, s.TTL); !errors.Is(err, lock.ErrHeld) {

@@ -89,7 +89,7 @@ type Durability struct {
 // done so before it acknowledges.
 func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok bool) {
 	switch {
-	case p.Floor || p.service == nil:
+	case p.Control || p.service == nil:
 		return d, false
 	case p.service == Redis:
 		nodes := named(servers, "primary", "replica")

@@ -21,7 +21,7 @@ type Path struct {
 	Name    string
 	Summary string // one line
 	Kind    Kind   // what makes it safe
-	Floor   bool   // measured beside the paths, but not compared with them
+	Control bool   // measured beside the paths, but not compared with them
 	options []option
 	chosen  map[string]string
 
@@ -39,7 +39,7 @@ type Path struct {
 type Kind string
 
 const (
-	KindFloor      Kind = "control"    // no lock at all
+	KindControl    Kind = "control"    // no lock at all
 	KindOneServer  Kind = "one-server" // one server is enough to grant a lock
 	KindServers    Kind = "servers"    // several servers have the lock when it is granted
 	KindDownstream Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock

@@ -42,7 +42,7 @@ func DefaultPlan() Plan {
 
 // Check returns what is wrong with the plan, in terms of the command's flags.
 func (p Plan) Check() error {
-	lockless := func(path workloads.Path) bool { return path.Floor }
+	lockless := func(path workloads.Path) bool { return path.Control }
 	err := cmp.Or(
 		bench.Refuse(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
 		bench.Refuse(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to find out: give --slo, such as p99=5ms, or --vary"),
@@ -51,7 +51,7 @@ func (p Plan) Check() error {
 		bench.Refuse(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second", p.Min, p.From),
 		bench.Refuse(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.Refuse(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
-		bench.Refuse(slices.ContainsFunc(p.Paths, lockless), "--paths: the floors null and ping have no lock, and so no limit to find"),
+		bench.Refuse(slices.ContainsFunc(p.Paths, lockless), "--paths: the controls null and ping have no lock, and so no limit to find"),
 	)
 	for i, slo := range p.SLOs {
 		err = cmp.Or(err,

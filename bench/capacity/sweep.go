@@ -137,7 +137,7 @@ func (s *sweep) targets() (all []target) {
 		for _, effect := range effects {
 			for _, entry := range s.testbed.Entries(results.Conditions{Effect: effect, Network: network}) {
 				for _, slo := range s.plan.SLOs {
-					if !entry.Floor && analysis.Applies(slo, entry) {
+					if !entry.Control && analysis.Applies(slo, entry) {
 						all = append(all, target{entry, slo})
 					}
 				}

@@ -64,7 +64,7 @@ func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 		"--to 100":            func(p *Plan) { p.To = 100 },
 		"--step":              func(p *Plan) { p.Step = time.Millisecond },
 		"--repeat":            func(p *Plan) { p.Repeat = 0 },
-		"floors":              func(p *Plan) { p.Paths = paths(t, "ping") },
+		"controls":            func(p *Plan) { p.Paths = paths(t, "ping") },
 		"below --op-timeout":  func(p *Plan) { p.SLOs[0].LimitNS = 1e9 },
 		"is given twice":      func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
 		"no whole job":        func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },

@@ -223,13 +223,10 @@ func rateOrNone(perS float64) string {
 func judgeShared(m sharedRates) Judgement {
 	const same, half = 0.75, 0.5
 	const driver = results.BottleneckDriver
-	found, most := m.PooledWhy != "" && m.PooledWhy != driver, ""
-	if !found {
-		most = "at most "
-	}
+	found := m.PooledWhy != "" && m.PooledWhy != driver
 	switch {
 	case m.Shared < half*m.Pooled && m.SharedWhy != driver:
-		return fails("it takes %s%.0f %% of what a pool takes: WAIT blocks its connection, so that each caller waits for those before it", most, 100*m.Shared/m.Pooled)
+		return fails("it passed at %.0f %% of the rate at which a pool did: WAIT blocks its connection, so that each caller waits for those before it", 100*m.Shared/m.Pooled)
 	case m.SharedWhy == driver || m.PooledWhy == driver:
 		return undecided("this machine's driver reached its own limit before the locks did; by then one connection took %s, and a pool %s",
 			rateOrNone(m.Shared), rateOrNone(m.Pooled))

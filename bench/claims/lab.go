@@ -114,7 +114,7 @@ func (l *lab) run(ctx context.Context, plan bench.Plan, labels ...string) (measu
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(record.Paths, func(p results.Path) bool { return p.Floor }), nil
+	return slices.DeleteFunc(record.Paths, func(p results.Path) bool { return p.Control }), nil
 }
 
 // sweep searches for the highest rates as `lockcost sweep` does, on its own

@@ -109,7 +109,7 @@ func (p Plan) Check() error {
 	}
 	for _, path := range p.Paths {
 		switch {
-		case path.Floor:
+		case path.Control:
 			return fmt.Errorf("--paths %s: it takes no lock that could be lost", path.Label())
 		case !Concerns(p.Scenarios, path):
 			return fmt.Errorf("--paths %s: none of the scenarios is made for it", path.Label())

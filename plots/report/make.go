@@ -55,7 +55,7 @@ func (r *Report) measuredPaths() []results.Path {
 	var all []results.Path
 	for _, s := range r.Sources {
 		for _, p := range s.paths() {
-			if !p.Floor && !slices.ContainsFunc(all, func(o results.Path) bool { return o.Name() == p.Name() }) {
+			if !p.Control && !slices.ContainsFunc(all, func(o results.Path) bool { return o.Name() == p.Name() }) {
 				all = append(all, p)
 			}
 		}

@@ -32,7 +32,7 @@ func (r *Report) sizings() (all []Sizing) {
 		}
 		for _, p := range source.paths() {
 			size := analysis.SizeFor(p, r.RatePerS)
-			if size == nil || p.Floor {
+			if size == nil || p.Control {
 				continue
 			}
 			s := Sizing{p.Name(), p.Network, text.Conditions(plan, p.Conditions), *size}

@@ -170,10 +170,10 @@ func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottl
 		return results.BottleneckErrors
 	case serversBusy && ledger > lock:
 		return results.BottleneckLedgerCPU
-	case run.Verdict == results.Invalid || driverStalled(run) || run.Instrument.CPUBusyRatio >= saturatedCPU:
-		return results.BottleneckDriver
 	case serversBusy || primary >= saturatedCPU: // Redis runs commands on one thread
 		return results.BottleneckLockCPU
+	case run.Verdict == results.Invalid || driverStalled(run) || run.Instrument.CPUBusyRatio >= saturatedCPU:
+		return results.BottleneckDriver
 	case run.Verdict == results.Saturated && mean(results.SpanEffect) > mean(results.SpanAcquireService):
 		return results.BottleneckLedger
 	case run.Verdict == results.Saturated && run.Instrument.PoolWaitNS > 0:

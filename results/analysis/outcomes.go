@@ -102,7 +102,7 @@ func Problems(paths []results.Path) string {
 	var names []string
 	first := ""
 	for _, p := range paths {
-		if problem := Problem(p); problem != "" && !p.Floor && !slices.Contains(names, p.Name()) {
+		if problem := Problem(p); problem != "" && !p.Control && !slices.Contains(names, p.Name()) {
 			names = append(names, p.Name())
 			first = cmp.Or(first, p.Label()+": "+problem)
 		}

@@ -52,7 +52,7 @@ func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
 	for _, p := range paths {
 		p99 := p.Summary[span][results.P99]
 		normal := normalP99(p, span)
-		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Floor {
+		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
 			worst, found.Worst = factor, p
 		}
 		for _, run := range p.Usable() {

@@ -23,7 +23,7 @@ func Summarize(paths []results.Path) error {
 				return fmt.Errorf("%s: %w", p.Label(), err)
 			}
 			p.Cost = nil
-			if base != nil && p != base && !p.Floor {
+			if base != nil && p != base && !p.Control {
 				p.Cost = costs(p, base)
 			}
 		}

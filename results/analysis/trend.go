@@ -26,7 +26,7 @@ type Fit struct {
 // Trends splits a summarized series by path.
 func Trends(s results.Series) (trends []Trend) {
 	for _, p := range s.Paths {
-		if p.Floor || !p.Measures(s.Span()) {
+		if p.Control || !p.Measures(s.Span()) {
 			continue
 		}
 		i := slices.IndexFunc(trends, func(t Trend) bool { return t.Name == p.Name() })

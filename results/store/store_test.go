@@ -14,7 +14,7 @@ import (
 
 // A folder is there for one record, which comes back as it was saved.
 func TestEachKindOfRecordIsKept(t *testing.T) {
-	t.Run("run", func(t *testing.T) { keeps(t, Runs, resultstest.Reference[results.Record](t, "acquire/run.json")) })
+	t.Run("run", func(t *testing.T) { keeps(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json")) })
 	t.Run("sweep", func(t *testing.T) {
 		keeps(t, Sweeps, resultstest.Reference[results.Capacity](t, "capacity/capacity.json"))
 	})

@@ -86,14 +86,14 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 	return lines
 }
 
-// baselineFirst returns the baseline, then the other paths, then the floors.
+// baselineFirst returns the baseline, then the other paths, then the controls.
 func baselineFirst(r *results.Record) []results.Path {
 	var first, middle, floors []results.Path
 	for _, p := range r.Paths {
 		switch {
 		case p.IsBaseline():
 			first = append(first, p)
-		case p.Floor:
+		case p.Control:
 			floors = append(floors, p)
 		default:
 			middle = append(middle, p)

@@ -117,7 +117,7 @@ func TestBenchstatReadsBenchText(t *testing.T) {
 	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command("go", "tool", "benchstat", "-col", "/path", path).CombinedOutput()
+	out, err := exec.Command("go", "tool", "benchstat", "-filter", "verdict:valid", "-col", "/path", path).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

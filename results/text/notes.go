@@ -29,7 +29,8 @@ func Warnings(r *results.Record) []string {
 	}
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
-		rttNote(paths), stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
+		utilizationNote(r, paths), rttNote(paths),
+		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
 	})
 }
 
@@ -104,6 +105,25 @@ func lowerRateNote(r *results.Record) string {
 		return ""
 	}
 	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.", units.Rate(r.Plan.RatePerS))
+}
+
+// utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
+func utilizationNote(r *results.Record, paths []*results.Path) string {
+	const busy = 0.7
+	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
+	for _, p := range paths {
+		cores := 0.0
+		for role, used := range analysis.ResourcesByRole(*p) {
+			if role != results.DriverResources && used.CPUNS != nil {
+				cores += *used.CPUNS * p.RatePerS / 1e9
+			}
+		}
+		highest = max(highest, cores)
+	}
+	if cpus == 0 || highest < busy*cpus {
+		return ""
+	}
+	return fmt.Sprintf("The servers used up to %.0f %% of their CPU time, so latencies and costs include queueing.", 100*min(highest/cpus, 1))
 }
 
 // rttNote warns of a proxy that missed its RTT in most rounds.
@@ -214,18 +234,19 @@ func ranking(r *results.Record) string {
 	var parts []string
 	for _, c := range results.Comparisons(r.Paths) {
 		cheapest := names(analysis.Cheapest(c))
+		if len(cheapest) == 0 {
+			continue
+		}
 		where := Network(r.Plan, c.Network)
 		if len(cheapest) > 1 {
-			where += "; their intervals overlap"
+			where += "; not resolved from " + List(cheapest[1:], "and")
 		}
-		if len(cheapest) > 0 {
-			parts = append(parts, fmt.Sprintf("%s (%s)", List(cheapest, "or"), where))
-		}
+		parts = append(parts, fmt.Sprintf("%s (%s)", cheapest[0], where))
 	}
 	if parts == nil {
 		return ""
 	}
-	return "Cheapest by job P50, besides setnx: " + strings.Join(parts, "; ") + "."
+	return "Cheapest job besides setnx: " + strings.Join(parts, "; ") + "."
 }
 
 // extraWork lists each path's extra work, which is the same on every network.
@@ -296,7 +317,7 @@ func legend(r *results.Record) string {
 		for _, c := range summaryColumns {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
-			case p.Floor || !r.Reports(p, c.span):
+			case p.Control || !r.Reports(p, c.span):
 			case !c.cost && latency.AtLeast:
 				lower = "≥: timeouts or a growing backlog."
 			case !c.cost && inflated(latency):
@@ -305,12 +326,12 @@ func legend(r *results.Record) string {
 			case cost.MarginNS == nil:
 				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; a difference without one may be noise.", results.MinRounds)
 			default:
-				interval = "Differences are of a typical round, with a 95 % confidence interval."
+				interval = "Differences: a typical round ± 95 % confidence interval."
 				if !cost.Resolved() {
 					unresolved = "One that includes zero is not resolved."
 				}
 			}
 		}
 	}
-	return Joined(" ", "Percentiles are of all operations.", interval, unresolved, few, lower, upper)
+	return Joined(" ", "Percentiles: all operations.", interval, unresolved, few, lower, upper)
 }

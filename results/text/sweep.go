@@ -48,7 +48,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 			units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
-		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is higher and unknown.")
+		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is unknown.")
 	}
 	notes = append(append(notes, oneMachine(c.Plan.Env)...), c.Environment.Notes...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun}, Section{Title: "Notes", Notes: notes}))
@@ -86,7 +86,7 @@ func LimitTables(c *results.Capacity) (tables []Section) {
 }
 
 func limits(c *results.Capacity, slo results.SLO, network results.Network) Section {
-	rows := [][]string{{"path", "", "limit", "bottleneck", slo.Percentile.Title() + " at the lower rate"}}
+	rows := [][]string{{"path", "load", "limit", "bottleneck", slo.Percentile.Title() + " at the lower rate"}}
 	for _, l := range c.Limits {
 		if l.SLO != slo || l.Network != network {
 			continue

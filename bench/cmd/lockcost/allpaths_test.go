@@ -30,14 +30,14 @@ func TestRunOfAllPathsOnHotOrders(t *testing.T) {
 	seen := map[string]bool{}
 	for _, p := range record.Paths {
 		seen[p.Path] = true
-		if p.Kind == "" || !p.Floor && !strings.Contains(table, p.Path) {
+		if p.Kind == "" || !p.Control && !strings.Contains(table, p.Path) {
 			t.Errorf("%s: kind %q, or not in the table", p.Label(), p.Kind)
 		}
 		if run := p.Runs[0]; run.Granted == 0 {
 			t.Errorf("%s was granted nothing: %+v", p.Label(), run.Errors)
 		}
-		lockless := p.Floor || p.Lockless()
-		if p.Floor != (p.Durability == nil) || lockless != (p.Durability.Text() == "no lock") || !p.Floor && p.Durability.Ledger == "" {
+		lockless := p.Control || p.Lockless()
+		if p.Control != (p.Durability == nil) || lockless != (p.Durability.Text() == "no lock") || !p.Control && p.Durability.Ledger == "" {
 			t.Errorf("%s: durability %+v", p.Label(), p.Durability)
 		}
 		if failure := p.Runs[0].AuditFailure; failure != "" {

@@ -54,7 +54,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 func TestReference_NoUntestedClass(t *testing.T) {
 	records := referenceFailovers(t)
 	for _, path := range workloads.Catalogue() {
-		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 && !path.Floor {
+		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 && !path.Control {
 			t.Errorf("%s: untested classes %v, want none", path.Label(), untested)
 		}
 	}

@@ -54,7 +54,7 @@ func TestBadInputIsRefusedBeforeAnythingStarts(t *testing.T) {
 		{"sweep --from 200 --min 300", "--min"},
 		{"sweep --step 1ms", "--step"},
 		{"sweep --repeat 0", "--repeat"},
-		{"sweep --paths ping", "floors"},
+		{"sweep --paths ping", "controls"},
 		{"sweep --down primary", "failover"},
 		{"sweep --down replica-9", "replica-9"},
 		{"sweep --env external --redis localhost:1 --paths setnx --down replica-1", "--down"},
