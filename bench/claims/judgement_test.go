@@ -71,7 +71,7 @@ func TestASmallMachineDoesNotDecideARatio(t *testing.T) {
 	pinned := func(servers ...int) results.Environment {
 		return results.Environment{CPUs: 16, Placement: results.Placement{Pinned: true, ServerCPUs: servers}}
 	}
-	const costly, nothing = `{"p50": {"blocks": 2, "ratio": 12}, "p99": {"blocks": 2, "ratio": 9}}`, `{}`
+	const costly, nothing = `{"p50": {"rounds": 2, "ratio": 12}, "p99": {"rounds": 2, "ratio": 9}}`, `{}`
 	for _, c := range []struct {
 		name    string
 		machine results.Environment

@@ -82,7 +82,7 @@ func Problem(p results.Path) string {
 		return "not measured"
 	case outcomes.Share(outcomes.Errors) > MaxErrorShare:
 		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Share(outcomes.Errors)), outcomes.Kinds())
-	case 2*len(saturated) > len(usable):
+	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
 		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
 	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
 		return "saturated in a long slice: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)

@@ -74,7 +74,7 @@ func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 			behind++
 		}
 	}
-	return 2*behind > len(runs)
+	return 2*behind >= len(runs)
 }
 
 func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]results.Cost {
