@@ -115,8 +115,9 @@ func TestScenarios_Anomalies(t *testing.T) {
 			case testing.Short() && service == "setnx":
 				cases = cases[:4]
 			default:
+				// Not in parallel: the trials of several services at once overload two CPUs,
+				// and all become inconclusive.
 				needServer(t, service)
-				t.Parallel()
 			}
 			var all []wanted
 			for _, c := range cases {
