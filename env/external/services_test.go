@@ -87,14 +87,21 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 	refused(t, p, spec, "independent Redis at "+p.Independents[0], "nothing answers there", "only 1 of 3")
 }
 
-// leaders checks that the servers know a leader.
+// leaders checks that all the servers know a leader, and that it is one of them. For a
+// moment after their leader is killed, its followers still report that they follow it.
 func leaders(t *testing.T, service *env.Service, addrs []string) error {
-	var errs []error
+	elected := false
 	for _, addr := range addrs {
-		_, err := service.Look(t.Context(), env.Access{}, addr)
-		errs = append(errs, err)
+		member, err := service.Look(t.Context(), env.Access{}, addr)
+		if err != nil {
+			return err
+		}
+		elected = elected || member.Leads
 	}
-	return errors.Join(errs...)
+	if !elected {
+		return env.ErrNoLeader
+	}
+	return nil
 }
 
 // withWarning checks that p starts with one warning that has all the words, and
