@@ -21,7 +21,7 @@ SHELL := /bin/bash
 
 help:
 	@echo "make plots    install what is missing, measure the four paths, draw the figures"
-	@echo "              (2.5 minutes; QUICK=1: 45 s; RUN_FLAGS='--rate 2000': flags of lockcost run)"
+	@echo "              (2.5 minutes; QUICK=1: about one; RUN_FLAGS='--rate 2000': flags of lockcost run)"
 	@echo "make paths    the same for every path there is, at a rate that ZooKeeper keeps too (some ten minutes)"
 	@echo "make failover make the failovers that lose locks, count what each path lets through, draw it"
 	@echo "              (some 45 minutes; QUICK=1: five)"
