@@ -94,7 +94,7 @@ report: build
 
 # Tests that judge time get the machine to themselves, one package after the
 # other. The others mostly wait for servers, and go side by side.
-TIMED = $(addprefix lockcost/,bench bench/doctor bench/load env/link env/usage)
+TIMED = $(addprefix lockcost/,bench bench/internal/doctor bench/load env/proxy env/usage)
 
 # On a small virtual machine a test that judges time can fail by chance: one that
 # fails is run again, alone, up to twice.
@@ -107,7 +107,7 @@ test: four-deps
 
 # Packages that share memory between goroutines while they measure, cut or lock:
 # the race detector watches them.
-RACED = $(addprefix lockcost/,bench bench/load bench/metrics bench/scribe env/link workloads/lock/redis workloads/lock/session workloads/ledger workloads/pool)
+RACED = $(addprefix lockcost/,bench bench/load bench/internal/metrics bench/internal/logwriter env/proxy workloads/lock/redis workloads/lock/internal/session workloads/ledger workloads/pool)
 
 ENGINE = $(shell docker version >/dev/null 2>&1 && echo runs)
 

@@ -3,15 +3,15 @@ package bench
 import (
 	"maps"
 
+	"lockcost/bench/internal/logwriter"
 	"lockcost/bench/load"
-	"lockcost/bench/scribe"
 	"lockcost/results/hlog"
 )
 
 // intervalLog passes a run to its log, second by second. Without a log it does
 // nothing.
 type intervalLog struct {
-	log   *scribe.Log
+	log   *logwriter.Log
 	soFar hlog.Tally
 }
 

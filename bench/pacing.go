@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/doctor"
+	"lockcost/bench/internal/doctor"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/scribe"
+	"lockcost/bench/internal/logwriter"
 	"lockcost/env"
 	"lockcost/env/reexec"
 	"lockcost/env/usage"
@@ -30,9 +30,9 @@ type Testbed struct {
 	servers
 	notRun    []string // the other paths, each with the reason
 	meter     *usage.Meter
-	logs      *scribe.Scribe  // nil until a schedule needs it
-	idle      *reexec.Process // see keepAwake; may be nil
-	timetable *timetable      // nil for a single driver
+	logs      *logwriter.Scribe // nil until a schedule needs it
+	idle      *reexec.Process   // see keepAwake; may be nil
+	timetable *timetable        // nil for a single driver
 }
 
 // Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
@@ -240,7 +240,7 @@ func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog,
 		return logs, nil
 	}
 	if t.logs == nil {
-		if t.logs, err = scribe.New(ctx); err != nil {
+		if t.logs, err = logwriter.New(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -3,7 +3,7 @@ package plots
 import (
 	"strings"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"

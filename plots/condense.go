@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/hlog"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/hlog"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"

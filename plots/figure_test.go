@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/hlog"

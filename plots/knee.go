@@ -3,7 +3,7 @@ package plots
 import (
 	"slices"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/text"
 	"lockcost/results/units"

@@ -6,7 +6,7 @@ import (
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 )
 
 // look distinguishes a path from the others: by colour, and by dashes for print

@@ -1,7 +1,7 @@
 package plots
 
 import (
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 )
 

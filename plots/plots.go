@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/disk"
 	"lockcost/results/store"

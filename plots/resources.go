@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 )

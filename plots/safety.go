@@ -4,7 +4,7 @@ import (
 	"image/color"
 	"strings"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/units"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/hlog"

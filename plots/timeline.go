@@ -6,7 +6,7 @@ import (
 
 	"gonum.org/v1/plot/vg/draw"
 
-	"lockcost/plots/chart"
+	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/units"
 )

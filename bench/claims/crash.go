@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lockcost/bench/failover"
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/units"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lockcost/bench/failover"
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"

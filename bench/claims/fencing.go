@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"

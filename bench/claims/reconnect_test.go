@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/results"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/failover/history"
-	"lockcost/bench/failover/replicationwindow"
+	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/replicationwindow"
 	"lockcost/results"
 	"lockcost/results/units"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/topology"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"

@@ -3,7 +3,7 @@ package failover
 import (
 	"time"
 
-	"lockcost/bench/failover/client"
+	"lockcost/bench/internal/client"
 	"lockcost/results"
 	"lockcost/workloads/lock"
 )

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"lockcost/bench/failover/check"
-	"lockcost/bench/failover/traffic"
+	"lockcost/bench/internal/check"
+	"lockcost/bench/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"

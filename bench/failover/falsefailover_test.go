@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/bench/failover/poll"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/analysis"

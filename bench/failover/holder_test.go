@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 )

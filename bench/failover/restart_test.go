@@ -3,7 +3,7 @@ package failover
 import (
 	"testing"
 
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/env/envtest"
 	"lockcost/results"
 )

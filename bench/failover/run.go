@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"lockcost/bench"
-	"lockcost/bench/failover/client"
-	"lockcost/bench/failover/history"
-	"lockcost/bench/failover/replicationwindow"
+	"lockcost/bench/internal/client"
+	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/replicationwindow"
 	"lockcost/env"
 	"lockcost/env/reexec"
 	"lockcost/results"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/failover/check"
-	"lockcost/bench/failover/poll"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/check"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
 	"lockcost/env"
 )
 

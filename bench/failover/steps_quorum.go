@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"lockcost/bench/failover/poll"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
 	"lockcost/results"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"lockcost/bench/failover/poll"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
 	"lockcost/results"
 )
 

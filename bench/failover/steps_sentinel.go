@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"lockcost/bench/failover/poll"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
 	"lockcost/results"
 )
 

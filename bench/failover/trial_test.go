@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"lockcost/bench"
-	"lockcost/bench/failover/client"
-	"lockcost/bench/failover/history"
-	"lockcost/bench/failover/topology"
+	"lockcost/bench/internal/client"
+	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/topology"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process"

@@ -6,31 +6,31 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/link"
+	"lockcost/env/proxy"
 )
 
 // redisProbe measures round trips to Redis. Redis always answers a PING, sometimes
 // with an error.
-var redisProbe = link.Probe{Question: []byte("PING\r\n")}
+var redisProbe = proxy.Probe{Question: []byte("PING\r\n")}
 
 // links share one process, which starts when it is first needed.
 type links struct {
 	stack   *stack
 	name    string // who they are for
 	targets []string
-	probe   link.Probe // the first target's
+	probe   proxy.Probe // the first target's
 	cpus    []int
 
-	process     *link.Process // nil before the first start
-	asked       time.Duration // 0: not in use
-	calibration link.Calibration
+	process     *proxy.Process // nil before the first start
+	asked       time.Duration  // 0: not in use
+	calibration proxy.Calibration
 }
 
 func (l *links) add(v *server) {
 	if len(l.targets) == 0 {
 		l.probe = redisProbe
 		if service := v.node().Service; service != nil {
-			l.probe = link.Probe{Greeting: service.Greeting, Question: service.Question}
+			l.probe = proxy.Probe{Greeting: service.Greeting, Question: service.Question}
 		}
 	}
 	l.targets = append(l.targets, v.Addr)
@@ -59,7 +59,7 @@ func (l *links) start(ctx context.Context) error {
 	if l.process != nil && l.running() {
 		return nil
 	}
-	p, err := link.Start(ctx, link.Options{Targets: l.targets, CPUs: l.cpus, Probe: l.probe})
+	p, err := proxy.Start(ctx, proxy.Options{Targets: l.targets, CPUs: l.cpus, Probe: l.probe})
 	if err != nil {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}
@@ -105,7 +105,7 @@ func (l *links) watch(ctx context.Context) (stop func(context.Context) (env.Trip
 	}, nil
 }
 
-func (l *links) trip(seen link.Trips) env.Trip {
+func (l *links) trip(seen proxy.Trips) env.Trip {
 	direct := seen.Direct.P50
 	return env.Trip{
 		Asked: l.asked,
@@ -116,6 +116,6 @@ func (l *links) trip(seen link.Trips) env.Trip {
 	}
 }
 
-func (l *links) delay(given link.Quantiles) env.Delay {
+func (l *links) delay(given proxy.Quantiles) env.Delay {
 	return env.Delay{Set: l.calibration.OneWay, P50: given.P50, P99: given.P99, Max: given.Max, Chunks: given.Count}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"lockcost/env"
-	"lockcost/env/link"
+	"lockcost/env/proxy"
 )
 
 // network has the links of a stack that can be broken, one for each way. They
@@ -105,7 +105,7 @@ func (n *network) Set(ctx context.Context, w env.Way, s env.WayState) error {
 	if !ok {
 		return fmt.Errorf("the stack has no link from %q to %q", w.From, w.To)
 	}
-	if err := n.process.SetState(ctx, target, link.State(s)); err != nil {
+	if err := n.process.SetState(ctx, target, proxy.State(s)); err != nil {
 		return fmt.Errorf("from %s to %s: %w", w.From, w.To, err)
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"lockcost/env"
-	"lockcost/env/link"
+	"lockcost/env/proxy"
 )
 
 // stack has the servers of one stack, and what runs them.
@@ -22,7 +22,7 @@ type stack struct {
 	// it.
 	mu      sync.RWMutex
 	servers []*server
-	links   []*link.Process
+	links   []*proxy.Process
 	closed  bool
 	err     error // what Close returned
 }
@@ -95,7 +95,7 @@ func (v *server) peersAreFree() error {
 
 // addLinks makes Close end these links too. If the stack is already closed, it
 // ends them at once.
-func (s *stack) addLinks(p *link.Process) error {
+func (s *stack) addLinks(p *proxy.Process) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/link"
+	"lockcost/env/proxy"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -73,7 +73,7 @@ func Check(spec env.Spec) error {
 		return errors.New("a stack with links that hold back and links that can be broken: a stack has only one of them")
 	}
 	if spec.Network {
-		if err := link.Supported(); err != nil {
+		if err := proxy.Supported(); err != nil {
 			return fmt.Errorf("a stack whose network can be broken: %w", err)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/container"
-	"lockcost/env/container/containertest"
 	"lockcost/env/envtest"
+	"lockcost/env/internal/containertest"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 )

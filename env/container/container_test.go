@@ -9,8 +9,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/assembly"
-	"lockcost/env/container/containertest"
 	"lockcost/env/envtest"
+	"lockcost/env/internal/containertest"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 

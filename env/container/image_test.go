@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	lockcost "lockcost/env/container"
-	"lockcost/env/container/containertest"
+	"lockcost/env/internal/containertest"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"

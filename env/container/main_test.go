@@ -12,9 +12,9 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/container"
-	"lockcost/env/container/containertest"
 	"lockcost/env/envtest"
-	"lockcost/env/link"
+	"lockcost/env/internal/containertest"
+	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
@@ -32,7 +32,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(link.Part())
+	reexec.Main(proxy.Part())
 	switch os.Getenv(as) {
 	case driver:
 		if err := drive(); err != nil {

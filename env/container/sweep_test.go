@@ -14,8 +14,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/container"
-	"lockcost/env/container/containertest"
 	"lockcost/env/envtest"
+	"lockcost/env/internal/containertest"
 
 	"github.com/moby/moby/client"
 )

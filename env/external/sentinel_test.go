@@ -11,8 +11,8 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/external"
-	"lockcost/env/link/linktest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
 )
 
 // watcherRights are the rights that README gives to a Sentinel's user.
@@ -87,7 +87,7 @@ func TestEachMissingRightOnASentinelIsNamed(t *testing.T) {
 // announces.
 func TestPrimaryIsDialledElsewhere(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
-	l, err := linktest.New(s.Redis.Primary)
+	l, err := proxytest.New(s.Redis.Primary)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/link"
 	"lockcost/env/process"
+	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
@@ -33,7 +33,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(link.Part())
+	reexec.Main(proxy.Part())
 	dir := os.Getenv(driverIn)
 	if dir == "" {
 		os.Exit(m.Run())

@@ -4,12 +4,12 @@ import (
 	"os"
 	"testing"
 
-	"lockcost/env/link"
+	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 )
 
 // The links of a stack's network run in a process of their own.
 func TestMain(m *testing.M) {
-	reexec.Main(link.Part())
+	reexec.Main(proxy.Part())
 	os.Exit(m.Run())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
-	"lockcost/env/container/containertest"
+	"lockcost/env/internal/containertest"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"

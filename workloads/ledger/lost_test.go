@@ -8,17 +8,17 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"lockcost/env/link/linktest"
+	"lockcost/env/proxy/proxytest"
 )
 
 // behind puts a link between a new session and the ledger.
-func (f *fixture) behind(t *testing.T, size int) (*DB, *linktest.Link) {
+func (f *fixture) behind(t *testing.T, size int) (*DB, *proxytest.Link) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := linktest.New(cfg.Addr)
+	l, err := proxytest.New(cfg.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,13 +109,13 @@ func TestReadingBackIsLostToo(t *testing.T) {
 
 // mortal is a session whose ledger goes away for good: once it is dead no
 // new connection is made.
-func (f *fixture) mortal(t *testing.T) (d *DB, l *linktest.Link, dead *atomic.Bool) {
+func (f *fixture) mortal(t *testing.T) (d *DB, l *proxytest.Link, dead *atomic.Bool) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if l, err = linktest.New(cfg.Addr); err != nil {
+	if l, err = proxytest.New(cfg.Addr); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })

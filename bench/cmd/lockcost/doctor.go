@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/bench"
-	"lockcost/bench/doctor"
+	"lockcost/bench/internal/doctor"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/bench/failover/history"
+	"lockcost/bench/internal/history"
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/store"

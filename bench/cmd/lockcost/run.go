@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench"
-	"lockcost/bench/metrics"
+	"lockcost/bench/internal/metrics"
 	"lockcost/env"
 	"lockcost/env/external"
 	"lockcost/results"

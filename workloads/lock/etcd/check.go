@@ -10,7 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // minter writes one key again and again. The revision of each write is greater

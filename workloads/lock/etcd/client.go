@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/backoff"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // Config says which etcd to use, and how.

@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // entry is a key in a lock's queue.

@@ -8,7 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // firstPause is the pause between two requests to a cluster that does not

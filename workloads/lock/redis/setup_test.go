@@ -9,8 +9,8 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"lockcost/env"
-	"lockcost/env/link/linktest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
@@ -25,13 +25,13 @@ const patience = 30 * time.Second
 type server struct {
 	*env.Stack
 	raw  *goredis.Client // past the link
-	link *linktest.Link
+	link *proxytest.Link
 }
 
 func start(t *testing.T, spec env.Spec) *server {
 	t.Helper()
 	stack := processtest.Start(t, spec)
-	l, err := linktest.New(stack.Redis.Primary)
+	l, err := proxytest.New(stack.Redis.Primary)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,17 +9,17 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/link/linktest"
+	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
 
 // viaLinks puts a link in front of every Redis of the stack.
-func viaLinks(t *testing.T, s *env.Stack) (via map[string]string, links map[string]*linktest.Link) {
+func viaLinks(t *testing.T, s *env.Stack) (via map[string]string, links map[string]*proxytest.Link) {
 	t.Helper()
-	via, links = map[string]string{}, map[string]*linktest.Link{}
+	via, links = map[string]string{}, map[string]*proxytest.Link{}
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
-		l, err := linktest.New(addr)
+		l, err := proxytest.New(addr)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // Config says which ZooKeeper to use, and how.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // servers gives the library one server after another, in the given order, and

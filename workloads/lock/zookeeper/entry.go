@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // entry is a node in a lock's queue.

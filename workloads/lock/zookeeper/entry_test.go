@@ -8,7 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // The number at the end of a node's name wraps to its least value.

@@ -10,7 +10,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/session"
+	"lockcost/workloads/lock/internal/session"
 )
 
 // connection is one session with the library's connection for it.

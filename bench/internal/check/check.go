@@ -1,0 +1,213 @@
+// Package check turns the evidence of a trial into its result: anomalies, times
+// and liveness, or the reason why the trial is inconclusive. It does no I/O.
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/internal/history"
+	"lockcost/results"
+)
+
+// NoFault is Timeline.FaultNS until the fault is injected.
+const NoFault = -1
+
+// Setup is what the checker must know about the scenario and the path.
+type Setup struct {
+	Locks bool // the path has a lock service
+	Load  bool // the traffic is a steady load, not a takeover
+	// Degraded means that the scenario may make acquisitions fail before the fault.
+	Degraded bool
+	// ShortHold means that locks are meant to be released before a failover ends.
+	ShortHold bool
+	// Pinned means that the first client does not follow a failover.
+	Pinned bool
+}
+
+// Timeline has the times of a trial on its history.Clock; 0 for what did not
+// happen.
+type Timeline struct {
+	FaultNS      int64
+	CrashNS      int64 // when servers were last killed, at the fault or later
+	FirstWriteNS int64 // when servers first accepted a write after the fault
+	PromotedNS   int64 // when a replica was promoted, if the fault was its own loss
+	// There was no majority from QuorumLostNS to QuorumBackNS.
+	QuorumLostNS, QuorumBackNS int64
+	RecoveredNS                int64 // when the fault's effect ended, if the scenario knows
+	EndNS                      int64 // when the traffic stopped
+	// Milestones has the stages of the failover that followed OnsetNS.
+	Milestones map[results.Moment]int64
+}
+
+// OnsetNS returns the time from which the stages of a failover count.
+func (t Timeline) OnsetNS() int64 { return max(t.FaultNS, t.CrashNS) }
+
+// Evidence is everything that was observed in a trial. The maps with integer keys
+// are by order.
+type Evidence struct {
+	Setup
+	Timeline
+
+	Ops     []history.Op    // in the order in which the acquisitions returned
+	Charges map[int64]int64 // rows in the ledger
+	Lost    map[int64]int64 // when a lock was missing after a failover; nil if not checked
+	Ended   map[int64]int64 // when a holder's lock expired or was evicted
+	Orphans map[int64]int64 // when a lock that is left at the end will expire; nil if not checked
+
+	RetryLimit time.Duration   // 0 if the trial ended before the retries
+	Blocker    results.Blocker // the topology's explanation for failed retries
+
+	// Notes and Noted are what the scenario's steps report directly.
+	Notes []string
+	Noted results.Trial
+}
+
+// NewEvidence returns the evidence of a trial that is about to begin.
+func NewEvidence(s Setup) *Evidence {
+	return &Evidence{
+		Setup:    s,
+		Timeline: Timeline{FaultNS: NoFault},
+		Ended:    map[int64]int64{},
+		Noted:    results.Trial{Times: map[results.Moment]int64{}, Facts: map[string]int64{}},
+	}
+}
+
+// Fact records a number that only this scenario has.
+func (e *Evidence) Fact(name string, value int64) { e.Noted.Facts[name] = value }
+
+// Time records a duration that only this scenario has.
+func (e *Evidence) Time(m results.Moment, d time.Duration) { e.Noted.Times[m] = int64(d) }
+
+// Notef records something unexpected that leaves the trial conclusive.
+func (e *Evidence) Notef(format string, args ...any) {
+	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
+}
+
+// Trial returns the result of a trial. Retries count only for liveness and for
+// the charges in the ledger, so that their number inflates nothing else.
+func Trial(e *Evidence) results.Trial {
+	ops := history.WithoutRetries(e.Ops)
+	r := e.Noted
+	r.Times, r.Facts = maps.Clone(r.Times), maps.Clone(r.Facts)
+	r.Reason = strings.Join(e.Notes, "; ")
+	counts := history.CountOutcomes(ops)
+	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
+	r.Errors = history.Errors(ops)
+	r.Events = anomalies(e, ops)
+	if r.Events[results.DoubleCharge] == 0 { // these reasons cast doubt on a clean result only
+		r.Void = cmp.Or(r.Void, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
+	}
+	r.Liveness = Liveness(e)
+	if e.FaultNS == NoFault || !e.Locks {
+		return r
+	}
+	r.HeldAtFault = history.HeldAt(ops, e.FaultNS)
+	orphanTimes(&r, e, ops)
+	if e.Load {
+		failoverTimes(&r, e, ops)
+		outageTimes(&r, e, ops)
+		quorumTimes(&r, e, ops)
+	} else {
+		holderTimes(&r, e, ops)
+	}
+	return r
+}
+
+// anomalies counts the events that can happen to the path and were checked.
+func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
+	events := map[results.Event]int64{
+		results.DoubleCharge:    history.DoubleCharges(e.Charges),
+		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
+		results.DuplicateCall:   history.DuplicateCalls(ops),
+		results.RightfulRefused: history.RightfulRefused(ops),
+	}
+	if e.Locks {
+		overlap := history.Overlaps(ops)
+		events[results.DoubleGrant] = overlap.DoubleGrants
+		events[results.OutlivedLease] = overlap.OutlivedLeases
+	}
+	if slices.ContainsFunc(ops, func(op history.Op) bool { return op.Token != 0 }) {
+		events[results.RepeatedToken] = history.RepeatedTokens(ops)
+	}
+	if e.Lost != nil {
+		events[results.LostGrant] = int64(len(e.Lost))
+	}
+	if e.Orphans != nil {
+		events[results.OrphanedLock] = int64(len(e.Orphans))
+	}
+	return events
+}
+
+// maxFailedRatio is the share of steps that may fail without a fault.
+const maxFailedRatio = 0.05
+
+// unhealthyStart returns a reason if too many acquisitions failed before the fault.
+func unhealthyStart(e *Evidence, ops []history.Op) string {
+	if e.FaultNS == NoFault || e.Degraded {
+		return ""
+	}
+	var total, failed int
+	for _, op := range ops {
+		if op.Acquire.ReturnedNS >= e.FaultNS {
+			continue
+		}
+		total++
+		switch op.Acquire.Result {
+		case history.Granted, history.Held, history.Unreplicated:
+		default:
+			failed++
+		}
+	}
+	if total == 0 || float64(failed) > maxFailedRatio*float64(total) {
+		return fmt.Sprintf("too many acquisitions failed before the fault: %d of %d", failed, total)
+	}
+	return ""
+}
+
+// overloadedLedger returns a reason if too many charges failed under load, where no
+// scenario breaks the ledger. A charge that timed out may have been the duplicate.
+func overloadedLedger(e *Evidence, ops []history.Op) string {
+	var total, failed int
+	for _, op := range ops {
+		if op.Charge == nil {
+			continue
+		}
+		total++
+		switch op.Charge.Result {
+		case history.Charged, history.Duplicate, history.Stale, history.Lost:
+		default:
+			failed++
+		}
+	}
+	if e.Load && float64(failed) > maxFailedRatio*float64(total) {
+		return fmt.Sprintf("too many charges failed in the ledger: %d of %d", failed, total)
+	}
+	return ""
+}
+
+// unexposedLoss returns a reason if a lost lock could not have led to a double
+// grant, so that the path would look safe by accident. Somebody must have requested
+// a lost lock again and been told yes or no. A refusal for lack of replicas says
+// nothing about the lock.
+func unexposedLoss(e *Evidence, ops []history.Op) string {
+	if !e.Load || e.ShortHold {
+		return ""
+	}
+	if e.Lost == nil && e.FirstWriteNS > 0 {
+		return "the failover took longer than locks were held, so a lost lock could not show"
+	}
+	answered := slices.ContainsFunc(ops, func(op history.Op) bool {
+		at, lost := e.Lost[op.Order]
+		return lost && op.Acquire.InvokedNS >= at &&
+			(op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held)
+	})
+	if len(e.Lost) == 0 || answered {
+		return ""
+	}
+	return fmt.Sprintf("%d locks were lost, but no second request for one of them was answered", len(e.Lost))
+}

@@ -1,0 +1,174 @@
+package check
+
+import (
+	"slices"
+
+	"lockcost/bench/internal/history"
+	"lockcost/env"
+	"lockcost/results"
+)
+
+// Recovered returns when the fault's effect ended: when the scenario says so, or
+// else at the first grant after the first write.
+func Recovered(e *Evidence) int64 {
+	if e.RecoveredNS > 0 {
+		return e.RecoveredNS
+	}
+	if at, ok := history.FirstGrant(e.Ops, "", max(e.FaultNS, e.FirstWriteNS)); ok {
+		return min(at, e.EndNS)
+	}
+	return e.EndNS
+}
+
+// failoverTimes records when each stage of the failover was reached.
+func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
+	onset := e.OnsetNS()
+	if e.PromotedNS > 0 { // times count from the fault, which was not this failover's cause
+		r.Facts["grants_after_promotion"] = countGrants(ops, e.PromotedNS, e.EndNS)
+		r.Facts["promoted_after_crash_ns"] = e.PromotedNS - onset
+		return
+	}
+	for moment, at := range e.Milestones {
+		r.Times[moment] = at - onset
+	}
+	if e.FirstWriteNS == 0 {
+		return
+	}
+	r.Times[results.FirstWrite] = e.FirstWriteNS - onset
+	from := e.FirstWriteNS
+	if announced, ok := e.Milestones[results.Announced]; ok && e.CrashNS == 0 {
+		from = announced // until then, grants may come from the old primary
+	}
+	clients := map[results.Moment]string{results.FirstGrantB: env.Clients[1]}
+	if !e.Pinned {
+		clients[results.FirstGrant] = ""
+		clients[results.FirstGrantA] = env.Clients[0]
+	}
+	for moment, client := range clients {
+		if at, ok := history.FirstGrant(ops, client, from); ok {
+			r.Times[moment] = at - onset
+		}
+	}
+}
+
+// outageTimes records the longest time without a grant, and the first refusal for
+// lack of replicas.
+func outageTimes(r *results.Trial, e *Evidence, ops []history.Op) {
+	if longest, open, ok := history.LongestWithoutGrant(ops, e.FaultNS, e.EndNS); ok {
+		r.Times[results.WithoutGrant] = longest
+		r.StillWithoutGrant = open
+	}
+	for _, op := range ops {
+		a := op.Acquire
+		if a.InvokedNS >= e.FaultNS && (a.Result == history.Unreplicated || a.Result == "redis-noreplicas") {
+			r.Times[results.Refusal] = a.ReturnedNS - e.FaultNS
+			r.Facts["grants_before_refusal"] = countGrants(ops, e.FaultNS, a.ReturnedNS)
+			return
+		}
+	}
+}
+
+// quorumTimes records what clients saw while there was no majority, and how soon
+// after its return a lock was granted.
+func quorumTimes(r *results.Trial, e *Evidence, ops []history.Op) {
+	if e.QuorumBackNS == 0 {
+		return
+	}
+	r.Facts["grants_without_majority"] = countGrants(ops, e.QuorumLostNS, e.QuorumBackNS)
+	var longest int64
+	for _, op := range ops {
+		a := op.Acquire
+		if a.InvokedNS >= e.QuorumLostNS && a.ReturnedNS <= e.QuorumBackNS && a.Result != history.Granted {
+			longest = max(longest, a.ReturnedNS-a.InvokedNS)
+		}
+	}
+	r.Facts["longest_refusal_ns"] = longest
+	if at, ok := history.FirstGrant(ops, "", e.QuorumBackNS); ok {
+		r.Facts["granted_again_after_ns"] = at - e.QuorumBackNS
+	}
+}
+
+// orphanTimes records the longest time that a lock stays without a holder.
+func orphanTimes(r *results.Trial, e *Evidence, ops []history.Op) {
+	if len(e.Orphans) == 0 {
+		return
+	}
+	since, granted := orphanedSince(ops)
+	var neverGranted, longest int64
+	for order, expires := range e.Orphans {
+		if !granted[order] {
+			neverGranted++
+		}
+		longest = max(longest, expires-since[order])
+	}
+	r.Facts["orphaned_and_never_granted"] = neverGranted
+	r.Times[results.OrphanedFor] = longest
+}
+
+// orphanedSince returns when each order's lock was last used, and which locks
+// were ever granted. ops are in the order in which acquisitions returned.
+func orphanedSince(ops []history.Op) (since map[int64]int64, granted map[int64]bool) {
+	since, granted = map[int64]int64{}, map[int64]bool{}
+	for _, op := range ops {
+		if _, used := since[op.Order]; used && op.Acquire.Result == history.Held {
+			continue // this client only found that the lock was still there
+		}
+		last := op.Acquire
+		if op.Release != nil {
+			last = *op.Release
+		}
+		since[op.Order] = max(since[op.Order], last.ReturnedNS)
+		granted[op.Order] = granted[op.Order] || op.Acquire.Result == history.Granted
+	}
+	return since, granted
+}
+
+// countGrants counts the locks that were both asked for and granted between two
+// times.
+func countGrants(ops []history.Op, from, to int64) (n int64) {
+	for _, op := range ops {
+		if op.Acquire.Result == history.Granted && op.Acquire.InvokedNS >= from && op.Acquire.ReturnedNS <= to {
+			n++
+		}
+	}
+	return n
+}
+
+// holderTimes records when holders that were still at work lost their locks, and
+// when they learned it. Both are medians, counted from the fault.
+func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
+	var lost, noticed, late []int64
+	givenUp := int64(0) // jobs that stopped before they had an effect
+	for _, op := range ops {
+		if op.Read != nil && op.Read.Result == history.Lost || op.Charge != nil && op.Charge.Result == history.Lost {
+			givenUp++
+		}
+		at, known := e.Ended[op.Order]
+		if !known || op.Acquire.Result != history.Granted || op.Acquire.InvokedNS >= e.FaultNS ||
+			op.NoticedNS == 0 && op.Release != nil && op.Release.InvokedNS <= at {
+			continue
+		}
+		lost = append(lost, at-e.FaultNS)
+		if op.NoticedNS > 0 {
+			noticed = append(noticed, op.NoticedNS-e.FaultNS)
+			late = append(late, op.NoticedNS-at)
+		}
+	}
+	if len(lost) == 0 {
+		return
+	}
+	r.Times[results.LockLost] = median(lost)
+	r.Facts["holders_told"] = int64(len(noticed))
+	r.Facts["holders_not_told"] = int64(len(lost) - len(noticed))
+	r.Facts["jobs_given_up"] = givenUp
+	if len(noticed) > 0 {
+		r.Times[results.LossNoticed] = median(noticed)
+		r.Facts["told_after_loss_ns"] = median(late)
+	}
+}
+
+// median returns the middle value, or the lower of the two middle ones.
+func median(all []int64) int64 {
+	slices.Sort(all)
+	return all[(len(all)-1)/2]
+}

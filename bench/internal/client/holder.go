@@ -1,0 +1,169 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"syscall"
+
+	"lockcost/bench/internal/history"
+	"lockcost/env"
+	"lockcost/env/reexec"
+	"lockcost/workloads"
+	"lockcost/workloads/clients"
+)
+
+// Holder is a client in a process of its own, so that the process can be
+// stopped while it holds locks.
+type Holder struct{ *reexec.Process }
+
+const holderName = "holder"
+
+// Parts returns the parts of fault experiments that run as separate processes.
+func Parts() []reexec.Part {
+	return []reexec.Part{{Name: holderName, Run: runHolder}}
+}
+
+// Point is where in its job a holder is stopped.
+type Point string
+
+const (
+	BeforeRead  Point = "before-read"
+	BeforeWrite Point = "between-read-and-write" // and before the last check of the lease
+	AfterCheck  Point = "after-lease-check"      // and before the write
+	AfterWrite  Point = "after-write"
+)
+
+// holding is the configuration of a holder's process.
+type holding struct {
+	Path         string
+	Clients      []clients.Client // the path's own
+	Redis        env.Redis
+	Independents []string
+	Services     map[string]env.Access
+	Ledger       string
+	Terms        Terms
+}
+
+// taking asks a holder for a job of each of these orders, up to a point.
+type taking struct {
+	First, Orders int64
+	Until         Point
+}
+
+// StartHolder starts a holder, which uses the stack's Redis, other lock services
+// and ledger.
+func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, terms Terms) (*Holder, error) {
+	h := holding{
+		Path: path.Label(), Redis: stack.Redis, Independents: stack.Independents, Services: stack.Services,
+		Ledger: stack.Ledger, Terms: terms,
+	}
+	h.Terms.Settings.Together = true
+	if c := path.Client(); c != nil {
+		h.Clients = []clients.Client{*c}
+	}
+	p, err := reexec.Start(ctx, reexec.Options{Part: holderName, Config: h}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &Holder{p}, nil
+}
+
+// Begin makes the holder take the locks of n orders and do their jobs up to a
+// point. It returns the orders whose locks were granted.
+func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (granted []int64, err error) {
+	err = h.Call(ctx, taking{first, n, until}, &granted)
+	return granted, err
+}
+
+// Finish makes the holder do the rest of its jobs, and returns what it did.
+func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
+	err = h.Call(ctx, nil, &ops)
+	return ops, err
+}
+
+// Stop stops the holder and its lock client, which is in the same group.
+func (h *Holder) Stop() error { return h.signal(syscall.SIGSTOP) }
+
+// Continue lets a stopped holder go on.
+func (h *Holder) Continue() error { return h.signal(syscall.SIGCONT) }
+
+func (h *Holder) signal(s syscall.Signal) error {
+	if err := syscall.Kill(-h.PID, s); err != nil {
+		return fmt.Errorf("sending the holder %v: %w", s, err)
+	}
+	return nil
+}
+
+// Close ends the holder, even a stopped one.
+func (h *Holder) Close() {
+	_ = h.Continue() // a stopped process could not end
+	_ = h.Process.Close()
+	_ = h.signal(syscall.SIGKILL) // what is left of its lock client
+}
+
+func runHolder(ctx context.Context, child *reexec.Child) error {
+	var h holding
+	if err := child.Config(&h); err != nil {
+		return err
+	}
+	path, err := workloads.Find(h.Path, h.Clients...)
+	if err != nil {
+		return err
+	}
+	stack := &env.Stack{Redis: h.Redis, Independents: h.Independents, Services: h.Services, Ledger: h.Ledger}
+	c, err := Open(ctx, path, stack, h.Terms)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := child.Ready(nil); err != nil {
+		return err
+	}
+	var jobs []*Job
+	return child.Serve(func(request json.RawMessage) (any, error) {
+		var begin *taking // nil asks for the rest
+		if err := json.Unmarshal(request, &begin); err != nil {
+			return nil, err
+		}
+		if begin == nil {
+			return finish(ctx, jobs), nil
+		}
+		jobs = c.TakeAll(ctx, begin.First, begin.Orders)
+		granted := []int64{}
+		for _, j := range jobs {
+			if j.Granted() {
+				granted = append(granted, j.Op.Order)
+			}
+		}
+		Each(jobs, func(j *Job) {
+			if begin.Until == BeforeRead || !j.Read() {
+				return
+			}
+			switch begin.Until {
+			case AfterCheck:
+				j.checkLeaseOnce()
+			case AfterWrite:
+				j.Charge()
+			}
+		})
+		return granted, nil
+	})
+}
+
+// finish does what is left of each job.
+func finish(ctx context.Context, jobs []*Job) (ops []history.Op) {
+	Each(jobs, func(j *Job) {
+		if j.Op.Read == nil {
+			j.Read()
+		}
+		if j.Op.Charge == nil {
+			j.Charge()
+		}
+		j.Release(ctx)
+	})
+	for _, j := range jobs {
+		ops = append(ops, j.Op)
+	}
+	return ops
+}

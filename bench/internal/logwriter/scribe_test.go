@@ -1,0 +1,126 @@
+package logwriter
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"lockcost/env/reexec"
+	"lockcost/results"
+	"lockcost/results/hlog"
+)
+
+func TestMain(m *testing.M) {
+	reexec.Main(Part())
+	os.Exit(m.Run())
+}
+
+func begin(t *testing.T, dir string) (*Scribe, *Log) {
+	t.Helper()
+	s, err := New(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close() })
+	l, err := s.Begin(hlog.RunLog{Dir: dir, File: "setnx.hlog"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, l
+}
+
+// add logs ten operations of a second.
+func add(t *testing.T, l *Log, second int) error {
+	t.Helper()
+	samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanJob: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
+	return l.Add(time.Unix(1e9, 0), hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
+}
+
+// count is how many operations the folder's log has, and the longest.
+func count(t *testing.T, dir string) (int64, int64) {
+	t.Helper()
+	intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir, time.Hour)
+	if err != nil {
+		return 0, 0
+	}
+	pooled := hlog.Pool(intervals, func(hlog.Interval) bool { return true })
+	return pooled.Count(), pooled.Max()
+}
+
+// await waits until so many operations can be read.
+func await(t *testing.T, dir string, n int64) {
+	t.Helper()
+	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+		got, _ := count(t, dir)
+		if got == n {
+			return
+		}
+		if time.Now().After(until) {
+			t.Fatalf("%d operations are logged, want %d", got, n)
+		}
+	}
+}
+
+// killChild kills the process that writes.
+func killChild(t *testing.T) {
+	t.Helper()
+	out, err := exec.Command("pgrep", "-P", strconv.Itoa(os.Getpid()), "-f", "^lockcost "+partName).Output()
+	if err != nil {
+		t.Fatalf("looking for the process: %v", err)
+	}
+	pid, err := strconv.Atoi(strings.TrimSpace(string(out)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The log can be read while the run goes on, and whoever writes it may be
+// killed: nothing is lost, and nothing is there twice.
+func TestNothingIsLostWithTheProcess(t *testing.T) {
+	dir := t.TempDir()
+	_, l := begin(t, dir)
+	for second := range 100 {
+		if second%25 == 10 {
+			await(t, dir, int64(second)*10)
+			killChild(t)
+		}
+		if err := add(t, l, second); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := errors.Join(l.End(), l.End()); err != nil {
+		t.Fatal(err)
+	}
+	if n, longest := count(t, dir); n != 1000 || longest != 100_000 {
+		t.Errorf("%d operations up to %d ns, want 1000 up to 100,000", n, longest)
+	}
+}
+
+func TestWhatCannotBeWrittenEndsTheRun(t *testing.T) {
+	dir := t.TempDir()
+	_, l := begin(t, dir)
+	if err := os.Mkdir(filepath.Join(dir, "setnx.hlog"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	var err error
+	for second := 0; err == nil && second < 10_000; second++ {
+		err = add(t, l, second)
+		time.Sleep(time.Millisecond)
+	}
+	if err == nil || !strings.Contains(err.Error(), "setnx.hlog") {
+		t.Errorf("a log that cannot be written: %v", err)
+	}
+	if err := l.End(); err != nil {
+		t.Errorf("what was told already is told again: %v", err)
+	}
+}

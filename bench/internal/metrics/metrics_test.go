@@ -1,0 +1,191 @@
+package metrics_test
+
+import (
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"lockcost/bench"
+	"lockcost/bench/internal/metrics"
+	"lockcost/bench/load"
+	"lockcost/env/process/processtest"
+	"lockcost/env/reexec"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/workloads"
+)
+
+func TestMain(m *testing.M) {
+	reexec.Main(bench.Parts()...)
+	m.Run()
+}
+
+// families are what a scrape finds, by name.
+type families map[string]*dto.MetricFamily
+
+func scrape(t *testing.T, url string) families {
+	t.Helper()
+	response, err := http.Get(url)
+	if err != nil {
+		t.Error(err)
+		return nil
+	}
+	defer response.Body.Close()
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	found, err := parser.TextToMetricFamilies(response.Body)
+	if err != nil {
+		t.Error(err)
+	}
+	return found
+}
+
+// of is the metric of a family with these values of its labels.
+func (f families) of(name string, values ...string) *dto.Metric {
+	for _, m := range f[name].GetMetric() {
+		var have []string
+		for _, l := range m.GetLabel() {
+			have = append(have, l.GetValue())
+		}
+		matches := true
+		for _, v := range values {
+			matches = matches && strings.Contains(" "+strings.Join(have, " ")+" ", " "+v+" ")
+		}
+		if matches {
+			return m
+		}
+	}
+	return nil
+}
+
+func TestScrapesAgreeWithTheRecord(t *testing.T) {
+	path, err := workloads.Find("setnx")
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan := bench.DefaultPlan()
+	plan.Paths, plan.Ledger = []workloads.Path{path}, false
+	plan.Rate, plan.Duration, plan.Warmup, plan.Rounds, plan.Seed = 200, 2*time.Second, 200*time.Millisecond, 1, 1
+	plan.Keys = 1 // so that some are refused
+	plan.Hold = 8 * time.Millisecond
+	stack := processtest.Start(t, plan.Spec())
+	folder, err := store.Runs.Create(t.TempDir() + "/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := metrics.Serve("127.0.0.1:0", "abc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	var scraping sync.WaitGroup
+	over := make(chan struct{})
+	live := false
+	scraping.Go(func() {
+		last := 0.0
+		for {
+			select {
+			case <-over:
+				return
+			case <-time.After(100 * time.Millisecond):
+			}
+			now := scrape(t, server.URL())
+			n := now.of("lockcost_operations_total", "setnx", "granted").GetCounter().GetValue()
+			if n < last {
+				t.Errorf("a counter went from %v to %v", last, n)
+			}
+			last = n
+			live = live || n > 0
+		}
+	})
+	record, err := bench.Run(t.Context(), plan, stack, folder, nil, server.Watch)
+	close(over)
+	scraping.Wait()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !live {
+		t.Error("no scrape saw operations during the run")
+	}
+	now := scrape(t, server.URL())
+	for _, p := range record.Paths {
+		r := p.Runs[0]
+		for outcome, want := range map[string]int64{"granted": r.Granted, "held": r.Held, "expired": r.Expired} {
+			if n := now.of("lockcost_operations_total", p.Path, outcome).GetCounter().GetValue(); n != float64(want) {
+				t.Errorf("%s: %v operations were %s, and %d in the record", p.Path, n, outcome, want)
+			}
+		}
+		if n := now.of("lockcost_runs_total", p.Path, string(r.Verdict)).GetCounter().GetValue(); n != 1 {
+			t.Errorf("%s: %v runs with the verdict %s", p.Path, n, r.Verdict)
+		}
+		for span, name := range map[results.SpanName]string{results.SpanAcquire: "lockcost_acquire_seconds", results.SpanLag: "lockcost_lag_seconds"} {
+			h := now.of(name, p.Path).GetHistogram()
+			want := r.Spans[span]
+			if h.GetSampleCount() != uint64(want.Count) || h.GetSampleSum() > 1e-9*float64(want.Count)*(float64(want.MeanNS)+1) || h.GetSampleSum() < 1e-9*float64(want.Count)*(float64(want.MeanNS)-1) {
+				t.Errorf("%s, %s: %d samples of %v s, and in the record %d of mean %d ns", p.Path, span, h.GetSampleCount(), h.GetSampleSum(), want.Count, want.MeanNS)
+			}
+		}
+	}
+	if left := now.of("lockcost_rounds_left").GetGauge().GetValue(); left != 0 {
+		t.Errorf("%v runs are left", left)
+	}
+	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil || len(problems) > 0 {
+		t.Errorf("against Prometheus's conventions: %v %v", problems, err)
+	}
+}
+
+// Made-up samples: each is in the bucket that Prometheus has it in, bounds
+// included.
+func TestBuckets(t *testing.T) {
+	in := bench.Interval{Interval: load.Interval{Completed: 7, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}}, Failed: map[string]int64{"redis-timeout": 2}}}
+	server, err := metrics.Serve("127.0.0.1:0", "abc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	server.Watch(bench.Progress{Path: "setnx", Interval: &in})
+	now := scrape(t, server.URL())
+	h := now.of("lockcost_acquire_seconds", "setnx").GetHistogram()
+	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 || h.GetBucket()[4].GetCumulativeCount() != 4 {
+		t.Errorf("%v", h)
+	}
+	if n := now.of("lockcost_errors_total", "setnx", "redis-timeout").GetCounter().GetValue(); n != 2 {
+		t.Errorf("%v errors", n)
+	}
+}
+
+func TestAddresses(t *testing.T) {
+	for text, want := range map[string]string{"0": "http://127.0.0.1:", ":0": "http://127.0.0.1:", "127.0.0.2:0": "http://127.0.0.2:"} {
+		server, err := metrics.Serve(text, "")
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+			continue
+		}
+		if url := server.URL(); !strings.HasPrefix(url, want) {
+			t.Errorf("%s: %s", text, url)
+		}
+		server.Close()
+	}
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	for text, want := range map[string]string{
+		"": "no port", "host": "no port", "1.2.3.4:": "no port", "1.2.3.4:99999": "no port", "::1:5:x": "no address",
+		taken.Addr().String(): "address already in use",
+	} {
+		if _, err := metrics.Serve(text, ""); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package topology
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/bench/internal/client"
+	"lockcost/env"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Primary names the node that is the Redis primary when a trial begins.
+const Primary = "primary"
+
+// Servers finds the nodes of a stack by name, and has an administrative
+// connection to each Redis. It is not safe for concurrent use.
+type Servers struct {
+	stack  *env.Stack
+	admins map[string]*redis.Client
+}
+
+// NewServers returns the servers of a running stack.
+func NewServers(stack *env.Stack) *Servers {
+	return &Servers{stack: stack, admins: map[string]*redis.Client{}}
+}
+
+// Of names the nodes of a lock service, without Sentinels.
+func (s *Servers) Of(service *lock.Service) []string {
+	switch service {
+	case workloads.Redis:
+		return append([]string{Primary}, s.Replicas()...)
+	case workloads.Independents:
+		return s.numbered("independent")
+	}
+	return s.numbered(service.Name)
+}
+
+// Replicas names the nodes that are Redis replicas when a trial begins.
+func (s *Servers) Replicas() []string { return s.numbered("replica") }
+
+// numbered names the nodes that are called name-1, name-2 and so on.
+func (s *Servers) numbered(name string) (names []string) {
+	for _, n := range s.stack.Nodes {
+		if strings.HasPrefix(n.Name, name+"-") {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// Addr returns the address of a node; "" for an unknown one.
+func (s *Servers) Addr(node string) string {
+	for _, n := range s.stack.Nodes {
+		if n.Name == node {
+			return n.Addr
+		}
+	}
+	return ""
+}
+
+// nodeAt names the node at an address that a Sentinel announces.
+func (s *Servers) nodeAt(addr string) string {
+	for _, n := range s.stack.Nodes {
+		if n.Addr == s.stack.Redis.Dialled(addr) {
+			return n.Name
+		}
+	}
+	return addr
+}
+
+// Redis returns the administrative connection to a node.
+func (s *Servers) Redis(node string) *redis.Client {
+	if s.admins[node] == nil {
+		s.admins[node] = redis.NewClient(s.stack.Redis.Options(s.Addr(node)))
+	}
+	return s.admins[node]
+}
+
+// Info returns one section of a node's INFO.
+func (s *Servers) Info(ctx context.Context, node, section string) (map[string]string, error) {
+	text, err := s.Redis(node).Info(ctx, section).Result()
+	if err != nil {
+		return nil, fmt.Errorf("INFO of %s: %w", node, err)
+	}
+	return env.ParseInfo(text), nil
+}
+
+// Some lock libraries can be configured so that their locks never expire.
+const (
+	noTTL   = -1                   // what PTTL returns for such a lock
+	forever = 365 * 24 * time.Hour // its remaining TTL in Locks
+)
+
+// redisLocks returns the locks on one Redis node.
+func (s *Servers) redisLocks(ctx context.Context, node string, c Config) (Locks, error) {
+	ttls := map[int64]*redis.DurationCmd{}
+	pipe := s.Redis(node).Pipeline()
+	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.Keys(c.Prefix)), 10_000).Iterator()
+	for keys.Next(ctx) {
+		if order, ok := client.OrderIn(keys.Val()); ok {
+			ttls[order] = pipe.PTTL(ctx, keys.Val())
+		}
+	}
+	err := keys.Err()
+	if err == nil {
+		_, err = pipe.Exec(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("listing the locks on %s: %w", node, err)
+	}
+	locks := Locks{}
+	for order, reply := range ttls {
+		switch ttl := reply.Val(); {
+		case ttl > 0:
+			locks[order] = ttl
+		case ttl == noTTL:
+			locks[order] = forever
+		}
+	}
+	return locks, nil
+}
+
+// Close closes the connections, and leaves the servers running.
+func (s *Servers) Close() {
+	for _, c := range s.admins {
+		_ = c.Close()
+	}
+}

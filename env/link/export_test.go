@@ -1,8 +1,0 @@
-package link
-
-// Relay lets tests run a relay in their own process, where the race detector can
-// watch it.
-type Relay = relay
-
-// NewRelay starts a relay.
-func NewRelay(targets ...string) (*Relay, error) { return newRelay(targets) }

@@ -1,0 +1,8 @@
+package proxy
+
+// Relay lets tests run a relay in their own process, where the race detector can
+// watch it.
+type Relay = relay
+
+// NewRelay starts a relay.
+func NewRelay(targets ...string) (*Relay, error) { return newRelay(targets) }

@@ -1,0 +1,14 @@
+package proxy_test
+
+import (
+	"os"
+	"testing"
+
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
+)
+
+func TestMain(m *testing.M) {
+	reexec.Main(proxy.Part())
+	os.Exit(m.Run())
+}

@@ -1,0 +1,159 @@
+package proxy
+
+import (
+	"fmt"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// poller waits for events on file descriptors, or until a timeout.
+type poller struct {
+	fd      int
+	timer   int // a timerfd if epoll_wait has only milliseconds, otherwise none
+	timeout kernelTimespec
+	events  [64]unix.EpollEvent
+}
+
+const none = -1
+
+// patience is how long the poller waits without telling Go's scheduler. If the
+// scheduler knew about each wait, it would check on it every 20 µs while there
+// is traffic. But a wait that the scheduler does not know about keeps it from
+// stopping the world, so it must be short.
+const patience = 5 * time.Millisecond
+
+// kernelTimespec is struct __kernel_timespec, which is the same on all
+// machines.
+type kernelTimespec struct{ sec, nsec int64 }
+
+// newPoller makes a poller with epoll_pwait2 (Linux 5.11 and later), otherwise
+// with a timerfd.
+func newPoller() (*poller, error) {
+	p, err := openPoller()
+	if err != nil {
+		return nil, err
+	}
+	if _, errno := p.waitFine(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: a filter of system calls forbids it
+		err = p.addTimer()
+	} else if errno != 0 {
+		err = fmt.Errorf("epoll_pwait2: %w", errno)
+	}
+	if err != nil {
+		p.close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func openPoller() (*poller, error) {
+	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("epoll_create1: %w", err)
+	}
+	return &poller{fd: fd, timer: none}, nil
+}
+
+func (p *poller) addTimer() (err error) {
+	if p.timer, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC); err != nil {
+		return fmt.Errorf("timerfd_create: %w", err)
+	}
+	return p.watch(p.timer, 0, unix.EPOLLIN)
+}
+
+// watch changes the events that are watched for a file descriptor. With no
+// events the descriptor is removed, because otherwise epoll would report a
+// closed connection again and again.
+func (p *poller) watch(fd int, before, events uint32) error {
+	op := unix.EPOLL_CTL_MOD
+	switch {
+	case events == before:
+		return nil
+	case events == 0:
+		op = unix.EPOLL_CTL_DEL
+	case before == 0:
+		op = unix.EPOLL_CTL_ADD
+	}
+	if err := unix.EpollCtl(p.fd, op, fd, &unix.EpollEvent{Fd: int32(fd), Events: events}); err != nil {
+		return fmt.Errorf("epoll_ctl: %w", err)
+	}
+	return nil
+}
+
+// wait returns the events. There may be none, after the timeout or earlier. A
+// negative timeout means none.
+func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
+	wait := p.waitFine
+	if p.timer != none {
+		wait = p.waitTimer
+	}
+	long := timeout < 0 || timeout > patience
+	first := timeout
+	if long {
+		first = patience
+	}
+	n, errno := wait(first, true)
+	if long && n == 0 && errno == 0 {
+		if timeout > 0 {
+			timeout -= patience
+		}
+		n, errno = wait(timeout, false)
+	}
+	switch errno {
+	case 0:
+		return p.events[:n], nil
+	case unix.EINTR:
+		return nil, nil
+	}
+	return nil, fmt.Errorf("waiting for events: %w", errno)
+}
+
+// waitFine waits with epoll_pwait2. With aside, Go's scheduler does not know
+// about the wait.
+func (p *poller) waitFine(timeout time.Duration, aside bool) (int, unix.Errno) {
+	var at unsafe.Pointer
+	if timeout >= 0 {
+		p.timeout = kernelTimespec{int64(timeout / time.Second), int64(timeout % time.Second)}
+		at = unsafe.Pointer(&p.timeout)
+	}
+	var n uintptr
+	var errno unix.Errno
+	if aside {
+		n, _, errno = unix.RawSyscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd),
+			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), uintptr(at), 0, 0)
+	} else {
+		n, _, errno = unix.Syscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd),
+			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), uintptr(at), 0, 0)
+	}
+	return int(n), errno
+}
+
+// waitTimer is waitFine with a timerfd.
+func (p *poller) waitTimer(timeout time.Duration, aside bool) (int, unix.Errno) {
+	var spec unix.ItimerSpec // zero: never
+	if timeout >= 0 {
+		spec.Value = unix.NsecToTimespec(int64(max(timeout, 1)))
+	}
+	// This also clears an earlier expiry of the timer.
+	if err := unix.TimerfdSettime(p.timer, 0, &spec, nil); err != nil {
+		return 0, err.(unix.Errno)
+	}
+	var n uintptr
+	var errno unix.Errno
+	if aside {
+		n, _, errno = unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.fd),
+			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), ^uintptr(0), 0, 0)
+	} else {
+		n, _, errno = unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.fd),
+			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), ^uintptr(0), 0, 0)
+	}
+	return int(n), errno
+}
+
+func (p *poller) close() {
+	if p.timer != none {
+		_ = unix.Close(p.timer)
+	}
+	_ = unix.Close(p.fd)
+}

@@ -1,0 +1,62 @@
+package proxy
+
+import (
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// The poller uses epoll_pwait2, or a timerfd on older kernels. Both must wait in
+// the same way.
+func TestPollerWaitsForEventsAndForTimes(t *testing.T) {
+	for name, timed := range map[string]bool{"epoll_pwait2": false, "timerfd": true} {
+		t.Run(name, func(t *testing.T) {
+			p, err := openPoller()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer p.close()
+			if timed {
+				if err := p.addTimer(); err != nil {
+					t.Fatal(err)
+				}
+			} else if _, errno := p.waitFine(0, true); errno == unix.ENOSYS || errno == unix.EPERM {
+				t.Skip(errno)
+			}
+			event, err := unix.Eventfd(0, unix.EFD_NONBLOCK)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer unix.Close(event)
+			if err := p.watch(event, 0, unix.EPOLLIN); err != nil {
+				t.Fatal(err)
+			}
+			for range 3 { // the timer must work more than once
+				const timeout = 20 * time.Millisecond
+				began := time.Now()
+				for seen := false; time.Since(began) < timeout; {
+					events, err := p.wait(timeout - time.Since(began))
+					for _, e := range events {
+						seen = seen || int(e.Fd) == event
+					}
+					if err != nil || seen {
+						t.Fatalf("before its time: %v, %v", events, err)
+					}
+				}
+			}
+			if _, err := unix.Write(event, []byte{7: 1}); err != nil {
+				t.Fatal(err)
+			}
+			for seen := false; !seen; { // if no event comes, the test does not end
+				events, err := p.wait(none)
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, e := range events {
+					seen = seen || int(e.Fd) == event
+				}
+			}
+		})
+	}
+}

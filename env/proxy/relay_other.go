@@ -1,0 +1,26 @@
+//go:build !linux
+
+package proxy
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Supported always returns errors.ErrUnsupported on this system.
+func Supported() error {
+	return fmt.Errorf("links between servers need Linux: %w", errors.ErrUnsupported)
+}
+
+// relay does not exist on this system.
+type relay struct{}
+
+func newRelay([]string) (*relay, error)              { return nil, Supported() }
+func (*relay) Addrs() []string                       { return nil }
+func (*relay) SetDelay(oneWay, jitter time.Duration) {}
+func (*relay) SetState(int, State) error             { return Supported() }
+func (*relay) Delays() (out, back Quantiles)         { return Quantiles{}, Quantiles{} }
+func (*relay) ForgetDelays()                         {}
+func (*relay) Ended() <-chan struct{}                { return nil }
+func (*relay) Close() error                          { return Supported() }

@@ -1,0 +1,15 @@
+package session_test
+
+import (
+	"os"
+	"testing"
+
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
+)
+
+// The links of a stack's network run in a process of their own.
+func TestMain(m *testing.M) {
+	reexec.Main(proxy.Part())
+	os.Exit(m.Run())
+}
