@@ -146,7 +146,7 @@ func (p Plan) settings() workloads.Settings {
 
 // withControl returns ping, which is always measured, and the plan's paths.
 func (p Plan) withControl() []workloads.Path {
-	paths := workloads.Beside()
+	paths := workloads.DefaultControls()
 	for _, path := range p.Paths {
 		if path.Name != paths[0].Name {
 			paths = append(paths, path)

@@ -95,7 +95,7 @@ func (p Plan) checkNodes() error {
 		n, given := p.Nodes[name]
 		return given && (n < least || n > most || n%2 == 0)
 	}
-	independents := workloads.Independents.Name
+	independents := workloads.RedlockNodes.Name
 	if bad(independents, 3, 9) {
 		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9, as a majority decides", p.Nodes[independents])
 	}

@@ -11,7 +11,7 @@ import (
 // workloads.
 func TestResultsKnowsThePathsOfTheCatalogue(t *testing.T) {
 	baseline := false
-	for _, path := range workloads.Catalogue() {
+	for _, path := range workloads.Catalog() {
 		recorded := toPath(path)
 		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
 			t.Errorf("%s takes no lock: %v, and results says %v", path.Name, lockless, recorded.Lockless())

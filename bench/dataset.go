@@ -148,8 +148,8 @@ func (d *dataset) audit(ctx context.Context, done int64) string {
 	switch {
 	case err != nil:
 		return fmt.Sprintf("the ledger was not audited: %v", err)
-	case found.Doubled > 0:
-		return fmt.Sprintf("%d orders were charged more than once", found.Doubled)
+	case found.Duplicated > 0:
+		return fmt.Sprintf("%d orders were charged more than once", found.Duplicated)
 	case found.Orders < done && !d.hot:
 		return fmt.Sprintf("%d operations were reported done, but only %d orders are charged", done, found.Orders)
 	}

@@ -113,7 +113,7 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 		lockWait, ledgerWait := session.PoolWaits()
 		run.Instrument.PoolSize, run.Instrument.PoolWaitNS = session.PoolSize, int64(lockWait)
 		run.Instrument.LedgerPoolSize, run.Instrument.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
-		if lost := session.Lost(); lost > 0 {
+		if lost := session.SessionsLost(); lost > 0 {
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
 		if !m.schedule.Paths[i].Control { // the control takes no lock, so it may charge a hot order twice

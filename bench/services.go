@@ -17,7 +17,7 @@ func (p Plan) Uses(service *lock.Service) bool {
 
 // services returns all services that the plan and its floors use.
 func (p Plan) services() []*lock.Service {
-	others := append(workloads.Services(), workloads.Independents)
+	others := append(workloads.Services(), workloads.RedlockNodes)
 	unused := func(service *lock.Service) bool { return !p.Uses(service) }
 	return append(slices.DeleteFunc(others, unused), workloads.Redis)
 }

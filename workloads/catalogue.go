@@ -36,8 +36,8 @@ func tokenOption() option {
 	return o
 }
 
-// Catalogue lists all paths: first the controls, then the others by kind.
-func Catalogue() []Path {
+// Catalog lists all paths: first the controls, then the others by kind.
+func Catalog() []Path {
 	all := []Path{
 		{
 			Name: "null", Kind: KindControl, Control: true,
@@ -48,82 +48,82 @@ func Catalogue() []Path {
 			Name: "ping", Kind: KindControl, Control: true,
 			Summary: "one PING instead of a lock: the floor of a round trip",
 			service: Redis,
-			locker:  func(p parts) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
 		},
 		{
-			Name: "setnx", Kind: KindOneServer,
+			Name: "setnx", Kind: KindSingleNode,
 			Summary: "SET NX PX, released by compare-and-delete; nothing guards the ledger",
 			options: []option{
 				{name: "form", values: []string{string(redis.FormCommand), string(redis.FormScript)}, help: "one command, or SETNX and PEXPIRE in a script"},
 				poolOption,
 			},
 			service: Redis,
-			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.Form(p.value("form"))) },
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.Form(p.value("form"))) },
 		},
 		{
-			Name: "redislock", Kind: KindOneServer,
+			Name: "redislock", Kind: KindSingleNode,
 			Summary: "the lock of bsm/redislock, a library for Go",
 			options: []option{poolOption},
 			service: Redis,
-			locker:  func(p parts) (lock.Locker, error) { return redis.NewRedislock(p.redis), nil },
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewRedislock(p.redis), nil },
 		},
 		{
-			Name: "watchdog", Kind: KindOneServer,
+			Name: "watchdog", Kind: KindSingleNode,
 			Summary: "the lock of setnx with the TTL as a lease that is renewed each third of it, as Redisson does",
 			options: []option{
 				{name: "notify", values: []string{"no", "yes"}, help: "stop in silence when the lock is lost, or end the holder's context"},
 				poolOption,
 			},
 			service: Redis,
-			locker: func(p parts) (lock.Locker, error) {
+			locker: func(p lockerDeps) (lock.Locker, error) {
 				return redis.NewWatchdog(p.redis, redis.WatchdogOptions{Notify: p.value("notify") == "yes"}), nil
 			},
 		},
 		{
-			Name: "setnx-wait", Kind: KindServers,
+			Name: "setnx-wait", Kind: KindReplicated,
 			Summary: "setnx, granted once WAIT has counted enough replicas, else undone",
 			options: []option{
 				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or one after the other"},
 				poolOption,
 			},
-			service: Redis, replica: true,
-			locker: func(p parts) (lock.Locker, error) {
+			service: Redis, waitsForReplicas: true,
+			locker: func(p lockerDeps) (lock.Locker, error) {
 				options := p.waitOptions()
 				options.RoundTrips, _ = strconv.Atoi(p.value("round-trips"))
 				return redis.NewSetNXWait(p.redis, options)
 			},
 		},
 		{
-			Name: "waitaof", Kind: KindServers,
+			Name: "waitaof", Kind: KindReplicated,
 			Summary: "setnx, granted once WAITAOF has counted the disks of the primary and of enough replicas (Redis 7.2)",
 			options: []option{poolOption},
-			service: Redis, replica: true, synced: true,
-			locker: func(p parts) (lock.Locker, error) {
+			service: Redis, waitsForReplicas: true, needsFsync: true,
+			locker: func(p lockerDeps) (lock.Locker, error) {
 				return redis.NewWaitAOF(p.redis, redis.WaitAOFOptions{Local: 1, Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})
 			},
 		},
 		{
-			Name: "redlock", Kind: KindServers,
+			Name: "redlock", Kind: KindReplicated,
 			Summary: "a lock on a majority of independent Redis servers, by redsync",
 			options: []option{
 				{name: "fail-fast", values: []string{"no", "yes"}, help: "wait for every server's answer, or for a majority's"},
 				poolOption,
 			},
-			service: Independents,
-			locker: func(p parts) (lock.Locker, error) {
-				return redis.NewRedlock(p.independents, redis.RedlockOptions{FailFast: p.value("fail-fast") == "yes"})
+			service: RedlockNodes,
+			locker: func(p lockerDeps) (lock.Locker, error) {
+				return redis.NewRedlock(p.redlockNodes, redis.RedlockOptions{FailFast: p.value("fail-fast") == "yes"})
 			},
 		},
 		{
-			Name: "fencing", Kind: KindDownstream,
+			Name: "fencing", Kind: KindGuarded,
 			Summary: "lock and token in one script; the ledger refuses a holder with an old token",
 			options: []option{tokenOption(), poolOption},
 			service: Redis, tokens: true,
 			locker: newFencing,
-			guard:  (*ledger.DB).Token, column: fenceColumn,
+			guard:  (*ledger.DB).Token, schemaChange: fenceColumn,
 		},
 		{
-			Name: "idempotent", Kind: KindDownstream,
+			Name: "idempotent", Kind: KindGuarded,
 			Summary: "the lock of setnx; the ledger ignores a repeat by a unique key",
 			options: []option{
 				{
@@ -133,57 +133,57 @@ func Catalogue() []Path {
 				poolOption,
 			},
 			service: Redis,
-			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
-			guard:   (*ledger.DB).UniqueKey, column: "a unique key on the charge",
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
+			guard:   (*ledger.DB).UniqueKey, schemaChange: "a unique key on the charge",
 		},
 		{
-			Name: "conditional", Kind: KindDownstream,
+			Name: "conditional", Kind: KindGuarded,
 			Summary: "the lock of setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
 			options: []option{poolOption},
 			service: Redis,
-			locker:  func(p parts) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
 			guard:   (*ledger.DB).Conditional,
 		},
 		{
-			Name: "optimistic", Kind: KindDownstream,
+			Name: "optimistic", Kind: KindGuarded,
 			Summary: "no lock at all: the ledger refuses a charge whose order has changed since it was read",
 			locker:  noLock,
-			guard:   (*ledger.DB).Version, column: "a version column",
+			guard:   (*ledger.DB).Version, schemaChange: "a version column",
 		},
 		{
-			Name: "row-lock", Kind: KindDownstream,
+			Name: "row-lock", Kind: KindGuarded,
 			Summary: "no lock service: the ledger locks the order's row while it is read and charged (SELECT … FOR UPDATE)",
 			locker:  noLock,
 			guard:   (*ledger.DB).RowLock,
 		},
 		{
-			Name: "combined", Kind: KindDownstream,
+			Name: "combined", Kind: KindGuarded,
 			Summary: "lock, token and WAIT; the ledger refuses an old token and ignores a repeat",
 			options: []option{tokenOption(), poolOption},
-			service: Redis, replica: true, tokens: true,
+			service: Redis, waitsForReplicas: true, tokens: true,
 			locker: newCombined,
-			guard:  (*ledger.DB).Combined, column: "a fence column and a unique key",
+			guard:  (*ledger.DB).Combined, schemaChange: "a fence column and a unique key",
 		},
 	}
 	for _, service := range Services() {
-		all = append(all, pathOf(service))
+		all = append(all, servicePath(service))
 	}
 	for _, client := range clients.Catalogue() {
 		all = append(all, clientPath(client))
 	}
-	kinds := []Kind{KindControl, KindOneServer, KindServers, KindDownstream}
+	kinds := []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}
 	slices.SortStableFunc(all, func(a, b Path) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
 	return all
 }
 
-// pathOf returns the path for a lock service other than Redis.
-func pathOf(service *lock.Service) Path {
+// servicePath returns the path for a lock service other than Redis.
+func servicePath(service *lock.Service) Path {
 	p := Path{
-		Name: service.Path, Kind: KindServers, Summary: service.Summary, service: service,
-		locker: func(p parts) (lock.Locker, error) { return p.services[service], nil },
+		Name: service.Path, Kind: KindReplicated, Summary: service.Summary, service: service,
+		locker: func(p lockerDeps) (lock.Locker, error) { return p.services[service], nil },
 	}
 	if service.Most == 1 {
-		p.Kind = KindOneServer
+		p.Kind = KindSingleNode
 	}
 	if service.Tokens {
 		p.options = []option{guardOption}
@@ -191,21 +191,21 @@ func pathOf(service *lock.Service) Path {
 	return p
 }
 
-// parts has what a path needs to build its locker. The clients include only
+// lockerDeps has what a path needs to build its locker. The clients include only
 // those that the path uses.
-type parts struct {
+type lockerDeps struct {
 	Path
 	Settings
 	connections
 }
 
-func noLock(parts) (lock.Locker, error) { return lock.Null{}, nil }
+func noLock(lockerDeps) (lock.Locker, error) { return lock.Null{}, nil }
 
-func (p parts) waitOptions() redis.WaitOptions {
+func (p lockerDeps) waitOptions() redis.WaitOptions {
 	return redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout}
 }
 
-func newFencing(p parts) (lock.Locker, error) {
+func newFencing(p lockerDeps) (lock.Locker, error) {
 	if p.value("token") == "redis" {
 		return redis.NewFencing(p.redis, p.Prefix), nil
 	}
@@ -213,10 +213,10 @@ func newFencing(p parts) (lock.Locker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.minted(plain)
+	return p.withMinter(plain)
 }
 
-func newCombined(p parts) (lock.Locker, error) {
+func newCombined(p lockerDeps) (lock.Locker, error) {
 	if p.value("token") == "redis" {
 		return redis.NewFencingWait(p.redis, p.Prefix, p.waitOptions())
 	}
@@ -224,11 +224,11 @@ func newCombined(p parts) (lock.Locker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.minted(waited)
+	return p.withMinter(waited)
 }
 
-// minted adds tokens from another source to a locker.
-func (p parts) minted(locker lock.Locker) (lock.Locker, error) {
+// withMinter adds tokens from another source to a locker.
+func (p lockerDeps) withMinter(locker lock.Locker) (lock.Locker, error) {
 	if service := p.minter(); service != nil {
 		return lock.WithMinter(locker, p.services[service].Minter()), nil
 	}
@@ -238,18 +238,18 @@ func (p parts) minted(locker lock.Locker) (lock.Locker, error) {
 	return lock.WithMinter(locker, p.db), nil
 }
 
-// Beside returns the paths that run beside all others in every round: only
+// DefaultControls returns the paths that run beside all others in every round: only
 // ping, a single round trip.
-func Beside() []Path {
-	return some(func(p Path) bool { return p.Name == "ping" })
+func DefaultControls() []Path {
+	return filterCatalog(func(p Path) bool { return p.Name == "ping" })
 }
 
 // All returns all paths except the controls and the lock clients of other
 // languages.
 func All() []Path {
-	return some(func(p Path) bool { return !p.Control && p.client == nil })
+	return filterCatalog(func(p Path) bool { return !p.Control && p.client == nil })
 }
 
-func some(which func(Path) bool) []Path {
-	return slices.DeleteFunc(Catalogue(), func(p Path) bool { return !which(p) })
+func filterCatalog(match func(Path) bool) []Path {
+	return slices.DeleteFunc(Catalog(), func(p Path) bool { return !match(p) })
 }

@@ -15,14 +15,14 @@ import (
 
 // clientPath returns the path that locks with a library's own client.
 func clientPath(c clients.Client) Path {
-	p := Path{Name: c.Name, Kind: KindOneServer, Summary: c.Summary, service: Redis, replica: c.Waits, client: &c}
+	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis, waitsForReplicas: c.Waits, client: &c}
 	for _, service := range Services() {
 		if service.Name == c.Service {
 			p.service = service
 		}
 	}
 	if c.Waits || p.service != Redis {
-		p.Kind = KindServers
+		p.Kind = KindReplicated
 	}
 	for _, o := range c.Options {
 		p.options = append(p.options, option{name: o.Name, values: o.Values, help: o.Help})
@@ -42,18 +42,18 @@ func (p Path) StoredKey(prefix, key string) string {
 	return prefix + p.client.Infix + strings.TrimPrefix(key, prefix)
 }
 
-// Configured returns the path with a settings file for its library.
-func (p Path) Configured(file string) Path {
-	own := *p.client
-	own.Config = file
-	p.client = &own
+// WithConfig returns the path with a settings file for its library.
+func (p Path) WithConfig(file string) Path {
+	client := *p.client
+	client.Config = file
+	p.client = &client
 	return p
 }
 
 // openClient starts the library's adapter, or finds the one that is running.
 func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*clients.Adapter, error) {
-	at := clients.At{
-		Redis: stack.Redis, Servers: dialled(stack, stack.Services[p.service.Name].Addrs),
+	target := clients.At{
+		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL,
 	}
 	var arguments []string
@@ -62,41 +62,41 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
-		return p.client.Open(ctx, at, arguments, clients.Options{Together: s.Together, Sampled: s.Clients != nil})
+		return p.client.Open(ctx, target, arguments, clients.Options{Together: s.SameProcessGroup, Sampled: s.Clients != nil})
 	}
 	if s.Clients == nil {
 		a, err := start()
 		if err == nil {
-			practise(ctx, a, s.Prefix)
+			warmUp(ctx, a, s.Prefix)
 		}
 		return a, err
 	}
-	return s.Clients.find(p.Label()+" "+stack.Redis.Dialled(stack.Redis.Primary)+" "+strings.Join(at.Servers, ","), start)
+	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.Dialled(stack.Redis.Primary)+" "+strings.Join(target.Servers, ","), start)
 }
 
 const (
-	practiceLocks = 20                     // at once
-	practiceQuick = 100 * time.Millisecond // for all of them
-	practiceMost  = 10 * time.Second       // in total
+	warmUpLocks   = 20                     // at once
+	warmUpTarget  = 100 * time.Millisecond // for all of them
+	warmUpTimeout = 10 * time.Second       // in total
 )
 
-// practise lets a client that was just started take locks until it is quick. It
+// warmUp lets a client that was just started take locks until it is quick. It
 // ignores errors, because the first real lock will show them.
-func practise(ctx context.Context, a *clients.Adapter, prefix string) {
-	ctx, cancel := context.WithTimeout(ctx, practiceMost)
+func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
+	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
-	for took := practiceMost; took > practiceQuick && ctx.Err() == nil; {
-		begun := time.Now()
-		var taking sync.WaitGroup
-		for i := range practiceLocks {
-			taking.Go(func() {
+	for elapsed := warmUpTimeout; elapsed > warmUpTarget && ctx.Err() == nil; {
+		start := time.Now()
+		var wg sync.WaitGroup
+		for i := range warmUpLocks {
+			wg.Go(func() {
 				if lease, err := a.TryLock(ctx, prefix+"practice:"+strconv.Itoa(i), 0); err == nil {
 					_ = lease.Unlock(ctx)
 				}
 			})
 		}
-		taking.Wait()
-		took = time.Since(begun)
+		wg.Wait()
+		elapsed = time.Since(start)
 	}
 }
 
@@ -107,7 +107,7 @@ type Clients struct {
 	running map[string]*clients.Adapter
 }
 
-func (c *Clients) find(name string, start func() (*clients.Adapter, error)) (*clients.Adapter, error) {
+func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)) (*clients.Adapter, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if a := c.running[name]; a != nil {

@@ -17,7 +17,7 @@ import (
 
 // Every lock client takes its lock like our own paths, and tells a holder whose
 // lock has gone so when it releases it.
-func TestLockClients(t *testing.T) {
+func TestLibraries_AcquireAndLoss(t *testing.T) {
 	envtest.Long(t)
 	settings := Settings{
 		Prefix: "lockcost:client:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 30 * time.Second,
@@ -28,16 +28,16 @@ func TestLockClients(t *testing.T) {
 	specs := []string{"redisson", "redisson:lock=fenced", "redisson:lease=fixed", "spring", "curator", "redis-py", "node-redlock", "rueidislock"}
 	need := env.Spec{Replicas: 1}
 	for _, spec := range specs {
-		need = need.Merge(found(t, spec).Needs(settings))
+		need = need.Merge(mustFind(t, spec).Needs(settings))
 	}
 	stack := processtest.Start(t, need)
 	admin := redis.NewClient(stack.Redis.Options(stack.Redis.Primary))
 	defer admin.Close()
 	for _, spec := range specs {
 		t.Run(spec, func(t *testing.T) {
-			path := found(t, spec)
-			session := opened(t, path, stack, settings)
-			takesItsLock(t, path, stack, settings)
+			path := mustFind(t, spec)
+			session := mustOpen(t, path, stack, settings)
+			testAcquire(t, path, stack, settings)
 			if path.Service() != Redis {
 				return
 			}
@@ -64,13 +64,13 @@ func TestLockClients(t *testing.T) {
 }
 
 // A team's settings apply, but not the servers in them.
-func TestClientSettings(t *testing.T) {
+func TestLibraries_ConfigFile(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	settings := Settings{Prefix: "lockcost:settings:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second, WaitTimeout: 5 * time.Second}
 	for spec, c := range map[string]struct {
-		text  string
-		lasts time.Duration
+		text string
+		ttl  time.Duration
 	}{
 		"redisson":     {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n", 20 * time.Second},
 		"redis-py":     {`{"client": {"host": "192.0.2.1", "port": 1}, "lock": {"timeout": 20}}`, 20 * time.Second},
@@ -81,13 +81,13 @@ func TestClientSettings(t *testing.T) {
 			if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			session := opened(t, found(t, spec).Configured(file), stack, settings)
+			session := mustOpen(t, mustFind(t, spec).WithConfig(file), stack, settings)
 			lease, err := session.Locker.TryLock(t.Context(), settings.Prefix+spec, settings.TTL)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if lasts := lease.(interface{ Lasts() time.Duration }).Lasts(); lasts != c.lasts {
-				t.Errorf("the lock lasts %v, want %v", lasts, c.lasts)
+			if ttl := lease.(interface{ Lasts() time.Duration }).Lasts(); ttl != c.ttl {
+				t.Errorf("the lock lasts %v, want %v", ttl, c.ttl)
 			}
 			if err := lease.Unlock(t.Context()); err != nil {
 				t.Error(err)

@@ -15,10 +15,10 @@ import (
 // Every path, with each of its options, opens on the stack that it says it
 // needs and nothing else, for one worker too. It takes its lock, is refused a
 // second time where there is a lock, and waits for it where that is asked for.
-func TestEveryPathOnTheStackThatItNeeds(t *testing.T) {
+func TestPath_Acquire(t *testing.T) {
 	settings := Settings{
 		Prefix: "lockcost:every:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 10 * time.Second,
-		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{Independents.Name: 3},
+		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{RedlockNodes.Name: 3},
 	}
 	specs := []string{
 		"null", "ping", "setnx", "setnx:form=script", "redislock", "watchdog", "watchdog:notify=yes",
@@ -30,15 +30,15 @@ func TestEveryPathOnTheStackThatItNeeds(t *testing.T) {
 	}
 	need := env.Spec{NoRedis: true}
 	for _, spec := range specs {
-		need = need.Merge(found(t, spec).Needs(settings))
+		need = need.Merge(mustFind(t, spec).Needs(settings))
 	}
 	stack := processtest.Start(t, need)
 	for _, spec := range specs {
-		t.Run(spec, func(t *testing.T) { takesItsLock(t, found(t, spec), stack, settings) })
+		t.Run(spec, func(t *testing.T) { testAcquire(t, mustFind(t, spec), stack, settings) })
 	}
 }
 
-func found(t *testing.T, spec string) Path {
+func mustFind(t *testing.T, spec string) Path {
 	t.Helper()
 	p, err := Find(spec)
 	if err != nil {
@@ -47,11 +47,11 @@ func found(t *testing.T, spec string) Path {
 	return p
 }
 
-func takesItsLock(t *testing.T, p Path, stack *env.Stack, s Settings) {
-	alone := s
-	alone.Workers = 1
-	opened(t, p, stack, alone)
-	session := opened(t, p, stack, s)
+func testAcquire(t *testing.T, p Path, stack *env.Stack, s Settings) {
+	singleWorker := s
+	singleWorker.Workers = 1
+	mustOpen(t, p, stack, singleWorker)
+	session := mustOpen(t, p, stack, s)
 	if err := p.Check(t.Context(), session, s); err != nil {
 		t.Fatal(err)
 	}
@@ -67,10 +67,10 @@ func takesItsLock(t *testing.T, p Path, stack *env.Stack, s Settings) {
 		t.Errorf("a lock that is held: %v, want ErrHeld", err)
 	}
 	s.AcquireTimeout = 5 * time.Second
-	patient := opened(t, p, stack, s)
+	waiter := mustOpen(t, p, stack, s)
 	waited := make(chan error, 1)
 	go func() {
-		second, err := patient.Locker.TryLock(t.Context(), key, s.TTL)
+		second, err := waiter.Locker.TryLock(t.Context(), key, s.TTL)
 		if err == nil {
 			err = second.Unlock(t.Context())
 		}
@@ -85,7 +85,7 @@ func takesItsLock(t *testing.T, p Path, stack *env.Stack, s Settings) {
 	}
 }
 
-func opened(t *testing.T, p Path, stack *env.Stack, s Settings) *Session {
+func mustOpen(t *testing.T, p Path, stack *env.Stack, s Settings) *Session {
 	t.Helper()
 	session, err := p.Open(t.Context(), stack, s)
 	if errors.Is(err, clients.ErrNotInstalled) {

@@ -15,7 +15,7 @@ func TestPath_Guard(t *testing.T) {
 		"idempotent:key=charge": db.UniqueCharge(),
 		"etcd:guard=token":      db.Token(),
 	} {
-		if got := found(t, spec).guarding()(db); got != want {
+		if got := mustFind(t, spec).guardFunc()(db); got != want {
 			t.Errorf("%s: guard is %T, want %T", spec, got, want)
 		}
 	}

@@ -17,33 +17,33 @@ import (
 // Servers on which a path would measure nothing, or something else than it
 // says, are refused before the run, whatever the path's options are; paths
 // that do without what is missing are not.
-func TestServersThatAPathCannotRunOnAreRefused(t *testing.T) {
+func TestCheck_UnsupportedServers(t *testing.T) {
 	settings := Settings{Prefix: "lockcost:refused:", Workers: 4, OpTimeout: 10 * time.Second, WaitReplicas: 1, WaitTimeout: 5 * time.Second}
 	waiting := []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"}
 	others := []string{"setnx", "setnx:form=script", "watchdog", "fencing", "idempotent"}
-	alone := processtest.Redis(t)
+	standalone := processtest.Redis(t)
 	cluster := processtest.Redis(t, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
 	for name, c := range map[string]struct {
 		addr   string
 		others bool // run there
 		words  []string
 	}{
-		"no replicas": {alone, true, []string{"needs 1", "has 0", "start more"}},
+		"no replicas": {standalone, true, []string{"needs 1", "has 0", "start more"}},
 		"no WAIT":     {processtest.Redis(t, `rename-command WAIT ""`), true, []string{"needs WAIT"}},
 		"Cluster":     {cluster, false, []string{"Redis Cluster", "cluster-enabled no"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stack := &env.Stack{Redis: env.Redis{Primary: c.addr}}
 			for _, spec := range waiting {
-				mustRefuse(t, found(t, spec), stack, settings, append(c.words, c.addr)...)
+				mustReject(t, mustFind(t, spec), stack, settings, append(c.words, c.addr)...)
 			}
 			for _, spec := range others {
 				if !c.others {
-					mustRefuse(t, found(t, spec), stack, settings, append(c.words, c.addr)...)
+					mustReject(t, mustFind(t, spec), stack, settings, append(c.words, c.addr)...)
 					continue
 				}
-				p := found(t, spec)
-				if err := p.Check(t.Context(), opened(t, p, stack, settings), settings); err != nil {
+				p := mustFind(t, spec)
+				if err := p.Check(t.Context(), mustOpen(t, p, stack, settings), settings); err != nil {
 					t.Errorf("%s: %v", spec, err)
 				}
 			}
@@ -51,12 +51,12 @@ func TestServersThatAPathCannotRunOnAreRefused(t *testing.T) {
 		})
 	}
 	// One such node among independent ones is as bad.
-	nodes := []string{alone, processtest.Redis(t), cluster}
-	mustRefuse(t, found(t, "redlock"), &env.Stack{Independents: nodes}, settings, "Redis Cluster", cluster)
+	nodes := []string{standalone, processtest.Redis(t), cluster}
+	mustReject(t, mustFind(t, "redlock"), &env.Stack{Independents: nodes}, settings, "Redis Cluster", cluster)
 }
 
 // Redlock is there to go on without a minority of its servers.
-func TestRedlockWithAServerDown(t *testing.T) {
+func TestRedlock_NodeDown(t *testing.T) {
 	down, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -65,8 +65,8 @@ func TestRedlockWithAServerDown(t *testing.T) {
 	nodes := []string{processtest.Redis(t), down.Addr().String(), processtest.Redis(t)}
 	stack := &env.Stack{Independents: nodes}
 	settings := Settings{Prefix: "lockcost:down:", Workers: 4, OpTimeout: 10 * time.Second}
-	p := found(t, "redlock")
-	session := opened(t, p, stack, settings)
+	p := mustFind(t, "redlock")
+	session := mustOpen(t, p, stack, settings)
 	if err := p.Check(t.Context(), session, settings); err != nil {
 		t.Error(err)
 	}
@@ -74,7 +74,7 @@ func TestRedlockWithAServerDown(t *testing.T) {
 	if _, err := session.Locker.TryLock(t.Context(), key, time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if err := Remove(t.Context(), stack, settings, []*lock.Service{Independents}, slices.Values([]string{key})); err != nil {
+	if err := Remove(t.Context(), stack, settings, []*lock.Service{RedlockNodes}, slices.Values([]string{key})); err != nil {
 		t.Error(err)
 	}
 	mustHaveNoKeys(t, nodes[0])
@@ -86,11 +86,11 @@ func TestRedlockWithAServerDown(t *testing.T) {
 	}
 }
 
-// mustRefuse checks that the path's check fails, in one line that has all the
+// mustReject checks that the path's check fails, in one line that has all the
 // words.
-func mustRefuse(t *testing.T, p Path, stack *env.Stack, s Settings, words ...string) {
+func mustReject(t *testing.T, p Path, stack *env.Stack, s Settings, words ...string) {
 	t.Helper()
-	err := p.Check(t.Context(), opened(t, p, stack, s), s)
+	err := p.Check(t.Context(), mustOpen(t, p, stack, s), s)
 	if err == nil {
 		t.Errorf("%s: accepted, want a refusal with %q", p.Label(), words)
 		return

@@ -16,7 +16,7 @@ import (
 // independent servers, of which a majority must grant a lock.
 var (
 	Redis        = &lock.Service{Service: &env.Service{Name: "redis", Title: "Redis"}}
-	Independents = &lock.Service{Service: &env.Service{Name: "independents", Title: "independent Redis"}, Nodes: 5}
+	RedlockNodes = &lock.Service{Service: &env.Service{Name: "independents", Title: "independent Redis"}, Nodes: 5}
 )
 
 // Services are the other lock services. To add one, write a folder in
@@ -63,13 +63,13 @@ func (p Path) Needs(s Settings) env.Spec {
 		switch service {
 		case Redis:
 			spec.NoRedis = false
-		case Independents:
+		case RedlockNodes:
 			spec.Independents = cmp.Or(s.Nodes[service.Name], service.Nodes)
 		default:
 			spec = spec.Merge(env.Spec{NoRedis: true, Services: env.Services{service.Service: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
 		}
 	}
-	if p.replica {
+	if p.waitsForReplicas {
 		spec.Replicas = s.WaitReplicas
 	}
 	return spec
@@ -92,19 +92,19 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 	case p.Control || p.service == nil:
 		return d, false
 	case p.service == Redis:
-		nodes := named(servers, "primary", "replica")
+		nodes := withRole(servers, "primary", "replica")
 		d = Durability{Memory: 1, Nodes: len(nodes)}
-		if p.replica {
+		if p.waitsForReplicas {
 			d.Memory += s.WaitReplicas
 			d.Nodes = max(d.Nodes, d.Memory) // the user may not have given the replicas' addresses
 		}
-		if p.synced || all(nodes, syncs) {
+		if p.needsFsync || all(nodes, fsyncsEachWrite) {
 			d.Disk = d.Memory
 		}
-	case p.service == Independents: // a majority of all servers, including those that are down
-		d = majority(named(servers, "independent"), s.Nodes[Independents.Name])
+	case p.service == RedlockNodes: // a majority of all servers, including those that are down
+		d = majority(withRole(servers, "independent"), s.Nodes[RedlockNodes.Name])
 	default:
-		d = majority(named(servers, p.service.Name), 0)
+		d = majority(withRole(servers, p.service.Name), 0)
 	}
 	if p.service.InMemory {
 		d.Disk = 0
@@ -114,25 +114,25 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 
 // majority returns the durability if a majority of the servers must have a
 // lock. There are at least least servers, even if fewer are known.
-func majority(nodes []env.Server, least int) Durability {
-	n := max(len(nodes), least)
+func majority(nodes []env.Server, minNodes int) Durability {
+	n := max(len(nodes), minNodes)
 	d := Durability{Nodes: n, Memory: n/2 + 1}
-	if all(nodes, syncs) {
+	if all(nodes, fsyncsEachWrite) {
 		d.Disk = d.Memory
 	}
 	return d
 }
 
-// syncs tells whether a server syncs each write to disk before it answers.
-func syncs(v env.Server) bool {
+// fsyncsEachWrite tells whether a server syncs each write to disk before it answers.
+func fsyncsEachWrite(v env.Server) bool {
 	if fsync, ok := v.Settings["fsync"]; ok { // all services except Redis
 		return fsync == "yes"
 	}
 	return v.Settings["appendonly"] == "yes" && v.Settings["appendfsync"] == "always"
 }
 
-// named returns the servers with these names, ignoring their numbers.
-func named(servers []env.Server, roles ...string) []env.Server {
+// withRole returns the servers with these names, ignoring their numbers.
+func withRole(servers []env.Server, roles ...string) []env.Server {
 	var found []env.Server
 	for _, v := range servers {
 		if role, _, _ := strings.Cut(v.Name, "-"); slices.Contains(roles, role) {

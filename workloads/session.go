@@ -22,10 +22,10 @@ import (
 // make one load share the ledger's limit, because MySQL and MariaDB accept only
 // some 150 connections by default.
 const (
-	redisPool       = 256
-	independentPool = 128 // for each server
-	ledgerPool      = 128
-	maxPool         = 4096
+	redisPool   = 256
+	redlockPool = 128 // for each server
+	ledgerPool  = 128
+	maxPool     = 4096
 )
 
 // Session is a path that is open on a stack. It has its own connections, which
@@ -39,15 +39,15 @@ type Session struct {
 	LedgerPoolSize int
 
 	connections
-	watchdog *redis.Watchdog  // nil if no lock is renewed
-	adapter  *clients.Adapter // nil for our own code
-	kept     bool             // the adapter outlasts the session
-	ownsDB   bool
+	watchdog      *redis.Watchdog  // nil if no lock is renewed
+	adapter       *clients.Adapter // nil for our own code
+	sharedAdapter bool             // the adapter outlasts the session
+	ownsDB        bool
 }
 
 type connections struct {
 	redis        *redis.Client
-	independents redis.Majority
+	redlockNodes redis.Majority
 	services     map[*lock.Service]lock.Client
 	db           *ledger.DB
 }
@@ -78,14 +78,14 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 			session.ownsDB = true
 		}
 		session.LedgerPoolSize = session.db.PoolSize()
-		session.Guard = p.guarding()(session.db)
+		session.Guard = p.guardFunc()(session.db)
 	}
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
 		session.adapter, err = p.openClient(ctx, stack, s)
-		session.Locker, session.kept = session.adapter, s.Clients != nil
+		session.Locker, session.sharedAdapter = session.adapter, s.Clients != nil
 	} else {
-		session.Locker, err = p.locker(parts{p, s, session.connections})
+		session.Locker, err = p.locker(lockerDeps{p, s, session.connections})
 	}
 	if err != nil {
 		return err
@@ -117,16 +117,16 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 		switch service {
 		case Redis:
 			c.redis, err = redis.OpenFilled(ctx, config)
-		case Independents:
+		case RedlockNodes:
 			if len(stack.Independents) == 0 {
 				return errors.New("the stack has no independent Redis servers: give --redlock-at host:port,…")
 			}
-			c.independents, err = redis.OpenMajority(ctx, config, dialled(stack, stack.Independents))
+			c.redlockNodes, err = redis.OpenMajority(ctx, config, dialAddrs(stack, stack.Independents))
 		default:
-			at := stack.Services[service.Name]
-			at.Addrs = dialled(stack, at.Addrs)
+			access := stack.Services[service.Name]
+			access.Addrs = dialAddrs(stack, access.Addrs)
 			var client lock.Client
-			if client, err = service.Open(ctx, at, lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
+			if client, err = service.Open(ctx, access, lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
 				c.services[service] = client
 			}
 		}
@@ -137,8 +137,8 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 	return nil
 }
 
-// dialled returns the addresses to dial for the servers, which may be links.
-func dialled(stack *env.Stack, addrs []string) []string {
+// dialAddrs returns the addresses to dial for the servers, which may be links.
+func dialAddrs(stack *env.Stack, addrs []string) []string {
 	all := make([]string, len(addrs))
 	for i, addr := range addrs {
 		all[i] = stack.Redis.Dialled(addr)
@@ -152,8 +152,8 @@ const readMargin = time.Second
 
 func (p Path) config(r env.Redis, s Settings) redis.Config {
 	size := min(s.Workers, redisPool)
-	if p.service == Independents {
-		size = min(size, independentPool)
+	if p.service == RedlockNodes {
+		size = min(size, redlockPool)
 	}
 	if p.client != nil {
 		size = 1 // only to look at the server
@@ -178,16 +178,16 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 	if session.redis != nil {
 		needs := redis.Needs{
 			Path: p.Label(), Prefix: s.Prefix,
-			Tokens: p.tokens && p.value("token") == "redis", WaitAOF: p.synced,
+			Tokens: p.tokens && p.value("token") == "redis", WaitAOF: p.needsFsync,
 		}
-		if p.replica && p.client == nil {
+		if p.waitsForReplicas && p.client == nil {
 			needs.Replicas = s.WaitReplicas
 		}
 		if err := redis.Check(ctx, session.redis, needs); err != nil {
 			return err
 		}
 	}
-	if err := session.independents.Do(ctx, func(ctx context.Context, client *redis.Client) error {
+	if err := session.redlockNodes.Do(ctx, func(ctx context.Context, client *redis.Client) error {
 		return redis.Check(ctx, client, redis.Needs{Path: p.Label(), Prefix: s.Prefix})
 	}); err != nil {
 		return err
@@ -214,7 +214,7 @@ func Remove(ctx context.Context, stack *env.Stack, s Settings, services []*lock.
 	if session.redis != nil {
 		errs = append(errs, remove(ctx, session.redis))
 	}
-	errs = append(errs, session.independents.Do(ctx, remove))
+	errs = append(errs, session.redlockNodes.Do(ctx, remove))
 	for _, client := range session.services {
 		errs = append(errs, client.RemoveAll(ctx))
 	}
@@ -223,9 +223,9 @@ func Remove(ctx context.Context, stack *env.Stack, s Settings, services []*lock.
 
 func (c connections) redisClients() []*redis.Client {
 	if c.redis == nil {
-		return c.independents
+		return c.redlockNodes
 	}
-	return append([]*redis.Client{c.redis}, c.independents...)
+	return append([]*redis.Client{c.redis}, c.redlockNodes...)
 }
 
 // pooled is a client with a pool of connections. Each operation uses one of
@@ -287,9 +287,9 @@ func (s *Session) Renewals() (r redis.Renewals, ok bool) {
 	return s.watchdog.Renewals(), true
 }
 
-// Lost returns how many sessions with lock services have ended unexpectedly.
+// SessionsLost returns how many sessions with lock services have ended unexpectedly.
 // Each one ends with all locks that it held.
-func (s *Session) Lost() (n int64) {
+func (s *Session) SessionsLost() (n int64) {
 	for _, client := range s.services {
 		n += client.SessionsLost()
 	}
@@ -298,7 +298,7 @@ func (s *Session) Lost() (n int64) {
 
 func (s *Session) Close() error {
 	var errs []error
-	if s.adapter != nil && !s.kept {
+	if s.adapter != nil && !s.sharedAdapter {
 		errs = append(errs, s.adapter.Close())
 	}
 	if s.watchdog != nil {

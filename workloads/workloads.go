@@ -25,14 +25,14 @@ type Path struct {
 	options []option
 	chosen  map[string]string
 
-	service *lock.Service // the service for its locks; nil for none
-	replica bool          // needs replicas that acknowledge
-	synced  bool          // needs Redis to sync its append-only file on each write
-	tokens  bool          // can mint tokens in Redis
-	locker  func(parts) (lock.Locker, error)
-	guard   func(*ledger.DB) ledger.Guard // nil for the plain one, which does not guard
-	column  string                        // the column that guard needs, with its article; "" for none
-	client  *clients.Client               // nil for our own code
+	service          *lock.Service // the service for its locks; nil for none
+	waitsForReplicas bool          // needs replicas that acknowledge
+	needsFsync       bool          // needs Redis to sync its append-only file on each write
+	tokens           bool          // can mint tokens in Redis
+	locker           func(lockerDeps) (lock.Locker, error)
+	guard            func(*ledger.DB) ledger.Guard // nil for the plain one, which does not guard
+	schemaChange     string                        // the column that guard needs, with its article; "" for none
+	client           *clients.Client               // nil for our own code
 }
 
 // Kind is what makes a path safe, if anything does.
@@ -40,9 +40,9 @@ type Kind string
 
 const (
 	KindControl    Kind = "control"    // no lock at all
-	KindOneServer  Kind = "one-server" // one server is enough to grant a lock
-	KindServers    Kind = "servers"    // several servers have the lock when it is granted
-	KindDownstream Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock
+	KindSingleNode Kind = "one-server" // one server is enough to grant a lock
+	KindReplicated Kind = "servers"    // several servers have the lock when it is granted
+	KindGuarded    Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock
 )
 
 // option is a setting of one path. It is written name:option=value.
@@ -73,20 +73,20 @@ type Settings struct {
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
-	// Together keeps lock clients in this process's group.
-	Together bool
+	// SameProcessGroup keeps lock clients in this process's group.
+	SameProcessGroup bool
 }
 
 // Find returns the path for a name with options, such as "setnx",
 // "setnx-wait:round-trips=2" or "setnx:form=script:pool=4". own has the user's
 // lock clients, which replace ours of the same name.
-func Find(spec string, own ...clients.Client) (Path, error) {
+func Find(spec string, custom ...clients.Client) (Path, error) {
 	name, rest, _ := strings.Cut(strings.TrimSpace(spec), ":")
 	var all []Path
-	for _, client := range own {
+	for _, client := range custom {
 		all = append(all, clientPath(client))
 	}
-	all = append(all, Catalogue()...)
+	all = append(all, Catalog()...)
 	i := slices.IndexFunc(all, func(p Path) bool { return p.Name == name })
 	if i < 0 {
 		names := make([]string, len(all))
@@ -128,7 +128,7 @@ func (p *Path) set(setting string) error {
 	} else if !slices.Contains(o.values, value) {
 		return fmt.Errorf("path %s: %s=%s: must be one of %s", p.Name, name, value, strings.Join(o.values, ", "))
 	}
-	if _, twice := p.chosen[name]; twice {
+	if _, duplicate := p.chosen[name]; duplicate {
 		return fmt.Errorf("path %s: option %s is given twice", p.Name, name)
 	}
 	if p.chosen == nil {
@@ -203,14 +203,14 @@ func (p Path) SchemaChange() string {
 		return fenceColumn
 	case p.value("key") == "marker":
 		return "a marker table with a unique key"
-	case p.column == "":
+	case p.schemaChange == "":
 		return "none"
 	}
-	return p.column
+	return p.schemaChange
 }
 
-// guarding returns the path's guard, which can depend on an option.
-func (p Path) guarding() func(*ledger.DB) ledger.Guard {
+// guardFunc returns the path's guard, which can depend on an option.
+func (p Path) guardFunc() func(*ledger.DB) ledger.Guard {
 	switch {
 	case p.value("guard") == "token":
 		return (*ledger.DB).Token
@@ -228,8 +228,8 @@ func (p Path) Remote() bool { return p.service != nil }
 
 // Synced tells whether the path needs a Redis that syncs its append-only file
 // before each reply.
-func (p Path) Synced() bool { return p.synced }
+func (p Path) Synced() bool { return p.needsFsync }
 
 // Replicated tells whether the path waits for replicas, so that its cost
 // depends on the distance to them.
-func (p Path) Replicated() bool { return p.replica }
+func (p Path) Replicated() bool { return p.waitsForReplicas }

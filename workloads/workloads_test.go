@@ -13,7 +13,7 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-func TestFindSetsOptions(t *testing.T) {
+func TestFind_Options(t *testing.T) {
 	for spec, label := range map[string]string{
 		"setnx":                           "setnx",
 		" setnx-wait ":                    "setnx-wait",
@@ -34,7 +34,7 @@ func TestFindSetsOptions(t *testing.T) {
 	}
 }
 
-func TestFindRefusesAndNames(t *testing.T) {
+func TestFind_Errors(t *testing.T) {
 	for spec, names := range map[string]string{
 		"":                         "unknown path",
 		"redis":                    "setnx-wait", // the paths there are
@@ -53,7 +53,7 @@ func TestFindRefusesAndNames(t *testing.T) {
 	}
 }
 
-func TestEachPathNeedsWhatItUses(t *testing.T) {
+func TestPath_Needs(t *testing.T) {
 	want := map[string]env.Spec{
 		"null":                     {NoRedis: true},
 		"ping":                     {},
@@ -94,20 +94,20 @@ func TestEachPathNeedsWhatItUses(t *testing.T) {
 			t.Errorf("%s needs %+v, want %+v", spec, got, want)
 		}
 	}
-	for _, p := range Catalogue() {
-		stated := seen[p.Name] || slices.Contains(Services(), p.Service()) // whose paths are all made alike
-		if !stated || p.Summary == "" || p.Kind == "" {
+	for _, p := range Catalog() {
+		covered := seen[p.Name] || slices.Contains(Services(), p.Service()) // whose paths are all made alike
+		if !covered || p.Summary == "" || p.Kind == "" {
 			t.Errorf("%s: needs not stated here, or without a summary or a kind", p.Name)
 		}
 	}
-	if beside := Beside(); len(beside) != 1 || beside[0].Name != "ping" || len(All()) != len(Catalogue())-2-len(clients.Catalogue()) {
-		t.Errorf("measured beside all others: %v", beside)
+	if controls := DefaultControls(); len(controls) != 1 || controls[0].Name != "ping" || len(All()) != len(Catalog())-2-len(clients.Catalogue()) {
+		t.Errorf("measured beside all others: %v", controls)
 	}
 }
 
 // What a lock has survived follows from how the servers are set, and not from
 // how they usually are.
-func TestDurabilityIsReadFromTheServers(t *testing.T) {
+func TestPath_Durability(t *testing.T) {
 	redis := map[string]string{"appendonly": "no", "appendfsync": "everysec"}
 	always := map[string]string{"appendonly": "yes", "appendfsync": "always"}
 	yes, no := map[string]string{"fsync": "yes"}, map[string]string{"fsync": "no"}
@@ -121,23 +121,23 @@ func TestDurabilityIsReadFromTheServers(t *testing.T) {
 		}
 		return all
 	}
-	asTheyCome, strict, relaxed := servers(redis, yes), servers(always, yes), servers(redis, no)
+	defaults, strict, relaxed := servers(redis, yes), servers(always, yes), servers(redis, no)
 	for _, c := range []struct {
 		spec    string
 		servers []env.Server
 		want    Durability
 	}{
-		{"setnx", asTheyCome, Durability{Memory: 1, Nodes: 2}},
+		{"setnx", defaults, Durability{Memory: 1, Nodes: 2}},
 		{"setnx", strict, Durability{Memory: 1, Disk: 1, Nodes: 2}},
-		{"setnx-wait", asTheyCome, Durability{Memory: 2, Nodes: 2}},
+		{"setnx-wait", defaults, Durability{Memory: 2, Nodes: 2}},
 		{"setnx-wait", strict, Durability{Memory: 2, Disk: 2, Nodes: 2}},
-		{"waitaof", asTheyCome, Durability{Memory: 2, Disk: 2, Nodes: 2}}, // set so for it alone
-		{"redlock", asTheyCome, Durability{Memory: 3, Nodes: 5}},
+		{"waitaof", defaults, Durability{Memory: 2, Disk: 2, Nodes: 2}}, // set so for it alone
+		{"redlock", defaults, Durability{Memory: 3, Nodes: 5}},
 		{"redlock", strict, Durability{Memory: 3, Disk: 3, Nodes: 5}},
-		{"etcd", asTheyCome, Durability{Memory: 2, Disk: 2, Nodes: 3}},
+		{"etcd", defaults, Durability{Memory: 2, Disk: 2, Nodes: 3}},
 		{"zookeeper", relaxed, Durability{Memory: 2, Nodes: 3}},
-		{"fencing:token=etcd", asTheyCome, Durability{Memory: 1, Nodes: 2}},
-		{"combined", asTheyCome, Durability{Memory: 2, Nodes: 2}},
+		{"fencing:token=etcd", defaults, Durability{Memory: 1, Nodes: 2}},
+		{"combined", defaults, Durability{Memory: 2, Nodes: 2}},
 	} {
 		p, err := Find(c.spec)
 		if err != nil {

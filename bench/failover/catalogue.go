@@ -14,9 +14,9 @@ import (
 // Lock services that trials can break.
 var (
 	ensembles     = breakable(func(s *lock.Service) bool { return s.Most > 1 })
-	majorities    = append([]*lock.Service{workloads.Independents}, ensembles...)
+	majorities    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
 	singleServers = breakable(func(s *lock.Service) bool { return s.Most == 1 })
-	redisServices = []*lock.Service{workloads.Redis, workloads.Independents}
+	redisServices = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
 	everyService  = slices.Concat(redisServices, breakable(func(*lock.Service) bool { return true }))
 	everyPath     = append([]*lock.Service{nil}, everyService...)
 )

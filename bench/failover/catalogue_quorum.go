@@ -51,7 +51,7 @@ func leaderLosses() []Scenario {
 // nodeLosses are the scenarios that lose one of five independent Redis servers,
 // or the only server of another lock service.
 func nodeLosses() []Scenario {
-	redlock := []*lock.Service{workloads.Independents}
+	redlock := []*lock.Service{workloads.RedlockNodes}
 	return []Scenario{
 		{
 			Name: "server-restarted", Class: results.ClassRestart, Core: true,

@@ -233,7 +233,7 @@ func (c *cell) entry() results.Scenario {
 	case nil:
 	case workloads.Redis:
 		e.Nodes, e.Replicas, e.DownAfterNS = 1+spec.Replicas, spec.Replicas, int64(c.downAfter)
-	case workloads.Independents:
+	case workloads.RedlockNodes:
 		e.Nodes = spec.Independents
 	default:
 		e.Nodes = spec.Services[service.Service]

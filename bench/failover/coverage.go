@@ -35,7 +35,7 @@ func notApplicable(class results.FaultClass, service *lock.Service) string {
 		return "there is no lock service"
 	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
-	case is(results.ClassPlannedFailover) && service == workloads.Independents:
+	case is(results.ClassPlannedFailover) && service == workloads.RedlockNodes:
 		return "Redlock has no primary"
 	case is(results.ClassCrash, results.ClassDoubleCrash, results.ClassPlannedFailover) &&
 		slices.Contains(singleServers, service):

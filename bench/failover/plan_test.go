@@ -198,7 +198,7 @@ func TestPlan_ShortHolds(t *testing.T) {
 }
 
 func TestCoverage_EveryPathAndClass(t *testing.T) {
-	for _, path := range workloads.Catalogue() {
+	for _, path := range workloads.Catalog() {
 		classes := coverage(path)
 		for _, class := range results.FaultClasses {
 			if c := classes[class]; c.Applies() != (len(c.Scenarios) > 0) {

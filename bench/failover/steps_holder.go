@@ -177,7 +177,7 @@ func resetLedgerConnections(ctx context.Context, t *trial) error {
 // holder's locks. It gives up well before they would expire.
 func evictLocks(ctx context.Context, t *trial) error {
 	primaries := primary(t)
-	if t.cell.path.Service() == workloads.Independents {
+	if t.cell.path.Service() == workloads.RedlockNodes {
 		primaries = members(t)
 	}
 	for _, node := range primaries {

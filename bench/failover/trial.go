@@ -178,7 +178,7 @@ func (t *trial) stackOf(client string) *env.Stack {
 		return addrs
 	}
 	own.Redis = own.Network.Redis(client)
-	own.Independents = proxies(workloads.Independents)
+	own.Independents = proxies(workloads.RedlockNodes)
 	own.Services = maps.Clone(own.Services)
 	for _, s := range workloads.Services() {
 		access := own.Services[s.Name]

@@ -19,7 +19,7 @@ func cpuTime(n env.Node) (time.Duration, bool) {
 		return 0, false
 	}
 	if n.Container != "" {
-		if used, ok := groupTime(n.PID); ok {
+		if used, ok := cgroupTime(n.PID); ok {
 			return used, true
 		}
 	}
@@ -30,8 +30,8 @@ func cpuTime(n env.Node) (time.Duration, bool) {
 	return used, err == nil
 }
 
-// tick is the unit of the times in /proc.
-const tick = 10 * time.Millisecond
+// clockTick is the unit of the times in /proc.
+const clockTick = 10 * time.Millisecond
 
 // childrenTime returns the processor time of a process's children: PostgreSQL
 // has one for each connection. Source: proc_pid_stat(5), cutime and cstime.
@@ -44,7 +44,7 @@ func childrenTime(pid int) (used time.Duration) {
 	if fields := strings.Fields(rest); len(fields) > 14 {
 		for _, field := range fields[13:15] { // children that have ended
 			n, _ := strconv.Atoi(field)
-			used += time.Duration(n) * tick
+			used += time.Duration(n) * clockTick
 		}
 	}
 	parent, err := process.NewProcess(int32(pid))
@@ -53,16 +53,16 @@ func childrenTime(pid int) (used time.Duration) {
 	}
 	children, _ := parent.Children()
 	for _, child := range children {
-		one, _ := env.CPUTime(int(child.Pid))
-		used += one
+		childTime, _ := env.CPUTime(int(child.Pid))
+		used += childTime
 	}
 	return used
 }
 
-// groupTime returns the processor time of a process's control group, version 2
+// cgroupTime returns the processor time of a process's control group, version 2
 // or 1. Source: the kernel's documentation, "Control Group v2", cpu.stat, and
 // "CPU Accounting Controller", cpuacct.usage.
-func groupTime(pid int) (time.Duration, bool) {
+func cgroupTime(pid int) (time.Duration, bool) {
 	groups, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cgroup"))
 	if err != nil {
 		return 0, false

@@ -59,10 +59,10 @@ func (l *ledger) read(ctx context.Context) (env.Reading, error) {
 	}
 	r.Unknown[env.CPU] = env.NoCPU
 	if variables["log_bin"] == "ON" && variables["sync_binlog"] != "0" {
-		binary := env.NewReading()
-		binary.Take(env.Fsyncs, status["Binlog_group_commits"])
-		if _, known := binary.Values[env.Fsyncs]; known && variables["sync_binlog"] == "1" {
-			r.Values[env.Fsyncs] += binary.Values[env.Fsyncs]
+		binlog := env.NewReading()
+		binlog.Take(env.Fsyncs, status["Binlog_group_commits"])
+		if _, known := binlog.Values[env.Fsyncs]; known && variables["sync_binlog"] == "1" {
+			r.Values[env.Fsyncs] += binlog.Values[env.Fsyncs]
 		} else {
 			delete(r.Values, env.Fsyncs)
 			r.Unknown[env.Fsyncs] = "this server does not count those of its binary log"

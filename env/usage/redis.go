@@ -9,21 +9,21 @@ import (
 	"lockcost/env"
 )
 
-// redisServer is a Redis or a Sentinel.
-type redisServer struct {
-	client *redis.Client
-	keeps  bool // it stores data
+// redisReader is a Redis or a Sentinel.
+type redisReader struct {
+	client     *redis.Client
+	storesData bool // it stores data
 }
 
-func newRedis(o *redis.Options, keeps bool) redisServer {
-	return redisServer{redis.NewClient(o), keeps}
+func newRedis(o *redis.Options, storesData bool) redisReader {
+	return redisReader{redis.NewClient(o), storesData}
 }
 
-func (s redisServer) close() error { return s.client.Close() }
+func (s redisReader) close() error { return s.client.Close() }
 
 // read asks for INFO. INFO's numbers do not include its own command and reply
 // yet, so we add both. Then they cancel out between two readings.
-func (s redisServer) read(ctx context.Context) (env.Reading, error) {
+func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	text, err := s.client.Info(ctx).Result()
 	if err != nil {
 		return env.Reading{}, err
@@ -45,17 +45,17 @@ func (s redisServer) read(ctx context.Context) (env.Reading, error) {
 	} else {
 		r.Unknown[env.CPU] = env.NoCPU
 	}
-	if !s.keeps {
+	if !s.storesData {
 		return r, nil
 	}
-	replication(r, info)
-	syncs(r, info)
+	readReplication(r, info)
+	readFsyncs(r, info)
 	return r, nil
 }
 
-// replication separates the replicas' bytes from the clients'. Redis reports
+// readReplication separates the replicas' bytes from the clients'. Redis reports
 // them since 7.0 and includes them in its totals, so we subtract them.
-func replication(r env.Reading, info map[string]string) {
+func readReplication(r env.Reading, info map[string]string) {
 	for counter, field := range map[env.Counter]string{env.BytesIn: "total_net_repl_input_bytes", env.BytesOut: "total_net_repl_output_bytes"} {
 		v, err := strconv.ParseFloat(info[field], 64)
 		if _, known := r.Values[counter]; known && err == nil {
@@ -69,17 +69,17 @@ func replication(r env.Reading, info map[string]string) {
 	r.Take(env.Replication, info[field])
 }
 
-// syncs counts the syncs of a Redis without an append-only file: none. With
+// readFsyncs counts the syncs of a Redis without an append-only file: none. With
 // one, Redis does not count them.
-func syncs(r env.Reading, info map[string]string) {
+func readFsyncs(r env.Reading, info map[string]string) {
 	if info["aof_enabled"] != "0" {
 		r.Unknown[env.Fsyncs] = "Redis does not count those of its append-only file"
 		return
 	}
 	r.Values[env.Fsyncs] = 0
-	r.Take(saves, info["rdb_saves"])
-	delete(r.Unknown, saves) // Redis before 7.0 does not report it
+	r.Take(rdbSaves, info["rdb_saves"])
+	delete(r.Unknown, rdbSaves) // Redis before 7.0 does not report it
 	if info["rdb_bgsave_in_progress"] != "0" {
-		r.Values[saves] += 0.5 // differs from the numbers before and after the snapshot
+		r.Values[rdbSaves] += 0.5 // differs from the numbers before and after the snapshot
 	}
 }

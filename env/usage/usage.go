@@ -13,27 +13,27 @@ import (
 	"lockcost/env"
 )
 
-// saves is the number of snapshots that a Redis has written. It is not in
+// rdbSaves is the number of snapshots that a Redis has written. It is not in
 // env.Counters.
-const saves env.Counter = "saves"
+const rdbSaves env.Counter = "saves"
 
 // since returns the difference between two readings.
 func since(before, r env.Reading) env.Reading {
 	used := env.NewReading()
 	for _, c := range env.Counters {
-		now, okNow := r.Values[c]
-		then, okThen := before.Values[c]
+		cur, hasCur := r.Values[c]
+		prev, hasPrev := before.Values[c]
 		switch {
-		case !okNow && r.Unknown[c] != "":
+		case !hasCur && r.Unknown[c] != "":
 			used.Unknown[c] = r.Unknown[c]
-		case okNow && !okThen:
+		case hasCur && !hasPrev:
 			used.Unknown[c] = cmp.Or(before.Unknown[c], "the server did not tell before")
-		case c == env.Fsyncs && okNow && r.Values[saves] != before.Values[saves]:
+		case c == env.Fsyncs && hasCur && r.Values[rdbSaves] != before.Values[rdbSaves]:
 			used.Unknown[c] = "Redis does not count those of its snapshots, and wrote one"
-		case okNow && now < then:
+		case hasCur && cur < prev:
 			used.Unknown[c] = "the server was started anew meanwhile"
-		case okNow:
-			used.Values[c] = now - then
+		case hasCur:
+			used.Values[c] = cur - prev
 		}
 	}
 	return used
@@ -46,8 +46,8 @@ type Usage map[string]env.Reading
 func (u Usage) Since(before Usage) Usage {
 	used := Usage{}
 	for name, reading := range u {
-		if then, ok := before[name]; ok {
-			used[name] = since(then, reading)
+		if prev, ok := before[name]; ok {
+			used[name] = since(prev, reading)
 		}
 	}
 	return used
@@ -78,7 +78,7 @@ func NewMeter(s *env.Stack) *Meter {
 		case env.KindLedger:
 			r = newLedger(s.Ledger)
 		default:
-			r = server{n, s.Services[string(n.Kind)]}
+			r = serviceReader{n, s.Services[string(n.Kind)]}
 		}
 		m.readers = append(m.readers, r)
 	}
@@ -89,9 +89,9 @@ func NewMeter(s *env.Stack) *Meter {
 // may be known, from the kernel.
 func (m *Meter) Read(ctx context.Context) Usage {
 	readings := make([]env.Reading, len(m.nodes))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, n := range m.nodes {
-		all.Go(func() {
+		wg.Go(func() {
 			r, err := m.readers[i].read(ctx)
 			if err != nil {
 				r = env.NewReading()
@@ -106,7 +106,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 			readings[i] = r
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	u := Usage{}
 	for i, n := range m.nodes {
 		u[n.Name] = readings[i]
@@ -126,14 +126,14 @@ func (m *Meter) Close() error {
 	return errors.Join(errs...)
 }
 
-// server is a server of a lock service.
-type server struct {
+// serviceReader is a server of a lock service.
+type serviceReader struct {
 	env.Node
-	at env.Access
+	access env.Access
 }
 
-func (v server) read(ctx context.Context) (env.Reading, error) {
-	return v.Service.Usage(ctx, v.at, v.Addr)
+func (v serviceReader) read(ctx context.Context) (env.Reading, error) {
+	return v.Service.Usage(ctx, v.access, v.Addr)
 }
 
-func (server) close() error { return nil }
+func (serviceReader) close() error { return nil }

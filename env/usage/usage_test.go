@@ -15,12 +15,12 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-var whole = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Independents: 1, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
+var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Independents: 1, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
 // The readings show exactly what a known number of commands used. Reading itself
 // does not count.
-func TestWhatWasUsedIsCounted(t *testing.T) {
-	s := processtest.Start(t, whole)
+func TestMeter_Counters(t *testing.T) {
+	s := processtest.Start(t, fullSpec)
 	m := NewMeter(s)
 	defer m.Close()
 	client := redis.NewClient(s.Redis.Options(s.Redis.Primary))
@@ -87,7 +87,7 @@ func TestWhatWasUsedIsCounted(t *testing.T) {
 
 // If a server has ended or restarted, its reading says so. The other servers are
 // still read.
-func TestAServerThatIsGoneIsNamed(t *testing.T) {
+func TestMeter_ServerDown(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1})
 	m := NewMeter(s)
 	defer m.Close()
@@ -96,7 +96,7 @@ func TestAServerThatIsGoneIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	used := m.Read(t.Context()).Since(before)
-	if why := used["replica-1"].Unknown[env.Commands]; why == "" {
+	if reason := used["replica-1"].Unknown[env.Commands]; reason == "" {
 		t.Errorf("of a dead server: %+v", used["replica-1"])
 	}
 	if _, ok := used["primary"].Values[env.Commands]; !ok {
@@ -105,14 +105,14 @@ func TestAServerThatIsGoneIsNamed(t *testing.T) {
 	if _, err := s.Faults.Restart(t.Context(), "replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	again := m.Read(context.WithoutCancel(t.Context())).Since(before)
-	if _, ok := again["replica-1"].Values[env.BytesOut]; ok && again["replica-1"].Values[env.BytesOut] < 0 {
-		t.Errorf("of one that was started anew: %+v", again["replica-1"])
+	afterRestart := m.Read(context.WithoutCancel(t.Context())).Since(before)
+	if _, ok := afterRestart["replica-1"].Values[env.BytesOut]; ok && afterRestart["replica-1"].Values[env.BytesOut] < 0 {
+		t.Errorf("of one that was started anew: %+v", afterRestart["replica-1"])
 	}
 }
 
 // Only the servers themselves know their processor time if we did not start them.
-func TestServersOfTheUsersTellWhatTheyDo(t *testing.T) {
+func TestMeter_ExternalServers(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Services: env.Services{etcd.Servers: 1}})
 	for i := range s.Nodes {
 		s.Nodes[i].PID = 0
@@ -132,13 +132,13 @@ func TestServersOfTheUsersTellWhatTheyDo(t *testing.T) {
 }
 
 // The processor time of a container is that of all its processes.
-func TestContainersAreReadByTheirControlGroup(t *testing.T) {
+func TestMeter_ContainerCgroup(t *testing.T) {
 	s := containertest.Start(t, env.Spec{Ledger: true})
 	m := NewMeter(s)
 	defer m.Close()
 	u := m.Read(t.Context())
 	for _, node := range s.Nodes {
-		used, ok := groupTime(node.PID)
+		used, ok := cgroupTime(node.PID)
 		if !ok || used <= 0 {
 			t.Errorf("%s has no control group of its own: %v, %v", node.Name, used, ok)
 		}

@@ -9,24 +9,24 @@ import (
 )
 
 // If a COMMIT gets no reply, we ask the ledger whether it was executed. We ask
-// every resolvePause until the ledger answers, for at most resolveGrace after
+// every resolveInterval until the ledger answers, for at most resolveGrace after
 // the operation's deadline.
 const (
-	resolveGrace = 2 * time.Second
-	resolvePause = 50 * time.Millisecond
+	resolveGrace    = 2 * time.Second
+	resolveInterval = 50 * time.Millisecond
 )
 
 // charge is the charge for one order, with what its guard adds to the
 // transaction.
 type charge struct {
-	order   int64
-	attempt uint64 // the same in every try, so that a retry finds the work of an earlier one
-	token   uint64
-	marker  bool   // insert a marker row first
-	unique  bool   // subject the charge to the unique key of its table
-	update  string // marks the order as paid, under the guard's conditions
-	args    []any  // of update
-	refused error  // the error if update matches no row
+	order      int64
+	attempt    uint64 // the same in every try, so that a retry finds the work of an earlier one
+	token      uint64
+	marker     bool   // insert a marker row first
+	unique     bool   // subject the charge to the unique key of its table
+	update     string // marks the order as paid, under the guard's conditions
+	args       []any  // of update
+	errNoMatch error  // the error if update matches no row
 }
 
 // newCharge returns the charge for o without any condition.
@@ -37,7 +37,7 @@ func (d *DB) newCharge(o Order, token uint64) charge {
 	return charge{
 		order: o.ID, attempt: o.attempt, token: token,
 		update: d.payOrder(""), args: []any{o.ID},
-		refused: ErrUnknownOrder,
+		errNoMatch: ErrUnknownOrder,
 	}
 }
 
@@ -51,7 +51,7 @@ func (d *DB) payOrder(conditions string) string {
 // read reads the order without a guard.
 func (d *DB) read(ctx context.Context, id int64) (Order, error) {
 	o := Order{ID: id, attempt: newID()}
-	err := d.repeatable(ctx, func(c *sql.Conn) error {
+	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
 		row := c.QueryRowContext(ctx, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?", id)
 		return orderError(row.Scan(&o.Paid, &o.Version))
 	})
@@ -71,12 +71,12 @@ func orderError(err error) error {
 
 // pay makes the charge exactly once, even if connections are lost.
 func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
-	err := d.stage(ctx, func() error {
+	err := d.withSlot(ctx, func() error {
 		var r retries
 		for {
-			err := d.onConn(ctx, func(conn *sql.Conn) error { return d.transact(ctx, conn, c) })
+			err := d.withConn(ctx, func(conn *sql.Conn) error { return d.transact(ctx, conn, c) })
 			if lost, ok := errors.AsType[*commitError](err); ok {
-				err = d.settle(ctx, c, lost)
+				err = d.recoverCommit(ctx, c, lost)
 			}
 			if errors.Is(err, ErrUnresolved) {
 				return err
@@ -100,9 +100,9 @@ func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
 // errDuplicate is returned by write if the order has been charged already.
 var errDuplicate = errors.New("the order has been charged already")
 
-// isVerdict tells whether err is the guard's decision and not a fault. The
+// isRejection tells whether err is the guard's decision and not a fault. The
 // connection can still be used then.
-func isVerdict(err error) bool {
+func isRejection(err error) bool {
 	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrUnknownOrder)
 }
 
@@ -121,11 +121,11 @@ func (d *DB) transact(ctx context.Context, conn *sql.Conn, c charge) error {
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return err
 	}
-	return d.complete(ctx, conn, c)
+	return d.writeAndCommit(ctx, conn, c)
 }
 
-// complete makes the charge in an open transaction, and ends the transaction.
-func (d *DB) complete(ctx context.Context, conn *sql.Conn, c charge) error {
+// writeAndCommit makes the charge in an open transaction, and ends the transaction.
+func (d *DB) writeAndCommit(ctx context.Context, conn *sql.Conn, c charge) error {
 	if err := d.write(ctx, conn, c); err != nil {
 		// If the rollback fails, the server undoes the transaction when the
 		// connection closes.
@@ -159,7 +159,7 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	if n, err := result.RowsAffected(); err != nil {
 		return err
 	} else if n == 0 {
-		return c.refused
+		return c.errNoMatch
 	}
 	_, err = conn.ExecContext(ctx,
 		"INSERT INTO "+d.tables.charges+" (order_id, attempt, token, once) VALUES (?, ?, ?, ?)",
@@ -170,9 +170,9 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	return err
 }
 
-// settle returns nil if a COMMIT without a reply was executed, and lost if it
+// recoverCommit returns nil if a COMMIT without a reply was executed, and lost if it
 // was not.
-func (d *DB) settle(ctx context.Context, c charge, lost *commitError) error {
+func (d *DB) recoverCommit(ctx context.Context, c charge, lost *commitError) error {
 	charged, err := d.resolve(ctx, c)
 	switch {
 	case err != nil:
@@ -192,29 +192,29 @@ func (d *DB) resolve(ctx context.Context, c charge) (charged bool, err error) {
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), end.Add(resolveGrace))
 	defer cancel()
 	for {
-		err := d.onConn(ctx, func(conn *sql.Conn) (err error) {
-			charged, err = d.lookUp(ctx, conn, c)
+		err := d.withConn(ctx, func(conn *sql.Conn) (err error) {
+			charged, err = d.chargeExists(ctx, conn, c)
 			return err
 		})
 		if err == nil {
 			return charged, nil
 		}
-		if !isLost(err) && !isDeadlock(err) {
+		if !isConnLost(err) && !isDeadlock(err) {
 			return false, err
 		}
 		select {
 		case <-ctx.Done():
 			return false, err
-		case <-time.After(resolvePause):
+		case <-time.After(resolveInterval):
 		}
 	}
 }
 
-// lookUp tells whether the ledger has this charge. It first locks the order's
+// chargeExists tells whether the ledger has this charge. It first locks the order's
 // row. The transaction that sent the COMMIT holds that lock until it is
 // committed or rolled back, so the answer is final. It reads the charges only
 // after that, because a transaction's first consistent read fixes its snapshot.
-func (d *DB) lookUp(ctx context.Context, conn *sql.Conn, c charge) (bool, error) {
+func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, error) {
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return false, err
 	}

@@ -7,7 +7,7 @@ import (
 
 // A holder that has been overtaken is stale until its successor has charged,
 // and a repeat after that.
-func TestCombinedRefusesTheOvertaken(t *testing.T) {
+func TestCombined_StaleHolder(t *testing.T) {
 	f := newFixture(t)
 	g := f.Combined()
 	old := mustRead(t, g, 1, 7)
@@ -30,19 +30,19 @@ func TestCombinedRefusesTheOvertaken(t *testing.T) {
 
 // The unique key refuses what the fence lets through: a newer holder that
 // does not look whether the order is paid.
-func TestCombinedRefusesARepeatUnderANewerToken(t *testing.T) {
+func TestCombined_DuplicateWithNewerToken(t *testing.T) {
 	f := newFixture(t)
 	g := f.Combined()
 	mustCharge(t, g, mustRead(t, g, 1, 7), 7, Charged)
 	mustCharge(t, g, mustRead(t, g, 1, 8), 8, Duplicate)
 	mustCharge(t, f.Token(), mustRead(t, f.Token(), 2, 7), 7, Charged)
 	mustCharge(t, f.Token(), mustRead(t, f.Token(), 2, 8), 8, Charged) // known: the fence alone does not
-	if got, want := f.audit(t), (Audit{Orders: 2, Charges: 3, Doubled: 1}); got != want {
+	if got, want := f.audit(t), (Audit{Orders: 2, Charges: 3, Duplicated: 1}); got != want {
 		t.Errorf("audit %+v, want %+v", got, want)
 	}
 }
 
-func TestCombinedNeedsAToken(t *testing.T) {
+func TestCombined_RequiresToken(t *testing.T) {
 	f := newFixture(t)
 	if _, err := f.Combined().Read(t.Context(), 1, 0); !errors.Is(err, ErrNoToken) {
 		t.Errorf("%v, want ErrNoToken", err)
@@ -53,11 +53,11 @@ func TestCombinedNeedsAToken(t *testing.T) {
 }
 
 // However two holders' steps interleave, an order is charged once.
-func TestCombinedAtTheSameTime(t *testing.T) {
+func TestCombined_Concurrent(t *testing.T) {
 	f := newFixture(t)
 	g := f.Combined()
 	for id := int64(1); id <= orders; id++ {
-		counts := atOnce(t, 2, func(i int) (Outcome, error) {
+		counts := concurrently(t, 2, func(i int) (Outcome, error) {
 			o, err := g.Read(t.Context(), id, uint64(7+i))
 			switch {
 			case errors.Is(err, ErrStale):

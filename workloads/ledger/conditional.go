@@ -18,6 +18,6 @@ func (d *DB) Conditional() Guard { return conditional{plain{d}} }
 func (g conditional) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	c := g.db.newCharge(o, token)
 	c.update = g.db.payOrder(" AND paid = 0")
-	c.refused = errDuplicate
+	c.errNoMatch = errDuplicate
 	return g.db.pay(ctx, c)
 }

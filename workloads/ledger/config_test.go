@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestConfigSetsWhatTheGuardsRelyOn(t *testing.T) {
+func TestConfig_Overrides(t *testing.T) {
 	cfg, err := Config("bench:secret@tcp(127.0.0.1:3306)/lockcost?parseTime=true&multiStatements=true&autocommit=0&readTimeout=7s")
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestConfigSetsWhatTheGuardsRelyOn(t *testing.T) {
 	}
 }
 
-func TestConfigRefuses(t *testing.T) {
+func TestConfig_Invalid(t *testing.T) {
 	for _, c := range []struct{ dsn, want string }{
 		{"bench:secret@tcp(127.0.0.1:3306)/lockcost?clientFoundRows=true", "clientFoundRows"},
 		{"bench:secret@tcp(127.0.0.1:3306)/lockcost?clientFoundRows=1", "remove it"},

@@ -41,10 +41,10 @@ type conn struct {
 	clock *timer.Clock
 	timer timer.Timer // nil without an RTT
 
-	// waiting keeps Close, which the driver calls when a context ends, from closing the
+	// mu keeps Close, which the driver calls when a context ends, from closing the
 	// timer during a wait.
-	waiting sync.Mutex
-	closed  bool
+	mu     sync.Mutex
+	closed bool
 }
 
 func (c *conn) Write(p []byte) (int, error) {
@@ -62,8 +62,8 @@ func (c *conn) Write(p []byte) (int, error) {
 func isQuit(p []byte) bool { return string(p) == "\x01\x00\x00\x00\x01" }
 
 func (c *conn) wait() error {
-	c.waiting.Lock()
-	defer c.waiting.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.closed {
 		return net.ErrClosed
 	}
@@ -75,8 +75,8 @@ func (c *conn) Close() error {
 		return c.socket.Close()
 	}
 	c.timer.Stop()
-	c.waiting.Lock()
-	defer c.waiting.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.closed = true
 	return errors.Join(c.timer.Close(), c.socket.Close())
 }

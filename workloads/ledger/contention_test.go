@@ -10,8 +10,8 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// rival opens a transaction of somebody else, and executes statement in it.
-func (f *fixture) rival(t *testing.T, statement string, args ...any) *sql.Tx {
+// beginOther opens a transaction of somebody else, and executes statement in it.
+func (f *fixture) beginOther(t *testing.T, statement string, args ...any) *sql.Tx {
 	t.Helper()
 	p, err := newPool(f.cfg, 1)
 	if err != nil {
@@ -32,17 +32,17 @@ func (f *fixture) rival(t *testing.T, statement string, args ...any) *sql.Tx {
 // lockRow makes a rival that holds the order's row.
 func (f *fixture) lockRow(t *testing.T, order int64) *sql.Tx {
 	t.Helper()
-	return f.rival(t, "SELECT id FROM "+f.DB.tables.orders+" WHERE id = ? FOR UPDATE", order)
+	return f.beginOther(t, "SELECT id FROM "+f.DB.tables.orders+" WHERE id = ? FOR UPDATE", order)
 }
 
-// awaitBound only keeps a test that is wrong from hanging.
-const awaitBound = 20 * time.Second
+// awaitTimeout only keeps a test that is wrong from hanging.
+const awaitTimeout = 20 * time.Second
 
 // awaitStatements returns the server's ids of the session's connections that
 // execute a statement which begins with text, once there are n of them.
 func (f *fixture) awaitStatements(t *testing.T, text string, n int) []int64 {
 	t.Helper()
-	for giveUp := time.Now().Add(awaitBound); time.Now().Before(giveUp); {
+	for deadline := time.Now().Add(awaitTimeout); time.Now().Before(deadline); {
 		rows, err := f.tables.pool.QueryContext(t.Context(),
 			"SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND info LIKE ?", text+"%")
 		if err != nil {
@@ -73,8 +73,8 @@ type result struct {
 	err     error
 }
 
-// start charges in the background.
-func start(ctx context.Context, g Guard, o Order) <-chan result {
+// chargeAsync charges in the background.
+func chargeAsync(ctx context.Context, g Guard, o Order) <-chan result {
 	done := make(chan result, 1)
 	go func() {
 		outcome, err := g.Charge(ctx, o, 0)
@@ -83,12 +83,12 @@ func start(ctx context.Context, g Guard, o Order) <-chan result {
 	return done
 }
 
-func TestKilledInsideTheTransaction(t *testing.T) {
+func TestCharge_KilledInTransaction(t *testing.T) {
 	f := newFixture(t)
 	lock := f.lockRow(t, 1)
-	done := start(t.Context(), f.UniqueKey(), mustRead(t, f.UniqueKey(), 1, 0))
+	done := chargeAsync(t.Context(), f.UniqueKey(), mustRead(t, f.UniqueKey(), 1, 0))
 	killed := int64(0)
-	for range 1 + maxLost { // the retry is killed too
+	for range 1 + maxReconnects { // the retry is killed too
 		id := killed
 		for id == killed { // a killed connection is listed until it has ended
 			id = f.awaitStatements(t, "UPDATE", 1)[0] // its marker is inserted
@@ -109,8 +109,8 @@ func TestKilledInsideTheTransaction(t *testing.T) {
 }
 
 // A connection killed while it was idle costs nothing but a new one.
-func TestKilledWhileIdle(t *testing.T) {
-	f := newFixtureOf(t, 1)
+func TestCharge_IdleConnectionKilled(t *testing.T) {
+	f := newFixtureSize(t, 1)
 	for id, g := range []Guard{f.Plain(), f.Token(), f.UniqueKey(), f.Version()} {
 		var conn int64
 		if err := f.DB.pool.QueryRowContext(t.Context(), "SELECT CONNECTION_ID()").Scan(&conn); err != nil {
@@ -126,13 +126,13 @@ func TestKilledWhileIdle(t *testing.T) {
 // Two repeats that wait for a marker which is then rolled back both hold a
 // shared lock on its place and both want it for themselves: InnoDB breaks
 // the deadlock, and that is no duplicate.
-func TestDeadlockIsNoDuplicate(t *testing.T) {
+func TestCharge_DeadlockIsRetried(t *testing.T) {
 	f := newFixture(t)
 	g := f.UniqueKey()
 	for id := int64(1); id <= 10; id++ {
-		first := f.rival(t, "INSERT INTO "+f.DB.tables.markers+" (order_id) VALUES (?)", id)
-		a := start(t.Context(), g, mustRead(t, g, id, 0))
-		b := start(t.Context(), g, mustRead(t, g, id, 0))
+		first := f.beginOther(t, "INSERT INTO "+f.DB.tables.markers+" (order_id) VALUES (?)", id)
+		a := chargeAsync(t.Context(), g, mustRead(t, g, id, 0))
+		b := chargeAsync(t.Context(), g, mustRead(t, g, id, 0))
 		f.awaitStatements(t, "INSERT", 2)
 		first.Rollback()
 		counts := make(map[Outcome]int)
@@ -152,12 +152,12 @@ func TestDeadlockIsNoDuplicate(t *testing.T) {
 }
 
 // Whoever holds the marker may yet roll back.
-func TestLockWaitTimeoutIsNoDuplicate(t *testing.T) {
+func TestCharge_LockWaitTimeout(t *testing.T) {
 	f := newFixture(t)
 	g := f.bypass(t, "innodb_lock_wait_timeout=1").UniqueKey()
 	for id, rival := range []*sql.Tx{
 		f.lockRow(t, 1),
-		f.rival(t, "INSERT INTO "+f.DB.tables.markers+" (order_id) VALUES (2)"),
+		f.beginOther(t, "INSERT INTO "+f.DB.tables.markers+" (order_id) VALUES (2)"),
 	} {
 		o := mustRead(t, g, int64(id+1), 0)
 		outcome, err := g.Charge(t.Context(), o, 0)
@@ -169,13 +169,13 @@ func TestLockWaitTimeoutIsNoDuplicate(t *testing.T) {
 	}
 }
 
-func TestOperationGivesUpAtItsDeadline(t *testing.T) {
+func TestCharge_Deadline(t *testing.T) {
 	f := newFixture(t)
 	o := mustRead(t, f.UniqueKey(), 1, 0)
 	lock := f.lockRow(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	r := <-start(ctx, f.UniqueKey(), o)
+	r := <-chargeAsync(ctx, f.UniqueKey(), o)
 	if Kind(r.err) != "ledger-timeout" {
 		t.Errorf("%v, %v (%s), want a timeout", r.outcome, r.err, Kind(r.err))
 	}
@@ -186,13 +186,13 @@ func TestOperationGivesUpAtItsDeadline(t *testing.T) {
 // A COMMIT under way when its operation ends is not given up on before it is
 // known what became of it. BACKUP STAGE is MariaDB's own way
 // to hold commits back.
-func TestCommitOutlastsTheOperation(t *testing.T) {
+func TestCharge_CanceledDuringCommit(t *testing.T) {
 	f := newFixture(t)
 	o := mustRead(t, f.Plain(), 1, 0)
 	backup := f.backup(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	done := start(ctx, f.Plain(), o)
+	done := chargeAsync(ctx, f.Plain(), o)
 	f.awaitStatements(t, "COMMIT", 1)
 	cancel()
 	f.awaitStatements(t, "SELECT id FROM "+f.DB.tables.orders, 1) // reads back
@@ -208,12 +208,12 @@ func TestCommitOutlastsTheOperation(t *testing.T) {
 }
 
 // What became of a COMMIT is not looked for before it is decided.
-func TestResolveWaitsForTheDyingTransaction(t *testing.T) {
+func TestResolve_WaitsForPendingTransaction(t *testing.T) {
 	f := newFixture(t)
 	for order, end := range map[int64]func(*sql.Tx) error{1: (*sql.Tx).Commit, 2: (*sql.Tx).Rollback} {
 		c := f.newCharge(Order{ID: order}, 0)
-		dying := f.rival(t, c.update, c.args...)
-		if _, err := dying.ExecContext(t.Context(), "INSERT INTO "+f.DB.tables.charges+
+		pending := f.beginOther(t, c.update, c.args...)
+		if _, err := pending.ExecContext(t.Context(), "INSERT INTO "+f.DB.tables.charges+
 			" (order_id, attempt, token) VALUES (?, ?, 0)", order, c.attempt); err != nil {
 			t.Fatal(err)
 		}
@@ -227,7 +227,7 @@ func TestResolveWaitsForTheDyingTransaction(t *testing.T) {
 			done <- answer{charged, err}
 		}()
 		f.awaitStatements(t, "SELECT id FROM "+f.DB.tables.orders, 1)
-		if err := end(dying); err != nil {
+		if err := end(pending); err != nil {
 			t.Fatal(err)
 		}
 		if got, want := <-done, (answer{charged: order == 1}); got != want {
@@ -258,8 +258,8 @@ func (f *fixture) backup(t *testing.T) *sql.Conn {
 	return c
 }
 
-func TestPoolWaitIsTraced(t *testing.T) {
-	f := newFixtureOf(t, 1)
+func TestRead_TracesPoolWait(t *testing.T) {
+	f := newFixtureSize(t, 1)
 	var trace pool.Trace
 	ctx := pool.WithTrace(t.Context(), &trace)
 	mustRead(t, f.Plain(), 1, 0)
@@ -267,7 +267,7 @@ func TestPoolWaitIsTraced(t *testing.T) {
 		t.Errorf("%v, waited %v with a connection free", err, trace.Wait)
 	}
 	lock := f.lockRow(t, 1)
-	done := start(t.Context(), f.Plain(), Order{ID: 1})
+	done := chargeAsync(t.Context(), f.Plain(), Order{ID: 1})
 	f.awaitStatements(t, "UPDATE", 1)
 	short, cancel := context.WithTimeout(ctx, 20*time.Millisecond)
 	defer cancel()

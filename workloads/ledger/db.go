@@ -21,9 +21,9 @@ import (
 // wait. DB is safe for concurrent use.
 type DB struct {
 	pool   *sql.DB
-	gate   *pool.Gate
+	sem    *pool.Semaphore
 	cfg    *mysql.Config
-	tables names
+	tables tableNames
 
 	rtt      time.Duration
 	requests atomic.Int64
@@ -50,11 +50,11 @@ func open(ctx context.Context, cfg *mysql.Config, prefix string, size int, optio
 	if size < 1 {
 		return nil, fmt.Errorf("ledger: a session needs at least 1 connection, not %d", size)
 	}
-	tables, err := newNames(prefix)
+	tables, err := newTableNames(prefix)
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{gate: pool.NewGate(size), cfg: cfg.Clone(), tables: tables}
+	d := &DB{sem: pool.NewSemaphore(size), cfg: cfg.Clone(), tables: tables}
 	for _, option := range options {
 		option(d)
 	}
@@ -109,7 +109,7 @@ func (d *DB) check(ctx context.Context, size int) error {
 // Fill opens all connections of the session, so that no operation has to wait
 // for a handshake. Call it before you use the session.
 func (d *DB) Fill(ctx context.Context) error {
-	err := pool.Fill(ctx, d.gate.Size(), func(ctx context.Context) (func(), error) {
+	err := pool.Fill(ctx, d.sem.Size(), func(ctx context.Context) (func(), error) {
 		conn, err := d.pool.Conn(ctx)
 		if err != nil {
 			return nil, err
@@ -117,7 +117,7 @@ func (d *DB) Fill(ctx context.Context) error {
 		return func() { conn.Close() }, nil
 	})
 	if err != nil {
-		return fmt.Errorf("opening %d connections: %w", d.gate.Size(), explain(d.cfg, err))
+		return fmt.Errorf("opening %d connections: %w", d.sem.Size(), explain(d.cfg, err))
 	}
 	return nil
 }
@@ -126,30 +126,30 @@ func (d *DB) Fill(ctx context.Context) error {
 func (d *DB) Close() error { return d.pool.Close() }
 
 // PoolWait returns the total time that stages have waited for a connection.
-func (d *DB) PoolWait() time.Duration { return d.gate.Waited() }
+func (d *DB) PoolWait() time.Duration { return d.sem.Waited() }
 
 // PoolSize returns the number of connections.
-func (d *DB) PoolSize() int { return d.gate.Size() }
+func (d *DB) PoolSize() int { return d.sem.Size() }
 
 // InUse returns how many connections are in use.
-func (d *DB) InUse() int { return d.gate.InUse() }
+func (d *DB) InUse() int { return d.sem.InUse() }
 
-// stage waits until a connection is free and runs f.
-func (d *DB) stage(ctx context.Context, f func() error) error {
-	if err := d.gate.Enter(ctx); err != nil {
-		return fmt.Errorf("%w: %w", errNoneFree, err)
+// withSlot waits until a connection is free and runs f.
+func (d *DB) withSlot(ctx context.Context, f func() error) error {
+	if err := d.sem.Acquire(ctx); err != nil {
+		return fmt.Errorf("%w: %w", errPoolTimeout, err)
 	}
-	defer d.gate.Leave()
+	defer d.sem.Release()
 	return f()
 }
 
-// repeatable runs a stage whose statements can be repeated without harm. If the
+// retryIdempotent runs a stage whose statements can be repeated without harm. If the
 // connection is lost, it tries again on another one.
-func (d *DB) repeatable(ctx context.Context, f func(*sql.Conn) error) error {
-	return d.stage(ctx, func() error {
+func (d *DB) retryIdempotent(ctx context.Context, f func(*sql.Conn) error) error {
+	return d.withSlot(ctx, func() error {
 		var r retries
 		for {
-			err := d.onConn(ctx, f)
+			err := d.withConn(ctx, f)
 			if err == nil || !r.allow(ctx, err) {
 				return err
 			}
@@ -157,18 +157,18 @@ func (d *DB) repeatable(ctx context.Context, f func(*sql.Conn) error) error {
 	})
 }
 
-// onConn runs f on one connection. A sql.Conn sends each statement once, while
+// withConn runs f on one connection. A sql.Conn sends each statement once, while
 // sql.DB silently retries, which could repeat an effect unnoticed. If f fails,
 // the connection is closed, unless the server reported an error in the
 // statement.
-func (d *DB) onConn(ctx context.Context, f func(*sql.Conn) error) error {
+func (d *DB) withConn(ctx context.Context, f func(*sql.Conn) error) error {
 	c, err := d.pool.Conn(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	err = f(c)
-	if err != nil && (number(err) == 0 || isLost(err)) && !isVerdict(err) {
+	if err != nil && (number(err) == 0 || isConnLost(err)) && !isRejection(err) {
 		discard(c)
 	}
 	return err
@@ -188,8 +188,8 @@ type retries struct{ lost, deadlocks int }
 // The limits. One lost connection is an accident; a second one in the same
 // stage means that the ledger is gone.
 const (
-	maxLost      = 1
-	maxDeadlocks = 5
+	maxReconnects = 1
+	maxDeadlocks  = 5
 )
 
 // allow tells whether to try again after err.
@@ -200,9 +200,9 @@ func (r *retries) allow(ctx context.Context, err error) bool {
 	case isDeadlock(err):
 		r.deadlocks++
 		return r.deadlocks <= maxDeadlocks
-	case isLost(err):
+	case isConnLost(err):
 		r.lost++
-		return r.lost <= maxLost
+		return r.lost <= maxReconnects
 	}
 	return false
 }
@@ -213,7 +213,7 @@ func (r *retries) allow(ctx context.Context, err error) bool {
 // If a reply is lost, that token is skipped and another one is minted.
 func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	var token int64
-	err := d.repeatable(ctx, func(c *sql.Conn) error {
+	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
 		result, err := c.ExecContext(ctx, "INSERT INTO "+d.tables.tokens+" () VALUES ()")
 		if err != nil {
 			return err

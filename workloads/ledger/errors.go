@@ -14,23 +14,23 @@ import (
 
 // Error numbers from the references of MySQL and MariaDB.
 const (
-	erRecordChanged    = 1020 // MariaDB, with innodb_snapshot_isolation
-	erTooManyConns     = 1040
-	erNoDatabaseRight  = 1044
-	erAccessDenied     = 1045
-	erUnknownDatabase  = 1049
-	erTableExists      = 1050
-	erServerShutdown   = 1053
-	erDuplicateEntry   = 1062
-	erNoTableRight     = 1142
-	erNoSuchTable      = 1146
-	erTooManyUserConns = 1203
-	erLockWaitTimeout  = 1205
-	erDeadlock         = 1213
-	erUserLimit        = 1226
-	erReadOnly         = 1290
-	erConnKilled       = 1927 // MariaDB
-	erSessionKilled    = 3169 // MySQL
+	erRecordChanged     = 1020 // MariaDB, with innodb_snapshot_isolation
+	erTooManyConns      = 1040
+	erDBAccessDenied    = 1044
+	erAccessDenied      = 1045
+	erUnknownDatabase   = 1049
+	erTableExists       = 1050
+	erServerShutdown    = 1053
+	erDuplicateEntry    = 1062
+	erTableAccessDenied = 1142
+	erNoSuchTable       = 1146
+	erTooManyUserConns  = 1203
+	erLockWaitTimeout   = 1205
+	erDeadlock          = 1213
+	erUserLimit         = 1226
+	erReadOnly          = 1290
+	erConnKilled        = 1927 // MariaDB
+	erSessionKilled     = 3169 // MySQL
 )
 
 // number returns the server's error number, or 0 if the error is not from the
@@ -49,9 +49,9 @@ func isDeadlock(err error) bool {
 	return n == erDeadlock || n == erRecordChanged
 }
 
-// isLost tells whether the connection was lost, so that a running statement may
+// isConnLost tells whether the connection was lost, so that a running statement may
 // or may not have been executed.
-func isLost(err error) bool {
+func isConnLost(err error) bool {
 	switch number(err) {
 	case 0:
 	case erServerShutdown, erConnKilled, erSessionKilled:
@@ -66,8 +66,8 @@ func isLost(err error) bool {
 		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// errNoneFree means that no connection became free in time.
-var errNoneFree = errors.New("no ledger connection free")
+// errPoolTimeout means that no connection became free in time.
+var errPoolTimeout = errors.New("no ledger connection free")
 
 // Kind returns a short name for an error of this package, for counting:
 // lower-case words joined by hyphens, the same in every run. It is "" for nil.
@@ -85,7 +85,7 @@ func Kind(err error) string {
 		return "ledger-no-token"
 	case errors.Is(err, context.Canceled):
 		return "ledger-canceled"
-	case errors.Is(err, errNoneFree):
+	case errors.Is(err, errPoolTimeout):
 		return "ledger-pool-timeout"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "ledger-timeout"
@@ -99,7 +99,7 @@ func serverKind(err error) string {
 		return "ledger-deadlock"
 	case erLockWaitTimeout:
 		return "ledger-lock-timeout"
-	case erAccessDenied, erNoDatabaseRight, erNoTableRight:
+	case erAccessDenied, erDBAccessDenied, erTableAccessDenied:
 		return "ledger-denied"
 	case erTooManyConns, erTooManyUserConns, erUserLimit:
 		return "ledger-too-many-connections"
@@ -108,7 +108,7 @@ func serverKind(err error) string {
 	case erReadOnly:
 		return "ledger-read-only"
 	}
-	if isLost(err) {
+	if isConnLost(err) {
 		return "ledger-connection"
 	}
 	return "ledger-error"
@@ -120,17 +120,17 @@ func explain(cfg *mysql.Config, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("ledger at %s: %s: %w", cfg.Addr, obstacle(cfg, err), err)
+	return fmt.Errorf("ledger at %s: %s: %w", cfg.Addr, diagnose(cfg, err), err)
 }
 
-func obstacle(cfg *mysql.Config, err error) string {
+func diagnose(cfg *mysql.Config, err error) string {
 	switch number(err) {
 	case erAccessDenied:
 		return fmt.Sprintf("access denied to user %q: wrong password, or no such user from this host", cfg.User)
-	case erNoDatabaseRight:
+	case erDBAccessDenied:
 		return fmt.Sprintf("user %q has no right on database %q, or there is none of that name: create it, and grant CREATE, DROP, SELECT, INSERT and UPDATE on it", cfg.User, cfg.DBName)
-	case erNoTableRight:
-		return fmt.Sprintf("user %q lacks the right %s on database %q", cfg.User, missingRight(err), cfg.DBName)
+	case erTableAccessDenied:
+		return fmt.Sprintf("user %q lacks the right %s on database %q", cfg.User, missingPrivilege(err), cfg.DBName)
 	case erUnknownDatabase:
 		return fmt.Sprintf("there is no database %q: create it, or name another in the data source name", cfg.DBName)
 	case erNoSuchTable:
@@ -147,14 +147,14 @@ func obstacle(cfg *mysql.Config, err error) string {
 	return "it refused"
 }
 
-// missingRight finds the missing right in "CREATE command denied to user …".
-func missingRight(err error) string {
+// missingPrivilege finds the missing right in "CREATE command denied to user …".
+func missingPrivilege(err error) string {
 	e, _ := errors.AsType[*mysql.MySQLError](err)
-	right, _, ok := strings.Cut(e.Message, " command denied")
+	privilege, _, ok := strings.Cut(e.Message, " command denied")
 	if !ok {
 		return "that this takes"
 	}
-	return right
+	return privilege
 }
 
 func unreachable(err error) string {
@@ -167,7 +167,7 @@ func unreachable(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "no answer in time"
 	}
-	if isLost(err) {
+	if isConnLost(err) {
 		return "the connection was lost"
 	}
 	return "no session"

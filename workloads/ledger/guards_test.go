@@ -7,7 +7,7 @@ import (
 )
 
 // Two holders whose critical sections overlap both read the order as unpaid.
-func TestOverlappingHolders(t *testing.T) {
+func TestGuards_OverlappingHolders(t *testing.T) {
 	for _, c := range []struct {
 		dsn  string
 		open func(*testing.T, *fixture) *DB
@@ -25,7 +25,7 @@ func TestOverlappingHolders(t *testing.T) {
 			overlap(t, d.Combined(), 5, Stale, Charged)
 			overlap(t, d.Conditional(), 6, Charged, Duplicate)
 			overlap(t, d.UniqueCharge(), 7, Charged, Duplicate)
-			if got, want := f.audit(t), (Audit{Orders: 7, Charges: 8, Doubled: 1}); got != want {
+			if got, want := f.audit(t), (Audit{Orders: 7, Charges: 8, Duplicated: 1}); got != want {
 				t.Errorf("audit %+v, want %+v", got, want)
 			}
 		})
@@ -43,7 +43,7 @@ func overlap(t *testing.T, g Guard, order int64, first, second Outcome) {
 	mustCharge(t, g, b, 8, second)
 }
 
-func TestTokenMustBeStrictlyGreater(t *testing.T) {
+func TestToken_StrictlyGreater(t *testing.T) {
 	f := newFixture(t)
 	g := f.Token()
 	held := mustRead(t, g, 1, 7)
@@ -62,7 +62,7 @@ func TestTokenMustBeStrictlyGreater(t *testing.T) {
 }
 
 // A counter that went back in a failover hands the same token out again.
-func TestEqualTokenOfAnotherGrantCannotCharge(t *testing.T) {
+func TestToken_Reissued(t *testing.T) {
 	f := newFixture(t)
 	mustRead(t, f.Token(), 1, 3)
 	mustCharge(t, f.Token(), Order{ID: 1, holder: newID()}, 3, Stale)
@@ -71,14 +71,14 @@ func TestEqualTokenOfAnotherGrantCannotCharge(t *testing.T) {
 	}
 }
 
-func TestTokenZeroIsRefused(t *testing.T) {
+func TestToken_Zero(t *testing.T) {
 	f := newFixture(t)
 	if _, err := f.Token().Read(t.Context(), 1, 0); !errors.Is(err, ErrNoToken) {
 		t.Errorf("%v, want ErrNoToken", err)
 	}
 }
 
-func TestUnknownOrder(t *testing.T) {
+func TestGuards_UnknownOrder(t *testing.T) {
 	f := newFixture(t)
 	for name, g := range guards(f.DB) {
 		_, err := g.Read(t.Context(), orders+1, 5)
@@ -108,7 +108,7 @@ func testConcurrentCharges(t *testing.T, guard string) {
 		f := newFixture(t)
 		g := guards(f.DB)[guard]
 		for id := int64(1); id <= orders; id++ {
-			counts := atOnce(t, holders, func(int) (Outcome, error) {
+			counts := concurrently(t, holders, func(int) (Outcome, error) {
 				o, err := g.Read(t.Context(), id, 0)
 				if err != nil {
 					return 0, err
@@ -129,7 +129,7 @@ func testConcurrentCharges(t *testing.T, guard string) {
 }
 
 // However two holders' steps interleave, an order is charged once.
-func TestOvertakenHolderNeverDoubles(t *testing.T) {
+func TestGuards_StaleHolderRace(t *testing.T) {
 	f := newFixture(t)
 	for name, g := range map[string]Guard{"token": f.Token(), "version": f.Version()} {
 		first := int64(1)
@@ -138,7 +138,7 @@ func TestOvertakenHolderNeverDoubles(t *testing.T) {
 		}
 		for id := first; id < first+orders/2; id++ {
 			old := mustRead(t, g, id, 7)
-			atOnce(t, 2, func(i int) (Outcome, error) {
+			concurrently(t, 2, func(i int) (Outcome, error) {
 				if i == 0 {
 					return g.Charge(t.Context(), old, 7)
 				}
@@ -155,20 +155,20 @@ func TestOvertakenHolderNeverDoubles(t *testing.T) {
 	}
 }
 
-// atOnce runs n holders side by side, and counts what became of them.
-func atOnce(t *testing.T, n int, holder func(i int) (Outcome, error)) map[Outcome]int {
+// concurrently runs n holders side by side, and counts what became of them.
+func concurrently(t *testing.T, n int, holder func(i int) (Outcome, error)) map[Outcome]int {
 	t.Helper()
 	outcomes, errs := make([]Outcome, n), make([]error, n)
-	var running sync.WaitGroup
+	var wg sync.WaitGroup
 	start := make(chan struct{})
 	for i := range n {
-		running.Go(func() {
+		wg.Go(func() {
 			<-start
 			outcomes[i], errs[i] = holder(i)
 		})
 	}
 	close(start)
-	running.Wait()
+	wg.Wait()
 	counts := make(map[Outcome]int)
 	for i := range n {
 		if errs[i] != nil {

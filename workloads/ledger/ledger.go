@@ -63,9 +63,9 @@ type Order struct {
 	ID      int64
 	Paid    bool
 	Version int64
-	holder  uint64  // set by a guard with a fence: the reading that raised it
-	attempt uint64  // identifies the one charge that may follow this reading
-	locked  *locked // set by a guard that locks rows
+	holder  uint64     // set by a guard with a fence: the reading that raised it
+	attempt uint64     // identifies the one charge that may follow this reading
+	tx      *rowLockTx // set by a guard that locks rows
 }
 
 // Guard reads and charges orders. It is safe for concurrent use.

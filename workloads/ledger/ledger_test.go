@@ -18,10 +18,10 @@ const orders = 100
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newFixtureOf(t, 8)
+	return newFixtureSize(t, 8)
 }
 
-func newFixtureOf(t *testing.T, size int) *fixture {
+func newFixtureSize(t *testing.T, size int) *fixture {
 	t.Helper()
 	f := &fixture{dsn: startLedger(t), prefix: fmt.Sprintf("t%016x_", newID())}
 	var err error
@@ -102,7 +102,7 @@ func guards(d *DB) map[string]Guard {
 	}
 }
 
-func TestJobChargesOnce(t *testing.T) {
+func TestGuards_ChargeOnce(t *testing.T) {
 	f := newFixture(t)
 	id := int64(0)
 	for name, g := range guards(f.DB) {

@@ -11,8 +11,8 @@ import (
 	"lockcost/env/proxy/proxytest"
 )
 
-// behind puts a link between a new session and the ledger.
-func (f *fixture) behind(t *testing.T, size int) (*DB, *proxytest.Link) {
+// openProxied puts a link between a new session and the ledger.
+func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Link) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {
@@ -30,10 +30,10 @@ func (f *fixture) behind(t *testing.T, size int) (*DB, *proxytest.Link) {
 // Whichever message of a job is lost, the order is charged once and its
 // holder is told so. A session of one connection has to open a new one, one
 // of two goes on with the other.
-func TestAnyMessageLost(t *testing.T) {
+func TestGuards_MessageLost(t *testing.T) {
 	for size := 1; size <= 2; size++ {
 		f, id := newFixture(t), int64(0)
-		d, l := f.behind(t, size)
+		d, l := f.openProxied(t, size)
 		for name, g := range guards(d) {
 			for _, c := range []struct {
 				what string
@@ -69,9 +69,9 @@ var roundTrips = map[string]int{
 
 // A job makes the round trips that its guard's documentation says: the last
 // of them can be lost, and there is no further one.
-func TestRoundTrips(t *testing.T) {
+func TestGuards_RoundTrips(t *testing.T) {
 	f := newFixture(t)
-	d, l := f.behind(t, 1)
+	d, l := f.openProxied(t, 1)
 	id := int64(0)
 	for name, g := range guards(d) {
 		id++
@@ -90,9 +90,9 @@ func TestRoundTrips(t *testing.T) {
 }
 
 // The connection that reads a lost COMMIT back may die as well.
-func TestReadingBackIsLostToo(t *testing.T) {
+func TestResolve_ConnectionLost(t *testing.T) {
 	f := newFixture(t)
-	d, l := f.behind(t, 3)
+	d, l := f.openProxied(t, 3)
 	g := d.Plain()
 	for n := 1; n <= 4; n++ { // begin, lock, look, roll back
 		id := int64(n)
@@ -107,9 +107,9 @@ func TestReadingBackIsLostToo(t *testing.T) {
 	}
 }
 
-// mortal is a session whose ledger goes away for good: once it is dead no
+// openKillable is a session whose ledger goes away for good: once it is dead no
 // new connection is made.
-func (f *fixture) mortal(t *testing.T) (d *DB, l *proxytest.Link, dead *atomic.Bool) {
+func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Link, dead *atomic.Bool) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {
@@ -133,9 +133,9 @@ func (f *fixture) mortal(t *testing.T) (d *DB, l *proxytest.Link, dead *atomic.B
 	return d, l, dead
 }
 
-func TestLedgerGoneAtCommit(t *testing.T) {
+func TestCharge_ServerDownAtCommit(t *testing.T) {
 	f := newFixture(t)
-	d, l, dead := f.mortal(t)
+	d, l, dead := f.openKillable(t)
 	o := mustRead(t, d.Plain(), 1, 0)
 	dead.Store(true)
 	l.CutReply(4)
@@ -150,9 +150,9 @@ func TestLedgerGoneAtCommit(t *testing.T) {
 }
 
 // A client that dies between the marker and the charge leaves neither.
-func TestCrashInsideTheTransaction(t *testing.T) {
+func TestCharge_ClientCrash(t *testing.T) {
 	f := newFixture(t)
-	d, l, dead := f.mortal(t)
+	d, l, dead := f.openKillable(t)
 	for n := 1; n <= 4; n++ { // begin, marker, update, insert: each was executed
 		id := int64(n)
 		o := mustRead(t, d.UniqueKey(), id, 0)
@@ -179,9 +179,9 @@ func TestCrashInsideTheTransaction(t *testing.T) {
 	}
 }
 
-func TestMintAfterALostReplyIsGreater(t *testing.T) {
+func TestMint_ReplyLost(t *testing.T) {
 	f := newFixture(t)
-	d, l := f.behind(t, 2)
+	d, l := f.openProxied(t, 2)
 	last := uint64(0)
 	for n := range 6 {
 		if n%2 == 1 {

@@ -11,8 +11,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// change returns the data source name after edit.
-func change(t *testing.T, dsn string, edit func(*mysql.Config)) string {
+// editDSN returns the data source name after edit.
+func editDSN(t *testing.T, dsn string, edit func(*mysql.Config)) string {
 	t.Helper()
 	cfg, err := mysql.ParseDSN(dsn)
 	if err != nil {
@@ -22,8 +22,8 @@ func change(t *testing.T, dsn string, edit func(*mysql.Config)) string {
 	return cfg.FormatDSN()
 }
 
-// nobodyListens returns an address that refuses connections.
-func nobodyListens(t *testing.T) string {
+// closedAddr returns an address that refuses connections.
+func closedAddr(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -33,8 +33,8 @@ func nobodyListens(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// speaks returns the address of a server that greets with text, and hangs up.
-func speaks(t *testing.T, text string) string {
+// bannerServer returns the address of a server that greets with text, and hangs up.
+func bannerServer(t *testing.T, text string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -56,23 +56,23 @@ func speaks(t *testing.T, text string) string {
 
 // What stands in the way is said in one line before anything runs, by
 // whichever of the two comes first.
-func TestObstacles(t *testing.T) {
+func TestOpen_Errors(t *testing.T) {
 	dsn := startLedger(t)
 	for _, c := range []struct {
 		name string
 		edit func(*mysql.Config)
 		want string
 	}{
-		{"unreachable", func(c *mysql.Config) { c.Addr = nobodyListens(t) }, "unreachable"},
-		{"no MySQL", func(c *mysql.Config) { c.Addr = speaks(t, "-ERR unknown command\r\n") }, "ledger at 127.0.0.1:"},
-		{"hangs up", func(c *mysql.Config) { c.Addr = speaks(t, "") }, "the connection was lost"},
+		{"unreachable", func(c *mysql.Config) { c.Addr = closedAddr(t) }, "unreachable"},
+		{"no MySQL", func(c *mysql.Config) { c.Addr = bannerServer(t, "-ERR unknown command\r\n") }, "ledger at 127.0.0.1:"},
+		{"hangs up", func(c *mysql.Config) { c.Addr = bannerServer(t, "") }, "the connection was lost"},
 		{"wrong password", func(c *mysql.Config) { c.Passwd = "secret" }, "access denied"},
 		{"unknown user", func(c *mysql.Config) { c.User, c.Passwd = "nemo", "secret" }, `access denied to user "nemo"`},
 		{"unknown database", func(c *mysql.Config) { c.DBName = "absent" }, `database "absent"`},
 		{"clientFoundRows", func(c *mysql.Config) { c.ClientFoundRows = true }, "clientFoundRows"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			changed := change(t, dsn, c.edit)
+			changed := editDSN(t, dsn, c.edit)
 			_, err := CreateTables(t.Context(), changed, "obstacle_")
 			checkMessage(t, err, c.want)
 			_, err = Open(t.Context(), changed, "obstacle_", 1)
@@ -82,8 +82,8 @@ func TestObstacles(t *testing.T) {
 }
 
 // Nobody may make tables in information_schema, and everybody may enter it.
-func TestNoRightOnTheDatabase(t *testing.T) {
-	dsn := change(t, startLedger(t), func(c *mysql.Config) { c.DBName = "information_schema" })
+func TestCreateTables_AccessDenied(t *testing.T) {
+	dsn := editDSN(t, startLedger(t), func(c *mysql.Config) { c.DBName = "information_schema" })
 	_, err := CreateTables(t.Context(), dsn, "right_")
 	checkMessage(t, err, `no right on database "information_schema"`)
 	if Kind(err) != "ledger-denied" {
@@ -91,7 +91,7 @@ func TestNoRightOnTheDatabase(t *testing.T) {
 	}
 }
 
-func TestOpenWithoutTables(t *testing.T) {
+func TestOpen_MissingTables(t *testing.T) {
 	f := newFixture(t)
 	_, err := Open(t.Context(), f.dsn, "absent_", 1)
 	checkMessage(t, err, "absent_")
@@ -109,12 +109,12 @@ func TestOpenWithoutTables(t *testing.T) {
 	}
 }
 
-func TestMoreConnectionsThanTheServerAdmits(t *testing.T) {
+func TestOpen_MaxConnections(t *testing.T) {
 	f := newFixture(t)
-	admitted := f.count(t, "SELECT @@global.max_connections")
-	for _, size := range []int{admitted, admitted + 1} {
+	limit := f.count(t, "SELECT @@global.max_connections")
+	for _, size := range []int{limit, limit + 1} {
 		_, err := Open(t.Context(), f.dsn, f.prefix, size)
-		checkMessage(t, err, fmt.Sprintf("max_connections is %d", admitted))
+		checkMessage(t, err, fmt.Sprintf("max_connections is %d", limit))
 		checkMessage(t, err, fmt.Sprintf("%d connections for the session", size))
 	}
 	if _, err := Open(t.Context(), f.dsn, f.prefix, 0); err == nil {
@@ -122,15 +122,15 @@ func TestMoreConnectionsThanTheServerAdmits(t *testing.T) {
 	}
 }
 
-func TestFillOpensEveryConnection(t *testing.T) {
-	f := newFixtureOf(t, 1)
+func TestFill_OpensAllConnections(t *testing.T) {
+	f := newFixtureSize(t, 1)
 	const size = 69 // more than are opened at the same time
 	d := f.open(t, f.dsn, size)
 	stats := d.pool.Stats()
 	if stats.OpenConnections != size || stats.Idle != size {
 		t.Fatalf("%d open, %d idle, want %d", stats.OpenConnections, stats.Idle, size)
 	}
-	atOnce(t, size, func(i int) (Outcome, error) {
+	concurrently(t, size, func(i int) (Outcome, error) {
 		_, err := d.Plain().Read(t.Context(), int64(i+1), 0)
 		return Charged, err
 	})

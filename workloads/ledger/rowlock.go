@@ -17,30 +17,30 @@ type rowLock struct{ db *DB }
 // Round trips: Read 2 (begin, and read), Charge 3.
 func (d *DB) RowLock() Guard { return rowLock{d} }
 
-// locked is a transaction that has locked an order's row. It ends with the
+// rowLockTx is a transaction that has locked an order's row. It ends with the
 // charge, or with the context that was passed to Read.
-type locked struct {
+type rowLockTx struct {
 	conn *sql.Conn
-	keep func() bool // returns false if the transaction has ended
+	stop func() bool // returns false if the transaction has ended
 }
 
 // Read returns the order. If it is unpaid, its row stays locked.
 func (g rowLock) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
-	if err := g.db.gate.Enter(ctx); err != nil {
-		return Order{}, fmt.Errorf("reading order %d: %w: %w", order, errNoneFree, err)
+	if err := g.db.sem.Acquire(ctx); err != nil {
+		return Order{}, fmt.Errorf("reading order %d: %w: %w", order, errPoolTimeout, err)
 	}
 	var r retries
 	for {
 		conn, err := g.lock(ctx, &o)
 		switch {
 		case conn != nil:
-			o.locked = &locked{conn, context.AfterFunc(ctx, func() { g.leave(conn) })}
+			o.tx = &rowLockTx{conn, context.AfterFunc(ctx, func() { g.abort(conn) })}
 			return o, nil
 		case err != nil && r.allow(ctx, err):
 			continue
 		}
-		g.db.gate.Leave()
+		g.db.sem.Release()
 		if err != nil {
 			return Order{}, fmt.Errorf("reading order %d: %w", order, err)
 		}
@@ -62,18 +62,18 @@ func (g rowLock) lock(ctx context.Context, o *Order) (*sql.Conn, error) {
 	if err == nil && !o.Paid {
 		return conn, nil
 	}
-	if _, failed := conn.ExecContext(ctx, "ROLLBACK"); failed != nil {
+	if _, rollbackErr := conn.ExecContext(ctx, "ROLLBACK"); rollbackErr != nil {
 		discard(conn)
 	}
 	_ = conn.Close()
 	return nil, err
 }
 
-// leave closes the transaction's connection. If the transaction is still open,
+// abort closes the transaction's connection. If the transaction is still open,
 // the server rolls it back.
-func (g rowLock) leave(conn *sql.Conn) {
+func (g rowLock) abort(conn *sql.Conn) {
 	discard(conn)
-	g.db.gate.Leave()
+	g.db.sem.Release()
 }
 
 // Charge returns Charged. If the connection was lost, the row is no longer
@@ -81,19 +81,19 @@ func (g rowLock) leave(conn *sql.Conn) {
 // changed the order.
 func (g rowLock) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	c := version(g).charge(o, token)
-	if o.locked == nil || !o.locked.keep() {
+	if o.tx == nil || !o.tx.stop() {
 		return g.db.pay(ctx, c)
 	}
-	err := g.db.complete(ctx, o.locked.conn, c)
+	err := g.db.writeAndCommit(ctx, o.tx.conn, c)
 	if lost, ok := errors.AsType[*commitError](err); ok {
-		err = g.db.settle(ctx, c, lost)
+		err = g.db.recoverCommit(ctx, c, lost)
 	}
-	_ = o.locked.conn.Close()
-	g.db.gate.Leave()
+	_ = o.tx.conn.Close()
+	g.db.sem.Release()
 	switch {
 	case err == nil:
 		return Charged, nil
-	case isLost(err) && !errors.Is(err, ErrUnresolved):
+	case isConnLost(err) && !errors.Is(err, ErrUnresolved):
 		return g.db.pay(ctx, c)
 	}
 	return 0, fmt.Errorf("charging order %d: %w", o.ID, err)

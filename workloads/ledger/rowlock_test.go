@@ -7,7 +7,7 @@ import (
 
 // Whoever comes while an order's row is locked waits: until the job is given up,
 // and then it is theirs, or until the order is charged, and then they find it paid.
-func TestRowIsLockedUntilTheJobEnds(t *testing.T) {
+func TestRowLock_HeldUntilJobEnds(t *testing.T) {
 	f := newFixture(t)
 	g := f.RowLock()
 	read := func() <-chan Order {
@@ -22,13 +22,13 @@ func TestRowIsLockedUntilTheJobEnds(t *testing.T) {
 		f.awaitStatements(t, "SELECT paid", 1)
 		return done
 	}
-	job, giveUp := context.WithCancel(t.Context())
-	defer giveUp()
+	job, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	if _, err := g.Read(job, 1, 0); err != nil {
 		t.Fatal(err)
 	}
 	second := read()
-	giveUp()
+	cancel()
 	o := <-second
 	third := read()
 	mustCharge(t, g, o, 0, Charged)

@@ -11,26 +11,26 @@ import (
 // else's table.
 var validPrefix = regexp.MustCompile(`^[a-z0-9_]{1,40}$`)
 
-// names has the tables of one prefix, quoted for use in a statement.
-type names struct {
+// tableNames has the tables of one prefix, quoted for use in a statement.
+type tableNames struct {
 	orders, charges, markers, tokens string
 }
 
-func newNames(prefix string) (names, error) {
+func newTableNames(prefix string) (tableNames, error) {
 	if !validPrefix.MatchString(prefix) {
-		return names{}, fmt.Errorf("ledger: table prefix %q: 1 to 40 of a-z, 0-9 and _ are allowed", prefix)
+		return tableNames{}, fmt.Errorf("ledger: table prefix %q: 1 to 40 of a-z, 0-9 and _ are allowed", prefix)
 	}
 	quote := func(name string) string { return "`" + prefix + name + "`" }
-	return names{quote("orders"), quote("charges"), quote("markers"), quote("tokens")}, nil
+	return tableNames{quote("orders"), quote("charges"), quote("markers"), quote("tokens")}, nil
 }
 
-// absent returns a table name that does not exist, because it contains 64
+// nonexistent returns a table name that does not exist, because it contains 64
 // random bits.
-func (n names) absent() string {
+func (n tableNames) nonexistent() string {
 	return fmt.Sprintf("%s_%016x`", strings.TrimSuffix(n.tokens, "`"), newID())
 }
 
-func (n names) all() []string {
+func (n tableNames) all() []string {
 	return []string{n.orders, n.charges, n.markers, n.tokens}
 }
 
@@ -39,7 +39,7 @@ func (n names) all() []string {
 // The unique key of charges applies only to UniqueCharge. All other guards leave
 // once NULL, and NULLs never collide, so the audit sees their duplicate charges.
 // All guards thus write to the same table with the same indexes.
-func (n names) create() []string {
+func (n tableNames) create() []string {
 	return []string{
 		`CREATE TABLE ` + n.orders + ` (
 			id BIGINT NOT NULL PRIMARY KEY,

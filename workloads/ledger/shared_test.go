@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-func TestSeveralMakeAndSeedTheSameTables(t *testing.T) {
+func TestShareTables_Concurrent(t *testing.T) {
 	dsn, prefix := startLedger(t), "shared_"
-	const programs, orders = 4, 2000
-	all := make([]*Tables, programs)
+	const drivers, orders = 4, 2000
+	all := make([]*Tables, drivers)
 	var wait sync.WaitGroup
 	for i := range all {
 		wait.Go(func() {

@@ -16,7 +16,7 @@ import (
 type Tables struct {
 	pool *sql.DB
 	cfg  *mysql.Config
-	names
+	tableNames
 	shared bool // other programs create, fill and drop the same tables
 }
 
@@ -40,7 +40,7 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 	if err != nil {
 		return nil, err
 	}
-	n, err := newNames(prefix)
+	n, err := newTableNames(prefix)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 	if err != nil {
 		return nil, err
 	}
-	t := &Tables{pool: p, cfg: cfg, names: n, shared: shared}
+	t := &Tables{pool: p, cfg: cfg, tableNames: n, shared: shared}
 	if err := t.create(ctx); err != nil {
 		p.Close()
 		return nil, explain(cfg, err)
@@ -59,26 +59,26 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 func (t *Tables) create(ctx context.Context) (err error) {
 	// Without the right to drop tables, this fails even if the table does not
 	// exist.
-	if err := t.exec(ctx, "DROP TABLE IF EXISTS "+t.absent()); err != nil {
+	if err := t.exec(ctx, "DROP TABLE IF EXISTS "+t.nonexistent()); err != nil {
 		return err
 	}
-	var made []string
+	var created []string
 	defer func() {
 		if err == nil {
 			return
 		}
-		if dropErr := t.drop(context.WithoutCancel(ctx), made); dropErr != nil {
+		if dropErr := t.drop(context.WithoutCancel(ctx), created); dropErr != nil {
 			err = fmt.Errorf("%w; and removing the tables made so far: %w", err, dropErr)
 		}
 	}()
-	for i, statement := range t.names.create() {
+	for i, statement := range t.tableNames.create() {
 		if t.shared {
 			statement = strings.Replace(statement, "CREATE TABLE", "CREATE TABLE IF NOT EXISTS", 1)
 		}
 		if err := t.exec(ctx, statement); err != nil {
 			return err
 		}
-		made = append(made, t.all()[i])
+		created = append(created, t.all()[i])
 	}
 	for _, statement := range []string{ // each checks one right and changes nothing, because no order has this number
 		"SELECT 1 FROM " + t.orders + " WHERE id = -1",
@@ -165,9 +165,9 @@ func (t *Tables) insertOrders(verb string, first int64, n int) string {
 
 // Audit counts the charges in the ledger.
 type Audit struct {
-	Orders  int64 // orders charged at least once
-	Charges int64 // charges of these orders
-	Doubled int64 // orders charged more than once
+	Orders     int64 // orders charged at least once
+	Charges    int64 // charges of these orders
+	Duplicated int64 // orders charged more than once
 }
 
 // Audit counts the charges of n orders, beginning with first.
@@ -176,7 +176,7 @@ func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 	row := t.pool.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(SUM(charges), 0), COALESCE(SUM(charges > 1), 0) FROM (
 		SELECT COUNT(*) AS charges FROM `+t.charges+` WHERE order_id >= ? AND order_id < ? GROUP BY order_id) AS per_order`,
 		first, first+int64(n))
-	if err := row.Scan(&a.Orders, &a.Charges, &a.Doubled); err != nil {
+	if err := row.Scan(&a.Orders, &a.Charges, &a.Duplicated); err != nil {
 		return Audit{}, fmt.Errorf("auditing %d orders from %d: %w", n, first, explain(t.cfg, err))
 	}
 	return a, nil

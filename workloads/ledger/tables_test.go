@@ -9,7 +9,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-func TestPrefix(t *testing.T) {
+func TestCreateTables_Prefix(t *testing.T) {
 	dsn := startLedger(t)
 	for _, prefix := range []string{"", "A_", "a-b", "a`b", "a.b", "ä", strings.Repeat("a", 41)} {
 		_, err := CreateTables(t.Context(), dsn, prefix)
@@ -27,7 +27,7 @@ func TestPrefix(t *testing.T) {
 	}
 }
 
-func TestCreateLeavesOtherTablesAlone(t *testing.T) {
+func TestCreateTables_AlreadyExist(t *testing.T) {
 	f := newFixture(t)
 	_, err := CreateTables(t.Context(), f.dsn, f.prefix)
 	checkMessage(t, err, "exists already")
@@ -47,7 +47,7 @@ func TestCreateLeavesOtherTablesAlone(t *testing.T) {
 	}
 }
 
-func TestDropRemovesOnlyItsTables(t *testing.T) {
+func TestDrop_KeepsOtherTables(t *testing.T) {
 	f := newFixture(t)
 	other, err := CreateTables(t.Context(), f.dsn, f.prefix+"other_") // f's prefix is a prefix of it
 	if err != nil {
@@ -96,7 +96,7 @@ func TestSeed(t *testing.T) {
 	}
 }
 
-func TestAuditCountsItsRangeOnly(t *testing.T) {
+func TestAudit_Range(t *testing.T) {
 	f := newFixture(t)
 	if got := f.audit(t); got != (Audit{}) {
 		t.Errorf("audit of nothing: %+v", got)
@@ -111,8 +111,8 @@ func TestAuditCountsItsRangeOnly(t *testing.T) {
 		n     int
 		want  Audit
 	}{
-		{1, orders, Audit{Orders: 4, Charges: 7, Doubled: 2}},
-		{2, 2, Audit{Orders: 2, Charges: 5, Doubled: 2}},
+		{1, orders, Audit{Orders: 4, Charges: 7, Duplicated: 2}},
+		{2, 2, Audit{Orders: 2, Charges: 5, Duplicated: 2}},
 		{4, 1, Audit{Orders: 1, Charges: 1}},
 		{5, orders, Audit{}},
 		{1, 0, Audit{}},
@@ -125,13 +125,13 @@ func TestAuditCountsItsRangeOnly(t *testing.T) {
 }
 
 // A user who lacks a right is told which before any order is charged.
-func TestMissingRightIsNamed(t *testing.T) {
+func TestCreateTables_MissingPrivilege(t *testing.T) {
 	f := newFixture(t)
-	rights := []string{"CREATE", "DROP", "SELECT", "INSERT", "UPDATE"}
-	for i, missing := range rights {
+	privileges := []string{"CREATE", "DROP", "SELECT", "INSERT", "UPDATE"}
+	for i, missing := range privileges {
 		user := fmt.Sprintf("%sno_%s", f.prefix, strings.ToLower(missing))
-		granted := append(append([]string{}, rights[:i]...), rights[i+1:]...)
-		dsn := f.user(t, user, granted)
+		granted := append(append([]string{}, privileges[:i]...), privileges[i+1:]...)
+		dsn := f.createUser(t, user, granted)
 		_, err := CreateTables(t.Context(), dsn, f.prefix+"right_")
 		checkMessage(t, err, fmt.Sprintf("user %q lacks the right %s", user, missing))
 		if Kind(err) != "ledger-denied" {
@@ -141,7 +141,7 @@ func TestMissingRightIsNamed(t *testing.T) {
 	if n := f.count(t, "SELECT COUNT(*) FROM information_schema.tables WHERE table_name LIKE ?", f.prefix+"right_%"); n != 0 {
 		t.Errorf("%d tables were left", n)
 	}
-	tables, err := CreateTables(t.Context(), f.user(t, f.prefix+"enough", rights), f.prefix+"right_")
+	tables, err := CreateTables(t.Context(), f.createUser(t, f.prefix+"enough", privileges), f.prefix+"right_")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,8 +150,8 @@ func TestMissingRightIsNamed(t *testing.T) {
 	}
 }
 
-// user makes a user with some rights on the database.
-func (f *fixture) user(t *testing.T, name string, rights []string) string {
+// createUser makes a user with some rights on the database.
+func (f *fixture) createUser(t *testing.T, name string, privileges []string) string {
 	t.Helper()
 	err := f.tables.exec(t.Context(), "CREATE USER '"+name+"'@'%' IDENTIFIED BY 'secret'")
 	if number(err) == 1227 {
@@ -161,9 +161,9 @@ func (f *fixture) user(t *testing.T, name string, rights []string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { f.tables.exec(context.Background(), "DROP USER '"+name+"'@'%'") })
-	grant := fmt.Sprintf("GRANT %s ON `%s`.* TO '%s'@'%%'", strings.Join(rights, ", "), f.cfg.DBName, name)
+	grant := fmt.Sprintf("GRANT %s ON `%s`.* TO '%s'@'%%'", strings.Join(privileges, ", "), f.cfg.DBName, name)
 	if err := f.tables.exec(t.Context(), grant); err != nil {
 		t.Fatal(err)
 	}
-	return change(t, f.dsn, func(c *mysql.Config) { c.User, c.Passwd = name, "secret" })
+	return editDSN(t, f.dsn, func(c *mysql.Config) { c.User, c.Passwd = name, "secret" })
 }

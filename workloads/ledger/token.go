@@ -32,7 +32,7 @@ func (g fencing) Read(ctx context.Context, order int64, token uint64) (Order, er
 	}
 	o := Order{ID: order, holder: newID(), attempt: newID()}
 	orders := g.db.tables.orders
-	err := g.db.repeatable(ctx, func(c *sql.Conn) error {
+	err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error {
 		_, err := c.ExecContext(ctx, "UPDATE "+orders+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
 			token, o.holder, order, token)
 		if err != nil {
@@ -66,6 +66,6 @@ func (g fencing) charge(o Order, token uint64) charge {
 	c := g.db.newCharge(o, token)
 	c.update = g.db.payOrder(" AND fence = ? AND fence_holder = ?")
 	c.args = append(c.args, token, o.holder)
-	c.refused = ErrStale
+	c.errNoMatch = ErrStale
 	return c
 }

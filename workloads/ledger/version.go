@@ -27,6 +27,6 @@ func (g version) charge(o Order, token uint64) charge {
 	c := g.db.newCharge(o, token)
 	c.update = g.db.payOrder(" AND version = ?")
 	c.args = append(c.args, o.Version)
-	c.refused = ErrStale
+	c.errNoMatch = ErrStale
 	return c
 }

@@ -67,7 +67,7 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 		case name != "" && name != client.Name:
 			return fmt.Errorf("--client-config: it cannot be for both %s and %s: measure one of them at a time", name, client.Name)
 		default:
-			name, paths[i] = client.Name, path.Configured(file)
+			name, paths[i] = client.Name, path.WithConfig(file)
 		}
 	}
 	if name == "" {

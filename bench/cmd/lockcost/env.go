@@ -82,7 +82,7 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	f.spec.Links = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
 	nodes := f.nodes.given()
-	f.spec.Independents, f.spec.Services = nodes[workloads.Independents.Name], env.Services{}
+	f.spec.Independents, f.spec.Services = nodes[workloads.RedlockNodes.Name], env.Services{}
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),

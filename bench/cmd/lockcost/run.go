@@ -122,7 +122,7 @@ A client tries once to get a lock, and is refused if somebody else holds it. Wit
 // pathsHelp lists the paths and their options.
 func pathsHelp() string {
 	text := "Paths, options as name:option=value:\n"
-	for _, p := range workloads.Catalogue() {
+	for _, p := range workloads.Catalog() {
 		text += fmt.Sprintf("  %-11s %s\n", p.Name, p.Summary)
 		if options := p.OptionsHelp(); options != "" {
 			text += "              " + options + "\n"

@@ -64,9 +64,9 @@ func (f *runFlags) checkYours() error {
 	f.servers.Services = map[*env.Service][]string{}
 	missing := map[*lock.Service]string{}
 	if n := len(f.servers.Independents); n > 0 {
-		f.plan.Nodes = map[string]int{workloads.Independents.Name: n} // one for each address
+		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n} // one for each address
 	} else {
-		missing[workloads.Independents] = "--redlock-at"
+		missing[workloads.RedlockNodes] = "--redlock-at"
 	}
 	for _, s := range workloads.Services() {
 		if addrs := *f.addresses[s.Service]; len(addrs) > 0 {

@@ -53,7 +53,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 
 func TestReference_NoUntestedClass(t *testing.T) {
 	records := referenceFailovers(t)
-	for _, path := range workloads.Catalogue() {
+	for _, path := range workloads.Catalog() {
 		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 && !path.Control {
 			t.Errorf("%s: untested classes %v, want none", path.Label(), untested)
 		}

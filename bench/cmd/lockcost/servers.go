@@ -37,7 +37,7 @@ type serverFlags struct {
 type nodeFlags map[string]*int
 
 func newNodeFlags(set *pflag.FlagSet, byDefault func(*lock.Service) int) nodeFlags {
-	f := nodeFlags{workloads.Independents.Name: set.Int("redlock-nodes", byDefault(workloads.Independents), "independent Redis servers to start for redlock")}
+	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", byDefault(workloads.RedlockNodes), "independent Redis servers to start for redlock")}
 	for _, s := range workloads.Services() {
 		if s.Most > 1 {
 			f[s.Name] = set.Int(s.Name+"-nodes", byDefault(s), "servers of "+s.Title+" to start for paths that need them")

@@ -58,7 +58,7 @@ func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, ter
 		Path: path.Label(), Redis: stack.Redis, Independents: stack.Independents, Services: stack.Services,
 		Ledger: stack.Ledger, Terms: terms,
 	}
-	h.Terms.Settings.Together = true
+	h.Terms.Settings.SameProcessGroup = true
 	if c := path.Client(); c != nil {
 		h.Clients = []clients.Client{*c}
 	}

@@ -19,7 +19,7 @@ type Redlock struct {
 
 // AwaitHealthy waits until every node accepts writes.
 func (r *Redlock) AwaitHealthy(ctx context.Context, timeout time.Duration) error {
-	for _, node := range r.servers.Of(workloads.Independents) {
+	for _, node := range r.servers.Of(workloads.RedlockNodes) {
 		err := poll.Until(ctx, timeout, func() error {
 			return r.servers.Redis(node).Set(ctx, r.config.Prefix+"healthy", 1, time.Second).Err()
 		})
@@ -33,7 +33,7 @@ func (r *Redlock) AwaitHealthy(ctx context.Context, timeout time.Duration) error
 // Locks returns the locks that a majority has. A node that does not answer has
 // none.
 func (r *Redlock) Locks(ctx context.Context) (Locks, error) {
-	nodes := r.servers.Of(workloads.Independents)
+	nodes := r.servers.Of(workloads.RedlockNodes)
 	copies := map[int64]int{}
 	all := Locks{}
 	for _, node := range nodes {

@@ -34,7 +34,7 @@ func (s *Servers) Of(service *lock.Service) []string {
 	switch service {
 	case workloads.Redis:
 		return append([]string{Primary}, s.Replicas()...)
-	case workloads.Independents:
+	case workloads.RedlockNodes:
 		return s.numbered("independent")
 	}
 	return s.numbered(service.Name)

@@ -75,7 +75,7 @@ func Open(ctx context.Context, servers *Servers, c Config) (Topology, error) {
 		return none{}, nil
 	case workloads.Redis:
 		return openSentinel(ctx, servers, c)
-	case workloads.Independents:
+	case workloads.RedlockNodes:
 		r := &Redlock{servers: servers, config: c}
 		return r, r.AwaitHealthy(ctx, SettleTimeout)
 	}

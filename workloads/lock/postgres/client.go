@@ -43,7 +43,7 @@ const (
 // Client has the connections to one PostgreSQL.
 type Client struct {
 	pool *pgxpool.Pool
-	gate *pool.Gate
+	gate *pool.Semaphore
 	name string
 	lost atomic.Int64
 }
@@ -75,7 +75,7 @@ func Open(ctx context.Context, at env.Access, workers int) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{pool: p, gate: pool.NewGate(size), name: addr}
+	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr}
 	if err := pool.Fill(ctx, size, c.open); err != nil {
 		p.Close()
 		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, failure(err))
@@ -146,7 +146,7 @@ func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseco
 
 // take asks for a lock on a free connection.
 func (c *Client) take(ctx context.Context, key string, ask func(*pgxpool.Conn) error) (lock.Lease, error) {
-	if err := c.gate.Enter(ctx); err != nil {
+	if err := c.gate.Acquire(ctx); err != nil {
 		return nil, err
 	}
 	conn, err := c.pool.Acquire(ctx)
@@ -159,7 +159,7 @@ func (c *Client) take(ctx context.Context, key string, ask func(*pgxpool.Conn) e
 		}
 		conn.Release()
 	}
-	c.gate.Leave()
+	c.gate.Release()
 	if errors.Is(err, lock.ErrHeld) {
 		return nil, err
 	}
@@ -183,7 +183,7 @@ func (l *lease) Alive() context.Context { return nil }
 // Unlock makes one round trip. It returns ErrLost if the server has closed the
 // connection, because the lock ended with it.
 func (l *lease) Unlock(ctx context.Context) error {
-	defer l.client.gate.Leave()
+	defer l.client.gate.Release()
 	defer l.conn.Release()
 	if lock.Over(ctx) {
 		var cancel context.CancelFunc

@@ -72,7 +72,7 @@ type Config struct {
 // share.
 type Client struct {
 	redis *redis.Client
-	gate  *pool.Gate
+	gate  *pool.Semaphore
 	name  string // the server, for error messages
 	user  string // the ACL user, for error messages
 
@@ -111,7 +111,7 @@ func New(config Config) (*Client, error) {
 	var seed [8]byte
 	rand.Read(seed[:]) // never fails, see its documentation
 	c := &Client{
-		gate:           pool.NewGate(config.PoolSize),
+		gate:           pool.NewSemaphore(config.PoolSize),
 		name:           config.Primary,
 		user:           cmp.Or(config.Username, "default"),
 		readTimeout:    config.ReadTimeout,
@@ -196,10 +196,10 @@ func (c *Client) enter(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return context.Cause(ctx)
 	}
-	return c.gate.Enter(ctx)
+	return c.gate.Acquire(ctx)
 }
 
-func (c *Client) leave() { c.gate.Leave() }
+func (c *Client) leave() { c.gate.Release() }
 
 // newOwner returns a value that is unique among all clients. The lock's key
 // contains it, and only its owner deletes the key.

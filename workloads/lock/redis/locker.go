@@ -170,7 +170,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		ctx, cancel = c.later(ctx)
 		defer cancel()
 	}
-	if err := c.gate.Enter(ctx); err != nil {
+	if err := c.gate.Acquire(ctx); err != nil {
 		return failure(fmt.Errorf("unlocking %s: %w", l.key, err))
 	}
 	defer c.leave()
