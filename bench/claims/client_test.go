@@ -11,7 +11,7 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-func TestErrorsNameTheServer(t *testing.T) {
+func TestClient_ErrorsIncludeAddress(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	c := client(stack, stack.Redis.Primary)
 	defer c.Close()

@@ -18,9 +18,9 @@ var waitCost = Claim{
 	ID:         "wait-cost",
 	Statement:  "WAIT costs one to a few milliseconds per acquire.",
 	Method:     "setnx against setnx-wait in interleaved rounds at 500 acquisitions a second, the replica at round trips of 0 to 10 ms.",
-	Needs:      []Need{Replication, Sentinels, Quiet},
-	Takes:      105 * time.Second,
-	experiment: test(priceWait, judgeWaitCost),
+	Needs:      []Need{OneReplica, Sentinels, Quiet},
+	Estimate:   105 * time.Second,
+	experiment: newExperiment(measureWaitCost, judgeWaitCost),
 }
 
 // waitCosts says what WAIT adds to an acquire, by distance.
@@ -33,8 +33,8 @@ type waitCostAt struct {
 	P99NS        int64 `json:"p99_ns"`
 }
 
-func priceWait(ctx context.Context, l *lab) (costs waitCosts, err error) {
-	plan := shortRuns(500, results.MinRounds)
+func measureWaitCost(ctx context.Context, l *runner) (costs waitCosts, err error) {
+	plan := lockOnlyPlan(500, results.MinRounds)
 	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond}
 	measured, err := l.run(ctx, plan, "setnx", "setnx-wait")
 	if err != nil {
@@ -50,8 +50,8 @@ func priceWait(ctx context.Context, l *lab) (costs waitCosts, err error) {
 	return costs, nil
 }
 
-// shortRuns is a plan for runs that only acquire and release.
-func shortRuns(rate float64, rounds int) bench.Plan {
+// lockOnlyPlan is a plan for runs that only acquire and release.
+func lockOnlyPlan(rate float64, rounds int) bench.Plan {
 	plan := bench.DefaultPlan()
 	plan.Rate, plan.Rounds, plan.Ledger = rate, rounds, false
 	plan.Duration = plan.DefaultDuration()
@@ -62,7 +62,7 @@ func (c waitCosts) String() string {
 	var parts []string
 	for _, at := range c.usable() {
 		parts = append(parts, fmt.Sprintf("%s with the replica %s (P99 %s)",
-			units.Duration(at.P50NS), away(at.ReplicaRTTNS), units.Duration(at.P99NS)))
+			units.Duration(at.P50NS), atRTT(at.ReplicaRTTNS), units.Duration(at.P99NS)))
 	}
 	if parts == nil {
 		return "Nothing that counts."
@@ -77,36 +77,36 @@ func (c waitCosts) usable() waitCosts {
 }
 
 // judgeWaitCost accepts 1 to 5 ms at P50 as "one to a few milliseconds".
-func judgeWaitCost(c waitCosts) Judgement {
-	const least, most, enough = time.Millisecond, 5 * time.Millisecond, 3
-	some := c.usable()
-	if len(some) < enough {
-		return notRun("only %d of %d distances have two rounds that count, and it takes %d", len(some), len(c), enough)
+func judgeWaitCost(c waitCosts) Judgment {
+	const low, high, minRTTs = time.Millisecond, 5 * time.Millisecond, 3
+	usable := c.usable()
+	if len(usable) < minRTTs {
+		return notRun("only %d of %d distances have two rounds that count, and it takes %d", len(usable), len(c), minRTTs)
 	}
 	inside, worst := 0, time.Duration(0)
-	for _, at := range some {
-		if d := time.Duration(at.P50NS); d >= least && d <= most {
+	for _, at := range usable {
+		if d := time.Duration(at.P50NS); d >= low && d <= high {
 			inside++
 		}
 		worst = max(worst, time.Duration(at.P50NS-at.ReplicaRTTNS).Abs())
 	}
 	switch inside {
-	case len(some):
-		return holds("it is from %s to %s at every distance", duration(least), duration(most))
+	case len(usable):
+		return holds("it is from %s to %s at every distance", duration(low), duration(high))
 	case 0:
-		return fails("it is from %s to %s at no distance", duration(least), duration(most))
+		return fails("it is from %s to %s at no distance", duration(low), duration(high))
 	}
 	return limited("it is from %s to %s at %d of %d distances: it costs the replica's round trip, whatever that is, within %s",
-		duration(least), duration(most), inside, len(some), duration(worst))
+		duration(low), duration(high), inside, len(usable), duration(worst))
 }
 
 var waitLatency = Claim{
 	ID:         "wait-latency",
 	Statement:  "`WAIT 1 100` alone takes less than a millisecond with a local replica.",
 	Method:     "SET and WAIT one after the other, 500 times a second, on one machine; the WAIT is timed by itself.",
-	Needs:      []Need{Replication, Sentinels, Quiet},
-	Takes:      36 * time.Second,
-	experiment: test(timeWait, judgeWaitLatency),
+	Needs:      []Need{OneReplica, Sentinels, Quiet},
+	Estimate:   36 * time.Second,
+	experiment: newExperiment(measureWaitLatency, judgeWaitLatency),
 }
 
 // waitTimes has the percentiles of a WAIT, over all runs.
@@ -119,14 +119,14 @@ type waitTimes struct {
 	MaxNS int64 `json:"max_ns"`
 }
 
-func timeWait(ctx context.Context, l *lab) (m waitTimes, err error) {
-	measured, err := l.run(ctx, shortRuns(500, 10), "setnx-wait:round-trips=2")
+func measureWaitLatency(ctx context.Context, l *runner) (m waitTimes, err error) {
+	measured, err := l.run(ctx, lockOnlyPlan(500, 10), "setnx-wait:round-trips=2")
 	if err != nil {
 		return m, err
 	}
-	levels := measured[0].Summary[results.SpanWait]
+	percentiles := measured[0].Summary[results.SpanWait]
 	m.Runs = len(measured[0].Usable())
-	m.P50NS, m.P90NS, m.P99NS = levels[results.P50].ValueNS, levels[results.P90].ValueNS, levels[results.P99].ValueNS
+	m.P50NS, m.P90NS, m.P99NS = percentiles[results.P50].ValueNS, percentiles[results.P90].ValueNS, percentiles[results.P99].ValueNS
 	for _, run := range measured[0].Usable() {
 		m.Count += run.Spans[results.SpanWait].Count
 		m.MaxNS = max(m.MaxNS, run.Spans[results.SpanWait].MaxNS)
@@ -145,14 +145,14 @@ func (m waitTimes) String() string {
 // judgeWaitLatency compares P99 with the millisecond, because anybody who takes
 // many locks meets the slowest one in a hundred all the time. If only the
 // median is below it, that is a limit.
-func judgeWaitLatency(m waitTimes) Judgement {
-	const most, leastRuns = time.Millisecond, 2
+func judgeWaitLatency(m waitTimes) Judgment {
+	const limit, minRuns = time.Millisecond, 2
 	switch {
-	case m.Runs < leastRuns:
-		return notRun("only %d runs count, and it takes %d", m.Runs, leastRuns)
-	case m.P99NS < int64(most):
+	case m.Runs < minRuns:
+		return notRun("only %d runs count, and it takes %d", m.Runs, minRuns)
+	case m.P99NS < int64(limit):
 		return holds("also at P99")
-	case m.P50NS < int64(most):
+	case m.P50NS < int64(limit):
 		return limited("at the median, and not at P99")
 	}
 	return fails("the median is above it")
@@ -163,26 +163,26 @@ var waitSharedConnection = Claim{
 	Statement: "One shared connection is the right way to pair the lock and its WAIT.",
 	Method: "The highest rate at which the acquire's P99 stays below 20 ms and callers do not queue for a connection, by search, with one " +
 		"connection for all callers and with a pool; the replica 1 ms away.",
-	Needs:      []Need{Replication, Sentinels, Quiet},
-	Takes:      55 * time.Second,
-	experiment: test(searchShared, judgeShared),
+	Needs:      []Need{OneReplica, Sentinels, Quiet},
+	Estimate:   55 * time.Second,
+	experiment: newExperiment(searchShared, judgeShared),
 }
 
 // sharedRates are the highest rates that keep the SLO, per second.
 type sharedRates struct {
-	Shared    float64            `json:"shared_per_s"`
-	Pooled    float64            `json:"pooled_per_s"`
-	SharedWhy results.Bottleneck `json:"shared_bottleneck"`
-	PooledWhy results.Bottleneck `json:"pooled_bottleneck"` // if this is empty or the driver, the pool may reach more
+	Shared           float64            `json:"shared_per_s"`
+	Pooled           float64            `json:"pooled_per_s"`
+	SharedBottleneck results.Bottleneck `json:"shared_bottleneck"`
+	PooledBottleneck results.Bottleneck `json:"pooled_bottleneck"` // if this is empty or the driver, the pool may reach more
 }
 
-func searchShared(ctx context.Context, l *lab) (m sharedRates, err error) {
+func searchShared(ctx context.Context, l *runner) (m sharedRates, err error) {
 	slo, err := results.ParseSLO("p99=20ms")
 	if err != nil {
 		return m, err
 	}
 	plan := capacity.DefaultPlan()
-	plan.Plan = shortRuns(500, 1)
+	plan.Plan = lockOnlyPlan(500, 1)
 	plan.SLOs, plan.From, plan.To, plan.Repeat = []results.SLO{slo}, 500, 4000, 1
 	plan.ReplicaRTTs = []time.Duration{time.Millisecond}
 	record, err := l.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")
@@ -195,9 +195,9 @@ func searchShared(ctx context.Context, l *lab) (m sharedRates, err error) {
 			rate = *a.LowPerS
 		}
 		if a.Options["pool"] == "1" {
-			m.Shared, m.SharedWhy = rate, a.Bottleneck
+			m.Shared, m.SharedBottleneck = rate, a.Bottleneck
 		} else {
-			m.Pooled, m.PooledWhy = rate, a.Bottleneck
+			m.Pooled, m.PooledBottleneck = rate, a.Bottleneck
 		}
 	}
 	return m, nil
@@ -205,7 +205,7 @@ func searchShared(ctx context.Context, l *lab) (m sharedRates, err error) {
 
 func (m sharedRates) String() string {
 	return fmt.Sprintf("Highest rate with an acquire P99 below 20 ms and no queue for a connection: %s on one shared connection (bottleneck: %s), %s on a pool (bottleneck: %s).",
-		rateOrNone(m.Shared), cmp.Or(m.SharedWhy, "not reached"), rateOrNone(m.Pooled), cmp.Or(m.PooledWhy, "not reached"))
+		rateOrNone(m.Shared), cmp.Or(m.SharedBottleneck, "not reached"), rateOrNone(m.Pooled), cmp.Or(m.PooledBottleneck, "not reached"))
 }
 
 func rateOrNone(perS float64) string {
@@ -220,14 +220,14 @@ func rateOrNone(perS float64) string {
 // half of that rate. If the pool's real limit is unknown, it can only be
 // higher, so the rejection still stands. Other ratios are undecided if the
 // driver's limit came first.
-func judgeShared(m sharedRates) Judgement {
+func judgeShared(m sharedRates) Judgment {
 	const same, half = 0.75, 0.5
 	const driver = results.BottleneckDriver
-	found := m.PooledWhy != "" && m.PooledWhy != driver
+	found := m.PooledBottleneck != "" && m.PooledBottleneck != driver
 	switch {
-	case m.Shared < half*m.Pooled && m.SharedWhy != driver:
+	case m.Shared < half*m.Pooled && m.SharedBottleneck != driver:
 		return fails("it passed at %.0f %% of the rate at which a pool did: WAIT blocks its connection, so that each caller waits for those before it", 100*m.Shared/m.Pooled)
-	case m.SharedWhy == driver || m.PooledWhy == driver:
+	case m.SharedBottleneck == driver || m.PooledBottleneck == driver:
 		return undecided("this machine's driver reached its own limit before the locks did; by then one connection took %s, and a pool %s",
 			rateOrNone(m.Shared), rateOrNone(m.Pooled))
 	case m.Pooled == 0:
@@ -245,26 +245,26 @@ var zookeeperCost = Claim{
 	Statement: "A ZooKeeper lock costs 2 to 5 times a Redis lock.",
 	Method: "setnx against zookeeper with three nodes, in interleaved rounds at 200 acquisitions a second, on keys that are used again and again, so that " +
 		"ZooKeeper need not make a lock's own node each time. ZooKeeper syncs its log, Redis does not.",
-	Needs:      []Need{Replication, Sentinels, ZooKeeper, Quiet, OwnCPUs},
-	Takes:      90 * time.Second,
-	experiment: test(priceZooKeeper, judgeZooKeeperCost),
+	Needs:      []Need{OneReplica, Sentinels, ZooKeeper, Quiet, DedicatedCPUs},
+	Estimate:   90 * time.Second,
+	experiment: newExperiment(measureZooKeeperCost, judgeZooKeeperCost),
 }
 
 // serviceCost compares what an acquire costs on two services.
 type serviceCost struct {
-	P50 levelled `json:"p50"`
-	P99 levelled `json:"p99"`
+	P50 latencyRatio `json:"p50"`
+	P99 latencyRatio `json:"p99"`
 }
 
-type levelled struct {
-	Rounds  int     `json:"rounds"` // in which both paths count
-	RedisNS int64   `json:"setnx_ns"`
-	OtherNS int64   `json:"zookeeper_ns"`
-	Ratio   float64 `json:"ratio"` // median over rounds
+type latencyRatio struct {
+	Rounds      int     `json:"rounds"` // in which both paths count
+	RedisNS     int64   `json:"setnx_ns"`
+	ZooKeeperNS int64   `json:"zookeeper_ns"`
+	Ratio       float64 `json:"ratio"` // median over rounds
 }
 
-func priceZooKeeper(ctx context.Context, l *lab) (m serviceCost, err error) {
-	plan := shortRuns(200, 4)
+func measureZooKeeperCost(ctx context.Context, l *runner) (m serviceCost, err error) {
+	plan := lockOnlyPlan(200, 4)
 	// With 50 keys at 200 per second, each key is drawn about four times a second.
 	plan.Keys = 50
 	measured, err := l.run(ctx, plan, "setnx", "zookeeper")
@@ -272,9 +272,9 @@ func priceZooKeeper(ctx context.Context, l *lab) (m serviceCost, err error) {
 		return m, err
 	}
 	redis, other := measured[0].Summary[results.SpanAcquire], measured[1].Summary[results.SpanAcquire]
-	at := func(level results.Percentile) levelled {
-		cost := measured[1].Cost[results.SpanAcquire][level]
-		return levelled{cost.Rounds, redis[level].ValueNS, other[level].ValueNS, cost.Ratio}
+	at := func(percentile results.Percentile) latencyRatio {
+		cost := measured[1].Cost[results.SpanAcquire][percentile]
+		return latencyRatio{cost.Rounds, redis[percentile].ValueNS, other[percentile].ValueNS, cost.Ratio}
 	}
 	return serviceCost{at(results.P50), at(results.P99)}, nil
 }
@@ -284,8 +284,8 @@ func (m serviceCost) String() string {
 		return "Nothing that counts."
 	}
 	return fmt.Sprintf("Acquire P50 %s against setnx's %s, ×%.1f (%d rounds); P99 %s against %s, ×%.1f (%d rounds).",
-		units.Duration(m.P50.OtherNS), units.Duration(m.P50.RedisNS), m.P50.Ratio, m.P50.Rounds,
-		units.Duration(m.P99.OtherNS), units.Duration(m.P99.RedisNS), m.P99.Ratio, m.P99.Rounds)
+		units.Duration(m.P50.ZooKeeperNS), units.Duration(m.P50.RedisNS), m.P50.Ratio, m.P50.Rounds,
+		units.Duration(m.P99.ZooKeeperNS), units.Duration(m.P99.RedisNS), m.P99.Ratio, m.P99.Rounds)
 }
 
 // rounds returns how many rounds count at both percentiles.
@@ -293,12 +293,12 @@ func (m serviceCost) rounds() int { return min(m.P50.Rounds, m.P99.Rounds) }
 
 // judgeZooKeeperCost requires both P50 and P99 within the stated range. If only
 // one of them is, that is a limit.
-func judgeZooKeeperCost(m serviceCost) Judgement {
-	const least, most, leastRounds = 2.0, 5.0, 2
-	inside := func(l levelled) bool { return l.Ratio >= least && l.Ratio <= most }
+func judgeZooKeeperCost(m serviceCost) Judgment {
+	const low, high, minRounds = 2.0, 5.0, 2
+	inside := func(l latencyRatio) bool { return l.Ratio >= low && l.Ratio <= high }
 	switch {
-	case m.rounds() < leastRounds:
-		return notRun("only %d rounds have runs of both that count, and it takes %d", m.rounds(), leastRounds)
+	case m.rounds() < minRounds:
+		return notRun("only %d rounds have runs of both that count, and it takes %d", m.rounds(), minRounds)
 	case inside(m.P50) && inside(m.P99):
 		return holds("at P50 and at P99")
 	case inside(m.P50):
@@ -314,23 +314,23 @@ var p99At1000 = Claim{
 	Statement: "At 1000 acquisitions a second each of the four strategies acquires within 5 ms at P99.",
 	Method: "setnx, setnx-wait, fencing and idempotent in interleaved rounds at 1000 a second, each charging an " +
 		"order under its lock; on loopback, and with replica and ledger 1 ms away.",
-	Needs:      []Need{Replication, Sentinels, Ledger, Quiet},
-	Takes:      85 * time.Second,
-	experiment: test(acquireAt1000, judgeAt1000),
+	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
+	Estimate:   85 * time.Second,
+	experiment: newExperiment(acquireAt1000, judgeAt1000),
 }
 
-// p99 has the P99 of a path's acquire.
-type p99 struct {
-	Path  string `json:"path"`
-	Runs  int    `json:"runs"` // that count
-	Of    int    `json:"of_runs"`
-	P50NS int64  `json:"p50_ns"`   // of all operations
-	P99NS int64  `json:"p99_ns"`   // of all operations
-	Bound bool   `json:"at_least"` // the real value may be higher, because the slowest operations are missing
+// acquireLatency has the P99 of a path's acquire.
+type acquireLatency struct {
+	Path      string `json:"path"`
+	Runs      int    `json:"runs"` // that count
+	TotalRuns int    `json:"of_runs"`
+	P50NS     int64  `json:"p50_ns"`   // of all operations
+	P99NS     int64  `json:"p99_ns"`   // of all operations
+	AtLeast   bool   `json:"at_least"` // the real value may be higher, because the slowest operations are missing
 }
 
-func acquireAt1000(ctx context.Context, l *lab) (all list[p99], err error) {
-	plan := shortRuns(1000, 10)
+func acquireAt1000(ctx context.Context, l *runner) (all list[acquireLatency], err error) {
+	plan := lockOnlyPlan(1000, 10)
 	plan.Ledger, plan.RelaxedLedger = true, true
 	plan.ReplicaRTTs = []time.Duration{0, time.Millisecond}
 	plan.LedgerRTTs = plan.ReplicaRTTs
@@ -342,39 +342,39 @@ func acquireAt1000(ctx context.Context, l *lab) (all list[p99], err error) {
 		if p.RatePerS < plan.Rate {
 			continue
 		}
-		levels := p.Summary[results.SpanAcquire]
-		all = append(all, p99{
-			Path: p.Label(), Runs: len(p.Usable()), Of: len(p.Runs), P50NS: levels[results.P50].ValueNS,
-			P99NS: levels[results.P99].ValueNS, Bound: levels[results.P99].AtLeast,
+		percentiles := p.Summary[results.SpanAcquire]
+		all = append(all, acquireLatency{
+			Path: p.Label(), Runs: len(p.Usable()), TotalRuns: len(p.Runs), P50NS: percentiles[results.P50].ValueNS,
+			P99NS: percentiles[results.P99].ValueNS, AtLeast: percentiles[results.P99].AtLeast,
 		})
 	}
 	return all, nil
 }
 
-func (p p99) String() string {
+func (p acquireLatency) String() string {
 	if p.Runs == 0 {
-		return fmt.Sprintf("%s: none of %d runs counts", p.Path, p.Of)
+		return fmt.Sprintf("%s: none of %d runs counts", p.Path, p.TotalRuns)
 	}
 	least := ""
-	if p.Bound {
+	if p.AtLeast {
 		least = "at least "
 	}
-	return fmt.Sprintf("%s: P50 %s, P99 %s%s (%d of %d runs)", p.Path, units.Duration(p.P50NS), least, units.Duration(p.P99NS), p.Runs, p.Of)
+	return fmt.Sprintf("%s: P50 %s, P99 %s%s (%d of %d runs)", p.Path, units.Duration(p.P50NS), least, units.Duration(p.P99NS), p.Runs, p.TotalRuns)
 }
 
 // judgeAt1000 needs two runs of each path that count. On a machine that often
 // stands still for milliseconds, a single run may have been lucky.
-func judgeAt1000(all list[p99]) Judgement {
-	const most, leastRuns = 5 * time.Millisecond, 2
+func judgeAt1000(all list[acquireLatency]) Judgment {
+	const limit, minRuns = 5 * time.Millisecond, 2
 	within := 0
 	var few, beyond, unknown []string
 	for _, p := range all {
 		switch {
-		case p.Runs < leastRuns:
+		case p.Runs < minRuns:
 			few = append(few, p.Path)
-		case time.Duration(p.P99NS) > most:
+		case time.Duration(p.P99NS) > limit:
 			beyond = append(beyond, p.Path)
-		case p.Bound:
+		case p.AtLeast:
 			unknown = append(unknown, p.Path)
 		default:
 			within++
@@ -384,7 +384,7 @@ func judgeAt1000(all list[p99]) Judgement {
 	case len(all) == 0:
 		return notRun("nothing was measured")
 	case few != nil:
-		return notRun("fewer than %d runs count of %s: the machine disturbed the others", leastRuns, strings.Join(few, ", "))
+		return notRun("fewer than %d runs count of %s: the machine disturbed the others", minRuns, strings.Join(few, ", "))
 	case within == len(all):
 		return holds("each does")
 	case len(beyond) == len(all):

@@ -23,42 +23,42 @@ var asyncLoss = Claim{
 	Statement: "SETNX answers before any replica has the key, so a crash loses the lock and a second client gets it.",
 	Method: "Replication is black-holed, locks are granted by SET NX, the keys are seen to be absent on the replica, the primary is " +
 		"killed, and a second client asks for the same locks.",
-	Needs: []Need{Replication, Sentinels, Ledger},
-	Takes: 9 * time.Second,
-	experiment: test(after(faults{scenarios: "crash-unreplicated", paths: "setnx", trials: 6}, countLost),
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 9 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-unreplicated", paths: "setnx", trials: 6}, countLost),
 		judgeLoss),
 }
 
 // lostLocks says what happened to locks that the promoted replica did not have.
 type lostLocks struct {
-	counted
-	Lost  int   `json:"trials_with_lost_grants"`
-	Locks int64 `json:"lost_grants"`
-	Twice int   `json:"trials_with_double_grants"`
-	Grant int64 `json:"double_grants"`
+	trialCount
+	LossTrials        int   `json:"trials_with_lost_grants"`
+	LostGrants        int64 `json:"lost_grants"`
+	DoubleGrantTrials int   `json:"trials_with_double_grants"`
+	DoubleGrants      int64 `json:"double_grants"`
 }
 
 func countLost(found []scenario) (lostLocks, error) {
 	s := found[0]
-	return lostLocks{s.count(), s.in(results.LostGrant), s.LostGrants, s.in(results.DoubleGrant), s.DoubleGrants}, nil
+	return lostLocks{s.count(), s.trialsWith(results.LostGrant), s.LostGrants, s.trialsWith(results.DoubleGrant), s.DoubleGrants}, nil
 }
 
 func (m lostLocks) String() string {
 	return fmt.Sprintf("%s the promoted replica lacked locks that were held, %d in all; %s a second client was granted such a lock, %d times.",
-		m.of(m.Lost), m.Locks, m.of(m.Twice), m.Grant)
+		m.inTrials(m.LossTrials), m.LostGrants, m.inTrials(m.DoubleGrantTrials), m.DoubleGrants)
 }
 
 // judgeLoss requires a loss in every trial. Each trial makes sure that the
 // locks cannot have reached the replica, so a lock that survives anyway would
 // be a limit.
-func judgeLoss(m lostLocks) Judgement {
+func judgeLoss(m lostLocks) Judgment {
 	switch {
-	case m.few():
-		return m.tooFew()
-	case m.Twice == 0:
-		return fails("no lock was granted twice; %s", m.none())
-	case m.Twice < m.Trials:
-		return limited("a second client was granted a lost lock only %s", m.of(m.Twice))
+	case m.insufficient():
+		return m.notRun()
+	case m.DoubleGrantTrials == 0:
+		return fails("no lock was granted twice; %s", m.upperBound())
+	case m.DoubleGrantTrials < m.Trials:
+		return limited("a second client was granted a lost lock only %s", m.inTrials(m.DoubleGrantTrials))
 	}
 	return holds("the reply did not wait for the replica, and each trial that counts had a lock granted twice. Replication was held up for that: " +
 		"for what a crash loses without, see replication-window")
@@ -68,17 +68,17 @@ var promoteTime = Claim{
 	ID:        "promote-time",
 	Statement: "With down-after 5 s, a new primary takes writes about 8 s after the crash.",
 	Method:    "The primary is killed by SIGKILL under 500 acquisitions a second, with three Sentinels at down-after 500 ms, 1 s and 5 s.",
-	Needs:     []Need{Replication, Sentinels, Ledger, Quiet},
-	Takes:     47 * time.Second,
-	experiment: test(after(faults{
-		scenarios: "crash-steady", paths: "setnx", trials: leastTrials, rate: 500,
+	Needs:     []Need{OneReplica, Sentinels, Ledger, Quiet},
+	Estimate:  47 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
+		scenarios: "crash-steady", paths: "setnx", trials: minTrials, rate: 500,
 		downAfter: []time.Duration{500 * time.Millisecond, time.Second, statedDownAfter},
 	}, timePromotions), judgePromotions),
 }
 
 // promotion has the failovers at one down-after.
 type promotion struct {
-	counted
+	trialCount
 	DownAfterNS  int64   `json:"down_after_ns"`
 	FirstWriteNS []int64 `json:"first_write_ns"` // in each trial, from the crash
 	FirstGrantNS []int64 `json:"first_grant_ns"` // when a client first got a lock again
@@ -92,28 +92,28 @@ const (
 
 func timePromotions(found []scenario) (all list[promotion], err error) {
 	for _, s := range found {
-		all = append(all, promotion{s.count(), s.DownAfterNS, s.moments(results.FirstWrite), s.moments(results.FirstGrant)})
+		all = append(all, promotion{s.count(), s.DownAfterNS, s.times(results.FirstWrite), s.times(results.FirstGrant)})
 	}
 	return all, nil
 }
 
 func (p promotion) String() string {
 	return fmt.Sprintf("down-after %s: first write %s, first grant to a client %s after the crash",
-		units.Duration(p.DownAfterNS), spread(p.FirstWriteNS), spread(p.FirstGrantNS))
+		units.Duration(p.DownAfterNS), medianAndRange(p.FirstWriteNS), medianAndRange(p.FirstGrantNS))
 }
 
 // judgePromotions accepts 6.5 to 9.5 s as "about 8 s". The claim says that 3 s
 // come on top of down-after (5 s). Half of that, in either direction, is the
 // margin.
-func judgePromotions(all list[promotion]) Judgement {
+func judgePromotions(all list[promotion]) Judgment {
 	const margin = (statedWrite - statedDownAfter) / 2
 	i := slices.IndexFunc(all, func(p promotion) bool { return p.DownAfterNS == int64(statedDownAfter) })
 	if i < 0 {
 		return notRun("no failover with down-after %v was made", statedDownAfter)
 	}
 	p := all[i]
-	if p.few() {
-		return p.tooFew()
+	if p.insufficient() {
+		return p.notRun()
 	}
 	about := 0
 	for _, ns := range p.FirstWriteNS {
@@ -121,14 +121,14 @@ func judgePromotions(all list[promotion]) Judgement {
 			about++
 		}
 	}
-	took := time.Duration(middle(p.FirstWriteNS))
+	took := time.Duration(median(p.FirstWriteNS))
 	switch about {
 	case p.Trials:
 		return holds("every first write came within %s of %s", duration(margin), duration(statedWrite))
 	case 0:
 		return fails("no first write came within %s of %s: the median is down-after and %s", duration(margin), duration(statedWrite), duration(took-statedDownAfter))
 	}
-	return limited("%s the first write came within %s of %s", p.of(about), duration(margin), duration(statedWrite))
+	return limited("%s the first write came within %s of %s", p.inTrials(about), duration(margin), duration(statedWrite))
 }
 
 var reconnect = Claim{
@@ -136,40 +136,40 @@ var reconnect = Claim{
 	Statement: "After a switch, clients see connection errors once and then recover.",
 	Method: "Two clients of go-redis's failover client, each with a filled pool, ask for 500 locks a second; the primary is killed, at down-after 500 ms. " +
 		"Errors by kind, the time to the first success, and errors after it.",
-	Needs: []Need{Replication, Sentinels, Ledger, Quiet},
-	Takes: 15 * time.Second,
-	experiment: test(after(faults{scenarios: "crash-steady", paths: "setnx", trials: 4, rate: reconnectRate}, countErrors),
+	Needs:    []Need{OneReplica, Sentinels, Ledger, Quiet},
+	Estimate: 15 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-steady", paths: "setnx", trials: 4, rate: reconnectRate}, countErrors),
 		judgeErrors),
 }
 
 // reconnectRate is the number of locks per second that both clients ask for together.
 const reconnectRate = 500
 
-// switchErrors says which errors clients saw in a failover, added up over all
+// failoverErrors says which errors clients saw in a failover, added up over all
 // trials.
-type switchErrors struct {
-	counted
-	Clients   int              `json:"clients"`      // in all trials
-	Pool      int              `json:"connections"`  // of all clients, when the primary was killed
-	Failed    int              `json:"failed"`       // acquires after the crash that failed before the client's first success
-	Later     int              `json:"failed_later"` // connection errors of acquires that began after the first success
-	Otherwise int              `json:"failed_later_otherwise"`
-	Kinds     map[string]int64 `json:"errors"`           // all of these errors, by kind
-	SuccessNS []int64          `json:"first_success_ns"` // for each client, from the crash
-	Recovered int              `json:"recovered"`        // clients that had a success
+type failoverErrors struct {
+	trialCount
+	Clients    int              `json:"clients"`      // in all trials
+	Pool       int              `json:"connections"`  // of all clients, when the primary was killed
+	Failed     int              `json:"failed"`       // acquires after the crash that failed before the client's first success
+	Later      int              `json:"failed_later"` // connection errors of acquires that began after the first success
+	LaterOther int              `json:"failed_later_otherwise"`
+	Kinds      map[string]int64 `json:"errors"`           // all of these errors, by kind
+	SuccessNS  []int64          `json:"first_success_ns"` // for each client, from the crash
+	Recovered  int              `json:"recovered"`        // clients that had a success
 }
 
-func countErrors(found []scenario) (m switchErrors, err error) {
-	m.counted, m.Kinds = found[0].count(), map[string]int64{}
+func countErrors(found []scenario) (m failoverErrors, err error) {
+	m.trialCount, m.Kinds = found[0].count(), map[string]int64{}
 	err = found[0].histories(func(fault int64, ops []history.Op) {
 		clients := map[string][]history.Op{}
 		for _, op := range ops {
 			clients[op.Client] = append(clients[op.Client], op)
 		}
-		for _, own := range clients {
+		for _, clientOps := range clients {
 			m.Clients++
 			m.Pool += failover.Connections(reconnectRate)
-			m.add(own, fault)
+			m.add(clientOps, fault)
 		}
 	})
 	slices.Sort(m.SuccessNS)
@@ -183,7 +183,7 @@ const connectionError = "redis-connection"
 // add counts what one client saw after the crash. The answer that another
 // client has the lock counts as a success. ops are in the order in which
 // acquisitions returned.
-func (m *switchErrors) add(ops []history.Op, crash int64) {
+func (m *failoverErrors) add(ops []history.Op, crash int64) {
 	answered := func(op history.Op) bool {
 		return op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held
 	}
@@ -209,12 +209,12 @@ func (m *switchErrors) add(ops []history.Op, crash int64) {
 		case op.Acquire.Result == connectionError:
 			m.Later++
 		default:
-			m.Otherwise++
+			m.LaterOther++
 		}
 	}
 }
 
-func (m switchErrors) String() string {
+func (m failoverErrors) String() string {
 	var kinds []string
 	for _, kind := range slices.Sorted(maps.Keys(m.Kinds)) {
 		kinds = append(kinds, fmt.Sprintf("%d %s", m.Kinds[kind], kind))
@@ -222,26 +222,26 @@ func (m switchErrors) String() string {
 	if kinds == nil {
 		kinds = []string{"none"}
 	}
-	later := fmt.Sprint(m.Later + m.Otherwise)
-	if m.Otherwise > 0 {
+	later := fmt.Sprint(m.Later + m.LaterOther)
+	if m.LaterOther > 0 {
 		later += fmt.Sprintf(" (%d by a connection error)", m.Later)
 	}
 	return fmt.Sprintf("%d clients with %d connections in all, over %d trials: %d acquires failed until the first success, %s after the crash, and %s of those begun after it. Errors: %s.",
-		m.Clients, m.Pool, m.Trials, m.Failed, spread(m.SuccessNS), later, strings.Join(kinds, ", "))
+		m.Clients, m.Pool, m.Trials, m.Failed, medianAndRange(m.SuccessNS), later, strings.Join(kinds, ", "))
 }
 
 // judgeErrors reads "once" as once per connection, because each connection must
 // find out that its primary is gone. More errors mean that clients tried the
 // dead primary again and again. After the first success only connection errors
 // count: a busy machine has timeouts without any failover.
-func judgeErrors(m switchErrors) Judgement {
-	otherwise := ""
-	if m.Otherwise > 0 {
-		otherwise = fmt.Sprintf("; %d acquires failed otherwise after it, as by a timeout, which a busy machine has too", m.Otherwise)
+func judgeErrors(m failoverErrors) Judgment {
+	note := ""
+	if m.LaterOther > 0 {
+		note = fmt.Sprintf("; %d acquires failed otherwise after it, as by a timeout, which a busy machine has too", m.LaterOther)
 	}
 	switch {
-	case m.few():
-		return m.tooFew()
+	case m.insufficient():
+		return m.notRun()
 	case m.Failed == 0:
 		return notRun("no acquire failed: the crash was not noticed")
 	case m.Recovered < m.Clients:
@@ -249,10 +249,10 @@ func judgeErrors(m switchErrors) Judgement {
 	case m.Later > 0:
 		return fails("%d acquires begun after the client's first success failed by a connection error", m.Later)
 	case m.Failed <= m.Pool:
-		return holds("no connection failed more than once, on average, and none after the first success%s", otherwise)
+		return holds("no connection failed more than once, on average, and none after the first success%s", note)
 	}
 	return limited("no connection failed after the first success, but until then every request did, %.1f for each connection: for as long as the failover takes, and until Sentinel tells of it%s",
-		float64(m.Failed)/float64(m.Pool), otherwise)
+		float64(m.Failed)/float64(m.Pool), note)
 }
 
 var watchdogSilent = Claim{
@@ -260,24 +260,24 @@ var watchdogSilent = Claim{
 	Statement: "After a failover the watchdog's renewal returns 0 and the holder is not told.",
 	Method: "Both watchdogs, the one that stops in silence as Redisson's does and the one that ends the holder's context, hold locks with a lease of 3 s, " +
 		"renewed each second. Replication is black-holed before the locks are taken, and the primary is killed.",
-	Needs:      []Need{Replication, Sentinels},
-	Takes:      9 * time.Second,
-	experiment: test(on(lossy(false), loseRenewed), judgeSilence),
+	Needs:      []Need{OneReplica, Sentinels},
+	Estimate:   9 * time.Second,
+	experiment: newExperiment(withStack(failoverSpec(false), loseRenewedLocks), judgeWatchdog),
 }
 
 // renewedLocks says what happened to locks that were lost while a watchdog
 // renewed them.
 type renewedLocks struct {
-	Silent dogged `json:"silent"`
-	Notify dogged `json:"notify"`
-	Absent int    `json:"absent_on_promoted"` // how many of all locks the promoted node did not have
+	Silent watchdogResult `json:"silent"`
+	Notify watchdogResult `json:"notify"`
+	Absent int            `json:"absent_on_promoted"` // how many of all locks the promoted node did not have
 }
 
-type dogged struct {
-	Locks  int     `json:"locks"`
-	Zero   int64   `json:"renewals_that_returned_0"`
-	Told   int     `json:"holders_told"`
-	ToldNS []int64 `json:"told_ns"` // for each holder, from the crash
+type watchdogResult struct {
+	Locks          int     `json:"locks"`
+	FailedRenewals int64   `json:"renewals_that_returned_0"`
+	Notified       int     `json:"holders_told"`
+	NotifiedNS     []int64 `json:"told_ns"` // for each holder, from the crash
 }
 
 // How many locks each watchdog has, and their TTL.
@@ -286,9 +286,9 @@ const (
 	renewedTTL       = 3 * time.Second
 )
 
-func loseRenewed(ctx context.Context, l *lab, stack *env.Stack) (m renewedLocks, err error) {
-	silent, notify := dog{label: "watchdog"}, dog{label: "watchdog:notify=yes"}
-	for _, d := range []*dog{&silent, &notify} {
+func loseRenewedLocks(ctx context.Context, l *runner, stack *env.Stack) (m renewedLocks, err error) {
+	silent, notify := watchdog{label: "watchdog"}, watchdog{label: "watchdog:notify=yes"}
+	for _, d := range []*watchdog{&silent, &notify} {
 		if d.session, err = open(ctx, stack, d.label, workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach}); err != nil {
 			return m, err
 		}
@@ -300,30 +300,30 @@ func loseRenewed(ctx context.Context, l *lab, stack *env.Stack) (m renewedLocks,
 	}
 	l.watch("waiting for what the watchdogs notice")
 	// By then each watchdog has tried to renew its locks on the promoted node.
-	if err := pause(ctx, 2*renewedTTL); err != nil {
+	if err := sleep(ctx, 2*renewedTTL); err != nil {
 		return m, err
 	}
 	promoted := client(stack, stack.Redis.Replicas[0])
 	defer promoted.Close()
 	keys := slices.Concat(silent.keys, notify.keys)
-	there, err := promoted.Exists(ctx, keys...).Result()
+	present, err := promoted.Exists(ctx, keys...).Result()
 	if err != nil {
 		return m, fmt.Errorf("looking for the locks on the promoted node: %w", err)
 	}
-	return renewedLocks{silent.found(crashed), notify.found(crashed), len(keys) - int(there)}, nil
+	return renewedLocks{silent.result(crashed), notify.result(crashed), len(keys) - int(present)}, nil
 }
 
-// dog is one watchdog with its locks.
-type dog struct {
-	label   string // of its path
-	session *workloads.Session
-	keys    []string
-	told    chan time.Time // when each holder was told
+// watchdog is one watchdog with its locks.
+type watchdog struct {
+	label    string // of its path
+	session  *workloads.Session
+	keys     []string
+	notified chan time.Time // when each holder was told
 }
 
 // hold takes locks, and notes when their holders are told of a loss.
-func (d *dog) hold(ctx context.Context) error {
-	d.told = make(chan time.Time, renewedLocksEach)
+func (d *watchdog) hold(ctx context.Context) error {
+	d.notified = make(chan time.Time, renewedLocksEach)
 	for i := range renewedLocksEach {
 		key := prefix + d.label + ":" + strconv.Itoa(i)
 		lease, err := d.session.Locker.TryLock(ctx, key, renewedTTL)
@@ -332,46 +332,46 @@ func (d *dog) hold(ctx context.Context) error {
 		}
 		d.keys = append(d.keys, key)
 		if alive := lease.Alive(); alive != nil {
-			context.AfterFunc(alive, func() { d.told <- time.Now() })
+			context.AfterFunc(alive, func() { d.notified <- time.Now() })
 		}
 	}
 	return nil
 }
 
-// found returns what the watchdog and the holders have learned so far.
-func (d *dog) found(crashed time.Time) dogged {
+// result returns what the watchdog and the holders have learned so far.
+func (d *watchdog) result(crashed time.Time) watchdogResult {
 	renewals, _ := d.session.Renewals()
-	f := dogged{Locks: len(d.keys), Zero: renewals.Lost, Told: len(d.told)}
-	for range f.Told {
-		f.ToldNS = append(f.ToldNS, int64((<-d.told).Sub(crashed)))
+	f := watchdogResult{Locks: len(d.keys), FailedRenewals: renewals.Lost, Notified: len(d.notified)}
+	for range f.Notified {
+		f.NotifiedNS = append(f.NotifiedNS, int64((<-d.notified).Sub(crashed)))
 	}
-	slices.Sort(f.ToldNS)
+	slices.Sort(f.NotifiedNS)
 	return f
 }
 
 func (m renewedLocks) String() string {
 	text := fmt.Sprintf("The promoted node had none of %d locks of %d. The silent watchdog: %d renewals returned 0, %d of %d holders were told. The other: %d returned 0, %d of %d holders were told",
-		m.Absent, m.Silent.Locks+m.Notify.Locks, m.Silent.Zero, m.Silent.Told, m.Silent.Locks, m.Notify.Zero, m.Notify.Told, m.Notify.Locks)
-	if m.Notify.Told > 0 {
-		text += ", " + spread(m.Notify.ToldNS) + " after the crash; the lease is " + units.Duration(int64(renewedTTL))
+		m.Absent, m.Silent.Locks+m.Notify.Locks, m.Silent.FailedRenewals, m.Silent.Notified, m.Silent.Locks, m.Notify.FailedRenewals, m.Notify.Notified, m.Notify.Locks)
+	if m.Notify.Notified > 0 {
+		text += ", " + medianAndRange(m.Notify.NotifiedNS) + " after the crash; the lease is " + units.Duration(int64(renewedTTL))
 	}
 	return text + "."
 }
 
-// judgeSilence requires that a renewal of every lock returned 0. The claim does
+// judgeWatchdog requires that a renewal of every lock returned 0. The claim does
 // not cover renewals that got no answer.
-func judgeSilence(m renewedLocks) Judgement {
+func judgeWatchdog(m renewedLocks) Judgment {
 	switch {
 	case m.Absent < m.Silent.Locks+m.Notify.Locks:
 		return notRun("the promoted node had %d of the locks: they were not lost", m.Silent.Locks+m.Notify.Locks-m.Absent)
-	case m.Silent.Told > 0:
-		return fails("%d of %d holders were told", m.Silent.Told, m.Silent.Locks)
-	case m.Silent.Zero == 0:
+	case m.Silent.Notified > 0:
+		return fails("%d of %d holders were told", m.Silent.Notified, m.Silent.Locks)
+	case m.Silent.FailedRenewals == 0:
 		return notRun("no renewal reached the promoted node")
-	case m.Silent.Zero < int64(m.Silent.Locks):
-		return limited("the renewals of %d of %d locks returned 0; those of the others got no answer. No holder was told", m.Silent.Zero, m.Silent.Locks)
-	case m.Notify.Told < m.Notify.Locks:
-		return limited("and even the watchdog that tells its holder told %d of %d", m.Notify.Told, m.Notify.Locks)
+	case m.Silent.FailedRenewals < int64(m.Silent.Locks):
+		return limited("the renewals of %d of %d locks returned 0; those of the others got no answer. No holder was told", m.Silent.FailedRenewals, m.Silent.Locks)
+	case m.Notify.Notified < m.Notify.Locks:
+		return limited("and even the watchdog that tells its holder told %d of %d", m.Notify.Notified, m.Notify.Locks)
 	}
 	return holds("a client that stops in silence leaves its holder at work with a lock that is another's; it is not Redis that keeps quiet, since the other watchdog tells each holder")
 }

@@ -18,28 +18,28 @@ func ms(all ...float64) (ns []int64) {
 func faultExamples() map[string][]example {
 	promoted := func(ns ...float64) list[promotion] {
 		return list[promotion]{
-			{enough(3), int64(500 * time.Millisecond), ms(800, 810, 820), ms(1700, 1700, 1700)},
-			{enough(len(ns)), int64(statedDownAfter), ms(ns...), ms(ns...)},
+			{conclusive(3), int64(500 * time.Millisecond), ms(800, 810, 820), ms(1700, 1700, 1700)},
+			{conclusive(len(ns)), int64(statedDownAfter), ms(ns...), ms(ns...)},
 		}
 	}
-	lossOf := func(c counted, refusal []int64, grants ...int64) list[missingReplica] {
-		return list[missingReplica]{{enough(3), "killed", ms(6, 6, 6), []int64{0, 0, 0}}, {c, "stopped", refusal, grants}}
+	lossOf := func(c trialCount, refusal []int64, grants ...int64) list[missingReplica] {
+		return list[missingReplica]{{conclusive(3), "killed", ms(6, 6, 6), []int64{0, 0, 0}}, {c, "stopped", refusal, grants}}
 	}
-	back := func(c counted, twice int, grants ...float64) afterFailover {
-		return afterFailover{One: promotedWait{counted: c, FirstGrantNS: ms(grants...), Twice: twice}, Two: promotedWait{counted: enough(3), FirstGrantNS: ms(900)}}
+	back := func(c trialCount, twice int, grants ...float64) afterFailover {
+		return afterFailover{One: promotedWait{trialCount: c, FirstGrantNS: ms(grants...), DoubleGrantTrials: twice}, Two: promotedWait{trialCount: conclusive(3), FirstGrantNS: ms(900)}}
 	}
 	return map[string][]example{
 		"async-loss": {
-			{"each", lostLocks{enough(6), 6, 36, 6, 36}, results.Holds},
-			{"all but one", lostLocks{enough(6), 6, 36, 5, 30}, results.HoldsWithLimit},
-			{"one", lostLocks{enough(6), 6, 36, 1, 2}, results.HoldsWithLimit},
-			{"none", lostLocks{enough(6), 0, 0, 0, 0}, results.DoesNotHold},
+			{"each", lostLocks{conclusive(6), 6, 36, 6, 36}, results.Holds},
+			{"all but one", lostLocks{conclusive(6), 6, 36, 5, 30}, results.HoldsWithLimit},
+			{"one", lostLocks{conclusive(6), 6, 36, 1, 2}, results.HoldsWithLimit},
+			{"none", lostLocks{conclusive(6), 0, 0, 0, 0}, results.DoesNotHold},
 			{"too few", lostLocks{tooFew(), 2, 6, 2, 6}, results.NotRun},
 		},
 		"wait-residual": {
-			{"one", residualLoss{lostLocks{enough(6), 1, 3, 1, 3}}, results.Holds},
-			{"lost, and not found out", residualLoss{lostLocks{enough(6), 3, 9, 0, 0}}, results.HoldsWithLimit},
-			{"none", residualLoss{lostLocks{enough(6), 0, 0, 0, 0}}, results.DoesNotHold},
+			{"one", residualLoss{lostLocks{conclusive(6), 1, 3, 1, 3}}, results.Holds},
+			{"lost, and not found out", residualLoss{lostLocks{conclusive(6), 3, 9, 0, 0}}, results.HoldsWithLimit},
+			{"none", residualLoss{lostLocks{conclusive(6), 0, 0, 0, 0}}, results.DoesNotHold},
 			{"too few", residualLoss{lostLocks{tooFew(), 2, 6, 2, 6}}, results.NotRun},
 		},
 		"promote-time": {
@@ -52,53 +52,53 @@ func faultExamples() map[string][]example {
 			{"another down-after", promoted(8000)[:1], results.NotRun},
 		},
 		"wait-crash": {
-			{"none granted, none left", crashedWaits{enough(5), 40, 0, 0, 0}, results.Holds},
-			{"one left", crashedWaits{enough(5), 40, 0, 1, 1}, results.HoldsWithLimit},
-			{"one granted", crashedWaits{enough(5), 40, 1, 0, 0}, results.DoesNotHold},
-			{"few were waiting", crashedWaits{enough(5), 9, 0, 0, 0}, results.NotRun},
+			{"none granted, none left", crashedWaits{conclusive(5), 40, 0, 0, 0}, results.Holds},
+			{"one left", crashedWaits{conclusive(5), 40, 0, 1, 1}, results.HoldsWithLimit},
+			{"one granted", crashedWaits{conclusive(5), 40, 1, 0, 0}, results.DoesNotHold},
+			{"few were waiting", crashedWaits{conclusive(5), 9, 0, 0, 0}, results.NotRun},
 			{"too few", crashedWaits{tooFew(), 40, 0, 0, 0}, results.NotRun},
 		},
 		"wait-after-failover": {
-			{"soon", back(enough(3), 0, 1000, 1000, 1000), results.Holds},
-			{"just within", back(enough(3), 0, 1000, 3000, 9000), results.Holds},
-			{"late", back(enough(3), 0, 3001, 3001, 12000), results.HoldsWithLimit},
-			{"in one trial nothing", back(enough(3), 0, 900, 900), results.HoldsWithLimit},
-			{"never", back(enough(3), 0), results.HoldsWithLimit},
-			{"twice", back(enough(3), 1, 900, 900, 900), results.DoesNotHold},
+			{"soon", back(conclusive(3), 0, 1000, 1000, 1000), results.Holds},
+			{"just within", back(conclusive(3), 0, 1000, 3000, 9000), results.Holds},
+			{"late", back(conclusive(3), 0, 3001, 3001, 12000), results.HoldsWithLimit},
+			{"in one trial nothing", back(conclusive(3), 0, 900, 900), results.HoldsWithLimit},
+			{"never", back(conclusive(3), 0), results.HoldsWithLimit},
+			{"twice", back(conclusive(3), 1, 900, 900, 900), results.DoesNotHold},
 			{"too few", back(tooFew(), 0, 900, 900), results.NotRun},
 		},
 		"min-replicas": {
-			{"at once", lossOf(enough(3), ms(10, 50, 100), 0, 1, 3), results.Holds},
-			{"a little later", lossOf(enough(3), ms(10, 50, 101), 0, 1, 4), results.HoldsWithLimit},
-			{"in one trial not", lossOf(enough(3), ms(10, 50), 0, 1), results.HoldsWithLimit},
-			{"never", list[missingReplica]{{enough(3), "killed", nil, nil}, {enough(3), "stopped", ms(10), []int64{0}}}, results.DoesNotHold},
+			{"at once", lossOf(conclusive(3), ms(10, 50, 100), 0, 1, 3), results.Holds},
+			{"a little later", lossOf(conclusive(3), ms(10, 50, 101), 0, 1, 4), results.HoldsWithLimit},
+			{"in one trial not", lossOf(conclusive(3), ms(10, 50), 0, 1), results.HoldsWithLimit},
+			{"never", list[missingReplica]{{conclusive(3), "killed", nil, nil}, {conclusive(3), "stopped", ms(10), []int64{0}}}, results.DoesNotHold},
 			{"too few", lossOf(tooFew(), ms(10, 50), 0, 1), results.NotRun},
 			{"nothing", list[missingReplica]{}, results.NotRun},
 		},
 		"min-replicas-promoted": {
-			{"nothing granted", promotedAlone{alone{enough(4), []int64{0, 0, 0, 0}}, alone{enough(4), []int64{20, 20, 20, 20}}}, results.Holds},
-			{"some", promotedAlone{alone{enough(4), []int64{0, 0, 0, 39}}, alone{enough(4), []int64{20, 20, 20, 20}}}, results.HoldsWithLimit},
-			{"half", promotedAlone{alone{enough(4), []int64{0, 0, 0, 40}}, alone{enough(4), []int64{20, 20, 20, 20}}}, results.DoesNotHold},
-			{"none without either", promotedAlone{alone{enough(4), []int64{0}}, alone{enough(4), []int64{0}}}, results.NotRun},
-			{"too few", promotedAlone{alone{tooFew(), []int64{0}}, alone{enough(4), []int64{20}}}, results.NotRun},
-			{"too few without", promotedAlone{alone{enough(4), []int64{0}}, alone{tooFew(), []int64{20}}}, results.NotRun},
+			{"nothing granted", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 0}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.Holds},
+			{"some", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 39}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.HoldsWithLimit},
+			{"half", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 40}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.DoesNotHold},
+			{"none without either", promotedAlone{promotedGrants{conclusive(4), []int64{0}}, promotedGrants{conclusive(4), []int64{0}}}, results.NotRun},
+			{"too few", promotedAlone{promotedGrants{tooFew(), []int64{0}}, promotedGrants{conclusive(4), []int64{20}}}, results.NotRun},
+			{"too few without", promotedAlone{promotedGrants{conclusive(4), []int64{0}}, promotedGrants{tooFew(), []int64{20}}}, results.NotRun},
 		},
 		"reconnect": {
-			{"once a connection", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Failed: 100, Recovered: 8}, results.Holds},
-			{"more than once", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Failed: 101, Recovered: 8}, results.HoldsWithLimit},
-			{"again", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Failed: 50, Later: 1, Recovered: 8}, results.DoesNotHold},
-			{"a timeout later", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Failed: 50, Otherwise: 1, Recovered: 8}, results.Holds},
-			{"one did not recover", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Failed: 50, Recovered: 7}, results.DoesNotHold},
-			{"no error", switchErrors{counted: enough(4), Clients: 8, Pool: 100, Recovered: 8}, results.NotRun},
-			{"too few", switchErrors{counted: tooFew(), Clients: 4, Pool: 100, Failed: 50, Recovered: 4}, results.NotRun},
+			{"once a connection", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 100, Recovered: 8}, results.Holds},
+			{"more than once", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 101, Recovered: 8}, results.HoldsWithLimit},
+			{"again", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Later: 1, Recovered: 8}, results.DoesNotHold},
+			{"a timeout later", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, LaterOther: 1, Recovered: 8}, results.Holds},
+			{"one did not recover", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Recovered: 7}, results.DoesNotHold},
+			{"no error", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Recovered: 8}, results.NotRun},
+			{"too few", failoverErrors{trialCount: tooFew(), Clients: 4, Pool: 100, Failed: 50, Recovered: 4}, results.NotRun},
 		},
 		"watchdog-silent": {
-			{"silent", renewedLocks{dogged{10, 10, 0, nil}, dogged{10, 10, 10, ms(1800)}, 20}, results.Holds},
-			{"one without an answer", renewedLocks{dogged{10, 9, 0, nil}, dogged{10, 10, 10, ms(1800)}, 20}, results.HoldsWithLimit},
-			{"nor does the other tell", renewedLocks{dogged{10, 10, 0, nil}, dogged{10, 10, 9, ms(1800)}, 20}, results.HoldsWithLimit},
-			{"told", renewedLocks{dogged{10, 10, 1, ms(1800)}, dogged{10, 10, 10, ms(1800)}, 20}, results.DoesNotHold},
-			{"not lost", renewedLocks{dogged{10, 0, 0, nil}, dogged{10, 0, 0, nil}, 19}, results.NotRun},
-			{"no renewal", renewedLocks{dogged{10, 0, 0, nil}, dogged{10, 0, 0, nil}, 20}, results.NotRun},
+			{"silent", renewedLocks{watchdogResult{10, 10, 0, nil}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.Holds},
+			{"one without an answer", renewedLocks{watchdogResult{10, 9, 0, nil}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.HoldsWithLimit},
+			{"nor does the other tell", renewedLocks{watchdogResult{10, 10, 0, nil}, watchdogResult{10, 10, 9, ms(1800)}, 20}, results.HoldsWithLimit},
+			{"told", renewedLocks{watchdogResult{10, 10, 1, ms(1800)}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.DoesNotHold},
+			{"not lost", renewedLocks{watchdogResult{10, 0, 0, nil}, watchdogResult{10, 0, 0, nil}, 19}, results.NotRun},
+			{"no renewal", renewedLocks{watchdogResult{10, 0, 0, nil}, watchdogResult{10, 0, 0, nil}, 20}, results.NotRun},
 		},
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"lockcost/results/store"
 )
 
-// faults are fault experiments as `lockcost failover` makes them.
-type faults struct {
+// faultPlan are fault experiments as `lockcost failover` makes them.
+type faultPlan struct {
 	scenarios   string          // a,b,…; a name without its variant means the plain scenario, or all variants if there is none
 	paths       string          // a,b,…
 	trials      int             // of each scenario and path
@@ -26,24 +26,24 @@ type faults struct {
 	replicaRTTs []time.Duration // nil for no distance
 }
 
-// after injects the faults, and passes on what each scenario and path showed:
+// withFaults injects the faults, and passes on what each scenario and path showed:
 // in the order in which faults names them, and for each down-after and round
 // trip.
-func after[M any](f faults, count func([]scenario) (M, error)) measurement[M] {
-	return func(ctx context.Context, l *lab) (m M, err error) {
+func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measurement[M] {
+	return func(ctx context.Context, l *runner) (m M, err error) {
 		plan, err := f.plan(l.seed)
 		if err != nil {
 			return m, err
 		}
 		var dir string
-		record, err := keep(l, store.Failovers, (*results.Failover).Count, func(folder *store.Folder[results.Failover]) (*results.Failover, error) {
-			dir = folder.Dir()
-			return failover.Run(ctx, plan, l.provider, folder, nil, l.follow)
+		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(out *store.Folder[results.Failover]) (*results.Failover, error) {
+			dir = out.Dir()
+			return failover.Run(ctx, plan, l.provider, out, nil, l.forwardProgress)
 		})
 		if err != nil {
 			return m, err
 		}
-		l.met(record.Environment)
+		l.recordServers(record.Environment)
 		var found []scenario
 		for _, s := range record.Scenarios {
 			found = append(found, scenario{s, dir})
@@ -54,7 +54,7 @@ func after[M any](f faults, count func([]scenario) (M, error)) measurement[M] {
 
 // plan runs two timed trials at once. That changes their times too little to
 // matter for any claim.
-func (f faults) plan(seed uint64) (plan failover.Plan, err error) {
+func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 	plan = failover.DefaultPlan()
 	plan.Trials, plan.Quick, plan.Windows, plan.Seed = f.trials, true, false, seed
 	plan.Rate = cmp.Or(f.rate, plan.Rate)
@@ -86,12 +86,12 @@ type scenario struct {
 	dir string // of the record
 }
 
-// in returns the number of trials in which an event happened.
-func (s scenario) in(e results.Event) int { return s.Shares[e].Trials }
+// trialsWith returns the number of trials in which an event happened.
+func (s scenario) trialsWith(e results.Event) int { return s.Shares[e].Trials }
 
-// moments returns the values of a moment from all trials that count, sorted, in
+// times returns the values of a moment from all trials that count, sorted, in
 // nanoseconds. facts does the same for a fact.
-func (s scenario) moments(m results.Moment) (ns []int64) {
+func (s scenario) times(m results.Moment) (ns []int64) {
 	for _, t := range s.Counted() {
 		if at, ok := t.Times[m]; ok {
 			ns = append(ns, at)
@@ -127,40 +127,40 @@ func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
 	return nil
 }
 
-// counted says how many trials count, how many do not, and why the last of
+// trialCount says how many trials count, how many do not, and why the last of
 // those does not.
-type counted struct {
-	Trials  int    `json:"trials"`
-	Void    int    `json:"void"`
-	WhyVoid string `json:"why_void,omitempty"`
+type trialCount struct {
+	Trials       int    `json:"trials"`
+	Inconclusive int    `json:"void"`
+	LastReason   string `json:"why_void,omitempty"`
 }
 
-func (s scenario) count() counted {
-	c := counted{Trials: s.Trials - s.Void, Void: s.Void}
+func (s scenario) count() trialCount {
+	c := trialCount{Trials: s.Trials - s.Void, Inconclusive: s.Void}
 	for _, t := range s.Runs {
-		c.WhyVoid = cmp.Or(t.Void, c.WhyVoid)
+		c.LastReason = cmp.Or(t.Void, c.LastReason)
 	}
 	return c
 }
 
-// leastTrials is how many trials must count before a fault experiment shows
+// minTrials is how many trials must count before a fault experiment shows
 // anything. With two, one may have been disturbed.
-const leastTrials = 3
+const minTrials = 3
 
-func (c counted) few() bool { return c.Trials < leastTrials }
+func (c trialCount) insufficient() bool { return c.Trials < minTrials }
 
-func (c counted) tooFew() Judgement {
-	if c.WhyVoid == "" {
-		return notRun("only %d of the trials came to an end, and it takes %d", c.Trials, leastTrials)
+func (c trialCount) notRun() Judgment {
+	if c.LastReason == "" {
+		return notRun("only %d of the trials came to an end, and it takes %d", c.Trials, minTrials)
 	}
 	return notRun("only %d of %d trials count, and it takes %d; of the others the last shows nothing since: %s",
-		c.Trials, c.Trials+c.Void, leastTrials, c.WhyVoid)
+		c.Trials, c.Trials+c.Inconclusive, minTrials, c.LastReason)
 }
 
-// of says in how many of the trials something happened: "in 3 of 6 trials".
-func (c counted) of(n int) string { return fmt.Sprintf("in %d of %d trials", n, c.Trials) }
+// inTrials says in how many of the trials something happened: "in 3 of 6 trials".
+func (c trialCount) inTrials(n int) string { return fmt.Sprintf("in %d of %d trials", n, c.Trials) }
 
-// none says how often an event may still happen although no trial showed it.
-func (c counted) none() string {
+// upperBound says how often an event may still happen although no trial showed it.
+func (c trialCount) upperBound() string {
 	return fmt.Sprintf("none in %d trials still allows up to %.0f %% of them", c.Trials, 100*analysis.ShareOf(0, c.Trials).High)
 }

@@ -19,28 +19,28 @@ var fencingRejects = Claim{
 	Statement: "The downstream rejects a holder whose token is old.",
 	Method: "The holder's process is stopped beyond its lock's TTL, before it reads the order, between reading and charging, or after it has charged, " +
 		"while another takes the lock and does the job; then it goes on. The same without a guard.",
-	Needs: []Need{Replication, Sentinels, Ledger},
-	Takes: 7 * time.Second,
-	experiment: test(after(faults{
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 7 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "paused-holder:before-read,paused-holder:between-read-and-write,paused-holder:after-write",
 		paths:     "fencing,setnx", trials: 3,
-	}, countOversleepers), judgeOversleepers),
+	}, countPausedHolders), judgePausedHolders),
 }
 
-// oversleeper has the holders that were stopped at one point of a path.
-type oversleeper struct {
-	counted
-	Path     string `json:"path"`
-	Point    string `json:"stopped"`
-	Holders  int    `json:"holders"`  // stopped with a lock, and resumed after another client had it
-	Rejected int    `json:"rejected"` // refused as stale after they resumed
-	Charged  int    `json:"charged"`  // charged after they resumed
-	Twice    int64  `json:"double_charges"`
+// pausedHolders has the holders that were stopped at one point of a path.
+type pausedHolders struct {
+	trialCount
+	Path             string `json:"path"`
+	Point            string `json:"stopped"`
+	Holders          int    `json:"holders"`  // stopped with a lock, and resumed after another client had it
+	Rejected         int    `json:"rejected"` // refused as stale after they resumed
+	Charged          int    `json:"charged"`  // charged after they resumed
+	DuplicateCharges int64  `json:"double_charges"`
 }
 
-func countOversleepers(found []scenario) (all list[oversleeper], err error) {
+func countPausedHolders(found []scenario) (all list[pausedHolders], err error) {
 	for _, s := range found {
-		o := oversleeper{counted: s.count(), Path: s.PathLabel(), Point: s.Variant, Twice: s.DoubleCharges}
+		o := pausedHolders{trialCount: s.count(), Path: s.PathLabel(), Point: s.Variant, DuplicateCharges: s.DoubleCharges}
 		err := s.histories(func(fault int64, ops []history.Op) {
 			for _, op := range ops {
 				if op.Client == env.Clients[0] && op.Acquire.Result == history.Granted {
@@ -57,7 +57,7 @@ func countOversleepers(found []scenario) (all list[oversleeper], err error) {
 }
 
 // add counts what a stopped holder did.
-func (o *oversleeper) add(op history.Op, fault int64) {
+func (o *pausedHolders) add(op history.Op, fault int64) {
 	o.Holders++
 	for _, step := range []*history.Step{op.Read, op.Charge} {
 		if step == nil || step.ReturnedNS < fault {
@@ -72,25 +72,25 @@ func (o *oversleeper) add(op history.Op, fault int64) {
 	}
 }
 
-func (o oversleeper) String() string {
+func (o pausedHolders) String() string {
 	return fmt.Sprintf("%s, stopped %s: of %d holders that went on %d were rejected and %d charged, %d orders were charged twice",
-		o.Path, strings.ReplaceAll(o.Point, "-", " "), o.Holders, o.Rejected, o.Charged, o.Twice)
+		o.Path, strings.ReplaceAll(o.Point, "-", " "), o.Holders, o.Rejected, o.Charged, o.DuplicateCharges)
 }
 
-// judgeOversleepers rejects the claim if a single order was charged twice in
+// judgePausedHolders rejects the claim if a single order was charged twice in
 // spite of the guard. Holders that were stopped after their charge have nothing
 // left to reject.
-func judgeOversleepers(all list[oversleeper]) Judgement {
+func judgePausedHolders(all list[pausedHolders]) Judgment {
 	holders, rejected, late := 0, 0, 0
 	unguarded := int64(0)
 	for _, o := range all {
 		switch {
-		case o.few():
-			return o.tooFew()
+		case o.insufficient():
+			return o.notRun()
 		case o.Path != "fencing":
-			unguarded += o.Twice
-		case o.Twice > 0:
-			return fails("%d orders were charged twice by holders that were stopped %s", o.Twice, strings.ReplaceAll(o.Point, "-", " "))
+			unguarded += o.DuplicateCharges
+		case o.DuplicateCharges > 0:
+			return fails("%d orders were charged twice by holders that were stopped %s", o.DuplicateCharges, strings.ReplaceAll(o.Point, "-", " "))
 		case o.Point == "after-write":
 			late += o.Holders
 		default:
@@ -114,27 +114,27 @@ var fencingOnce = Claim{
 	Statement: "A fencing token alone prevents the second charge.",
 	Method: "A holder charges an order under its token and does not release its lock, which runs out; another is granted the lock with the next token and " +
 		"charges too: once asking whether the order is unpaid, and once not.",
-	Needs:      []Need{Replication, Ledger},
-	Takes:      time.Second,
-	experiment: test(on(env.Spec{Replicas: 1, Ledger: true}, chargeAgain), judgeChargedAgain),
+	Needs:      []Need{OneReplica, Ledger},
+	Estimate:   time.Second,
+	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Ledger: true}, chargeAgain), judgeRepeatedCharges),
 }
 
-// chargedAgain says what two holders charged, one after the other, each with a
+// repeatedCharges says what two holders charged, one after the other, each with a
 // correct token.
-type chargedAgain struct {
-	Checked   chargedBy `json:"state_checked"`
-	Unchecked chargedBy `json:"state_not_checked"`
+type repeatedCharges struct {
+	Checked   chargeCounts `json:"state_checked"`
+	Unchecked chargeCounts `json:"state_not_checked"`
 }
 
-type chargedBy struct {
-	Orders int   `json:"orders"`
-	Twice  int   `json:"charged_twice"`
-	Stale  int   `json:"rejected"`
-	Higher int   `json:"tokens_higher"` // second tokens that were above the first
-	First  int64 `json:"first_order"`
+type chargeCounts struct {
+	Orders     int   `json:"orders"`
+	Duplicates int   `json:"charged_twice"`
+	Stale      int   `json:"rejected"`
+	Higher     int   `json:"tokens_higher"` // second tokens that were above the first
+	First      int64 `json:"first_order"`
 }
 
-func chargeAgain(ctx context.Context, _ *lab, stack *env.Stack) (m chargedAgain, err error) {
+func chargeAgain(ctx context.Context, _ *runner, stack *env.Stack) (m repeatedCharges, err error) {
 	const orders = 20
 	t, err := createOrders(ctx, stack, 2*orders)
 	if err != nil {
@@ -146,7 +146,7 @@ func chargeAgain(ctx context.Context, _ *lab, stack *env.Stack) (m chargedAgain,
 		return m, err
 	}
 	defer s.Close()
-	m.Checked, m.Unchecked = chargedBy{Orders: orders}, chargedBy{Orders: orders, First: orders}
+	m.Checked, m.Unchecked = chargeCounts{Orders: orders}, chargeCounts{Orders: orders, First: orders}
 	err = errors.Join(m.Checked.charge(ctx, s, t, true), m.Unchecked.charge(ctx, s, t, false))
 	return m, err
 }
@@ -163,39 +163,39 @@ func createOrders(ctx context.Context, stack *env.Stack, n int) (*ledger.Tables,
 }
 
 // charge lets two holders do the job of each order.
-func (by *chargedBy) charge(ctx context.Context, s *workloads.Session, t *ledger.Tables, check bool) error {
-	for order := by.First; order < by.First+int64(by.Orders); order++ {
-		first, err := by.chargeUnder(ctx, s, order, check)
+func (counts *chargeCounts) charge(ctx context.Context, s *workloads.Session, t *ledger.Tables, check bool) error {
+	for order := counts.First; order < counts.First+int64(counts.Orders); order++ {
+		first, err := counts.chargeWithToken(ctx, s, order, check)
 		if err != nil {
 			return err
 		}
-		second, err := by.chargeUnder(ctx, s, order, check)
+		second, err := counts.chargeWithToken(ctx, s, order, check)
 		if err != nil {
 			return err
 		}
 		if second > first {
-			by.Higher++
+			counts.Higher++
 		}
 	}
-	charges, err := t.Charges(ctx, by.First, int64(by.Orders))
+	charges, err := t.Charges(ctx, counts.First, int64(counts.Orders))
 	for _, n := range charges {
 		if n > 1 {
-			by.Twice++
+			counts.Duplicates++
 		}
 	}
 	return err
 }
 
-// chargeUnder takes the order's lock for the shortest possible time, and
+// chargeWithToken takes the order's lock for the shortest possible time, and
 // charges the order with its token.
-func (by *chargedBy) chargeUnder(ctx context.Context, s *workloads.Session, order int64, check bool) (token uint64, err error) {
+func (counts *chargeCounts) chargeWithToken(ctx context.Context, s *workloads.Session, order int64, check bool) (token uint64, err error) {
 	lease, err := s.Locker.TryLock(ctx, prefix+"order:"+strconv.FormatInt(order, 10), 5*time.Millisecond)
 	if err != nil {
 		return 0, fmt.Errorf("taking the lock of order %d: %w", order, err)
 	}
 	read, err := s.Guard.Read(ctx, order, lease.Token())
 	if errors.Is(err, ledger.ErrStale) {
-		by.Stale++
+		counts.Stale++
 		return lease.Token(), nil
 	}
 	if err != nil || check && read.Paid {
@@ -203,29 +203,29 @@ func (by *chargedBy) chargeUnder(ctx context.Context, s *workloads.Session, orde
 	}
 	outcome, err := s.Guard.Charge(ctx, read, lease.Token())
 	if outcome == ledger.Stale {
-		by.Stale++
+		counts.Stale++
 	}
 	return lease.Token(), err
 }
 
-func (m chargedAgain) String() string {
+func (m repeatedCharges) String() string {
 	return fmt.Sprintf("With the order's state checked under the token, %d of %d orders were charged twice; without, %d of %d. Tokens rejected: %d and %d.",
-		m.Checked.Twice, m.Checked.Orders, m.Unchecked.Twice, m.Unchecked.Orders, m.Checked.Stale, m.Unchecked.Stale)
+		m.Checked.Duplicates, m.Checked.Orders, m.Unchecked.Duplicates, m.Unchecked.Orders, m.Checked.Stale, m.Unchecked.Stale)
 }
 
-// judgeChargedAgain judges the token alone. So it looks at what was charged
+// judgeRepeatedCharges judges the token alone. So it looks at what was charged
 // when nothing else was checked.
-func judgeChargedAgain(m chargedAgain) Judgement {
+func judgeRepeatedCharges(m repeatedCharges) Judgment {
 	u := m.Unchecked
 	switch {
 	case u.Orders == 0 || u.Higher < u.Orders:
 		return notRun("only %d of %d second holders had a higher token than the first", u.Higher, u.Orders)
-	case u.Twice == 0:
+	case u.Duplicates == 0:
 		return holds("none of %d was charged twice", u.Orders)
-	case m.Checked.Twice > 0:
-		return fails("not even with the order's state checked: %d of %d were charged twice", m.Checked.Twice, m.Checked.Orders)
-	case u.Twice < u.Orders:
-		return limited("%d of %d were charged twice", u.Twice, u.Orders)
+	case m.Checked.Duplicates > 0:
+		return fails("not even with the order's state checked: %d of %d were charged twice", m.Checked.Duplicates, m.Checked.Orders)
+	case u.Duplicates < u.Orders:
+		return limited("%d of %d were charged twice", u.Duplicates, u.Orders)
 	}
 	return fails("each second holder comes with a higher token, and passes, rightly: a token orders the holders. It takes the order's state, read under the token, to charge once")
 }
@@ -235,59 +235,59 @@ var fencingSource = Claim{
 	Statement: "Fencing tokens can be minted in the Redis that grants the lock.",
 	Method: "Replication is black-holed; a client is granted locks and tokens, reads the orders under them, and the primary is killed. After the failover " +
 		"another is granted the same locks in the same order, and reads the orders under its tokens: of the same Redis, and of the ledger's sequence.",
-	Needs:      []Need{Replication, Sentinels, Ledger},
-	Takes:      3 * time.Second,
-	experiment: test(on(lossy(true), mintTokens), judgeSources),
+	Needs:      []Need{OneReplica, Sentinels, Ledger},
+	Estimate:   3 * time.Second,
+	experiment: newExperiment(withStack(failoverSpec(true), mintTokens), judgeSources),
 }
 
 // tokenSources says what happened to tokens, by where they were minted.
 type tokenSources struct {
-	Redis  minted `json:"redis"`
-	Ledger minted `json:"ledger"`
+	Redis  tokenCounts `json:"redis"`
+	Ledger tokenCounts `json:"ledger"`
 }
 
-type minted struct {
-	Locks    int `json:"locks"`            // granted again after the failover
-	Repeated int `json:"repeated_tokens"`  // of these, with the first holder's token again
-	Lower    int `json:"lower_tokens"`     // of these, with a lower token
-	Refused  int `json:"rightful_refused"` // second holders that the ledger refused as stale when they read
+type tokenCounts struct {
+	Locks           int `json:"locks"`            // granted again after the failover
+	Repeated        int `json:"repeated_tokens"`  // of these, with the first holder's token again
+	Lower           int `json:"lower_tokens"`     // of these, with a lower token
+	FalseRejections int `json:"rightful_refused"` // second holders that the ledger refused as stale when they read
 }
 
-func mintTokens(ctx context.Context, l *lab, stack *env.Stack) (m tokenSources, err error) {
-	t, err := createOrders(ctx, stack, 2*mintedLocks)
+func mintTokens(ctx context.Context, l *runner, stack *env.Stack) (m tokenSources, err error) {
+	t, err := createOrders(ctx, stack, 2*locksPerSource)
 	if err != nil {
 		return m, err
 	}
 	defer t.Close()
-	redis := source{path: "fencing", tokens: map[int]uint64{}}
-	ledger := source{path: "fencing:token=ledger", first: mintedLocks, tokens: map[int]uint64{}}
-	take := func() error { return errors.Join(redis.take(ctx, stack), ledger.take(ctx, stack)) }
-	if _, err := loseInFailover(ctx, l, stack, take); err != nil {
+	redis := tokenSource{path: "fencing", tokens: map[int]uint64{}}
+	ledger := tokenSource{path: "fencing:token=ledger", first: locksPerSource, tokens: map[int]uint64{}}
+	acquire := func() error { return errors.Join(redis.acquire(ctx, stack), ledger.acquire(ctx, stack)) }
+	if _, err := loseInFailover(ctx, l, stack, acquire); err != nil {
 		return m, err
 	}
-	err = take()
-	return tokenSources{redis.minted, ledger.minted}, err
+	err = acquire()
+	return tokenSources{redis.tokenCounts, ledger.tokenCounts}, err
 }
 
-// source has the locks whose tokens come from one place.
-type source struct {
+// tokenSource has the locks whose tokens come from one place.
+type tokenSource struct {
 	path   string
 	first  int64          // its first order
 	tokens map[int]uint64 // of the first holders, by lock
-	minted
+	tokenCounts
 }
 
-const mintedLocks = 10 // of each source
+const locksPerSource = 10 // of each source
 
-// take lets a new client take every lock, and read the orders with its tokens.
+// acquire lets a new client take every lock, and read the orders with its tokens.
 // The second time it compares them with the first holder's.
-func (s *source) take(ctx context.Context, stack *env.Stack) error {
+func (s *tokenSource) acquire(ctx context.Context, stack *env.Stack) error {
 	session, err := open(ctx, stack, s.path, workloads.Settings{})
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	for i := range mintedLocks {
+	for i := range locksPerSource {
 		lease, err := session.Locker.TryLock(ctx, prefix+s.path+":"+strconv.Itoa(i), time.Minute)
 		if err != nil {
 			return fmt.Errorf("taking a lock by %s: %w", s.path, err)
@@ -303,7 +303,7 @@ func (s *source) take(ctx context.Context, stack *env.Stack) error {
 				s.Lower++
 			}
 			if errors.Is(err, ledger.ErrStale) {
-				s.Refused++
+				s.FalseRejections++
 				continue
 			}
 		}
@@ -315,9 +315,9 @@ func (s *source) take(ctx context.Context, stack *env.Stack) error {
 	return nil
 }
 
-func (m minted) text() string {
+func (m tokenCounts) text() string {
 	return fmt.Sprintf("of %d locks granted a second time %d came with the first holder's token and %d with a lower one, and the ledger refused %d of these rightful holders",
-		m.Locks, m.Repeated, m.Lower, m.Refused)
+		m.Locks, m.Repeated, m.Lower, m.FalseRejections)
 }
 
 func (m tokenSources) String() string {
@@ -327,16 +327,16 @@ func (m tokenSources) String() string {
 // judgeSources rejects the claim if a rightful holder was refused. The ledger
 // could accept equal tokens, but then it would also accept the old holder with
 // the same token. If tokens went back but nobody was refused, that is a limit.
-func judgeSources(m tokenSources) Judgement {
+func judgeSources(m tokenSources) Judgment {
 	r := m.Redis
-	back := r.Repeated + r.Lower
+	regressed := r.Repeated + r.Lower
 	switch {
 	case r.Locks == 0:
 		return notRun("no lock was granted a second time")
-	case back == 0:
+	case regressed == 0:
 		return holds("every token of %d was above the first holder's", r.Locks)
-	case r.Refused == 0:
-		return limited("%d of %d tokens were not above the first holder's, and nobody was refused for it", back, r.Locks)
+	case r.FalseRejections == 0:
+		return limited("%d of %d tokens were not above the first holder's, and nobody was refused for it", regressed, r.Locks)
 	}
 	reason := "the counter goes back with the lost writes, and the ledger refuses the rightful holder"
 	if m.Ledger.Locks > 0 && m.Ledger.Repeated+m.Ledger.Lower == 0 {

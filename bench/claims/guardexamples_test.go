@@ -4,32 +4,32 @@ import "lockcost/results"
 
 // guardExamples are of claims about what the downstream does.
 func guardExamples() map[string][]example {
-	sleepers := func(c counted, rejected int, twice, unguarded int64) list[oversleeper] {
-		return list[oversleeper]{
+	paused := func(c trialCount, rejected int, twice, unguarded int64) list[pausedHolders] {
+		return list[pausedHolders]{
 			{c, "fencing", "before-read", 60, rejected, 60 - rejected, twice},
-			{enough(3), "fencing", "between-read-and-write", 60, 60, 0, 0},
-			{enough(3), "fencing", "after-write", 60, 0, 0, 0},
-			{enough(3), "setnx", "between-read-and-write", 60, 0, 60, unguarded},
+			{conclusive(3), "fencing", "between-read-and-write", 60, 60, 0, 0},
+			{conclusive(3), "fencing", "after-write", 60, 0, 0, 0},
+			{conclusive(3), "setnx", "between-read-and-write", 60, 0, 60, unguarded},
 		}
 	}
-	again := func(checked, unchecked, higher int) chargedAgain {
-		return chargedAgain{chargedBy{Orders: 20, Twice: checked, Higher: 20}, chargedBy{Orders: 20, Twice: unchecked, Higher: higher}}
+	again := func(checked, unchecked, higher int) repeatedCharges {
+		return repeatedCharges{chargeCounts{Orders: 20, Duplicates: checked, Higher: 20}, chargeCounts{Orders: 20, Duplicates: unchecked, Higher: higher}}
 	}
-	ledger := minted{Locks: 10}
-	repeated := func(duplicate ...bool) (all list[repeat]) {
+	ledger := tokenCounts{Locks: 10}
+	repeated := func(duplicate ...bool) (all list[repeatedInsert]) {
 		for i, d := range duplicate {
-			all = append(all, repeat{FoundRows: i > 0, First: 1, Repeat: int64(i), Duplicate: d, Plain: true})
+			all = append(all, repeatedInsert{FoundRows: i > 0, First: 1, Repeat: int64(i), Duplicate: d, Plain: true})
 		}
 		return all
 	}
 	return map[string][]example{
 		"fencing-rejects": {
-			{"each", sleepers(enough(3), 60, 0, 60), results.Holds},
-			{"all but one", sleepers(enough(3), 59, 0, 60), results.HoldsWithLimit},
-			{"one charged twice", sleepers(enough(3), 59, 1, 60), results.DoesNotHold},
-			{"nobody overtaken", sleepers(enough(3), 60, 0, 0), results.NotRun},
-			{"too few", sleepers(tooFew(), 60, 0, 60), results.NotRun},
-			{"nothing", list[oversleeper]{}, results.NotRun},
+			{"each", paused(conclusive(3), 60, 0, 60), results.Holds},
+			{"all but one", paused(conclusive(3), 59, 0, 60), results.HoldsWithLimit},
+			{"one charged twice", paused(conclusive(3), 59, 1, 60), results.DoesNotHold},
+			{"nobody overtaken", paused(conclusive(3), 60, 0, 0), results.NotRun},
+			{"too few", paused(tooFew(), 60, 0, 60), results.NotRun},
+			{"nothing", list[pausedHolders]{}, results.NotRun},
 		},
 		"fencing-once": {
 			{"none", again(0, 0, 20), results.Holds},
@@ -39,24 +39,24 @@ func guardExamples() map[string][]example {
 			{"tokens not higher", again(0, 20, 19), results.NotRun},
 		},
 		"fencing-source": {
-			{"all above", tokenSources{minted{10, 0, 0, 0}, ledger}, results.Holds},
-			{"one repeated, nobody refused", tokenSources{minted{10, 1, 0, 0}, ledger}, results.HoldsWithLimit},
-			{"one lower, nobody refused", tokenSources{minted{10, 0, 1, 0}, ledger}, results.HoldsWithLimit},
-			{"one refused", tokenSources{minted{10, 1, 0, 1}, ledger}, results.DoesNotHold},
-			{"nothing granted again", tokenSources{minted{}, ledger}, results.NotRun},
+			{"all above", tokenSources{tokenCounts{10, 0, 0, 0}, ledger}, results.Holds},
+			{"one repeated, nobody refused", tokenSources{tokenCounts{10, 1, 0, 0}, ledger}, results.HoldsWithLimit},
+			{"one lower, nobody refused", tokenSources{tokenCounts{10, 0, 1, 0}, ledger}, results.HoldsWithLimit},
+			{"one refused", tokenSources{tokenCounts{10, 1, 0, 1}, ledger}, results.DoesNotHold},
+			{"nothing granted again", tokenSources{tokenCounts{}, ledger}, results.NotRun},
 		},
 		"idempotent-once": {
-			{"ran twice, charged once", workedTwice{enough(6), 1, 0, 0}, results.Holds},
-			{"one missing", workedTwice{enough(6), 36, 0, 1}, results.HoldsWithLimit},
-			{"one charged twice", workedTwice{enough(6), 36, 1, 0}, results.DoesNotHold},
-			{"nothing ran twice", workedTwice{enough(6), 0, 0, 0}, results.NotRun},
-			{"too few", workedTwice{tooFew(), 12, 0, 0}, results.NotRun},
+			{"ran twice, charged once", repeatedJobs{conclusive(6), 1, 0, 0}, results.Holds},
+			{"one missing", repeatedJobs{conclusive(6), 36, 0, 1}, results.HoldsWithLimit},
+			{"one charged twice", repeatedJobs{conclusive(6), 36, 1, 0}, results.DoesNotHold},
+			{"nothing ran twice", repeatedJobs{conclusive(6), 0, 0, 0}, results.NotRun},
+			{"too few", repeatedJobs{tooFew(), 12, 0, 0}, results.NotRun},
 		},
 		"idempotent-odku": {
 			{"both", repeated(true, true), results.Holds},
 			{"one", repeated(true, false), results.HoldsWithLimit},
 			{"none", repeated(false, false), results.DoesNotHold},
-			{"nothing", list[repeat]{}, results.NotRun},
+			{"nothing", list[repeatedInsert]{}, results.NotRun},
 		},
 	}
 }
@@ -65,7 +65,7 @@ func guardExamples() map[string][]example {
 func serviceExamples() map[string][]example {
 	again := ms(800)[0]
 	without := func(granted int, again *int64) lostMajority {
-		return lostMajority{Service: "etcd", Before: true, Asked: 4, Granted: granted, LongestNS: 1, AskedAgain: 1, AgainNS: again}
+		return lostMajority{Service: "etcd", Before: true, Attempts: 4, Granted: granted, LongestNS: 1, RecoveryAttempts: 1, RecoveryNS: again}
 	}
 	losses := func(control, minority, more int) list[redlockLoss] {
 		return list[redlockLoss]{
@@ -83,9 +83,9 @@ func serviceExamples() map[string][]example {
 			{"one grants", list[lostMajority]{without(0, &again), without(1, &again)}, results.HoldsWithLimit},
 			{"one never comes back", list[lostMajority]{without(0, &again), without(0, nil)}, results.HoldsWithLimit},
 			{"both grant", list[lostMajority]{without(1, &again), without(4, &again)}, results.DoesNotHold},
-			{"nothing before", list[lostMajority]{{Service: "etcd", Asked: 4}}, results.NotRun},
+			{"nothing before", list[lostMajority]{{Service: "etcd", Attempts: 4}}, results.NotRun},
 			{"nothing asked", list[lostMajority]{{Service: "etcd", Before: true}}, results.NotRun},
-			{"nothing asked afterwards", list[lostMajority]{{Service: "etcd", Before: true, Asked: 4}}, results.NotRun},
+			{"nothing asked afterwards", list[lostMajority]{{Service: "etcd", Before: true, Attempts: 4}}, results.NotRun},
 			{"nobody", list[lostMajority]{}, results.NotRun},
 		},
 		"redlock": {

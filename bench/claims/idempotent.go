@@ -17,34 +17,34 @@ var idempotentOnce = Claim{
 	Statement: "A unique key makes the effect happen once while the work may run twice.",
 	Method: "Replication is black-holed, locks are granted, the primary is killed, and a second client is granted the same locks and does the job too, " +
 		"with a marker of a unique key in the charge's transaction.",
-	Needs:      []Need{Replication, Sentinels, Ledger},
-	Takes:      9 * time.Second,
-	experiment: test(after(faults{scenarios: "crash-unreplicated", paths: "idempotent", trials: 6}, countWorkedTwice), judgeWorkedTwice),
+	Needs:      []Need{OneReplica, Sentinels, Ledger},
+	Estimate:   9 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-unreplicated", paths: "idempotent", trials: 6}, countRepeatedJobs), judgeRepeatedJobs),
 }
 
-// workedTwice compares how often work ran with how often it was charged.
-type workedTwice struct {
-	counted
+// repeatedJobs compares how often work ran with how often it was charged.
+type repeatedJobs struct {
+	trialCount
 	Executions int64 `json:"second_executions"` // that ran while the first was still running
 	Charges    int64 `json:"double_charges"`
 	Missing    int64 `json:"lost_charges"`
 }
 
-func countWorkedTwice(found []scenario) (workedTwice, error) {
+func countRepeatedJobs(found []scenario) (repeatedJobs, error) {
 	s := found[0]
-	return workedTwice{s.count(), s.DoubleGrants, s.DoubleCharges, s.LostCharges}, nil
+	return repeatedJobs{s.count(), s.DoubleGrants, s.DoubleCharges, s.LostCharges}, nil
 }
 
-func (m workedTwice) String() string {
+func (m repeatedJobs) String() string {
 	return fmt.Sprintf("In %d trials the work was begun a second time %d times while the first was under way; %d orders were charged twice, and %d that were reported as charged were not.",
 		m.Trials, m.Executions, m.Charges, m.Missing)
 }
 
-// judgeWorkedTwice needs work that ran twice. Otherwise nothing was tested.
-func judgeWorkedTwice(m workedTwice) Judgement {
+// judgeRepeatedJobs needs work that ran twice. Otherwise nothing was tested.
+func judgeRepeatedJobs(m repeatedJobs) Judgment {
 	switch {
-	case m.few():
-		return m.tooFew()
+	case m.insufficient():
+		return m.notRun()
 	case m.Charges > 0:
 		return fails("%d orders were charged twice", m.Charges)
 	case m.Missing > 0:
@@ -61,12 +61,12 @@ var idempotentODKU = Claim{
 	Method: "`INSERT … ON DUPLICATE KEY UPDATE id = id` twice for the same key, and a plain INSERT after it, with clientFoundRows=false and true in the " +
 		"data source name.",
 	Needs:      []Need{Ledger},
-	Takes:      time.Second,
-	experiment: test(on(env.Spec{NoRedis: true, Ledger: true}, insertTwice), judgeRepeats),
+	Estimate:   time.Second,
+	experiment: newExperiment(withStack(env.Spec{NoRedis: true, Ledger: true}, insertTwice), judgeRepeats),
 }
 
-// repeat says how a ledger answers a repeated insert.
-type repeat struct {
+// repeatedInsert says how a ledger answers a repeated insert.
+type repeatedInsert struct {
 	FoundRows bool   `json:"client_found_rows"`
 	First     int64  `json:"first_affected_rows"`
 	Repeat    int64  `json:"repeat_affected_rows"`
@@ -78,7 +78,7 @@ type repeat struct {
 // duplicateEntry is MySQL's number for this error.
 const duplicateEntry = 1062
 
-func insertTwice(ctx context.Context, _ *lab, stack *env.Stack) (all list[repeat], err error) {
+func insertTwice(ctx context.Context, _ *runner, stack *env.Stack) (all list[repeatedInsert], err error) {
 	for _, found := range []bool{false, true} {
 		r, err := insertTwiceWith(ctx, stack.Ledger, found)
 		if err != nil {
@@ -89,7 +89,7 @@ func insertTwice(ctx context.Context, _ *lab, stack *env.Stack) (all list[repeat
 	return all, nil
 }
 
-func insertTwiceWith(ctx context.Context, dsn string, foundRows bool) (r repeat, err error) {
+func insertTwiceWith(ctx context.Context, dsn string, foundRows bool) (r repeatedInsert, err error) {
 	cfg, err := mysql.ParseDSN(dsn)
 	if err != nil {
 		return r, err
@@ -109,16 +109,16 @@ func insertTwiceWith(ctx context.Context, dsn string, foundRows bool) (r repeat,
 		return result.RowsAffected()
 	}
 	const insert = "INSERT INTO lockcost_claims_markers (id) VALUES (7)"
-	const quiet = insert + " ON DUPLICATE KEY UPDATE id = id"
+	const upsert = insert + " ON DUPLICATE KEY UPDATE id = id"
 	for _, statement := range []string{
-		"DROP TABLE IF EXISTS lockcost_claims_markers", "CREATE TABLE lockcost_claims_markers (id BIGINT PRIMARY KEY)", quiet,
+		"DROP TABLE IF EXISTS lockcost_claims_markers", "CREATE TABLE lockcost_claims_markers (id BIGINT PRIMARY KEY)", upsert,
 	} {
 		if r.First, err = affected(statement); err != nil {
 			return r, err
 		}
 	}
 	r.FoundRows = foundRows
-	if r.Repeat, err = affected(quiet); isDuplicate(err) {
+	if r.Repeat, err = affected(upsert); isDuplicate(err) {
 		r.Error, r.Duplicate = err.Error(), true
 	} else if err != nil {
 		return r, err
@@ -134,21 +134,21 @@ func isDuplicate(err error) bool {
 	return ok && number.Number == duplicateEntry
 }
 
-func (r repeat) String() string {
-	said, plain := "no error", "is"
+func (r repeatedInsert) String() string {
+	result, plain := "no error", "is"
 	if r.Error != "" {
-		said = "the error " + r.Error
+		result = "the error " + r.Error
 	}
 	if !r.Plain {
 		plain = "is not"
 	}
 	return fmt.Sprintf("with clientFoundRows=%v the first has %d affected rows, the repeat %d and %s; a plain INSERT %s refused with error %d",
-		r.FoundRows, r.First, r.Repeat, said, plain, duplicateEntry)
+		r.FoundRows, r.First, r.Repeat, result, plain, duplicateEntry)
 }
 
 // judgeRepeats requires the error with both settings of clientFoundRows,
 // because code that catches the error does not know the setting.
-func judgeRepeats(all list[repeat]) Judgement {
+func judgeRepeats(all list[repeatedInsert]) Judgment {
 	caught, same := 0, 0
 	for _, r := range all {
 		if r.Duplicate {

@@ -28,9 +28,9 @@ func examples() map[string][]example {
 	return all
 }
 
-func TestJudgementsFollowFromWhatWasMeasured(t *testing.T) {
+func TestJudge_Thresholds(t *testing.T) {
 	all := examples()
-	for _, c := range Catalogue() {
+	for _, c := range Catalog() {
 		t.Run(c.ID, func(t *testing.T) {
 			seen := map[results.ClaimVerdict]bool{}
 			for _, e := range all[c.ID] {
@@ -38,7 +38,7 @@ func TestJudgementsFollowFromWhatWasMeasured(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				measured, j, err := c.Judge(values, roomy)
+				measured, j, err := c.Judge(values, largeMachine)
 				if err != nil {
 					t.Fatalf("%s: %v", e.name, err)
 				}
@@ -62,12 +62,12 @@ func TestJudgementsFollowFromWhatWasMeasured(t *testing.T) {
 	}
 }
 
-// roomy is a machine with a CPU for every server.
-var roomy = results.Environment{CPUs: 16}
+// largeMachine is a machine with a CPU for every server.
+var largeMachine = results.Environment{CPUs: 16}
 
 // Three servers that share a CPU wait for each other. Their cost then says
 // nothing about a machine where they do not.
-func TestASmallMachineDoesNotDecideARatio(t *testing.T) {
+func TestJudge_TooFewCPUs(t *testing.T) {
 	pinned := func(servers ...int) results.Environment {
 		return results.Environment{CPUs: 16, Placement: results.Placement{Pinned: true, ServerCPUs: servers}}
 	}
@@ -90,8 +90,8 @@ func TestASmallMachineDoesNotDecideARatio(t *testing.T) {
 	}
 }
 
-func TestEveryExampleIsOfAClaim(t *testing.T) {
-	ids := names(Catalogue())
+func TestExamples_KnownClaims(t *testing.T) {
+	ids := claimIDs(Catalog())
 	for id := range examples() {
 		if !slices.Contains(ids, id) {
 			t.Errorf("examples of %q, which is no claim", id)
@@ -99,25 +99,25 @@ func TestEveryExampleIsOfAClaim(t *testing.T) {
 	}
 }
 
-func TestValuesOfAnotherClaimAreRefused(t *testing.T) {
-	if _, _, err := waitCost.Judge(json.RawMessage(`{"trials": 3}`), roomy); err == nil {
+func TestJudge_WrongValues(t *testing.T) {
+	if _, _, err := waitCost.Judge(json.RawMessage(`{"trials": 3}`), largeMachine); err == nil {
 		t.Error("an object was taken for the distances of wait-cost")
 	}
 }
 
-// enough is trials that count.
-func enough(n int) counted { return counted{Trials: n} }
+// conclusive is trials that count.
+func conclusive(n int) trialCount { return trialCount{Trials: n} }
 
 // tooFew is fewer than count for anything.
-func tooFew() counted {
-	return counted{Trials: leastTrials - 1, Void: 4, WhyVoid: "the link was passed by"}
+func tooFew() trialCount {
+	return trialCount{Trials: minTrials - 1, Inconclusive: 4, LastReason: "the link was passed by"}
 }
 
 // What was not measured has no numbers.
-func TestNothingMeasuredIsNotToldAsZero(t *testing.T) {
+func TestString_NoSamples(t *testing.T) {
 	for _, m := range []fmt.Stringer{
-		waitCosts{}, waitTimes{}, serviceCost{}, list[p99]{{Path: "setnx", Of: 4}}, replicationWindows{Windows: []window{{RatePerS: 1000}}},
-		sharedRates{SharedWhy: results.BottleneckDriver, PooledWhy: results.BottleneckDriver},
+		waitCosts{}, waitTimes{}, serviceCost{}, list[acquireLatency]{{Path: "setnx", TotalRuns: 4}}, replicationWindows{Windows: []window{{RatePerS: 1000}}},
+		sharedRates{SharedBottleneck: results.BottleneckDriver, PooledBottleneck: results.BottleneckDriver},
 	} {
 		if text := m.String(); strings.Contains(text, "0 ns") || strings.Contains(text, " 0/s") {
 			t.Errorf("%T: %s", m, text)

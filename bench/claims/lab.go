@@ -20,10 +20,10 @@ import (
 	"lockcost/workloads"
 )
 
-// lab runs one claim's experiment, and notes on which servers.
-type lab struct {
+// runner runs one claim's experiment, and notes on which servers.
+type runner struct {
 	claim    string
-	folder   string // for all claims
+	dir      string // for all claims
 	provider process.Provider
 	seed     uint64
 	record   *results.Claims
@@ -34,9 +34,9 @@ type lab struct {
 	evidence []string
 }
 
-// on starts servers for a measurement, and stops them afterwards.
-func on[M any](spec env.Spec, measure func(context.Context, *lab, *env.Stack) (M, error)) measurement[M] {
-	return func(ctx context.Context, l *lab) (m M, err error) {
+// withStack starts servers for a measurement, and stops them afterwards.
+func withStack[M any](spec env.Spec, measure func(context.Context, *runner, *env.Stack) (M, error)) measurement[M] {
+	return func(ctx context.Context, l *runner) (m M, err error) {
 		stack, err := l.start(ctx, spec)
 		if err != nil {
 			return m, err
@@ -46,18 +46,18 @@ func on[M any](spec env.Spec, measure func(context.Context, *lab, *env.Stack) (M
 	}
 }
 
-// onVersions measures with every version of Redis and Valkey that is there.
-func onVersions[L ~[]T, T any](spec env.Spec, measure func(context.Context, *lab, *env.Stack) (L, error)) measurement[L] {
-	return func(ctx context.Context, l *lab) (all L, err error) {
+// withEachVersion measures with every version of Redis and Valkey that is there.
+func withEachVersion[L ~[]T, T any](spec env.Spec, measure func(context.Context, *runner, *env.Stack) (L, error)) measurement[L] {
+	return func(ctx context.Context, l *runner) (all L, err error) {
 		programs, err := l.provider.RedisServers()
 		if err != nil {
 			return nil, err
 		}
-		own := l.provider
-		defer func() { l.provider = own }()
+		original := l.provider
+		defer func() { l.provider = original }()
 		for _, program := range programs {
 			l.provider.RedisServer = program
-			some, err := on(spec, measure)(ctx, l)
+			some, err := withStack(spec, measure)(ctx, l)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", program, err)
 			}
@@ -68,7 +68,7 @@ func onVersions[L ~[]T, T any](spec env.Spec, measure func(context.Context, *lab
 }
 
 // start starts servers. The caller must close them.
-func (l *lab) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (l *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	l.watch("starting the servers")
 	spec.Pin = placement.Current().Pin()
 	stack, err := l.provider.Start(ctx, spec)
@@ -79,12 +79,12 @@ func (l *lab) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
-	l.met(environment)
+	l.recordServers(environment)
 	return stack, nil
 }
 
-// met records the servers that the experiment used.
-func (l *lab) met(e results.Environment) {
+// recordServers records the servers that the experiment used.
+func (l *runner) recordServers(e results.Environment) {
 	if l.record.Environment.OS == "" {
 		servers := l.record.Environment.Servers
 		l.record.Environment = e
@@ -102,14 +102,14 @@ func (l *lab) met(e results.Environment) {
 
 // run measures paths as `lockcost run` does, on its own servers. It returns them
 // in this order, each at every distance.
-func (l *lab) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
+func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
 	stack, err := l.startFor(ctx, &plan, labels)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	record, err := keep(l, store.Runs, (*results.Record).Count, func(folder *store.Folder[results.Record]) (*results.Record, error) {
-		return bench.Run(ctx, plan, stack, folder, nil, l.follow)
+	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count, func(dir *store.Folder[results.Record]) (*results.Record, error) {
+		return bench.Run(ctx, plan, stack, dir, nil, l.forwardProgress)
 	})
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (l *lab) run(ctx context.Context, plan bench.Plan, labels ...string) (measu
 
 // sweep searches for the highest rates as `lockcost sweep` does, on its own
 // servers.
-func (l *lab) sweep(ctx context.Context, plan capacity.Plan, labels ...string) (record *results.Capacity, err error) {
+func (l *runner) sweep(ctx context.Context, plan capacity.Plan, labels ...string) (record *results.Capacity, err error) {
 	stack, err := l.startFor(ctx, &plan.Plan, labels)
 	if err != nil {
 		return nil, err
@@ -129,14 +129,14 @@ func (l *lab) sweep(ctx context.Context, plan capacity.Plan, labels ...string) (
 		return nil, err
 	}
 	runs := func(r *results.Capacity) int { return len(r.Points) }
-	return keep(l, store.Sweeps, runs, func(folder *store.Folder[results.Capacity]) (*results.Capacity, error) {
-		return capacity.Sweep(ctx, plan, stack, folder, nil, l.follow)
+	return withEvidenceDir(l, store.Sweeps, runs, func(dir *store.Folder[results.Capacity]) (*results.Capacity, error) {
+		return capacity.Sweep(ctx, plan, stack, dir, nil, l.forwardProgress)
 	})
 }
 
 // startFor adds the paths to a plan and starts its servers. A replicated Redis
 // also gets Sentinels.
-func (l *lab) startFor(ctx context.Context, plan *bench.Plan, labels []string) (stack *env.Stack, err error) {
+func (l *runner) startFor(ctx context.Context, plan *bench.Plan, labels []string) (stack *env.Stack, err error) {
 	plan.Seed = l.seed
 	if plan.Paths, err = paths(labels); err != nil {
 		return nil, err
@@ -163,8 +163,8 @@ func paths(labels []string) (found []workloads.Path, err error) {
 	return found, nil
 }
 
-// follow passes on how far a run, a sweep or fault experiments are.
-func (l *lab) follow(p bench.Progress) {
+// forwardProgress passes on how far a run, a sweep or fault experiments are.
+func (l *runner) forwardProgress(p bench.Progress) {
 	step := cmp.Or(p.Path, p.Step, p.Last)
 	if p.Done > 0 {
 		step = fmt.Sprintf("%d %s done, %s", p.Done, p.Unit, step)
@@ -172,20 +172,20 @@ func (l *lab) follow(p bench.Progress) {
 	l.watch(step)
 }
 
-// keep makes a new folder for what do measures, and removes it if that is
+// withEvidenceDir makes a new folder for what do measures, and removes it if that is
 // nothing. An interrupted test may have left folders behind.
-func keep[R any](l *lab, kind store.Kind[R], count func(*R) int, do func(*store.Folder[R]) (*R, error)) (record *R, err error) {
+func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int, do func(*store.Folder[R]) (*R, error)) (record *R, err error) {
 	path := l.claim
-	for n := 2; exists(filepath.Join(l.folder, path)); n++ {
+	for n := 2; exists(filepath.Join(l.dir, path)); n++ {
 		path = fmt.Sprintf("%s-%d", l.claim, n)
 	}
-	folder, err := kind.Create(filepath.Join(l.folder, path))
+	dir, err := kind.Create(filepath.Join(l.dir, path))
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, folder.Close()) }()
-	if record, err = do(folder); record == nil || count(record) == 0 {
-		return nil, errors.Join(cmp.Or(err, errors.New("nothing was measured")), folder.Discard())
+	defer func() { err = errors.Join(err, dir.Close()) }()
+	if record, err = do(dir); record == nil || count(record) == 0 {
+		return nil, errors.Join(cmp.Or(err, errors.New("nothing was measured")), dir.Discard())
 	}
 	l.evidence = append(l.evidence, path)
 	return record, err

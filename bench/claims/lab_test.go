@@ -12,17 +12,17 @@ import (
 
 // What a version did is told of that version, also where it was met before
 // another.
-func TestAVersionIsNamedThatWasMetBefore(t *testing.T) {
+func TestRunner_RepeatedServerVersion(t *testing.T) {
 	envtest.Long(t)
 	_, err := process.Provider{}.RedisServers()
 	processtest.Need(t, err)
-	l := &lab{record: &results.Claims{}, watch: func(string) {}}
-	wait, name := on(env.Spec{Replicas: 1}, waitElsewhere), on(env.Spec{}, nameHosts)
+	l := &runner{record: &results.Claims{}, watch: func(string) {}}
+	wait, name := withStack(env.Spec{Replicas: 1}, measureOtherConnection), withStack(env.Spec{}, monitorHostname)
 	if _, err := wait(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
 	own := l.servers[0]
-	l.met(results.Environment{Servers: []results.Server{{Name: "primary", Kind: "Valkey", Version: "99.0.0"}}})
+	l.recordServers(results.Environment{Servers: []results.Server{{Name: "primary", Kind: "Valkey", Version: "99.0.0"}}})
 	waited, err := wait(t.Context(), l)
 	if err != nil {
 		t.Fatal(err)

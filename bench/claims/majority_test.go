@@ -15,8 +15,8 @@ import (
 // slowService is a lock service that takes its time to start again.
 type slowService struct {
 	env.Faults
-	takes time.Duration
-	down  atomic.Bool
+	restartTime time.Duration
+	down        atomic.Bool
 }
 
 func (s *slowService) Kill(string) error {
@@ -25,7 +25,7 @@ func (s *slowService) Kill(string) error {
 }
 
 func (s *slowService) Restart(context.Context, string) (env.Node, error) {
-	time.Sleep(s.takes)
+	time.Sleep(s.restartTime)
 	s.down.Store(false)
 	return env.Node{}, nil
 }
@@ -42,14 +42,14 @@ type unlocked struct{ lock.Lease }
 func (unlocked) Unlock(context.Context) error { return nil }
 
 // However long a node takes to start, its service is asked afterwards.
-func TestAServiceIsAskedAfterASlowRestart(t *testing.T) {
+func TestMajority_SlowRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		service := &slowService{takes: againWithin + 3*time.Second}
+		service := &slowService{restartTime: recoveryTimeout + 3*time.Second}
 		m, err := killTwo(t.Context(), "zookeeper", service, service, func(string) {})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if m.AgainNS == nil || time.Duration(*m.AgainNS) != service.takes || m.Granted > 0 {
+		if m.RecoveryNS == nil || time.Duration(*m.RecoveryNS) != service.restartTime || m.Granted > 0 {
 			t.Errorf("%+v", m)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 
 // README has a row for each claim of the reference run, with its verdict and a
 // link to how it is tested.
-func TestReadmeTellsTheReference(t *testing.T) {
+func TestREADME_MatchesReference(t *testing.T) {
 	record, err := store.Claims.Load("../../results/reference/claims")
 	if err != nil {
 		t.Fatal(err)

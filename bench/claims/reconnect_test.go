@@ -11,7 +11,7 @@ import (
 
 // A busy machine has timeouts at any time: they are told apart from connections
 // that fail again.
-func TestWhatFailsAfterTheFirstSuccessIsToldApart(t *testing.T) {
+func TestReconnect_ErrorsAfterRecovery(t *testing.T) {
 	const crash = 100
 	var ops []history.Op
 	for i, result := range []string{
@@ -23,12 +23,12 @@ func TestWhatFailsAfterTheFirstSuccessIsToldApart(t *testing.T) {
 	// The primary answers once more while it is being killed.
 	dying := history.Op{Acquire: history.Step{InvokedNS: crash + 1, ReturnedNS: crash + 2, Result: history.Granted}}
 	ops = slices.Insert(ops, 1, dying)
-	m := switchErrors{Kinds: map[string]int64{}}
+	m := failoverErrors{Kinds: map[string]int64{}}
 	m.add(ops, crash)
-	if m.Failed != 2 || m.Later != 1 || m.Otherwise != 2 || m.Recovered != 1 {
+	if m.Failed != 2 || m.Later != 1 || m.LaterOther != 2 || m.Recovered != 1 {
 		t.Errorf("%+v", m)
 	}
-	m = switchErrors{counted: enough(4), Clients: 1, Pool: 2, Failed: 2, Otherwise: 2, Recovered: 1}
+	m = failoverErrors{trialCount: conclusive(4), Clients: 1, Pool: 2, Failed: 2, LaterOther: 2, Recovered: 1}
 	if j := judgeErrors(m); j.Verdict != results.Holds || !strings.Contains(j.Reason, "2 acquires failed otherwise") {
 		t.Errorf("%s: %s", j.Verdict, j.Reason)
 	}

@@ -40,21 +40,21 @@ func client(stack *env.Stack, addr string) *redis.Client {
 	o := stack.Redis.Options(addr)
 	o.PoolSize = 10
 	c := redis.NewClient(o)
-	c.AddHook(naming{addr})
+	c.AddHook(addrHook{addr})
 	return c
 }
 
-// naming adds the server's address to connection errors. Errors that the server
+// addrHook adds the server's address to connection errors. Errors that the server
 // itself returned stay as they are.
-type naming struct{ addr string }
+type addrHook struct{ addr string }
 
-func (n naming) DialHook(next redis.DialHook) redis.DialHook { return next }
+func (n addrHook) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-func (n naming) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+func (n addrHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
-		var answer redis.Error
-		if err == nil || errors.As(err, &answer) {
+		var reply redis.Error
+		if err == nil || errors.As(err, &reply) {
 			return err
 		}
 		err = fmt.Errorf("no answer from Redis on %s: %w", n.addr, err)
@@ -63,7 +63,7 @@ func (n naming) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-func (n naming) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+func (n addrHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return next
 }
 
@@ -73,9 +73,9 @@ func blackHole(ctx context.Context, stack *env.Stack) error {
 	return stack.Network.Set(ctx, env.Way{From: "replica-1", To: "primary"}, env.WayState{HoldRequests: true, HoldReplies: true})
 }
 
-// lossy returns a replicated Redis for loseInFailover. Its Sentinels notice a
+// failoverSpec returns a replicated Redis for loseInFailover. Its Sentinels notice a
 // crash quickly.
-func lossy(ledger bool) env.Spec {
+func failoverSpec(ledger bool) env.Spec {
 	return env.Spec{
 		Replicas: 1, Sentinels: 3, Network: true, DownAfter: 500 * time.Millisecond, FailoverTimeout: 30 * time.Second, Ledger: ledger,
 	}
@@ -85,11 +85,11 @@ func lossy(ledger bool) env.Spec {
 // primary, and waits until all Sentinels name the replica as the new primary.
 // The new primary lacks what was written during the black hole. loseInFailover
 // returns when the primary was killed.
-func loseInFailover(ctx context.Context, l *lab, stack *env.Stack, take func() error) (crashed time.Time, err error) {
+func loseInFailover(ctx context.Context, l *runner, stack *env.Stack, acquire func() error) (crashed time.Time, err error) {
 	if err := blackHole(ctx, stack); err != nil {
 		return crashed, err
 	}
-	if err := take(); err != nil {
+	if err := acquire(); err != nil {
 		return crashed, err
 	}
 	if err := stack.Network.Check(ctx); err != nil {
@@ -103,19 +103,19 @@ func loseInFailover(ctx context.Context, l *lab, stack *env.Stack, take func() e
 	// Clients may ask any Sentinel, and they learn of the failover at different
 	// times.
 	for _, addr := range stack.Redis.Sentinels {
-		if err := told(ctx, stack, addr, crashed.Add(failoverWithin)); err != nil {
+		if err := awaitPromotion(ctx, stack, addr, crashed.Add(failoverTimeout)); err != nil {
 			return crashed, err
 		}
 	}
 	return crashed, nil
 }
 
-// failoverWithin is how long a failover of lossy may take: down-after, a vote,
+// failoverTimeout is how long a failover of lossy may take: down-after, a vote,
 // and a second until Sentinel has seen the promotion.
-const failoverWithin = 15 * time.Second
+const failoverTimeout = 15 * time.Second
 
-// told waits until one Sentinel names the replica as the primary.
-func told(ctx context.Context, stack *env.Stack, sentinel string, over time.Time) error {
+// awaitPromotion waits until one Sentinel names the replica as the primary.
+func awaitPromotion(ctx context.Context, stack *env.Stack, sentinel string, deadline time.Time) error {
 	c := redis.NewSentinelClient(stack.Redis.SentinelOptions(sentinel))
 	defer c.Close()
 	for {
@@ -126,17 +126,17 @@ func told(ctx context.Context, stack *env.Stack, sentinel string, over time.Time
 		case err == nil:
 			err = errors.New("it names " + net.JoinHostPort(at[0], at[1]))
 		}
-		if time.Now().After(over) {
-			return fmt.Errorf("the Sentinel on %s did not name the replica as the primary within %v: %w", sentinel, failoverWithin, err)
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the Sentinel on %s did not name the replica as the primary within %v: %w", sentinel, failoverTimeout, err)
 		}
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+		if err := sleep(ctx, 20*time.Millisecond); err != nil {
 			return err
 		}
 	}
 }
 
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) error {
+// sleep waits for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)

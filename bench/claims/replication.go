@@ -18,9 +18,9 @@ var replicationWindow = Claim{
 	Statement: "The window in which a granted lock is not yet on a replica is about 50 ms, hundreds with jitter.",
 	Method: "From the reply to SET NX until the replica tells of the key (keyspace notifications), idle and at 1000 grants a second, at round trips of " +
 		"0, 1 and 10 ms, and of 10 and 100 ms with nearly as much jitter. Besides, the primary is killed under 500 grants a second, and lost grants are counted.",
-	Needs:      []Need{Replication, Sentinels, Ledger, Quiet},
-	Takes:      75 * time.Second,
-	experiment: test(measureWindows, judgeWindows),
+	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
+	Estimate:   75 * time.Second,
+	experiment: newExperiment(measureWindows, judgeWindows),
 }
 
 // replicationWindows has the windows under several conditions, and what crashes
@@ -43,12 +43,12 @@ type window struct {
 
 // crash says what crashes lost at one distance.
 type crash struct {
-	counted
+	trialCount
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
 	Lost         int   `json:"trials_with_lost_grants"`
 }
 
-func measureWindows(ctx context.Context, l *lab) (m replicationWindows, err error) {
+func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err error) {
 	const far, farther = 10 * time.Millisecond, 100 * time.Millisecond
 	for _, p := range []replicationwindow.Plan{
 		{Rate: 150}, {Rate: 1000}, {Rate: 1000, ReplicaRTT: time.Millisecond}, {Rate: 1000, ReplicaRTT: far},
@@ -62,22 +62,22 @@ func measureWindows(ctx context.Context, l *lab) (m replicationWindows, err erro
 		}
 		m.Windows = append(m.Windows, window{
 			RatePerS: p.Rate, ReplicaRTTNS: int64(p.ReplicaRTT), JitterNS: int64(p.Jitter), Count: w.Visible.Count, Unseen: w.Unseen,
-			P50NS: at(w.Visible, results.P50), P99NS: at(w.Visible, results.P99), MaxNS: w.Visible.MaxNS,
+			P50NS: percentileNS(w.Visible, results.P50), P99NS: percentileNS(w.Visible, results.P99), MaxNS: w.Visible.MaxNS,
 		})
 	}
 	// Two clients ask for each lock.
-	m.Crashes, err = after(faults{
+	m.Crashes, err = withFaults(faultPlan{
 		scenarios: "crash-steady", paths: "setnx", trials: 4, rate: 1000, replicaRTTs: []time.Duration{0, far},
 	}, func(found []scenario) (all []crash, err error) {
 		for _, s := range found {
-			all = append(all, crash{s.count(), s.ReplicaRTT, s.in(results.LostGrant)})
+			all = append(all, crash{s.count(), s.ReplicaRTT, s.trialsWith(results.LostGrant)})
 		}
 		return all, nil
 	})(ctx, l)
 	return m, err
 }
 
-func at(s results.Span, p results.Percentile) int64 {
+func percentileNS(s results.Span, p results.Percentile) int64 {
 	ns, _ := s.At(p)
 	return ns
 }
@@ -85,7 +85,7 @@ func at(s results.Span, p results.Percentile) int64 {
 func (m replicationWindows) String() string {
 	var parts []string
 	for _, w := range m.Windows {
-		text := fmt.Sprintf("%s/s, replica %s", units.Rate(w.RatePerS), away(w.ReplicaRTTNS))
+		text := fmt.Sprintf("%s/s, replica %s", units.Rate(w.RatePerS), atRTT(w.ReplicaRTTNS))
 		if w.JitterNS > 0 {
 			text += fmt.Sprintf(" with jitter of %s", units.Duration(w.JitterNS))
 		}
@@ -97,7 +97,7 @@ func (m replicationWindows) String() string {
 			units.Duration(w.P50NS), units.Duration(w.P99NS), units.Duration(w.MaxNS)))
 	}
 	for _, c := range m.Crashes {
-		parts = append(parts, fmt.Sprintf("killing the primary, with its replica %s, lost grants %s", away(c.ReplicaRTTNS), c.of(c.Lost)))
+		parts = append(parts, fmt.Sprintf("killing the primary, with its replica %s, lost grants %s", atRTT(c.ReplicaRTTNS), c.inTrials(c.Lost)))
 	}
 	return strings.Join(parts, "; ") + "."
 }
@@ -106,8 +106,8 @@ func (m replicationWindows) String() string {
 // twice of it. The experiment has a near and a far replica on purpose. If the
 // window were equally long for both, it would have another cause than the
 // distance.
-func judgeWindows(m replicationWindows) Judgement {
-	const least, most, enough = 25 * time.Millisecond, 100 * time.Millisecond, 3
+func judgeWindows(m replicationWindows) Judgment {
+	const low, high, minWindows = 25 * time.Millisecond, 100 * time.Millisecond, 3
 	known, about, above, longest := 0, 0, 0, int64(0)
 	for _, w := range m.Windows {
 		if w.P99NS == 0 {
@@ -116,22 +116,22 @@ func judgeWindows(m replicationWindows) Judgement {
 		known++
 		longest = max(longest, w.P99NS)
 		switch d := time.Duration(w.P99NS); {
-		case d > most:
+		case d > high:
 			above++
-		case d >= least:
+		case d >= low:
 			about++
 		}
 	}
 	switch {
-	case known < enough:
-		return notRun("only %d of %d windows have samples enough for P99, and it takes %d", known, len(m.Windows), enough)
+	case known < minWindows:
+		return notRun("only %d of %d windows have samples enough for P99, and it takes %d", known, len(m.Windows), minWindows)
 	case about == known:
-		return holds("from %v to %v at P99 under every condition", least, most)
+		return holds("from %v to %v at P99 under every condition", low, high)
 	case about > 0:
 		return limited("from %v to %v at P99 under %d of %d conditions: it is what one way to the replica takes, half the round trip, and with jitter the longest of late, as what is sent arrives in order; "+
-			"so it is about 50 ms only where the replica is that far", least, most, about, known)
+			"so it is about 50 ms only where the replica is that far", low, high, about, known)
 	case above > 0:
-		return fails("longer than %v at P99", most)
+		return fails("longer than %v at P99", high)
 	}
 	return fails("at most %s at P99: what one way to the replica takes", units.Duration(longest))
 }
@@ -141,27 +141,27 @@ var waitCrash = Claim{
 	Statement: "If the primary dies before WAIT answers, the lock is not granted.",
 	Method: "The replica's acknowledgements are held up, so that its WAITs are under way, and the primary is killed, at down-after 3 s: for longer " +
 		"than a client tries to take back what it has written. What each client was told is in its history; locks that are left are counted at the end.",
-	Needs: []Need{Replication, Sentinels, Ledger},
-	Takes: 14 * time.Second,
-	experiment: test(after(faults{
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 14 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "crash-during-wait", paths: "setnx-wait", trials: 5, downAfter: []time.Duration{3 * time.Second},
 	}, countWaiting), judgeCrashedWaits),
 }
 
 // crashedWaits says what happened to acquires that were waiting at the crash.
 type crashedWaits struct {
-	counted
-	Waiting  int   `json:"waiting"`                    // acquires in progress at the crash
-	Granted  int   `json:"granted"`                    // of these
-	Orphaned int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
-	LongNS   int64 `json:"orphaned_for_ns"`            // the longest time for which any lock that was left behind still stays
+	trialCount
+	Waiting       int   `json:"waiting"`                    // acquires in progress at the crash
+	Granted       int   `json:"granted"`                    // of these
+	Orphaned      int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
+	MaxOrphanedNS int64 `json:"orphaned_for_ns"`            // the longest time for which any lock that was left behind still stays
 }
 
 func countWaiting(found []scenario) (m crashedWaits, err error) {
-	m.counted = found[0].count()
+	m.trialCount = found[0].count()
 	for _, t := range found[0].Counted() {
 		m.Orphaned += t.Facts["orphaned_and_never_granted"]
-		m.LongNS = max(m.LongNS, t.Times[results.OrphanedFor])
+		m.MaxOrphanedNS = max(m.MaxOrphanedNS, t.Times[results.OrphanedFor])
 	}
 	err = found[0].histories(func(fault int64, ops []history.Op) {
 		for _, op := range ops {
@@ -178,19 +178,19 @@ func countWaiting(found []scenario) (m crashedWaits, err error) {
 
 func (m crashedWaits) String() string {
 	return fmt.Sprintf("Of %d acquires under way at the crash, in %d trials, %d were granted. %d locks that nobody was granted were left on the promoted server, for up to %s.",
-		m.Waiting, m.Trials, m.Granted, m.Orphaned, units.Duration(m.LongNS))
+		m.Waiting, m.Trials, m.Granted, m.Orphaned, units.Duration(m.MaxOrphanedNS))
 }
 
 // judgeCrashedWaits rejects the claim if a single lock was granted. Locks that
 // are left without a holder are a limit: nobody was granted them, but nobody
 // else can get them either.
-func judgeCrashedWaits(m crashedWaits) Judgement {
-	const enough = 10 // with fewer, too few acquires were waiting at the right moment
+func judgeCrashedWaits(m crashedWaits) Judgment {
+	const minWaiting = 10 // with fewer, too few acquires were waiting at the right moment
 	switch {
-	case m.few():
-		return m.tooFew()
-	case m.Waiting < enough:
-		return notRun("only %d acquires were under way at a crash, and it takes %d", m.Waiting, enough)
+	case m.insufficient():
+		return m.notRun()
+	case m.Waiting < minWaiting:
+		return notRun("only %d acquires were under way at a crash, and it takes %d", m.Waiting, minWaiting)
 	case m.Granted > 0:
 		return fails("%d of %d were granted", m.Granted, m.Waiting)
 	case m.Orphaned > 0:
@@ -204,9 +204,9 @@ var waitResidual = Claim{
 	Statement: "An acknowledged lock can still be lost, as the replica that acknowledged need not be the one promoted.",
 	Method: "Of two replicas one is black-holed, so that the other acknowledges; that one is killed with the primary, and the black-holed one, " +
 		"without the locks, is promoted.",
-	Needs:      []Need{Replication2, Sentinels, Ledger},
-	Takes:      9 * time.Second,
-	experiment: test(after(faults{scenarios: "wait-residual", paths: "setnx-wait", trials: 6}, countResidual), judgeResidual),
+	Needs:      []Need{TwoReplicas, Sentinels, Ledger},
+	Estimate:   9 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "wait-residual", paths: "setnx-wait", trials: 6}, countResidual), judgeResidual),
 }
 
 // residualLoss says what happened to acknowledged locks.
@@ -219,18 +219,18 @@ func countResidual(found []scenario) (m residualLoss, err error) {
 
 func (m residualLoss) String() string {
 	return fmt.Sprintf("%s the promoted replica lacked locks that WAIT had seen acknowledged, %d in all; %s such a lock was granted to a second client.",
-		m.of(m.Lost), m.Locks, m.of(m.Twice))
+		m.inTrials(m.LossTrials), m.LostGrants, m.inTrials(m.DoubleGrantTrials))
 }
 
 // judgeResidual needs only one trial with a loss, because the claim says that
 // it can happen.
-func judgeResidual(m residualLoss) Judgement {
+func judgeResidual(m residualLoss) Judgment {
 	switch {
-	case m.few():
-		return m.tooFew()
-	case m.Lost == 0:
-		return fails("no acknowledged lock was lost; %s", m.none())
-	case m.Twice == 0:
+	case m.insufficient():
+		return m.notRun()
+	case m.LossTrials == 0:
+		return fails("no acknowledged lock was lost; %s", m.upperBound())
+	case m.DoubleGrantTrials == 0:
 		return limited("acknowledged locks were lost, but none was granted a second time while its first holder had it")
 	}
 	return holds("it takes the loss of the replica that acknowledged, together with the primary")
@@ -241,9 +241,9 @@ var waitAfterFailover = Claim{
 	Statement: "With one replica WAIT goes on protecting after a failover.",
 	Method: "The primary is killed, with one replica and with two. With one the old primary is started again at once, and Sentinel makes it a replica: " +
 		"when something is granted again, from the first write on the promoted node.",
-	Needs: []Need{Replication2, Sentinels, Ledger},
-	Takes: 20 * time.Second,
-	experiment: test(after(faults{
+	Needs:    []Need{TwoReplicas, Sentinels, Ledger},
+	Estimate: 20 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "crash-unreplicated,crash-unreplicated:two-replicas", paths: "setnx-wait", trials: 4,
 	}, countAfterFailover), judgeAfterFailover),
 }
@@ -255,15 +255,15 @@ type afterFailover struct {
 }
 
 type promotedWait struct {
-	counted
-	FirstGrantNS []int64 `json:"first_grant_ns"` // from the first write on the promoted node, in trials that had a grant
-	RejoinedNS   []int64 `json:"rejoined_ns"`    // from the old primary's restart until it was a replica
-	Twice        int     `json:"trials_with_double_grants"`
+	trialCount
+	FirstGrantNS      []int64 `json:"first_grant_ns"` // from the first write on the promoted node, in trials that had a grant
+	RejoinedNS        []int64 `json:"rejoined_ns"`    // from the old primary's restart until it was a replica
+	DoubleGrantTrials int     `json:"trials_with_double_grants"`
 }
 
 func countAfterFailover(found []scenario) (afterFailover, error) {
 	of := func(s scenario) promotedWait {
-		w := promotedWait{counted: s.count(), RejoinedNS: s.facts("old_primary_is_replica_ns"), Twice: s.in(results.DoubleGrant)}
+		w := promotedWait{trialCount: s.count(), RejoinedNS: s.facts("old_primary_is_replica_ns"), DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
 		for _, t := range s.Counted() {
 			grant, granted := t.Times[results.FirstGrant]
 			if write, written := t.Times[results.FirstWrite]; granted && written {
@@ -278,25 +278,25 @@ func countAfterFailover(found []scenario) (afterFailover, error) {
 
 func (m afterFailover) String() string {
 	return fmt.Sprintf("With one replica the first grant came %s after the promoted node's first write (the old primary was a replica %s after it had been started again); with two %s after it. Locks granted twice: %s, and %s.",
-		spread(m.One.FirstGrantNS), spread(m.One.RejoinedNS), spread(m.Two.FirstGrantNS), m.One.of(m.One.Twice), m.Two.of(m.Two.Twice))
+		medianAndRange(m.One.FirstGrantNS), medianAndRange(m.One.RejoinedNS), medianAndRange(m.Two.FirstGrantNS), m.One.inTrials(m.One.DoubleGrantTrials), m.Two.inTrials(m.Two.DoubleGrantTrials))
 }
 
 // judgeAfterFailover reads "protecting" as: locks are granted again, and none
 // twice. With two replicas that takes about a second after the first write,
 // until Sentinel has told the clients. So three seconds is the limit.
-func judgeAfterFailover(m afterFailover) Judgement {
+func judgeAfterFailover(m afterFailover) Judgment {
 	const soon = 3 * time.Second
 	grants := m.One.FirstGrantNS
 	switch {
-	case m.One.few():
-		return m.One.tooFew()
-	case m.One.Twice > 0:
-		return fails("a lock was granted twice %s", m.One.of(m.One.Twice))
-	case len(grants) == m.One.Trials && time.Duration(middle(grants)) <= soon:
-		return holds("locks were granted again %s after the first write, and none twice", units.Duration(middle(grants)))
+	case m.One.insufficient():
+		return m.One.notRun()
+	case m.One.DoubleGrantTrials > 0:
+		return fails("a lock was granted twice %s", m.One.inTrials(m.One.DoubleGrantTrials))
+	case len(grants) == m.One.Trials && time.Duration(median(grants)) <= soon:
+		return holds("locks were granted again %s after the first write, and none twice", units.Duration(median(grants)))
 	}
 	reason := "nothing unsafe was granted, since nothing was granted at all until the promoted node had a replica"
-	if two := m.Two.FirstGrantNS; len(two) > 0 && time.Duration(middle(two)) <= soon {
+	if two := m.Two.FirstGrantNS; len(two) > 0 && time.Duration(median(two)) <= soon {
 		reason += "; with two replicas it has one at once"
 	}
 	return limited("%s", reason)

@@ -26,15 +26,15 @@ type Plan struct {
 // ends, Run keeps the claims tested so far, without the current one, and marks
 // the record as interrupted. It returns an error only if it cannot use the
 // folder, with what was tested before.
-func Run(ctx context.Context, plan Plan, folder *store.Folder[results.Claims], before *results.Claims, watch func(bench.Progress)) (*results.Claims, error) {
-	record := before
+func Run(ctx context.Context, plan Plan, dir *store.Folder[results.Claims], previous *results.Claims, watch func(bench.Progress)) (*results.Claims, error) {
+	record := previous
 	if record == nil {
 		record = &results.Claims{Schema: results.ClaimsSchema, StartedAt: time.Now().UTC(), Claims: []results.Claim{}}
 	}
 	record.Interrupted = true // until the end: a process that is killed cannot write it
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
-		if err := folder.Save(record); err != nil {
+		if err := dir.Save(record); err != nil {
 			return fmt.Errorf("keeping the results: %w", err)
 		}
 		return nil
@@ -43,13 +43,13 @@ func Run(ctx context.Context, plan Plan, folder *store.Folder[results.Claims], b
 		return slices.ContainsFunc(record.Claims, func(tested results.Claim) bool { return tested.ID == c.ID })
 	})
 	for i, c := range claims {
-		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Left: takes(claims[i:])}
-		began := time.Now()
-		l := &lab{
-			claim: c.ID, folder: folder.Dir(), provider: plan.Provider, seed: plan.Seed, record: record,
+		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Left: Estimate(claims[i:])}
+		start := time.Now()
+		l := &runner{
+			claim: c.ID, dir: dir.Dir(), provider: plan.Provider, seed: plan.Seed, record: record,
 			watch: func(step string) {
 				p := progress
-				p.Step, p.Left = c.ID+": "+step, max(0, p.Left-time.Since(began))
+				p.Step, p.Left = c.ID+": "+step, max(0, p.Left-time.Since(start))
 				watch(p)
 			},
 		}
@@ -61,27 +61,27 @@ func Run(ctx context.Context, plan Plan, folder *store.Folder[results.Claims], b
 		if err := save(); err != nil {
 			return record, err
 		}
-		progress.Done, progress.Left, progress.Last = i+1, takes(claims[i+1:]), c.ID+": "+string(tested.Verdict)
+		progress.Done, progress.Left, progress.Last = i+1, Estimate(claims[i+1:]), c.ID+": "+string(tested.Verdict)
 		watch(progress)
 	}
 	record.Interrupted = false
 	return record, save()
 }
 
-// takes estimates how long claims will take.
-func takes(claims []Claim) (d time.Duration) {
+// Estimate estimates how long claims will take.
+func Estimate(claims []Claim) (d time.Duration) {
 	for _, c := range claims {
-		d += c.Takes
+		d += c.Estimate
 	}
 	return d
 }
 
-func (l *lab) test(ctx context.Context, c Claim) results.Claim {
+func (l *runner) test(ctx context.Context, c Claim) results.Claim {
 	tested := results.Claim{
 		ID: c.ID, Statement: c.Statement, Method: c.Method, Source: c.Source(), StartedAt: time.Now().UTC(), Values: json.RawMessage("null"),
 	}
 	l.watch("starting")
-	var j Judgement
+	var j Judgment
 	m, err := c.experiment.run(ctx, l)
 	if err == nil {
 		tested.Values, err = json.Marshal(m)

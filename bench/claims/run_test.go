@@ -24,8 +24,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// folderOf makes a folder for claims.
-func folderOf(t *testing.T) *store.Folder[results.Claims] {
+// newClaimsDir makes a folder for claims.
+func newClaimsDir(t *testing.T) *store.Folder[results.Claims] {
 	t.Helper()
 	folder, err := store.Claims.Create(filepath.Join(t.TempDir(), "claims"))
 	if err != nil {
@@ -34,9 +34,9 @@ func folderOf(t *testing.T) *store.Folder[results.Claims] {
 	return folder
 }
 
-// tested tests claims, and skips where a server is not installed. dir is the
+// runClaims tests claims, and skips where a server is not installed. dir is the
 // folder of the record.
-func tested(t *testing.T, ids ...string) (record *results.Claims, dir string) {
+func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string) {
 	t.Helper()
 	_, err := process.Provider{}.RedisServers()
 	processtest.Need(t, err)
@@ -44,7 +44,7 @@ func tested(t *testing.T, ids ...string) (record *results.Claims, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := folderOf(t)
+	folder := newClaimsDir(t)
 	record, err = Run(t.Context(), Plan{Claims: chosen, Seed: 1}, folder, nil, func(bench.Progress) {})
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func tested(t *testing.T, ids ...string) (record *results.Claims, dir string) {
 
 // What Redis, Sentinel and the ledger are known to do is found by the
 // experiments, on every version that there is.
-func TestClaimsOnRealServers(t *testing.T) {
+func TestRun_KnownVerdicts(t *testing.T) {
 	want := map[string]results.ClaimVerdict{
 		"wait-short": results.Holds, "wait-other-connection": results.DoesNotHold, "bare-delete": results.DoesNotHold,
 		"watchdog-silent": results.Holds, "fencing-once": results.DoesNotHold, "fencing-source": results.DoesNotHold,
@@ -70,7 +70,7 @@ func TestClaimsOnRealServers(t *testing.T) {
 	for id := range want {
 		ids = append(ids, id)
 	}
-	record, _ := tested(t, ids...)
+	record, _ := runClaims(t, ids...)
 	for _, c := range record.Claims {
 		if c.Verdict != want[c.ID] {
 			t.Errorf("%s: %s, want %s (%s; %s)", c.ID, c.Verdict, want[c.ID], c.Measured, c.Reason)
@@ -85,18 +85,18 @@ func TestClaimsOnRealServers(t *testing.T) {
 }
 
 // Fault experiments are made as lockcost failover makes them, and kept.
-func TestAClaimOfFaultExperimentsKeepsThem(t *testing.T) {
+func TestRun_SavesEvidence(t *testing.T) {
 	envtest.Long(t)
-	record, dir := tested(t, "async-loss")
+	record, dir := runClaims(t, "async-loss")
 	c := record.Claims[0]
 	if c.Verdict == results.NotRun {
 		t.Fatalf("not run: %s", c.Reason)
 	}
-	kept, err := store.Failovers.Load(filepath.Join(dir, c.Evidence[0]))
+	stored, err := store.Failovers.Load(filepath.Join(dir, c.Evidence[0]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if kept.Count() == 0 {
+	if stored.Count() == 0 {
 		t.Error("the folder behind it has no trial")
 	}
 	loaded, err := store.Claims.Load(dir)
@@ -109,23 +109,23 @@ func TestAClaimOfFaultExperimentsKeepsThem(t *testing.T) {
 	}
 }
 
-// saying is a measurement that is its text.
-type saying string
+// textResult is a measurement that is its text.
+type textResult string
 
-func (s saying) String() string { return string(s) }
+func (s textResult) String() string { return string(s) }
 
-// made is a claim whose experiment is a function.
-func made(id string, measure func(context.Context, *lab) (saying, error)) Claim {
-	return Claim{ID: id, experiment: test(measure, func(saying) Judgement { return holds("it was said") })}
+// stubClaim is a claim whose experiment is a function.
+func stubClaim(id string, measure func(context.Context, *runner) (textResult, error)) Claim {
+	return Claim{ID: id, experiment: newExperiment(measure, func(textResult) Judgment { return holds("it was said") })}
 }
 
-func TestAnExperimentThatCannotBeMadeIsNotRun(t *testing.T) {
+func TestRun_FailedExperiment(t *testing.T) {
 	chosen := []Claim{
-		made("fails", func(context.Context, *lab) (saying, error) { return "", errors.New("no such server") }),
-		made("works", func(context.Context, *lab) (saying, error) { return "so", nil }),
+		stubClaim("fails", func(context.Context, *runner) (textResult, error) { return "", errors.New("no such server") }),
+		stubClaim("works", func(context.Context, *runner) (textResult, error) { return "so", nil }),
 	}
 	var seen []string
-	record, err := Run(t.Context(), Plan{Claims: chosen}, folderOf(t), nil, func(p bench.Progress) {
+	record, err := Run(t.Context(), Plan{Claims: chosen}, newClaimsDir(t), nil, func(p bench.Progress) {
 		if p.Last != "" {
 			seen = append(seen, p.Last)
 		}
@@ -145,50 +145,50 @@ func TestAnExperimentThatCannotBeMadeIsNotRun(t *testing.T) {
 	}
 }
 
-func TestInterruptedClaimsAreContinued(t *testing.T) {
+func TestRun_Resume(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	folder := folderOf(t)
+	folder := newClaimsDir(t)
 	chosen := []Claim{
-		made("first", func(context.Context, *lab) (saying, error) { return "so", nil }),
-		made("second", func(ctx context.Context, l *lab) (saying, error) {
+		stubClaim("first", func(context.Context, *runner) (textResult, error) { return "so", nil }),
+		stubClaim("second", func(ctx context.Context, l *runner) (textResult, error) {
 			cancel()
-			_, _ = keep(l, store.Failovers, (*results.Failover).Count, func(f *store.Folder[results.Failover]) (*results.Failover, error) {
+			_, _ = withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(f *store.Folder[results.Failover]) (*results.Failover, error) {
 				record := &results.Failover{Schema: results.FailoverSchema} // without a trial
 				return record, f.Save(record)
 			})
 			return "at last", context.Cause(ctx)
 		}),
-		made("third", func(context.Context, *lab) (saying, error) { return "so", nil }),
+		stubClaim("third", func(context.Context, *runner) (textResult, error) { return "so", nil }),
 	}
 	if _, err := Run(ctx, Plan{Claims: chosen}, folder, nil, func(bench.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	kept, err := store.Claims.Load(folder.Dir())
+	stored, err := store.Claims.Load(folder.Dir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(kept.Claims) != 1 || kept.Claims[0].ID != "first" || !kept.Interrupted {
-		t.Errorf("kept %d claims, interrupted %v", len(kept.Claims), kept.Interrupted)
+	if len(stored.Claims) != 1 || stored.Claims[0].ID != "first" || !stored.Interrupted {
+		t.Errorf("kept %d claims, interrupted %v", len(stored.Claims), stored.Interrupted)
 	}
 	if exists(filepath.Join(folder.Dir(), "second")) {
 		t.Error("the interrupted claim left an empty folder")
 	}
-	begun := kept.Claims[0].StartedAt
-	record, err := Run(t.Context(), Plan{Claims: chosen}, folder, kept, func(bench.Progress) {})
-	if err != nil || len(record.Claims) != 3 || record.Claims[0].StartedAt != begun || record.Interrupted {
+	startedAt := stored.Claims[0].StartedAt
+	record, err := Run(t.Context(), Plan{Claims: chosen}, folder, stored, func(bench.Progress) {})
+	if err != nil || len(record.Claims) != 3 || record.Claims[0].StartedAt != startedAt || record.Interrupted {
 		t.Errorf("continued: %+v, %v", record, err)
 	}
 }
 
 // Whoever reads the list finds all that is promised there.
-func TestCatalogueIsComplete(t *testing.T) {
+func TestCatalog_Complete(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range Catalogue() {
+	for _, c := range Catalog() {
 		if c.ID == "" || c.Statement == "" || c.Method == "" || len(c.Needs) == 0 || c.experiment.run == nil {
 			t.Errorf("claim %q lacks something", c.ID)
 		}
-		if c.Takes < time.Second || c.Takes > 5*time.Minute {
-			t.Errorf("claim %s takes %v", c.ID, c.Takes)
+		if c.Estimate < time.Second || c.Estimate > 5*time.Minute {
+			t.Errorf("claim %s takes %v", c.ID, c.Estimate)
 		}
 		if seen[c.ID] {
 			t.Errorf("claim %s is there twice", c.ID)
@@ -201,28 +201,28 @@ func TestCatalogueIsComplete(t *testing.T) {
 }
 
 // The verdicts of the reference follow from what it keeps.
-func TestReferenceIsJudgedAsItSays(t *testing.T) {
+func TestReference_Verdicts(t *testing.T) {
 	record, err := store.Claims.Load("../../results/reference/claims")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(record.Claims) != len(Catalogue()) {
-		t.Errorf("%d of %d claims are in the reference", len(record.Claims), len(Catalogue()))
+	if len(record.Claims) != len(Catalog()) {
+		t.Errorf("%d of %d claims are in the reference", len(record.Claims), len(Catalog()))
 	}
-	for _, kept := range record.Claims {
-		found, err := Find(kept.ID)
+	for _, stored := range record.Claims {
+		found, err := Find(stored.ID)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := found[0]; kept.Statement != c.Statement || kept.Method != c.Method || kept.Source != c.Source() {
-			t.Errorf("%s: the reference is of another statement or method", kept.ID)
+		if c := found[0]; stored.Statement != c.Statement || stored.Method != c.Method || stored.Source != c.Source() {
+			t.Errorf("%s: the reference is of another statement or method", stored.ID)
 		}
-		if string(kept.Values) == "null" {
+		if string(stored.Values) == "null" {
 			continue
 		}
-		measured, j, err := found[0].Judge(kept.Values, record.Environment)
-		if err != nil || j.Verdict != kept.Verdict || j.Reason != kept.Reason || measured != kept.Measured {
-			t.Errorf("%s: judged %s (%s; %s), it says %s (%s; %s); %v", kept.ID, j.Verdict, j.Reason, measured, kept.Verdict, kept.Reason, kept.Measured, err)
+		measured, j, err := found[0].Judge(stored.Values, record.Environment)
+		if err != nil || j.Verdict != stored.Verdict || j.Reason != stored.Reason || measured != stored.Measured {
+			t.Errorf("%s: judged %s (%s; %s), it says %s (%s; %s); %v", stored.ID, j.Verdict, j.Reason, measured, stored.Verdict, stored.Reason, stored.Measured, err)
 		}
 	}
 }

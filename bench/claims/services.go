@@ -24,37 +24,37 @@ var majority = Claim{
 	Method: "Of three nodes two are killed, and locks are asked for meanwhile, one after the other; then one is started again, and it is asked until a " +
 		"lock is granted.",
 	Needs:      []Need{Etcd, ZooKeeper},
-	Takes:      14 * time.Second,
-	experiment: test(loseMajorities, judgeMajorities),
+	Estimate:   14 * time.Second,
+	experiment: newExperiment(loseMajorities, judgeMajorities),
 }
 
 // lostMajority says what a service granted without a majority, and after its
 // return.
 type lostMajority struct {
-	Service string `json:"service"`
-	Before  bool   `json:"granted_before"`
-	Asked   int    `json:"asked_without"`
-	Granted int    `json:"granted_without"`
+	Service  string `json:"service"`
+	Before   bool   `json:"granted_before"`
+	Attempts int    `json:"asked_without"`
+	Granted  int    `json:"granted_without"`
 	// LongestNS is the longest wait for an answer without a majority. Requests
 	// time out after a second.
 	LongestNS int64 `json:"longest_answer_ns"`
-	// AskedAgain is how many locks were asked for after the majority's return.
-	AskedAgain int `json:"asked_again"`
-	// AgainNS is the time from one node's restart until a lock was granted; nil
+	// RecoveryAttempts is how many locks were asked for after the majority's return.
+	RecoveryAttempts int `json:"asked_again"`
+	// RecoveryNS is the time from one node's restart until a lock was granted; nil
 	// if none was.
-	AgainNS *int64 `json:"granted_again_after_ns"`
+	RecoveryNS *int64 `json:"granted_again_after_ns"`
 }
 
 // How long each step of the experiment may take.
 const (
-	withoutMajority = 4 * time.Second
-	askTimeout      = time.Second
-	againWithin     = 20 * time.Second
+	outageDuration  = 4 * time.Second
+	attemptTimeout  = time.Second
+	recoveryTimeout = 20 * time.Second
 )
 
-func loseMajorities(ctx context.Context, l *lab) (all list[lostMajority], err error) {
+func loseMajorities(ctx context.Context, l *runner) (all list[lostMajority], err error) {
 	for _, service := range []*env.Service{etcd.Servers, zookeeper.Servers} {
-		loseMajority := func(ctx context.Context, l *lab, stack *env.Stack) (m lostMajority, err error) {
+		loseMajority := func(ctx context.Context, l *runner, stack *env.Stack) (m lostMajority, err error) {
 			session, err := open(ctx, stack, service.Name, workloads.Settings{TTL: 30 * time.Second})
 			if err != nil {
 				return m, err
@@ -62,7 +62,7 @@ func loseMajorities(ctx context.Context, l *lab) (all list[lostMajority], err er
 			defer session.Close()
 			return killTwo(ctx, service.Name, stack.Faults, session.Locker, l.watch)
 		}
-		m, err := on(env.Spec{NoRedis: true, Services: env.Services{service: 3}}, loseMajority)(ctx, l)
+		m, err := withStack(env.Spec{NoRedis: true, Services: env.Services{service: 3}}, loseMajority)(ctx, l)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", service.Name, err)
 		}
@@ -74,20 +74,20 @@ func loseMajorities(ctx context.Context, l *lab) (all list[lostMajority], err er
 // killTwo kills two of a service's three nodes, and restarts one of them.
 func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.Locker, watch func(step string)) (m lostMajority, err error) {
 	m.Service = label
-	asked := 0
-	ask := func() (granted bool, took time.Duration) {
-		asked++
-		began := time.Now()
-		within, cancel := context.WithTimeout(ctx, askTimeout)
+	attempts := 0
+	attempt := func() (granted bool, took time.Duration) {
+		attempts++
+		start := time.Now()
+		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
-		lease, err := locker.TryLock(within, fmt.Sprintf("%skey:%d", prefix, asked), 30*time.Second)
-		took = time.Since(began)
+		lease, err := locker.TryLock(attemptCtx, fmt.Sprintf("%skey:%d", prefix, attempts), 30*time.Second)
+		took = time.Since(start)
 		if err == nil {
 			_ = lease.Unlock(ctx) // fails without a majority; no other attempt uses the key
 		}
 		return err == nil, took
 	}
-	m.Before, _ = ask()
+	m.Before, _ = attempt()
 	watch("two of three killed: asking " + label)
 	var killing errgroup.Group
 	for _, n := range []string{label + "-1", label + "-2"} {
@@ -96,13 +96,13 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 	if err := killing.Wait(); err != nil {
 		return m, err
 	}
-	for over := time.Now().Add(withoutMajority); time.Now().Before(over); {
-		granted, took := ask()
-		m.Asked, m.LongestNS = m.Asked+1, max(m.LongestNS, int64(took))
+	for deadline := time.Now().Add(outageDuration); time.Now().Before(deadline); {
+		granted, took := attempt()
+		m.Attempts, m.LongestNS = m.Attempts+1, max(m.LongestNS, int64(took))
 		if granted {
 			m.Granted++
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep(ctx, 50*time.Millisecond); err != nil {
 			return m, err
 		}
 	}
@@ -112,11 +112,11 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 		return m, err
 	}
 	// Count from here, because the restart itself may take longer than
-	// againWithin.
-	for back := time.Now(); time.Since(back) < againWithin && m.AgainNS == nil && ctx.Err() == nil; {
-		m.AskedAgain++
-		if granted, _ := ask(); granted {
-			m.AgainNS = new(int64(time.Since(restarted)))
+	// recoveryTimeout.
+	for back := time.Now(); time.Since(back) < recoveryTimeout && m.RecoveryNS == nil && ctx.Err() == nil; {
+		m.RecoveryAttempts++
+		if granted, _ := attempt(); granted {
+			m.RecoveryNS = new(int64(time.Since(restarted)))
 		}
 	}
 	return m, context.Cause(ctx)
@@ -124,27 +124,27 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 
 func (m lostMajority) String() string {
 	again := "never"
-	if m.AgainNS != nil {
-		again = units.Duration(*m.AgainNS) + " after one was started again"
+	if m.RecoveryNS != nil {
+		again = units.Duration(*m.RecoveryNS) + " after one was started again"
 	}
 	return fmt.Sprintf("%s granted %d of %d locks without a majority (longest wait for an answer %s), and again %s",
-		m.Service, m.Granted, m.Asked, units.Duration(m.LongestNS), again)
+		m.Service, m.Granted, m.Attempts, units.Duration(m.LongestNS), again)
 }
 
 // judgeMajorities needs a lock that was granted before, and one after.
 // Otherwise the missing majority may not be the reason.
-func judgeMajorities(all list[lostMajority]) Judgement {
+func judgeMajorities(all list[lostMajority]) Judgment {
 	stopped, never := 0, []string{}
 	for _, m := range all {
 		switch {
-		case !m.Before || m.Asked == 0:
+		case !m.Before || m.Attempts == 0:
 			return notRun("%s granted nothing before any node was killed", m.Service)
 		case m.Granted == 0:
 			stopped++
 		}
 		switch {
-		case m.AgainNS != nil:
-		case m.AskedAgain == 0:
+		case m.RecoveryNS != nil:
+		case m.RecoveryAttempts == 0:
 			return notRun("%s was asked for nothing with a majority back", m.Service)
 		default:
 			never = append(never, m.Service)
@@ -158,7 +158,7 @@ func judgeMajorities(all list[lostMajority]) Judgement {
 	case stopped < len(all):
 		return limited("%d of %d did", stopped, len(all))
 	case len(never) > 0:
-		return limited("and %s granted nothing within %v of having one back", strings.Join(never, " and "), againWithin)
+		return limited("and %s granted nothing within %v of having one back", strings.Join(never, " and "), recoveryTimeout)
 	}
 	return holds("nothing was granted without one, and again with two of three")
 }
@@ -168,44 +168,44 @@ var redlock = Claim{
 	Statement: "Redlock lowers the probability of loss, it does not remove it.",
 	Method: "Locks on five independent servers without persistence. One, two or three of these are killed and come back empty, or lose the locks as if their " +
 		"clocks had jumped (PEXPIRE to 1 ms); or one is restarted after only three had granted. Then a second client asks. The same for plain SETNX and its one server.",
-	Needs:      []Need{Independents},
-	Takes:      time.Second,
-	experiment: test(on(env.Spec{Independents: 5}, breakRedlock), judgeRedlock),
+	Needs:      []Need{RedlockNodes},
+	Estimate:   time.Second,
+	experiment: newExperiment(withStack(env.Spec{Independents: 5}, breakRedlock), judgeRedlock),
 }
 
 // redlockLoss says what a second client was granted after a fault.
 type redlockLoss struct {
-	Path   string `json:"path"`
-	Fault  string `json:"fault"`
-	Nodes  int    `json:"nodes"` // how many nodes had the fault
-	Locks  int    `json:"locks"` // the first client's locks
-	Twice  int    `json:"granted_twice"`
-	Onward bool   `json:"majority"` // these nodes, with those that had not granted the lock, are a majority
+	Path         string `json:"path"`
+	Fault        string `json:"fault"`
+	Nodes        int    `json:"nodes"` // how many nodes had the fault
+	Locks        int    `json:"locks"` // the first client's locks
+	DoubleGrants int    `json:"granted_twice"`
+	Majority     bool   `json:"majority"` // these nodes, with those that had not granted the lock, are a majority
 }
 
 const (
-	faultRestart = "restarted empty"
-	faultClock   = "clock jumped"
-	faultThree   = "restarted empty, of three that had granted"
+	faultRestart    = "restarted empty"
+	faultClock      = "clock jumped"
+	faultBareQuorum = "restarted empty, of three that had granted"
 )
 
-func breakRedlock(ctx context.Context, l *lab, stack *env.Stack) (all list[redlockLoss], err error) {
+func breakRedlock(ctx context.Context, l *runner, stack *env.Stack) (all list[redlockLoss], err error) {
 	for i, loss := range []redlockLoss{
-		{Path: "setnx", Fault: faultRestart, Nodes: 1, Onward: true},
+		{Path: "setnx", Fault: faultRestart, Nodes: 1, Majority: true},
 		{Path: "redlock", Fault: faultRestart, Nodes: 1},
 		{Path: "redlock", Fault: faultRestart, Nodes: 2},
-		{Path: "redlock", Fault: faultRestart, Nodes: 3, Onward: true},
+		{Path: "redlock", Fault: faultRestart, Nodes: 3, Majority: true},
 		{Path: "redlock", Fault: faultClock, Nodes: 1},
 		{Path: "redlock", Fault: faultClock, Nodes: 2},
-		{Path: "redlock", Fault: faultClock, Nodes: 3, Onward: true},
-		{Path: "redlock", Fault: faultThree, Nodes: 1, Onward: true},
+		{Path: "redlock", Fault: faultClock, Nodes: 3, Majority: true},
+		{Path: "redlock", Fault: faultBareQuorum, Nodes: 1, Majority: true},
 	} {
 		l.watch(fmt.Sprintf("%s: %d nodes %s", loss.Path, loss.Nodes, loss.Fault))
 		var keys []string // new ones for each fault
 		for key := range 10 {
 			keys = append(keys, fmt.Sprintf("%sredlock:%d:%d", prefix, i, key))
 		}
-		if err := loss.lose(ctx, stack, keys); err != nil {
+		if err := loss.measure(ctx, stack, keys); err != nil {
 			return nil, fmt.Errorf("%s, %d nodes %s: %w", loss.Path, loss.Nodes, loss.Fault, err)
 		}
 		all = append(all, loss)
@@ -213,20 +213,20 @@ func breakRedlock(ctx context.Context, l *lab, stack *env.Stack) (all list[redlo
 	return all, nil
 }
 
-// lose lets one client take the locks, causes the fault, and lets another
+// measure lets one client take the locks, causes the fault, and lets another
 // client ask for them.
-func (r *redlockLoss) lose(ctx context.Context, stack *env.Stack, keys []string) error {
+func (r *redlockLoss) measure(ctx context.Context, stack *env.Stack, keys []string) error {
 	first, err := open(ctx, stack, r.Path, redlockClient) // before any server is down
 	if err != nil {
 		return err
 	}
 	defer first.Close()
 	var absent []string
-	if r.Fault == faultThree {
+	if r.Fault == faultBareQuorum {
 		absent = []string{"independent-4", "independent-5"}
 	}
-	err = without(ctx, stack.Faults, absent, func() (err error) {
-		r.Locks, err = takeAll(ctx, first, keys)
+	err = whileDown(ctx, stack.Faults, absent, func() (err error) {
+		r.Locks, err = acquireAll(ctx, first, keys)
 		return err
 	})
 	if err != nil {
@@ -240,7 +240,7 @@ func (r *redlockLoss) lose(ctx context.Context, stack *env.Stack, keys []string)
 		return err
 	}
 	defer second.Close()
-	r.Twice, err = takeAll(ctx, second, keys)
+	r.DoubleGrants, err = acquireAll(ctx, second, keys)
 	return err
 }
 
@@ -255,17 +255,17 @@ func (r *redlockLoss) inject(ctx context.Context, stack *env.Stack, keys []strin
 				return err
 			}
 		}
-		return pause(ctx, 20*time.Millisecond)
+		return sleep(ctx, 20*time.Millisecond)
 	}
 	nodes := []string{"independent-1", "independent-2", "independent-3"}[:r.Nodes]
 	if r.Path == "setnx" {
 		nodes = []string{"primary"}
 	}
-	return without(ctx, stack.Faults, nodes, func() error { return nil })
+	return whileDown(ctx, stack.Faults, nodes, func() error { return nil })
 }
 
-// without kills nodes, and starts them again when do has returned.
-func without(ctx context.Context, faults env.Faults, nodes []string, do func() error) error {
+// whileDown kills nodes, and starts them again when do has returned.
+func whileDown(ctx context.Context, faults env.Faults, nodes []string, do func() error) error {
 	for _, n := range nodes {
 		if err := faults.Kill(n); err != nil {
 			return err
@@ -290,9 +290,9 @@ func expire(ctx context.Context, c *redis.Client, keys []string) error {
 	return nil
 }
 
-// takeAll lets a client ask for every lock, and returns how many it got. It does
+// acquireAll lets a client ask for every lock, and returns how many it got. It does
 // not release them.
-func takeAll(ctx context.Context, client *workloads.Session, keys []string) (granted int, err error) {
+func acquireAll(ctx context.Context, client *workloads.Session, keys []string) (granted int, err error) {
 	for _, key := range keys {
 		switch _, err := client.Locker.TryLock(ctx, key, time.Minute); {
 		case err == nil:
@@ -309,26 +309,26 @@ func (r redlockLoss) String() string {
 	if r.Nodes == 1 {
 		servers = "server"
 	}
-	return fmt.Sprintf("%s, %d %s %s: %d of %d locks granted twice", r.Path, r.Nodes, servers, r.Fault, r.Twice, r.Locks)
+	return fmt.Sprintf("%s, %d %s %s: %d of %d locks granted twice", r.Path, r.Nodes, servers, r.Fault, r.DoubleGrants, r.Locks)
 }
 
 // judgeRedlock compares Redlock with SETNX, whose only server loses every lock.
 // The probability is lower if the loss of a minority lets nothing through. It
 // is not removed if the loss of more servers does.
-func judgeRedlock(all list[redlockLoss]) Judgement {
+func judgeRedlock(all list[redlockLoss]) Judgment {
 	control, few, many, three := 0, 0, 0, 0
 	held := true
 	for _, r := range all {
 		held = held && r.Locks > 0
 		switch {
 		case r.Path != "redlock":
-			control += r.Twice
-		case r.Fault == faultThree:
-			three += r.Twice
-		case r.Onward:
-			many += r.Twice
+			control += r.DoubleGrants
+		case r.Fault == faultBareQuorum:
+			three += r.DoubleGrants
+		case r.Majority:
+			many += r.DoubleGrants
 		default:
-			few += r.Twice
+			few += r.DoubleGrants
 		}
 	}
 	switch {
@@ -341,12 +341,12 @@ func judgeRedlock(all list[redlockLoss]) Judgement {
 	case few > 0:
 		return limited("even the loss of a minority had %d locks granted twice", few)
 	}
-	through := "three do, and so does one where only three had granted"
+	unsafe := "three do, and so does one where only three had granted"
 	switch {
 	case three == 0:
-		through = "three do"
+		unsafe = "three do"
 	case many == 0:
-		through = "one does where only three had granted"
+		unsafe = "one does where only three had granted"
 	}
-	return holds("one or two servers lost of five let nothing through, which is all that SETNX has; %s", through)
+	return holds("one or two servers lost of five let nothing through, which is all that SETNX has; %s", unsafe)
 }

@@ -17,9 +17,9 @@ var minReplicas = Claim{
 	Statement: "min-replicas-to-write refuses writes when replicas are missing.",
 	Method: "min-replicas-to-write 1 and min-replicas-max-lag 1. The only replica is killed, stopped or black-holed, with 30 locks asked for a " +
 		"second: when the first is refused, and what is granted until then.",
-	Needs: []Need{Replication, Sentinels, Ledger},
-	Takes: 13 * time.Second,
-	experiment: test(after(faults{
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 13 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "replica-loss:killed+min-replicas,replica-loss:stopped+min-replicas,replica-loss:black-holed+min-replicas",
 		paths:     "setnx", trials: 4,
 	}, countMissing), judgeMissing),
@@ -27,7 +27,7 @@ var minReplicas = Claim{
 
 // missingReplica says how a primary reacted to the loss of its replica.
 type missingReplica struct {
-	counted
+	trialCount
 	Loss    string  `json:"loss"` // killed, stopped, black-holed
 	Refusal []int64 `json:"refusal_ns"`
 	Granted []int64 `json:"grants_before_refusal"`
@@ -36,25 +36,25 @@ type missingReplica struct {
 func countMissing(found []scenario) (all list[missingReplica], err error) {
 	for _, s := range found {
 		loss, _, _ := strings.Cut(s.Variant, "+")
-		all = append(all, missingReplica{s.count(), loss, s.moments(results.Refusal), s.facts("grants_before_refusal")})
+		all = append(all, missingReplica{s.count(), loss, s.times(results.Refusal), s.facts("grants_before_refusal")})
 	}
 	return all, nil
 }
 
 func (r missingReplica) String() string {
-	return fmt.Sprintf("replica %s: first refusal after %s, %d locks granted until then", r.Loss, spread(r.Refusal), middle(r.Granted))
+	return fmt.Sprintf("replica %s: first refusal after %s, %d locks granted until then", r.Loss, medianAndRange(r.Refusal), median(r.Granted))
 }
 
 // judgeMissing accepts "at once" if writes are refused within 100 ms, which is
 // some three requests at this rate. Later refusals leave a window, which is a
 // limit.
-func judgeMissing(all list[missingReplica]) Judgement {
+func judgeMissing(all list[missingReplica]) Judgment {
 	const atOnce = 100 * time.Millisecond
 	soon, refused := 0, 0
-	longest, most := time.Duration(0), int64(0)
+	longest, maxGranted := time.Duration(0), int64(0)
 	for _, r := range all {
-		if r.few() {
-			return r.tooFew()
+		if r.insufficient() {
+			return r.notRun()
 		}
 		if len(r.Refusal) < r.Trials {
 			continue // in some trial no write was ever refused
@@ -65,7 +65,7 @@ func judgeMissing(all list[missingReplica]) Judgement {
 			soon++
 		}
 		if last > longest && len(r.Granted) > 0 {
-			longest, most = last, r.Granted[len(r.Granted)-1]
+			longest, maxGranted = last, r.Granted[len(r.Granted)-1]
 		}
 	}
 	switch {
@@ -78,7 +78,7 @@ func judgeMissing(all list[missingReplica]) Judgement {
 	case refused < len(all):
 		return limited("writes were refused in every trial for %d of %d ways to lose the replica", refused, len(all))
 	}
-	return limited("it refuses, but not at once: only once it has missed the replica, up to %s later, with %d locks granted meanwhile", duration(longest), most)
+	return limited("it refuses, but not at once: only once it has missed the replica, up to %s later, with %d locks granted meanwhile", duration(longest), maxGranted)
 }
 
 var minReplicasPromoted = Claim{
@@ -86,9 +86,9 @@ var minReplicasPromoted = Claim{
 	Statement: "min-replicas-to-write refuses them after a failover too, on the node that is promoted.",
 	Method: "The same settings on both nodes. The replica is killed and comes back, then the primary is killed: what the promoted node grants, alone, " +
 		"with min-replicas-to-write and without.",
-	Needs: []Need{Replication, Sentinels, Ledger},
-	Takes: 13 * time.Second,
-	experiment: test(after(faults{
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 13 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "replica-loss:killed+min-replicas,replica-loss:killed", paths: "setnx", trials: 4,
 	}, countPromoted), judgePromotedAlone),
 }
@@ -96,17 +96,17 @@ var minReplicasPromoted = Claim{
 // promotedAlone says what a node granted that was promoted without a replica of
 // its own.
 type promotedAlone struct {
-	With    alone `json:"with_min_replicas"`
-	Without alone `json:"without"`
+	With    promotedGrants `json:"with_min_replicas"`
+	Without promotedGrants `json:"without"`
 }
 
-type alone struct {
-	counted
+type promotedGrants struct {
+	trialCount
 	Grants []int64 `json:"grants_after_promotion"` // in each trial
 }
 
 func countPromoted(found []scenario) (promotedAlone, error) {
-	of := func(s scenario) alone { return alone{s.count(), s.facts("grants_after_promotion")} }
+	of := func(s scenario) promotedGrants { return promotedGrants{s.count(), s.facts("grants_after_promotion")} }
 	return promotedAlone{of(found[0]), of(found[1])}, nil
 }
 
@@ -117,13 +117,13 @@ func (m promotedAlone) String() string {
 
 // judgePromotedAlone compares with the grants without the setting. If there
 // were none either, the setting cannot show an effect.
-func judgePromotedAlone(m promotedAlone) Judgement {
+func judgePromotedAlone(m promotedAlone) Judgment {
 	with, without := sum(m.With.Grants), sum(m.Without.Grants)
 	switch {
-	case m.With.few():
-		return m.With.tooFew()
-	case m.Without.few():
-		return m.Without.tooFew()
+	case m.With.insufficient():
+		return m.With.notRun()
+	case m.Without.insufficient():
+		return m.Without.notRun()
 	case without == 0:
 		return notRun("nothing was granted without the setting either")
 	case with == 0:
@@ -139,9 +139,9 @@ var sentinelHostname = Claim{
 	Statement: "Sentinel can monitor a host name as configured by default.",
 	Method: "A Sentinel is started with `sentinel monitor mymaster localhost PORT 1` for a primary that runs, without `sentinel resolve-hostnames yes` " +
 		"and with it: whether it goes on, and what it says.",
-	Needs:      []Need{Replication, Versions},
-	Takes:      4 * time.Second,
-	experiment: test(onVersions(env.Spec{}, nameHosts), judgeHostNames),
+	Needs:      []Need{OneReplica, Versions},
+	Estimate:   4 * time.Second,
+	experiment: newExperiment(withEachVersion(env.Spec{}, monitorHostname), judgeHostNames),
 }
 
 // hostName says how a Sentinel reacted to a host name.
@@ -149,14 +149,14 @@ type hostName struct {
 	Server  string `json:"server"`
 	Resolve bool   `json:"resolve_hostnames"`
 	Runs    bool   `json:"runs"`
-	Said    string `json:"said"` // the line that explains it; "" if it runs
+	LogLine string `json:"said"` // the line that explains it; "" if it runs
 }
 
-// sentinelRuns is how long a Sentinel is watched. If it does not accept the
+// sentinelWatchTime is how long a Sentinel is watched. If it does not accept the
 // name, it ends while it reads its file.
-const sentinelRuns = time.Second
+const sentinelWatchTime = time.Second
 
-func nameHosts(ctx context.Context, l *lab, stack *env.Stack) (all list[hostName], err error) {
+func monitorHostname(ctx context.Context, l *runner, stack *env.Stack) (all list[hostName], err error) {
 	_, port, err := net.SplitHostPort(stack.Redis.Primary)
 	if err != nil {
 		return nil, err
@@ -167,22 +167,22 @@ func nameHosts(ctx context.Context, l *lab, stack *env.Stack) (all list[hostName
 		if resolve {
 			directives = slices.Insert(directives, 0, "sentinel resolve-hostnames yes")
 		}
-		a, err := l.provider.TrySentinel(ctx, sentinelRuns, directives...)
+		a, err := l.provider.TrySentinel(ctx, sentinelWatchTime, directives...)
 		if err != nil {
 			return nil, err
 		}
 		h := hostName{Server: l.redis, Resolve: resolve, Runs: !a.Ended}
 		if a.Ended {
-			h.Said = complaint(a.Log)
+			h.LogLine = exitReason(a.Log)
 		}
 		all = append(all, h)
 	}
 	return all, nil
 }
 
-// complaint returns the line of a Sentinel's log that says why it ended: the
+// exitReason returns the line of a Sentinel's log that says why it ended: the
 // one about the host name, or else the last.
-func complaint(log string) string {
+func exitReason(log string) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
 	i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(strings.ToLower(line), "hostname") })
 	if i < 0 {
@@ -196,23 +196,23 @@ func complaint(log string) string {
 }
 
 func (h hostName) String() string {
-	with, became := "without", "ends"
+	with, outcome := "without", "ends"
 	if h.Resolve {
 		with = "with"
 	}
 	if h.Runs {
-		became = "runs"
+		outcome = "runs"
 	}
-	text := fmt.Sprintf("%s %s resolve-hostnames %s", h.Server, with, became)
-	if h.Said != "" {
-		text += fmt.Sprintf(" (“%s”)", h.Said)
+	text := fmt.Sprintf("%s %s resolve-hostnames %s", h.Server, with, outcome)
+	if h.LogLine != "" {
+		text += fmt.Sprintf(" (“%s”)", h.LogLine)
 	}
 	return text
 }
 
 // judgeHostNames judges the default setting. The Sentinels with
 // resolve-hostnames show that the name itself can be resolved.
-func judgeHostNames(all list[hostName]) Judgement {
+func judgeHostNames(all list[hostName]) Judgment {
 	tried, run, control := 0, 0, 0
 	for _, h := range all {
 		switch {

@@ -19,9 +19,9 @@ func (l list[T]) String() string {
 	return strings.Join(parts, "; ") + "."
 }
 
-// middle returns the median of sorted values, the lower one if there are two; 0
+// median returns the median of sorted values, the lower one if there are two; 0
 // if there are none.
-func middle(sorted []int64) int64 {
+func median(sorted []int64) int64 {
 	if len(sorted) == 0 {
 		return 0
 	}
@@ -35,12 +35,12 @@ func sum(values []int64) (total int64) {
 	return total
 }
 
-// spread describes sorted durations: the median and the range.
-func spread(sorted []int64) string {
+// medianAndRange describes sorted durations: the median and the range.
+func medianAndRange(sorted []int64) string {
 	if len(sorted) == 0 {
 		return "never"
 	}
-	text := units.Duration(middle(sorted))
+	text := units.Duration(median(sorted))
 	if n := len(sorted); n > 1 {
 		text += fmt.Sprintf(" (%s to %s)", units.Duration(sorted[0]), units.Duration(sorted[n-1]))
 	}
@@ -49,8 +49,8 @@ func spread(sorted []int64) string {
 
 func duration(d time.Duration) string { return units.Duration(int64(d)) }
 
-// away says how far away a replica is, from the round trip that was added.
-func away(rttNS int64) string {
+// atRTT says how far away a replica is, from the round trip that was added.
+func atRTT(rttNS int64) string {
 	if rttNS == 0 {
 		return "at no distance"
 	}

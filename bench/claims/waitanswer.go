@@ -25,9 +25,9 @@ var waitShort = Claim{
 	ID:         "wait-short",
 	Statement:  "WAIT can return fewer than asked; the caller must look.",
 	Method:     "SET and `WAIT 1 100` on one connection, with the link to the replica black-holed; then the keys are looked for on the primary.",
-	Needs:      []Need{Replication},
-	Takes:      4 * time.Second,
-	experiment: test(on(env.Spec{Replicas: 1, Network: true}, waitInVain), judgeWaitShort),
+	Needs:      []Need{OneReplica},
+	Estimate:   4 * time.Second,
+	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Network: true}, measureShortWaits), judgeWaitShort),
 }
 
 // shortWaits says what WAIT returned before and during the black hole.
@@ -38,31 +38,31 @@ type shortWaits struct {
 }
 
 type waits struct {
-	Asked    int   `json:"asked"`
+	Attempts int   `json:"asked"`
 	Short    int   `json:"short"`    // that returned fewer than 1
 	Errors   int   `json:"errors"`   // that returned an error
 	MedianNS int64 `json:"took_ns"`  // median
-	Least    int64 `json:"least"`    // lowest number of replicas that any WAIT returned
-	Greatest int64 `json:"greatest"` // highest number
+	MinAcks  int64 `json:"least"`    // lowest number of replicas that any WAIT returned
+	MaxAcks  int64 `json:"greatest"` // highest number
 }
 
-func waitInVain(ctx context.Context, l *lab, stack *env.Stack) (m shortWaits, err error) {
+func measureShortWaits(ctx context.Context, l *runner, stack *env.Stack) (m shortWaits, err error) {
 	c := client(stack, stack.Redis.Primary)
 	defer c.Close()
-	if m.Before, _, err = waitOften(ctx, c, "before"); err != nil {
+	if m.Before, _, err = writeAndWait(ctx, c, "before"); err != nil {
 		return m, err
 	}
 	if err := blackHole(ctx, stack); err != nil {
 		return m, err
 	}
 	l.watch("waiting for a replica that does not answer")
-	m.During, m.Written, err = waitOften(ctx, c, "during")
+	m.During, m.Written, err = writeAndWait(ctx, c, "during")
 	return m, err
 }
 
-// waitOften writes keys, and sends WAIT after each on the same connection. It
+// writeAndWait writes keys, and sends WAIT after each on the same connection. It
 // returns how many of the keys exist at the end.
-func waitOften(ctx context.Context, c *redis.Client, name string) (w waits, written int, err error) {
+func writeAndWait(ctx context.Context, c *redis.Client, name string) (w waits, written int, err error) {
 	const times = 20
 	conn := c.Conn()
 	defer conn.Close()
@@ -73,9 +73,9 @@ func waitOften(ctx context.Context, c *redis.Client, name string) (w waits, writ
 		if err := conn.SetNX(ctx, key, "owner", time.Minute).Err(); err != nil {
 			return w, 0, fmt.Errorf("SET on the primary: %w", err)
 		}
-		began := time.Now()
+		start := time.Now()
 		n, err := conn.Wait(ctx, 1, waitTimeout).Result()
-		keys, took, returned = append(keys, key), append(took, int64(time.Since(began))), append(returned, n)
+		keys, took, returned = append(keys, key), append(took, int64(time.Since(start))), append(returned, n)
 		switch {
 		case err != nil:
 			w.Errors++
@@ -84,29 +84,29 @@ func waitOften(ctx context.Context, c *redis.Client, name string) (w waits, writ
 		}
 	}
 	slices.Sort(took)
-	w.Asked, w.MedianNS, w.Least, w.Greatest = times, middle(took), slices.Min(returned), slices.Max(returned)
+	w.Attempts, w.MedianNS, w.MinAcks, w.MaxAcks = times, median(took), slices.Min(returned), slices.Max(returned)
 	n, err := c.Exists(ctx, keys...).Result()
 	return w, int(n), err
 }
 
 func (m shortWaits) String() string {
 	return fmt.Sprintf("With the replica in touch %d of %d fell short; black-holed %d of %d returned 0 after %s, %d with an error, and %d of those locks were written on the primary.",
-		m.Before.Short, m.Before.Asked, m.During.Short, m.During.Asked, units.Duration(m.During.MedianNS), m.During.Errors, m.Written)
+		m.Before.Short, m.Before.Attempts, m.During.Short, m.During.Attempts, units.Duration(m.During.MedianNS), m.During.Errors, m.Written)
 }
 
 // judgeWaitShort treats an error as a limit, because then the caller learns it
 // without looking at the number.
-func judgeWaitShort(m shortWaits) Judgement {
+func judgeWaitShort(m shortWaits) Judgment {
 	d := m.During
 	switch {
-	case d.Asked == 0 || m.Before.Short == m.Before.Asked:
+	case d.Attempts == 0 || m.Before.Short == m.Before.Attempts:
 		return notRun("the replica acknowledged nothing even before its link was black-holed")
 	case d.Short+d.Errors == 0:
 		return fails("each counted a replica that could not have answered")
 	case d.Errors > 0:
-		return limited("%d of %d returned an error, so that the caller need not look at the number", d.Errors, d.Asked)
-	case d.Short < d.Asked:
-		return limited("only %d of %d fell short", d.Short, d.Asked)
+		return limited("%d of %d returned an error, so that the caller need not look at the number", d.Errors, d.Attempts)
+	case d.Short < d.Attempts:
+		return limited("only %d of %d fell short", d.Short, d.Attempts)
 	}
 	return holds("no error tells, only the number, and what was written stays: a caller that does not look takes the lock for replicated")
 }
@@ -116,9 +116,9 @@ var waitOtherConnection = Claim{
 	Statement: "WAIT on another connection than the write returns 0 although the replica is alive.",
 	Method: "A lock is written on one connection. `WAIT 1 500` is then asked on that one, on a fresh one, on one that had written something else before, and " +
 		"on ones that had sent a PING before the write, or after it; once with the replica running, once with its process stopped before the write.",
-	Needs:      []Need{Replication, Versions},
-	Takes:      4 * time.Second,
-	experiment: test(onVersions(env.Spec{Replicas: 1}, waitElsewhere), judgeWaitElsewhere),
+	Needs:      []Need{OneReplica, Versions},
+	Estimate:   4 * time.Second,
+	experiment: newExperiment(withEachVersion(env.Spec{Replicas: 1}, measureOtherConnection), judgeOtherConnection),
 }
 
 // otherWaits says what WAIT returned, by version, state of the replica, and
@@ -137,19 +137,19 @@ type otherWait struct {
 type connection string
 
 const (
-	sameConnection    connection = "the write's own"
-	freshConnection   connection = "a fresh one"
-	writtenConnection connection = "one that had written before"
-	pingedConnection  connection = "one that sent a PING before the write"
-	askedConnection   connection = "one that sent a PING after it"
+	sameConnection         connection = "the write's own"
+	freshConnection        connection = "a fresh one"
+	writtenConnection      connection = "one that had written before"
+	pingedBeforeConnection connection = "one that sent a PING before the write"
+	pingedAfterConnection  connection = "one that sent a PING after it"
 )
 
-func waitElsewhere(ctx context.Context, l *lab, stack *env.Stack) (all otherWaits, err error) {
+func measureOtherConnection(ctx context.Context, l *runner, stack *env.Stack) (all otherWaits, err error) {
 	for _, alive := range []bool{true, false} {
-		for _, on := range []connection{sameConnection, freshConnection, writtenConnection, pingedConnection, askedConnection} {
+		for _, on := range []connection{sameConnection, freshConnection, writtenConnection, pingedBeforeConnection, pingedAfterConnection} {
 			l.watch(fmt.Sprintf("WAIT on %s, %s", on, l.redis))
 			w := otherWait{Server: l.redis, Alive: alive, Connection: on}
-			if err := w.ask(ctx, stack); err != nil {
+			if err := w.measure(ctx, stack); err != nil {
 				return nil, err
 			}
 			all = append(all, w)
@@ -158,9 +158,9 @@ func waitElsewhere(ctx context.Context, l *lab, stack *env.Stack) (all otherWait
 	return all, nil
 }
 
-// ask writes on one connection and sends WAIT on another. All earlier writes are
+// measure writes on one connection and sends WAIT on another. All earlier writes are
 // on the replica by then.
-func (w *otherWait) ask(ctx context.Context, stack *env.Stack) (err error) {
+func (w *otherWait) measure(ctx context.Context, stack *env.Stack) (err error) {
 	const timeout = 500 * time.Millisecond
 	c := client(stack, stack.Redis.Primary) // a new one, whose connections have not been used
 	defer c.Close()
@@ -171,7 +171,7 @@ func (w *otherWait) ask(ctx context.Context, stack *env.Stack) (err error) {
 	switch w.Connection {
 	case sameConnection:
 		other = writer
-	case pingedConnection:
+	case pingedBeforeConnection:
 		err = other.Ping(ctx).Err()
 	case writtenConnection:
 		err = write(other)
@@ -186,15 +186,15 @@ func (w *otherWait) ask(ctx context.Context, stack *env.Stack) (err error) {
 		defer func() { err = errors.Join(err, stack.Faults.Resume("replica-1")) }()
 	}
 	err = write(writer)
-	if w.Connection == askedConnection {
+	if w.Connection == pingedAfterConnection {
 		err = errors.Join(err, other.Ping(ctx).Err())
 	}
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	start := time.Now()
 	w.Returned, err = other.Wait(ctx, 1, timeout).Result()
-	w.TookNS = int64(time.Since(began))
+	w.TookNS = int64(time.Since(start))
 	return err
 }
 
@@ -211,16 +211,16 @@ func (all otherWaits) String() string {
 
 // returned says which number WAIT returned on which connections.
 func (all otherWaits) returned(server string, alive bool) string {
-	by := map[int64][]string{}
+	counts := map[int64][]string{}
 	for _, w := range all {
 		if w.Server == server && w.Alive == alive {
-			by[w.Returned] = append(by[w.Returned], string(w.Connection))
+			counts[w.Returned] = append(counts[w.Returned], string(w.Connection))
 		}
 	}
 	var parts []string
-	for _, n := range slices.Sorted(maps.Keys(by)) {
-		on := strings.Join(by[n], ", ")
-		if len(by) == 1 {
+	for _, n := range slices.Sorted(maps.Keys(counts)) {
+		on := strings.Join(counts[n], ", ")
+		if len(counts) == 1 {
 			on = "each"
 		}
 		parts = append(parts, fmt.Sprintf("%d on %s", n, on))
@@ -228,11 +228,11 @@ func (all otherWaits) returned(server string, alive bool) string {
 	return strings.Join(parts, " and ")
 }
 
-// judgeWaitElsewhere judges what WAIT returned on other connections while the
+// judgeOtherConnection judges what WAIT returned on other connections while the
 // replica was alive. What it returned while the replica was stopped shows the
 // real problem.
-func judgeWaitElsewhere(all otherWaits) Judgement {
-	zero, alive, tooMuch, stopped := 0, 0, 0, 0
+func judgeOtherConnection(all otherWaits) Judgment {
+	zero, alive, falseAcks, stopped := 0, 0, 0, 0
 	for _, w := range all {
 		switch {
 		case w.Connection == sameConnection: // is not what the claim is about
@@ -244,12 +244,12 @@ func judgeWaitElsewhere(all otherWaits) Judgement {
 		default:
 			stopped++
 			if w.Returned > 0 {
-				tooMuch++
+				falseAcks++
 			}
 		}
 	}
-	instead := fmt.Sprintf("With the replica stopped %d of %d returned 1 all the same, of a write that it does not have: it returns too much, not too little", tooMuch, stopped)
-	if tooMuch == 0 {
+	instead := fmt.Sprintf("With the replica stopped %d of %d returned 1 all the same, of a write that it does not have: it returns too much, not too little", falseAcks, stopped)
+	if falseAcks == 0 {
 		instead = "With the replica stopped none returned more than the replicas that had the write"
 	}
 	switch {
@@ -268,29 +268,29 @@ var bareDelete = Claim{
 	Statement: "Undoing a short WAIT with DEL is safe.",
 	Method: "The replica is black-holed. One client takes a lock with a TTL of 40 ms and waits for 100 ms in vain; the lock runs out meanwhile, and another " +
 		"takes it. The first then undoes its own with DEL, or by compare-and-delete, and a third asks.",
-	Needs:      []Need{Replication},
-	Takes:      7 * time.Second,
-	experiment: test(on(env.Spec{Replicas: 1, Network: true}, undoShort), judgeUndone),
+	Needs:      []Need{OneReplica},
+	Estimate:   7 * time.Second,
+	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Network: true}, measureRollbacks), judgeRollbacks),
 }
 
-// undone says what happened to the second client's lock, for each way to undo a
+// rollbacks says what happened to the second client's lock, for each way to undo a
 // short WAIT.
-type undone struct {
-	Delete  undo `json:"del"`
-	Compare undo `json:"compare_and_delete"`
+type rollbacks struct {
+	Delete  rollback `json:"del"`
+	Compare rollback `json:"compare_and_delete"`
 }
 
-type undo struct {
-	Rounds int `json:"rounds"`   // in which the second client had the lock by then
-	Taken  int `json:"taken"`    // in which its lock was deleted
-	Third  int `json:"third"`    // in which a third client got it too
-	Missed int `json:"not_made"` // in which the second client did not get the lock
+type rollback struct {
+	Rounds  int `json:"rounds"`   // in which the second client had the lock by then
+	Deleted int `json:"taken"`    // in which its lock was deleted
+	Third   int `json:"third"`    // in which a third client got it too
+	Missed  int `json:"not_made"` // in which the second client did not get the lock
 }
 
 // compareAndDelete deletes a key only if it still belongs to its owner.
 const compareAndDelete = `if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0`
 
-func undoShort(ctx context.Context, l *lab, stack *env.Stack) (m undone, err error) {
+func measureRollbacks(ctx context.Context, l *runner, stack *env.Stack) (m rollbacks, err error) {
 	const rounds = 20
 	if err := blackHole(ctx, stack); err != nil {
 		return m, err
@@ -313,7 +313,7 @@ func undoShort(ctx context.Context, l *lab, stack *env.Stack) (m undone, err err
 }
 
 // round lets the first client take a lock that expires while the client waits.
-func (u *undo) round(ctx context.Context, c *redis.Client, name string, undo func(key string) error) error {
+func (u *rollback) round(ctx context.Context, c *redis.Client, name string, undo func(key string) error) error {
 	const ttl, others = 40 * time.Millisecond, time.Minute
 	key := prefix + "undo:" + name
 	conn := c.Conn()
@@ -351,7 +351,7 @@ func (u *undo) round(ctx context.Context, c *redis.Client, name string, undo fun
 		return err
 	}
 	if owner != "second" {
-		u.Taken++
+		u.Deleted++
 	}
 	third, err := c.SetNX(ctx, key, "third", others).Result()
 	if third {
@@ -360,22 +360,22 @@ func (u *undo) round(ctx context.Context, c *redis.Client, name string, undo fun
 	return err
 }
 
-func (m undone) String() string {
+func (m rollbacks) String() string {
 	return fmt.Sprintf("DEL deleted the lock of another in %d of %d rounds, and a third client was granted it in %d; compare-and-delete in %d of %d, and %d.",
-		m.Delete.Taken, m.Delete.Rounds, m.Delete.Third, m.Compare.Taken, m.Compare.Rounds, m.Compare.Third)
+		m.Delete.Deleted, m.Delete.Rounds, m.Delete.Third, m.Compare.Deleted, m.Compare.Rounds, m.Compare.Third)
 }
 
-// judgeUndone rejects the claim if a single lock of another client was deleted,
+// judgeRollbacks rejects the claim if a single lock of another client was deleted,
 // because no rate of that is safe.
-func judgeUndone(m undone) Judgement {
-	const enough = 5
+func judgeRollbacks(m rollbacks) Judgment {
+	const minRounds = 5
 	switch {
-	case m.Delete.Rounds < enough:
-		return notRun("only in %d rounds another had the lock by then, and it takes %d", m.Delete.Rounds, enough)
-	case m.Delete.Taken == 0:
+	case m.Delete.Rounds < minRounds:
+		return notRun("only in %d rounds another had the lock by then, and it takes %d", m.Delete.Rounds, minRounds)
+	case m.Delete.Deleted == 0:
 		return holds("no other's lock was deleted in %d rounds", m.Delete.Rounds)
-	case m.Compare.Taken > 0:
-		return fails("it deletes the lock of whoever has taken it meanwhile; so did compare-and-delete, in %d rounds", m.Compare.Taken)
+	case m.Compare.Deleted > 0:
+		return fails("it deletes the lock of whoever has taken it meanwhile; so did compare-and-delete, in %d rounds", m.Compare.Deleted)
 	}
 	return fails("it deletes the lock of whoever has taken it meanwhile; compare-and-delete does not")
 }

@@ -23,19 +23,19 @@ func timeExamples() map[string][]example {
 		for _, ns := range ms(p99...) {
 			m.Windows = append(m.Windows, window{RatePerS: 1000, Count: 3000, P50NS: ns / 2, P99NS: ns, MaxNS: 2 * ns})
 		}
-		m.Crashes = []crash{{enough(4), 0, 0}}
+		m.Crashes = []crash{{conclusive(4), 0, 0}}
 		return m
 	}
-	paths := func(runs int, p99s_ ...float64) (all list[p99]) {
-		for i, ns := range ms(p99s_...) {
-			all = append(all, p99{Path: string(rune('a' + i)), Runs: runs, Of: 5, P50NS: ns / 3, P99NS: ns})
+	paths := func(runs int, p99s ...float64) (all list[acquireLatency]) {
+		for i, ns := range ms(p99s...) {
+			all = append(all, acquireLatency{Path: string(rune('a' + i)), Runs: runs, TotalRuns: 5, P50NS: ns / 3, P99NS: ns})
 		}
 		return all
 	}
 	bounded := paths(3, 1, 2)
-	bounded[1].Bound = true
+	bounded[1].AtLeast = true
 	unknown := paths(3, 1)
-	unknown[0].Bound = true
+	unknown[0].AtLeast = true
 	return map[string][]example{
 		"wait-cost": {
 			{"at every distance", costs(1, 2, 5), results.Holds},
@@ -73,11 +73,11 @@ func timeExamples() map[string][]example {
 			{"none on a pool", sharedRates{100, 0, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.NotRun},
 		},
 		"zookeeper-cost": {
-			{"both", serviceCost{levelled{Rounds: 2, Ratio: 2}, levelled{Rounds: 2, Ratio: 5}}, results.Holds},
-			{"P50 alone", serviceCost{levelled{Rounds: 2, Ratio: 2}, levelled{Rounds: 2, Ratio: 5.01}}, results.HoldsWithLimit},
-			{"P99 alone", serviceCost{levelled{Rounds: 2, Ratio: 1.99}, levelled{Rounds: 2, Ratio: 5}}, results.HoldsWithLimit},
-			{"neither", serviceCost{levelled{Rounds: 2, Ratio: 12}, levelled{Rounds: 2, Ratio: 9}}, results.DoesNotHold},
-			{"one block", serviceCost{levelled{Rounds: 2, Ratio: 3}, levelled{Rounds: 1, Ratio: 3}}, results.NotRun},
+			{"both", serviceCost{latencyRatio{Rounds: 2, Ratio: 2}, latencyRatio{Rounds: 2, Ratio: 5}}, results.Holds},
+			{"P50 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 2}, latencyRatio{Rounds: 2, Ratio: 5.01}}, results.HoldsWithLimit},
+			{"P99 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 1.99}, latencyRatio{Rounds: 2, Ratio: 5}}, results.HoldsWithLimit},
+			{"neither", serviceCost{latencyRatio{Rounds: 2, Ratio: 12}, latencyRatio{Rounds: 2, Ratio: 9}}, results.DoesNotHold},
+			{"one block", serviceCost{latencyRatio{Rounds: 2, Ratio: 3}, latencyRatio{Rounds: 1, Ratio: 3}}, results.NotRun},
 			{"no block", serviceCost{}, results.NotRun},
 		},
 		"p99-at-1000": {
@@ -87,7 +87,7 @@ func timeExamples() map[string][]example {
 			{"nothing but a lower bound", unknown, results.NotRun},
 			{"none", paths(2, 6, 7), results.DoesNotHold},
 			{"one run", paths(1, 1, 2), results.NotRun},
-			{"nothing", list[p99]{}, results.NotRun},
+			{"nothing", list[acquireLatency]{}, results.NotRun},
 		},
 	}
 }
@@ -95,7 +95,7 @@ func timeExamples() map[string][]example {
 // waitExamples are of claims about WAIT's answer.
 func waitExamples() map[string][]example {
 	short := func(before, during, errors int) shortWaits {
-		return shortWaits{Before: waits{Asked: 20, Short: before}, During: waits{Asked: 20, Short: during, Errors: errors}, Written: 20}
+		return shortWaits{Before: waits{Attempts: 20, Short: before}, During: waits{Attempts: 20, Short: during, Errors: errors}, Written: 20}
 	}
 	elsewhere := func(alive ...int64) (all otherWaits) {
 		for _, returned := range alive {
@@ -120,11 +120,11 @@ func waitExamples() map[string][]example {
 			{"nothing asked", elsewhere(), results.NotRun},
 		},
 		"bare-delete": {
-			{"none deleted", undone{undo{20, 0, 0, 0}, undo{20, 0, 0, 0}}, results.Holds},
-			{"one deleted", undone{undo{20, 1, 1, 0}, undo{20, 0, 0, 0}}, results.DoesNotHold},
-			{"by either", undone{undo{20, 20, 20, 0}, undo{20, 1, 1, 0}}, results.DoesNotHold},
-			{"rounds enough", undone{undo{5, 0, 0, 15}, undo{20, 0, 0, 0}}, results.Holds},
-			{"too few rounds", undone{undo{4, 4, 4, 16}, undo{20, 0, 0, 0}}, results.NotRun},
+			{"none deleted", rollbacks{rollback{20, 0, 0, 0}, rollback{20, 0, 0, 0}}, results.Holds},
+			{"one deleted", rollbacks{rollback{20, 1, 1, 0}, rollback{20, 0, 0, 0}}, results.DoesNotHold},
+			{"by either", rollbacks{rollback{20, 20, 20, 0}, rollback{20, 1, 1, 0}}, results.DoesNotHold},
+			{"rounds enough", rollbacks{rollback{5, 0, 0, 15}, rollback{20, 0, 0, 0}}, results.Holds},
+			{"too few rounds", rollbacks{rollback{4, 4, 4, 16}, rollback{20, 0, 0, 0}}, results.NotRun},
 		},
 	}
 }

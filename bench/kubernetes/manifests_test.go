@@ -21,11 +21,11 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// enumerations has the values that each enumerated type of Kubernetes allows, by
+// enumValues has the values that each enumerated type of Kubernetes allows, by
 // the type's package and name. They are the constants of its source: the schemas
 // that come with its Go modules lack them, and the server's own validation takes
 // minutes to build.
-func enumerations(t *testing.T) map[string][]string {
+func enumValues(t *testing.T) map[string][]string {
 	t.Helper()
 	enumerated := map[string][]string{}
 	for _, path := range []string{reflect.TypeFor[core.Pod]().PkgPath(), reflect.TypeFor[batch.Job]().PkgPath()} {
@@ -67,42 +67,42 @@ func constantsByType(file *ast.File) map[string][]string {
 	return constants
 }
 
-// flaws are what Kubernetes would refuse an object for although it decodes: a
+// violations are what Kubernetes would refuse an object for although it decodes: a
 // required field that is missing, and a value that its type does not allow.
-func flaws(object reflect.Value, at string, values map[string][]string) []string {
+func violations(object reflect.Value, path string, values map[string][]string) []string {
 	var found []string
 	switch object.Kind() {
 	case reflect.Pointer:
 		if !object.IsNil() {
-			return flaws(object.Elem(), at, values)
+			return violations(object.Elem(), path, values)
 		}
 	case reflect.Slice:
 		for i := range object.Len() {
-			found = append(found, flaws(object.Index(i), fmt.Sprintf("%s[%d]", at, i), values)...)
+			found = append(found, violations(object.Index(i), fmt.Sprintf("%s[%d]", path, i), values)...)
 		}
 	case reflect.Struct:
 		for i := range object.NumField() {
 			name, options, _ := strings.Cut(object.Type().Field(i).Tag.Get("json"), ",")
-			inside := strings.TrimSuffix(at+"."+name, ".") // an embedded struct's fields are its owner's
+			inside := strings.TrimSuffix(path+"."+name, ".") // an embedded struct's fields are its owner's
 			// What may be left out is also left out of JSON when it is empty.
 			if name != "" && object.Field(i).IsZero() && !strings.Contains(options, "omit") {
 				found = append(found, inside+" is missing")
 			}
-			found = append(found, flaws(object.Field(i), inside, values)...)
+			found = append(found, violations(object.Field(i), inside, values)...)
 		}
 	case reflect.String:
 		allowed := values[object.Type().PkgPath()+"."+object.Type().Name()]
 		if allowed != nil && object.String() != "" && !slices.Contains(allowed, object.String()) {
-			found = append(found, fmt.Sprintf("%s is %q, not one of %q", at, object, allowed))
+			found = append(found, fmt.Sprintf("%s is %q, not one of %q", path, object, allowed))
 		}
 	}
 	return found
 }
 
-// check tells what in a manifest does not fit the types of Kubernetes. Its server
+// validate tells what in a manifest does not fit the types of Kubernetes. Its server
 // has more rules than they tell.
-func check(manifest []byte, values map[string][]string) error {
-	var wrong []error
+func validate(manifest []byte, values map[string][]string) error {
+	var errs []error
 	for document := range bytes.SplitSeq(manifest, []byte("\n---\n")) {
 		var kind struct{ APIVersion, Kind string }
 		if err := yaml.Unmarshal(document, &kind); err != nil {
@@ -117,35 +117,35 @@ func check(manifest []byte, values map[string][]string) error {
 		default:
 			return fmt.Errorf("%s %s is not known here", kind.APIVersion, kind.Kind)
 		}
-		wrong = append(wrong, yaml.UnmarshalStrict(document, object))
-		for _, flaw := range flaws(reflect.ValueOf(object), kind.Kind, values) {
-			wrong = append(wrong, errors.New(flaw))
+		errs = append(errs, yaml.UnmarshalStrict(document, object))
+		for _, violation := range violations(reflect.ValueOf(object), kind.Kind, values) {
+			errs = append(errs, errors.New(violation))
 		}
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }
 
-func TestKubernetesTakesTheManifests(t *testing.T) {
-	values := enumerations(t)
+func TestManifests_Valid(t *testing.T) {
+	values := enumValues(t)
 	for _, name := range []string{"load.yaml", "merge.yaml"} {
-		if err := check(read(t, name), values); err != nil {
+		if err := validate(read(t, name), values); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-func TestWhatKubernetesRefusesIsFound(t *testing.T) {
-	values, manifest := enumerations(t), string(read(t, "load.yaml"))
-	for _, c := range []struct{ was, is, want string }{
+func TestValidate_InvalidManifests(t *testing.T) {
+	values, manifest := enumValues(t), string(read(t, "load.yaml"))
+	for _, c := range []struct{ old, new, want string }{
 		{"- topologyKey: kubernetes.io/hostname\n            labelSelector:", "- labelSelector:", "topologyKey is missing"},
 		{"- name: lockcost\n        image:", "- image:", "Job.spec.template.spec.containers[0].name is missing"},
 		{"ReadWriteMany", "ReadWriteMost", `PersistentVolumeClaim.spec.accessModes[0] is "ReadWriteMost"`},
 		{"Indexed", "Numbered", `Job.spec.completionMode is "Numbered"`},
 		{"parallelism:", "parallel:", `unknown field "parallel"`},
 	} {
-		err := check([]byte(strings.Replace(manifest, c.was, c.is, 1)), values)
+		err := validate([]byte(strings.Replace(manifest, c.old, c.new, 1)), values)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q for %q: %v; want %s", c.is, c.was, err, c.want)
+			t.Errorf("%q for %q: %v; want %s", c.new, c.old, err, c.want)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // All paths, contending for two hot orders: each has done something, is in the
 // table with where its lock is, and what the servers cannot run is said.
-func TestRunOfAllPathsOnHotOrders(t *testing.T) {
+func TestRun_AllPathsOnHotOrders(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
@@ -20,7 +20,7 @@ func TestRunOfAllPathsOnHotOrders(t *testing.T) {
 	status, table, stderr := call(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--orders", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--redlock-nodes", "3", "--out", dir, "--quiet")
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	record, err := store.Runs.Load(dir)
@@ -56,7 +56,7 @@ func TestRunOfAllPathsOnHotOrders(t *testing.T) {
 
 // On a Redis that has WAITAOF its append-only file is switched on for the path
 // that needs it, and for no other.
-func TestRunOfWaitAOF(t *testing.T) {
+func TestRun_WaitAOF(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	for _, v := range processtest.Versions() {
@@ -66,7 +66,7 @@ func TestRunOfWaitAOF(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "run")
 		status, _, stderr := call(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
-		if status != exitDone && status != exitDoubtful {
+		if status != exitOK && status != exitInconclusive {
 			t.Errorf("%s: status %d: %s", v.Name, status, stderr)
 			continue
 		}
@@ -76,7 +76,7 @@ func TestRunOfWaitAOF(t *testing.T) {
 		}
 		for _, p := range record.Paths {
 			want := map[string]int{"setnx": 0, "waitaof": 2}
-			if disks, ours := want[p.Path]; ours && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {
+			if disks, owned := want[p.Path]; owned && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {
 				t.Errorf("%s: %s was granted %d times, on %d disks", v.Name, p.Path, p.Runs[0].Granted, p.Durability.Disk)
 			}
 		}

@@ -42,7 +42,7 @@ small machine. All of them take some %.0f minutes.
 If a claim depends on the version of Redis, it is tested on the installed one and
 on those that "make versions" has unpacked.
 
-Exit status 3 says that some claim could not be tested or decided.`, takes(claims.Catalogue()).Minutes()),
+Exit status 3 says that some claim could not be tested or decided.`, takes(claims.Catalog()).Minutes()),
 		Example: `  lockcost claims
   lockcost claims --list
   lockcost claims --only async-loss,wait-residual
@@ -63,7 +63,7 @@ Exit status 3 says that some claim could not be tested or decided.`, takes(claim
 
 func takes(some []claims.Claim) (d time.Duration) {
 	for _, c := range some {
-		d += c.Takes
+		d += c.Estimate
 	}
 	return d
 }
@@ -86,7 +86,7 @@ func (f *claimsFlags) check(c *cobra.Command) error {
 	if f.seed == 0 {
 		f.seed = uint64(time.Now().UnixNano())
 	}
-	if f.chosen = claims.Catalogue(); f.only == "" {
+	if f.chosen = claims.Catalog(); f.only == "" {
 		return nil
 	}
 	ids := strings.Split(f.only, ",")
@@ -113,8 +113,8 @@ func (f *claimsFlags) run(c *cobra.Command, _ []string) error {
 	}
 	m.next = "The page for people is " + store.ClaimsPage + "."
 	plan := claims.Plan{Claims: f.chosen, Provider: process.Provider{RedisServer: f.redis}, Seed: f.seed}
-	record, err := claims.Run(c.Context(), plan, m.folder, m.before, m.show)
-	return m.end(record, err, answer[results.Claims]{
+	record, err := claims.Run(c.Context(), plan, m.dir, m.previous, m.show)
+	return m.end(record, err, summarizer[results.Claims]{
 		count: func(r *results.Claims) int { return len(r.Claims) },
 		write: func(w io.Writer, r *results.Claims) error {
 			if f.format == formatMarkdown {
@@ -122,7 +122,7 @@ func (f *claimsFlags) run(c *cobra.Command, _ []string) error {
 			}
 			return text.WriteClaims(w, r)
 		},
-		doubts: func(r *results.Claims) string {
+		problems: func(r *results.Claims) string {
 			if r.Open() == 0 {
 				return ""
 			}
@@ -131,7 +131,7 @@ func (f *claimsFlags) run(c *cobra.Command, _ []string) error {
 	})
 }
 
-type listed struct {
+type claimInfo struct {
 	ID        string        `json:"id"`
 	Statement string        `json:"statement"`
 	Method    string        `json:"method"`
@@ -141,15 +141,15 @@ type listed struct {
 }
 
 func (f *claimsFlags) printList(c *cobra.Command) error {
-	all := make([]listed, len(f.chosen))
+	all := make([]claimInfo, len(f.chosen))
 	list := ""
 	for i, c := range f.chosen {
-		all[i] = listed{c.ID, c.Statement, c.Method, c.Needs, int64(c.Takes), c.Source()}
+		all[i] = claimInfo{c.ID, c.Statement, c.Method, c.Needs, int64(c.Estimate), c.Source()}
 		var needs []string
 		for _, n := range c.Needs {
 			needs = append(needs, string(n))
 		}
-		list += fmt.Sprintf("%s (some %v)\n  “%s”\n  %s\n  Needs %s. In %s.\n\n", c.ID, c.Takes, c.Statement, c.Method, strings.Join(needs, ", "), c.Source())
+		list += fmt.Sprintf("%s (some %v)\n  “%s”\n  %s\n  Needs %s. In %s.\n\n", c.ID, c.Estimate, c.Statement, c.Method, strings.Join(needs, ", "), c.Source())
 	}
 	return f.print(c, all, func(w io.Writer) error { _, err := io.WriteString(w, list); return err })
 }

@@ -14,13 +14,13 @@ import (
 	"lockcost/results/text"
 )
 
-func TestClaimsLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
+func TestClaims_SavedResults(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "claims")
 	status, printed, stderr := call(t, "claims", "--only", "idempotent-odku,fencing-once", "--out", dir)
-	if status != exitDone {
+	if status != exitOK {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	for _, want := range []string{"2 of 2 claims done", dir} {
@@ -59,15 +59,15 @@ func TestClaimsLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 func TestClaimsAreListed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	status, text, stderr := call(t, "claims", "--list")
-	if status != exitDone {
+	if status != exitOK {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
-	var all []listed
-	if status, stdout, stderr := call(t, "claims", "--list", "--format", "json"); status != exitDone || json.Unmarshal([]byte(stdout), &all) != nil {
+	var all []claimInfo
+	if status, stdout, stderr := call(t, "claims", "--list", "--format", "json"); status != exitOK || json.Unmarshal([]byte(stdout), &all) != nil {
 		t.Fatalf("status %d: %s%s", status, stdout, stderr)
 	}
-	if len(all) != len(claims.Catalogue()) {
-		t.Errorf("%d of %d claims are listed", len(all), len(claims.Catalogue()))
+	if len(all) != len(claims.Catalog()) {
+		t.Errorf("%d of %d claims are listed", len(all), len(claims.Catalog()))
 	}
 	for _, c := range all {
 		if !strings.Contains(text, c.ID+" ") || !strings.Contains(text, c.Statement) {
@@ -91,14 +91,14 @@ func TestClaimsOfNoneAreRefused(t *testing.T) {
 }
 
 // A claim that could not be tested has a status of its own, and is kept.
-func TestClaimsThatCannotBeTestedSayWhy(t *testing.T) {
+func TestClaims_NotRun(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "claims")
 	program := filepath.Join(t.TempDir(), "redis-server")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho no luck today\nexit 1\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	status, _, stderr := call(t, "claims", "--quiet", "--only", "wait-short", "--redis-server", program, "--out", dir)
-	if status != exitDoubtful || !strings.Contains(stderr, "1 of 1 claims") {
+	if status != exitInconclusive || !strings.Contains(stderr, "1 of 1 claims") {
 		t.Errorf("status %d: %s", status, stderr)
 	}
 	record, err := store.Claims.Load(dir)

@@ -19,32 +19,32 @@ const clientsRate = 200
 
 // clientFlags are about the lock clients that teams use.
 type clientFlags struct {
-	own    []string
+	custom []string
 	config string
 }
 
 func (f *clientFlags) flags(set *pflag.FlagSet) {
-	set.StringArrayVar(&f.own, "client", nil, "measure a lock client of your own too, NAME='COMMAND': workloads/clients/README.md says what it must do")
+	set.StringArrayVar(&f.custom, "client", nil, "measure a lock client of your own too, NAME='COMMAND': workloads/clients/README.md says what it must do")
 	set.StringVar(&f.config, "client-config", "", "your team's settings of the lock client among the paths, such as redisson.yaml")
 }
 
 // paths reads --paths, and adds the user's own clients to them.
 func (f *clientFlags) paths(list string) (paths []workloads.Path, lenient bool, err error) {
-	var own []clients.Client
-	for _, given := range f.own {
-		name, command, ok := strings.Cut(given, "=")
+	var custom []clients.Client
+	for _, arg := range f.custom {
+		name, command, ok := strings.Cut(arg, "=")
 		if !ok || name == "" || command == "" || strings.ContainsAny(name, ":, /") {
-			return nil, false, fmt.Errorf("--client %q: must be NAME='COMMAND'", given)
+			return nil, false, fmt.Errorf("--client %q: must be NAME='COMMAND'", arg)
 		}
 		if _, err := workloads.Find(name); err == nil {
 			return nil, false, fmt.Errorf("--client %s: there is a path of that name", name)
 		}
-		own = append(own, clients.Own(name, command))
+		custom = append(custom, clients.Own(name, command))
 		if !slices.Contains(strings.Split(list, ","), name) {
 			list += "," + name
 		}
 	}
-	if paths, lenient, err = findPaths(list, own...); err != nil || f.config == "" {
+	if paths, lenient, err = findPaths(list, custom...); err != nil || f.config == "" {
 		return paths, lenient, err
 	}
 	return paths, lenient, f.configure(paths)

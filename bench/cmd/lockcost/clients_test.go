@@ -19,10 +19,10 @@ func TestClientFlags(t *testing.T) {
 		paths string
 		want  string // the paths' labels, or a part of the error
 	}{
-		{clientFlags{own: []string{"mine=java -jar ours.jar x=1"}}, "setnx", "setnx,mine"},
-		{clientFlags{own: []string{"mine=ours"}}, "mine,setnx", "mine,setnx"},
-		{clientFlags{own: []string{"mine"}}, "setnx", "NAME='COMMAND'"},
-		{clientFlags{own: []string{"setnx=ours"}}, "setnx", "there is a path of that name"},
+		{clientFlags{custom: []string{"mine=java -jar ours.jar x=1"}}, "setnx", "setnx,mine"},
+		{clientFlags{custom: []string{"mine=ours"}}, "mine,setnx", "mine,setnx"},
+		{clientFlags{custom: []string{"mine"}}, "setnx", "NAME='COMMAND'"},
+		{clientFlags{custom: []string{"setnx=ours"}}, "setnx", "there is a path of that name"},
 		{clientFlags{config: file}, "setnx,redisson,redisson:lease=fixed", "setnx,redisson,redisson:lease=fixed"},
 		{clientFlags{config: file}, "redisson,redis-py", "both redisson and redis-py"},
 		{clientFlags{config: file}, "setnx", "no lock client"},

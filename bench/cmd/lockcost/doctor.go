@@ -65,7 +65,7 @@ func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	if slices.ContainsFunc(found.Targets(), func(t results.Target) bool { return !t.Reached }) {
-		return doubtful("the driver misses a target on this machine at the moment")
+		return inconclusive("the driver misses a target on this machine at the moment")
 	}
 	return nil
 }

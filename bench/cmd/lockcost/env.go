@@ -74,21 +74,21 @@ Without a command, env prints the addresses and waits for Ctrl-C.`,
 	return c
 }
 
-// mostRTT is the highest --replica-rtt.
-const mostRTT = time.Second
+// maxRTT is the highest --replica-rtt.
+const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
 	f.spec.Ledger = f.ledger != "none"
 	f.spec.Links = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
-	nodes := f.nodes.given()
+	nodes := f.nodes.counts()
 	f.spec.Independents, f.spec.Services = nodes[workloads.RedlockNodes.Name], env.Services{}
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),
 		bench.Refuse(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d", f.spec.Replicas, assembly.MaxReplicas),
 		bench.Refuse(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
-		bench.Refuse(f.replicaRTT < 0 || f.replicaRTT > mostRTT, "--replica-rtt %v: must be from 0 to %v", f.replicaRTT, mostRTT),
+		bench.Refuse(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v", f.replicaRTT, maxRTT),
 		bench.Refuse(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica: leave out --replicas 0"),
 		bench.Refuse(f.ledger != "" && f.ledger != "none", "--ledger must be none or left out: env starts its own"),
 	); err != nil {
@@ -138,8 +138,8 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 		return err
 	}
 	if len(command) > 0 {
-		status, err := runOn(stack, command, c.OutOrStdout(), stderr)
-		if err = errors.Join(err, stack.Close()); status == exitDone && err == nil {
+		status, err := runWithServers(stack, command, c.OutOrStdout(), stderr)
+		if err = errors.Join(err, stack.Close()); status == exitOK && err == nil {
 			return nil
 		}
 		return &statusError{max(status, exitFailed), err}

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestEnvRunsACommandOnItsServers(t *testing.T) {
+func TestEnv_Command(t *testing.T) {
 	needServers(t)
 	t.Setenv("LOCKCOST_ETCD", "of-another-stack:1")
 	status, stdout, stderr := call(t, "env", "--quiet", "--sentinels", "1", "--",
@@ -25,7 +25,7 @@ func TestEnvRunsACommandOnItsServers(t *testing.T) {
 }
 
 // However env is ended, its command and its servers end too.
-func TestEnvLeavesNothingRunning(t *testing.T) {
+func TestEnv_Signals(t *testing.T) {
 	program := build(t)
 	for name, c := range map[string]struct {
 		signal syscall.Signal
@@ -54,24 +54,24 @@ func TestEnvLeavesNothingRunning(t *testing.T) {
 			if status := env.ProcessState.ExitCode(); status != c.status {
 				t.Errorf("status %d, want %d: %s", status, c.status, stderr)
 			}
-			nothingRuns(t, filepath.Dir(file))
+			checkNoProcesses(t, filepath.Dir(file))
 			if c.signal == syscall.SIGKILL {
-				nothingRuns(t, temp) // the next start removes the folder
+				checkNoProcesses(t, temp) // the next start removes the folder
 				return
 			}
-			nothingLeft(t, "", temp)
+			checkNoLeftovers(t, "", temp)
 		})
 	}
 }
 
-// cancelling is an output that cancels a context once there is a word in it.
-type cancelling struct {
+// cancelingWriter is an output that cancels a context once there is a word in it.
+type cancelingWriter struct {
 	text   bytes.Buffer
 	word   string
 	cancel func()
 }
 
-func (c *cancelling) Write(p []byte) (int, error) {
+func (c *cancelingWriter) Write(p []byte) (int, error) {
 	n, err := c.text.Write(p)
 	if strings.Contains(c.text.String(), c.word) {
 		c.cancel()
@@ -79,14 +79,14 @@ func (c *cancelling) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func TestEnvWithoutACommandPrintsTheAddresses(t *testing.T) {
+func TestEnv_NoCommand(t *testing.T) {
 	needServers(t)
 	for format, word := range map[string]string{"text": "export LOCKCOST_REDIS='127.0.0.1:", "json": `"LOCKCOST_REDIS": "127.0.0.1:`} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		out, errs := &cancelling{word: word, cancel: cancel}, new(bytes.Buffer)
+		out, errs := &cancelingWriter{word: word, cancel: cancel}, new(bytes.Buffer)
 		status := run(ctx, []string{"env", "--replicas", "0", "--sentinels", "0", "--ledger", "none", "--format", format}, out, errs)
-		if text := out.text.String(); status != exitDone || !strings.Contains(text, word) || strings.Contains(text, "LOCKCOST_LEDGER") {
+		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) || strings.Contains(text, "LOCKCOST_LEDGER") {
 			t.Errorf("status %d: %s%s", status, text, errs)
 		}
 	}

@@ -16,10 +16,10 @@ import (
 	"lockcost/env/placement"
 )
 
-// runOn runs a command with the servers' addresses in its environment. It
+// runWithServers runs a command with the servers' addresses in its environment. It
 // returns the exit status as a shell does: 128 plus the signal's number if a
 // signal ended the command.
-func runOn(stack *env.Stack, command []string, stdout, stderr io.Writer) (status int, err error) {
+func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer) (status int, err error) {
 	// While the command runs, it decides what a signal does. SIGPIPE must not
 	// be ignored here, because the command would inherit that.
 	signals := make(chan os.Signal, 8)
@@ -40,11 +40,11 @@ func runOn(stack *env.Stack, command []string, stdout, stderr io.Writer) (status
 				_ = c.Process.Signal(s)
 			}
 		case <-ended:
-			how := c.ProcessState.Sys().(syscall.WaitStatus)
-			if how.Signaled() {
-				return 128 + int(how.Signal()), nil
+			wait := c.ProcessState.Sys().(syscall.WaitStatus)
+			if wait.Signaled() {
+				return 128 + int(wait.Signal()), nil
 			}
-			return how.ExitStatus(), nil
+			return wait.ExitStatus(), nil
 		}
 	}
 }
@@ -55,8 +55,8 @@ func environment(stack *env.Stack) []string {
 	set := variables(stack)
 	all := slices.DeleteFunc(placement.Environ(), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
-		_, ours := set[name]
-		return ours
+		_, owned := set[name]
+		return owned
 	})
 	for name, value := range set {
 		if value != "" {

@@ -136,7 +136,7 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	if err := f.serverFlags.check(c, envProcess, envContainer); err != nil {
 		return err
 	}
-	if err := f.checkNames(); err != nil {
+	if err := f.parseSelection(); err != nil {
 		return err
 	}
 	p.Windows = f.windows && p.Uses(workloads.Redis)
@@ -146,11 +146,11 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	if p.Seed == 0 {
 		p.Seed = uint64(time.Now().UnixNano())
 	}
-	return errors.Join(p.Check(), f.checkUse(c))
+	return errors.Join(p.Check(), f.checkUnusedFlags(c))
 }
 
-// checkUse refuses flags that would have no effect.
-func (f *failoverFlags) checkUse(c *cobra.Command) error {
+// checkUnusedFlags refuses flags that would have no effect.
+func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	p := &f.plan
 	redis := p.Uses(workloads.Redis)
 	timed, onlyTimed := p.Timed()
@@ -179,8 +179,8 @@ func (f *failoverFlags) checkUse(c *cobra.Command) error {
 	return nil
 }
 
-// checkNames reads the paths, and the scenarios that are made for them.
-func (f *failoverFlags) checkNames() (err error) {
+// parseSelection reads the paths, and the scenarios that are made for them.
+func (f *failoverFlags) parseSelection() (err error) {
 	p := &f.plan
 	if p.Paths, p.Lenient, err = f.clients.paths(f.paths); err != nil {
 		return err
@@ -224,11 +224,11 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.folder, m.before, m.show)
-	return m.end(record, err, answer[results.Failover]{
+	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
+	return m.end(record, err, summarizer[results.Failover]{
 		count: func(r *results.Failover) int { return r.Count() + len(r.Windows) },
 		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
-		doubts: func(r *results.Failover) string {
+		problems: func(r *results.Failover) string {
 			if r.Doubtful() == 0 {
 				return ""
 			}

@@ -13,13 +13,13 @@ import (
 	"lockcost/results/store"
 )
 
-func TestFailoverLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
+func TestFailover_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "experiments")
 	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--windows=false",
 		"--scenario", "paused-holder:between-read-and-write,crash-steady", "--paths", "setnx,idempotent", "--rate", "200")
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	record, err := store.Failovers.Load(dir)
@@ -32,7 +32,7 @@ func TestFailoverLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 	for _, s := range record.Scenarios {
 		checkTrials(t, dir, s)
 	}
-	drawnAgain(t, dir, table, "safety")
+	checkPlot(t, dir, table, "safety")
 	if status, _, stderr := call(t, "failover", "--out", dir); status != exitUsage || !strings.Contains(stderr, dir) {
 		t.Errorf("a folder that is in use: status %d: %s", status, stderr)
 	}
@@ -76,7 +76,7 @@ func stopped(pid string) bool {
 
 // A driver that ends in the middle of trials leaves no process, stopped or
 // not, however it ends, and keeps what had ended.
-func TestFailoverEndedInItsMiddleLeavesNothing(t *testing.T) {
+func TestFailover_Signals(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	program := build(t)
@@ -106,14 +106,14 @@ func TestFailoverEndedInItsMiddleLeavesNothing(t *testing.T) {
 				if left, _ := filepath.Glob(filepath.Join(temp, "*")); len(left) == 0 {
 					t.Error("the killed driver had no folder")
 				}
-				nothingRuns(t, temp)
+				checkNoProcesses(t, temp)
 				return
 			}
 			if status := c.ProcessState.ExitCode(); status != exitInterrupted || !record.Interrupted {
 				t.Errorf("status %d, interrupted %v: %s", status, record.Interrupted, stderr.String())
 			}
-			nothingLeft(t, dir, temp)
-			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitDone && status != exitDoubtful {
+			checkNoLeftovers(t, dir, temp)
+			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
 				t.Fatalf("continued: status %d: %s", status, stderr)
 			}
 			if record, err = store.Failovers.Load(dir); err != nil || record.Interrupted || record.Count() != 6*len(record.Scenarios) {

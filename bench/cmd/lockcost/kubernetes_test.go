@@ -57,9 +57,9 @@ func arguments(j batch.Job, values ...string) []string {
 	return args
 }
 
-// TestWhatTheManifestsRunMakesOneLoad runs the commands of the manifests as
+// TestManifests_RunAndMerge runs the commands of the manifests as
 // processes, on one stack.
-func TestWhatTheManifestsRunMakesOneLoad(t *testing.T) {
+func TestManifests_RunAndMerge(t *testing.T) {
 	envtest.Long(t)
 	loadJob, mergeJob := job(t, "load.yaml"), job(t, "merge.yaml")
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
@@ -99,7 +99,7 @@ func TestWhatTheManifestsRunMakesOneLoad(t *testing.T) {
 	}
 
 	status, table, stderr := call(t, arguments(mergeJob, "/results", volume)...)
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("merge: status %d: %s", status, stderr)
 	}
 	merged := filepath.Join(volume, "load", "merged")
@@ -124,7 +124,7 @@ func TestWhatTheManifestsRunMakesOneLoad(t *testing.T) {
 		}
 	}
 	status, again, stderr := call(t, "plot", merged, "--out", filepath.Join(volume, "figures"))
-	if status != exitDone || again != table {
+	if status != exitOK || again != table {
 		t.Errorf("plot: status %d: %s\n%s\n%s", status, stderr, again, table)
 	}
 }
@@ -149,7 +149,7 @@ func missed(t *testing.T, load string) bool {
 	return false
 }
 
-func TestTheJobsAgree(t *testing.T) {
+func TestManifests_Consistent(t *testing.T) {
 	load, merge := job(t, "load.yaml").Spec, job(t, "merge.yaml")
 	if load.CompletionMode == nil || *load.CompletionMode != batch.IndexedCompletion || *load.Completions != *load.Parallelism {
 		t.Errorf("the drivers must all run at once, each with its number: %+v", load)

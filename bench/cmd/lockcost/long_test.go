@@ -11,9 +11,9 @@ import (
 	"lockcost/results/store"
 )
 
-// soFar is the first run of a folder, as far as it is known; the zero Run
+// firstRun is the first run of a folder, as far as it is known; the zero Run
 // where there is none.
-func soFar(dir string) results.Run {
+func firstRun(dir string) results.Run {
 	record, err := store.Runs.Load(dir)
 	if err != nil {
 		return results.Run{}
@@ -27,21 +27,21 @@ func soFar(dir string) results.Run {
 }
 
 // A run of a minute is stopped after some seconds: by a kill, and by Ctrl-C.
-func TestALongRunCanBeStoppedAtAnyTime(t *testing.T) {
+func TestRun_SignalMidRound(t *testing.T) {
 	envtest.Long(t)
 	program := build(t)
 	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGINT} {
 		t.Run(signal.String(), func(t *testing.T) {
 			dir, temp := filepath.Join(t.TempDir(), "run"), t.TempDir()
 			const enough = 100 // operations, of 3000
-			c, stderr := startUntil(t, temp, func() bool { return soFar(dir).Offered >= enough },
+			c, stderr := startUntil(t, temp, func() bool { return firstRun(dir).Offered >= enough },
 				program, "run", "--out", dir, "--paths", "setnx", "--ledger", "none", "--replicas", "0", "--sentinels", "0",
 				"--rounds", "1", "--rate", "50", "--duration", "1m", "--warmup", "0s")
-			during := soFar(dir)
+			during := firstRun(dir)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 
-			after := soFar(dir)
+			after := firstRun(dir)
 			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanJob].Count != after.Granted || !after.Interrupted {
 				t.Errorf("%d operations were logged, and of the run is kept: %+v", during.Offered, after)
 			}
@@ -49,7 +49,7 @@ func TestALongRunCanBeStoppedAtAnyTime(t *testing.T) {
 			if killed != (signal == syscall.SIGKILL) {
 				t.Errorf("warnings: %v", after.Warnings)
 			}
-			if status, _, text := call(t, "plot", dir, "--out", filepath.Join(t.TempDir(), "figures")); status != exitDone {
+			if status, _, text := call(t, "plot", dir, "--out", filepath.Join(t.TempDir(), "figures")); status != exitOK {
 				t.Errorf("plot: status %d: %s", status, text)
 			}
 			if signal == syscall.SIGINT && c.ProcessState.ExitCode() != exitInterrupted {
@@ -60,7 +60,7 @@ func TestALongRunCanBeStoppedAtAnyTime(t *testing.T) {
 				_ = c.Process.Signal(syscall.SIGINT)
 				_ = c.Wait()
 			}
-			nothingLeft(t, "", temp)
+			checkNoLeftovers(t, "", temp)
 		})
 	}
 }

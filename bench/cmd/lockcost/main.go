@@ -32,17 +32,17 @@ import (
 	"lockcost/env/reexec"
 )
 
-// secondSignal is how soon after the first signal a second one counts as the
+// signalDebounce is how soon after the first signal a second one counts as the
 // same.
-const secondSignal = 500 * time.Millisecond
+const signalDebounce = 500 * time.Millisecond
 
-// readers are the subcommands that measure nothing. They use all CPUs, and the
+// offlineCommands are the subcommands that measure nothing. They use all CPUs, and the
 // usual garbage collection.
-var readers = []string{"plot", "report", "merge"}
+var offlineCommands = []string{"plot", "report", "merge"}
 
 func main() {
 	reexec.Main(parts()...)
-	if len(os.Args) < 2 || !slices.Contains(readers, os.Args[1]) {
+	if len(os.Args) < 2 || !slices.Contains(offlineCommands, os.Args[1]) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; going on without\n", err)
 		}
@@ -52,7 +52,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	// A second Ctrl-C ends the program at once. But timeout(1) sends its signal
 	// twice, to its child and to the child's group, so wait a moment first.
-	context.AfterFunc(ctx, func() { time.Sleep(secondSignal); stop() })
+	context.AfterFunc(ctx, func() { time.Sleep(signalDebounce); stop() })
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 

@@ -10,6 +10,6 @@ import (
 func TestMain(m *testing.M) {
 	reexec.Main(parts()...)
 	status := m.Run()
-	_ = os.RemoveAll(buildFolder)
+	_ = os.RemoveAll(buildDir)
 	os.Exit(status)
 }

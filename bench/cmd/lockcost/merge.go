@@ -65,5 +65,5 @@ func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
 	}
 	err = f.print(c, record, func(w io.Writer) error { return writeRun(w, record, f.details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Kept in %s. Draw it with: %s plot %s\n", f.out, c.Root().CommandPath(), f.out)
-	return cmp.Or(err, doubtful(analysis.Problems(record.Paths)))
+	return cmp.Or(err, inconclusive(analysis.Problems(record.Paths)))
 }

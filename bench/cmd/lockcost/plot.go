@@ -74,7 +74,7 @@ func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 	}
 	for _, figure := range figures {
 		for _, path := range figure.Files {
-			f.tell(c, "drew", path)
+			f.log(c, "drew", path)
 		}
 	}
 	return f.print(c, figures, func(w io.Writer) error { return write(w, record) })

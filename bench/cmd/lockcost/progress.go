@@ -20,9 +20,9 @@ type progress struct {
 	quiet bool
 	bar   *progressbar.ProgressBar // nil if there is no terminal
 	// What the last line showed:
-	last  string
-	begun bool // something was counted
-	done  int
+	last     string
+	counting bool // something was counted
+	done     int
 }
 
 func newProgress(out io.Writer, quiet bool) *progress {
@@ -48,44 +48,44 @@ func (p *progress) show(now bench.Progress) {
 	}
 	if p.bar != nil {
 		p.bar.ChangeMax(max(now.Total, 1))
-		p.bar.Describe(beside(now))
+		p.bar.Describe(barLabel(now))
 		_ = p.bar.Set(now.Done) // a bar that cannot be drawn is not worth an error
 		return
 	}
 	line := now.Step
 	switch {
 	case now.Unit == "":
-	case !p.begun:
-		line = fmt.Sprintf("%d %s to go%s", now.Total-now.Done, now.Unit, left(now))
-	case now.Done == p.done || now.Done < now.Total && now.Done%max(1, now.Total/mostLines) != 0:
+	case !p.counting:
+		line = fmt.Sprintf("%d %s to go%s", now.Total-now.Done, now.Unit, timeLeft(now))
+	case now.Done == p.done || now.Done < now.Total && now.Done%max(1, now.Total/maxLines) != 0:
 		return
 	default:
 		line = fmt.Sprintf("%d of %d %s done", now.Done, now.Total, now.Unit)
 		if now.Last != "" {
 			line += ", last " + now.Last
 		}
-		line += left(now)
+		line += timeLeft(now)
 	}
 	if line != p.last {
 		fmt.Fprintln(p.out, line)
 	}
-	p.begun, p.done, p.last = now.Unit != "", now.Done, line
+	p.counting, p.done, p.last = now.Unit != "", now.Done, line
 }
 
-// mostLines is roughly how many progress lines a log gets.
-const mostLines = 10
+// maxLines is roughly how many progress lines a log gets.
+const maxLines = 10
 
-// beside returns the text next to the bar.
-func beside(now bench.Progress) string {
+// barLabel returns the text next to the bar.
+func barLabel(now bench.Progress) string {
 	text := now.Step
 	if in := now.Interval; in != nil && in.P99 > 0 {
 		text += fmt.Sprintf(" (%s: acquire P99 %s)", in.Path, units.Duration(in.P99))
 	}
-	return text + left(now)
+	return text + timeLeft(now)
 }
 
-// left returns the estimated time to the end; "" if there is no estimate yet.
-func left(now bench.Progress) string {
+// timeLeft returns the estimated time to the end; "" if there is no estimate yet.
+func timeLeft(now bench.Progress) string {
 	if now.Left <= 0 {
 		return ""
 	}

@@ -17,12 +17,12 @@ import (
 
 type reportFlags struct {
 	output
-	force bool
-	is    report.Options
+	force   bool
+	options report.Options
 }
 
 func newReport() *cobra.Command {
-	f := &reportFlags{is: report.Options{Describe: describePath}}
+	f := &reportFlags{options: report.Options{Describe: describePath}}
 	c := &cobra.Command{
 		Use:   "report DIR…",
 		Short: "The page for a capacity review, from measured folders alone",
@@ -51,9 +51,9 @@ within one run and one network: name the run that is most like production first.
 	set.SortFlags = false
 	set.StringVar(&f.out, "out", "", "the page, FILE.html (default report.html in the first folder)")
 	set.BoolVar(&f.force, "force", false, "replace an existing report")
-	set.Float64Var(&f.is.RatePerS, "rate", 0, "jobs per second to plan for (default the first run's)")
-	set.DurationVar(&f.is.Hold, "hold", report.DefaultHold, "how long a job holds its lock, for the failover estimate")
-	set.StringVar(&f.is.Title, "title", "", "page title")
+	set.Float64Var(&f.options.RatePerS, "rate", 0, "jobs per second to plan for (default the first run's)")
+	set.DurationVar(&f.options.Hold, "hold", report.DefaultHold, "how long a job holds its lock, for the failover estimate")
+	set.StringVar(&f.options.Title, "title", "", "page title")
 	return c
 }
 
@@ -63,7 +63,7 @@ func (f *reportFlags) run(c *cobra.Command, dirs []string) error {
 	}
 	var sources []report.Source
 	for _, dir := range dirs {
-		f.tell(c, "reading", dir)
+		f.log(c, "reading", dir)
 		source, err := report.Read(dir)
 		if err != nil {
 			return usage(err)
@@ -73,12 +73,12 @@ func (f *reportFlags) run(c *cobra.Command, dirs []string) error {
 		}
 		sources = append(sources, source)
 	}
-	r := report.Make(sources, f.is)
+	r := report.Make(sources, f.options)
 	if err := r.Save(f.out); err != nil {
 		return err
 	}
 	for _, name := range report.Files(f.out) {
-		f.tell(c, "wrote", name)
+		f.log(c, "wrote", name)
 	}
 	return f.print(c, r, r.WriteText)
 }
@@ -94,8 +94,8 @@ func (f *reportFlags) complete(dirs []string) error {
 	if err := cmp.Or(
 		f.check(),
 		bench.Refuse(!strings.HasSuffix(f.out, ".html"), "--out %s: name a file that ends in .html", f.out),
-		bench.Refuse(!(f.is.RatePerS >= 0) || f.is.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.is.RatePerS),
-		bench.Refuse(f.is.Hold <= 0, "--hold %v: must be above 0", f.is.Hold),
+		bench.Refuse(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.options.RatePerS),
+		bench.Refuse(f.options.Hold <= 0, "--hold %v: must be above 0", f.options.Hold),
 	); err != nil || f.force {
 		return err
 	}

@@ -20,7 +20,7 @@ const (
 func TestReport_Formats(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "review.html")
 	status, stdout, stderr := call(t, "report", referenceRun, referenceSweep, "--out", out, "--title", "Orders & locks")
-	if status != exitDone || !strings.Contains(stdout, "lockcost failover --paths") || !strings.Contains(stdout, "baseline: ") {
+	if status != exitOK || !strings.Contains(stdout, "lockcost failover --paths") || !strings.Contains(stdout, "baseline: ") {
 		t.Errorf("status %d: %s%s", status, stdout, stderr)
 	}
 	for line := range strings.Lines(stdout) {
@@ -39,7 +39,7 @@ func TestReport_Formats(t *testing.T) {
 	}
 	status, stdout, stderr = call(t, "report", referenceSweep, "--out", out, "--force", "--quiet", "--format", "json", "--rate", "500")
 	var summary report.Report
-	if err := json.Unmarshal([]byte(stdout), &summary); err != nil || status != exitDone || stderr != "" {
+	if err := json.Unmarshal([]byte(stdout), &summary); err != nil || status != exitOK || stderr != "" {
 		t.Fatalf("status %d, %v: %s", status, err, stderr)
 	}
 	if summary.Schema != report.Schema || summary.RatePerS != 500 || len(summary.Limits) == 0 {
@@ -61,7 +61,7 @@ func TestReportRefuses(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "report.html")
 	for _, c := range []struct {
 		args []string
-		says string
+		want string
 	}{
 		{nil, "at least one folder"},
 		{[]string{empty}, empty + " holds nothing that was measured"},
@@ -76,7 +76,7 @@ func TestReportRefuses(t *testing.T) {
 		{[]string{referenceRun, "--out", "report.pdf"}, "ends in .html"},
 	} {
 		args := append([]string{"report", "--out", out}, c.args...)
-		if status, stdout, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, c.says) || stdout != "" {
+		if status, stdout, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, c.want) || stdout != "" {
 			t.Errorf("%v: status %d: %s", c.args, status, stderr)
 		}
 	}
@@ -85,7 +85,7 @@ func TestReportRefuses(t *testing.T) {
 	}
 }
 
-func TestMakeReportTakesTheNewestFirst(t *testing.T) {
+func TestMakeReport_NewestFirst(t *testing.T) {
 	makefile, err := filepath.Abs("../../../Makefile")
 	if err != nil {
 		t.Fatal(err)
@@ -100,14 +100,14 @@ func TestMakeReportTakesTheNewestFirst(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, c := range []struct{ given, says string }{
+	for _, c := range []struct{ given, want string }{
 		{"OUT=", "report results/20260102T000000Z results/20260101T000000Z --force"},
 		{"OUT=", "for dir in results/20260103T000000Z results/20260104T000000Z;"},
 		{"DIRS=results/a", "for dir in ;"},
 	} {
-		said, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir, "-f", makefile, "report", c.given).CombinedOutput()
-		if err != nil || !strings.Contains(string(said), c.says) {
-			t.Errorf("make report %s, want %q (%v): %s", c.given, c.says, err, said)
+		out, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir, "-f", makefile, "report", c.given).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), c.want) {
+			t.Errorf("make report %s, want %q (%v): %s", c.given, c.want, err, out)
 		}
 	}
 }

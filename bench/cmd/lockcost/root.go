@@ -20,11 +20,11 @@ import (
 
 // Exit statuses. Scripts depend on them.
 const (
-	exitDone        = 0
-	exitFailed      = 1
-	exitUsage       = 2
-	exitDoubtful    = 3 // done, but a result is not valid, or the system was saturated
-	exitInterrupted = 130
+	exitOK           = 0
+	exitFailed       = 1
+	exitUsage        = 2
+	exitInconclusive = 3 // done, but a result is not valid, or the system was saturated
+	exitInterrupted  = 130
 )
 
 // statusError ends the command with its own exit status.
@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.SetErr(stderr)
 	command, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		return exitDone
+		return exitOK
 	}
 	var status *statusError
 	if !errors.As(err, &status) {
@@ -139,24 +139,24 @@ idempotent inserts, on real servers.`,
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.AddCommand(newRun(), newFailover(), newSweep(), newClaims(), newPlot(), newMerge(), newReport(), newDoctor(), newEnv())
 	for _, c := range root.Commands() {
-		c.Flags().VisitAll(allowBlanks)
+		c.Flags().VisitAll(allowSpaces)
 	}
 	return root
 }
 
-// allowBlanks lets a list of durations have blanks after its commas: "0, 1ms".
-func allowBlanks(flag *pflag.Flag) {
+// allowSpaces lets a list of durations have blanks after its commas: "0, 1ms".
+func allowSpaces(flag *pflag.Flag) {
 	if flag.Value.Type() == "durationSlice" {
-		flag.Value = spaced{flag.Value, flag.Value.(pflag.SliceValue)}
+		flag.Value = spacedList{flag.Value, flag.Value.(pflag.SliceValue)}
 	}
 }
 
-type spaced struct {
+type spacedList struct {
 	pflag.Value
 	pflag.SliceValue
 }
 
-func (s spaced) Set(text string) error { return s.Value.Set(strings.ReplaceAll(text, " ", "")) }
+func (s spacedList) Set(text string) error { return s.Value.Set(strings.ReplaceAll(text, " ", "")) }
 
 // noArguments refuses arguments of a subcommand that takes none.
 func noArguments(c *cobra.Command, args []string) error {
@@ -188,9 +188,9 @@ func (o *output) check() error {
 	return bench.Refuse(!slices.Contains(o.formats, o.format), "--format %q: must be %s", o.format, strings.Join(o.formats, " or "))
 }
 
-// tell says on stderr what happened to a file or an address, unless --quiet is
+// log says on stderr what happened to a file or an address, unless --quiet is
 // given.
-func (o *output) tell(c *cobra.Command, what, name string) {
+func (o *output) log(c *cobra.Command, what, name string) {
 	if !o.quiet {
 		fmt.Fprintln(c.ErrOrStderr(), what, name)
 	}
@@ -206,11 +206,11 @@ func (o *output) print(c *cobra.Command, result any, text func(io.Writer) error)
 	return encoder.Encode(result)
 }
 
-// doubtful ends the command with the status for an answer in doubt, if there is
+// inconclusive ends the command with the status for an answer in doubt, if there is
 // a reason for that.
-func doubtful(why string) error {
-	if why == "" {
+func inconclusive(reason string) error {
+	if reason == "" {
 		return nil
 	}
-	return &statusError{exitDoubtful, errors.New(why)}
+	return &statusError{exitInconclusive, errors.New(reason)}
 }

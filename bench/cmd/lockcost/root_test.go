@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestErrorsAreToldInOneLine(t *testing.T) {
+func TestOneLine(t *testing.T) {
 	ended := errors.New("zookeeper-3 ended: exit status 3; last lines of its log:\n  Error: no JVM here\n  giving up")
 	other := errors.New("another")
 	want := "zookeeper-3 ended: exit status 3; last lines of its log: Error: no JVM here; giving up; another"

@@ -28,20 +28,20 @@ import (
 type runFlags struct {
 	output
 	serverFlags
-	clients   clientFlags
-	plan      *bench.Plan
-	paths     string
-	replicas  int
-	sentinels int
-	asked     bool              // for replicas or Sentinels
-	servers   external.Provider // the user's
-	addresses map[*env.Service]*[]string
-	nodes     nodeFlags
-	ledger    string
-	shard     string
-	details   bool
-	metrics   string // address to listen on
-	live      *metrics.Server
+	clients          clientFlags
+	plan             *bench.Plan
+	paths            string
+	replicas         int
+	sentinels        int
+	explicitTopology bool              // for replicas or Sentinels
+	servers          external.Provider // the user's
+	addresses        map[*env.Service]*[]string
+	nodes            nodeFlags
+	ledger           string
+	shard            string
+	details          bool
+	metrics          string // address to listen on
+	live             *metrics.Server
 }
 
 func newRun() *cobra.Command {
@@ -190,7 +190,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 // check turns the flags into a plan, or says what is wrong with them.
 func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
-	p.Nodes = f.nodes.given()
+	p.Nodes = f.nodes.counts()
 	if p.Paths, p.Lenient, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	}
 	defer f.live.Close()
 	if f.live != nil {
-		f.tell(c, "Prometheus finds this run at", f.live.URL())
+		f.log(c, "Prometheus finds this run at", f.live.URL())
 	}
 	if f.shard != "" {
 		m.next = "When all drivers are done, put their folders together with: lockcost merge"
@@ -239,16 +239,16 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	var record *results.Record
 	stack, err := f.start(c.Context(), f.plan.Spec(), m.show)
 	if err == nil {
-		record, err = bench.Run(c.Context(), *f.plan, stack, m.folder, m.before, func(p bench.Progress) {
+		record, err = bench.Run(c.Context(), *f.plan, stack, m.dir, m.previous, func(p bench.Progress) {
 			f.live.Watch(p)
 			m.show(p)
 		})
 		err = errors.Join(err, stack.Close())
 	}
-	return m.end(record, err, answer[results.Record]{
+	return m.end(record, err, summarizer[results.Record]{
 		count: (*results.Record).Count,
 		write: func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
-		doubts: func(r *results.Record) string {
+		problems: func(r *results.Record) string {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
 			}

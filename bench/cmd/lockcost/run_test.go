@@ -36,12 +36,12 @@ func needServers(t *testing.T) {
 	}
 }
 
-func TestRunLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
+func TestRun_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2", "--duration", "1s", "--warmup", "200ms", "--quiet")
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	record, err := store.Runs.Load(dir)
@@ -54,11 +54,11 @@ func TestRunLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 	for _, p := range record.Paths {
 		checkPath(t, dir, p)
 	}
-	drawnAgain(t, dir, table, "cost", "percentiles", "stages", "timeseries")
+	checkPlot(t, dir, table, "cost", "percentiles", "stages", "timeseries")
 }
 
-// drawnAgain draws the figures from the folder alone, and prints the same table.
-func drawnAgain(t *testing.T, dir, table string, figures ...string) {
+// checkPlot draws the figures from the folder alone, and prints the same table.
+func checkPlot(t *testing.T, dir, table string, figures ...string) {
 	t.Helper()
 	for line := range strings.Lines(table) {
 		if len([]rune(strings.TrimRight(line, "\n"))) > 100 {
@@ -66,7 +66,7 @@ func drawnAgain(t *testing.T, dir, table string, figures ...string) {
 		}
 	}
 	status, again, stderr := call(t, "plot", dir, "--out", filepath.Join(dir, "figures"))
-	if status != exitDone || again != table {
+	if status != exitOK || again != table {
 		t.Errorf("status %d, and the table made from the folder differs:\n%s\n%s\n%s", status, stderr, table, again)
 	}
 	for _, figure := range figures {
@@ -78,9 +78,9 @@ func drawnAgain(t *testing.T, dir, table string, figures ...string) {
 	}
 }
 
-// timed tells whether n is the number of grants whose times were recorded:
+// matchesGrants tells whether n is the number of grants whose times were recorded:
 // all but those that were set aside, as the driver had stood still.
-func timed(r results.Run, n int64) bool {
+func matchesGrants(r results.Run, n int64) bool {
 	return n <= r.Granted && n >= r.Granted-r.Instrument.Excluded
 }
 
@@ -104,11 +104,11 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if r.Granted < 90 {
 			t.Errorf("%s: only %d of 100 granted: %v", p.Label(), r.Granted, r.Errors)
 		}
-		if !timed(r, r.Spans[results.SpanEffect].Count) {
+		if !matchesGrants(r, r.Spans[results.SpanEffect].Count) {
 			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[results.SpanEffect].Count, r.Granted)
 		}
 		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Round && i.Span == results.SpanJob })
-		if !timed(r, logged.Count()) {
+		if !matchesGrants(r, logged.Count()) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}
 		if r.AuditFailure != "" {
@@ -117,13 +117,13 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 	}
 }
 
-func TestJSONIsTheRecord(t *testing.T) {
+func TestRun_JSON(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing", "--ledger", "none",
 		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas", "0", "--quiet")
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	var printed results.Record
@@ -143,7 +143,7 @@ func TestJSONIsTheRecord(t *testing.T) {
 	}
 }
 
-func TestOwnServersAreLeftAsTheyWere(t *testing.T) {
+func TestRun_ExternalServersUnchanged(t *testing.T) {
 	t.Parallel()
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
 	before := contents(t, stack)
@@ -151,7 +151,7 @@ func TestOwnServersAreLeftAsTheyWere(t *testing.T) {
 	status, _, stderr := call(t, "run", "--out", dir, "--env", "external", "--redis", stack.Redis.Primary,
 		"--replicas-at", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
 		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
-	if status != exitDone && status != exitDoubtful {
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	if after := contents(t, stack); after != before {
@@ -168,7 +168,7 @@ func TestOwnServersAreLeftAsTheyWere(t *testing.T) {
 	}
 }
 
-func TestPathsWithoutTheirReplicasAreRefused(t *testing.T) {
+func TestRun_MissingReplica(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	t.Chdir(t.TempDir())
 	status, _, stderr := call(t, "run", "--env", "external", "--redis", stack.Redis.Primary, "--paths", "setnx-wait", "--quiet")
@@ -188,11 +188,11 @@ func build(t *testing.T) string {
 	return program
 }
 
-// buildFolder is where the program is built. TestMain removes it.
-var buildFolder = filepath.Join(os.TempDir(), fmt.Sprintf("lockcost-test-build-%d", os.Getpid()))
+// buildDir is where the program is built. TestMain removes it.
+var buildDir = filepath.Join(os.TempDir(), fmt.Sprintf("lockcost-test-build-%d", os.Getpid()))
 
 var built = sync.OnceValues(func() (string, error) {
-	program := filepath.Join(buildFolder, "lockcost")
+	program := filepath.Join(buildDir, "lockcost")
 	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
@@ -203,12 +203,12 @@ var built = sync.OnceValues(func() (string, error) {
 // running.
 func start(t *testing.T, program, dir, temp string, n int) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
-	return startUntil(t, temp, func() bool { return kept(dir) >= n },
+	return startUntil(t, temp, func() bool { return savedRuns(dir) >= n },
 		program, "run", "--out", dir, "--rounds", "12", "--duration", "500ms", "--warmup", "0s", "--paths", "setnx")
 }
 
 // startUntil starts a command and waits until it has come so far.
-func startUntil(t *testing.T, temp string, far func() bool, command ...string) (*exec.Cmd, *bytes.Buffer) {
+func startUntil(t *testing.T, temp string, ready func() bool, command ...string) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	// The ledger's server runs as another user, who must be let in.
 	if err := os.Chmod(filepath.Dir(temp), 0o755); err != nil {
@@ -224,7 +224,7 @@ func startUntil(t *testing.T, temp string, far func() bool, command ...string) (
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Process.Kill() })
-	for until := time.Now().Add(time.Minute); !far(); time.Sleep(50 * time.Millisecond) {
+	for until := time.Now().Add(time.Minute); !ready(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(until) {
 			_ = c.Process.Kill()
 			_ = c.Wait()
@@ -234,7 +234,7 @@ func startUntil(t *testing.T, temp string, far func() bool, command ...string) (
 	return c, &stderr
 }
 
-func kept(dir string) int {
+func savedRuns(dir string) int {
 	record, err := store.Runs.Load(dir)
 	if err != nil {
 		return 0
@@ -242,7 +242,7 @@ func kept(dir string) int {
 	return record.Count()
 }
 
-func TestInterruptKeepsWhatWasMeasuredAndIsContinued(t *testing.T) {
+func TestRun_Resume(t *testing.T) {
 	t.Parallel()
 	program, dir, temp := build(t), filepath.Join(t.TempDir(), "run"), t.TempDir()
 	c, stderr := start(t, program, dir, temp, 4)
@@ -255,20 +255,20 @@ func TestInterruptKeepsWhatWasMeasuredAndIsContinued(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !record.Interrupted || kept(dir) < 4 {
-		t.Errorf("interrupted %v, %d runs kept", record.Interrupted, kept(dir))
+	if !record.Interrupted || savedRuns(dir) < 4 {
+		t.Errorf("interrupted %v, %d runs kept", record.Interrupted, savedRuns(dir))
 	}
-	nothingLeft(t, dir, temp)
-	runs, before := kept(dir), record.Paths[0].Runs[0]
+	checkNoLeftovers(t, dir, temp)
+	runs, before := savedRuns(dir), record.Paths[0].Runs[0]
 	if status, _, stderr := call(t, "run", "--out", dir, "--rate", "500"); status != exitUsage || !strings.Contains(stderr, "other flags (--rounds=12") {
 		t.Errorf("with other flags: status %d: %s", status, stderr)
 	}
-	unable := exec.Command(program, "run", "--out", dir, "--quiet")
-	unable.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
-	if out, _ := unable.CombinedOutput(); unable.ProcessState.ExitCode() != exitFailed || kept(dir) != runs {
-		t.Errorf("without servers: %v, and %d of %d runs are kept: %s", unable.ProcessState, kept(dir), runs, out)
+	failing := exec.Command(program, "run", "--out", dir, "--quiet")
+	failing.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
+	if out, _ := failing.CombinedOutput(); failing.ProcessState.ExitCode() != exitFailed || savedRuns(dir) != runs {
+		t.Errorf("without servers: %v, and %d of %d runs are kept: %s", failing.ProcessState, savedRuns(dir), runs, out)
 	}
-	if status, _, stderr := call(t, "run", "--out", dir, "--quiet"); status != exitDone && status != exitDoubtful {
+	if status, _, stderr := call(t, "run", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
 		t.Fatalf("continued: status %d: %s", status, stderr)
 	}
 	if record, err = store.Runs.Load(dir); err != nil {
@@ -284,19 +284,19 @@ func TestInterruptKeepsWhatWasMeasuredAndIsContinued(t *testing.T) {
 	}
 }
 
-// nothingLeft looks for servers and temporary files.
-func nothingLeft(t *testing.T, dir, temp string) {
+// checkNoLeftovers looks for servers and temporary files.
+func checkNoLeftovers(t *testing.T, dir, temp string) {
 	t.Helper()
 	for _, place := range []string{filepath.Join(temp, "*"), filepath.Join(dir, "*.tmp")} {
 		if left, _ := filepath.Glob(place); len(left) > 0 {
 			t.Errorf("left behind: %v", left)
 		}
 	}
-	nothingRuns(t, temp)
+	checkNoProcesses(t, temp)
 }
 
-// nothingRuns waits until no process is left of those that were started there.
-func nothingRuns(t *testing.T, temp string) {
+// checkNoProcesses waits until no process is left of those that were started there.
+func checkNoProcesses(t *testing.T, temp string) {
 	t.Helper()
 	for until := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		running := runningFrom(temp)
@@ -311,12 +311,12 @@ func nothingRuns(t *testing.T, temp string) {
 
 // runningFrom lists the processes whose command line names the folder, or that
 // work in it: a Redis writes something else over its command line.
-func runningFrom(folder string) (running []string) {
+func runningFrom(dir string) (running []string) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range lines {
 		text, err := os.ReadFile(path)
 		cwd, _ := os.Readlink(filepath.Join(filepath.Dir(path), "cwd"))
-		if err == nil && (bytes.Contains(text, []byte(folder)) || strings.HasPrefix(cwd, folder+"/")) {
+		if err == nil && (bytes.Contains(text, []byte(dir)) || strings.HasPrefix(cwd, dir+"/")) {
 			running = append(running, path)
 		}
 	}

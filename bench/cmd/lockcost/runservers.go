@@ -21,25 +21,25 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	if err := f.serverFlags.check(c, envProcess, envContainer, envExternal); err != nil {
 		return err
 	}
-	p, ours := f.plan, f.env != envExternal
-	f.asked = firstSet(c, "replicas", "sentinels") != ""
-	p.Ledger = f.ledger != "none" && (ours || f.ledger != "")
+	p, owned := f.plan, f.env != envExternal
+	f.explicitTopology = firstSet(c, "replicas", "sentinels") != ""
+	p.Ledger = f.ledger != "none" && (owned || f.ledger != "")
 	yours := []string{"redis", "replicas-at", "sentinel", "master-name", "via", "redlock-at", "tls-ca", "tls-cert", "tls-key"}
 	started := []string{"replicas", "sentinels", "redlock-nodes", "durability"}
 	for _, s := range workloads.Services() {
 		yours, started = append(yours, s.Name), append(started, s.Name+"-nodes")
 	}
-	if !ours {
+	if !owned {
 		started, far := firstSet(c, started...), firstSet(c, "replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter")
 		return cmp.Or(
 			bench.Refuse(far != "", "--%s needs servers that lockcost starts: it cannot add distance between your own", far),
 			bench.Refuse(started != "", "--%s is about servers to start: with --env external give the addresses of yours, as they are", started),
 			bench.Refuse(f.servers.Redis == "" && len(f.servers.Sentinels) == 0,
 				"--env external: give --redis, or --sentinel and --master-name: every run also measures PING, so it always needs a Redis"),
-			f.checkYours(),
+			f.checkExternal(),
 		)
 	}
-	if err := f.leaveOut(nil); err != nil {
+	if err := f.skipUnsupported(nil); err != nil {
 		return err
 	}
 	outside, need := firstSet(c, yours...), p.Spec().Replicas
@@ -53,8 +53,8 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	)
 }
 
-// checkYours checks the addresses of the user's servers.
-func (f *runFlags) checkYours() error {
+// checkExternal checks the addresses of the user's servers.
+func (f *runFlags) checkExternal() error {
 	if f.plan.Ledger {
 		if _, err := ledger.Config(f.ledger); err != nil {
 			return fmt.Errorf("--ledger: %w", err)
@@ -75,39 +75,39 @@ func (f *runFlags) checkYours() error {
 			missing[s] = "--" + s.Name
 		}
 	}
-	if err := f.leaveOut(missing); err != nil {
+	if err := f.skipUnsupported(missing); err != nil {
 		return err
 	}
 	return f.servers.Check()
 }
 
-// leaveOut leaves out the paths that the servers cannot run, if --paths has
+// skipUnsupported leaves out the paths that the servers cannot run, if --paths has
 // "all". missing are the services without an address, each with its flag.
-func (f *runFlags) leaveOut(missing map[*lock.Service]string) error {
-	p, able := f.plan, []workloads.Path{}
+func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
+	p, supported := f.plan, []workloads.Path{}
 	for _, path := range p.Paths {
-		why := ""
+		reason := ""
 		if path.NeedsLedger() && !p.Ledger {
-			why = "it needs a ledger"
+			reason = "it needs a ledger"
 		}
 		if path.Synced() && p.Durability == env.Relaxed {
-			why = fmt.Sprintf("it waits for disks, and with --durability %s no server does", env.Relaxed)
+			reason = fmt.Sprintf("it waits for disks, and with --durability %s no server does", env.Relaxed)
 		}
 		for _, service := range path.Services() {
 			if flag := missing[service]; flag != "" {
-				why = fmt.Sprintf("no %s was given", flag)
+				reason = fmt.Sprintf("no %s was given", flag)
 				if !p.Lenient {
 					return fmt.Errorf("--paths %s: give %s host:port,… of your servers, or leave the path out", path.Label(), flag)
 				}
 			}
 		}
-		if why != "" && p.Lenient {
-			p.NotRun = append(p.NotRun, fmt.Sprintf("path %s: %s", path.Label(), why))
+		if reason != "" && p.Lenient {
+			p.NotRun = append(p.NotRun, fmt.Sprintf("path %s: %s", path.Label(), reason))
 		} else {
-			able = append(able, path) // the plan's own check says what is wrong with it
+			supported = append(supported, path) // the plan's own check says what is wrong with it
 		}
 	}
-	p.Paths = able
+	p.Paths = supported
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (f *runFlags) start(ctx context.Context, need env.Spec, show func(bench.Pro
 		provider, step = f.servers, "looking for your servers"
 	}
 	show(bench.Progress{Step: step})
-	stack, err := provider.Start(ctx, f.wanted(need))
+	stack, err := provider.Start(ctx, f.stackSpec(need))
 	if err != nil {
 		return nil, err
 	}
@@ -131,12 +131,12 @@ func (f *runFlags) start(ctx context.Context, need env.Spec, show func(bench.Pro
 	return stack, nil
 }
 
-// wanted adds what the flags ask for to the servers that are needed.
-func (f *runFlags) wanted(need env.Spec) env.Spec {
+// stackSpec adds what the flags ask for to the servers that are needed.
+func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	if f.env == envExternal {
 		return need
 	}
-	if f.plan.Uses(workloads.Redis) || f.asked { // otherwise only ping uses it
+	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it
 		need.Replicas, need.Sentinels = max(need.Replicas, f.replicas), f.sentinels
 	}
 	need.Pin = placement.Current().Pin()

@@ -27,7 +27,7 @@ func planOf(t *testing.T, args ...string) (bench.Plan, error) {
 
 // Of all paths the one that waits for disks is left out where nobody is to wait
 // for one; asked for by its name, it is refused.
-func TestAllPathsWithoutDisks(t *testing.T) {
+func TestRunFlags_RelaxedDurability(t *testing.T) {
 	plan, err := planOf(t, "--paths", "all", "--durability", "relaxed")
 	if err != nil {
 		t.Fatal(err)

@@ -36,17 +36,17 @@ type serverFlags struct {
 // nodeFlags say how many servers to start for each lock service, by its name.
 type nodeFlags map[string]*int
 
-func newNodeFlags(set *pflag.FlagSet, byDefault func(*lock.Service) int) nodeFlags {
-	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", byDefault(workloads.RedlockNodes), "independent Redis servers to start for redlock")}
+func newNodeFlags(set *pflag.FlagSet, defaultCount func(*lock.Service) int) nodeFlags {
+	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultCount(workloads.RedlockNodes), "independent Redis servers to start for redlock")}
 	for _, s := range workloads.Services() {
 		if s.Most > 1 {
-			f[s.Name] = set.Int(s.Name+"-nodes", byDefault(s), "servers of "+s.Title+" to start for paths that need them")
+			f[s.Name] = set.Int(s.Name+"-nodes", defaultCount(s), "servers of "+s.Title+" to start for paths that need them")
 		}
 	}
 	return f
 }
 
-func (f nodeFlags) given() map[string]int {
+func (f nodeFlags) counts() map[string]int {
 	nodes := map[string]int{}
 	for name, n := range f {
 		nodes[name] = *n
@@ -110,14 +110,14 @@ func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
 
 // findPaths reads --paths, which may name the user's own lock clients. lenient means
 // that "all" is in the list: paths that the servers cannot run may then be left out.
-func findPaths(list string, own ...clients.Client) (paths []workloads.Path, lenient bool, err error) {
+func findPaths(list string, custom ...clients.Client) (paths []workloads.Path, lenient bool, err error) {
 	for name := range strings.SplitSeq(list, ",") {
 		if strings.TrimSpace(name) == "all" {
 			lenient = true
 			paths = append(paths, workloads.All()...)
 			continue
 		}
-		path, err := workloads.Find(name, own...)
+		path, err := workloads.Find(name, custom...)
 		if err != nil {
 			return nil, false, fmt.Errorf("--paths: %w", err)
 		}

@@ -25,8 +25,8 @@ func (f *runFlags) shardFlags(set *pflag.FlagSet) {
 	set.DurationVar(&s.Gap, "gap", 0, "with --shard: pause between two runs, to prepare the next (0: long enough in most cases)")
 }
 
-// longestWait is how far in the future the common start may be.
-const longestWait = 24 * time.Hour
+// maxStartDelay is how far in the future the common start may be.
+const maxStartDelay = 24 * time.Hour
 
 // checkShard completes the plan's Shard, or says what is wrong with the flags.
 func (f *runFlags) checkShard(now time.Time) (err error) {
@@ -38,7 +38,7 @@ func (f *runFlags) checkShard(now time.Time) (err error) {
 	if err := cmp.Or(
 		bench.Refuse(f.env != envExternal, "--shard with --env %s: each driver would start servers of its own, and none would load the others': add --env external and the addresses of servers that all reach", f.env),
 		bench.Refuse(s.StartAt.IsZero(), "--shard needs --start-at, the same time for all drivers, such as %s", now.Add(time.Minute).UTC().Format(time.RFC3339)),
-		bench.Refuse(wait > longestWait, "--start-at %s: is %v from now: must be at most %v", at, wait.Round(time.Hour), longestWait),
+		bench.Refuse(wait > maxStartDelay, "--start-at %s: is %v from now: must be at most %v", at, wait.Round(time.Hour), maxStartDelay),
 		bench.Refuse(wait <= 0, "--start-at %s: was %v ago, and the other drivers have begun: start all of them anew with a later time", at, (-wait).Round(time.Second)),
 	); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (f *runFlags) checkShard(now time.Time) (err error) {
 }
 
 // parseShard reads a shard such as 2/4 or job/4.
-func parseShard(text string) (number, of int, err error) {
+func parseShard(text string) (number, total int, err error) {
 	first, second, _ := strings.Cut(text, "/")
 	if first == "job" {
 		index, err := strconv.Atoi(os.Getenv(jobIndex))
@@ -61,9 +61,9 @@ func parseShard(text string) (number, of int, err error) {
 		first = strconv.Itoa(index + 1)
 	}
 	number, err1 := strconv.Atoi(first)
-	of, err2 := strconv.Atoi(second)
-	if err1 != nil || err2 != nil || of < 1 {
+	total, err2 := strconv.Atoi(second)
+	if err1 != nil || err2 != nil || total < 1 {
 		return 0, 0, fmt.Errorf("--shard %s: must be a number and how many there are, such as 2/4", text)
 	}
-	return number, of, nil
+	return number, total, nil
 }

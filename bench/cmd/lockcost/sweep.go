@@ -124,26 +124,26 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 	for i, node := range f.sweep.Down {
 		node = strings.TrimSpace(node)
 		f.sweep.Down[i] = node
-		if !f.starts(node) {
+		if !f.hasNode(node) {
 			return fmt.Errorf("--down %s: the stack will have no such node", node)
 		}
 	}
 	return f.sweep.Check()
 }
 
-// starts tells whether the stack will have this node.
-func (f *sweepFlags) starts(node string) bool {
-	spec := f.wanted(f.sweep.Spec())
-	there := map[string]int{
+// hasNode tells whether the stack will have this node.
+func (f *sweepFlags) hasNode(node string) bool {
+	spec := f.stackSpec(f.sweep.Spec())
+	counts := map[string]int{
 		"replica": spec.Replicas, "sentinel": spec.Sentinels, "independent": spec.Independents,
 		"primary": 1, "ledger": 1, // capacity.Plan refuses these, and says why
 	}
 	for service, n := range spec.Services {
-		there[service.Name] = n
+		counts[service.Name] = n
 	}
 	role, number, numbered := strings.Cut(node, "-")
 	n, err := strconv.Atoi(number)
-	return there[role] > 0 && (!numbered || err == nil && n >= 1 && n <= there[role])
+	return counts[role] > 0 && (!numbered || err == nil && n >= 1 && n <= counts[role])
 }
 
 func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
@@ -154,12 +154,12 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 	var record *results.Capacity
 	stack, err := f.start(c.Context(), f.sweep.Spec(), m.show)
 	if err == nil {
-		record, err = capacity.Sweep(c.Context(), f.sweep, stack, m.folder, m.before, m.show)
+		record, err = capacity.Sweep(c.Context(), f.sweep, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
-	return m.end(record, err, answer[results.Capacity]{
-		count:  (*results.Capacity).Count,
-		write:  text.WriteSweep,
-		doubts: func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
+	return m.end(record, err, summarizer[results.Capacity]{
+		count:    (*results.Capacity).Count,
+		write:    text.WriteSweep,
+		problems: func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
 	})
 }

@@ -15,18 +15,18 @@ import (
 	"lockcost/results/store"
 )
 
-// small are the flags of a sweep whose numbers mean nothing.
-func small(dir string, more ...string) []string {
+// smallSweep are the flags of a sweep whose numbers mean nothing.
+func smallSweep(dir string, more ...string) []string {
 	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "400", "--repeat", "1", "--step", "500ms",
 		"--warmup", "100ms", "--slo", "p50=500ms", "--duration", "500ms", "--rounds", "1", "--rate", "200"}, more...)
 }
 
-func TestSweepLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
+func TestSweep_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, small(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms", "--vary", "client-rtt=0,1ms", "--quiet")...)
-	if status != exitDone && status != exitDoubtful {
+	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms", "--vary", "client-rtt=0,1ms", "--quiet")...)
+	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
 	record, err := store.Sweeps.Load(dir)
@@ -41,8 +41,8 @@ func TestSweepLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 			t.Errorf("%s: %+v", a.Label(), a)
 		}
 	}
-	drawnAgain(t, dir, table, "knee", "rtt", "rtt-2")
-	if status, _, stderr := call(t, small(dir)...); status != exitUsage || !strings.Contains(stderr, "finished") {
+	checkPlot(t, dir, table, "knee", "rtt", "rtt-2")
+	if status, _, stderr := call(t, smallSweep(dir)...); status != exitUsage || !strings.Contains(stderr, "finished") {
 		t.Errorf("a folder that is finished: status %d: %s", status, stderr)
 	}
 	if status, _, stderr := call(t, "run", "--out", dir); status != exitUsage || !strings.Contains(stderr, "holds a sweep") {
@@ -52,7 +52,7 @@ func TestSweepLeavesAFolderThatEverythingCanBeMadeOfAgain(t *testing.T) {
 
 // What was known before a sweep was ended is still known when it goes on, by
 // its folder alone, however it was ended.
-func TestSweepGoesOnWhereItWasEnded(t *testing.T) {
+func TestSweep_Resume(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	program := build(t)
@@ -71,9 +71,9 @@ func TestSweepGoesOnWhereItWasEnded(t *testing.T) {
 				}
 				return n
 			}
-			command := append([]string{program}, small(dir, "--paths", "setnx", "--repeat", "6")...)
+			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--repeat", "6")...)
 			c, stderr := startUntil(t, temp, func() bool { return known() >= 3 }, command...)
-			if status, _, errs := call(t, small(dir)...); status != exitUsage || !strings.Contains(errs, "another lockcost") {
+			if status, _, errs := call(t, smallSweep(dir)...); status != exitUsage || !strings.Contains(errs, "another lockcost") {
 				t.Errorf("two at once: status %d: %s", status, errs)
 			}
 			_ = c.Process.Signal(signal)
@@ -86,16 +86,16 @@ func TestSweepGoesOnWhereItWasEnded(t *testing.T) {
 				if status := c.ProcessState.ExitCode(); status != exitInterrupted || !strings.Contains(stderr.String(), "go on with") {
 					t.Errorf("status %d: %s", status, stderr.String())
 				}
-				nothingLeft(t, "", temp)
+				checkNoLeftovers(t, "", temp)
 			}
 			if !before.Interrupted {
 				t.Error("it does not say that it was interrupted")
 			}
-			if status, _, errs := call(t, small(dir, "--paths", "setnx", "--repeat", "5")...); status != exitUsage || !strings.Contains(errs, "begun with other flags") {
+			if status, _, errs := call(t, smallSweep(dir, "--paths", "setnx", "--repeat", "5")...); status != exitUsage || !strings.Contains(errs, "begun with other flags") {
 				t.Errorf("gone on with otherwise: status %d: %s", status, errs)
 			}
 			status, _, errs := call(t, "sweep", "--out", dir, "--quiet")
-			if status != exitDone && status != exitDoubtful {
+			if status != exitOK && status != exitInconclusive {
 				t.Fatalf("going on: status %d: %s", status, errs)
 			}
 			after, err := store.Sweeps.Load(dir)
@@ -122,7 +122,7 @@ func TestSweepGoesOnWhereItWasEnded(t *testing.T) {
 
 // A lock that waits for a replica is worth nothing while that is down: no rate
 // meets any SLO, and that is what is reported.
-func TestSweepWithANodeDown(t *testing.T) {
+func TestSweep_NodeDown(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
@@ -134,7 +134,7 @@ func TestSweepWithANodeDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	busy := slices.ContainsFunc(record.Limits, func(a results.Limit) bool { return a.Bottleneck == results.BottleneckDriver })
-	if status != exitDoubtful || !busy && !strings.Contains(stderr, "no rate met") {
+	if status != exitInconclusive || !busy && !strings.Contains(stderr, "no rate met") {
 		t.Errorf("status %d: %s\n%s", status, stderr, table)
 	}
 	for _, a := range record.Limits {
@@ -147,25 +147,25 @@ func TestSweepWithANodeDown(t *testing.T) {
 	}
 }
 
-// leaving is a reader who interrupts the command and goes, rather than read.
-type leaving struct{ interrupt func() }
+// interruptingWriter is a reader who interrupts the command and goes, rather than read.
+type interruptingWriter struct{ interrupt func() }
 
-func (l leaving) Write([]byte) (int, error) {
+func (l interruptingWriter) Write([]byte) (int, error) {
 	l.interrupt()
 	return 0, io.ErrClosedPipe
 }
 
-func TestSweepWhoseTableNobodyReadsTellsWhatElseBecameOfIt(t *testing.T) {
+func TestSweep_ClosedStdout(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	var stderr bytes.Buffer
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status := run(ctx, small(dir, "--paths", "setnx", "--quiet"), leaving{interrupt}, &stderr)
-	for _, told := range []string{"Results saved to " + dir, "go on with", io.ErrClosedPipe.Error()} {
-		if !strings.Contains(stderr.String(), told) {
-			t.Errorf("it does not tell %q: %s", told, stderr.String())
+	status := run(ctx, smallSweep(dir, "--paths", "setnx", "--quiet"), interruptingWriter{interrupt}, &stderr)
+	for _, want := range []string{"Results saved to " + dir, "go on with", io.ErrClosedPipe.Error()} {
+		if !strings.Contains(stderr.String(), want) {
+			t.Errorf("it does not tell %q: %s", want, stderr.String())
 		}
 	}
 	if status != exitInterrupted {

@@ -19,7 +19,7 @@ func call(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	return status, out.String(), errs.String()
 }
 
-func TestBadInputIsRefusedBeforeAnythingStarts(t *testing.T) {
+func TestUsageErrors(t *testing.T) {
 	t.Chdir(t.TempDir())
 	soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	for _, c := range []struct {
@@ -204,7 +204,7 @@ func TestBadInputIsRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 }
 
-func TestAListOfDurationsMayHaveBlanks(t *testing.T) {
+func TestDurationList_Spaces(t *testing.T) {
 	c, _, err := newRoot().Find([]string{"run"})
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestAListOfDurationsMayHaveBlanks(t *testing.T) {
 	if err := c.ParseFlags([]string{"--replica-rtt", "0, 1ms"}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := given(c), []string{"--replica-rtt=0s", "--replica-rtt=1ms"}; !slices.Equal(got, want) {
+	if got, want := storedArgs(c), []string{"--replica-rtt=0s", "--replica-rtt=1ms"}; !slices.Equal(got, want) {
 		t.Errorf("kept as %q, want %q", got, want)
 	}
 }
@@ -241,7 +241,7 @@ func TestNoServerAtTheAddress(t *testing.T) {
 func TestHelpHasExamplesAndNamesThePaths(t *testing.T) {
 	for _, command := range []string{"run", "plot", "claims", "merge", "env"} {
 		status, stdout, _ := call(t, command, "--help")
-		if status != exitDone || !strings.Contains(stdout, "Examples:") || !strings.Contains(stdout, "lockcost "+command) {
+		if status != exitOK || !strings.Contains(stdout, "Examples:") || !strings.Contains(stdout, "lockcost "+command) {
 			t.Errorf("%s --help: status %d: %s", command, status, stdout)
 		}
 	}
@@ -253,7 +253,7 @@ func TestHelpHasExamplesAndNamesThePaths(t *testing.T) {
 	}
 }
 
-func TestInterruptedBeforeAnythingWasMeasured(t *testing.T) {
+func TestRun_InterruptedAtStart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
