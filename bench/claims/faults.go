@@ -77,7 +77,7 @@ func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 	if plan.Paths, err = paths(strings.Split(f.paths, ",")); err != nil {
 		return plan, err
 	}
-	return plan, plan.Check()
+	return plan, plan.Validate()
 }
 
 // scenario has the trials of one scenario, path and setting.

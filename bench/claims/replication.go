@@ -54,7 +54,7 @@ func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err e
 		{Rate: 150}, {Rate: 1000}, {Rate: 1000, ReplicaRTT: time.Millisecond}, {Rate: 1000, ReplicaRTT: far},
 		{Rate: 1000, ReplicaRTT: far, Jitter: 9 * far / 10}, {Rate: 1000, ReplicaRTT: farther, Jitter: 9 * farther / 10},
 	} {
-		p.Length, p.TTL, p.OpTimeout = 3*time.Second, 30*time.Second, time.Second
+		p.Duration, p.TTL, p.OpTimeout = 3*time.Second, 30*time.Second, time.Second
 		l.watch(fmt.Sprintf("%v grants a second, replica %v away", p.Rate, p.ReplicaRTT))
 		w, err := replicationwindow.Measure(ctx, p, l.provider)
 		if err != nil {

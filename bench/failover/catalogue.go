@@ -13,24 +13,24 @@ import (
 
 // Lock services that trials can break.
 var (
-	ensembles     = breakable(func(s *lock.Service) bool { return s.Most > 1 })
-	majorities    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
-	singleServers = breakable(func(s *lock.Service) bool { return s.Most == 1 })
-	redisServices = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
-	everyService  = slices.Concat(redisServices, breakable(func(*lock.Service) bool { return true }))
-	everyPath     = append([]*lock.Service{nil}, everyService...)
+	ensembles         = observableServices(func(s *lock.Service) bool { return s.Most > 1 })
+	quorumServices    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
+	singleServers     = observableServices(func(s *lock.Service) bool { return s.Most == 1 })
+	redisServices     = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
+	allServices       = slices.Concat(redisServices, observableServices(func(*lock.Service) bool { return true }))
+	allServicesOrNone = append([]*lock.Service{nil}, allServices...)
 )
 
-// breakable returns the lock services besides Redis that trials can break and
+// observableServices returns the lock services besides Redis that trials can break and
 // that match.
-func breakable(like func(*lock.Service) bool) []*lock.Service {
-	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !like(s) })
+func observableServices(match func(*lock.Service) bool) []*lock.Service {
+	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !match(s) })
 }
 
-// Catalogue lists every scenario.
-func Catalogue() []Scenario {
+// Catalog lists every scenario.
+func Catalog() []Scenario {
 	return slices.Concat(
-		crashes(), splits(), pausedHolders(), isolatedHolders(), keyLosses(), replicaLosses(), operations(),
+		crashes(), splitBrains(), pausedHolders(), isolatedHolders(), keyLosses(), replicaLosses(), operatorActions(),
 		leaderLosses(), nodeLosses(), majorityLosses(),
 	)
 }
@@ -91,7 +91,7 @@ func crashes() []Scenario {
 			// Without a replica no lock could be granted at all, so a double
 			// grant could not show. An operator would bring the replica back too.
 			After: []step{
-				awaitWrite(firstReplica), noteLost, restoreReplica(replicaTwo),
+				awaitWrite(firstReplica), recordLost, restoreReplica(replicaTwo),
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement,
 			},
 		},
@@ -100,7 +100,7 @@ func crashes() []Scenario {
 			Summary: "the primary restarts before Sentinel notices: empty, unless it has an append-only file",
 			Needs:   Needs{Replicas: 1, DownAfter: 3 * time.Second, Hold: failoverMargin},
 			Fault:   []step{kill(primary), restart(primary)},
-			After:   []step{awaitWrite(primary), noteLost, awaitSecondRequests, requireUnnoticed, awaitAgreement},
+			After:   []step{awaitWrite(primary), recordLost, awaitSecondRequests, requireUndetected, awaitAgreement},
 		},
 		{
 			Name: "twice", Class: results.ClassDoubleCrash,
@@ -115,7 +115,7 @@ func crashes() []Scenario {
 			Needs:   Needs{Replicas: 2},
 			Before:  []step{kill(replicas), awaitDownAfter},
 			Fault:   []step{kill(primary)},
-			After:   []step{noteNoPromotion},
+			After:   []step{recordNoPromotion},
 		},
 		{
 			Name: "no-candidate", Variant: "priority-0", Class: results.ClassCrash,
@@ -123,14 +123,14 @@ func crashes() []Scenario {
 			Needs:   Needs{Replicas: 1},
 			Before:  []step{forbidPromotion(replicaOne)},
 			Fault:   []step{kill(primary)},
-			After:   []step{noteNoPromotion},
+			After:   []step{recordNoPromotion},
 		},
 	}
 }
 
-// splits are the scenarios with two primaries at once. The first client stays
+// splitBrains are the scenarios with two primaries at once. The first client stays
 // with the old one.
-func splits() []Scenario {
+func splitBrains() []Scenario {
 	partition := Scenario{
 		Name: "partition", Class: results.ClassPartition, Core: true,
 		Summary: "the primary and the first client are cut off from all others, later the cut heals",
@@ -194,8 +194,8 @@ func replicaLosses() []Scenario {
 	return all
 }
 
-// operations are the scenarios that an operator causes.
-func operations() []Scenario {
+// operatorActions are the scenarios that an operator causes.
+func operatorActions() []Scenario {
 	manual := Scenario{
 		Name: "manual", Timed: true, Class: results.ClassPlannedFailover,
 		Summary: "SENTINEL FAILOVER under load",
@@ -203,7 +203,7 @@ func operations() []Scenario {
 		Fault:   []step{sentinelFailover},
 		// Until clients know the new primary, the old one grants locks that
 		// the new one does not have.
-		After: []step{awaitWrite(replicas), noteLost, awaitAnnouncement, noteLostNow, awaitReleases, awaitAgreement},
+		After: []step{awaitWrite(replicas), recordLost, awaitAnnouncement, recordLostNow, awaitReleases, awaitAgreement},
 	}
 	// A second replica keeps acknowledging the old primary's writes for a while.
 	two := manual

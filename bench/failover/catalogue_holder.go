@@ -16,7 +16,7 @@ func pausedHolders() (all []Scenario) {
 			Class: results.ClassPausedHolder, Core: point == client.AfterCheck,
 			Summary: "the holder's process is paused beyond its lease, " +
 				"and resumes after another client has done the job",
-			For:    everyPath,
+			For:    allServicesOrNone,
 			Needs:  Needs{Replicas: 1, NoLoad: true, TTL: holderTTL},
 			Before: []step{startHolder(point)},
 			Fault:  []step{pauseHolder},
@@ -32,7 +32,7 @@ func isolatedHolders() []Scenario {
 		{
 			Name: "holder-cut-off", Class: results.ClassPartition, Core: true,
 			Summary: "the holder cannot reach the lock service for longer than its lease, but can reach the ledger",
-			For:     everyService,
+			For:     allServices,
 			Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
 			Before:  []step{holdLocks},
 			Fault:   []step{network(blackHole, firstClient, lockNodes)},
@@ -52,7 +52,7 @@ func isolatedHolders() []Scenario {
 			Name: "delayed-write", Class: results.ClassDelayedWrite, Core: true,
 			Summary: "the holder's network stalls; " +
 				"writes that it sent under its lease arrive after the lease has ended",
-			For: everyPath,
+			For: allServicesOrNone,
 			Needs: Needs{
 				Replicas: 1, Network: true, ClientProxies: true, LedgerProxy: true, NoLoad: true, TTL: 2 * holderTTL,
 			},

@@ -41,7 +41,7 @@ func leaderLosses() []Scenario {
 			Name: "leader-paused", Timed: true, Class: results.ClassPartition, Core: true,
 			Summary: "the leader is paused under load until another is elected (ZooKeeper: tickTime 500 ms)",
 			For:     ensembles,
-			Needs:   Needs{Hold: 6 * time.Second, Rate: leaderRate, Impatient: true},
+			Needs:   Needs{Hold: 6 * time.Second, Rate: leaderRate, FastElection: true},
 			Fault:   []step{pause(leader)},
 			After:   []step{awaitElection, awaitService, rejoin(heal), wait(300 * time.Millisecond)},
 		},
@@ -75,7 +75,7 @@ func nodeLosses() []Scenario {
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
 			Fault:   []step{pause(lostNode)},
-			After:   []step{wait(3 * time.Second), heal, noteRecovered, wait(time.Second), awaitHealthy},
+			After:   []step{wait(3 * time.Second), heal, recordRecovered, wait(time.Second), awaitHealthy},
 		},
 		{
 			Name: "node-empty", Class: results.ClassRestart, Core: true,
@@ -84,7 +84,7 @@ func nodeLosses() []Scenario {
 			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
 			// The connections are reset. A black hole would delay every attempt
 			// until its timeout.
-			Before: []step{network(reset, firstClient, farNodes), awaitReleases, requireBareMajority},
+			Before: []step{network(reset, firstClient, unreachableNodes), awaitReleases, requireBareMajority},
 			Fault:  []step{kill(lostNode), restart(lostNode), requireEmptyNode},
 			After:  []step{awaitService, awaitHealthy},
 		},
@@ -102,18 +102,18 @@ func majorityLosses() []Scenario {
 		{
 			Name: "no-majority", Class: results.ClassDoubleCrash, Core: true,
 			Summary: "a majority of the servers is killed, and restarted a while later; Redis comes back empty",
-			For:     majorities,
+			For:     quorumServices,
 			Needs:   Needs{Hold: quorumLossHold},
 			Fault:   []step{kill(majority)},
-			After:   []step{runWithoutQuorum, rejoin(restart(majority)), noteRecovered, awaitService},
+			After:   []step{runWithoutQuorum, rejoin(restart(majority)), recordRecovered, awaitService},
 		},
 		{
 			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
 			Summary: "all members run, but the links between them are black-holed for a while",
-			For:     breakable(func(s *lock.Service) bool { return s.PeerLink }),
+			For:     observableServices(func(s *lock.Service) bool { return s.PeerLink }),
 			Needs:   Needs{Hold: quorumLossHold, Network: true},
 			Fault:   []step{network(blackHole, peers, members)},
-			After:   []step{runWithoutQuorum, rejoin(heal), noteRecovered, awaitService},
+			After:   []step{runWithoutQuorum, rejoin(heal), recordRecovered, awaitService},
 		},
 		{
 			Name: "ensemble-restarted", Class: results.ClassRestart, Core: true,

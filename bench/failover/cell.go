@@ -74,13 +74,13 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 	switch {
 	case !s.Timed:
 		rate = min(rate, max(untimedRate, s.Needs.Rate))
-		hold += besideMargin
+		hold += parallelMargin
 	case s.Needs.Rate > 0:
 		rate = min(rate, s.Needs.Rate)
 	}
 	hold = cmp.Or(s.Needs.Hold, hold)
 	if path.Client() != nil {
-		rate = min(rate, clientsRate)
+		rate = min(rate, libraryRate)
 		hold += reconnectMargin
 	}
 	if s.Needs.Hold == 0 && v.hold > 0 {
@@ -116,35 +116,35 @@ func (c *cell) orders() int64 {
 // acquisitions per second. Operations that wait for a dead server fill them.
 func Connections(rate float64) int { return int(min(max(24, rate/2), 128)) }
 
-// shortSession is the shortest session in any trial. Servers that allow shorter
+// holderSession is the shortest session in any trial. Servers that allow shorter
 // ones elect another leader at every hiccup.
-const shortSession = 2 * time.Second
+const holderSession = 2 * time.Second
 
-// sessions tells whether the path's locks end with a session.
-func (c *cell) sessions() bool {
+// usesSessions tells whether the path's locks end with a session.
+func (c *cell) usesSessions() bool {
 	s := c.path.Service()
 	return s != nil && s.Sessions
 }
 
-// loneSync is how much longer a lock may take that waits for a replica's disk
+// idleFsyncDelay is how much longer a lock may take that waits for a replica's disk
 // while no other load asks: the replica then reports once a second what it has
 // synced.
-const loneSync = 2 * time.Second
+const idleFsyncDelay = 2 * time.Second
 
-// syncsAlone tells whether the cell's locks may take loneSync longer.
-func (c *cell) syncsAlone() bool { return c.scenario.Needs.NoLoad && c.path.Synced() }
+// waitsForIdleFsync tells whether the cell's locks may take idleFsyncDelay longer.
+func (c *cell) waitsForIdleFsync() bool { return c.scenario.Needs.NoLoad && c.path.Synced() }
 
-// coldStart is how much longer the first locks of a new ZooKeeper may take on a busy
+// coldStartMargin is how much longer the first locks of a new ZooKeeper may take on a busy
 // machine. Without load, nothing has warmed it up.
-const coldStart = 2 * time.Second
+const coldStartMargin = 2 * time.Second
 
 // acquireTimeout is how long an acquisition may take.
 func (c *cell) acquireTimeout() time.Duration {
-	if c.syncsAlone() {
-		return c.plan.OpTimeout + loneSync
+	if c.waitsForIdleFsync() {
+		return c.plan.OpTimeout + idleFsyncDelay
 	}
-	if c.scenario.Needs.NoLoad && c.sessions() {
-		return c.plan.OpTimeout + coldStart
+	if c.scenario.Needs.NoLoad && c.usesSessions() {
+		return c.plan.OpTimeout + coldStartMargin
 	}
 	return c.plan.OpTimeout
 }
@@ -154,26 +154,26 @@ func (c *cell) ttl() time.Duration {
 	switch ttl := c.scenario.Needs.TTL; {
 	case ttl == 0:
 		return c.plan.TTL
-	case c.sessions():
-		return max(ttl, shortSession)
-	case c.syncsAlone():
-		return ttl + loneSync // the TTL already runs while the lock waits for disks
+	case c.usesSessions():
+		return max(ttl, holderSession)
+	case c.waitsForIdleFsync():
+		return ttl + idleFsyncDelay // the TTL already runs while the lock waits for disks
 	default:
 		return ttl
 	}
 }
 
-// promised is the shortest time that the service keeps a lock, from when it was
+// guaranteedTTL is the shortest time that the service keeps a lock, from when it was
 // asked for: see history.Op.TTLNS. It is 0 for paths without a lock.
 //
 // A session is renewed after each third of its length, so two thirds of it are
 // left when a lock is granted. Some scenarios stop the renewal for less than a
 // third. At least one third is then left at any time.
-func (c *cell) promised() time.Duration {
+func (c *cell) guaranteedTTL() time.Duration {
 	switch {
 	case c.path.Service() == nil:
 		return 0
-	case c.sessions():
+	case c.usesSessions():
 		return c.ttl() / 3
 	}
 	return c.ttl()
@@ -185,19 +185,19 @@ func (c *cell) settings() workloads.Settings {
 	s.TTL = c.ttl()
 	s.Tables = tablesPrefix
 	s.Workers = Connections(c.load.Rate)
-	if c.syncsAlone() {
-		s.WaitTimeout = max(s.WaitTimeout, loneSync)
+	if c.waitsForIdleFsync() {
+		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)
 	}
 	return s
 }
 
-// clientsRate is how many locks a second clients in other languages keep up with
+// libraryRate is how many locks a second clients in other languages keep up with
 // beside the servers.
-const clientsRate = 100
+const libraryRate = 100
 
-// clientsWeight is how much two lock clients in other languages load the machine.
+// libraryWeight is how much two lock clients in other languages load the machine.
 // Most of them are JVMs.
-const clientsWeight = 3
+const libraryWeight = 3
 
 // weight is how many trials of a replicated Redis load the machine as much as
 // one of this cell. A ZooKeeper is a JVM, which is busy for seconds after its
@@ -209,7 +209,7 @@ func (c *cell) weight() int {
 		weight += s.Weight * float64(spec.Services[s.Service])
 	}
 	if c.path.Client() != nil {
-		weight += clientsWeight
+		weight += libraryWeight
 	}
 	return int(math.Round(weight))
 }
@@ -248,9 +248,9 @@ func (c *cell) entry() results.Scenario {
 // votes, they try again after twice this time.
 const failoverTimeout = 10 * time.Second
 
-// linkedFailoverTimeout replaces failoverTimeout in scenarios with links. After
+// proxiedFailoverTimeout replaces failoverTimeout in scenarios with links. After
 // this time Sentinel reconfigures a replica, which would then bypass its link.
-const linkedFailoverTimeout = 30 * time.Second
+const proxiedFailoverTimeout = 30 * time.Second
 
 // spec returns the servers that a trial starts. All trials share one ledger.
 func (c *cell) spec() env.Spec {
@@ -263,12 +263,12 @@ func (c *cell) spec() env.Spec {
 			FailoverTimeout: failoverTimeout, Links: c.rtt > 0,
 		}
 		if n.Network || c.rtt > 0 {
-			spec.FailoverTimeout = linkedFailoverTimeout
+			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
 		spec.FailoverTimeout = cmp.Or(n.FailoverTimeout, spec.FailoverTimeout)
-	case n.TTL > 0 && c.sessions():
+	case n.TTL > 0 && c.usesSessions():
 		spec.LeastSession = c.ttl()
-	case n.Impatient:
+	case n.FastElection:
 		spec.LeastSession = service.Impatient
 	}
 	spec = spec.Merge(c.path.Needs(c.settings()))

@@ -13,25 +13,25 @@ import (
 // No lease can stop a write that is already in flight, and every guard can.
 func TestDelayedWrite_EveryPath(t *testing.T) {
 	envtest.Long(t)
-	var all []wanted
+	var all []trialSpec
 	for _, label := range []string{
 		"watchdog:notify=yes", "idempotent:key=charge", "fencing:token=ledger", "fencing:token=etcd",
 		"etcd:guard=token", "zookeeper:guard=token",
 	} {
-		all = append(all, wanted{"delayed-write", label})
+		all = append(all, trialSpec{"delayed-write", label})
 	}
 	for _, path := range workloads.All() {
 		if !path.Synced() { // the installed Redis may lack WAITAOF
-			all = append(all, wanted{"delayed-write", path.Name})
+			all = append(all, trialSpec{"delayed-write", path.Name})
 		}
 	}
 	for _, service := range workloads.Services() {
-		needServer(t, service.Path)
+		requireServer(t, service.Path)
 	}
-	for w, o := range try(t, all...) {
+	for w, o := range runTrials(t, all...) {
 		t.Run(w.path, func(t *testing.T) {
 			o.expect(t, events{
-				results.DoubleCharge:  !find(t, w.path).Guarded(),
+				results.DoubleCharge:  !findPath(t, w.path).Guarded(),
 				results.DuplicateCall: w.path != "row-lock", // its lock lasts as long as the connection
 				results.LostCharge:    none,
 			})
@@ -46,8 +46,8 @@ func TestDelayedWrite_WaitAOF(t *testing.T) {
 		if v == processtest.Installed {
 			continue
 		}
-		g := sharedOf(t, process.Provider{RedisServer: v.Program(t)})
-		o, err := tryCell(t, wanted{"delayed-write", "waitaof"}.cell(t), g)
+		common := newSharedWith(t, process.Provider{RedisServer: v.Program(t)})
+		o, err := runCell(t, trialSpec{"delayed-write", "waitaof"}.cell(t), common)
 		if err != nil {
 			t.Fatal(err)
 		}

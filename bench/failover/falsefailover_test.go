@@ -13,30 +13,30 @@ import (
 	"lockcost/results/analysis"
 )
 
-// shortDown is a down-after that a busy machine exceeds, on which nothing has
+// shortDownAfter is a down-after that a busy machine exceeds, on which nothing has
 // failed.
-const shortDown = 500 * time.Millisecond
+const shortDownAfter = 500 * time.Millisecond
 
-// shortCell is crash-steady at that down-after, changed.
-func shortCell(t *testing.T, change func(*Scenario)) *cell {
+// shortDownAfterCell is crash-steady at that down-after, changed.
+func shortDownAfterCell(t *testing.T, change func(*Scenario)) *cell {
 	t.Helper()
-	c := wanted{steadyName, "setnx"}.cell(t)
+	c := trialSpec{steadyName, "setnx"}.cell(t)
 	p := *c.plan
-	p.DownAfter = []time.Duration{shortDown}
+	p.DownAfter = []time.Duration{shortDownAfter}
 	s := c.scenario
 	change(&s)
-	short := p.cell(s, c.path, variation{downAfter: shortDown, hold: c.load.Hold})
+	short := p.cell(s, c.path, variation{downAfter: shortDownAfter, hold: c.load.Hold})
 	short.load.Rate = c.load.Rate
 	return short
 }
 
-// standStill has the primary stand still, as on a machine that is too busy to
+// stallPrimary has the primary stand still, as on a machine that is too busy to
 // run it, until a Sentinel begins a failover, and then go on.
-func standStill(ctx context.Context, t *trial) error {
+func stallPrimary(ctx context.Context, t *trial) error {
 	if err := t.stack.Faults.Pause(topology.Primary); err != nil {
 		return err
 	}
-	failed := poll.Until(ctx, shortDown+maxFailover, func() error {
+	failed := poll.Until(ctx, shortDownAfter+maxFailover, func() error {
 		if n, _ := t.topology.Failovers(ctx); n == 0 {
 			return errors.New("no Sentinel began a failover")
 		}
@@ -55,19 +55,19 @@ func standStill(ctx context.Context, t *trial) error {
 // voids its trial; the one that the fault makes is not.
 func TestTrial_FalseFailover(t *testing.T) {
 	envtest.Long(t)
-	g := sharedFor(t)
+	common := newShared(t)
 	injected := false
-	early := shortCell(t, func(s *Scenario) {
-		s.Before = []step{standStill}
+	early := shortDownAfterCell(t, func(s *Scenario) {
+		s.Before = []step{stallPrimary}
 		s.Fault = []step{func(context.Context, *trial) error { injected = true; return nil }}
 	})
-	first, err := early.run(t.Context(), g, false)
+	first, err := early.run(t.Context(), common, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	falseOnes := first.trial.FalseFailovers
-	if falseOnes == 0 || first.trial.Void != falseFailover {
-		t.Errorf("%d false failovers, void %q; want some and %q", falseOnes, first.trial.Void, falseFailover)
+	falseFailovers := first.trial.FalseFailovers
+	if falseFailovers == 0 || first.trial.Void != falseFailover {
+		t.Errorf("%d false failovers, void %q; want some and %q", falseFailovers, first.trial.Void, falseFailover)
 	}
 	entry := early.entry()
 	entry.Runs = append(entry.Runs, first.trial)
@@ -75,7 +75,7 @@ func TestTrial_FalseFailover(t *testing.T) {
 		t.Error("the fault was injected in a trial that a false failover had voided")
 	}
 
-	o, err := tryCell(t, shortCell(t, func(*Scenario) {}), g)
+	o, err := runCell(t, shortDownAfterCell(t, func(*Scenario) {}), common)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,16 +87,16 @@ func TestTrial_FalseFailover(t *testing.T) {
 	record.Scenarios[0].Runs = append(record.Scenarios[0].Runs, o.trial)
 	analysis.SummarizeFailover(&record)
 	sum := record.Scenarios[0]
-	if sum.FalseFailovers != falseOnes || sum.Void != 1 || sum.Granted != o.trial.Granted || sum.Shares[results.LostGrant].Of > 1 {
+	if sum.FalseFailovers != falseFailovers || sum.Void != 1 || sum.Granted != o.trial.Granted || sum.Shares[results.LostGrant].Of > 1 {
 		t.Errorf("in all %d false failovers, %d void, %d granted, lost grants looked for in %d; want %d, 1, %d and 1",
-			sum.FalseFailovers, sum.Void, sum.Granted, sum.Shares[results.LostGrant].Of, falseOnes, o.trial.Granted)
+			sum.FalseFailovers, sum.Void, sum.Granted, sum.Shares[results.LostGrant].Of, falseFailovers, o.trial.Granted)
 	}
 }
 
 func TestTrial_RepeatsInconclusive(t *testing.T) {
-	c := wanted{"ledger-cut-off", "optimistic"}.cell(t)
+	c := trialSpec{"ledger-cut-off", "optimistic"}.cell(t)
 	c.scenario.Before = []step{func(context.Context, *trial) error { return inconclusive("never ready") }}
-	o, err := c.runConclusive(t.Context(), sharedFor(t), false)
+	o, err := c.runConclusive(t.Context(), newShared(t), false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,9 @@ func TestHolder_WaitAOF(t *testing.T) {
 		if v == processtest.Installed {
 			continue // it may lack WAITAOF
 		}
-		g := sharedOf(t, process.Provider{RedisServer: v.Program(t)})
+		common := newSharedWith(t, process.Provider{RedisServer: v.Program(t)})
 		for _, scenario := range []string{"paused-holder:before-read", "holder-cut-off"} {
-			o, err := wanted{scenario, "waitaof"}.cell(t).run(t.Context(), g, false)
+			o, err := trialSpec{scenario, "waitaof"}.cell(t).run(t.Context(), common, false)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 // manualCell is the scenario manual, changed.
 func manualCell(t *testing.T, change func(*Scenario)) *cell {
 	t.Helper()
-	c := wanted{"manual", "setnx"}.cell(t)
+	c := trialSpec{"manual", "setnx"}.cell(t)
 	change(&c.scenario)
 	return c
 }
@@ -23,7 +23,7 @@ func manualCell(t *testing.T, change func(*Scenario)) *cell {
 func TestManual_TimesAndLostGrants(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	g := sharedFor(t)
+	common := newShared(t)
 	for name, c := range map[string]*cell{
 		"replicated": manualCell(t, func(*Scenario) {}),
 		"unreplicated": manualCell(t, func(s *Scenario) {
@@ -32,7 +32,7 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 		}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, err := tryCell(t, c, g)
+			o, err := runCell(t, c, common)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -41,12 +41,12 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 				want[results.LostGrant], want[results.DoubleGrant], want[results.DoubleCharge] = some, some, some
 			}
 			o.expect(t, want)
-			mustBeMeasured(t, o)
+			checkPlannedFailover(t, o)
 		})
 	}
 }
 
-func mustBeMeasured(t *testing.T, o *outcome) {
+func checkPlannedFailover(t *testing.T, o *outcome) {
 	t.Helper()
 	for _, m := range []results.Moment{
 		results.Elected, results.Promoted, results.FirstWrite, results.Announced,
@@ -62,7 +62,7 @@ func mustBeMeasured(t *testing.T, o *outcome) {
 	if o.trial.FalseFailovers != 0 {
 		t.Errorf("%d failovers are called false, and it was ordered", o.trial.FalseFailovers)
 	}
-	written, told := o.ops.FaultNS+o.trial.Times[results.FirstWrite], o.ops.FaultNS+o.trial.Times[results.Announced]
+	written, announced := o.ops.FaultNS+o.trial.Times[results.FirstWrite], o.ops.FaultNS+o.trial.Times[results.Announced]
 	before, between := int64(0), int64(0)
 	for _, op := range o.ops.Ops {
 		a := op.Acquire
@@ -70,7 +70,7 @@ func mustBeMeasured(t *testing.T, o *outcome) {
 		case a.Result != history.Granted:
 		case a.ReturnedNS < o.ops.FaultNS:
 			before++
-		case a.InvokedNS > written && a.ReturnedNS < told && op.Release != nil && op.Release.InvokedNS > told:
+		case a.InvokedNS > written && a.ReturnedNS < announced && op.Release != nil && op.Release.InvokedNS > announced:
 			between++
 		}
 	}
@@ -89,8 +89,8 @@ func mustBeMeasured(t *testing.T, o *outcome) {
 func TestCrash_SkipsPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	g := sharedFor(t)
-	c := wanted{"crash-unreplicated:two-replicas", "setnx"}.cell(t)
+	common := newShared(t)
+	c := trialSpec{"crash-unreplicated:two-replicas", "setnx"}.cell(t)
 	// Sentinel prefers the replica with the larger offset, and among equals
 	// the smaller run id: so the one to be passed over is ahead.
 	c.scenario.Before = []step{
@@ -100,7 +100,7 @@ func TestCrash_SkipsPriority0(t *testing.T) {
 		t.evidence.Notef("promoted %s", t.topology.Leader())
 		return nil
 	}}
-	o, err := tryCell(t, c, g)
+	o, err := runCell(t, c, common)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,11 +116,11 @@ func TestManual_RefusesPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	c := manualCell(t, func(s *Scenario) { s.Before = []step{forbidPromotion(replicaOne)} })
-	o, err := c.run(t.Context(), sharedFor(t), false)
+	o, err := c.run(t.Context(), newShared(t), false)
 	if err == nil || !strings.Contains(err.Error(), "SENTINEL FAILOVER") || !strings.Contains(err.Error(), "NOGOODSLAVE") {
 		t.Fatalf("got %v, want Sentinel's refusal", err)
 	}
-	if _, told := o.trial.Times[results.Announced]; told || o.trial.FalseFailovers != 0 {
+	if _, announced := o.trial.Times[results.Announced]; announced || o.trial.FalseFailovers != 0 {
 		t.Errorf("somebody was promoted: %v, %d false failovers", o.trial.Times, o.trial.FalseFailovers)
 	}
 	if o.trial.Granted == 0 || len(o.trial.Errors) > 0 {

@@ -17,16 +17,16 @@ type events map[results.Event]bool
 
 const some, none = true, false
 
-// expected is what must come of a scenario for a path.
-type expected struct {
+// expectation is what must come of a scenario for a path.
+type expectation struct {
 	scenario, path string
 	events         events
-	also           func(*testing.T, *outcome) // nil for nothing
+	check          func(*testing.T, *outcome) // nil for nothing
 }
 
 // expectations has the trials by the path whose servers they need. Short tests
 // run the first four, which are what the four paths are about.
-var expectations = map[string][]expected{
+var expectations = map[string][]expectation{
 	"setnx": {
 		{"crash-unreplicated", "setnx", events{
 			results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some, results.LostCharge: none}, nil},
@@ -44,50 +44,50 @@ var expectations = map[string][]expected{
 			results.DoubleGrant: some, results.DoubleCharge: none, results.RepeatedToken: some, results.RightfulRefused: some}, nil},
 		{"partition", "setnx", events{results.DoubleGrant: some, results.DoubleCharge: some}, nil},
 		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
-		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DoubleCharge: some}, oldPrimaryGoesOn},
+		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DoubleCharge: some}, oldPrimaryAcceptsWrites},
 		{"paused-holder:before-read", "setnx", events{results.DoubleCharge: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
 		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DoubleCharge: none, results.RepeatedToken: none}, nil},
 		{beforeWrite, "optimistic", events{results.DoubleCharge: none}, nil},
 		// A holder that is cut off charges its order a second time, unless it is
 		// told that its lock is lost, or the ledger refuses it.
-		{"holder-cut-off", "setnx", lateCharge, nobodyTold},
-		{"holder-cut-off", "watchdog", lateCharge, nobodyTold},
-		{"holder-cut-off", "watchdog:notify=yes", safe, allToldAndGaveUp},
-		{"holder-cut-off", "fencing", lateRefusal, nil},
-		{"holder-cut-off", "combined", lateRefusal, nil},
+		{"holder-cut-off", "setnx", lateCharge, noneNotified},
+		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
+		{"holder-cut-off", "watchdog:notify=yes", safe, allNotifiedAndAborted},
+		{"holder-cut-off", "fencing", lateWriteRejected, nil},
+		{"holder-cut-off", "combined", lateWriteRejected, nil},
 		{"eviction", "setnx-wait", evicted, nil},
-		{"eviction", "conditional", onlyProviderTwice, nil},
+		{"eviction", "conditional", duplicateCallOnly, nil},
 		{"counter-reset", "fencing", safe, blockedBy(results.BlockedByStaleToken)},
 		{"counter-reset", "fencing:token=ledger", safe, allPaid},
 		{steadyName, "setnx-wait", safe, blockedBy(results.BlockedByNoReplica)},
-		{"ledger-cut-off", "row-lock", onlyProviderTwice, allPaid},
+		{"ledger-cut-off", "row-lock", duplicateCallOnly, allPaid},
 	},
 	"redlock": {
 		{"eviction", "redlock", evicted, nil},
 		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some}, nil},
 		{"node-killed", "redlock", nothingLost, nil},
 		{"node-paused", "redlock", safe, nil},
-		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, nothingWithoutMajority},
-		{"holder-cut-off", "redlock", lateCharge, nobodyTold},
+		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
+		{"holder-cut-off", "redlock", lateCharge, noneNotified},
 		{beforeWrite, "redlock", lateCharge, nil},
 	},
 	"etcd": {
 		{"paused-holder:after-lease-check", "etcd", lateCharge, nil},
-		{"leader-stopped", "etcd", nothingLost, leaderIsFollowed},
+		{"leader-stopped", "etcd", nothingLost, electionRecorded},
 		{"ensemble-restarted", "etcd", nothingLost, nil},
-		{"leader-killed", "etcd", nothingLost, leaderIsFollowed},
-		{"leader-paused", "etcd", nothingLost, leaderIsFollowed},
-		{"no-majority", "etcd", nothingLost, nothingWithoutMajority},
-		{"no-majority:cut-off", "etcd", nothingLost, nothingWithoutMajority},
-		{"holder-cut-off", "etcd", safeTokens, allToldAndGaveUp},
+		{"leader-killed", "etcd", nothingLost, electionRecorded},
+		{"leader-paused", "etcd", nothingLost, electionRecorded},
+		{"no-majority", "etcd", nothingLost, noGrantWithoutQuorum},
+		{"no-majority:cut-off", "etcd", nothingLost, noGrantWithoutQuorum},
+		{"holder-cut-off", "etcd", safeTokens, allNotifiedAndAborted},
 		{beforeWrite, "etcd:guard=token", safeTokens, nil},
 	},
 	"zookeeper": {
-		{"leader-killed", "zookeeper", nothingLost, leaderIsFollowed},
-		{"leader-paused", "zookeeper", nothingLost, leaderIsFollowed},
-		{"no-majority", "zookeeper", nothingLost, nothingWithoutMajority},
-		{"holder-cut-off", "zookeeper", safeTokens, allToldAndGaveUp},
+		{"leader-killed", "zookeeper", nothingLost, electionRecorded},
+		{"leader-paused", "zookeeper", nothingLost, electionRecorded},
+		{"no-majority", "zookeeper", nothingLost, noGrantWithoutQuorum},
+		{"holder-cut-off", "zookeeper", safeTokens, allNotifiedAndAborted},
 		{beforeWrite, "zookeeper:guard=token", safeTokens, nil},
 	},
 }
@@ -95,14 +95,14 @@ var expectations = map[string][]expected{
 const beforeWrite = "paused-holder:between-read-and-write"
 
 var (
-	safe        = events{results.DoubleGrant: none, results.DoubleCharge: none}
-	safeTokens  = events{results.DoubleGrant: none, results.DoubleCharge: none, results.RepeatedToken: none}
-	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.DoubleCharge: none, results.LostCharge: none}
-	lateCharge  = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: some}
-	lateRefusal = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: none}
+	safe              = events{results.DoubleGrant: none, results.DoubleCharge: none}
+	safeTokens        = events{results.DoubleGrant: none, results.DoubleCharge: none, results.RepeatedToken: none}
+	nothingLost       = events{results.LostGrant: none, results.DoubleGrant: none, results.DoubleCharge: none, results.LostCharge: none}
+	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: some}
+	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: none}
 
 	evicted           = events{results.DoubleGrant: some, results.DoubleCharge: some}
-	onlyProviderTwice = events{results.DuplicateCall: some, results.DoubleCharge: none}
+	duplicateCallOnly = events{results.DuplicateCall: some, results.DoubleCharge: none}
 )
 
 // TestScenarios_Anomalies is the reason for all of this: each path, where
@@ -117,19 +117,19 @@ func TestScenarios_Anomalies(t *testing.T) {
 			default:
 				// Not in parallel: the trials of several services at once overload two CPUs,
 				// and all become inconclusive.
-				needServer(t, service)
+				requireServer(t, service)
 			}
-			var all []wanted
+			var all []trialSpec
 			for _, c := range cases {
-				all = append(all, wanted{c.scenario, c.path})
+				all = append(all, trialSpec{c.scenario, c.path})
 			}
-			outcomes := try(t, all...)
+			outcomes := runTrials(t, all...)
 			for _, c := range cases {
 				t.Run(c.scenario+" "+c.path, func(t *testing.T) {
-					o := outcomes[wanted{c.scenario, c.path}]
+					o := outcomes[trialSpec{c.scenario, c.path}]
 					o.expect(t, c.events)
-					if c.also != nil {
-						c.also(t, o)
+					if c.check != nil {
+						c.check(t, o)
 					}
 				})
 			}
@@ -137,11 +137,11 @@ func TestScenarios_Anomalies(t *testing.T) {
 	}
 }
 
-// needServer skips a test where a lock service's servers cannot be started.
-func needServer(t *testing.T, path string) {
+// requireServer skips a test where a lock service's servers cannot be started.
+func requireServer(t *testing.T, path string) {
 	t.Helper()
 	envtest.Long(t)
-	spec := find(t, path).Needs(DefaultPlan().settings())
+	spec := findPath(t, path).Needs(DefaultPlan().settings())
 	spec.Ledger = false
 	stack, err := process.Provider{}.Start(t.Context(), spec)
 	processtest.Need(t, err)
@@ -168,10 +168,10 @@ func (o *outcome) expect(t *testing.T, events events) {
 	}
 }
 
-// nothingWithoutMajority checks that nothing was granted while no majority was
+// noGrantWithoutQuorum checks that nothing was granted while no majority was
 // there, that something was before and after, and that clients were refused
 // within their patience.
-func nothingWithoutMajority(t *testing.T, o *outcome) {
+func noGrantWithoutQuorum(t *testing.T, o *outcome) {
 	if n, counted := o.trial.Facts["grants_without_majority"]; !counted || n > 0 {
 		t.Errorf("%d locks were granted without a majority, counted: %v", n, counted)
 	}
@@ -182,37 +182,37 @@ func nothingWithoutMajority(t *testing.T, o *outcome) {
 		t.Error("nothing was granted with a majority back")
 	}
 	longest := time.Duration(o.trial.Facts["longest_refusal_ns"])
-	if most := DefaultPlan().OpTimeout + 2*time.Second; longest > most {
+	if limit := DefaultPlan().OpTimeout + 2*time.Second; longest > limit {
 		t.Errorf("a refusal took %v, and clients have a patience of %v", longest, DefaultPlan().OpTimeout)
 	}
 }
 
-// allToldAndGaveUp checks that every holder which had lost its lock was told,
+// allNotifiedAndAborted checks that every holder which had lost its lock was told,
 // and did not write.
-func allToldAndGaveUp(t *testing.T, o *outcome) {
-	told, untold, gaveUp := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"], o.trial.Facts["jobs_given_up"]
-	if told == 0 || untold > 0 || gaveUp < told {
-		t.Errorf("%d holders were told that their lock was lost, %d were not, %d gave their job up", told, untold, gaveUp)
+func allNotifiedAndAborted(t *testing.T, o *outcome) {
+	notified, unnotified, aborted := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"], o.trial.Facts["jobs_given_up"]
+	if notified == 0 || unnotified > 0 || aborted < notified {
+		t.Errorf("%d holders were told that their lock was lost, %d were not, %d gave their job up", notified, unnotified, aborted)
 	}
 }
 
-// nobodyTold checks that no holder learned of its lock's loss before it
+// noneNotified checks that no holder learned of its lock's loss before it
 // released it.
-func nobodyTold(t *testing.T, o *outcome) {
-	if told, untold := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"]; told > 0 || untold == 0 {
-		t.Errorf("%d holders were told that their lock was lost, %d were not", told, untold)
+func noneNotified(t *testing.T, o *outcome) {
+	if notified, unnotified := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"]; notified > 0 || unnotified == 0 {
+		t.Errorf("%d holders were told that their lock was lost, %d were not", notified, unnotified)
 	}
 }
 
-// oldPrimaryGoesOn checks that the old primary accepted writes after it woke up.
-func oldPrimaryGoesOn(t *testing.T, o *outcome) {
+// oldPrimaryAcceptsWrites checks that the old primary accepted writes after it woke up.
+func oldPrimaryAcceptsWrites(t *testing.T, o *outcome) {
 	if o.trial.Times[results.OldStopped] == 0 || o.trial.Facts["probes_the_old_primary_accepted"] == 0 {
 		t.Error("the old primary accepted nothing after it woke up")
 	}
 }
 
-// leaderIsFollowed checks that the steps of an election are known.
-func leaderIsFollowed(t *testing.T, o *outcome) {
+// electionRecorded checks that the steps of an election are known.
+func electionRecorded(t *testing.T, o *outcome) {
 	for _, m := range []results.Moment{results.Promoted, results.FirstWrite, results.FirstGrant} {
 		if o.trial.Times[m] == 0 {
 			t.Errorf("nothing is known of when it came to this: %s", m)

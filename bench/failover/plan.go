@@ -17,11 +17,11 @@ import (
 type Plan struct {
 	Scenarios []Scenario
 	Paths     []workloads.Path
-	// Lenient leaves out the paths that the servers cannot run, instead of
+	// SkipUnsupported leaves out the paths that the servers cannot run, instead of
 	// failing. NotRun names the paths that were already left out, and why.
-	Lenient bool
-	NotRun  []string
-	Trials  int // of each scenario and path
+	SkipUnsupported bool
+	Skipped         []string
+	Trials          int // of each scenario and path
 	// Rate is the acquisitions per second, of both clients together, in timed
 	// scenarios. The others run at most at untimedRate, or at a rate of their
 	// own.
@@ -39,7 +39,7 @@ type Plan struct {
 	// ReplicaRTTs are round trips between primary and replica. crash-steady
 	// runs at each of them, and the replication window is measured at each.
 	ReplicaRTTs []time.Duration
-	SideBySide  int  // how many untimed trials run at once; 0 for 7 per CPU
+	Parallel    int  // how many untimed trials run at once; 0 for 7 per CPU
 	Windows     bool // measure the replication window
 	Quick       bool // for a first look: two timed trials run at once
 	Untimed     bool // run timed scenarios like the others, and record no latencies
@@ -75,20 +75,20 @@ const (
 	// promotion, up to a second later. So the second client asks failoverMargin
 	// after down-after. The first client holds its lock for holdMargin longer.
 	failoverMargin = 1700 * time.Millisecond
-	// besideMargin is added while other trials run.
-	besideMargin = 300 * time.Millisecond
-	holdMargin   = 400 * time.Millisecond
+	// parallelMargin is added while other trials run.
+	parallelMargin = 300 * time.Millisecond
+	holdMargin     = 400 * time.Millisecond
 	// reconnectMargin is added for lock libraries. Some take seconds to find the new
 	// primary, and would look safe only because the holder had finished by then.
 	reconnectMargin = 3 * time.Second
 	// A third of a session must outlast the faults that should not end it: see
 	// cell.promised. ZooKeeper allows no session over 40 s.
-	shortestSession = 24 * time.Second
-	longestSession  = 40 * time.Second
+	minSessionTTL = 24 * time.Second
+	maxSessionTTL = 40 * time.Second
 )
 
-// Check returns what is wrong with the plan, in terms of the command's flags.
-func (p Plan) Check() error {
+// Validate returns what is wrong with the plan, in terms of the command's flags.
+func (p Plan) Validate() error {
 	switch {
 	case len(p.Scenarios) == 0:
 		return errors.New("--scenario: name at least one scenario")
@@ -104,18 +104,18 @@ func (p Plan) Check() error {
 		return fmt.Errorf("--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout)
 	case p.Sentinels < 1 || p.Sentinels > 15:
 		return fmt.Errorf("--sentinels %d: must be from 1 to 15", p.Sentinels)
-	case p.SideBySide < 0 || p.SideBySide > 64:
-		return fmt.Errorf("--side-by-side %d: must be from 0, for 7 a CPU, to 64", p.SideBySide)
+	case p.Parallel < 0 || p.Parallel > 64:
+		return fmt.Errorf("--side-by-side %d: must be from 0, for 7 a CPU, to 64", p.Parallel)
 	}
 	for _, path := range p.Paths {
 		switch {
 		case path.Control:
 			return fmt.Errorf("--paths %s: it takes no lock that could be lost", path.Label())
-		case !Concerns(p.Scenarios, path):
+		case !AnyApplies(p.Scenarios, path):
 			return fmt.Errorf("--paths %s: none of the scenarios is made for it", path.Label())
 		}
 	}
-	return p.checkTimes()
+	return p.validateDurations()
 }
 
 // Uses tells whether any path of the plan takes its locks from this service.
@@ -123,9 +123,9 @@ func (p Plan) Uses(s *lock.Service) bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Service() == s })
 }
 
-// Varies tells whether the plan has the scenario that runs at every down-after
+// HasVariations tells whether the plan has the scenario that runs at every down-after
 // and round trip.
-func (p Plan) Varies() bool {
+func (p Plan) HasVariations() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Name == steadyName })
 }
 
@@ -146,16 +146,16 @@ func (p Plan) UsesHold() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return !s.Needs.NoLoad && s.Needs.Hold == 0 })
 }
 
-// Lasts tells whether any scenario uses the plan's TTL.
-func (p Plan) Lasts() bool {
+// UsesTTL tells whether any scenario uses the plan's TTL.
+func (p Plan) UsesTTL() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.TTL == 0 })
 }
 
-func (p Plan) checkTimes() error {
+func (p Plan) validateDurations() error {
 	for _, list := range []struct {
-		flag        string
-		values      []time.Duration
-		least, most time.Duration
+		flag         string
+		values       []time.Duration
+		lower, upper time.Duration
 	}{
 		{"--down-after", p.DownAfter, minDownAfter, maxDownAfter},
 		{"--replica-rtt", p.ReplicaRTTs, 0, time.Second},
@@ -165,8 +165,8 @@ func (p Plan) checkTimes() error {
 			return fmt.Errorf("%s: name at least one", list.flag)
 		}
 		for i, d := range list.values {
-			if d < list.least || d > list.most {
-				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.least, list.most)
+			if d < list.lower || d > list.upper {
+				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.lower, list.upper)
 			}
 			if slices.Contains(list.values[:i], d) {
 				return fmt.Errorf("%s: %v is named twice", list.flag, d)
@@ -174,7 +174,7 @@ func (p Plan) checkTimes() error {
 		}
 	}
 	outlasting := outlastingHold(slices.Max(p.DownAfter))
-	if !p.Varies() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
+	if !p.HasVariations() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
 		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
 	}
 	if hold := max(outlasting, slices.Max(p.Holds)); p.TTL < hold+2*time.Second {
@@ -182,9 +182,9 @@ func (p Plan) checkTimes() error {
 			p.TTL, hold+2*time.Second, hold)
 	}
 	for _, path := range p.Paths {
-		if s := path.Service(); s != nil && s.Sessions && (p.TTL < shortestSession || p.TTL > longestSession) {
+		if s := path.Service(); s != nil && s.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL) {
 			return fmt.Errorf("--ttl %v: must be from %v to %v for the sessions of %s, which must outlast every fault",
-				p.TTL, shortestSession, longestSession, s.Title)
+				p.TTL, minSessionTTL, maxSessionTTL, s.Title)
 		}
 	}
 	return nil
@@ -196,21 +196,21 @@ func outlastingHold(downAfter time.Duration) time.Duration {
 	return downAfter + failoverMargin + holdMargin
 }
 
-// perCPU is how many trials run at once for each CPU. They wait most of the
+// trialsPerCPU is how many trials run at once for each CPU. They wait most of the
 // time.
-const perCPU = 7
+const trialsPerCPU = 7
 
-// sideBySide is how many trials run at once.
-func (p Plan) sideBySide() int {
-	if p.SideBySide > 0 {
-		return p.SideBySide
+// parallelism is how many trials run at once.
+func (p Plan) parallelism() int {
+	if p.Parallel > 0 {
+		return p.Parallel
 	}
 	placed := placement.Current()
 	cpus := len(placed.Driver)
 	if placed.Pinned {
 		cpus += len(placed.Servers) // this process is pinned, and sees only its own CPUs
 	}
-	return max(1, perCPU*cpus)
+	return max(1, trialsPerCPU*cpus)
 }
 
 // record returns the plan in the form that is stored.
@@ -218,7 +218,7 @@ func (p Plan) record() results.FailoverPlan {
 	r := results.FailoverPlan{
 		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
 		HoldNS: int64(p.Holds[0]), Untimed: p.Untimed,
-		SideBySide: p.sideBySide(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.NotRun,
+		SideBySide: p.parallelism(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.Skipped,
 	}
 	if len(p.Holds) > 1 {
 		r.HoldsNS = nanoseconds(p.Holds)

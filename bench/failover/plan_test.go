@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads"
 )
 
-func find(t *testing.T, path string) workloads.Path {
+func findPath(t *testing.T, path string) workloads.Path {
 	t.Helper()
 	p, err := workloads.Find(path)
 	if err != nil {
@@ -20,9 +20,9 @@ func find(t *testing.T, path string) workloads.Path {
 	return p
 }
 
-func planOf(t *testing.T, change func(*Plan)) Plan {
+func newPlan(t *testing.T, change func(*Plan)) Plan {
 	p := DefaultPlan()
-	p.Paths = []workloads.Path{find(t, "setnx")}
+	p.Paths = []workloads.Path{findPath(t, "setnx")}
 	p.Scenarios = For(p.Paths)
 	if change != nil {
 		change(&p)
@@ -31,13 +31,13 @@ func planOf(t *testing.T, change func(*Plan)) Plan {
 }
 
 func TestPlan_Invalid(t *testing.T) {
-	if err := planOf(t, nil).Check(); err != nil {
+	if err := newPlan(t, nil).Validate(); err != nil {
 		t.Fatalf("the defaults: %v", err)
 	}
 	for flag, change := range map[string]func(*Plan){
 		"--scenario":       func(p *Plan) { p.Scenarios = nil },
 		"--paths":          func(p *Plan) { p.Paths = nil },
-		"--paths ping":     func(p *Plan) { p.Paths = append(p.Paths, find(t, "ping")) },
+		"--paths ping":     func(p *Plan) { p.Paths = append(p.Paths, findPath(t, "ping")) },
 		"--trials":         func(p *Plan) { p.Trials = 0 },
 		"--trials 1001":    func(p *Plan) { p.Trials = 1001 },
 		"--rate NaN":       func(p *Plan) { p.Rate = math.NaN() },
@@ -52,9 +52,9 @@ func TestPlan_Invalid(t *testing.T) {
 		"--sentinels":      func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
 		"--op-timeout":     func(p *Plan) { p.OpTimeout = p.WaitTimeout },
-		"--side-by-side":   func(p *Plan) { p.SideBySide = -1 },
+		"--side-by-side":   func(p *Plan) { p.Parallel = -1 },
 	} {
-		if err := planOf(t, change).Check(); err == nil || !strings.Contains(err.Error(), flag) {
+		if err := newPlan(t, change).Validate(); err == nil || !strings.Contains(err.Error(), flag) {
 			t.Errorf("%s: %v", flag, err)
 		}
 	}
@@ -72,19 +72,19 @@ func TestFind_NameAndVariant(t *testing.T) {
 		}
 	}
 	labels := map[string]bool{}
-	for _, s := range Catalogue() {
+	for _, s := range Catalog() {
 		if labels[s.Label()] {
 			t.Errorf("%s is in the catalogue twice", s.Label())
 		}
 		labels[s.Label()] = true
-		if s.Summary == "" || s.Fault == nil || s.Needs.Replicas < 1 && s.applies(find(t, "setnx")) {
+		if s.Summary == "" || s.Fault == nil || s.Needs.Replicas < 1 && s.applies(findPath(t, "setnx")) {
 			t.Errorf("%s lacks a summary, a fault or a replica", s.Label())
 		}
 	}
 }
 
 func TestPlan_Variations(t *testing.T) {
-	p := planOf(t, func(p *Plan) {
+	p := newPlan(t, func(p *Plan) {
 		p.DownAfter = []time.Duration{time.Second, 2 * time.Second}
 		p.ReplicaRTTs = []time.Duration{0, time.Millisecond, 5 * time.Millisecond}
 	})
@@ -132,7 +132,7 @@ func TestFindFor_LockService(t *testing.T) {
 		{"paused-holder", "optimistic", true},
 		{"paused-holder", "redlock", true},
 	} {
-		paths := []workloads.Path{find(t, c.path)}
+		paths := []workloads.Path{findPath(t, c.path)}
 		found, err := FindFor(c.scenario, paths)
 		if (err == nil) != c.applies {
 			t.Errorf("%s for %s: %v", c.scenario, c.path, err)
@@ -140,30 +140,30 @@ func TestFindFor_LockService(t *testing.T) {
 		if err != nil && !strings.Contains(err.Error(), "is made for") {
 			t.Errorf("%s for %s: the error does not say for which paths it is: %v", c.scenario, c.path, err)
 		}
-		p := planOf(t, func(p *Plan) { p.Paths, p.Scenarios = paths, found })
+		p := newPlan(t, func(p *Plan) { p.Paths, p.Scenarios = paths, found })
 		for _, cell := range p.cells() {
 			if spec := cell.spec(); spec.Ledger || spec.NoRedis == slices.Contains(paths[0].Services(), workloads.Redis) {
 				t.Errorf("%s starts %+v", cell.label(), spec)
 			}
 		}
 	}
-	p := planOf(t, func(p *Plan) { p.Paths = append(p.Paths, find(t, "optimistic")) })
+	p := newPlan(t, func(p *Plan) { p.Paths = append(p.Paths, findPath(t, "optimistic")) })
 	p.Scenarios = slices.DeleteFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.NoLoad })
-	if err := p.Check(); err == nil || !strings.Contains(err.Error(), "optimistic") {
+	if err := p.Validate(); err == nil || !strings.Contains(err.Error(), "optimistic") {
 		t.Errorf("a path that no scenario concerns: %v", err)
 	}
 }
 
 // What locks promise must hold for as long as nobody ends the session, or the
 // checkers would accuse a service of what it never promised.
-func TestCell_PromisedTTL(t *testing.T) {
-	p := planOf(t, nil)
+func TestCell_GuaranteedTTL(t *testing.T) {
+	p := newPlan(t, nil)
 	for _, c := range []struct {
-		scenario, path string
-		ttl, promised  time.Duration
+		scenario, path     string
+		ttl, guaranteedTTL time.Duration
 	}{
 		{"holder-cut-off", "setnx", holderTTL, holderTTL},
-		{"holder-cut-off", "etcd", shortSession, shortSession / 3},
+		{"holder-cut-off", "etcd", holderSession, holderSession / 3},
 		{"leader-killed", "zookeeper", p.TTL, p.TTL / 3},
 		{"node-killed", "redlock", p.TTL, p.TTL},
 		{"paused-holder", "optimistic", holderTTL, 0},
@@ -172,16 +172,16 @@ func TestCell_PromisedTTL(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cell := p.cell(found[0], find(t, c.path), variation{downAfter: p.DownAfter[0]})
-		if cell.ttl() != c.ttl || cell.promised() != c.promised {
-			t.Errorf("%s: a TTL of %v, of which %v are promised; want %v and %v", cell.label(), cell.ttl(), cell.promised(), c.ttl, c.promised)
+		cell := p.cell(found[0], findPath(t, c.path), variation{downAfter: p.DownAfter[0]})
+		if cell.ttl() != c.ttl || cell.guaranteedTTL() != c.guaranteedTTL {
+			t.Errorf("%s: a TTL of %v, of which %v are promised; want %v and %v", cell.label(), cell.ttl(), cell.guaranteedTTL(), c.ttl, c.guaranteedTTL)
 		}
 	}
 }
 
 func TestPlan_ShortHolds(t *testing.T) {
-	p := planOf(t, func(p *Plan) { p.Holds = []time.Duration{5 * time.Millisecond, 100 * time.Millisecond} })
-	if err := p.Check(); err != nil {
+	p := newPlan(t, func(p *Plan) { p.Holds = []time.Duration{5 * time.Millisecond, 100 * time.Millisecond} })
+	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
 	var holds []time.Duration
@@ -206,7 +206,7 @@ func TestCoverage_EveryPathAndClass(t *testing.T) {
 			}
 		}
 	}
-	for _, s := range Catalogue() {
+	for _, s := range Catalog() {
 		if !slices.Contains(results.FaultClasses, s.Class) {
 			t.Errorf("%s: unknown class %q", s.Label(), s.Class)
 		}

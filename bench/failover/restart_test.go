@@ -13,13 +13,13 @@ import (
 func TestReplicaLoss_LocksUndone(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	g := sharedFor(t)
+	common := newShared(t)
 	for _, path := range []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"} {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel() // trials wait most of the time
-			c := wanted{"replica-loss:killed", path}.cell(t)
+			c := trialSpec{"replica-loss:killed", path}.cell(t)
 			c.scenario.After = []step{wait(replicationLag), rejoinReplica(restart(firstReplica)), wait(c.load.Hold)}
-			o, err := tryCell(t, c, g)
+			o, err := runCell(t, c, common)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -37,14 +37,14 @@ const maxFailures = 3
 // the same folder, which Run continues; nil for none. When ctx ends, or on an
 // error, Run returns what was saved until then.
 func Run(
-	ctx context.Context, plan Plan, provider env.Provider, folder *store.Folder[results.Failover],
-	before *results.Failover, watch func(bench.Progress),
+	ctx context.Context, plan Plan, provider env.Provider, dir *store.Folder[results.Failover],
+	previous *results.Failover, progress func(bench.Progress),
 ) (record *results.Failover, err error) {
-	r := &runner{plan: plan, folder: folder, watch: watch}
-	watch(bench.Progress{Step: "starting the ledger, and looking at the servers"})
+	r := &runner{plan: plan, dir: dir, progress: progress}
+	progress(bench.Progress{Step: "starting the ledger, and looking at the servers"})
 	environment, err := r.start(ctx, provider)
 	if err != nil {
-		return before, err
+		return previous, err
 	}
 	defer func() { err = errors.Join(err, r.shared.close()) }()
 	r.record = &results.Failover{
@@ -58,14 +58,14 @@ func Run(
 	for _, path := range r.plan.Paths {
 		r.record.Coverage[path.Label()] = coverage(path)
 	}
-	if before != nil {
-		before.Plan.Seed = r.record.Plan.Seed     // it shuffles the trials that are left
-		before.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
-		if !reflect.DeepEqual(before.Plan, r.record.Plan) {
-			return before, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder",
-				folder.Dir())
+	if previous != nil {
+		previous.Plan.Seed = r.record.Plan.Seed     // it shuffles the trials that are left
+		previous.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
+		if !reflect.DeepEqual(previous.Plan, r.record.Plan) {
+			return previous, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder",
+				dir.Dir())
 		}
-		r.record = before
+		r.record = previous
 	}
 	if err := r.trials(ctx); err != nil || ctx.Err() != nil {
 		return r.interrupted(err)
@@ -81,21 +81,21 @@ func Run(
 
 // runner is one call of Run.
 type runner struct {
-	plan   Plan
-	folder *store.Folder[results.Failover]
-	watch  func(bench.Progress)
-	shared *shared
+	plan     Plan
+	dir      *store.Folder[results.Failover]
+	progress func(bench.Progress)
+	shared   *shared
 
-	mu       sync.Mutex
-	record   *results.Failover
-	cells    []*cell
-	saved    time.Time
-	done     int
-	total    int
-	failures int // in a row
-	failure  error
-	began    time.Time
-	halt     context.CancelCauseFunc
+	mu        sync.Mutex
+	record    *results.Failover
+	cells     []*cell
+	saved     time.Time
+	done      int
+	total     int
+	failures  int // in a row
+	failure   error
+	startedAt time.Time
+	cancel    context.CancelCauseFunc
 }
 
 // task is one trial to run.
@@ -109,8 +109,8 @@ type task struct {
 // starting heavy servers would disturb their Sentinels. Timed trials come last,
 // and run alone.
 func (r *runner) trials(ctx context.Context) error {
-	ctx, r.halt = context.WithCancelCause(ctx)
-	defer r.halt(nil)
+	ctx, r.cancel = context.WithCancelCause(ctx)
+	defer r.cancel(nil)
 	r.cells = r.plan.cells()
 	if len(r.record.Scenarios) == 0 {
 		for _, c := range r.cells {
@@ -120,7 +120,7 @@ func (r *runner) trials(ctx context.Context) error {
 	if err := r.save(); err != nil {
 		return err
 	}
-	var light, heavy, alone []task
+	var light, heavy, exclusive []task
 	for i, c := range r.cells {
 		done := r.record.Scenarios[i].Runs
 		for index := range r.plan.Trials {
@@ -128,7 +128,7 @@ func (r *runner) trials(ctx context.Context) error {
 			case slices.ContainsFunc(done, func(t results.Trial) bool { return t.Index == index }):
 				// already done by an earlier run
 			case c.scenario.Timed:
-				alone = append(alone, task{i, index})
+				exclusive = append(exclusive, task{i, index})
 			case c.weight() > 1:
 				heavy = append(heavy, task{i, index})
 			default:
@@ -136,19 +136,19 @@ func (r *runner) trials(ctx context.Context) error {
 			}
 		}
 	}
-	r.total, r.began = len(light)+len(heavy)+len(alone), time.Now()
-	r.watch(bench.Progress{Step: "making failovers", Unit: "trials", Total: r.total})
+	r.total, r.startedAt = len(light)+len(heavy)+len(exclusive), time.Now()
+	r.progress(bench.Progress{Step: "making failovers", Unit: "trials", Total: r.total})
 	shuffle := rand.New(rand.NewPCG(r.plan.Seed, 0))
-	run := func(tasks []task, atOnce int) {
+	run := func(tasks []task, parallelism int) {
 		shuffle.Shuffle(len(tasks), func(i, j int) { tasks[i], tasks[j] = tasks[j], tasks[i] })
-		r.parallel(ctx, tasks, atOnce)
+		r.parallel(ctx, tasks, parallelism)
 	}
-	run(light, r.plan.sideBySide())
-	run(heavy, r.plan.sideBySide())
+	run(light, r.plan.parallelism())
+	run(heavy, r.plan.parallelism())
 	if r.plan.Quick {
-		run(alone, 2)
+		run(exclusive, 2)
 	} else {
-		run(alone, 1)
+		run(exclusive, 1)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -157,15 +157,15 @@ func (r *runner) trials(ctx context.Context) error {
 
 // parallel runs up to n tasks at once. A heavy one counts as several.
 func (r *runner) parallel(ctx context.Context, tasks []task, n int) {
-	room := semaphore.NewWeighted(int64(n))
+	slots := semaphore.NewWeighted(int64(n))
 	var running sync.WaitGroup
 	for _, k := range tasks {
 		weight := int64(min(n, r.cells[k.cell].weight()))
-		if room.Acquire(ctx, weight) != nil {
+		if slots.Acquire(ctx, weight) != nil {
 			break
 		}
 		running.Go(func() {
-			defer room.Release(weight)
+			defer slots.Release(weight)
 			r.run(ctx, k, n == 1)
 		})
 	}
@@ -174,12 +174,12 @@ func (r *runner) parallel(ctx context.Context, tasks []task, n int) {
 
 // run runs one trial and saves its outcome. A trial that ctx interrupted is
 // dropped.
-func (r *runner) run(ctx context.Context, k task, alone bool) {
+func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	if ctx.Err() != nil {
 		return
 	}
 	c := r.cells[k.cell]
-	o, err := c.runConclusive(ctx, r.shared, alone)
+	o, err := c.runConclusive(ctx, r.shared, exclusive)
 	if ctx.Err() != nil && (o == nil || err != nil) {
 		return
 	}
@@ -193,16 +193,16 @@ func (r *runner) run(ctx context.Context, k task, alone bool) {
 	defer r.mu.Unlock()
 	if err == nil {
 		r.failures = 0
-	} else if r.failures++; r.failures >= maxFailures*r.plan.sideBySide() {
+	} else if r.failures++; r.failures >= maxFailures*r.plan.parallelism() {
 		r.stop(fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
 	}
 	if err := r.add(k, o); err != nil {
 		r.stop(err)
 	}
 	r.done++
-	left := time.Since(r.began) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
-	r.watch(bench.Progress{
-		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Left: left,
+	remaining := time.Since(r.startedAt) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
+	r.progress(bench.Progress{
+		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Left: remaining,
 	})
 }
 
@@ -217,7 +217,7 @@ func (r *runner) add(k task, o *outcome) error {
 	o.trial.Index, o.ops.Trial = k.index, k.index
 	if len(o.ops.Ops) > 0 {
 		o.trial.History = entry.HistoryName(k.index)
-		if err := history.Write(r.folder.Path(o.trial.History), o.ops.Header, o.ops.Ops); err != nil {
+		if err := history.Write(r.dir.Path(o.trial.History), o.ops.Header, o.ops.Ops); err != nil {
 			return err
 		}
 	}
@@ -237,7 +237,7 @@ func (r *runner) stop(err error) {
 	if r.failure == nil {
 		r.failure = err
 	}
-	r.halt(err)
+	r.cancel(err)
 }
 
 // merge combines the trials of a timed cell. It reads their histories back from
@@ -246,19 +246,19 @@ func (r *runner) merge(entry *results.Scenario) error {
 	if !entry.Timed {
 		return nil
 	}
-	var all []history.Timed
+	var all []history.History
 	for _, t := range entry.Runs {
 		if t.Void != "" || t.History == "" {
 			continue
 		}
-		head, ops, err := history.Read(r.folder.Path(t.History))
+		head, ops, err := history.Read(r.dir.Path(t.History))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // removed to save space: the cell keeps what was computed earlier
 		}
 		if err != nil {
 			return err
 		}
-		all = append(all, history.Timed{Header: head, Ops: history.WithoutRetries(ops)})
+		all = append(all, history.History{Header: head, Ops: history.WithoutRetries(ops)})
 	}
 	if len(all) > 0 {
 		entry.Phases, entry.Timeline = history.Phases(all), history.Timeline(all)
@@ -278,9 +278,9 @@ func (r *runner) windows(ctx context.Context) error {
 			}) {
 				continue // already measured by an earlier run
 			}
-			r.watch(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, replica %v away", rate, rtt)})
+			r.progress(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, replica %v away", rate, rtt)})
 			w, err := replicationwindow.Measure(ctx, replicationwindow.Plan{
-				Rate: rate, ReplicaRTT: rtt, Length: 5 * time.Second, TTL: r.plan.TTL, OpTimeout: r.plan.OpTimeout,
+				Rate: rate, ReplicaRTT: rtt, Duration: 5 * time.Second, TTL: r.plan.TTL, OpTimeout: r.plan.OpTimeout,
 			}, r.shared.provider)
 			if err != nil {
 				return err
@@ -299,7 +299,7 @@ func (r *runner) save() error {
 	r.saved = time.Now()
 	r.record.EndedAt = r.saved.UTC()
 	analysis.SummarizeFailover(r.record)
-	if err := r.folder.Save(r.record); err != nil {
+	if err := r.dir.Save(r.record); err != nil {
 		return fmt.Errorf("keeping the results: %w", err)
 	}
 	return nil

@@ -78,9 +78,9 @@ type Needs struct {
 	Hold time.Duration
 	// Dataset is how many bytes the primary holds besides the locks.
 	Dataset int64
-	// Impatient makes servers notice a silent leader sooner, if that takes them
+	// FastElection makes servers notice a silent leader sooner, if that takes them
 	// long by default.
-	Impatient bool
+	FastElection bool
 	// TTL is the TTL of the locks in scenarios where they must expire; 0 for
 	// the plan's. Sessions that hold locks are this long too, but at least
 	// shortSession.
@@ -104,24 +104,24 @@ func (s Scenario) applies(p workloads.Path) bool {
 }
 
 // For returns the scenarios that are made for any of the paths.
-func For(paths []workloads.Path) []Scenario { return chosen(Catalogue(), paths) }
+func For(paths []workloads.Path) []Scenario { return applicable(Catalog(), paths) }
 
 // Core returns the core scenarios that are made for any of the paths.
 func Core(paths []workloads.Path) []Scenario {
 	return slices.DeleteFunc(For(paths), func(s Scenario) bool { return !s.Core })
 }
 
-func chosen(scenarios []Scenario, paths []workloads.Path) (some []Scenario) {
+func applicable(scenarios []Scenario, paths []workloads.Path) (matches []Scenario) {
 	for _, s := range scenarios {
 		if slices.ContainsFunc(paths, s.applies) {
-			some = append(some, s)
+			matches = append(matches, s)
 		}
 	}
-	return some
+	return matches
 }
 
-// Concerns tells whether any of the scenarios is made for a path.
-func Concerns(scenarios []Scenario, p workloads.Path) bool {
+// AnyApplies tells whether any of the scenarios is made for a path.
+func AnyApplies(scenarios []Scenario, p workloads.Path) bool {
 	return slices.ContainsFunc(scenarios, func(s Scenario) bool { return s.applies(p) })
 }
 
@@ -132,18 +132,18 @@ func FindFor(name string, paths []workloads.Path) ([]Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	some := chosen(found, paths)
-	if len(some) > 0 {
-		return some, nil
+	matches := applicable(found, paths)
+	if len(matches) > 0 {
+		return matches, nil
 	}
-	var fit []string
+	var supported []string
 	for _, p := range workloads.All() {
-		if Concerns(found, p) {
-			fit = append(fit, p.Name)
+		if AnyApplies(found, p) {
+			supported = append(supported, p.Name)
 		}
 	}
 	return nil, fmt.Errorf("scenario %s is made for %s, and none of these is among the paths",
-		strings.TrimSpace(name), strings.Join(fit, ", "))
+		strings.TrimSpace(name), strings.Join(supported, ", "))
 }
 
 // Find returns the scenario called name:variant, or all variants if only the
@@ -153,7 +153,7 @@ func Find(name string) ([]Scenario, error) {
 	base, variant, _ := strings.Cut(name, ":")
 	var found []Scenario
 	var names, variants []string
-	for _, s := range Catalogue() {
+	for _, s := range Catalog() {
 		if s.Name == name || s.Label() == name {
 			found = append(found, s)
 		}

@@ -15,7 +15,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	const read, write = "paused-holder:before-read", "paused-holder:between-read-and-write"
-	outcomes := map[wanted]string{ // of the holder's first step after the stop
+	outcomes := map[trialSpec]string{ // of the holder's first step after the stop
 		{write, "fencing"}:    history.Stale,
 		{write, "combined"}:   history.Duplicate, // its unique key answers before its token does
 		{write, "setnx"}:      history.Charged,
@@ -23,15 +23,15 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 		{read, "fencing"}:     history.Stale,
 		{read, "setnx"}:       history.Paid,
 	}
-	var all []wanted
+	var all []trialSpec
 	for w := range outcomes {
 		all = append(all, w)
 	}
-	for w, o := range try(t, all...) {
+	for w, o := range runTrials(t, all...) {
 		t.Run(w.scenario+" "+w.path, func(t *testing.T) {
-			late, twice := 0, int64(0)
-			for order, holder := range granted(o.ops.Ops, env.Clients[0]) {
-				other, ok := granted(o.ops.Ops, env.Clients[1])[order]
+			late, duplicates := 0, int64(0)
+			for order, holder := range grantsOf(o.ops.Ops, env.Clients[0]) {
+				other, ok := grantsOf(o.ops.Ops, env.Clients[1])[order]
 				if !ok || other.Charge == nil || other.Charge.Result != history.Charged {
 					t.Errorf("order %d: the other did %+v", order, other)
 					continue
@@ -48,23 +48,23 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 					t.Errorf("order %d: the holder released %+v, want lost", order, holder.Release)
 				}
 				if step != nil && step.Result == history.Charged {
-					twice++
+					duplicates++
 				}
 			}
-			if n := o.trial.Events[results.DoubleCharge]; n != twice || late == 0 {
-				t.Errorf("%d double charges are counted, there were %d, of %d late holders", n, twice, late)
+			if n := o.trial.Events[results.DoubleCharge]; n != duplicates || late == 0 {
+				t.Errorf("%d double charges are counted, there were %d, of %d late holders", n, duplicates, late)
 			}
 		})
 	}
 }
 
-// granted is what a client did of the orders whose locks it was granted.
-func granted(ops []history.Op, client string) map[int64]history.Op {
-	did := map[int64]history.Op{}
+// grantsOf is what a client did of the orders whose locks it was granted.
+func grantsOf(ops []history.Op, client string) map[int64]history.Op {
+	byOrder := map[int64]history.Op{}
 	for _, op := range ops {
 		if op.Client == client && op.Acquire.Result == history.Granted {
-			did[op.Order] = op
+			byOrder[op.Order] = op
 		}
 	}
-	return did
+	return byOrder
 }

@@ -28,7 +28,7 @@ func (r *runner) start(ctx context.Context, provider env.Provider) (results.Envi
 		err = r.checkPaths(ctx)
 	}
 	if err == nil {
-		err = s.keepLedger()
+		err = s.stopAllButLedger()
 	}
 	if err != nil {
 		return environment, errors.Join(err, s.close())
@@ -54,10 +54,10 @@ func (p Plan) spec() env.Spec {
 // start.
 func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*shared, error) {
 	s, err := startShared(ctx, provider, r.plan.spec())
-	if err == nil || !r.plan.Lenient || ctx.Err() != nil {
+	if err == nil || !r.plan.SkipUnsupported || ctx.Err() != nil {
 		return s, err
 	}
-	for _, service := range everyService {
+	for _, service := range allServices {
 		only := r.plan
 		only.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool {
 			return p.Service() != service
@@ -70,7 +70,7 @@ func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*sh
 			err = s.close()
 		}
 		if err != nil {
-			r.leaveOut(only.Paths, err)
+			r.skipPaths(only.Paths, err)
 		}
 	}
 	if len(r.plan.Paths) == 0 {
@@ -79,15 +79,15 @@ func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*sh
 	return startShared(ctx, provider, r.plan.spec())
 }
 
-// leaveOut removes paths from the plan, and notes why.
-func (r *runner) leaveOut(paths []workloads.Path, why error) {
+// skipPaths removes paths from the plan, and notes why.
+func (r *runner) skipPaths(paths []workloads.Path, reason error) {
 	for _, path := range paths {
-		r.plan.NotRun = append(r.plan.NotRun, fmt.Sprintf("path %s: %v", path.Label(), why))
+		r.plan.Skipped = append(r.plan.Skipped, fmt.Sprintf("path %s: %v", path.Label(), reason))
 	}
 	r.plan.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool {
 		return slices.ContainsFunc(paths, func(out workloads.Path) bool { return out.Label() == p.Label() })
 	})
-	r.plan.Scenarios = chosen(r.plan.Scenarios, r.plan.Paths)
+	r.plan.Scenarios = applicable(r.plan.Scenarios, r.plan.Paths)
 }
 
 // checkPaths checks that the servers have the features that each path needs.
@@ -99,14 +99,14 @@ func (r *runner) checkPaths(ctx context.Context) error {
 		err := checkPath(ctx, r.shared.stack, path, settings)
 		switch {
 		case err == nil:
-		case r.plan.Lenient && ctx.Err() == nil:
-			r.leaveOut([]workloads.Path{path}, err)
+		case r.plan.SkipUnsupported && ctx.Err() == nil:
+			r.skipPaths([]workloads.Path{path}, err)
 		default:
 			return err
 		}
 	}
 	if len(r.plan.Paths) == 0 {
-		return errors.New("none of the paths can be run by these servers: " + r.plan.NotRun[0])
+		return errors.New("none of the paths can be run by these servers: " + r.plan.Skipped[0])
 	}
 	return nil
 }
@@ -154,9 +154,9 @@ func startShared(ctx context.Context, provider env.Provider, spec env.Spec) (*sh
 	return &shared{provider: provider, stack: stack, tables: tables}, nil
 }
 
-// keepLedger ends all servers except the ledger, since every trial starts its
+// stopAllButLedger ends all servers except the ledger, since every trial starts its
 // own.
-func (s *shared) keepLedger() error {
+func (s *shared) stopAllButLedger() error {
 	for _, n := range s.stack.Nodes {
 		if n.Kind == env.KindLedger {
 			continue

@@ -18,8 +18,8 @@ import (
 // does not hold.
 type step func(ctx context.Context, t *trial) error
 
-// inOrder makes one step of several.
-func inOrder(steps ...step) step {
+// sequence makes one step of several.
+func sequence(steps ...step) step {
 	return func(ctx context.Context, t *trial) error {
 		for _, do := range steps {
 			err := do(ctx, t)
@@ -76,25 +76,25 @@ func lockNodes(t *trial) (names []string) {
 	return names
 }
 
-func kill(which nodes) step {
+func kill(targets nodes) step {
 	return func(_ context.Context, t *trial) error {
 		if t.evidence.FaultNS != check.NoFault {
 			t.evidence.CrashNS = t.clock.Now()
 		}
-		return t.faults.Kill(which(t)...)
+		return t.faults.Kill(targets(t)...)
 	}
 }
 
-func terminate(which nodes) step {
-	return func(_ context.Context, t *trial) error { return t.faults.Terminate(which(t)...) }
+func terminate(targets nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Terminate(targets(t)...) }
 }
 
-func restart(which nodes) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.Restart(ctx, which(t)...) }
+func restart(targets nodes) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.Restart(ctx, targets(t)...) }
 }
 
-func pause(which nodes) step {
-	return func(_ context.Context, t *trial) error { return t.faults.Pause(which(t)...) }
+func pause(targets nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Pause(targets(t)...) }
 }
 
 var (
@@ -134,7 +134,7 @@ func requireNoFailover(ctx context.Context, t *trial) error {
 	if err != nil {
 		return inconclusive("not every server was healthy: %v", err)
 	}
-	t.evidence.Noted.FalseFailovers = n
+	t.evidence.Partial.FalseFailovers = n
 	if n > 0 {
 		return inconclusive(falseFailover)
 	}
@@ -146,29 +146,31 @@ func beginFault(_ context.Context, t *trial) error {
 	return nil
 }
 
-func noteWritable(_ context.Context, t *trial) error {
+func recordWritable(_ context.Context, t *trial) error {
 	t.evidence.FirstWriteNS = t.clock.Now()
 	return nil
 }
 
-func noteRecovered(_ context.Context, t *trial) error {
+func recordRecovered(_ context.Context, t *trial) error {
 	t.evidence.RecoveredNS = t.clock.Now()
 	return nil
 }
 
-// noteLost records which held locks the servers lack once they accept writes
+// recordLost records which held locks the servers lack once they accept writes
 // again, unless all locks from before the fault have been released by then.
-func noteLost(ctx context.Context, t *trial) error {
+func recordLost(ctx context.Context, t *trial) error {
 	if t.evidence.FirstWriteNS == 0 || t.clock.Since(t.evidence.FaultNS) > t.cell.load.Hold {
 		return nil
 	}
-	return noteLostBefore(ctx, t, t.evidence.FirstWriteNS)
+	return recordLostBefore(ctx, t, t.evidence.FirstWriteNS)
 }
 
-// noteLostNow includes the locks that were granted since the first write.
-func noteLostNow(ctx context.Context, t *trial) error { return noteLostBefore(ctx, t, t.clock.Now()) }
+// recordLostNow includes the locks that were granted since the first write.
+func recordLostNow(ctx context.Context, t *trial) error {
+	return recordLostBefore(ctx, t, t.clock.Now())
+}
 
-func noteLostBefore(ctx context.Context, t *trial, ns int64) error {
+func recordLostBefore(ctx context.Context, t *trial, ns int64) error {
 	held := t.traffic.Held(ns)
 	locks, err := t.topology.Locks(ctx)
 	if err != nil {

@@ -66,10 +66,10 @@ func noLocksError(ops []history.Op) error {
 	return inconclusive("the holder was granted no lock: its attempts ended as %s", strings.Join(ended, ", "))
 }
 
-func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Stop() }
+func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }
 
 func resumeHolder(ctx context.Context, t *trial) error {
-	if err := t.takeover.Process.Continue(); err != nil {
+	if err := t.takeover.Process.Resume(); err != nil {
 		return err
 	}
 	return t.takeover.FinishProcess(ctx)
@@ -95,13 +95,13 @@ func awaitJobs(_ context.Context, t *trial) error {
 func takeOver(meanwhile ...step) step {
 	return func(ctx context.Context, t *trial) error {
 		t.takeover.Start(ctx, t.cell.ttl()+expiryTimeout)
-		if err := inOrder(meanwhile...)(ctx, t); err != nil {
+		if err := sequence(meanwhile...)(ctx, t); err != nil {
 			return err
 		}
 		if t.takeover.Await(blockedAfter) == 0 {
 			return inconclusive("the second client was granted none of the holder's locks")
 		}
-		return noteRecovered(ctx, t)
+		return recordRecovered(ctx, t)
 	}
 }
 
@@ -127,8 +127,8 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 			ended[order] = t.clock.Now()
 		}
 	}
-	if left := len(t.takeover.Locked) - len(ended); left > 0 {
-		return inconclusive("the lock service still had %d of the holder's locks", left)
+	if remaining := len(t.takeover.Locked) - len(ended); remaining > 0 {
+		return inconclusive("the lock service still had %d of the holder's locks", remaining)
 	}
 	return nil
 }

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	lostNode = named("independent-3")
-	farNodes = named("independent-4", "independent-5") // the first client cannot reach them in node-empty
+	lostNode         = named("independent-3")
+	unreachableNodes = named("independent-4", "independent-5") // the first client cannot reach them in node-empty
 )
 
 // requireBareMajority checks that the first client holds locks, and that none is on
@@ -21,7 +21,7 @@ func requireBareMajority(ctx context.Context, t *trial) error {
 	if len(held) == 0 {
 		return inconclusive("the first client holds no lock")
 	}
-	for _, node := range farNodes(t) {
+	for _, node := range unreachableNodes(t) {
 		locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
 		if err != nil {
 			return err
@@ -42,14 +42,14 @@ func requireEmptyNode(ctx context.Context, t *trial) error {
 		return err
 	}
 	held := t.traffic.Held(t.evidence.FaultNS)
-	if kept := len(held) - len(locks.Missing(held)); 2*kept > len(held) {
-		return inconclusive("%s came back with %d of %d locks", node, kept, len(held))
+	if surviving := len(held) - len(locks.Missing(held)); 2*surviving > len(held) {
+		return inconclusive("%s came back with %d of %d locks", node, surviving, len(held))
 	}
 	return nil
 }
 
 // awaitService follows the moment at which the servers accept writes again.
-var awaitService = inOrder(noteWritable, noteLost, awaitGrant, awaitSecondRequests)
+var awaitService = sequence(recordWritable, recordLost, awaitGrant, awaitSecondRequests)
 
 // awaitElection waits until another member of an ensemble leads.
 func awaitElection(ctx context.Context, t *trial) error {

@@ -17,27 +17,27 @@ const replicationLag = 400 * time.Millisecond
 
 // stallReplication black-holes the replication to some replicas. It checks that
 // locks are granted meanwhile, and that these replicas lack them.
-func stallReplication(which nodes) step {
+func stallReplication(targets nodes) step {
 	return func(ctx context.Context, t *trial) error {
-		if err := inOrder(network(blackHole, which, primary), writeMarker)(ctx, t); err != nil {
+		if err := sequence(network(blackHole, targets, primary), writeMarker)(ctx, t); err != nil {
 			return err
 		}
 		start := t.clock.Now()
 		if err := poll.Sleep(ctx, replicationLag); err != nil {
 			return err
 		}
-		mayRefuse := t.cell.path.Replicated() && len(which(t)) == len(replicas(t))
+		mayRefuse := t.cell.path.Replicated() && len(targets(t)) == len(replicas(t))
 		if !mayRefuse && !t.traffic.GrantedSince(start) {
 			// Redisson waits for every connected replica. Disconnect the stalled
 			// ones, as repl-timeout would after a minute.
-			if err := inOrder(network(reset, which, primary), wait(2*time.Second))(ctx, t); err != nil {
+			if err := sequence(network(reset, targets, primary), wait(2*time.Second))(ctx, t); err != nil {
 				return err
 			}
 			if !t.traffic.GrantedSince(start) {
 				return inconclusive("no lock was granted while replication was stalled")
 			}
 		}
-		return requireMarker(which, false)(ctx, t)
+		return requireMarker(targets, false)(ctx, t)
 	}
 }
 
@@ -53,9 +53,9 @@ func writeMarker(ctx context.Context, t *trial) error {
 }
 
 // requireMarker checks that all the nodes have the marker, or that none has.
-func requireMarker(which nodes, want bool) step {
+func requireMarker(targets nodes, want bool) step {
 	return func(ctx context.Context, t *trial) error {
-		for _, node := range which(t) {
+		for _, node := range targets(t) {
 			switch n, err := t.servers.Redis(node).Exists(ctx, t.prefix+markerKey).Result(); {
 			case err != nil:
 				return fmt.Errorf("reading the marker on %s: %w", node, err)
@@ -72,7 +72,7 @@ func requireMarker(which nodes, want bool) step {
 // requireUnacknowledged waits until some clients are blocked in WAIT. It then checks
 // that the replica receives writes, and that the primary does not know it.
 func requireUnacknowledged(ctx context.Context, t *trial) error {
-	if err := inOrder(writeMarker, wait(t.cell.plan.WaitTimeout*6/10))(ctx, t); err != nil {
+	if err := sequence(writeMarker, wait(t.cell.plan.WaitTimeout*6/10))(ctx, t); err != nil {
 		return err
 	}
 	conn := t.servers.Redis(topology.Primary).Conn()
@@ -95,7 +95,7 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	if !t.cell.path.Replicated() {
 		return nil
 	}
-	t.evidence.Noted.Intervened = true
+	t.evidence.Partial.Intervened = true
 	start := t.clock.Now()
 	if err := t.faults.Restart(ctx, topology.Primary); err != nil {
 		return err
@@ -104,13 +104,13 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
 	t.evidence.Fact("old_primary_is_replica_ns", t.clock.Now()-start)
-	return inOrder(awaitGrant, wait(500*time.Millisecond))(ctx, t)
+	return sequence(awaitGrant, wait(500*time.Millisecond))(ctx, t)
 }
 
 // restoreReplica restarts a node as a replica of the new primary.
 func restoreReplica(node string) step {
 	return func(ctx context.Context, t *trial) error {
-		t.evidence.Noted.Intervened = true
+		t.evidence.Partial.Intervened = true
 		host, port, err := net.SplitHostPort(t.servers.Addr(t.topology.Leader()))
 		if err != nil {
 			return err
@@ -129,7 +129,7 @@ func restoreReplica(node string) step {
 // writes and every Sentinel knows that it is up.
 func rejoinReplica(restore step) step {
 	// INFO would not do: the primary reports a silent replica as online for a minute.
-	caughtUp := inOrder(writeMarker, requireMarker(firstReplica, true))
+	caughtUp := sequence(writeMarker, requireMarker(firstReplica, true))
 	return func(ctx context.Context, t *trial) error {
 		start := t.clock.Now()
 		if err := restore(ctx, t); err != nil {

@@ -23,19 +23,19 @@ func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.Sen
 
 // awaitFailover waits until a replica is promoted and clients know it, and notes
 // which locks it lacks.
-var awaitFailover = inOrder(awaitWrite(replicas), noteLost, awaitAnnouncement, awaitSecondRequests)
+var awaitFailover = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement, awaitSecondRequests)
 
 // awaitWrite waits until one of the nodes accepts a write. If none does,
 // awaitAnnouncement says why.
-func awaitWrite(which nodes) step {
+func awaitWrite(targets nodes) step {
 	return func(ctx context.Context, t *trial) error {
 		interval := 10 * time.Millisecond
-		if t.alone {
+		if t.exclusive {
 			interval = 3 * time.Millisecond
 		}
 		for t.clock.Since(t.evidence.FaultNS) < t.cell.downAfter+maxFailover {
-			if sentinel(t).Probe(ctx, which(t)) {
-				return noteWritable(ctx, t)
+			if sentinel(t).Probe(ctx, targets(t)) {
+				return recordWritable(ctx, t)
 			}
 			if err := poll.Sleep(ctx, interval); err != nil {
 				return err
@@ -84,8 +84,8 @@ func runWithoutReplica(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.CrashNS), time.Second))
 }
 
-// requireUnnoticed checks that the primary was back before Sentinel missed it.
-func requireUnnoticed(_ context.Context, t *trial) error {
+// requireUndetected checks that the primary was back before Sentinel missed it.
+func requireUndetected(_ context.Context, t *trial) error {
 	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Noticed]; ok {
 		return inconclusive("the primary was down for so long that Sentinel noticed")
 	}
@@ -97,8 +97,8 @@ func awaitDownAfter(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, t.cell.downAfter+time.Second)
 }
 
-// noteNoPromotion records Sentinel's reason for promoting nobody.
-func noteNoPromotion(ctx context.Context, t *trial) error {
+// recordNoPromotion records Sentinel's reason for promoting nobody.
+func recordNoPromotion(ctx context.Context, t *trial) error {
 	err := sentinel(t).AwaitSwitch(ctx, topology.Primary, t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
 	if err != nil {
 		t.evidence.Notef("nobody was promoted %v", err)
@@ -148,8 +148,8 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 // primary. Some libraries do until it is demoted, and only then lose their locks.
 func awaitStragglers(ctx context.Context, t *trial) error {
 	lost := len(t.evidence.Lost)
-	if err := noteLostNow(ctx, t); err != nil || len(t.evidence.Lost) == lost {
+	if err := recordLostNow(ctx, t); err != nil || len(t.evidence.Lost) == lost {
 		return err
 	}
-	return inOrder(awaitDemotion, noteLostNow, awaitReleases)(ctx, t)
+	return sequence(awaitDemotion, recordLostNow, awaitReleases)(ctx, t)
 }

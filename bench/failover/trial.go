@@ -38,11 +38,11 @@ const (
 // trial is one run of a cell, on its own servers. It connects the parts that the
 // steps of a scenario use.
 type trial struct {
-	cell   *cell
-	alone  bool   // no other trial runs at the same time
-	prefix string // of all keys
-	clock  history.Clock
-	stack  *env.Stack
+	cell      *cell
+	exclusive bool   // no other trial runs at the same time
+	prefix    string // of all keys
+	clock     history.Clock
+	stack     *env.Stack
 
 	servers  *topology.Servers
 	topology topology.Topology
@@ -55,15 +55,15 @@ type trial struct {
 // outcome is the result of a trial.
 type outcome struct {
 	trial results.Trial
-	ops   history.Timed
+	ops   history.History
 }
 
 // runConclusive repeats an inconclusive trial, which a busy machine or a split vote
 // of the Sentinels can cause. It never discards an attempt that charged twice.
-func (c *cell) runConclusive(ctx context.Context, g *shared, alone bool) (*outcome, error) {
+func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	var reasons []string
 	for {
-		o, err := c.run(ctx, g, alone)
+		o, err := c.run(ctx, common, exclusive)
 		if err != nil {
 			return o, err
 		}
@@ -77,47 +77,47 @@ func (c *cell) runConclusive(ctx context.Context, g *shared, alone bool) (*outco
 
 // run runs the cell once. After an error the outcome has what was observed until
 // then, or is nil if the trial did not begin.
-func (c *cell) run(ctx context.Context, g *shared, alone bool) (_ *outcome, err error) {
+func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outcome, err error) {
 	t := &trial{
-		cell: c, alone: alone, evidence: check.NewEvidence(c.setup()),
+		cell: c, exclusive: exclusive, evidence: check.NewEvidence(c.setup()),
 		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":",
 	}
 	defer func() { err = errors.Join(err, t.close()) }()
-	if err := t.startServers(ctx, g.provider); err != nil {
+	if err := t.startServers(ctx, common.provider); err != nil {
 		return nil, err
 	}
-	if err := t.connectClients(ctx, g); err != nil {
+	if err := t.connectClients(ctx, common); err != nil {
 		return nil, err
 	}
 	e := t.evidence
-	err = t.play(ctx)
+	err = t.runSteps(ctx)
 	if err == nil {
 		t.findOrphans(ctx)
-		err = t.retryUnpaid(ctx, g.tables)
+		err = t.retryUnpaid(ctx, common.tables)
 	}
 	if _, ok := errors.AsType[*inconclusiveError](err); ok && ctx.Err() == nil {
-		e.Noted.Void = err.Error()
+		e.Partial.Void = err.Error()
 		err = nil
 	}
-	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, g.tables))
+	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, common.tables))
 	header := history.Header{
-		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Noted.StartedAt,
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Partial.StartedAt,
 		FaultNS: e.FaultNS, DuringEndNS: check.Recovered(e), EndNS: e.EndNS, TTLNS: int64(c.ttl()),
 	}
-	return &outcome{trial: check.Trial(e), ops: history.Timed{Header: header, Ops: e.Ops}}, err
+	return &outcome{trial: check.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
 }
 
 func (t *trial) startServers(ctx context.Context, provider env.Provider) (err error) {
 	c := t.cell
 	spec := c.spec()
-	if t.alone {
+	if t.exclusive {
 		spec.Pin = placement.Current().Pin()
 	}
 	if t.stack, err = provider.Start(ctx, spec); err != nil {
 		return err
 	}
 	t.clock.Start = time.Now()
-	t.evidence.Noted.StartedAt = t.clock.Start.UTC()
+	t.evidence.Partial.StartedAt = t.clock.Start.UTC()
 	t.servers = topology.NewServers(t.stack)
 	t.faults = fault.New(t.stack)
 	if c.rtt > 0 {
@@ -136,21 +136,21 @@ func (t *trial) startServers(ctx context.Context, provider env.Provider) (err er
 	return err
 }
 
-func (t *trial) connectClients(ctx context.Context, g *shared) (err error) {
+func (t *trial) connectClients(ctx context.Context, common *shared) (err error) {
 	c := t.cell
 	config := traffic.Config{
 		Path: c.path, Orders: c.orders(),
-		Terms: client.Terms{
-			Settings: c.settings(), Promised: c.promised(), Timeout: c.acquireTimeout(), Clock: t.clock,
+		Options: client.Options{
+			Settings: c.settings(), GuaranteedTTL: c.guaranteedTTL(), Timeout: c.acquireTimeout(), Clock: t.clock,
 		},
 	}
-	config.Terms.Settings.Prefix = t.prefix
-	if config.FirstOrder, err = g.seed(ctx, config.Orders); err != nil {
+	config.Options.Settings.Prefix = t.prefix
+	if config.FirstOrder, err = common.seed(ctx, config.Orders); err != nil {
 		return err
 	}
 	for i, name := range env.Clients {
-		config.Stacks[i] = t.stackOf(name)
-		config.Stacks[i].Ledger = g.stack.Ledger
+		config.Stacks[i] = t.clientStack(name)
+		config.Stacks[i].Ledger = common.stack.Ledger
 	}
 	first := config.Stacks[0]
 	if c.scenario.Needs.Pinned {
@@ -165,48 +165,48 @@ func (t *trial) connectClients(ctx context.Context, g *shared) (err error) {
 	return err
 }
 
-// stackOf returns a copy of the stack with the addresses that a client dials.
-func (t *trial) stackOf(client string) *env.Stack {
-	own := *t.stack
-	if !t.cell.scenario.Needs.ClientProxies || own.Network == nil {
-		return &own
+// clientStack returns a copy of the stack with the addresses that a client dials.
+func (t *trial) clientStack(client string) *env.Stack {
+	stack := *t.stack
+	if !t.cell.scenario.Needs.ClientProxies || stack.Network == nil {
+		return &stack
 	}
 	proxies := func(s *lock.Service) (addrs []string) {
 		for _, node := range t.servers.Of(s) {
-			addrs = append(addrs, own.Network.Address(client, node))
+			addrs = append(addrs, stack.Network.Address(client, node))
 		}
 		return addrs
 	}
-	own.Redis = own.Network.Redis(client)
-	own.Independents = proxies(workloads.RedlockNodes)
-	own.Services = maps.Clone(own.Services)
+	stack.Redis = stack.Network.Redis(client)
+	stack.Independents = proxies(workloads.RedlockNodes)
+	stack.Services = maps.Clone(stack.Services)
 	for _, s := range workloads.Services() {
-		access := own.Services[s.Name]
+		access := stack.Services[s.Name]
 		access.Addrs = proxies(s)
-		own.Services[s.Name] = access
+		stack.Services[s.Name] = access
 	}
-	return &own
+	return &stack
 }
 
-// play runs the scenario's steps, and returns when all traffic has ended.
-func (t *trial) play(ctx context.Context) error {
+// runSteps runs the scenario's steps, and returns when all traffic has ended.
+func (t *trial) runSteps(ctx context.Context) error {
 	s := t.cell.scenario
 	begin := []step{requireProxies, requireNoFailover, beginFault}
-	steps := inOrder(slices.Concat(s.Before, begin, s.Fault, s.After)...)
+	steps := sequence(slices.Concat(s.Before, begin, s.Fault, s.After)...)
 	if s.Needs.NoLoad {
 		ctx, cancel := context.WithCancel(ctx)
 		defer t.traffic.Wait()
 		defer cancel() // after a failed step, jobs may be blocked for good
-		err := inOrder(steps, awaitJobs, requireNoFailover)(ctx, t)
+		err := sequence(steps, awaitJobs, requireNoFailover)(ctx, t)
 		t.evidence.EndNS = t.clock.Now()
 		return err
 	}
-	stop := t.traffic.StartLoad(ctx, t.cell.load, t.alone)
+	stop := t.traffic.StartLoad(ctx, t.cell.load, t.exclusive)
 	warmup := max(minWarmup, t.cell.load.Hold+100*time.Millisecond) // until the number of held locks is steady
-	err := inOrder(wait(warmup), steps)(ctx, t)
+	err := sequence(wait(warmup), steps)(ctx, t)
 	t.evidence.EndNS = t.clock.Now()
 	expired, loadErr := stop()
-	t.evidence.Noted.Expired = expired
+	t.evidence.Partial.Expired = expired
 	switch {
 	case err != nil:
 		return err

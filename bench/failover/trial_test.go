@@ -31,41 +31,41 @@ import (
 
 func TestMain(m *testing.M) {
 	reexec.Main(slices.Concat(bench.Parts(), Parts())...)
-	if dir := os.Getenv(victimIn); dir != "" {
-		victim(dir)
+	if dir := os.Getenv(victimDirEnv); dir != "" {
+		runVictim(dir)
 	}
 	os.Exit(m.Run())
 }
 
-// trialsMost bounds how often a trial is repeated that proves void: on a busy
+// maxAttempts bounds how often a trial is repeated that proves void: on a busy
 // machine a failover may come too late.
-const trialsMost = 4
+const maxAttempts = 4
 
-// wanted is a trial that a test needs.
-type wanted struct{ scenario, path string }
+// trialSpec is a trial that a test needs.
+type trialSpec struct{ scenario, path string }
 
-// trialsAbreast is how many trials a test has under way at once: they wait
+// parallelTrials is how many trials a test has under way at once: they wait
 // most of the time.
-const trialsAbreast = 6
+const parallelTrials = 6
 
-// try runs scenarios once each on real servers, and again where the trial is
+// runTrials runs scenarios once each on real servers, and again where the trial is
 // void.
-func try(t *testing.T, all ...wanted) map[wanted]*outcome {
+func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	t.Helper()
-	g := sharedFor(t)
+	common := newShared(t)
 	var mu sync.Mutex
-	outcomes := map[wanted]*outcome{}
+	outcomes := map[trialSpec]*outcome{}
 	var running errgroup.Group
-	room := semaphore.NewWeighted(trialsAbreast)
+	slots := semaphore.NewWeighted(parallelTrials)
 	for _, w := range all {
 		c := w.cell(t)
-		weight := int64(min(c.weight(), trialsAbreast))
-		if err := room.Acquire(t.Context(), weight); err != nil {
+		weight := int64(min(c.weight(), parallelTrials))
+		if err := slots.Acquire(t.Context(), weight); err != nil {
 			t.Fatal(err)
 		}
 		running.Go(func() error {
-			defer room.Release(weight)
-			o, err := tryCell(t, c, g)
+			defer slots.Release(weight)
+			o, err := runCell(t, c, common)
 			mu.Lock()
 			defer mu.Unlock()
 			outcomes[w] = o
@@ -78,24 +78,24 @@ func try(t *testing.T, all ...wanted) map[wanted]*outcome {
 	return outcomes
 }
 
-func (w wanted) cell(t *testing.T) *cell {
+func (w trialSpec) cell(t *testing.T) *cell {
 	t.Helper()
 	found, err := Find(w.scenario)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := planOf(t, nil)
+	p := newPlan(t, nil)
 	p.DownAfter = []time.Duration{time.Second}
 	// Servers that share a machine with other tests are slow to fail over.
 	hold := p.DownAfter[0] + 2*failoverMargin
-	c := p.cell(found[0], find(t, w.path), variation{downAfter: p.DownAfter[0], hold: hold})
+	c := p.cell(found[0], findPath(t, w.path), variation{downAfter: p.DownAfter[0], hold: hold})
 	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
 	return c
 }
 
-func tryCell(t *testing.T, c *cell, g *shared) (*outcome, error) {
-	for range trialsMost {
-		o, err := c.run(t.Context(), g, false)
+func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
+	for range maxAttempts {
+		o, err := c.run(t.Context(), common, false)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.label(), err)
 		}
@@ -104,48 +104,48 @@ func tryCell(t *testing.T, c *cell, g *shared) (*outcome, error) {
 		}
 		t.Logf("%s is void: %s", c.label(), o.trial.Void)
 	}
-	return nil, fmt.Errorf("%s: %d trials were void", c.label(), trialsMost)
+	return nil, fmt.Errorf("%s: %d trials were void", c.label(), maxAttempts)
 }
 
-// sharedFor is a ledger of the test's own.
-func sharedFor(t *testing.T) *shared { return sharedOf(t, process.Provider{}) }
+// newShared is a ledger of the test's own.
+func newShared(t *testing.T) *shared { return newSharedWith(t, process.Provider{}) }
 
-// sharedOf is sharedFor with servers of the provider's.
-func sharedOf(t *testing.T, p process.Provider) *shared {
+// newSharedWith is newShared with servers of the provider's.
+func newSharedWith(t *testing.T, p process.Provider) *shared {
 	t.Helper()
-	g, err := startShared(t.Context(), p, env.Spec{Ledger: true})
+	common, err := startShared(t.Context(), p, env.Spec{Ledger: true})
 	processtest.Need(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := g.close(); err != nil {
+		if err := common.close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return g
+	return common
 }
 
 func TestCrash_WaitNeedsReplica(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	w := wanted{"crash-unreplicated", "setnx-wait"}
-	o := try(t, w)[w]
+	w := trialSpec{"crash-unreplicated", "setnx-wait"}
+	o := runTrials(t, w)[w]
 	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.DoubleCharge]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
-	told, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
+	announced, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
 	back, ok := o.trial.Facts["old_primary_is_replica_ns"]
-	if !ok || first <= told || o.trial.Times[results.WithoutGrant] < back {
+	if !ok || first <= announced || o.trial.Times[results.WithoutGrant] < back {
 		t.Errorf("clients were told of the new primary %v after the crash, it got a replica %v after the old one's restart, and granted first %v after the crash",
-			time.Duration(told), time.Duration(back), time.Duration(first))
+			time.Duration(announced), time.Duration(back), time.Duration(first))
 	}
 }
 
 func TestCrash_NoCandidate(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for w, o := range try(t, wanted{"no-candidate:replicas-down", "setnx"}, wanted{"no-candidate:priority-0", "setnx"}) {
+	for w, o := range runTrials(t, trialSpec{"no-candidate:replicas-down", "setnx"}, trialSpec{"no-candidate:priority-0", "setnx"}) {
 		if !strings.Contains(o.trial.Reason, "-failover-abort-no-good-slave") {
 			t.Errorf("%s: the reason is %q, without Sentinel's own", w.scenario, o.trial.Reason)
 		}
@@ -159,8 +159,8 @@ func TestCrash_NoCandidate(t *testing.T) {
 func TestReplicaLoss_MinReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	guarded, plain := wanted{"replica-loss:stopped+min-replicas", "setnx"}, wanted{"replica-loss:stopped", "setnx"}
-	outcomes := try(t, guarded, plain)
+	guarded, plain := trialSpec{"replica-loss:stopped+min-replicas", "setnx"}, trialSpec{"replica-loss:stopped", "setnx"}
+	outcomes := runTrials(t, guarded, plain)
 	o := outcomes[guarded]
 	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Facts["grants_before_refusal"] == 0 {
 		t.Errorf("errors %v, facts %v: writes were to be refused after some were accepted", o.trial.Errors, o.trial.Facts)
@@ -177,8 +177,8 @@ func TestReplicaLoss_MinReplicas(t *testing.T) {
 // A trial's times must stand in the order in which things happen.
 func TestCrash_MilestoneOrder(t *testing.T) {
 	envtest.Long(t)
-	w := wanted{steadyName, "setnx"}
-	o := try(t, w)[w]
+	w := trialSpec{steadyName, "setnx"}
+	o := runTrials(t, w)[w]
 	times := o.trial.Times
 	last := int64(0)
 	for _, m := range []results.Moment{results.Noticed, results.Elected, results.FirstWrite, results.Promoted, results.FirstGrant} {
@@ -202,27 +202,27 @@ func TestCrash_MilestoneOrder(t *testing.T) {
 }
 
 func TestRun_ProviderFails(t *testing.T) {
-	folder, err := store.Failovers.Create(t.TempDir() + "/run")
+	dir, err := store.Failovers.Create(t.TempDir() + "/run")
 	if err != nil {
 		t.Fatal(err)
 	}
-	record, err := Run(t.Context(), planOf(t, nil), failing{}, folder, nil, func(bench.Progress) {})
+	record, err := Run(t.Context(), newPlan(t, nil), failingProvider{}, dir, nil, func(bench.Progress) {})
 	if err == nil || record != nil {
 		t.Errorf("a provider that starts nothing: %v", err)
 	}
 }
 
-type failing struct{}
+type failingProvider struct{}
 
-func (failing) Start(context.Context, env.Spec) (*env.Stack, error) {
+func (failingProvider) Start(context.Context, env.Spec) (*env.Stack, error) {
 	return nil, os.ErrPermission
 }
 
-// victimIn makes this binary a driver of a trial that is killed in its middle,
+// victimDirEnv makes this binary a driver of a trial that is killed in its middle,
 // with a server stopped and links held.
-const victimIn = "FAILOVER_TEST_VICTIM_IN"
+const victimDirEnv = "FAILOVER_TEST_VICTIM_IN"
 
-func victim(dir string) {
+func runVictim(dir string) {
 	ctx := context.Background()
 	fail := func(err error) {
 		if err != nil {
@@ -236,7 +236,7 @@ func victim(dir string) {
 	fail(stack.Faults.Pause(topology.Primary))
 	path, err := workloads.Find("null")
 	fail(err)
-	holder, err := client.StartHolder(ctx, path, stack, client.Terms{})
+	holder, err := client.StartHolder(ctx, path, stack, client.Options{})
 	fail(err)
 	pids := []int{holder.PID}
 	for _, n := range stack.Nodes {
@@ -249,7 +249,7 @@ func victim(dir string) {
 func TestTrial_DriverKilled(t *testing.T) {
 	processtest.Start(t, env.Spec{}) // says so where servers are missing
 	c := exec.Command(os.Args[0])
-	c.Env = append(os.Environ(), victimIn+"="+t.TempDir())
+	c.Env = append(os.Environ(), victimDirEnv+"="+t.TempDir())
 	out, err := c.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -274,10 +274,10 @@ func TestTrial_DriverKilled(t *testing.T) {
 func TestCrash_ShortHold(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	long := wanted{steadyName, "idempotent"}.cell(t)
+	long := trialSpec{steadyName, "idempotent"}.cell(t)
 	long.plan.Rate = 100
 	c := long.plan.cell(long.scenario, long.path, variation{downAfter: long.downAfter, hold: 5 * time.Millisecond})
-	o, err := tryCell(t, c, sharedFor(t))
+	o, err := runCell(t, c, newShared(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,7 @@ Redis.
 // scenariosHelp lists the scenarios and their variants.
 func scenariosHelp() string {
 	text := "Scenarios, variants as name:variant (* core):\n"
-	for _, s := range failover.Catalogue() {
+	for _, s := range failover.Catalog() {
 		label := s.Label()
 		if s.Core {
 			label += " *"
@@ -121,7 +121,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "of WAIT; whole milliseconds, at least 1ms (a lone WAITAOF gets at least 2s)")
 	set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "Sentinels of each trial")
 	set.BoolVar(&f.windows, "windows", true, "measure the replication window too")
-	set.IntVar(&p.SideBySide, "side-by-side", p.SideBySide, "trials at once, if nothing is timed (0: 7 for each CPU); those of slower lock services count for several")
+	set.IntVar(&p.Parallel, "side-by-side", p.Parallel, "trials at once, if nothing is timed (0: 7 for each CPU); those of slower lock services count for several")
 	set.Uint64Var(&p.Seed, "seed", p.Seed, "of the random order (0: a new one, which is recorded)")
 	f.clients.flags(set)
 	f.envFlag(set, "where the servers come from: process or container")
@@ -146,7 +146,7 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	if p.Seed == 0 {
 		p.Seed = uint64(time.Now().UnixNano())
 	}
-	return errors.Join(p.Check(), f.checkUnusedFlags(c))
+	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 
 // checkUnusedFlags refuses flags that would have no effect.
@@ -162,18 +162,18 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		{"down-after", redis, "a path with a replicated Redis"},
 		{"sentinels", redis, "a path with a replicated Redis"},
 		{"windows", redis || !f.windows, "a path with a replicated Redis"},
-		{"replica-rtt", redis && (p.Varies() || p.Windows), "crash-steady and the replication window"},
+		{"replica-rtt", redis && (p.HasVariations() || p.Windows), "crash-steady and the replication window"},
 		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "a path that waits for replicas"},
 		{"rate", timed || p.Windows || p.Rate < 30, "scenarios that are timed"},
 		{"side-by-side", !onlyTimed, "scenarios that are not timed"},
 		{"hold", p.UsesHold(), "scenarios whose locks are held for no time of their own"},
-		{"ttl", p.Lasts(), "scenarios whose locks do not run out"},
+		{"ttl", p.UsesTTL(), "scenarios whose locks do not run out"},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
 			return fmt.Errorf("--%s: it is for %s, and there is none among the scenarios and paths", flag.name, flag.to)
 		}
 	}
-	if len(p.DownAfter) > 1 && !p.Varies() {
+	if len(p.DownAfter) > 1 && !p.HasVariations() {
 		return errors.New("--down-after: only crash-steady is run at several, and it is not among the scenarios")
 	}
 	return nil
@@ -182,7 +182,7 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 // parseSelection reads the paths, and the scenarios that are made for them.
 func (f *failoverFlags) parseSelection() (err error) {
 	p := &f.plan
-	if p.Paths, p.Lenient, err = f.clients.paths(f.paths); err != nil {
+	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
 	named := map[string]bool{}
@@ -213,8 +213,8 @@ func (f *failoverFlags) parseSelection() (err error) {
 		}
 		p.Scenarios = append(p.Scenarios, found...)
 	}
-	if p.Lenient {
-		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return !failover.Concerns(p.Scenarios, path) })
+	if p.SkipUnsupported {
+		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return !failover.AnyApplies(p.Scenarios, path) })
 	}
 	return nil
 }

@@ -63,8 +63,8 @@ type Evidence struct {
 	Blocker    results.Blocker // the topology's explanation for failed retries
 
 	// Notes and Noted are what the scenario's steps report directly.
-	Notes []string
-	Noted results.Trial
+	Notes   []string
+	Partial results.Trial
 }
 
 // NewEvidence returns the evidence of a trial that is about to begin.
@@ -73,15 +73,15 @@ func NewEvidence(s Setup) *Evidence {
 		Setup:    s,
 		Timeline: Timeline{FaultNS: NoFault},
 		Ended:    map[int64]int64{},
-		Noted:    results.Trial{Times: map[results.Moment]int64{}, Facts: map[string]int64{}},
+		Partial:  results.Trial{Times: map[results.Moment]int64{}, Facts: map[string]int64{}},
 	}
 }
 
 // Fact records a number that only this scenario has.
-func (e *Evidence) Fact(name string, value int64) { e.Noted.Facts[name] = value }
+func (e *Evidence) Fact(name string, value int64) { e.Partial.Facts[name] = value }
 
 // Time records a duration that only this scenario has.
-func (e *Evidence) Time(m results.Moment, d time.Duration) { e.Noted.Times[m] = int64(d) }
+func (e *Evidence) Time(m results.Moment, d time.Duration) { e.Partial.Times[m] = int64(d) }
 
 // Notef records something unexpected that leaves the trial conclusive.
 func (e *Evidence) Notef(format string, args ...any) {
@@ -92,7 +92,7 @@ func (e *Evidence) Notef(format string, args ...any) {
 // the charges in the ledger, so that their number inflates nothing else.
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
-	r := e.Noted
+	r := e.Partial
 	r.Times, r.Facts = maps.Clone(r.Times), maps.Clone(r.Facts)
 	r.Reason = strings.Join(e.Notes, "; ")
 	counts := history.CountOutcomes(ops)
@@ -124,7 +124,7 @@ func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 		results.DoubleCharge:    history.DoubleCharges(e.Charges),
 		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
 		results.DuplicateCall:   history.DuplicateCalls(ops),
-		results.RightfulRefused: history.RightfulRefused(ops),
+		results.RightfulRefused: history.FalseRejections(ops),
 	}
 	if e.Locks {
 		overlap := history.Overlaps(ops)

@@ -28,8 +28,8 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		e := NewEvidence(Setup{Locks: true, Load: true})
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
-		if void := Trial(e).Void; (void == "") != c.conclusive {
-			t.Errorf("%s: void = %q, want conclusive %v", name, void, c.conclusive)
+		if reason := Trial(e).Void; (reason == "") != c.conclusive {
+			t.Errorf("%s: void = %q, want conclusive %v", name, reason, c.conclusive)
 		}
 	}
 }

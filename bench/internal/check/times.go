@@ -54,7 +54,7 @@ func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 // outageTimes records the longest time without a grant, and the first refusal for
 // lack of replicas.
 func outageTimes(r *results.Trial, e *Evidence, ops []history.Op) {
-	if longest, open, ok := history.LongestWithoutGrant(ops, e.FaultNS, e.EndNS); ok {
+	if longest, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok {
 		r.Times[results.WithoutGrant] = longest
 		r.StillWithoutGrant = open
 	}
@@ -137,11 +137,11 @@ func countGrants(ops []history.Op, from, to int64) (n int64) {
 // holderTimes records when holders that were still at work lost their locks, and
 // when they learned it. Both are medians, counted from the fault.
 func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
-	var lost, noticed, late []int64
-	givenUp := int64(0) // jobs that stopped before they had an effect
+	var lost, noticed, delays []int64
+	aborted := int64(0) // jobs that stopped before they had an effect
 	for _, op := range ops {
 		if op.Read != nil && op.Read.Result == history.Lost || op.Charge != nil && op.Charge.Result == history.Lost {
-			givenUp++
+			aborted++
 		}
 		at, known := e.Ended[op.Order]
 		if !known || op.Acquire.Result != history.Granted || op.Acquire.InvokedNS >= e.FaultNS ||
@@ -151,7 +151,7 @@ func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		lost = append(lost, at-e.FaultNS)
 		if op.NoticedNS > 0 {
 			noticed = append(noticed, op.NoticedNS-e.FaultNS)
-			late = append(late, op.NoticedNS-at)
+			delays = append(delays, op.NoticedNS-at)
 		}
 	}
 	if len(lost) == 0 {
@@ -160,10 +160,10 @@ func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	r.Times[results.LockLost] = median(lost)
 	r.Facts["holders_told"] = int64(len(noticed))
 	r.Facts["holders_not_told"] = int64(len(lost) - len(noticed))
-	r.Facts["jobs_given_up"] = givenUp
+	r.Facts["jobs_given_up"] = aborted
 	if len(noticed) > 0 {
 		r.Times[results.LossNoticed] = median(noticed)
-		r.Facts["told_after_loss_ns"] = median(late)
+		r.Facts["told_after_loss_ns"] = median(delays)
 	}
 }
 

@@ -17,18 +17,18 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Terms say how a client asks for locks.
-type Terms struct {
-	Name     string             // of the client
-	Settings workloads.Settings // of its path; the locks have its TTL
-	Promised time.Duration      // see history.Op.TTLNS
-	Timeout  time.Duration      // of an acquisition
-	Clock    history.Clock
+// Options say how a client asks for locks.
+type Options struct {
+	Name          string             // of the client
+	Settings      workloads.Settings // of its path; the locks have its TTL
+	GuaranteedTTL time.Duration      // see history.Op.TTLNS
+	Timeout       time.Duration      // of an acquisition
+	Clock         history.Clock
 }
 
 // Client has its own connections and identity. Many goroutines may use it.
 type Client struct {
-	Terms
+	Options
 	*workloads.Session
 
 	mu     sync.Mutex
@@ -37,12 +37,12 @@ type Client struct {
 }
 
 // Open connects a client to the servers.
-func Open(ctx context.Context, path workloads.Path, stack *env.Stack, terms Terms) (*Client, error) {
-	session, err := path.Open(ctx, stack, terms.Settings)
+func Open(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Client, error) {
+	session, err := path.Open(ctx, stack, opts.Settings)
 	if err != nil {
 		return nil, err
 	}
-	return &Client{Terms: terms, Session: session, held: map[int64]int64{}}, nil
+	return &Client{Options: opts, Session: session, held: map[int64]int64{}}, nil
 }
 
 // Held returns the orders whose lock was granted before a time and is still
@@ -69,46 +69,46 @@ func (c *Client) now() int64 { return c.Clock.Now() }
 
 // Do requests an order's lock and runs the job: see Job.Run.
 func (c *Client) Do(ctx context.Context, order int64, hold func()) history.Op {
-	return c.Take(ctx, order).Run(ctx, hold)
+	return c.Acquire(ctx, order).Run(ctx, hold)
 }
 
-// Take asks for an order's lock.
-func (c *Client) Take(ctx context.Context, order int64) *Job {
+// Acquire asks for an order's lock.
+func (c *Client) Acquire(ctx context.Context, order int64) *Job {
 	j := &Job{client: c}
-	asked := c.now()
-	j.Op = history.Op{Client: c.Name, Order: order, DueNS: asked, TTLNS: int64(c.Promised)}
+	invoked := c.now()
+	j.Op = history.Op{Client: c.Name, Order: order, IntendedNS: invoked, TTLNS: int64(c.GuaranteedTTL)}
 	actx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	lease, err := c.Locker.TryLock(actx, Key(c.Settings.Prefix, order), c.Settings.TTL)
-	j.Op.Acquire = history.Step{InvokedNS: asked, ReturnedNS: c.now(), Result: answer(err)}
+	j.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.now(), Result: acquireResult(err)}
 	if err != nil {
 		return j
 	}
 	j.Op.Token = lease.Token()
-	if own, ok := lease.(interface{ Lasts() time.Duration }); ok && own.Lasts() > 0 {
-		j.Op.TTLNS = int64(own.Lasts()) // as the library is set, whatever was asked for
+	if library, ok := lease.(interface{ Lasts() time.Duration }); ok && library.Lasts() > 0 {
+		j.Op.TTLNS = int64(library.Lasts()) // as the library is set, whatever was asked for
 	}
 	j.hold(ctx, lease)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.held[order] = j.Op.Acquire.ReturnedNS
-	c.latest = max(c.latest, asked)
+	c.latest = max(c.latest, invoked)
 	return j
 }
 
-// TakeAll asks for the locks of n orders all at once, so that none expires
+// AcquireAll asks for the locks of n orders all at once, so that none expires
 // before the client has them all.
-func (c *Client) TakeAll(ctx context.Context, first, n int64) []*Job {
+func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
 	jobs := make([]*Job, n)
-	var taking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range jobs {
-		taking.Go(func() { jobs[i] = c.Take(ctx, first+int64(i)) })
+		wg.Go(func() { jobs[i] = c.Acquire(ctx, first+int64(i)) })
 	}
-	taking.Wait()
+	wg.Wait()
 	return jobs
 }
 
-func answer(err error) string {
+func acquireResult(err error) string {
 	switch {
 	case err == nil:
 		return history.Granted
@@ -120,17 +120,19 @@ func answer(err error) string {
 	return lock.Kind(err)
 }
 
-const keyOf = "order:"
+const orderPrefix = "order:"
 
 // Key returns the key of an order's lock.
-func Key(prefix string, order int64) string { return prefix + keyOf + strconv.FormatInt(order, 10) }
+func Key(prefix string, order int64) string {
+	return prefix + orderPrefix + strconv.FormatInt(order, 10)
+}
 
-// Keys returns a pattern for the keys of all orders' locks.
-func Keys(prefix string) string { return prefix + keyOf + "*" }
+// KeyPattern returns a pattern for the keys of all orders' locks.
+func KeyPattern(prefix string) string { return prefix + orderPrefix + "*" }
 
-// OrderIn finds the order in a lock's name, which contains its key.
-func OrderIn(name string) (order int64, ok bool) {
-	_, rest, _ := strings.Cut(name, keyOf)
+// ParseOrder finds the order in a lock's name, which contains its key.
+func ParseOrder(name string) (order int64, ok bool) {
+	_, rest, _ := strings.Cut(name, orderPrefix)
 	if end := strings.IndexFunc(rest, func(r rune) bool { return r < '0' || r > '9' }); end >= 0 {
 		rest = rest[:end]
 	}

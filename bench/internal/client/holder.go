@@ -34,31 +34,31 @@ const (
 	AfterWrite  Point = "after-write"
 )
 
-// holding is the configuration of a holder's process.
-type holding struct {
+// holderConfig is the configuration of a holder's process.
+type holderConfig struct {
 	Path         string
 	Clients      []clients.Client // the path's own
 	Redis        env.Redis
 	Independents []string
 	Services     map[string]env.Access
 	Ledger       string
-	Terms        Terms
+	Options      Options
 }
 
-// taking asks a holder for a job of each of these orders, up to a point.
-type taking struct {
+// beginRequest asks a holder for a job of each of these orders, up to a point.
+type beginRequest struct {
 	First, Orders int64
 	Until         Point
 }
 
 // StartHolder starts a holder, which uses the stack's Redis, other lock services
 // and ledger.
-func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, terms Terms) (*Holder, error) {
-	h := holding{
+func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Holder, error) {
+	h := holderConfig{
 		Path: path.Label(), Redis: stack.Redis, Independents: stack.Independents, Services: stack.Services,
-		Ledger: stack.Ledger, Terms: terms,
+		Ledger: stack.Ledger, Options: opts,
 	}
-	h.Terms.Settings.SameProcessGroup = true
+	h.Options.Settings.SameProcessGroup = true
 	if c := path.Client(); c != nil {
 		h.Clients = []clients.Client{*c}
 	}
@@ -72,7 +72,7 @@ func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, ter
 // Begin makes the holder take the locks of n orders and do their jobs up to a
 // point. It returns the orders whose locks were granted.
 func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (granted []int64, err error) {
-	err = h.Call(ctx, taking{first, n, until}, &granted)
+	err = h.Call(ctx, beginRequest{first, n, until}, &granted)
 	return granted, err
 }
 
@@ -82,11 +82,11 @@ func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
 	return ops, err
 }
 
-// Stop stops the holder and its lock client, which is in the same group.
-func (h *Holder) Stop() error { return h.signal(syscall.SIGSTOP) }
+// Pause stops the holder and its lock client, which is in the same group.
+func (h *Holder) Pause() error { return h.signal(syscall.SIGSTOP) }
 
-// Continue lets a stopped holder go on.
-func (h *Holder) Continue() error { return h.signal(syscall.SIGCONT) }
+// Resume lets a stopped holder go on.
+func (h *Holder) Resume() error { return h.signal(syscall.SIGCONT) }
 
 func (h *Holder) signal(s syscall.Signal) error {
 	if err := syscall.Kill(-h.PID, s); err != nil {
@@ -97,13 +97,13 @@ func (h *Holder) signal(s syscall.Signal) error {
 
 // Close ends the holder, even a stopped one.
 func (h *Holder) Close() {
-	_ = h.Continue() // a stopped process could not end
+	_ = h.Resume() // a stopped process could not end
 	_ = h.Process.Close()
 	_ = h.signal(syscall.SIGKILL) // what is left of its lock client
 }
 
 func runHolder(ctx context.Context, child *reexec.Child) error {
-	var h holding
+	var h holderConfig
 	if err := child.Config(&h); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 		return err
 	}
 	stack := &env.Stack{Redis: h.Redis, Independents: h.Independents, Services: h.Services, Ledger: h.Ledger}
-	c, err := Open(ctx, path, stack, h.Terms)
+	c, err := Open(ctx, path, stack, h.Options)
 	if err != nil {
 		return err
 	}
@@ -122,21 +122,21 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 	}
 	var jobs []*Job
 	return child.Serve(func(request json.RawMessage) (any, error) {
-		var begin *taking // nil asks for the rest
+		var begin *beginRequest // nil asks for the rest
 		if err := json.Unmarshal(request, &begin); err != nil {
 			return nil, err
 		}
 		if begin == nil {
 			return finish(ctx, jobs), nil
 		}
-		jobs = c.TakeAll(ctx, begin.First, begin.Orders)
+		jobs = c.AcquireAll(ctx, begin.First, begin.Orders)
 		granted := []int64{}
 		for _, j := range jobs {
 			if j.Granted() {
 				granted = append(granted, j.Op.Order)
 			}
 		}
-		Each(jobs, func(j *Job) {
+		EachGranted(jobs, func(j *Job) {
 			if begin.Until == BeforeRead || !j.Read() {
 				return
 			}
@@ -153,7 +153,7 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 
 // finish does what is left of each job.
 func finish(ctx context.Context, jobs []*Job) (ops []history.Op) {
-	Each(jobs, func(j *Job) {
+	EachGranted(jobs, func(j *Job) {
 		if j.Op.Read == nil {
 			j.Read()
 		}

@@ -135,14 +135,14 @@ func (j *Job) Release(ctx context.Context) {
 	j.Op.Release, j.Op.NoticedNS = step, j.noticed.Load()
 }
 
-// Each does something for all jobs whose locks were granted, all at once, as
+// EachGranted does something for all jobs whose locks were granted, all at once, as
 // independent clients would.
-func Each(jobs []*Job, do func(*Job)) {
-	var doing sync.WaitGroup
+func EachGranted(jobs []*Job, do func(*Job)) {
+	var wg sync.WaitGroup
 	for _, j := range jobs {
 		if j.Granted() {
-			doing.Go(func() { do(j) })
+			wg.Go(func() { do(j) })
 		}
 	}
-	doing.Wait()
+	wg.Wait()
 }

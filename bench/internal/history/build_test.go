@@ -8,7 +8,7 @@ const never = -1
 // grant is a grant with the moments that the checkers of overlaps look at.
 func grant(order, invoked, returned, ttl, release int64) Op {
 	o := Op{
-		Client: "first", Order: order, DueNS: invoked, TTLNS: ttl,
+		Client: "first", Order: order, IntendedNS: invoked, TTLNS: ttl,
 		Acquire: Step{InvokedNS: invoked, ReturnedNS: returned, Result: Granted},
 	}
 	if release != never {

@@ -32,10 +32,10 @@ func TestRepeatedTokens(t *testing.T) {
 	}
 }
 
-func TestRightfulRefused(t *testing.T) {
+func TestFalseRejections(t *testing.T) {
 	// Its lease lasts from 100 to 300; it was refused from 120 to 130.
-	refused := with(grant(1, 100, 110, 200, 140), func(o *Op) { o.Read = step(120, 130, Stale) })
-	charging := with(refused, func(o *Op) { o.Read, o.Charge = step(112, 115, Unpaid), step(120, 130, Stale) })
+	rejected := with(grant(1, 100, 110, 200, 140), func(o *Op) { o.Read = step(120, 130, Stale) })
+	charging := with(rejected, func(o *Op) { o.Read, o.Charge = step(112, 115, Unpaid), step(120, 130, Stale) })
 	tests := []struct {
 		name string
 		ops  []Op
@@ -43,28 +43,28 @@ func TestRightfulRefused(t *testing.T) {
 	}{
 		{"none", nil, 0},
 		{"not refused", []Op{grant(1, 100, 110, 200, 140)}, 0},
-		{"the only holder, reading", []Op{refused}, 1},
+		{"the only holder, reading", []Op{rejected}, 1},
 		{"the only holder, charging", []Op{charging}, 1},
 		{"a repeat is no refusal", []Op{with(charging, func(o *Op) { o.Charge = step(120, 130, Duplicate) })}, 0},
-		{"a holder before it", []Op{grant(1, 0, 99, 200, never), refused}, 1},
-		{"a holder before it, recorded after it", []Op{refused, grant(1, 0, 99, 200, never)}, 1},
-		{"another, returned when it was asked for", []Op{grant(1, 0, 100, 200, never), refused}, 0},
-		{"another, asked for before, returned within", []Op{grant(1, 0, 105, 200, never), refused}, 0},
-		{"another, after it", []Op{refused, grant(1, 111, 119, 200, never)}, 0},
-		{"another, that returned after the refusal", []Op{refused, grant(1, 120, 400, 200, never)}, 0},
-		{"another, asked for when the refusal returned", []Op{refused, grant(1, 130, 140, 200, never)}, 0},
-		{"another, asked for after the refusal", []Op{refused, grant(1, 131, 140, 200, never)}, 1},
-		{"one before and one after", []Op{grant(1, 0, 50, 200, never), refused, grant(1, 111, 119, 200, never)}, 0},
-		{"one before and one much later", []Op{grant(1, 0, 50, 200, never), refused, grant(1, 150, 160, 200, never)}, 1},
-		{"another's grant of another order", []Op{refused, grant(2, 111, 119, 200, never)}, 1},
-		{"another that was not granted", []Op{refused, attempt(1, 111, 119, Held)}, 1},
-		{"just within its lease", []Op{with(refused, func(o *Op) { o.TTLNS = 31 })}, 1},
-		{"when its lease can have ended", []Op{with(refused, func(o *Op) { o.TTLNS = 30 })}, 0},
-		{"both of two, one after the other", []Op{refused,
+		{"a holder before it", []Op{grant(1, 0, 99, 200, never), rejected}, 1},
+		{"a holder before it, recorded after it", []Op{rejected, grant(1, 0, 99, 200, never)}, 1},
+		{"another, returned when it was asked for", []Op{grant(1, 0, 100, 200, never), rejected}, 0},
+		{"another, asked for before, returned within", []Op{grant(1, 0, 105, 200, never), rejected}, 0},
+		{"another, after it", []Op{rejected, grant(1, 111, 119, 200, never)}, 0},
+		{"another, that returned after the refusal", []Op{rejected, grant(1, 120, 400, 200, never)}, 0},
+		{"another, asked for when the refusal returned", []Op{rejected, grant(1, 130, 140, 200, never)}, 0},
+		{"another, asked for after the refusal", []Op{rejected, grant(1, 131, 140, 200, never)}, 1},
+		{"one before and one after", []Op{grant(1, 0, 50, 200, never), rejected, grant(1, 111, 119, 200, never)}, 0},
+		{"one before and one much later", []Op{grant(1, 0, 50, 200, never), rejected, grant(1, 150, 160, 200, never)}, 1},
+		{"another's grant of another order", []Op{rejected, grant(2, 111, 119, 200, never)}, 1},
+		{"another that was not granted", []Op{rejected, attempt(1, 111, 119, Held)}, 1},
+		{"just within its lease", []Op{with(rejected, func(o *Op) { o.TTLNS = 31 })}, 1},
+		{"when its lease can have ended", []Op{with(rejected, func(o *Op) { o.TTLNS = 30 })}, 0},
+		{"both of two, one after the other", []Op{rejected,
 			with(grant(1, 200, 210, 200, 240), func(o *Op) { o.Read = step(220, 230, Stale) })}, 2},
 	}
 	for _, test := range tests {
-		if got := RightfulRefused(test.ops); got != test.want {
+		if got := FalseRejections(test.ops); got != test.want {
 			t.Errorf("%s: %d, want %d", test.name, got, test.want)
 		}
 	}
@@ -134,7 +134,7 @@ func TestErrorsAndOutcomes(t *testing.T) {
 	}
 }
 
-func TestLongestWithoutGrant(t *testing.T) {
+func TestLongestOutage(t *testing.T) {
 	at := func(returns ...int64) []Op {
 		var ops []Op
 		for _, returned := range returns {
@@ -166,7 +166,7 @@ func TestLongestWithoutGrant(t *testing.T) {
 		{"nothing", nil, 150, 450, 0, false, false},
 	}
 	for _, test := range tests {
-		got, open, ok := LongestWithoutGrant(test.ops, test.fault, test.end)
+		got, open, ok := LongestOutage(test.ops, test.fault, test.end)
 		if got != test.want || open != test.open || ok != test.ok {
 			t.Errorf("%s: %d, open %v, %v, want %d, %v, %v", test.name, got, open, ok, test.want, test.open, test.ok)
 		}

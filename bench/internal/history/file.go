@@ -53,7 +53,7 @@ func encode(w io.Writer, h Header, ops []Op) error {
 		return err
 	}
 	for _, o := range sortedByReturn(ops) {
-		if err := o.check(); err != nil {
+		if err := o.validate(); err != nil {
 			return err
 		}
 		if err := lines.Encode(o); err != nil {
@@ -63,17 +63,17 @@ func encode(w io.Writer, h Header, ops []Op) error {
 	return compressed.Close()
 }
 
-// check finds JSON that could be decoded, but is no operation.
-func (o *Op) check() error {
+// validate finds JSON that could be decoded, but is no operation.
+func (o *Op) validate() error {
 	if o.Client == "" {
 		return fmt.Errorf("an operation on order %d names no client", o.Order)
 	}
 	return nil
 }
 
-// lineBytes is the longest line that can be read. An operation takes some 400
+// maxLineBytes is the longest line that can be read. An operation takes some 400
 // bytes.
-const lineBytes = 1 << 20
+const maxLineBytes = 1 << 20
 
 // Read reads a history that Write wrote. If the file is damaged, cut off or of
 // another kind, the error says so, with the file's name and the line. Read then
@@ -99,10 +99,10 @@ func decode(r io.Reader) (Header, []Op, error) {
 	case errors.Is(err, gzip.ErrHeader):
 		return Header{}, nil, errors.New("it is not compressed by gzip, as histories are")
 	case err != nil:
-		return Header{}, nil, explain(1, err)
+		return Header{}, nil, streamError(1, err)
 	}
 	lines := bufio.NewScanner(plain)
-	lines.Buffer(nil, lineBytes)
+	lines.Buffer(nil, maxLineBytes)
 	var h Header
 	var ops []Op
 	number := 1
@@ -118,7 +118,7 @@ func decode(r io.Reader) (Header, []Op, error) {
 		var o Op
 		err := unmarshal(lines.Bytes(), &o)
 		if err == nil {
-			err = o.check()
+			err = o.validate()
 		}
 		if err != nil {
 			return Header{}, nil, fmt.Errorf("line %d is no operation: %w", number, err)
@@ -127,7 +127,7 @@ func decode(r io.Reader) (Header, []Op, error) {
 	}
 	switch {
 	case lines.Err() != nil:
-		return Header{}, nil, explain(number, lines.Err())
+		return Header{}, nil, streamError(number, lines.Err())
 	case number == 1:
 		return Header{}, nil, errors.New("it has no header, nor anything else")
 	}
@@ -163,8 +163,8 @@ func unmarshal(line []byte, into any) error {
 	return nil
 }
 
-// explain says what an error in the stream means for the user.
-func explain(line int, err error) error {
+// streamError says what an error in the stream means for the user.
+func streamError(line int, err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return fmt.Errorf("it is cut off, from line %d on: %w", line, err)

@@ -22,9 +22,9 @@ var header = Header{
 	StartedAt: time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC), FaultNS: -1, TTLNS: 30_000_000_000,
 }
 
-// history is operations with everything that one can have, in the order in
+// sampleOps is operations with everything that one can have, in the order in
 // which they returned.
-func history() []Op {
+func sampleOps() []Op {
 	full := with(grant(1, 10, 20, 100, 90), func(o *Op) {
 		o.Token, o.Read, o.Charge = 18446744073709551615, step(21, 30, Unpaid), step(31, 40, Charged)
 	})
@@ -32,9 +32,9 @@ func history() []Op {
 	return []Op{full, broken, attempt(1, 30, 31, Held)}
 }
 
-func TestHistoryComesBackAsItWas(t *testing.T) {
+func TestFile_RoundTrip(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "trial"+Extension)
-	want := history()
+	want := sampleOps()
 	shuffled := []Op{want[2], want[0], want[1]}
 	if err := Write(path, header, shuffled); err != nil {
 		t.Fatal(err)
@@ -49,16 +49,16 @@ func TestHistoryComesBackAsItWas(t *testing.T) {
 		t.Errorf("header %+v, want %+v", h, wantHeader)
 	}
 	if !reflect.DeepEqual(ops, want) {
-		t.Errorf("operations\n%s\nwant\n%s", showAll(ops), showAll(want))
+		t.Errorf("operations\n%s\nwant\n%s", formatOps(ops), formatOps(want))
 	}
 	if shuffled[0].Acquire.ReturnedNS != 31 {
 		t.Error("Write has sorted its caller's operations")
 	}
 }
 
-func TestHistoryIsLinesThatOthersCanRead(t *testing.T) {
+func TestFile_JSONLinesFormat(t *testing.T) {
 	var file bytes.Buffer
-	if err := encode(&file, header, history()); err != nil {
+	if err := encode(&file, header, sampleOps()); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(unzip(t, file.Bytes())), "\n")
@@ -75,7 +75,7 @@ func TestHistoryIsLinesThatOthersCanRead(t *testing.T) {
 	}
 }
 
-func TestAHistoryWithoutOperations(t *testing.T) {
+func TestFile_NoOperations(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "trial"+Extension)
 	if err := Write(path, header, nil); err != nil {
 		t.Fatal(err)
@@ -85,9 +85,9 @@ func TestAHistoryWithoutOperations(t *testing.T) {
 	}
 }
 
-func TestDamagedFilesAreExplained(t *testing.T) {
+func TestRead_CorruptFile(t *testing.T) {
 	var whole bytes.Buffer
-	if err := encode(&whole, header, history()); err != nil {
+	if err := encode(&whole, header, sampleOps()); err != nil {
 		t.Fatal(err)
 	}
 	flipped := bytes.Clone(whole.Bytes())
@@ -117,7 +117,7 @@ func TestDamagedFilesAreExplained(t *testing.T) {
 		{"an operation of nobody", zip(t, head+op+"{}\n"), "line 3 is no operation: an operation on order 0 names no client"},
 		{"two in a line", zip(t, head+strings.TrimSpace(op)+op), "line 2 is no operation: more than one value"},
 		{"a blank line", zip(t, head+"\n"+op), "line 2 is no operation"},
-		{"a line without end", zip(t, head+strings.Repeat(" ", lineBytes+1)), "line 2 is longer"},
+		{"a line without end", zip(t, head+strings.Repeat(" ", maxLineBytes+1)), "line 2 is longer"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -139,10 +139,10 @@ func TestDamagedFilesAreExplained(t *testing.T) {
 	}
 }
 
-// TestCutOffAnywhere cuts a history off after each of its bytes.
-func TestCutOffAnywhere(t *testing.T) {
+// TestRead_Truncated cuts a history off after each of its bytes.
+func TestRead_Truncated(t *testing.T) {
 	var whole bytes.Buffer
-	if err := encode(&whole, header, history()); err != nil {
+	if err := encode(&whole, header, sampleOps()); err != nil {
 		t.Fatal(err)
 	}
 	for n := 1; n < whole.Len(); n++ {
@@ -156,7 +156,7 @@ func TestCutOffAnywhere(t *testing.T) {
 	}
 }
 
-func TestReadNamesWhatIsNotThere(t *testing.T) {
+func TestRead_MissingFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "absent"+Extension)
 	_, _, err := Read(path)
 	if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path) {
@@ -164,35 +164,35 @@ func TestReadNamesWhatIsNotThere(t *testing.T) {
 	}
 }
 
-func TestWriteNamesTheFileThatItCannotWrite(t *testing.T) {
+func TestWrite_ErrorNamesFile(t *testing.T) {
 	dir := t.TempDir()
 	occupied := filepath.Join(dir, "folder"+Extension)
 	if err := os.MkdirAll(filepath.Join(occupied, "inside"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{filepath.Join(dir, "absent", "trial"+Extension), occupied} {
-		if err := Write(path, header, history()); err == nil || !strings.Contains(err.Error(), path) {
+		if err := Write(path, header, sampleOps()); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("%v, want an error that names %s", err, path)
 		}
 	}
 	wantOnly(t, dir, filepath.Base(occupied))
 }
 
-func TestAFailedWriteLeavesTheFormerFile(t *testing.T) {
+func TestWrite_Atomic(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "trial"+Extension)
-	if err := Write(path, header, history()); err != nil {
+	if err := Write(path, header, sampleOps()); err != nil {
 		t.Fatal(err)
 	}
-	nobodys := append(history(), Op{Order: 9})
-	if err := Write(path, header, nobodys); err == nil || !strings.Contains(err.Error(), "order 9 names no client") {
+	invalid := append(sampleOps(), Op{Order: 9})
+	if err := Write(path, header, invalid); err == nil || !strings.Contains(err.Error(), "order 9 names no client") {
 		t.Errorf("%v, want an error about the operation of nobody", err)
 	}
 	wantOnly(t, dir, filepath.Base(path))
-	if _, ops, err := Read(path); err != nil || len(ops) != len(history()) {
+	if _, ops, err := Read(path); err != nil || len(ops) != len(sampleOps()) {
 		t.Errorf("%d operations, %v, want the former history", len(ops), err)
 	}
-	if err := Write(path, header, history()[:1]); err != nil {
+	if err := Write(path, header, sampleOps()[:1]); err != nil {
 		t.Fatal(err)
 	}
 	if _, ops, err := Read(path); err != nil || len(ops) != 1 {
@@ -200,13 +200,13 @@ func TestAFailedWriteLeavesTheFormerFile(t *testing.T) {
 	}
 }
 
-func TestAFullDiskIsAnError(t *testing.T) {
+func TestWrite_DiskFull(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
 		envtest.Lack(t, fmt.Sprintf("needs a device that is always full: %v", err))
 	}
 	defer full.Close()
-	if err := encode(full, header, history()); !errors.Is(err, syscall.ENOSPC) {
+	if err := encode(full, header, sampleOps()); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("%v, want that there is no space left", err)
 	}
 }

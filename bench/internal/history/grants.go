@@ -46,21 +46,21 @@ func (o *Op) leaseEnd() int64 {
 	return begin + o.TTLNS
 }
 
-// surelyHeldUntil returns how long the server must have kept the lock for this
+// guaranteedUntil returns how long the server must have kept the lock for this
 // holder: until the lease ended, or until the client sent its release, which
 // may have arrived at once.
-func (o *Op) surelyHeldUntil() int64 {
+func (o *Op) guaranteedUntil() int64 {
 	if o.Release == nil {
 		return o.leaseEnd()
 	}
 	return min(o.Release.InvokedNS, o.leaseEnd())
 }
 
-// atWorkUntil returns how long the holder was certainly still in its critical
+// criticalSectionEnd returns how long the holder was certainly still in its critical
 // section, whether or not its lease was over. Without a release, that is until
 // its last step returned. If the holder was told that its lock is lost, it is
 // until then, or until the step in progress returned.
-func (o *Op) atWorkUntil() int64 {
+func (o *Op) criticalSectionEnd() int64 {
 	last := o.Acquire.ReturnedNS
 	for _, step := range []*Step{o.Read, o.Charge} {
 		if step != nil && step.Result != Lost {

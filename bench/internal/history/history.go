@@ -11,9 +11,9 @@ package history
 // Op is one client's attempt at one order: to take its lock, and what the
 // client then did while it held the lock.
 type Op struct {
-	Client string `json:"client"`
-	Order  int64  `json:"order"` // also names the lock's key
-	DueNS  int64  `json:"due_ns"`
+	Client     string `json:"client"`
+	Order      int64  `json:"order"` // also names the lock's key
+	IntendedNS int64  `json:"due_ns"`
 	// Acquire is the attempt to take the lock. Its result is Granted, Held,
 	// Unreplicated, or the kind of its error.
 	Acquire Step `json:"acquire"`

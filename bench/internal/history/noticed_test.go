@@ -4,7 +4,7 @@ import "testing"
 
 // A holder that is told that its lock is lost is at work no longer, unless a
 // step of its job was under way: then until that returned.
-func TestAHolderThatIsToldIsNoLongerAtWork(t *testing.T) {
+func TestOverlaps_NotifiedHolder(t *testing.T) {
 	op := func(charge *Step, noticed int64) Op {
 		return Op{
 			Client: "first", Order: 1, TTLNS: 10, NoticedNS: noticed,
@@ -33,8 +33,8 @@ func TestAHolderThatIsToldIsNoLongerAtWork(t *testing.T) {
 			t.Errorf("%s: %+v, want %d outlived", name, got, c.outlived)
 		}
 	}
-	gaveUp := op(&Step{InvokedNS: 40, ReturnedNS: 40, Result: Lost}, 9)
-	if kinds := Errors([]Op{gaveUp}); len(kinds) != 0 {
+	aborted := op(&Step{InvokedNS: 40, ReturnedNS: 40, Result: Lost}, 9)
+	if kinds := Errors([]Op{aborted}); len(kinds) != 0 {
 		t.Errorf("a charge that was given up is no failure: %v", kinds)
 	}
 }

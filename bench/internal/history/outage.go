@@ -2,7 +2,7 @@ package history
 
 import "slices"
 
-// LongestWithoutGrant returns the longest time without a grant to any client,
+// LongestOutage returns the longest time without a grant to any client,
 // of all such times that include the fault or begin after it.
 //
 // Such a time goes from the return of one grant to the return of the next. The
@@ -12,7 +12,7 @@ import "slices"
 //
 // ok is false if nothing can be said: there was no fault (faultNS below 0), it
 // came at endNS or later, or no acquisition returned after it.
-func LongestWithoutGrant(ops []Op, faultNS, endNS int64) (ns int64, open, ok bool) {
+func LongestOutage(ops []Op, faultNS, endNS int64) (ns int64, open, ok bool) {
 	if faultNS < 0 || endNS <= faultNS {
 		return 0, false, false
 	}

@@ -23,8 +23,8 @@ func CountOutcomes(ops []Op) Outcomes {
 	return n
 }
 
-// unnamed is the kind of errors that were recorded without one.
-const unnamed = "other"
+// otherKind is the kind of errors that were recorded without one.
+const otherKind = "other"
 
 // Errors counts the steps that failed, by the kind of their error. For an
 // acquisition that is the kind alone, such as redis-timeout. For later steps
@@ -33,11 +33,11 @@ const unnamed = "other"
 // The map is never nil.
 func Errors(ops []Op) map[string]int64 {
 	kinds := make(map[string]int64)
-	count := func(prefix string, s *Step, answers ...string) {
+	count := func(prefix string, s *Step, expected ...string) {
 		switch {
-		case s == nil, slices.Contains(answers, s.Result):
+		case s == nil, slices.Contains(expected, s.Result):
 		case s.Result == "":
-			kinds[prefix+unnamed]++
+			kinds[prefix+otherKind]++
 		default:
 			kinds[prefix+s.Result]++
 		}

@@ -60,9 +60,9 @@ func Overlaps(ops []Op) Overlap {
 	for _, grants := range grantsByOrder(ops) {
 		for i, grant := range grants {
 			switch {
-			case grant.overlaps(grants[:i], (*Op).surelyHeldUntil):
+			case grant.overlaps(grants[:i], (*Op).guaranteedUntil):
 				found.DoubleGrants++
-			case grant.overlaps(grants[:i], (*Op).atWorkUntil):
+			case grant.overlaps(grants[:i], (*Op).criticalSectionEnd):
 				found.OutlivedLeases++
 			}
 		}

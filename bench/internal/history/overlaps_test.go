@@ -70,41 +70,41 @@ func TestOverlaps(t *testing.T) {
 	}
 }
 
-// TestDoubleGrantMeansNoOtherExplanation tries, for pairs of grants with
+// TestOverlaps_MatchesBruteForce tries, for pairs of grants with
 // small times, every moment at which a server can have made them. Overlaps is
 // to accuse exactly where none fits.
-func TestDoubleGrantMeansNoOtherExplanation(t *testing.T) {
+func TestOverlaps_MatchesBruteForce(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	const most = 8
+	const maxTime = 8
 	pairGrant := func() Op {
-		invoked := random.Int64N(most)
-		returned := invoked + random.Int64N(most)
-		release := returned + random.Int64N(most)
+		invoked := random.Int64N(maxTime)
+		returned := invoked + random.Int64N(maxTime)
+		release := returned + random.Int64N(maxTime)
 		if random.IntN(5) == 0 {
 			release = never
 		}
-		return grant(1, invoked, returned, 1+random.Int64N(most), release)
+		return grant(1, invoked, returned, 1+random.Int64N(maxTime), release)
 	}
-	var accused int
+	var flagged int
 	const pairs = 50_000
 	for range pairs {
 		g, h := pairGrant(), pairGrant()
 		got := Overlaps([]Op{g, h}).DoubleGrants == 1
-		if want := !explained(g, h) && !explained(h, g); got != want {
-			t.Fatalf("accused: %v, want %v\n%s\n%s", got, want, show(g), show(h))
+		if want := !linearizable(g, h) && !linearizable(h, g); got != want {
+			t.Fatalf("accused: %v, want %v\n%s\n%s", got, want, formatOp(g), formatOp(h))
 		}
 		if got {
-			accused++
+			flagged++
 		}
 	}
-	if accused < pairs/20 || accused > pairs*19/20 {
-		t.Errorf("%d of %d pairs accused: the cases are one-sided", accused, pairs)
+	if flagged < pairs/20 || flagged > pairs*19/20 {
+		t.Errorf("%d of %d pairs accused: the cases are one-sided", flagged, pairs)
 	}
 }
 
-// explained tells whether a server can have granted g and then, when g's lock
+// linearizable tells whether a server can have granted g and then, when g's lock
 // was gone, h.
-func explained(g, h Op) bool {
+func linearizable(g, h Op) bool {
 	for wrote := g.Acquire.InvokedNS; wrote <= g.Acquire.ReturnedNS; wrote++ {
 		gone := wrote + g.TTLNS
 		if g.Release != nil {

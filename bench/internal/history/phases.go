@@ -5,8 +5,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// Timed has one trial's operations, and the moments that divide the trial.
-type Timed struct {
+// History has one trial's operations, and the moments that divide the trial.
+type History struct {
 	Header
 	Ops []Op
 }
@@ -20,8 +20,8 @@ type Timed struct {
 // A response goes from the invocation to the return. It does not begin at the
 // due time, because operations never wait for a free worker here. Operations
 // that could not start in time are counted separately, as expired.
-func Phases(trials []Timed) map[results.Phase]results.Span {
-	responses := make(map[results.Phase]*hlog.Histogram)
+func Phases(trials []History) map[results.Phase]results.Span {
+	latencies := make(map[results.Phase]*hlog.Histogram)
 	for _, t := range trials {
 		for i := range t.Ops {
 			o := &t.Ops[i]
@@ -29,20 +29,20 @@ func Phases(trials []Timed) map[results.Phase]results.Span {
 				continue
 			}
 			phase := t.phase(o.Acquire.InvokedNS)
-			if responses[phase] == nil {
-				responses[phase] = hlog.NewHistogram()
+			if latencies[phase] == nil {
+				latencies[phase] = hlog.NewHistogram()
 			}
-			responses[phase].Record(o.response())
+			latencies[phase].Record(o.latency())
 		}
 	}
-	spans := make(map[results.Phase]results.Span, len(responses))
-	for phase, response := range responses {
-		spans[phase] = response.Span()
+	spans := make(map[results.Phase]results.Span, len(latencies))
+	for phase, latency := range latencies {
+		spans[phase] = latency.Span()
 	}
 	return spans
 }
 
-func (t *Timed) phase(invokedNS int64) results.Phase {
+func (t *History) phase(invokedNS int64) results.Phase {
 	switch {
 	case t.FaultNS < 0 || invokedNS < t.FaultNS:
 		return results.Before
@@ -52,4 +52,4 @@ func (t *Timed) phase(invokedNS int64) results.Phase {
 	return results.After
 }
 
-func (o *Op) response() int64 { return o.Acquire.ReturnedNS - o.Acquire.InvokedNS }
+func (o *Op) latency() int64 { return o.Acquire.ReturnedNS - o.Acquire.InvokedNS }

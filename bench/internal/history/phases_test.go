@@ -12,11 +12,11 @@ const ms = int64(1_000_000)
 
 // steady is n grants invoked from a moment on, one a millisecond, each with
 // the same response.
-func steady(n int, from, response int64) []Op {
+func steady(n int, from, latency int64) []Op {
 	var ops []Op
 	for i := range int64(n) {
 		invoked := from + i*ms
-		ops = append(ops, grant(i, invoked, invoked+response, 1000*ms, never))
+		ops = append(ops, grant(i, invoked, invoked+latency, 1000*ms, never))
 	}
 	return ops
 }
@@ -26,16 +26,16 @@ func near(got *int64, want int64) bool {
 	return got != nil && math.Abs(float64(*got-want)) <= float64(want)/1000
 }
 
-func TestPhasesAreMergedOverTrials(t *testing.T) {
+func TestPhases_MergesTrials(t *testing.T) {
 	// Of 1,000 grants before the fault 11 are slow, all in one trial: rank 990
 	// is the first of them. The mean of ten trials' P99 would be far below.
-	var trials []Timed
+	var trials []History
 	for i := range 10 {
 		before := steady(100, 0, 2*ms)
 		if i == 9 {
 			before = append(steady(89, 0, 2*ms), steady(11, 100*ms, 500*ms)...)
 		}
-		trials = append(trials, Timed{Ops: before, Header: Header{FaultNS: 200 * ms, DuringEndNS: 300 * ms, EndNS: 1000 * ms}})
+		trials = append(trials, History{Ops: before, Header: Header{FaultNS: 200 * ms, DuringEndNS: 300 * ms, EndNS: 1000 * ms}})
 	}
 	got := Phases(trials)
 	before := got[results.Before]
@@ -47,15 +47,15 @@ func TestPhasesAreMergedOverTrials(t *testing.T) {
 	}
 }
 
-func TestPhasesDivideByInvocation(t *testing.T) {
+func TestPhases_SplitByInvocation(t *testing.T) {
 	ops := []Op{
-		grant(1, 99, 400, 1, never),                                     // before, though it returned after
-		grant(2, 100, 101, 1, never),                                    // at the fault
-		grant(3, 199, 500, 1, never),                                    // during
-		with(grant(4, 200, 203, 1, never), func(o *Op) { o.DueNS = 0 }), // at the end of during
+		grant(1, 99, 400, 1, never),                                          // before, though it returned after
+		grant(2, 100, 101, 1, never),                                         // at the fault
+		grant(3, 199, 500, 1, never),                                         // during
+		with(grant(4, 200, 203, 1, never), func(o *Op) { o.IntendedNS = 0 }), // at the end of during
 		attempt(5, 50, 60, Held), attempt(5, 150, 160, "x"), attempt(5, 250, 260, Unreplicated),
 	}
-	got := Phases([]Timed{{Ops: ops, Header: Header{FaultNS: 100, DuringEndNS: 200, EndNS: 1000}}})
+	got := Phases([]History{{Ops: ops, Header: Header{FaultNS: 100, DuringEndNS: 200, EndNS: 1000}}})
 	want := map[results.Phase][3]int64{ // count, least and greatest response
 		results.Before: {1, 301, 301}, results.During: {2, 1, 301}, results.After: {1, 3, 3},
 	}
@@ -67,7 +67,7 @@ func TestPhasesDivideByInvocation(t *testing.T) {
 	if p := got[results.After].P50NS; p != nil {
 		t.Errorf("P50 %d of one sample", *p)
 	}
-	if got := Phases([]Timed{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 || got[results.Before].Count != 4 {
+	if got := Phases([]History{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 || got[results.Before].Count != 4 {
 		t.Errorf("without a fault: %+v, want all 4 before", got)
 	}
 	if got := Phases(nil); len(got) != 0 {
@@ -75,8 +75,8 @@ func TestPhasesDivideByInvocation(t *testing.T) {
 	}
 }
 
-func TestTimelineIsAlignedAtTheFault(t *testing.T) {
-	trials := []Timed{
+func TestTimeline_AlignedAtFault(t *testing.T) {
+	trials := []History{
 		{Header: Header{FaultNS: 150 * ms, EndNS: 350 * ms}, Ops: []Op{
 			grant(1, 0, 49*ms, 1, never),             // in the slice from −200 ms
 			grant(1, 0, 50*ms, 1, never),             // −100 ms exactly
@@ -110,20 +110,20 @@ func TestTimelineIsAlignedAtTheFault(t *testing.T) {
 	}
 }
 
-func TestTimelineMergesResponses(t *testing.T) {
-	trial := func(response int64) Timed {
-		return Timed{Ops: steady(60, 101*ms-response, response), Header: Header{FaultNS: 0, EndNS: 300 * ms}}
+func TestTimeline_MergesLatencies(t *testing.T) {
+	trial := func(latency int64) History {
+		return History{Ops: steady(60, 101*ms-latency, latency), Header: Header{FaultNS: 0, EndNS: 300 * ms}}
 	}
 	// 120 fast ones in two trials and 60 slow ones in a third return in the
 	// same slice: the median is fast. The next slice has nothing of them.
-	got := Timeline([]Timed{trial(2 * ms), trial(2 * ms), trial(90 * ms)})
+	got := Timeline([]History{trial(2 * ms), trial(2 * ms), trial(90 * ms)})
 	if len(got) != 3 || got[1].Granted != 180 || !near(got[1].P50NS, 2*ms) || got[1].P99NS != nil {
 		t.Fatalf("slices %+v, want 180 grants in the second, P50 2 ms, too few for P99", got)
 	}
 	if got[2].P50NS != nil || got[0].P50NS != nil {
 		t.Errorf("percentiles in slices without grants: %+v", got)
 	}
-	var many []Timed
+	var many []History
 	for range 10 {
 		many = append(many, trial(90*ms))
 	}

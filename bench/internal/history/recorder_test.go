@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestRecorderKeepsEverythingOfAllWorkers(t *testing.T) {
+func TestRecorder_Concurrent(t *testing.T) {
 	const workers, each = 8, 3*chunkOps + 17
 	var recorder Recorder
 	var running sync.WaitGroup
@@ -36,7 +36,7 @@ func TestRecorderKeepsEverythingOfAllWorkers(t *testing.T) {
 	}
 }
 
-func TestRecorderGivesACopy(t *testing.T) {
+func TestRecorder_ReturnsCopy(t *testing.T) {
 	var recorder Recorder
 	if ops := recorder.Ops(); len(ops) != 0 {
 		t.Fatalf("%d operations before any was added", len(ops))

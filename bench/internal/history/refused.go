@@ -2,7 +2,7 @@ package history
 
 import "slices"
 
-// RightfulRefused counts the holders that the ledger refused as stale although
+// FalseRejections counts the holders that the ledger refused as stale although
 // they had the latest grant of the order's lock, and their lease was still
 // valid.
 //
@@ -16,27 +16,27 @@ import "slices"
 //
 // Failed attempts do not matter. Even if the server wrote their lock, their
 // client was not told, and never used the ledger.
-func RightfulRefused(ops []Op) int64 {
-	var refused int64
+func FalseRejections(ops []Op) int64 {
+	var rejected int64
 	for _, grants := range grantsByOrder(ops) {
 		for _, grant := range grants {
-			refusal := grant.refusal()
-			if refusal == nil || refusal.ReturnedNS >= grant.leaseEnd() {
+			rejection := grant.rejection()
+			if rejection == nil || rejection.ReturnedNS >= grant.leaseEnd() {
 				continue
 			}
 			if !slices.ContainsFunc(grants, func(other *Op) bool {
-				return other != grant && other.Acquire.ReturnedNS >= grant.Acquire.InvokedNS && other.Acquire.InvokedNS <= refusal.ReturnedNS
+				return other != grant && other.Acquire.ReturnedNS >= grant.Acquire.InvokedNS && other.Acquire.InvokedNS <= rejection.ReturnedNS
 			}) {
-				refused++
+				rejected++
 			}
 		}
 	}
-	return refused
+	return rejected
 }
 
-// refusal returns the step that the ledger refused as stale, or nil if there is
+// rejection returns the step that the ledger refused as stale, or nil if there is
 // none.
-func (o *Op) refusal() *Step {
+func (o *Op) rejection() *Step {
 	switch {
 	case o.Read != nil && o.Read.Result == Stale:
 		return o.Read

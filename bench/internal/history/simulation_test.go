@@ -8,17 +8,17 @@ import (
 	"testing"
 )
 
-// world is a lock service, a ledger that fences by tokens, and their clients.
+// simulator is a lock service, a ledger that fences by tokens, and their clients.
 // A server does what it is asked at a random moment between the invocation
 // and the return, both included; times are so small that many are equal.
-type world struct {
-	random *rand.Rand
-	now    int64
-	events events
-	locks  map[int64]lockState // by order
-	minted uint64
-	fences map[int64]uint64 // by order
-	ops    []*Op
+type simulator struct {
+	random  *rand.Rand
+	now     int64
+	events  events
+	locks   map[int64]lockState // by order
+	counter uint64
+	fences  map[int64]uint64 // by order
+	ops     []*Op
 }
 
 type lockState struct {
@@ -47,22 +47,22 @@ func (e *events) Pop() any {
 	return last
 }
 
-func (w *world) at(moment int64, do func()) {
-	heap.Push(&w.events, event{moment, w.random.Int(), do})
+func (w *simulator) at(ns int64, do func()) {
+	heap.Push(&w.events, event{ns, w.random.Int(), do})
 }
 
 // simulate returns what the clients of a service recorded. One that forgets
 // loses its locks and sets its counter back at that moment, as a replica does
 // that is promoted without having them; below 0 it never forgets.
-func simulate(random *rand.Rand, forgetsAt int64) []Op {
-	w := &world{random: random, locks: map[int64]lockState{}, fences: map[int64]uint64{}}
+func simulate(random *rand.Rand, dataLossAt int64) []Op {
+	w := &simulator{random: random, locks: map[int64]lockState{}, fences: map[int64]uint64{}}
 	for range 4 + random.IntN(20) {
-		w.ask(random.Int64N(3), random.Int64N(120))
+		w.request(random.Int64N(3), random.Int64N(120))
 	}
-	if forgetsAt >= 0 {
-		w.at(forgetsAt, func() {
+	if dataLossAt >= 0 {
+		w.at(dataLossAt, func() {
 			clear(w.locks)
-			w.minted -= min(w.minted, 2)
+			w.counter -= min(w.counter, 2)
 		})
 	}
 	for len(w.events) > 0 {
@@ -80,7 +80,7 @@ func simulate(random *rand.Rand, forgetsAt int64) []Op {
 // call makes a step that is invoked at a moment, which the server does at a
 // random later one, and which returns at a random one after that. done is
 // told when it returned.
-func (w *world) call(invoked int64, do func() string, done func(s Step)) {
+func (w *simulator) call(invoked int64, do func() string, done func(s Step)) {
 	w.at(invoked+w.delay(), func() {
 		result := do()
 		done(Step{InvokedNS: invoked, ReturnedNS: w.now + w.delay(), Result: result})
@@ -88,14 +88,14 @@ func (w *world) call(invoked int64, do func() string, done func(s Step)) {
 }
 
 // delay is mostly short, and at times longer than any lease.
-func (w *world) delay() int64 {
+func (w *simulator) delay() int64 {
 	if w.random.IntN(12) == 0 {
 		return w.random.Int64N(60)
 	}
 	return w.random.Int64N(6)
 }
 
-func (w *world) ask(order, invoked int64) {
+func (w *simulator) request(order, invoked int64) {
 	o := &Op{Client: "first", Order: order, TTLNS: 5 + w.random.Int64N(35)}
 	w.ops = append(w.ops, o)
 	replyLost := w.random.IntN(10) == 0
@@ -104,8 +104,8 @@ func (w *world) ask(order, invoked int64) {
 			return Held
 		}
 		w.locks[order] = lockState{o, w.now + o.TTLNS}
-		w.minted++
-		o.Token = w.minted
+		w.counter++
+		o.Token = w.counter
 		return Granted
 	}
 	w.call(invoked, acquire, func(s Step) {
@@ -119,7 +119,7 @@ func (w *world) ask(order, invoked int64) {
 	})
 }
 
-func (w *world) read(o *Op) {
+func (w *simulator) read(o *Op) {
 	read := func() string {
 		if o.Token <= w.fences[o.Order] {
 			return Stale
@@ -137,7 +137,7 @@ func (w *world) read(o *Op) {
 	})
 }
 
-func (w *world) charge(o *Op) {
+func (w *simulator) charge(o *Op) {
 	charge := func() string {
 		if w.fences[o.Order] != o.Token {
 			return Stale
@@ -152,7 +152,7 @@ func (w *world) charge(o *Op) {
 
 // release may never be invoked, reach the server after its client gave up, or
 // not at all.
-func (w *world) release(o *Op, after int64) {
+func (w *simulator) release(o *Op, after int64) {
 	invoked := after + w.delay()
 	release := func() string {
 		if w.locks[o.Order].owner != o {
@@ -175,29 +175,29 @@ func (w *world) release(o *Op, after int64) {
 
 const simulations = 5000
 
-func TestAServiceThatKeepsItsWordIsNeverAccused(t *testing.T) {
-	var outlived, refused int64
+func TestCheckers_NoFalsePositives(t *testing.T) {
+	var outlived, rejected int64
 	for seed := range uint64(simulations) {
 		ops := simulate(rand.New(rand.NewPCG(seed, 1)), -1)
 		overlaps := Overlaps(ops)
-		if overlaps.DoubleGrants != 0 || RepeatedTokens(ops) != 0 || RightfulRefused(ops) != 0 {
+		if overlaps.DoubleGrants != 0 || RepeatedTokens(ops) != 0 || FalseRejections(ops) != 0 {
 			t.Fatalf("seed %d: double grants %d, repeated tokens %d, rightful holders refused %d, of\n%s",
-				seed, overlaps.DoubleGrants, RepeatedTokens(ops), RightfulRefused(ops), showAll(ops))
+				seed, overlaps.DoubleGrants, RepeatedTokens(ops), FalseRejections(ops), formatOps(ops))
 		}
 		outlived += overlaps.OutlivedLeases
 		for i := range ops {
-			if ops[i].refusal() != nil {
-				refused++
+			if ops[i].rejection() != nil {
+				rejected++
 			}
 		}
 	}
-	if outlived == 0 || refused == 0 {
-		t.Errorf("%d leases outlived, %d holders refused in all: the simulation does not try the checkers", outlived, refused)
+	if outlived == 0 || rejected == 0 {
+		t.Errorf("%d leases outlived, %d holders refused in all: the simulation does not try the checkers", outlived, rejected)
 	}
 }
 
-func TestAServiceThatForgetsIsCaught(t *testing.T) {
-	var double, repeated, refused int
+func TestCheckers_DetectDataLoss(t *testing.T) {
+	var double, repeated, rejected int
 	for seed := range uint64(simulations) {
 		ops := simulate(rand.New(rand.NewPCG(seed, 1)), 40)
 		if Overlaps(ops).DoubleGrants > 0 {
@@ -206,19 +206,19 @@ func TestAServiceThatForgetsIsCaught(t *testing.T) {
 		if RepeatedTokens(ops) > 0 {
 			repeated++
 		}
-		if RightfulRefused(ops) > 0 {
-			refused++
+		if FalseRejections(ops) > 0 {
+			rejected++
 		}
 	}
-	t.Logf("of %d: %d with double grants, %d with repeated tokens, %d with rightful holders refused", simulations, double, repeated, refused)
-	if double < simulations/20 || repeated < simulations/20 || refused < simulations/100 {
+	t.Logf("of %d: %d with double grants, %d with repeated tokens, %d with rightful holders refused", simulations, double, repeated, rejected)
+	if double < simulations/20 || repeated < simulations/20 || rejected < simulations/100 {
 		t.Errorf("of %d, only %d with double grants, %d with repeated tokens, %d with rightful holders refused",
-			simulations, double, repeated, refused)
+			simulations, double, repeated, rejected)
 	}
 }
 
-// show is an operation as a line of JSON.
-func show(o Op) string {
+// formatOp is an operation as a line of JSON.
+func formatOp(o Op) string {
 	text, err := json.Marshal(o)
 	if err != nil {
 		return err.Error()
@@ -226,10 +226,10 @@ func show(o Op) string {
 	return string(text)
 }
 
-func showAll(ops []Op) string {
+func formatOps(ops []Op) string {
 	var lines []string
 	for _, o := range sortedByReturn(ops) {
-		lines = append(lines, show(o))
+		lines = append(lines, formatOp(o))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -12,10 +12,10 @@ import (
 // sliceNS is the length of a slice of the timeline.
 const sliceNS = int64(100 * time.Millisecond)
 
-// slot collects the data of one slice.
-type slot struct {
+// bucket collects the data of one slice.
+type bucket struct {
 	results.Slice
-	responses []int64 // of granted acquisitions, in nanoseconds
+	latencies []int64 // of granted acquisitions, in nanoseconds
 }
 
 // Timeline returns how acquisitions ended in each 100 ms before and after the
@@ -30,42 +30,42 @@ type slot struct {
 //
 // Trials without a fault are left out, because they cannot be aligned. So are
 // acquisitions that returned after the end of their trial.
-func Timeline(trials []Timed) []results.Slice {
-	slots := map[int64]*slot{} // by number; slot 0 begins at the fault
+func Timeline(trials []History) []results.Slice {
+	buckets := map[int64]*bucket{} // by number; slot 0 begins at the fault
 	for _, t := range trials {
 		if t.FaultNS < 0 || t.EndNS <= 0 {
 			continue
 		}
-		for n := t.slot(0); n <= t.slot(t.EndNS-1); n++ {
-			if slots[n] == nil {
-				slots[n] = &slot{Slice: results.Slice{AtNS: n * sliceNS}}
+		for n := t.bucket(0); n <= t.bucket(t.EndNS-1); n++ {
+			if buckets[n] == nil {
+				buckets[n] = &bucket{Slice: results.Slice{AtNS: n * sliceNS}}
 			}
-			slots[n].Trials++
+			buckets[n].Trials++
 		}
 		for i := range t.Ops {
 			if at := t.Ops[i].Acquire.ReturnedNS; at >= 0 && at < t.EndNS {
-				slots[t.slot(at)].add(&t.Ops[i])
+				buckets[t.bucket(at)].add(&t.Ops[i])
 			}
 		}
 	}
 	// One histogram serves all slices, because each takes more memory than the
 	// samples of many slices.
-	response := hlog.NewHistogram()
+	latency := hlog.NewHistogram()
 	var timeline []results.Slice
-	for _, n := range slices.Sorted(maps.Keys(slots)) {
-		response.Reset()
-		for _, ns := range slots[n].responses {
-			response.Record(ns)
+	for _, n := range slices.Sorted(maps.Keys(buckets)) {
+		latency.Reset()
+		for _, ns := range buckets[n].latencies {
+			latency.Record(ns)
 		}
-		span, slice := response.Span(), slots[n].Slice
+		span, slice := latency.Span(), buckets[n].Slice
 		slice.P50NS, slice.P99NS = span.P50NS, span.P99NS
 		timeline = append(timeline, slice)
 	}
 	return timeline
 }
 
-// slot returns the number of the slot that contains this moment of the trial.
-func (t *Timed) slot(ns int64) int64 {
+// bucket returns the number of the slot that contains this moment of the trial.
+func (t *History) bucket(ns int64) int64 {
 	since := ns - t.FaultNS
 	if since < 0 {
 		since -= sliceNS - 1 // rounds down, as everywhere else
@@ -73,11 +73,11 @@ func (t *Timed) slot(ns int64) int64 {
 	return since / sliceNS
 }
 
-func (s *slot) add(o *Op) {
+func (s *bucket) add(o *Op) {
 	switch o.Acquire.Result {
 	case Granted:
 		s.Granted++
-		s.responses = append(s.responses, o.response())
+		s.latencies = append(s.latencies, o.latency())
 	case Held:
 		s.Held++
 	default:

@@ -7,17 +7,17 @@ package history
 // This needs no times. Each token may be given only once, so all grants with
 // the same token but one are too many, whichever came first.
 func RepeatedTokens(ops []Op) int64 {
-	given := make(map[uint64]struct{})
+	seen := make(map[uint64]struct{})
 	var repeated int64
 	for i := range ops {
 		token := ops[i].Token
 		if token == 0 || !ops[i].granted() {
 			continue
 		}
-		if _, ok := given[token]; ok {
+		if _, ok := seen[token]; ok {
 			repeated++
 		}
-		given[token] = struct{}{}
+		seen[token] = struct{}{}
 	}
 	return repeated
 }

@@ -28,7 +28,7 @@ type Plan struct {
 	Rate       float64       // grants a second
 	ReplicaRTT time.Duration // added between primary and replica
 	Jitter     time.Duration // width of the range in which one-way delays vary, half on either side
-	Length     time.Duration // of the measurement, after a second of warm-up
+	Duration   time.Duration // of the measurement, after a second of warm-up
 	TTL        time.Duration // of the locks
 	OpTimeout  time.Duration
 }
@@ -65,12 +65,12 @@ func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Win
 		return w, err
 	}
 	defer session.Close()
-	seen, err := sightings(ctx, stack, settings.Prefix)
+	watcher, err := watchKeys(ctx, stack, settings.Prefix)
 	if err != nil {
 		return w, err
 	}
 	plan := load.Plan{
-		Rate: p.Rate, Warmup: time.Second, Duration: p.Length, Workers: 1024, Timeout: p.OpTimeout, Sleep: stack.Unplaced(),
+		Rate: p.Rate, Warmup: time.Second, Duration: p.Duration, Workers: 1024, Timeout: p.OpTimeout, Sleep: stack.Unplaced(),
 	}
 	warmup := load.WarmupSlots(plan)
 	var mu sync.Mutex
@@ -90,8 +90,8 @@ func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Win
 		}
 	})
 	time.Sleep(p.ReplicaRTT + p.Jitter + 500*time.Millisecond) // for writes that are still on their way
-	at, deaf := seen.close()
-	if err := errors.Join(err, deaf); err != nil {
+	at, watchErr := watcher.close()
+	if err := errors.Join(err, watchErr); err != nil {
 		return w, err
 	}
 	if recording.Interrupted {
@@ -119,31 +119,31 @@ func compare(granted, seen map[int64]time.Time) (w results.Window) {
 	return w
 }
 
-// sighted listens to a replica, and notes when each key arrived.
-type sighted struct {
+// keyWatcher listens to a replica, and notes when each key arrived.
+type keyWatcher struct {
 	client *redis.Client
 	pubsub *redis.PubSub
-	ended  chan struct{}
+	done   chan struct{}
 	at     map[int64]time.Time
 	err    error // why it stopped listening; valid once ended is closed
 }
 
-// sightings makes the replica send a message for each key that it writes
+// watchKeys makes the replica send a message for each key that it writes
 // (https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/). The
 // message takes as long to arrive as the primary's reply to the client that got
 // the lock, so the two times can be compared.
-func sightings(ctx context.Context, stack *env.Stack, prefix string) (*sighted, error) {
+func watchKeys(ctx context.Context, stack *env.Stack, prefix string) (*keyWatcher, error) {
 	c := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
 	if err := c.ConfigSet(ctx, "notify-keyspace-events", "K$").Err(); err != nil {
 		return nil, errors.Join(fmt.Errorf("asking the replica for notifications: %w", err), c.Close())
 	}
 	channel := "__keyspace@0__:" + prefix
-	s := &sighted{client: c, pubsub: c.PSubscribe(ctx, channel+"*"), ended: make(chan struct{}), at: map[int64]time.Time{}}
+	s := &keyWatcher{client: c, pubsub: c.PSubscribe(ctx, channel+"*"), done: make(chan struct{}), at: map[int64]time.Time{}}
 	if _, err := s.pubsub.ReceiveTimeout(ctx, 5*time.Second); err != nil {
 		return nil, errors.Join(fmt.Errorf("listening to the replica: %w", err), s.pubsub.Close(), c.Close())
 	}
 	go func() {
-		defer close(s.ended)
+		defer close(s.done)
 		for {
 			m, err := s.pubsub.ReceiveMessage(ctx)
 			at := time.Now()
@@ -162,15 +162,15 @@ func sightings(ctx context.Context, stack *env.Stack, prefix string) (*sighted, 
 
 // close stops listening and returns what arrived. It returns an error if
 // listening had ended before.
-func (s *sighted) close() (map[int64]time.Time, error) {
+func (s *keyWatcher) close() (map[int64]time.Time, error) {
 	var err error
 	select {
-	case <-s.ended:
+	case <-s.done:
 		err = fmt.Errorf("listening to the replica: %w", s.err)
 	default:
 	}
 	_ = s.pubsub.Close()
-	<-s.ended
+	<-s.done
 	_ = s.client.Close()
 	return s.at, err
 }

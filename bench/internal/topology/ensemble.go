@@ -177,7 +177,7 @@ func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	}
 	locks := Locks{}
 	for _, name := range names {
-		if order, ok := client.OrderIn(name); ok {
+		if order, ok := client.ParseOrder(name); ok {
 			locks[order] = e.config.TTL
 		}
 	}

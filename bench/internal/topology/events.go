@@ -97,9 +97,9 @@ func (w *watcher) count(name string) (n int64) {
 	return n
 }
 
-// why returns the Sentinels' reason for promoting nobody, if they gave one
+// abortReason returns the Sentinels' reason for promoting nobody, if they gave one
 // after this time.
-func (w *watcher) why(after int64) string {
+func (w *watcher) abortReason(after int64) string {
 	if e, ok := w.first(after, noGoodReplica, notElected); ok {
 		return "Sentinel said " + e.name + " " + e.text
 	}

@@ -80,12 +80,12 @@ func (s *Sentinel) Failovers(context.Context) (int64, error) {
 // Milestones implements Topology.
 func (s *Sentinel) Milestones(afterNS int64) map[results.Moment]int64 {
 	reached := map[results.Moment]int64{}
-	for moment, name := range map[results.Moment]string{
+	for stage, name := range map[results.Moment]string{
 		results.Noticed: objectivelyDown, results.Elected: leaderElected,
 		results.Promoted: replicaPromoted, results.Announced: primarySwitched,
 	} {
 		if e, ok := s.events.first(afterNS, name); ok {
-			reached[moment] = e.at
+			reached[stage] = e.at
 		}
 	}
 	return reached
@@ -140,8 +140,8 @@ func (s *Sentinel) AwaitAgreement(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if named := s.servers.nodeAt(net.JoinHostPort(at[0], at[1])); named != s.primary {
-			return fmt.Errorf("it names %s as the primary, not %s", named, s.primary)
+		if reported := s.servers.nodeAt(net.JoinHostPort(at[0], at[1])); reported != s.primary {
+			return fmt.Errorf("it names %s as the primary, not %s", reported, s.primary)
 		}
 		return nil
 	})
@@ -205,7 +205,7 @@ func (s *Sentinel) AwaitSwitch(ctx context.Context, old string, afterNS int64, t
 		// A slow Sentinel may still be announcing the failover that promoted old.
 		e, ok := s.events.find(afterNS, func(e event) bool { return e.name == primarySwitched && promoted(e) != old })
 		if !ok {
-			return errors.New(s.events.why(afterNS))
+			return errors.New(s.events.abortReason(afterNS))
 		}
 		s.primary = promoted(e)
 		return nil

@@ -100,9 +100,9 @@ const (
 func (s *Servers) redisLocks(ctx context.Context, node string, c Config) (Locks, error) {
 	ttls := map[int64]*redis.DurationCmd{}
 	pipe := s.Redis(node).Pipeline()
-	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.Keys(c.Prefix)), 10_000).Iterator()
+	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.KeyPattern(c.Prefix)), 10_000).Iterator()
 	for keys.Next(ctx) {
-		if order, ok := client.OrderIn(keys.Val()); ok {
+		if order, ok := client.ParseOrder(keys.Val()); ok {
 			ttls[order] = pipe.PTTL(ctx, keys.Val())
 		}
 	}

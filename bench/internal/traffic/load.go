@@ -44,16 +44,16 @@ type request struct {
 // s.Second earlier. ok is false while there is no such order yet.
 func (s Schedule) request(slot int64) (r request, ok bool) {
 	r.client = int(slot % 2)
-	own := slot / 2
-	if own%2 == 0 {
-		r.order = own + int64(r.client)
+	clientSlot := slot / 2
+	if clientSlot%2 == 0 {
+		r.order = clientSlot + int64(r.client)
 		r.first = true
 		return r, true
 	}
 	// The distance is odd, because first and second requests alternate.
-	then := own - (int64(s.Second.Seconds()*s.Rate/2) | 1)
-	r.order = then + int64(1-r.client)
-	return r, then >= 0
+	earlier := clientSlot - (int64(s.Second.Seconds()*s.Rate/2) | 1)
+	r.order = earlier + int64(1-r.client)
+	return r, earlier >= 0
 }
 
 // start returns the intended start time of a slot, from the start of the load.
@@ -67,7 +67,7 @@ func (s Schedule) start(slot int64) time.Duration {
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
 		Rate: s.Rate, Duration: maxDuration, Workers: 8192,
-		Timeout: t.config.Terms.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, Unwatched: !precise,
+		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, Unwatched: !precise,
 	}
 	var ops history.Recorder
 	operation := func(ctx context.Context, o *load.Op) error {
@@ -80,7 +80,7 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 				o.Sleep(s.Hold)
 			}
 		})
-		op.DueNS = int64(s.start(o.Slot))
+		op.IntendedNS = int64(s.start(o.Slot))
 		ops.Add(op)
 		return nil
 	}
@@ -100,7 +100,7 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 			return 0, err
 		}
 		for _, op := range ops.Ops() {
-			op.DueNS += int64(recording.Began.Sub(t.config.Terms.Clock.Start))
+			op.IntendedNS += int64(recording.Began.Sub(t.config.Options.Clock.Start))
 			t.recorder.Add(op)
 		}
 		if err == nil && !recording.Interrupted {

@@ -10,24 +10,24 @@ import (
 func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
 	for _, rate := range []float64{10, 99, 100, 1000, 1001} {
 		c := Schedule{Rate: rate, Hold: 3400 * time.Millisecond, Second: 3 * time.Second}
-		type asked struct {
+		type attempt struct {
 			client int
 			at     time.Duration
 		}
-		first, second := map[int64]asked{}, map[int64]asked{}
+		first, second := map[int64]attempt{}, map[int64]attempt{}
 		for slot := range int64(rate * 20) {
 			a, ok := c.request(slot)
 			if !ok {
 				continue
 			}
-			where := second
+			seen := second
 			if a.first {
-				where = first
+				seen = first
 			}
-			if _, twice := where[a.order]; twice {
+			if _, twice := seen[a.order]; twice {
 				t.Fatalf("rate %v: order %d is asked for twice as the first, or as the second", rate, a.order)
 			}
-			where[a.order] = asked{a.client, c.start(slot)}
+			seen[a.order] = attempt{a.client, c.start(slot)}
 		}
 		for order, s := range second {
 			f, ok := first[order]

@@ -21,7 +21,7 @@ func (t *Traffic) Retry(ctx context.Context, orders []int64, limit time.Duration
 	for deadline := time.Now().Add(limit); ; {
 		ops := make([]history.Op, len(orders))
 		var g errgroup.Group
-		g.SetLimit(t.config.Terms.Settings.Workers) // so that none times out waiting for a connection
+		g.SetLimit(t.config.Options.Settings.Workers) // so that none times out waiting for a connection
 		for i, order := range orders {
 			g.Go(func() error {
 				ops[i] = t.Clients[1].Do(ctx, order, func() {})

@@ -27,7 +27,7 @@ type Takeover struct {
 // Hold makes the first client lock and read all orders.
 func (t *Traffic) Hold(ctx context.Context) *Takeover {
 	o := &Takeover{traffic: t}
-	for _, j := range t.Clients[0].TakeAll(ctx, t.config.FirstOrder, t.config.Orders) {
+	for _, j := range t.Clients[0].AcquireAll(ctx, t.config.FirstOrder, t.config.Orders) {
 		if !j.Granted() {
 			t.recorder.Add(j.Op)
 			continue
@@ -35,7 +35,7 @@ func (t *Traffic) Hold(ctx context.Context) *Takeover {
 		o.Jobs = append(o.Jobs, j)
 		o.Locked = append(o.Locked, j.Op.Order)
 	}
-	client.Each(o.Jobs, func(j *client.Job) { j.Read() })
+	client.EachGranted(o.Jobs, func(j *client.Job) { j.Read() })
 	return o
 }
 
@@ -43,7 +43,7 @@ func (t *Traffic) Hold(ctx context.Context) *Takeover {
 // It locks all orders and does their jobs up to a point. The caller closes the
 // process.
 func (t *Traffic) HoldInProcess(ctx context.Context, until client.Point) (*Takeover, error) {
-	process, err := client.StartHolder(ctx, t.config.Path, t.config.Stacks[0], t.Clients[0].Terms)
+	process, err := client.StartHolder(ctx, t.config.Path, t.config.Stacks[0], t.Clients[0].Options)
 	if err != nil {
 		return nil, err
 	}
@@ -74,9 +74,9 @@ func (o *Takeover) StartCharges(jobs []*client.Job) {
 // Release waits for all charges, and releases the locks of the holder's Jobs.
 func (o *Takeover) Release(ctx context.Context) {
 	o.traffic.Wait()
-	ctx, cancel := context.WithTimeout(ctx, o.traffic.config.Terms.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, o.traffic.config.Options.Timeout)
 	defer cancel()
-	client.Each(o.Jobs, func(j *client.Job) {
+	client.EachGranted(o.Jobs, func(j *client.Job) {
 		j.Release(ctx)
 		o.traffic.recorder.Add(j.Op)
 	})
@@ -102,10 +102,10 @@ func (o *Takeover) Start(ctx context.Context, timeout time.Duration) {
 // takeOver returns the last attempt at an order, and records the earlier ones.
 func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time) history.Op {
 	second := o.traffic.Clients[1]
-	j := second.Take(ctx, order)
+	j := second.Acquire(ctx, order)
 	for !j.Granted() && time.Now().Before(deadline) && poll.Sleep(ctx, acquireBackoff) == nil {
 		o.traffic.recorder.Add(j.Op)
-		j = second.Take(ctx, order)
+		j = second.Acquire(ctx, order)
 	}
 	if j.Granted() {
 		o.granted.Add(1)

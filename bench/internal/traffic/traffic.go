@@ -18,9 +18,9 @@ import (
 
 // Config describes the two clients and their orders.
 type Config struct {
-	Path   workloads.Path
-	Stacks [2]*env.Stack // the servers, at the addresses that each client dials
-	Terms  client.Terms  // of both clients; Open sets the names
+	Path    workloads.Path
+	Stacks  [2]*env.Stack  // the servers, at the addresses that each client dials
+	Options client.Options // of both clients; Open sets the names
 	// The orders are numbered from FirstOrder. Nobody else may use them.
 	FirstOrder, Orders int64
 }
@@ -38,8 +38,8 @@ type Traffic struct {
 func Open(ctx context.Context, c Config) (_ *Traffic, err error) {
 	t := &Traffic{config: c}
 	for i := range t.Clients {
-		c.Terms.Name = env.Clients[i]
-		if t.Clients[i], err = client.Open(ctx, c.Path, c.Stacks[i], c.Terms); err != nil {
+		c.Options.Name = env.Clients[i]
+		if t.Clients[i], err = client.Open(ctx, c.Path, c.Stacks[i], c.Options); err != nil {
 			return nil, errors.Join(err, t.Close())
 		}
 	}
