@@ -127,7 +127,7 @@ func (p Plan) load(s Schedule) load.Plan {
 
 // Spec returns the servers that the plan's paths need.
 func (p Plan) Spec() env.Spec {
-	spec := env.Spec{Ledger: p.Ledger, Links: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger} // with a Redis, because ping always runs
+	spec := env.Spec{Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger} // with a Redis, because ping always runs
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.settings()))
 	}

@@ -100,8 +100,8 @@ func (p Plan) checkNodes() error {
 		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9, as a majority decides", p.Nodes[independents])
 	}
 	for _, s := range workloads.Services() {
-		if bad(s.Name, 1, s.Most) {
-			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d, as a majority decides", s.Name, p.Nodes[s.Name], s.Most)
+		if bad(s.Name, 1, s.MaxNodes) {
+			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d, as a majority decides", s.Name, p.Nodes[s.Name], s.MaxNodes)
 		}
 	}
 	return nil

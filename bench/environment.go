@@ -127,13 +127,13 @@ func topology(servers []env.Server) string {
 
 func notes(stack *env.Stack, placed placement.Placement) []string {
 	notes := slices.Concat(stack.Warnings, stack.Notes)
-	if !stack.Ours {
+	if !stack.Owned {
 		notes = append(notes, "The servers were not started by lockcost: what else they were doing is not known.")
 	}
 	if stack.Redis.TLS != nil {
 		notes = append(notes, "Redis was reached over TLS: its cost is in every figure. What the driver adds to a round trip was not measured, as raw system calls do not speak TLS.")
 	}
-	if placed.Pinned && stack.Unplaced() {
+	if placed.Pinned && stack.SharesDriverCPUs() {
 		notes = append(notes, "Placement: servers run on this machine, where nothing keeps them off the driver's CPUs, so the driver sleeps between operations and is late by a wake-up; confine them (taskset, cpuset), or let lockcost start them.")
 	}
 	if placed.Note != "" {

@@ -151,7 +151,7 @@ func TestFrozenDriverIsNotChargedToTheServer(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 	if strings.Contains(string(out), "--- SKIP") {
-		envtest.Lack(t, string(out))
+		envtest.Missing(t, string(out))
 	}
 }
 

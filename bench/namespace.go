@@ -74,7 +74,7 @@ func (n *namespace) allocate(plan Plan, schedule load.Plan, effect results.Effec
 // remove deletes the keys and tables. On servers that lockcost started it only closes
 // its connection, because the servers are removed too.
 func (n *namespace) remove(ctx context.Context, plan Plan, stack *env.Stack) (err error) {
-	if stack.Ours {
+	if stack.Owned {
 		return n.tables.Close()
 	}
 	settings := n.settings(plan)

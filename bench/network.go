@@ -42,28 +42,28 @@ func (p Plan) proxied() bool {
 // setProxies sets the replica's and the client's RTT. The ledger's is added by its pool.
 func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter time.Duration) error {
 	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
-	if stack.Distance == nil {
+	if stack.Delayer == nil {
 		return Refuse(replica > 0 || client > 0, "--replica-rtt and --client-rtt need servers that lockcost starts")
 	}
-	if err := stack.Distance.Set(ctx, replica, client, jitter); err != nil {
+	if err := stack.Delayer.Set(ctx, replica, client, jitter); err != nil {
 		return err
 	}
-	stack.Redis.Via = stack.Distance.Via()
+	stack.Redis.Via = stack.Delayer.Via()
 	return nil
 }
 
 // watchProxies probes the proxies until stop is called, which adds the measured RTTs to
 // the runs and checks that no traffic bypassed a proxy.
 func watchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []results.Run) error, err error) {
-	if stack.Distance == nil {
+	if stack.Delayer == nil {
 		return func(context.Context, []results.Run) error { return nil }, nil
 	}
-	measured, err := stack.Distance.Watch(ctx)
+	measured, err := stack.Delayer.Watch(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("probing the proxies: %w", err)
 	}
 	return func(ctx context.Context, runs []results.Run) error {
-		fault := stack.Distance.Check(ctx)
+		fault := stack.Delayer.Check(ctx)
 		replica, client, err := measured(ctx)
 		for i := range runs {
 			run := &runs[i]
@@ -81,12 +81,12 @@ func watchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Cont
 	}, nil
 }
 
-func toMeasuredRTT(t env.Trip) *results.MeasuredRTT {
-	if t.Asked == 0 {
+func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
+	if t.Requested == 0 {
 		return nil
 	}
 	return &results.MeasuredRTT{
-		TargetNS: int64(t.Asked), P50NS: int64(t.P50), P90NS: int64(t.P90), P99NS: int64(t.P99),
+		TargetNS: int64(t.Requested), P50NS: int64(t.P50), P90NS: int64(t.P90), P99NS: int64(t.P99),
 		DirectNS: int64(t.Direct), OverheadNS: int64(t.Overhead), Probes: t.Probes, Failed: t.Failed,
 	}
 }

@@ -32,7 +32,7 @@ const (
 func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	conditions := s.plan.Conditions(results.Network{})
 	plan := s.plan.load(Schedule{Conditions: conditions})
-	if s.plan.hasClients() || s.stack.Unplaced() || !load.Spins(plan) {
+	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
 	known, err := doctor.StartExact(ctx, placement.Current().Pin(), []time.Duration{knownTime})

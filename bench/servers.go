@@ -55,7 +55,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings.Clients = s.clients
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
-	if s.stack.Ours {
+	if s.stack.Owned {
 		settings.LedgerPool = ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
 	}
 	return settings
@@ -76,7 +76,7 @@ func (s servers) configure(ctx context.Context, n results.Network, paths ...work
 	if err := setProxies(ctx, s.stack, n, s.plan.RTTJitter); err != nil {
 		return err
 	}
-	if !s.stack.Ours || s.stack.Redis.Primary == "" || !slices.ContainsFunc(s.plan.Paths, workloads.Path.Synced) {
+	if !s.stack.Owned || s.stack.Redis.Primary == "" || !slices.ContainsFunc(s.plan.Paths, workloads.Path.Synced) {
 		return nil
 	}
 	return env.AppendFsync(ctx, s.stack, slices.ContainsFunc(paths, workloads.Path.Synced))

@@ -13,7 +13,7 @@ import (
 // A run says that a session was lost, whatever became of its operations.
 func TestASessionThatWasLostIsNamed(t *testing.T) {
 	const ttl = time.Second
-	stack := processtest.Start(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, LeastSession: ttl})
+	stack := processtest.Start(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, MinSession: ttl})
 	for path, node := range map[string]string{"etcd": "etcd-1", "zookeeper": "zookeeper-1"} {
 		for _, lose := range []bool{false, true} {
 			plan := faultPlan(mustFind(t, path))

@@ -116,7 +116,7 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	if unguarded := t.plan.Unguarded(); unguarded != "" {
 		t.Environment.Notes = append(t.Environment.Notes, unguarded)
 	}
-	if t.plan.Ledger && t.stack.Ours {
+	if t.plan.Ledger && t.stack.Owned {
 		took, err := env.SyncCommit(ctx, t.stack.Ledger)
 		if err != nil {
 			return fmt.Errorf("timing a synced commit: %w", err)
@@ -196,7 +196,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 		return nil, nil
 	}
 	plan := t.plan.load(s)
-	plan.Sleep = !t.Driver.Spins || t.stack.Unplaced()
+	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	plan.Start = t.timetable.reserve(plan)
 	data := t.namespace.allocate(t.plan, plan, s.Effect)
 	if run := missed(plan, s.Round); run != nil {

@@ -25,7 +25,7 @@ const (
 func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(step string)) (notes []string, err error) {
 	length := min(longestWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
 	for _, service := range workloads.Services() {
-		if service.Cold == "" || !s.stack.Ours || !s.plan.Uses(service) {
+		if service.Cold == "" || !s.stack.Owned || !s.plan.Uses(service) {
 			continue
 		}
 		path, err := workloads.Find(service.Path)

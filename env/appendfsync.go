@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// appendTimeout bounds the wait for a server to write all its data into its
+	// aofTimeout bounds the wait for a server to write all its data into its
 	// first append-only file.
-	appendTimeout = 30 * time.Second
-	appendPoll    = 10 * time.Millisecond
+	aofTimeout      = 30 * time.Second
+	aofPollInterval = 10 * time.Millisecond
 )
 
 // AppendFsync makes every server of the replicated Redis sync an append-only
@@ -28,19 +28,19 @@ const (
 // and for a stack without a replicated Redis.
 func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	switch {
-	case !s.Ours:
+	case !s.Owned:
 		return errors.New("the append-only file of servers that are not ours is not for us to switch: set appendonly and appendfsync yourself")
 	case s.Redis.Primary == "":
 		return errors.New("the stack has no replicated Redis that could have an append-only file")
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, appendTimeout, fmt.Errorf("not done after %v", appendTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, aofTimeout, fmt.Errorf("not done after %v", aofTimeout))
 	defer cancel()
-	want := appendSettings(always || s.Durability == Strict)
+	want := aofConfigFor(always || s.Durability == Strict)
 	g, ctx := errgroup.WithContext(ctx)
 	for _, addr := range append([]string{s.Redis.Primary}, s.Redis.Replicas...) {
 		g.Go(func() error {
 			if err := want.apply(ctx, s.Redis, addr); err != nil {
-				return fmt.Errorf("%s: setting appendonly %s, appendfsync %s: %w", s.nameAt(addr), want.only, want.fsync, err)
+				return fmt.Errorf("%s: setting appendonly %s, appendfsync %s: %w", s.describeNode(addr), want.enabled, want.fsync, err)
 			}
 			return nil
 		})
@@ -48,28 +48,28 @@ func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	return g.Wait()
 }
 
-// appending is how a server keeps its append-only file.
-type appending struct{ only, fsync string }
+// aofConfig is how a server keeps its append-only file.
+type aofConfig struct{ enabled, fsync string }
 
-// appendSettings returns the settings for syncing each write, or Redis's
+// aofConfigFor returns the settings for syncing each write, or Redis's
 // defaults.
-func appendSettings(always bool) appending {
+func aofConfigFor(always bool) aofConfig {
 	if always {
-		return appending{"yes", "always"}
+		return aofConfig{"yes", "always"}
 	}
-	return appending{"no", "everysec"}
+	return aofConfig{"no", "everysec"}
 }
 
-func (a appending) apply(ctx context.Context, r Redis, addr string) error {
+func (a aofConfig) apply(ctx context.Context, r Redis, addr string) error {
 	c := redis.NewClient(r.Options(addr))
 	defer c.Close()
 	if done, err := a.set(ctx, c); done || err != nil {
 		return err
 	}
-	tick := time.NewTicker(appendPoll)
+	tick := time.NewTicker(aofPollInterval)
 	defer tick.Stop()
 	for {
-		last := a.inEffect(ctx, c)
+		last := a.checkApplied(ctx, c)
 		if last == nil {
 			return nil
 		}
@@ -82,36 +82,36 @@ func (a appending) apply(ctx context.Context, r Redis, addr string) error {
 }
 
 // set changes the settings that differ, and reports done if none did.
-func (a appending) set(ctx context.Context, c *redis.Client) (done bool, err error) {
-	now := map[string]string{}
+func (a aofConfig) set(ctx context.Context, c *redis.Client) (done bool, err error) {
+	current := map[string]string{}
 	for _, name := range []string{"appendonly", "appendfsync"} { // one at a time works before 7.0 too
 		values, err := c.ConfigGet(ctx, name).Result()
 		if err != nil {
 			return false, err
 		}
-		now[name] = values[name]
+		current[name] = values[name]
 	}
-	if now["appendonly"] == a.only && now["appendfsync"] == a.fsync {
-		return a.inEffect(ctx, c) == nil, nil
+	if current["appendonly"] == a.enabled && current["appendfsync"] == a.fsync {
+		return a.checkApplied(ctx, c) == nil, nil
 	}
 	// Set appendfsync first, so that even the first write is synced.
 	if err := c.ConfigSet(ctx, "appendfsync", a.fsync).Err(); err != nil {
 		return false, err
 	}
-	if err := c.ConfigSet(ctx, "appendonly", a.only).Err(); err != nil {
+	if err := c.ConfigSet(ctx, "appendonly", a.enabled).Err(); err != nil {
 		return false, err
 	}
 	return false, c.ConfigRewrite(ctx).Err()
 }
 
-// inEffect checks that the file is complete, or that there is none.
-func (a appending) inEffect(ctx context.Context, c *redis.Client) error {
+// checkApplied checks that the file is complete, or that there is none.
+func (a aofConfig) checkApplied(ctx context.Context, c *redis.Client) error {
 	text, err := c.Info(ctx, "persistence").Result()
 	if err != nil {
 		return err
 	}
 	want := map[string]string{"aof_enabled": "0"}
-	if a.only == "yes" {
+	if a.enabled == "yes" {
 		want = map[string]string{
 			"aof_enabled": "1", "aof_rewrite_in_progress": "0", "aof_rewrite_scheduled": "0",
 			"aof_last_bgrewrite_status": "ok", "aof_last_write_status": "ok",
@@ -126,8 +126,8 @@ func (a appending) inEffect(ctx context.Context, c *redis.Client) error {
 	return nil
 }
 
-// nameAt returns the name and the address of the node at an address.
-func (s *Stack) nameAt(addr string) string {
+// describeNode returns the name and the address of the node at an address.
+func (s *Stack) describeNode(addr string) string {
 	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Addr == addr })
 	if i < 0 {
 		return addr

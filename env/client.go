@@ -12,14 +12,14 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
-// answerTimeout bounds each dial and each reply of the clients below.
-const answerTimeout = 3 * time.Second
+// adminTimeout bounds each dial and each reply of the clients below.
+const adminTimeout = 3 * time.Second
 
 // Options returns a client's options for inspecting one Redis server of the
 // stack: one connection, no retries, no handshake beyond the password. Do not
 // use it for measurements.
 func (r Redis) Options(addr string) *redis.Options {
-	o := quiet(addr)
+	o := adminOptions(addr)
 	o.Username, o.Password, o.DB = r.Username, r.Password, r.DB
 	o.TLSConfig = r.tls(addr)
 	return o
@@ -27,30 +27,30 @@ func (r Redis) Options(addr string) *redis.Options {
 
 // SentinelOptions is Options for one of the stack's Sentinels.
 func (r Redis) SentinelOptions(addr string) *redis.Options {
-	o := quiet(addr)
+	o := adminOptions(addr)
 	o.Username, o.Password = r.SentinelUsername, r.SentinelPassword
 	o.TLSConfig = r.tls(addr)
 	return o
 }
 
-// Dialled returns the address to dial for a server that announces itself as
+// DialAddr returns the address to dial for a server that announces itself as
 // addr.
-func (r Redis) Dialled(addr string) string {
+func (r Redis) DialAddr(addr string) string {
 	if via, ok := r.Via[addr]; ok {
 		return via
 	}
 	return addr
 }
 
-func quiet(addr string) *redis.Options {
+func adminOptions(addr string) *redis.Options {
 	return &redis.Options{
 		Addr:                  addr,
 		Protocol:              2,
 		MaxRetries:            -1,
 		DialerRetries:         1,
-		DialTimeout:           answerTimeout,
-		ReadTimeout:           answerTimeout,
-		WriteTimeout:          answerTimeout,
+		DialTimeout:           adminTimeout,
+		ReadTimeout:           adminTimeout,
+		WriteTimeout:          adminTimeout,
 		ContextTimeoutEnabled: true,
 		PoolSize:              1,
 		PipelinePoolSize:      -1,
@@ -69,7 +69,7 @@ func OpenLedger(dsn string) (*sql.DB, error) {
 	if err != nil {
 		return nil, errors.New("its data source name cannot be read")
 	}
-	c.Timeout, c.ReadTimeout, c.WriteTimeout = answerTimeout, answerTimeout, answerTimeout
+	c.Timeout, c.ReadTimeout, c.WriteTimeout = adminTimeout, adminTimeout, adminTimeout
 	c.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {

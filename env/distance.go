@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Distance adds a network distance between servers: what they send each other
+// Delayer adds a network distance between servers: what they send each other
 // goes through a link that delays it. Only one goroutine may use it at a time.
-type Distance interface {
+type Delayer interface {
 	// Set puts every replica at a round trip of replica from the primary, and
 	// clients at a round trip of client from every Redis server, etcd and
 	// ZooKeeper, beyond what loopback takes. The members of etcd and of
@@ -37,29 +37,29 @@ type Distance interface {
 	// returned function is called. That function returns the measured trips, or
 	// zero Trips where no link is in use. The links' own processes do the
 	// measuring.
-	Watch(ctx context.Context) (stop func(ctx context.Context) (replica, client Trip, err error), err error)
+	Watch(ctx context.Context) (stop func(ctx context.Context) (replica, client RTT, err error), err error)
 }
 
-// Trip is a measured round trip through a link. Probes go through the link and
+// RTT is a measured round trip through a link. Probes go through the link and
 // around it side by side.
-type Trip struct {
-	Asked time.Duration // what Set was asked for; 0 if no link is in use
+type RTT struct {
+	Requested time.Duration // what Set was asked for; 0 if no link is in use
 	// P50, P90 and P99 are the trips through the link minus the median of those
 	// around it. They include the variation of the servers, which grows with
 	// their load. Out and Back have the link's part alone.
-	P50, P90, P99 time.Duration
-	Direct        time.Duration // the median around the link
-	Overhead      time.Duration // P50 when the link adds no delay
-	Out, Back     Delay         // to the servers, and from them
-	Probes        int64         // trips through the link
-	Failed        int64         // probes without a reply, through the link or around it
+	P50, P90, P99        time.Duration
+	Direct               time.Duration // the median around the link
+	Overhead             time.Duration // P50 when the link adds no delay
+	Upstream, Downstream Delay         // to the servers, and from them
+	Probes               int64         // trips through the link
+	Failed               int64         // probes without a reply, through the link or around it
 }
 
 // Delay is how long a link held data back in one direction, from reading each
 // chunk to passing it on.
 type Delay struct {
-	Set      time.Duration // the delay asked for, without jitter
-	P50, P99 time.Duration
-	Max      time.Duration
-	Chunks   int64 // how many were passed on
+	Requested time.Duration // the delay asked for, without jitter
+	P50, P99  time.Duration
+	Max       time.Duration
+	Chunks    int64 // how many were passed on
 }

@@ -16,9 +16,9 @@ type Spec struct {
 	Replicas  int  // replicas of the primary
 	Sentinels int  // Sentinels that watch it; 0 for none
 	Ledger    bool // a MySQL-family server
-	// Independents is the number of Redis servers that know neither each other
+	// RedlockNodes is the number of Redis servers that know neither each other
 	// nor the primary.
-	Independents int
+	RedlockNodes int
 	Services     Services // lock services beside Redis
 	// Durability is what servers must write to disk before they answer.
 	Durability Durability
@@ -26,10 +26,10 @@ type Spec struct {
 	// only once a second, because on some machines a sync stops every CPU for
 	// milliseconds.
 	RelaxedLedger bool
-	// LeastSession is the shortest session that the lock services must allow,
+	// MinSession is the shortest session that the lock services must allow,
 	// at least 400 ms. Their ticks and timeouts follow from it. 0 keeps their
 	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
-	LeastSession time.Duration
+	MinSession time.Duration
 	// DownAfter is how long a primary must be silent before a Sentinel
 	// considers it down. 0 means 5 s.
 	DownAfter time.Duration
@@ -39,8 +39,8 @@ type Spec struct {
 	// (+fix-slave-config), which would send the replica around its link. So 0
 	// means 24 h with Links, 10 min with a Network, and 60 s otherwise.
 	FailoverTimeout time.Duration
-	// Links allows a distance for replicas and clients: see Stack.Distance.
-	Links bool
+	// Delays allows a distance for replicas and clients: see Stack.Distance.
+	Delays bool
 	// Network puts links between the nodes that can be broken: see
 	// Stack.Network. It cannot be combined with Links.
 	Network bool
@@ -54,14 +54,14 @@ func (s Spec) Merge(o Spec) Spec {
 	s.Replicas = max(s.Replicas, o.Replicas)
 	s.Sentinels = max(s.Sentinels, o.Sentinels)
 	s.Ledger = s.Ledger || o.Ledger
-	s.Independents = max(s.Independents, o.Independents)
+	s.RedlockNodes = max(s.RedlockNodes, o.RedlockNodes)
 	s.Services = s.Services.merge(o.Services)
 	s.Durability = cmp.Or(s.Durability, o.Durability)
 	s.RelaxedLedger = s.RelaxedLedger || o.RelaxedLedger
-	s.LeastSession = shorter(s.LeastSession, o.LeastSession)
+	s.MinSession = minNonZero(s.MinSession, o.MinSession)
 	s.DownAfter = max(s.DownAfter, o.DownAfter)
 	s.FailoverTimeout = max(s.FailoverTimeout, o.FailoverTimeout)
-	s.Links = s.Links || o.Links
+	s.Delays = s.Delays || o.Delays
 	s.Network = s.Network || o.Network
 	if len(s.Pin) == 0 {
 		s.Pin = o.Pin
@@ -69,8 +69,8 @@ func (s Spec) Merge(o Spec) Spec {
 	return s
 }
 
-// shorter returns the shorter of two durations, where 0 means none is given.
-func shorter(a, b time.Duration) time.Duration {
+// minNonZero returns the shorter of two durations, where 0 means none is given.
+func minNonZero(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return max(a, b)
 	}
@@ -95,29 +95,29 @@ const (
 // Stack is a running stack. Its addresses are host:port.
 type Stack struct {
 	Provider string // process, container, external
-	// Ours tells that lockcost started the servers for this stack and will end
+	// Owned tells that lockcost started the servers for this stack and will end
 	// them.
-	Ours   bool
+	Owned  bool
 	Redis  Redis
 	Ledger string // data source name of the ledger, with its password; "" for none
-	// Independents are the independent Redis servers. They have the same user,
+	// RedlockNodes are the independent Redis servers. They have the same user,
 	// password and TLS settings as Redis.
-	Independents []string
+	RedlockNodes []string
 	Services     map[string]Access // by the service's name
-	// Durability and LeastSession are those of the Spec, for servers that
+	// Durability and MinSession are those of the Spec, for servers that
 	// lockcost started.
-	Durability   Durability
-	LeastSession time.Duration
-	Nodes        []Node
+	Durability Durability
+	MinSession time.Duration
+	Nodes      []Node
 	// Pinned lists the CPUs that the servers really have. It is empty if they
 	// are not pinned, or not started by lockcost.
 	Pinned []int
 	// Faults pauses, kills and restarts nodes. It is nil if the provider
 	// cannot.
 	Faults Faults
-	// Distance adds a distance between servers and from clients to servers. It
+	// Delayer adds a distance between servers and from clients to servers. It
 	// is nil if the provider has no links, or if none were asked for.
-	Distance Distance
+	Delayer Delayer
 	// Network has the links that can be broken. It is nil if none were asked
 	// for.
 	Network Network

@@ -28,7 +28,7 @@ func inspectLedger(ctx context.Context, dsn string, n Node) (v Server, err error
 	if strings.Contains(v.Version, "MariaDB") {
 		v.Kind = "MariaDB"
 	}
-	v.Settings, err = Show(ctx, db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+strings.Join(ledgerSettings, "','")+"')")
+	v.Settings, err = QueryMap(ctx, db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+strings.Join(ledgerSettings, "','")+"')")
 	if err != nil {
 		return v, err
 	}
@@ -40,18 +40,18 @@ func inspectLedger(ctx context.Context, dsn string, n Node) (v Server, err error
 }
 
 // Filesystem names the file system of one of the node's folders; "" if unknown.
-func (n Node) Filesystem(folder string) string {
+func (n Node) Filesystem(dir string) string {
 	switch {
-	case n.PID == 0 || folder == "": // perhaps on another machine
+	case n.PID == 0 || dir == "": // perhaps on another machine
 		return ""
 	case n.Container != "": // a container has its own folders
-		return Filesystem(filepath.Join("/proc", strconv.Itoa(n.PID), "root", folder))
+		return Filesystem(filepath.Join("/proc", strconv.Itoa(n.PID), "root", dir))
 	}
-	return Filesystem(folder)
+	return Filesystem(dir)
 }
 
-// Show runs a statement whose rows are names and values.
-func Show(ctx context.Context, db *sql.DB, statement string) (map[string]string, error) {
+// QueryMap runs a statement whose rows are names and values.
+func QueryMap(ctx context.Context, db *sql.DB, statement string) (map[string]string, error) {
 	rows, err := db.QueryContext(ctx, statement)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func inspectService(ctx context.Context, s *Stack, n Node) (Server, error) {
 		v.set(name, value)
 	}
 	switch {
-	case !s.Ours:
+	case !s.Owned:
 	case s.Durability == Relaxed:
 		v.set("fsync", "no")
 	default:
@@ -41,16 +41,16 @@ func (v *Server) set(name, value string) {
 	}
 }
 
-// FolderOf finds a file that the node's process has open and whose path has
+// OpenFileDir finds a file that the node's process has open and whose path has
 // this ending, and returns its folder. It is "" if there is none or it cannot
 // be known.
-func (n Node) FolderOf(ending string) string {
+func (n Node) OpenFileDir(suffix string) string {
 	if n.PID == 0 {
 		return ""
 	}
 	open, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(n.PID), "fd", "*"))
 	for _, fd := range open {
-		if path, err := os.Readlink(fd); err == nil && strings.HasSuffix(path, ending) {
+		if path, err := os.Readlink(fd); err == nil && strings.HasSuffix(path, suffix) {
 			return filepath.Dir(path)
 		}
 	}

@@ -45,7 +45,7 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-func TestInspectNamesWhoDoesNotAnswer(t *testing.T) {
+func TestInspect_UnreachableNode(t *testing.T) {
 	s := processtest.Start(t, env.Spec{})
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)

@@ -20,9 +20,9 @@ type Network interface {
 	// If the new state no longer holds data back, held data is passed on, or
 	// discarded if the way is cut. An error names the way. It fails for an
 	// unknown way, an impossible state, and links that have ended.
-	Set(ctx context.Context, w Way, s WayState) error
-	// Mend puts every way back to the zero state.
-	Mend(ctx context.Context) error
+	Set(ctx context.Context, w Route, s RouteState) error
+	// Heal puts every way back to the zero state.
+	Heal(ctx context.Context) error
 	// Redis returns how a client reaches the Redis servers through its own
 	// links: the stack's Redis with a Via for every address that a server is
 	// known by or announces. Sentinels are reached without a link. A client
@@ -40,8 +40,8 @@ type Network interface {
 	Check(ctx context.Context) error
 }
 
-// Way is a link: who connects, and to which node.
-type Way struct {
+// Route is a link: who connects, and to which node.
+type Route struct {
 	From string // replica-1 and so on, Sentinels, Peers, or one of the Clients
 	To   string // primary; for Peers a member of etcd; for a client any node with a link
 }
@@ -58,9 +58,9 @@ const Sentinels = "sentinels"
 // Clients are the clients with their own links.
 var Clients = [2]string{"first", "second"}
 
-// WayState is what a link does to the data. The zero state passes everything on
+// RouteState is what a link does to the data. The zero state passes everything on
 // at once.
-type WayState struct {
+type RouteState struct {
 	// Delay is how long each chunk is held back, in each direction. A change
 	// applies at once to chunks on their way.
 	Delay time.Duration

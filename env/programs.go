@@ -17,16 +17,16 @@ func (e *MissingError) Error() string {
 	return fmt.Sprintf("%s is not installed: apt-get install %s (or make deps)", e.Program, e.Package)
 }
 
-// serverFolders are where distributions install servers. Often only root has
+// serverDirs are where distributions install servers. Often only root has
 // them on the PATH.
-var serverFolders = []string{"/usr/sbin", "/usr/local/sbin", "/usr/libexec", "/opt/homebrew/bin", "/usr/local/bin"}
+var serverDirs = []string{"/usr/sbin", "/usr/local/sbin", "/usr/libexec", "/opt/homebrew/bin", "/usr/local/bin"}
 
 // FindProgram returns the path of an installed program. It looks on the PATH
-// first, then in the given folders, then in serverFolders. The error is a
+// first, then in the given folders, then in serverDirs. The error is a
 // *MissingError.
-func FindProgram(program, pkg string, folders ...string) (string, error) {
+func FindProgram(program, pkg string, dirs ...string) (string, error) {
 	candidates := []string{program}
-	for _, f := range append(folders, serverFolders...) {
+	for _, f := range append(dirs, serverDirs...) {
 		candidates = append(candidates, filepath.Join(f, program))
 	}
 	for _, c := range candidates {
@@ -37,8 +37,8 @@ func FindProgram(program, pkg string, folders ...string) (string, error) {
 	return "", &MissingError{Program: program, Package: pkg}
 }
 
-// CacheFolder is where make deps and make test-deps keep what they built.
-func CacheFolder() (string, bool) {
+// CacheDir is where make deps and make test-deps keep what they built.
+func CacheDir() (string, bool) {
 	if dir := os.Getenv("XDG_CACHE_HOME"); dir != "" {
 		return dir, true
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAMissingProgramIsNamed(t *testing.T) {
+func TestFindProgram_Missing(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	_, err := FindProgram("mysteryd", "mystery-server")
 	var missing *MissingError
@@ -18,7 +18,7 @@ func TestAMissingProgramIsNamed(t *testing.T) {
 	}
 }
 
-func TestAProgramBesideThePathIsFound(t *testing.T) {
+func TestFindProgram_OutsidePATH(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/mysteryd", nil, 0o755); err != nil {

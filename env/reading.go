@@ -30,9 +30,9 @@ func NewReading() Reading {
 	return Reading{Values: map[Counter]float64{}, Unknown: map[Counter]string{}}
 }
 
-// Take stores a counter as the server reports it. If text is no number, the
+// Parse stores a counter as the server reports it. If text is no number, the
 // server does not count it.
-func (r Reading) Take(c Counter, text string) {
+func (r Reading) Parse(c Counter, text string) {
 	if v, err := strconv.ParseFloat(text, 64); err == nil {
 		r.Values[c] = v
 		return

@@ -16,19 +16,19 @@ import (
 // or measures its servers. It is passed in with the Spec. env itself knows only
 // Redis, Sentinel and the ledger by name.
 type Service struct {
-	Name  string // prefix of its servers' names, which are numbered from 1, and of its flags: etcd
-	Title string // as people write it: ZooKeeper
-	Port  string // default port of an address without one
-	Most  int    // most servers in a stack; odd, because a majority decides
+	Name     string // prefix of its servers' names, which are numbered from 1, and of its flags: etcd
+	Title    string // as people write it: ZooKeeper
+	Port     string // default port of an address without one
+	MaxNodes int    // most servers in a stack; odd, because a majority decides
 
-	// Plain and Secure are the URL schemes of an address with a user, without
+	// Scheme and Secure are the URL schemes of an address with a user, without
 	// and with TLS: http, https. "" if the service has no such addresses.
-	Plain, Secure string
+	Scheme, TLSScheme string
 
 	// PeerPorts is how many ports a server has for the other servers. With
-	// PeerLink, the other servers can reach the first peer port through a link.
+	// PeerProxy, the other servers can reach the first peer port through a link.
 	PeerPorts int
-	PeerLink  bool
+	PeerProxy bool
 
 	// Program finds the installed program. It is started with Arguments and the
 	// path of its configuration. The error is a *MissingError if it is not
@@ -42,32 +42,32 @@ type Service struct {
 	Script string
 	// Unprivileged servers refuse to run as root.
 	Unprivileged bool
-	// Quit is the signal on which a server ends at once and removes its shared
+	// QuitSignal is the signal on which a server ends at once and removes its shared
 	// memory, which would stay after SIGKILL. 0 if it has none.
-	Quit syscall.Signal
+	QuitSignal syscall.Signal
 
 	Image  string // default for containers; it has the program on its PATH, or what Script needs
 	Volume string // where that image keeps its data
 
 	// To measure round trips, Greeting is sent once on each new connection, and
 	// Question again and again. The server must reply shortly to each.
-	Greeting, Question []byte
+	Handshake, Ping []byte
 
 	// User logs in with the cluster's secret as password; "" if no login is
 	// needed.
 	User string
 
 	// Config returns the text of a server's configuration.
-	Config func(v Place, c Cluster) string
+	Config func(v Instance, c Ensemble) string
 	// Ready checks that a server serves and is the one we started.
-	Ready func(ctx context.Context, v Place, c Cluster) error
-	// Look asks a server for its role in the cluster. It works without a
+	Ready func(ctx context.Context, v Instance, c Ensemble) error
+	// Status asks a server for its role in the cluster. It works without a
 	// majority, but returns ErrNoLeader if the server knows no leader.
-	Look func(ctx context.Context, at Access, addr string) (Member, error)
-	// Serves checks that a server executes requests that need a majority.
-	Serves func(ctx context.Context, at Access, addr string) error
-	// Advice maps parts of error messages to what the user can try.
-	Advice map[string]string
+	Status func(ctx context.Context, at Access, addr string) (Member, error)
+	// Health checks that a server executes requests that need a majority.
+	Health func(ctx context.Context, at Access, addr string) error
+	// Hints maps parts of error messages to what the user can try.
+	Hints map[string]string
 	// Inspect returns a server's version and the settings that decide what a
 	// lock costs.
 	Inspect func(ctx context.Context, s *Stack, n Node) (version string, settings map[string]string, err error)
@@ -81,39 +81,39 @@ func (s *Service) Variable(suffix string) string {
 	return "LOCKCOST_" + strings.ToUpper(s.Name) + suffix
 }
 
-// TextVariable is the environment variable with the text of the configuration,
+// ConfigVariable is the environment variable with the text of the configuration,
 // for a Script. As an argument, the text would show its passwords to every user
 // of the machine.
-const TextVariable = "LOCKCOST_TEXT"
+const ConfigVariable = "LOCKCOST_TEXT"
 
-// Place has a server's addresses and files.
-type Place struct {
+// Instance has a server's addresses and files.
+type Instance struct {
 	Name   string // etcd-1
 	Number int    // from 1
 	Addr   string // host:port for clients
 	// Peers are its addresses for the other servers. They reach the first one
 	// at Via, which may be a link.
-	Peers  []string
-	Via    string
-	Folder string // its own
-	File   string // its configuration
+	Peers []string
+	Via   string
+	Dir   string // its own
+	File  string // its configuration
 }
 
-// Cluster is the servers of one service that are started together.
-type Cluster struct {
-	Servers []Place
+// Ensemble is the servers of one service that are started together.
+type Ensemble struct {
+	Servers []Instance
 	Secret  string // random; identifies the cluster
-	// Durability and LeastSession are as in the Spec.
-	Durability   Durability
-	LeastSession time.Duration
+	// Durability and MinSession are as in the Spec.
+	Durability Durability
+	MinSession time.Duration
 }
 
 // Member is a server's role in its cluster.
 type Member struct {
-	Cluster string // identifies the cluster; "" if the server does not say
-	Alone   bool   // it is in no cluster
-	Leads   bool
-	Epoch   uint64 // grows with each new leader; 0 if the server does not say
+	Ensemble   string // identifies the cluster; "" if the server does not say
+	Standalone bool   // it is in no cluster
+	Leader     bool
+	Epoch      uint64 // grows with each new leader; 0 if the server does not say
 }
 
 // Access says how to reach a service.
@@ -125,10 +125,10 @@ type Access struct {
 
 // Addresses returns the addresses of the servers in the form that lockcost
 // accepts, with user and password if there are any.
-func (s *Service) Addresses(at Access) (all []string) {
-	for _, addr := range at.Addrs {
-		if at.Username != "" {
-			addr = s.Plain + "://" + url.UserPassword(at.Username, at.Password).String() + "@" + addr
+func (s *Service) Addresses(access Access) (all []string) {
+	for _, addr := range access.Addrs {
+		if access.Username != "" {
+			addr = s.Scheme + "://" + url.UserPassword(access.Username, access.Password).String() + "@" + addr
 		}
 		all = append(all, addr)
 	}
@@ -138,11 +138,11 @@ func (s *Service) Addresses(at Access) (all []string) {
 // Services is the number of servers to start for each service.
 type Services map[*Service]int
 
-// Wanted returns the services with at least one server, sorted by name.
-func (s Services) Wanted() []*Service {
-	wanted := slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(service *Service) bool { return s[service] == 0 })
-	slices.SortFunc(wanted, func(a, b *Service) int { return strings.Compare(a.Name, b.Name) })
-	return wanted
+// Enabled returns the services with at least one server, sorted by name.
+func (s Services) Enabled() []*Service {
+	enabled := slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(service *Service) bool { return s[service] == 0 })
+	slices.SortFunc(enabled, func(a, b *Service) int { return strings.Compare(a.Name, b.Name) })
+	return enabled
 }
 
 // merge returns the larger number for each service.
@@ -151,8 +151,8 @@ func (s Services) merge(o Services) Services {
 		return nil
 	}
 	merged := Services{}
-	for _, some := range []Services{s, o} {
-		for service, n := range some {
+	for _, counts := range []Services{s, o} {
+		for service, n := range counts {
 			merged[service] = max(merged[service], n)
 		}
 	}

@@ -12,16 +12,16 @@ import (
 // SyncCommit alternates some 50 commits that wait for the disk with as many
 // that do not.
 const (
-	syncCommits      = 50
-	syncCommitsLeast = 15                     // enough if the disk is busy
-	syncFor          = 400 * time.Millisecond // after this, no turn begins beyond syncCommitsLeast
+	maxSyncSamples = 50
+	minSyncSamples = 15                     // enough if the disk is busy
+	syncBudget     = 400 * time.Millisecond // after this, no turn begins beyond minSyncSamples
 )
 
 // SyncCommit measures how much longer a commit takes (median) if the ledger
 // waits for its disk. It is 0 for a ledger that always waits, or if other load
 // hides the difference. lockcost must
 // have started the ledger, because its settings change during the measurement.
-func SyncCommit(ctx context.Context, dsn string) (took time.Duration, err error) {
+func SyncCommit(ctx context.Context, dsn string) (cost time.Duration, err error) {
 	db, err := OpenLedger(dsn)
 	if err != nil {
 		return 0, err
@@ -40,9 +40,9 @@ func SyncCommit(ctx context.Context, dsn string) (took time.Duration, err error)
 		return 0, err
 	}
 	defer func() {
-		err = errors.Join(err, execute(context.WithoutCancel(ctx), db, syncing(flush, binlog), "DROP TABLE "+table))
+		err = errors.Join(err, execute(context.WithoutCancel(ctx), db, syncSettings(flush, binlog), "DROP TABLE "+table))
 	}()
-	var synced, not []time.Duration
+	var synced, unsynced []time.Duration
 	commit := func(settings string, times *[]time.Duration) error {
 		if err := execute(ctx, db, settings); err != nil {
 			return err
@@ -52,19 +52,19 @@ func SyncCommit(ctx context.Context, dsn string) (took time.Duration, err error)
 		*times = append(*times, time.Since(start))
 		return err
 	}
-	for end := time.Now().Add(syncFor); len(synced) < syncCommitsLeast || len(synced) < syncCommits && time.Now().Before(end); {
-		if err := errors.Join(commit(syncing(1, 1), &synced), commit(syncing(flush, binlog), &not)); err != nil {
+	for end := time.Now().Add(syncBudget); len(synced) < minSyncSamples || len(synced) < maxSyncSamples && time.Now().Before(end); {
+		if err := errors.Join(commit(syncSettings(1, 1), &synced), commit(syncSettings(flush, binlog), &unsynced)); err != nil {
 			return 0, err
 		}
 	}
 	slices.Sort(synced)
-	slices.Sort(not)
-	return max(0, synced[len(synced)/2]-not[len(not)/2]), nil
+	slices.Sort(unsynced)
+	return max(0, synced[len(synced)/2]-unsynced[len(unsynced)/2]), nil
 }
 
-// syncing returns the statement that sets how the ledger syncs its log and its
+// syncSettings returns the statement that sets how the ledger syncs its log and its
 // binary log.
-func syncing(flush, binlog int) string {
+func syncSettings(flush, binlog int) string {
 	return fmt.Sprintf("SET GLOBAL innodb_flush_log_at_trx_commit=%d, GLOBAL sync_binlog=%d", flush, binlog)
 }
 

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// Unplaced tells whether a server may use the driver's CPUs: it runs on this
+// SharesDriverCPUs tells whether a server may use the driver's CPUs: it runs on this
 // machine and is not pinned.
-func (s *Stack) Unplaced() bool {
-	return len(s.Pinned) == 0 && slices.ContainsFunc(s.Nodes, func(n Node) bool { return here(n.Addr) })
+func (s *Stack) SharesDriverCPUs() bool {
+	return len(s.Pinned) == 0 && slices.ContainsFunc(s.Nodes, func(n Node) bool { return isLocal(n.Addr) })
 }
 
-// here tells whether an address belongs to this machine.
-func here(addr string) bool {
+// isLocal tells whether an address belongs to this machine.
+func isLocal(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
 		return false
@@ -21,12 +21,12 @@ func here(addr string) bool {
 	if err != nil {
 		return false
 	}
-	own, err := net.InterfaceAddrs()
+	local, err := net.InterfaceAddrs()
 	if err != nil {
 		return false
 	}
 	return slices.ContainsFunc(ips, func(ip net.IP) bool {
-		return ip.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		return ip.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
 			n, ok := a.(*net.IPNet)
 			return ok && n.IP.Equal(ip)
 		})

@@ -182,7 +182,7 @@ func servicePath(service *lock.Service) Path {
 		Name: service.Path, Kind: KindReplicated, Summary: service.Summary, service: service,
 		locker: func(p lockerDeps) (lock.Locker, error) { return p.services[service], nil },
 	}
-	if service.Most == 1 {
+	if service.MaxNodes == 1 {
 		p.Kind = KindSingleNode
 	}
 	if service.Tokens {

@@ -71,7 +71,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		}
 		return a, err
 	}
-	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.Dialled(stack.Redis.Primary)+" "+strings.Join(target.Servers, ","), start)
+	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.DialAddr(stack.Redis.Primary)+" "+strings.Join(target.Servers, ","), start)
 }
 
 const (

@@ -89,7 +89,7 @@ func mustOpen(t *testing.T, p Path, stack *env.Stack, s Settings) *Session {
 	t.Helper()
 	session, err := p.Open(t.Context(), stack, s)
 	if errors.Is(err, clients.ErrNotInstalled) {
-		envtest.Lack(t, err)
+		envtest.Missing(t, err)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -52,7 +52,7 @@ func TestCheck_UnsupportedServers(t *testing.T) {
 	}
 	// One such node among independent ones is as bad.
 	nodes := []string{standalone, processtest.Redis(t), cluster}
-	mustReject(t, mustFind(t, "redlock"), &env.Stack{Independents: nodes}, settings, "Redis Cluster", cluster)
+	mustReject(t, mustFind(t, "redlock"), &env.Stack{RedlockNodes: nodes}, settings, "Redis Cluster", cluster)
 }
 
 // Redlock is there to go on without a minority of its servers.
@@ -63,7 +63,7 @@ func TestRedlock_NodeDown(t *testing.T) {
 	}
 	down.Close()
 	nodes := []string{processtest.Redis(t), down.Addr().String(), processtest.Redis(t)}
-	stack := &env.Stack{Independents: nodes}
+	stack := &env.Stack{RedlockNodes: nodes}
 	settings := Settings{Prefix: "lockcost:down:", Workers: 4, OpTimeout: 10 * time.Second}
 	p := mustFind(t, "redlock")
 	session := mustOpen(t, p, stack, settings)
@@ -80,7 +80,7 @@ func TestRedlock_NodeDown(t *testing.T) {
 	mustHaveNoKeys(t, nodes[0])
 	mustHaveNoKeys(t, nodes[2])
 
-	stack.Independents = []string{nodes[0], nodes[1], "127.0.0.1:1"}
+	stack.RedlockNodes = []string{nodes[0], nodes[1], "127.0.0.1:1"}
 	if session, err := p.Open(t.Context(), stack, settings); err == nil {
 		t.Errorf("opened without a majority: %v", session.Close())
 	}

@@ -64,7 +64,7 @@ func (p Path) Needs(s Settings) env.Spec {
 		case Redis:
 			spec.NoRedis = false
 		case RedlockNodes:
-			spec.Independents = cmp.Or(s.Nodes[service.Name], service.Nodes)
+			spec.RedlockNodes = cmp.Or(s.Nodes[service.Name], service.Nodes)
 		default:
 			spec = spec.Merge(env.Spec{NoRedis: true, Services: env.Services{service.Service: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
 		}

@@ -118,10 +118,10 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 		case Redis:
 			c.redis, err = redis.OpenFilled(ctx, config)
 		case RedlockNodes:
-			if len(stack.Independents) == 0 {
+			if len(stack.RedlockNodes) == 0 {
 				return errors.New("the stack has no independent Redis servers: give --redlock-at host:port,…")
 			}
-			c.redlockNodes, err = redis.OpenMajority(ctx, config, dialAddrs(stack, stack.Independents))
+			c.redlockNodes, err = redis.OpenMajority(ctx, config, dialAddrs(stack, stack.RedlockNodes))
 		default:
 			access := stack.Services[service.Name]
 			access.Addrs = dialAddrs(stack, access.Addrs)
@@ -141,7 +141,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 func dialAddrs(stack *env.Stack, addrs []string) []string {
 	all := make([]string, len(addrs))
 	for i, addr := range addrs {
-		all[i] = stack.Redis.Dialled(addr)
+		all[i] = stack.Redis.DialAddr(addr)
 	}
 	return all
 }

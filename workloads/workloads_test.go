@@ -61,7 +61,7 @@ func TestPath_Needs(t *testing.T) {
 		"watchdog:notify=yes":      {},
 		"setnx-wait":               {Replicas: 2},
 		"waitaof":                  {Replicas: 2},
-		"redlock":                  {NoRedis: true, Independents: 5},
+		"redlock":                  {NoRedis: true, RedlockNodes: 5},
 		"etcd":                     {NoRedis: true, Services: env.Services{etcd.Servers: 3}},
 		"etcd:guard=token":         {NoRedis: true, Services: env.Services{etcd.Servers: 3}},
 		"zookeeper":                {NoRedis: true, Services: env.Services{zookeeper.Servers: 3}},

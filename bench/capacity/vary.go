@@ -71,7 +71,7 @@ func (v Variation) entries(ctx context.Context, p bench.Plan, t *bench.Testbed) 
 func (p Plan) Spec() env.Spec {
 	spec := p.Plan.Spec()
 	for _, v := range p.Vary {
-		spec.Links = spec.Links || v.apply(p.Plan).Spec().Links
+		spec.Delays = spec.Delays || v.apply(p.Plan).Spec().Delays
 	}
 	return spec
 }

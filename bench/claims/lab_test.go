@@ -15,7 +15,7 @@ import (
 func TestRunner_RepeatedServerVersion(t *testing.T) {
 	envtest.Long(t)
 	_, err := process.Provider{}.RedisServers()
-	processtest.Need(t, err)
+	processtest.SkipIfMissing(t, err)
 	l := &runner{record: &results.Claims{}, watch: func(string) {}}
 	wait, name := withStack(env.Spec{Replicas: 1}, measureOtherConnection), withStack(env.Spec{}, monitorHostname)
 	if _, err := wait(t.Context(), l); err != nil {

@@ -70,7 +70,7 @@ func (n addrHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proc
 // blackHole holds up everything between the replica and its primary. The
 // replica's connection stays open.
 func blackHole(ctx context.Context, stack *env.Stack) error {
-	return stack.Network.Set(ctx, env.Way{From: "replica-1", To: "primary"}, env.WayState{HoldRequests: true, HoldReplies: true})
+	return stack.Network.Set(ctx, env.Route{From: "replica-1", To: "primary"}, env.RouteState{HoldRequests: true, HoldReplies: true})
 }
 
 // failoverSpec returns a replicated Redis for loseInFailover. Its Sentinels notice a

@@ -39,7 +39,7 @@ func newClaimsDir(t *testing.T) *store.Folder[results.Claims] {
 func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string) {
 	t.Helper()
 	_, err := process.Provider{}.RedisServers()
-	processtest.Need(t, err)
+	processtest.SkipIfMissing(t, err)
 	chosen, err := Find(ids...)
 	if err != nil {
 		t.Fatal(err)

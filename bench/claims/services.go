@@ -170,7 +170,7 @@ var redlock = Claim{
 		"clocks had jumped (PEXPIRE to 1 ms); or one is restarted after only three had granted. Then a second client asks. The same for plain SETNX and its one server.",
 	Needs:      []Need{RedlockNodes},
 	Estimate:   time.Second,
-	experiment: newExperiment(withStack(env.Spec{Independents: 5}, breakRedlock), judgeRedlock),
+	experiment: newExperiment(withStack(env.Spec{RedlockNodes: 5}, breakRedlock), judgeRedlock),
 }
 
 // redlockLoss says what a second client was granted after a fault.
@@ -250,7 +250,7 @@ var redlockClient = workloads.Settings{OpTimeout: 2 * time.Second, TTL: time.Min
 // inject causes the fault on the first of the path's servers.
 func (r *redlockLoss) inject(ctx context.Context, stack *env.Stack, keys []string) error {
 	if r.Fault == faultClock {
-		for _, addr := range stack.Independents[:r.Nodes] {
+		for _, addr := range stack.RedlockNodes[:r.Nodes] {
 			if err := expire(ctx, client(stack, addr), keys); err != nil {
 				return err
 			}

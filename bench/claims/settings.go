@@ -171,8 +171,8 @@ func monitorHostname(ctx context.Context, l *runner, stack *env.Stack) (all list
 		if err != nil {
 			return nil, err
 		}
-		h := hostName{Server: l.redis, Resolve: resolve, Runs: !a.Ended}
-		if a.Ended {
+		h := hostName{Server: l.redis, Resolve: resolve, Runs: !a.Exited}
+		if a.Exited {
 			h.LogLine = exitReason(a.Log)
 		}
 		all = append(all, h)

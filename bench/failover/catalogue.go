@@ -13,9 +13,9 @@ import (
 
 // Lock services that trials can break.
 var (
-	ensembles         = observableServices(func(s *lock.Service) bool { return s.Most > 1 })
+	ensembles         = observableServices(func(s *lock.Service) bool { return s.MaxNodes > 1 })
 	quorumServices    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
-	singleServers     = observableServices(func(s *lock.Service) bool { return s.Most == 1 })
+	singleServers     = observableServices(func(s *lock.Service) bool { return s.MaxNodes == 1 })
 	redisServices     = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
 	allServices       = slices.Concat(redisServices, observableServices(func(*lock.Service) bool { return true }))
 	allServicesOrNone = append([]*lock.Service{nil}, allServices...)
@@ -67,7 +67,7 @@ func crashes() []Scenario {
 			Summary: "the primary is lost with all data in flight to its replica, at an RTT of 50 ms",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 100},
 			Before: []step{
-				network(env.WayState{Delay: 25 * time.Millisecond}, replicas, primary), wait(replicationLag),
+				network(env.RouteState{Delay: 25 * time.Millisecond}, replicas, primary), wait(replicationLag),
 			},
 			// If only the process or its machine died, data on its way would
 			// still arrive.
@@ -78,7 +78,7 @@ func crashes() []Scenario {
 			Name: "crash-during-wait", Class: results.ClassCrash,
 			Summary: "the primary is killed while the replica's acknowledgements are held back",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 100},
-			Before:  []step{network(env.WayState{HoldRequests: true}, replicas, primary), requireUnacknowledged},
+			Before:  []step{network(env.RouteState{HoldRequests: true}, replicas, primary), requireUnacknowledged},
 			Fault:   []step{kill(primary)},
 			After:   []step{awaitFailover, awaitAgreement},
 		},

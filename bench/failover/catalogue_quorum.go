@@ -110,7 +110,7 @@ func majorityLosses() []Scenario {
 		{
 			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
 			Summary: "all members run, but the links between them are black-holed for a while",
-			For:     observableServices(func(s *lock.Service) bool { return s.PeerLink }),
+			For:     observableServices(func(s *lock.Service) bool { return s.PeerProxy }),
 			Needs:   Needs{Hold: quorumLossHold, Network: true},
 			Fault:   []step{network(blackHole, peers, members)},
 			After:   []step{runWithoutQuorum, rejoin(heal), recordRecovered, awaitService},

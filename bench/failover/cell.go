@@ -234,7 +234,7 @@ func (c *cell) entry() results.Scenario {
 	case workloads.Redis:
 		e.Nodes, e.Replicas, e.DownAfterNS = 1+spec.Replicas, spec.Replicas, int64(c.downAfter)
 	case workloads.RedlockNodes:
-		e.Nodes = spec.Independents
+		e.Nodes = spec.RedlockNodes
 	default:
 		e.Nodes = spec.Services[service.Service]
 	}
@@ -260,16 +260,16 @@ func (c *cell) spec() env.Spec {
 	case service == workloads.Redis:
 		spec = env.Spec{
 			Replicas: n.Replicas, Sentinels: c.plan.Sentinels, DownAfter: c.downAfter,
-			FailoverTimeout: failoverTimeout, Links: c.rtt > 0,
+			FailoverTimeout: failoverTimeout, Delays: c.rtt > 0,
 		}
 		if n.Network || c.rtt > 0 {
 			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
 		spec.FailoverTimeout = cmp.Or(n.FailoverTimeout, spec.FailoverTimeout)
 	case n.TTL > 0 && c.usesSessions():
-		spec.LeastSession = c.ttl()
+		spec.MinSession = c.ttl()
 	case n.FastElection:
-		spec.LeastSession = service.Impatient
+		spec.MinSession = service.Impatient
 	}
 	spec = spec.Merge(c.path.Needs(c.settings()))
 	spec.Ledger = false

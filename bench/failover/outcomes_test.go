@@ -144,7 +144,7 @@ func requireServer(t *testing.T, path string) {
 	spec := findPath(t, path).Needs(DefaultPlan().settings())
 	spec.Ledger = false
 	stack, err := process.Provider{}.Start(t.Context(), spec)
-	processtest.Need(t, err)
+	processtest.SkipIfMissing(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}

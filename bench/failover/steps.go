@@ -98,11 +98,11 @@ func pause(targets nodes) step {
 }
 
 var (
-	blackHole = env.WayState{HoldRequests: true, HoldReplies: true}
-	reset     = env.WayState{Cut: true}
+	blackHole = env.RouteState{HoldRequests: true, HoldReplies: true}
+	reset     = env.RouteState{Cut: true}
 )
 
-func network(state env.WayState, from, to nodes) step {
+func network(state env.RouteState, from, to nodes) step {
 	return func(ctx context.Context, t *trial) error { return t.faults.SetNetwork(ctx, state, from(t), to(t)) }
 }
 
@@ -117,7 +117,7 @@ func requireProxies(ctx context.Context, t *trial) (err error) {
 	if t.stack.Network != nil {
 		err = t.stack.Network.Check(ctx)
 	} else if t.cell.rtt > 0 {
-		err = t.stack.Distance.Check(ctx)
+		err = t.stack.Delayer.Check(ctx)
 	}
 	if err != nil {
 		return inconclusive("%v", err)

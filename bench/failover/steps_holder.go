@@ -139,14 +139,14 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 // first statement lets the next holder finish first, so a guard has to reject it.
 func delayWrites(ctx context.Context, t *trial) error {
 	atCommit, atStart := halves(t.takeover.Jobs)
-	if err := t.faults.SetLedger(ctx, env.WayState{HoldFrom: "COMMIT"}); err != nil {
+	if err := t.faults.SetLedger(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
 		return err
 	}
 	t.takeover.StartCharges(atCommit)
 	if err := poll.Sleep(ctx, holderTTL/2); err != nil {
 		return err
 	}
-	if err := t.faults.SetLedger(ctx, env.WayState{HoldRequests: true}); err != nil {
+	if err := t.faults.SetLedger(ctx, env.RouteState{HoldRequests: true}); err != nil {
 		return err
 	}
 	t.takeover.StartCharges(atStart)

@@ -121,7 +121,7 @@ func (t *trial) startServers(ctx context.Context, provider env.Provider) (err er
 	t.servers = topology.NewServers(t.stack)
 	t.faults = fault.New(t.stack)
 	if c.rtt > 0 {
-		if err := t.stack.Distance.Set(ctx, c.rtt, 0, 0); err != nil {
+		if err := t.stack.Delayer.Set(ctx, c.rtt, 0, 0); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (t *trial) clientStack(client string) *env.Stack {
 		return addrs
 	}
 	stack.Redis = stack.Network.Redis(client)
-	stack.Independents = proxies(workloads.RedlockNodes)
+	stack.RedlockNodes = proxies(workloads.RedlockNodes)
 	stack.Services = maps.Clone(stack.Services)
 	for _, s := range workloads.Services() {
 		access := stack.Services[s.Name]

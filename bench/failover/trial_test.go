@@ -114,7 +114,7 @@ func newShared(t *testing.T) *shared { return newSharedWith(t, process.Provider{
 func newSharedWith(t *testing.T, p process.Provider) *shared {
 	t.Helper()
 	common, err := startShared(t.Context(), p, env.Spec{Ledger: true})
-	processtest.Need(t, err)
+	processtest.SkipIfMissing(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,7 +232,7 @@ func runVictim(dir string) {
 	}
 	stack, err := process.Provider{Dir: dir}.Start(ctx, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
 	fail(err)
-	fail(stack.Network.Set(ctx, env.Way{From: replicaOne, To: topology.Primary}, blackHole))
+	fail(stack.Network.Set(ctx, env.Route{From: replicaOne, To: topology.Primary}, blackHole))
 	fail(stack.Faults.Pause(topology.Primary))
 	path, err := workloads.Find("null")
 	fail(err)
@@ -267,7 +267,7 @@ func TestTrial_DriverKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, pid := range pids {
-		envtest.Eventually(t, "what the driver started ends", func() error { return envtest.Gone(pid) })
+		envtest.Eventually(t, "what the driver started ends", func() error { return envtest.CheckExited(pid) })
 	}
 }
 

@@ -15,38 +15,38 @@ import (
 	"lockcost/env"
 )
 
-// ErrPortTaken means that another program has taken a server's port. The stack
+// ErrPortInUse means that another program has taken a server's port. The stack
 // is then started again on other ports.
-var ErrPortTaken = errors.New("port taken")
+var ErrPortInUse = errors.New("port taken")
 
 // Host runs the servers of one stack.
 type Host interface {
-	// Place sets a server's folder and file. It starts nothing. It is called
+	// Prepare sets a server's folder and file. It starts nothing. It is called
 	// for one server at a time. service is nil for Redis, Sentinels and the
 	// ledger.
-	Place(at *env.Place, kind env.Kind, service *env.Service) (Unit, error)
+	Prepare(at *env.Instance, kind env.Kind, service *env.Service) (Runner, error)
 	// Close removes what is left of the servers, after they have ended.
 	Close() error
 }
 
-// Unit is the process or the container of one server.
-type Unit interface {
+// Runner is the process or the container of one server.
+type Runner interface {
 	// Start starts the server's Command, for the first time or again. A server
 	// that is started again keeps the data on its disk. text is what Command
 	// needs. Start does not wait until the server answers. It wraps
-	// ErrPortTaken if that is why it failed.
-	Start(ctx context.Context, text string) (*Life, error)
+	// ErrPortInUse if that is why it failed.
+	Start(ctx context.Context, text string) (*Process, error)
 	// Log returns the end of the server's log; "" if there is none.
 	Log() string
 }
 
-// Life is one run of a server.
-type Life struct {
+// Process is one run of a server.
+type Process struct {
 	PID       int             // 0 if it is no process of this machine
 	Container string          // the id of its container; "" for none
-	Ended     <-chan struct{} // closed when it has ended
-	// How says how it has ended: redis-server ended: exit status 1.
-	How func() string
+	Exited    <-chan struct{} // closed when it has ended
+	// ExitReason says how it has ended: redis-server ended: exit status 1.
+	ExitReason func() string
 	// Signal sends SIGSTOP, SIGCONT or SIGKILL to the server and its child
 	// processes. A process can get any other signal too.
 	Signal func(syscall.Signal) error

@@ -14,49 +14,49 @@ type probe func(context.Context) error
 
 // await polls until ready returns nil. It fails if the server ends first. If
 // ctx ends first, the error says what was still missing.
-func (v *server) await(ctx context.Context, ready probe) error {
+func (srv *server) await(ctx context.Context, ready probe) error {
 	// If our server ends, stop the probe: it may be waiting for another program
 	// that took the port.
-	alive, end := context.WithCancel(ctx)
-	defer end()
-	ended := v.now().Ended
+	probeCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	exited := srv.process().Exited
 	go func() {
 		select {
-		case <-ended:
-			end()
-		case <-alive.Done():
+		case <-exited:
+			cancel()
+		case <-probeCtx.Done():
 		}
 	}()
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	var last error
 	for {
-		now := ready(alive)
-		if now == nil {
+		err := ready(probeCtx)
+		if err == nil {
 			return nil
 		}
 		// A cancelled probe says nothing about the server.
 		if last == nil || ctx.Err() == nil {
-			last = now
+			last = err
 		}
 		select {
-		case <-ended:
-			return v.failure()
+		case <-exited:
+			return srv.exitErr()
 		case <-ctx.Done():
-			return v.notReady(ctx, last)
+			return srv.notReady(ctx, last)
 		case <-tick.C:
 		}
 	}
 }
 
 // notReady returns the error for a server that was not ready before ctx ended.
-func (v *server) notReady(ctx context.Context, last error) error {
+func (srv *server) notReady(ctx context.Context, last error) error {
 	cause := context.Cause(ctx)
-	if ended := (*endedError)(nil); errors.As(cause, &ended) {
-		return ended
+	if exited := (*exitError)(nil); errors.As(cause, &exited) {
+		return exited
 	}
 	if errors.Is(cause, context.Canceled) {
-		return fmt.Errorf("waiting for %s: %w", v.Name, cause)
+		return fmt.Errorf("waiting for %s: %w", srv.Name, cause)
 	}
-	return fmt.Errorf("%s on %s: %w: %w%s", v.Name, v.Addr, cause, last, logTail(v.unit.Log()))
+	return fmt.Errorf("%s on %s: %w: %w%s", srv.Name, srv.Addr, cause, last, logTail(srv.runner.Log()))
 }

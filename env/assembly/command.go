@@ -27,23 +27,23 @@ const ProgramVariable = "LOCKCOST_PROGRAM"
 
 // Command returns the command that runs a server. The server's text is its
 // configuration or, for a ledger, its first SQL. A script expects the text in
-// env.TextVariable. A service without a script expects it in at.File, and the
+// env.ConfigVariable. A service without a script expects it in at.File, and the
 // command then begins with the service's name.
-func Command(at env.Place, kind env.Kind, service *env.Service) []string {
+func Command(inst env.Instance, kind env.Kind, service *env.Service) []string {
 	shell := func(script string, args ...string) []string {
 		return append([]string{"/bin/sh", "-c", script, "lockcost"}, args...)
 	}
 	switch {
 	case service != nil && service.Script == "":
-		return slices.Concat([]string{service.Name}, service.Arguments, []string{at.File})
+		return slices.Concat([]string{service.Name}, service.Arguments, []string{inst.File})
 	case service != nil:
-		return shell(service.Script, at.File, strconv.Itoa(at.Number))
+		return shell(service.Script, inst.File, strconv.Itoa(inst.Number))
 	case kind == env.KindLedger:
-		_, port, _ := net.SplitHostPort(at.Addr)
-		return shell(ledgerScript, at.Folder, "--bind-address=127.0.0.1", "--port="+port,
+		_, port, _ := net.SplitHostPort(inst.Addr)
+		return shell(ledgerScript, inst.Dir, "--bind-address=127.0.0.1", "--port="+port,
 			"--skip-name-resolve", "--max-connections="+strconv.Itoa(MaxConnections))
 	case kind == env.KindSentinel:
-		return shell(redisScript, at.File, "--sentinel")
+		return shell(redisScript, inst.File, "--sentinel")
 	}
-	return shell(redisScript, at.File)
+	return shell(redisScript, inst.File)
 }

@@ -5,25 +5,25 @@ import "lockcost/env"
 // describe returns the stack as its users see it.
 func (b *builder) describe() *env.Stack {
 	d := &env.Stack{
-		Ours:   true,
+		Owned:  true,
 		Ledger: b.ledgerDSN,
 		Faults: b.stack,
 		Close:  b.stack.Close,
 		Redis:  b.redis(),
 
-		Independents: addrs(b.independents),
+		RedlockNodes: addrs(b.redlockNodes),
 		Services:     map[string]env.Access{},
 		Durability:   b.spec.Durability,
-		LeastSession: b.spec.LeastSession,
+		MinSession:   b.spec.MinSession,
 	}
-	for _, c := range b.clusters {
+	for _, c := range b.ensembles {
 		d.Services[c.Name] = c.access()
 	}
-	for _, v := range b.servers {
-		d.Nodes = append(d.Nodes, v.node())
+	for _, srv := range b.servers {
+		d.Nodes = append(d.Nodes, srv.node())
 	}
-	if b.spec.Links {
-		d.Distance = b.distance()
+	if b.spec.Delays {
+		d.Delayer = b.delayer()
 	}
 	if b.network != nil {
 		b.network.redis = d.Redis
@@ -44,16 +44,16 @@ func (b *builder) redis() env.Redis {
 		r.MasterName = masterName
 	}
 	if b.network != nil && len(b.sentinels) > 0 {
-		r.Via = map[string]string{b.primaryOf(env.Sentinels): b.primary.Addr} // the Sentinels announce their link's address
+		r.Via = map[string]string{b.primaryAddrFor(env.Sentinels): b.primary.Addr} // the Sentinels announce their link's address
 	}
 	return r
 }
 
 // addrs returns the addresses that the driver uses; nil for no servers.
 func addrs(servers []*server) []string {
-	var at []string
-	for _, v := range servers {
-		at = append(at, v.Addr)
+	var list []string
+	for _, srv := range servers {
+		list = append(list, srv.Addr)
 	}
-	return at
+	return list
 }

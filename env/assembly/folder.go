@@ -14,29 +14,29 @@ import (
 )
 
 const (
-	folderPrefix = "lockcost-stack-"
-	lockFile     = "lock"
-	// youngest is how old a folder without a lock file must be before a sweep
+	dirPrefix = "lockcost-stack-"
+	lockFile  = "lock"
+	// lockGracePeriod is how old a folder without a lock file must be before a sweep
 	// removes it. In a younger one, the driver may be about to create the lock
 	// file.
-	youngest = time.Minute
-	// folderAttempts limits how often a new folder is created because a sweep
+	lockGracePeriod = time.Minute
+	// dirAttempts limits how often a new folder is created because a sweep
 	// removed the last one before we could lock it.
-	folderAttempts = 10
+	dirAttempts = 10
 )
 
-// Folder is a stack's private folder. The driver keeps its lock file locked
+// Dir is a stack's private folder. The driver keeps its lock file locked
 // while it runs. The kernel unlocks it even if the driver crashes, so a sweep
 // can tell whether the stack still has an owner.
-type Folder struct {
+type Dir struct {
 	Path string
 	lock *flock.Flock
 }
 
-// NewFolder creates a folder in dir and locks it.
-func NewFolder(dir string) (*Folder, error) {
-	for range folderAttempts {
-		f, err := tryFolder(dir)
+// NewDir creates a folder in dir and locks it.
+func NewDir(dir string) (*Dir, error) {
+	for range dirAttempts {
+		f, err := tryNewDir(dir)
 		if err != nil {
 			return nil, fmt.Errorf("making a folder for the stack: %w", err)
 		}
@@ -44,12 +44,12 @@ func NewFolder(dir string) (*Folder, error) {
 			return f, nil
 		}
 	}
-	return nil, fmt.Errorf("making a folder for the stack in %s: swept away %d times", dir, folderAttempts)
+	return nil, fmt.Errorf("making a folder for the stack in %s: swept away %d times", dir, dirAttempts)
 }
 
-// tryFolder returns nil without an error if a sweep removed the folder.
-func tryFolder(dir string) (*Folder, error) {
-	path, err := os.MkdirTemp(dir, folderPrefix)
+// tryNewDir returns nil without an error if a sweep removed the folder.
+func tryNewDir(dir string) (*Dir, error) {
+	path, err := os.MkdirTemp(dir, dirPrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -57,9 +57,9 @@ func tryFolder(dir string) (*Folder, error) {
 	if err := os.Chmod(path, 0o711); err != nil {
 		return nil, err
 	}
-	f := &Folder{Path: path, lock: flock.New(filepath.Join(path, lockFile))}
+	f := &Dir{Path: path, lock: flock.New(filepath.Join(path, lockFile))}
 	ok, err := f.lock.TryLock()
-	if errors.Is(err, fs.ErrNotExist) || (err == nil && (!ok || !f.mine())) {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && (!ok || !f.holdsLock())) {
 		return nil, nil
 	}
 	if err != nil {
@@ -68,35 +68,35 @@ func tryFolder(dir string) (*Folder, error) {
 	return f, nil
 }
 
-// mine tells whether the locked file is still the one in the folder. A sweep
+// holdsLock tells whether the locked file is still the one in the folder. A sweep
 // may have removed it.
-func (f *Folder) mine() bool {
+func (f *Dir) holdsLock() bool {
 	held, err := f.lock.Stat()
 	if err != nil {
 		return false
 	}
-	there, err := os.Stat(f.lock.Path())
-	return err == nil && os.SameFile(held, there)
+	onDisk, err := os.Stat(f.lock.Path())
+	return err == nil && os.SameFile(held, onDisk)
 }
 
 // Remove removes the folder before it unlocks it.
-func (f *Folder) Remove() error {
+func (f *Dir) Remove() error {
 	return errors.Join(os.RemoveAll(f.Path), f.lock.Close())
 }
 
-// Sweep removes the folders in dir whose drivers have died, and returns their
+// Prune removes the folders in dir whose drivers have died, and returns their
 // number. It calls first for each of them, to remove what the driver has left
 // elsewhere. If that fails, the folder stays for the next sweep. Sweep ignores
 // what it cannot remove, because that does no harm.
-func Sweep(dir string, first func(folder string) error) (removed int) {
+func Prune(dir string, cleanup func(dir string) error) (removed int) {
 	entries, _ := os.ReadDir(dir) // no pattern, because dir may have a [ in its name
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), folderPrefix) {
+		if !strings.HasPrefix(e.Name(), dirPrefix) {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
-		if release, ok := abandoned(path); ok {
-			if first(path) == nil && os.RemoveAll(path) == nil {
+		if release, ok := lockIfOrphaned(path); ok {
+			if cleanup(path) == nil && os.RemoveAll(path) == nil {
 				removed++
 			}
 			release()
@@ -105,9 +105,9 @@ func Sweep(dir string, first func(folder string) error) (removed int) {
 	return removed
 }
 
-// abandoned locks the folder of a driver that has died. It reports false if the
+// lockIfOrphaned locks the folder of a driver that has died. It reports false if the
 // driver is still running, or if the folder is not ours.
-func abandoned(path string) (release func(), ok bool) {
+func lockIfOrphaned(path string) (release func(), ok bool) {
 	i, err := os.Lstat(path)
 	if err != nil || !i.IsDir() {
 		return nil, false
@@ -117,7 +117,7 @@ func abandoned(path string) (release func(), ok bool) {
 	}
 	file := filepath.Join(path, lockFile)
 	if _, err := os.Lstat(file); err != nil {
-		return func() {}, time.Since(i.ModTime()) > youngest
+		return func() {}, time.Since(i.ModTime()) > lockGracePeriod
 	}
 	lock := flock.New(file, flock.SetFlag(os.O_RDWR)) // a sweep never creates the file
 	if ok, err := lock.TryLock(); err != nil || !ok {

@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// follow makes a replica reach its primary at addr, unless it does already.
-func (v *server) follow(ctx context.Context, addr string) error {
-	info, err := v.info(ctx, "replication")
+// replicate makes a replica reach its primary at addr, unless it does already.
+func (srv *server) replicate(ctx context.Context, addr string) error {
+	info, err := srv.info(ctx, "replication")
 	if err != nil {
-		return fmt.Errorf("%s on %s: %w", v.Name, v.Addr, err)
+		return fmt.Errorf("%s on %s: %w", srv.Name, srv.Addr, err)
 	}
 	if masterOf(info) == addr {
 		return nil
@@ -21,56 +21,56 @@ func (v *server) follow(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
-	c := v.client()
+	c := srv.client()
 	defer c.Close()
 	if err := c.ReplicaOf(ctx, host, port).Err(); err != nil {
-		return fmt.Errorf("%s on %s: REPLICAOF %s %s: %w", v.Name, v.Addr, host, port, err)
+		return fmt.Errorf("%s on %s: REPLICAOF %s %s: %w", srv.Name, srv.Addr, host, port, err)
 	}
 	// After a crash it must come back through the same link.
 	if err := c.ConfigRewrite(ctx).Err(); err != nil {
-		return fmt.Errorf("%s on %s: CONFIG REWRITE: %w", v.Name, v.Addr, err)
+		return fmt.Errorf("%s on %s: CONFIG REWRITE: %w", srv.Name, srv.Addr, err)
 	}
 	return nil
 }
 
-// follows checks that a replica reaches its primary at addr and is connected.
-func (v *server) follows(ctx context.Context, addr string) error {
-	info, err := v.goesBy(ctx, addr)
+// checkReplicating checks that a replica reaches its primary at addr and is connected.
+func (srv *server) checkReplicating(ctx context.Context, addr string) error {
+	info, err := srv.checkUpstream(ctx, addr)
 	if s := info["master_link_status"]; err == nil && s != "up" {
 		return fmt.Errorf("its link to the primary is %q, not up", s)
 	}
 	return err
 }
 
-// goesBy checks that a replica dials its primary at addr, and returns its INFO.
-func (v *server) goesBy(ctx context.Context, addr string) (map[string]string, error) {
-	info, err := v.info(ctx, "replication")
+// checkUpstream checks that a replica dials its primary at addr, and returns its INFO.
+func (srv *server) checkUpstream(ctx context.Context, addr string) (map[string]string, error) {
+	info, err := srv.info(ctx, "replication")
 	if err != nil {
 		return nil, err
 	}
-	switch at := masterOf(info); at {
+	switch upstream := masterOf(info); upstream {
 	case addr:
 		return info, nil
 	case "":
 		return nil, errors.New("it is no replica any more")
 	default:
-		return nil, fmt.Errorf("it follows %s, not %s: it goes around its link, or to where there was one", at, addr)
+		return nil, fmt.Errorf("it follows %s, not %s: it goes around its link, or to where there was one", upstream, addr)
 	}
 }
 
-// each calls check for all servers at the same time. Its error names those that
+// checkAll calls check for all servers at the same time. Its error names those that
 // failed.
-func each(servers []*server, check func(i int, v *server) error) error {
+func checkAll(servers []*server, check func(i int, srv *server) error) error {
 	errs := make([]error, len(servers))
-	var running sync.WaitGroup
-	for i, v := range servers {
-		running.Go(func() {
-			if err := check(i, v); err != nil {
-				errs[i] = fmt.Errorf("%s: %w", v.Name, err)
+	var wg sync.WaitGroup
+	for i, srv := range servers {
+		wg.Go(func() {
+			if err := check(i, srv); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", srv.Name, err)
 			}
 		})
 	}
-	running.Wait()
+	wg.Wait()
 	return errors.Join(errs...)
 }
 

@@ -24,14 +24,14 @@ func (b *builder) startLedger(ctx context.Context) error {
 	// These settings are made after every start, before the server counts as
 	// ready. The last one makes it count commits, which env/usage reads.
 	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
-	b.ledger.answers = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN, settings...) }
-	return b.launch(ctx, b.ledger, welcome(password))
+	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN, settings...) }
+	return b.launch(ctx, b.ledger, initSQL(password))
 }
 
-// welcome returns SQL that creates the database and its user. The user connects
+// initSQL returns SQL that creates the database and its user. The user connects
 // over TCP and may do everything, because some faults are injected with SQL.
 // Each statement is on one line, as an init file needs it.
-func welcome(password string) string {
+func initSQL(password string) string {
 	return fmt.Sprintf(`CREATE DATABASE %[1]s;
 CREATE USER '%[1]s'@'%%' IDENTIFIED BY '%[2]s';
 GRANT ALL ON *.* TO '%[1]s'@'%%' WITH GRANT OPTION;

@@ -13,8 +13,8 @@ import (
 // with an error.
 var redisProbe = proxy.Probe{Question: []byte("PING\r\n")}
 
-// links share one process, which starts when it is first needed.
-type links struct {
+// proxyGroup share one process, which starts when it is first needed.
+type proxyGroup struct {
 	stack   *stack
 	name    string // who they are for
 	targets []string
@@ -22,24 +22,24 @@ type links struct {
 	cpus    []int
 
 	process     *proxy.Process // nil before the first start
-	asked       time.Duration  // 0: not in use
+	rtt         time.Duration  // 0: not in use
 	calibration proxy.Calibration
 }
 
-func (l *links) add(v *server) {
+func (l *proxyGroup) add(srv *server) {
 	if len(l.targets) == 0 {
 		l.probe = redisProbe
-		if service := v.node().Service; service != nil {
-			l.probe = proxy.Probe{Greeting: service.Greeting, Question: service.Question}
+		if service := srv.node().Service; service != nil {
+			l.probe = proxy.Probe{Greeting: service.Handshake, Question: service.Ping}
 		}
 	}
-	l.targets = append(l.targets, v.Addr)
+	l.targets = append(l.targets, srv.Addr)
 }
 
 // set calibrates the links to a round trip. With 0, and after an error, the
 // links are not used.
-func (l *links) set(ctx context.Context, rtt, jitter time.Duration) error {
-	l.asked = 0
+func (l *proxyGroup) set(ctx context.Context, rtt, jitter time.Duration) error {
+	l.rtt = 0
 	if rtt == 0 {
 		return nil
 	}
@@ -50,12 +50,12 @@ func (l *links) set(ctx context.Context, rtt, jitter time.Duration) error {
 	if err != nil {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}
-	l.asked, l.calibration = rtt, c
+	l.rtt, l.calibration = rtt, c
 	return nil
 }
 
 // start starts the links' process unless it is running.
-func (l *links) start(ctx context.Context) error {
+func (l *proxyGroup) start(ctx context.Context) error {
 	if l.process != nil && l.running() {
 		return nil
 	}
@@ -63,14 +63,14 @@ func (l *links) start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}
-	if err := l.stack.addLinks(p); err != nil {
+	if err := l.stack.addProxy(p); err != nil {
 		return err
 	}
 	l.process = p
 	return nil
 }
 
-func (l *links) running() bool {
+func (l *proxyGroup) running() bool {
 	select {
 	case <-l.process.Ended():
 		return false
@@ -79,43 +79,43 @@ func (l *links) running() bool {
 	}
 }
 
-// alive checks that the links are running, if they are in use.
-func (l *links) alive() error {
-	if l.asked > 0 && !l.running() {
+// checkRunning checks that the links are running, if they are in use.
+func (l *proxyGroup) checkRunning() error {
+	if l.rtt > 0 && !l.running() {
 		return fmt.Errorf("the links for %s, process %d, have ended: set the distance again", l.name, l.process.PID())
 	}
 	return nil
 }
 
 // watch starts to measure round trips, if the links are in use.
-func (l *links) watch(ctx context.Context) (stop func(context.Context) (env.Trip, error), err error) {
-	if l.asked == 0 {
-		return func(context.Context) (env.Trip, error) { return env.Trip{}, nil }, nil
+func (l *proxyGroup) watch(ctx context.Context) (stop func(context.Context) (env.RTT, error), err error) {
+	if l.rtt == 0 {
+		return func(context.Context) (env.RTT, error) { return env.RTT{}, nil }, nil
 	}
-	end, err := l.process.Watch(ctx)
+	stopWatch, err := l.process.Watch(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("for %s: %w", l.name, err)
 	}
-	return func(ctx context.Context) (env.Trip, error) {
-		seen, err := end(ctx)
+	return func(ctx context.Context) (env.RTT, error) {
+		samples, err := stopWatch(ctx)
 		if err != nil {
-			return env.Trip{}, fmt.Errorf("for %s: %w", l.name, err)
+			return env.RTT{}, fmt.Errorf("for %s: %w", l.name, err)
 		}
-		return l.trip(seen), nil
+		return l.summarize(samples), nil
 	}, nil
 }
 
-func (l *links) trip(seen proxy.Trips) env.Trip {
-	direct := seen.Direct.P50
-	return env.Trip{
-		Asked: l.asked,
-		P50:   seen.Via.P50 - direct, P90: seen.Via.P90 - direct, P99: seen.Via.P99 - direct,
+func (l *proxyGroup) summarize(samples proxy.Trips) env.RTT {
+	direct := samples.Direct.P50
+	return env.RTT{
+		Requested: l.rtt,
+		P50:       samples.Via.P50 - direct, P90: samples.Via.P90 - direct, P99: samples.Via.P99 - direct,
 		Direct: direct, Overhead: l.calibration.Overhead,
-		Out: l.delay(seen.Out), Back: l.delay(seen.Back),
-		Probes: seen.Via.Count, Failed: seen.Failed,
+		Upstream: l.delay(samples.Out), Downstream: l.delay(samples.Back),
+		Probes: samples.Via.Count, Failed: samples.Failed,
 	}
 }
 
-func (l *links) delay(given proxy.Quantiles) env.Delay {
-	return env.Delay{Set: l.calibration.OneWay, P50: given.P50, P99: given.P99, Max: given.Max, Chunks: given.Count}
+func (l *proxyGroup) delay(q proxy.Quantiles) env.Delay {
+	return env.Delay{Requested: l.calibration.OneWay, P50: q.P50, P99: q.P99, Max: q.Max, Chunks: q.Count}
 }

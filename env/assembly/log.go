@@ -36,8 +36,8 @@ var bindFailures = []string{
 	"port is already allocated", "ports are not available", // engines of containers
 }
 
-// PortTaken tells whether a log or an error message says that a port is in use.
-func PortTaken(text string) bool {
+// IsPortInUse tells whether a log or an error message says that a port is in use.
+func IsPortInUse(text string) bool {
 	text = strings.ToLower(text)
 	return slices.ContainsFunc(bindFailures, func(f string) bool { return strings.Contains(text, f) })
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestLogTailTellsWhyAndNotWhere(t *testing.T) {
+func TestLogTail(t *testing.T) {
 	frames := strings.Repeat("\tat org.apache.zookeeper.server.quorum.QuorumPeerMain.main(QuorumPeerMain.java:91)\n", 50)
 	for log, want := range map[string]string{
 		"":         "",

@@ -20,11 +20,11 @@ import (
 // as the primary's, and after a failover as the old primary's. They know the
 // other replicas by the replicas' own addresses.
 type network struct {
-	links
+	proxyGroup
 	primary  *server
 	replicas []*server
-	ways     map[env.Way]int // index of each way's target
-	redis    env.Redis       // without a client's links
+	routes   map[env.Route]int // index of each way's target
+	redis    env.Redis         // without a client's links
 }
 
 var _ env.Network = (*network)(nil)
@@ -39,29 +39,29 @@ func (b *builder) startNetwork(ctx context.Context) error {
 		return nil
 	}
 	n := &network{
-		links:   links{stack: b.stack, name: "the stack's network", cpus: b.spec.Pin},
-		primary: b.primary, replicas: b.replicas, ways: make(map[env.Way]int),
+		proxyGroup: proxyGroup{stack: b.stack, name: "the stack's network", cpus: b.spec.Pin},
+		primary:    b.primary, replicas: b.replicas, routes: make(map[env.Route]int),
 	}
 	add := func(from string, to *server, addr string) {
-		n.ways[env.Way{From: from, To: to.Name}] = len(n.targets)
+		n.routes[env.Route{From: from, To: to.Name}] = len(n.targets)
 		n.targets = append(n.targets, addr)
 	}
-	for _, v := range b.replicas {
-		add(v.Name, b.primary, b.primary.Addr)
+	for _, srv := range b.replicas {
+		add(srv.Name, b.primary, b.primary.Addr)
 	}
 	if len(b.sentinels) > 0 {
 		add(env.Sentinels, b.primary, b.primary.Addr)
 	}
-	for _, c := range b.clusters {
-		for _, v := range c.servers {
-			if c.PeerLink {
-				add(env.Peers, v, v.Peers[0])
+	for _, c := range b.ensembles {
+		for _, srv := range c.servers {
+			if c.PeerProxy {
+				add(env.Peers, srv, srv.Peers[0])
 			}
 		}
 	}
 	for _, client := range env.Clients {
-		for _, v := range b.served() {
-			add(client, v, v.Addr)
+		for _, srv := range b.lockServers() {
+			add(client, srv, srv.Addr)
 		}
 	}
 	if len(n.targets) == 0 {
@@ -74,34 +74,34 @@ func (b *builder) startNetwork(ctx context.Context) error {
 	return nil
 }
 
-// served returns the servers that clients dial directly, without asking
+// lockServers returns the servers that clients dial directly, without asking
 // Sentinels.
-func (b *builder) served() []*server {
+func (b *builder) lockServers() []*server {
 	var all []*server
 	if b.primary != nil {
 		all = append(all, b.primary)
 	}
-	all = slices.Concat(all, b.replicas, b.independents)
-	for _, c := range b.clusters {
+	all = slices.Concat(all, b.replicas, b.redlockNodes)
+	for _, c := range b.ensembles {
 		all = append(all, c.servers...)
 	}
 	return all
 }
 
-// primaryOf returns the address at which a replica or the Sentinels should
+// primaryAddrFor returns the address at which a replica or the Sentinels should
 // reach the primary.
-func (b *builder) primaryOf(from string) string {
+func (b *builder) primaryAddrFor(from string) string {
 	if b.network == nil {
 		return b.primary.Addr
 	}
-	return b.network.addr(env.Way{From: from, To: primaryName})
+	return b.network.addr(env.Route{From: from, To: primaryName})
 }
 
 // addr returns the address to dial for a way.
-func (n *network) addr(w env.Way) string { return n.process.Addr(n.ways[w]) }
+func (n *network) addr(w env.Route) string { return n.process.Addr(n.routes[w]) }
 
-func (n *network) Set(ctx context.Context, w env.Way, s env.WayState) error {
-	target, ok := n.ways[w]
+func (n *network) Set(ctx context.Context, w env.Route, s env.RouteState) error {
+	target, ok := n.routes[w]
 	if !ok {
 		return fmt.Errorf("the stack has no link from %q to %q", w.From, w.To)
 	}
@@ -111,10 +111,10 @@ func (n *network) Set(ctx context.Context, w env.Way, s env.WayState) error {
 	return nil
 }
 
-func (n *network) Mend(ctx context.Context) error {
+func (n *network) Heal(ctx context.Context) error {
 	var errs []error
-	for w := range n.ways {
-		errs = append(errs, n.Set(ctx, w, env.WayState{}))
+	for w := range n.routes {
+		errs = append(errs, n.Set(ctx, w, env.RouteState{}))
 	}
 	return errors.Join(errs...)
 }
@@ -128,15 +128,15 @@ func (n *network) Redis(client string) env.Redis {
 	if via == nil {
 		via = make(map[string]string)
 	}
-	for _, v := range append([]*server{n.primary}, n.replicas...) {
-		w := env.Way{From: client, To: v.Name}
-		if _, ok := n.ways[w]; !ok {
+	for _, srv := range append([]*server{n.primary}, n.replicas...) {
+		w := env.Route{From: client, To: srv.Name}
+		if _, ok := n.routes[w]; !ok {
 			return r
 		}
-		via[v.Addr] = n.addr(w)
+		via[srv.Addr] = n.addr(w)
 	}
-	announced := env.Way{From: env.Sentinels, To: n.primary.Name}
-	if _, ok := n.ways[announced]; ok {
+	announced := env.Route{From: env.Sentinels, To: n.primary.Name}
+	if _, ok := n.routes[announced]; ok {
 		via[n.addr(announced)] = via[n.primary.Addr]
 	}
 	r.Via = via
@@ -144,8 +144,8 @@ func (n *network) Redis(client string) env.Redis {
 }
 
 func (n *network) Address(client, node string) string {
-	w := env.Way{From: client, To: node}
-	if _, ok := n.ways[w]; !ok {
+	w := env.Route{From: client, To: node}
+	if _, ok := n.routes[w]; !ok {
 		return ""
 	}
 	return n.addr(w)
@@ -155,8 +155,8 @@ func (n *network) Check(ctx context.Context) error {
 	if !n.running() {
 		return fmt.Errorf("the links of the stack, process %d, have ended", n.process.PID())
 	}
-	return each(n.replicas, func(_ int, v *server) error {
-		_, err := v.goesBy(ctx, n.addr(env.Way{From: v.Name, To: n.primary.Name}))
+	return checkAll(n.replicas, func(_ int, srv *server) error {
+		_, err := srv.checkUpstream(ctx, n.addr(env.Route{From: srv.Name, To: n.primary.Name}))
 		return err
 	})
 }

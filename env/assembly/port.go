@@ -17,25 +17,25 @@ import (
 // Otherwise a client's connection could occupy the port of a killed server,
 // which must restart on the same port.
 const (
-	portFirst = 20000
-	portLast  = 31999
-	portTries = 100
+	minPort      = 20000
+	maxPort      = 31999
+	portAttempts = 100
 )
 
 // A process goes through all ports before it uses one again. Otherwise a stack
 // could take the port of another stack's killed server, whose clients and Sentinels
 // still connect to it.
 var (
-	portOrder  = sync.OnceValue(func() []int { return rand.Perm(portLast - portFirst + 1) })
-	portsDrawn atomic.Uint64
+	portOrder  = sync.OnceValue(func() []int { return rand.Perm(maxPort - minPort + 1) })
+	portCursor atomic.Uint64
 )
 
 // FreePort returns a loopback port on which nobody listens now. It is random,
 // so that two processes that start at the same time rarely choose the same.
 func FreePort() (int, error) {
 	order := portOrder()
-	for range portTries {
-		port := portFirst + order[portsDrawn.Add(1)%uint64(len(order))]
+	for range portAttempts {
+		port := minPort + order[portCursor.Add(1)%uint64(len(order))]
 		l, err := net.Listen("tcp4", Loopback(port))
 		if err != nil {
 			continue
@@ -45,53 +45,53 @@ func FreePort() (int, error) {
 		}
 		return port, nil
 	}
-	return 0, fmt.Errorf("no free port among %d tried from %d to %d", portTries, portFirst, portLast)
+	return 0, fmt.Errorf("no free port among %d tried from %d to %d", portAttempts, minPort, maxPort)
 }
 
-// ports gives out the ports of one stack. It gives each port only once, because
+// portAllocator gives out the ports of one stack. It gives each port only once, because
 // servers do not listen yet when their ports are chosen.
-type ports struct {
-	draw  func() (int, error) // a port to try; nil means FreePort
-	given []int
+type portAllocator struct {
+	pick      func() (int, error) // a port to try; nil means FreePort
+	allocated []int
 }
 
-// give returns a Place with ports for a server's clients and for the other
+// allocate returns a Place with ports for a server's clients and for the other
 // servers of its service. It sets no files.
-func (p *ports) give(name string, service *env.Service) (v env.Place, err error) {
-	v.Name = name
+func (p *portAllocator) allocate(name string, service *env.Service) (srv env.Instance, err error) {
+	srv.Name = name
 	if _, number, numbered := strings.Cut(name, "-"); numbered {
-		v.Number, _ = strconv.Atoi(number)
+		srv.Number, _ = strconv.Atoi(number)
 	}
 	port, err := p.next()
 	if err != nil {
-		return v, err
+		return srv, err
 	}
-	v.Addr = Loopback(port)
-	for service != nil && len(v.Peers) < service.PeerPorts {
+	srv.Addr = Loopback(port)
+	for service != nil && len(srv.Peers) < service.PeerPorts {
 		if port, err = p.next(); err != nil {
-			return v, err
+			return srv, err
 		}
-		v.Peers = append(v.Peers, Loopback(port))
+		srv.Peers = append(srv.Peers, Loopback(port))
 	}
-	return v, nil
+	return srv, nil
 }
 
-func (p *ports) next() (int, error) {
-	draw := p.draw
-	if draw == nil {
-		draw = FreePort
+func (p *portAllocator) next() (int, error) {
+	pick := p.pick
+	if pick == nil {
+		pick = FreePort
 	}
-	for range portTries {
-		port, err := draw()
+	for range portAttempts {
+		port, err := pick()
 		if err != nil {
 			return 0, err
 		}
-		if !slices.Contains(p.given, port) {
-			p.given = append(p.given, port)
+		if !slices.Contains(p.allocated, port) {
+			p.allocated = append(p.allocated, port)
 			return port, nil
 		}
 	}
-	return 0, fmt.Errorf("%d ports were drawn in a row that the stack has already", portTries)
+	return 0, fmt.Errorf("%d ports were drawn in a row that the stack has already", portAttempts)
 }
 
 // Loopback returns the loopback address with a port.

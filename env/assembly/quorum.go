@@ -14,51 +14,51 @@ import (
 // each other. It waits until each one serves.
 func (b *builder) startQuorum(ctx context.Context, servers []*server) error {
 	g, gctx := errgroup.WithContext(ctx)
-	for _, v := range servers {
-		g.Go(func() error { return b.run(gctx, v) })
+	for _, srv := range servers {
+		g.Go(func() error { return b.run(gctx, srv) })
 	}
 	if err := g.Wait(); err != nil {
 		return err
 	}
 	// Wait for all of them: the first one that fails may only be waiting for
 	// another.
-	waited := make([]error, len(servers))
-	var running sync.WaitGroup
-	for i, v := range servers {
-		running.Go(func() { waited[i] = v.await(ctx, v.answers) })
+	errs := make([]error, len(servers))
+	var wg sync.WaitGroup
+	for i, srv := range servers {
+		wg.Go(func() { errs[i] = srv.await(ctx, srv.ready) })
 	}
-	running.Wait()
-	return noQuorum(servers, waited)
+	wg.Wait()
+	return quorumError(servers, errs)
 }
 
-// noQuorum returns the error for servers that do not all serve. If some do not
+// quorumError returns the error for servers that do not all serve. If some do not
 // even listen, it names only those, because the others are waiting for them.
-func noQuorum(servers []*server, waited []error) error {
+func quorumError(servers []*server, errs []error) error {
 	var first error
-	var lacking []error
+	var dialErrs []error
 	var names []string
-	for i, err := range waited {
-		if ended := (*endedError)(nil); errors.As(err, &ended) {
-			return ended
+	for i, err := range errs {
+		if exited := (*exitError)(nil); errors.As(err, &exited) {
+			return exited
 		}
 		if first == nil {
 			first = err
 		}
-		if silent := (*silentError)(nil); errors.As(err, &silent) {
-			lacking, names = append(lacking, err), append(names, servers[i].Name)
+		if notListening := (*notListeningError)(nil); errors.As(err, &notListening) {
+			dialErrs, names = append(dialErrs, err), append(names, servers[i].Name)
 		}
 	}
-	if len(lacking) == 0 {
+	if len(dialErrs) == 0 {
 		return first
 	}
-	what := fmt.Sprintf("%d of %d servers do not listen", len(lacking), len(servers))
-	if 2*len(lacking) > len(servers) {
-		what += ", and a majority is needed"
+	msg := fmt.Sprintf("%d of %d servers do not listen", len(dialErrs), len(servers))
+	if 2*len(dialErrs) > len(servers) {
+		msg += ", and a majority is needed"
 	}
-	return fmt.Errorf("%s: %s: %w", strings.Join(names, ", "), what, errors.Join(lacking...))
+	return fmt.Errorf("%s: %s: %w", strings.Join(names, ", "), msg, errors.Join(dialErrs...))
 }
 
-// silentError means that a server does not listen.
-type silentError struct{ error }
+// notListeningError means that a server does not listen.
+type notListeningError struct{ error }
 
-func (e *silentError) Unwrap() error { return e.error }
+func (e *notListeningError) Unwrap() error { return e.error }

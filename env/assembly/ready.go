@@ -14,53 +14,53 @@ import (
 
 const probeTimeout = 500 * time.Millisecond
 
-// hasty shortens the timeouts, because the client does not stop waiting for a
+// withProbeTimeouts shortens the timeouts, because the client does not stop waiting for a
 // reply when its context is cancelled. A slow server is simply asked again.
-func hasty(o *redis.Options) *redis.Options {
+func withProbeTimeouts(o *redis.Options) *redis.Options {
 	o.DialTimeout, o.ReadTimeout, o.WriteTimeout = probeTimeout, probeTimeout, probeTimeout
 	return o
 }
 
-// redisAnswers checks that a server answers, and that it is ours and not
+// checkRedis checks that a server answers, and that it is ours and not
 // another program's on the same port.
-func (v *server) redisAnswers(ctx context.Context) error {
-	if err := v.listens(ctx); err != nil {
+func (srv *server) checkRedis(ctx context.Context) error {
+	if err := srv.checkListening(ctx); err != nil {
 		return err
 	}
-	info, err := v.info(ctx, "server")
+	info, err := srv.info(ctx, "server")
 	if err != nil {
 		return err
 	}
-	if err := v.isOurs(info); err != nil {
+	if err := srv.checkIdentity(info); err != nil {
 		return err
 	}
 	// A server that is still loading its file answers INFO but nothing else.
-	c := v.client()
+	c := srv.client()
 	defer c.Close()
 	return c.Ping(ctx).Err()
 }
 
-// listens checks that the port is open. The Redis client could do that too, but
+// checkListening checks that the port is open. The Redis client could do that too, but
 // it logs each failure.
-func (v *server) listens(ctx context.Context) error {
-	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", v.Addr)
+func (srv *server) checkListening(ctx context.Context) error {
+	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", srv.Addr)
 	if err != nil {
-		return &silentError{err}
+		return &notListeningError{err}
 	}
 	return c.Close()
 }
 
-func (v *server) isOurs(info map[string]string) error {
-	if file := info["config_file"]; file != v.File {
-		return fmt.Errorf("%s is answered by a server of the configuration %q, not of %s", v.Addr, file, v.File)
+func (srv *server) checkIdentity(info map[string]string) error {
+	if file := info["config_file"]; file != srv.File {
+		return fmt.Errorf("%s is answered by a server of the configuration %q, not of %s", srv.Addr, file, srv.File)
 	}
 	return nil
 }
 
-// replicasOnline checks that the primary has n replicas online. Only then does
+// checkReplicasOnline checks that the primary has n replicas online. Only then does
 // it tell Sentinels about them.
-func (v *server) replicasOnline(ctx context.Context, n int) error {
-	info, err := v.info(ctx, "replication")
+func (srv *server) checkReplicasOnline(ctx context.Context, n int) error {
+	info, err := srv.info(ctx, "replication")
 	if err != nil {
 		return err
 	}
@@ -71,13 +71,13 @@ func (v *server) replicasOnline(ctx context.Context, n int) error {
 	return nil
 }
 
-// replicasAcknowledge checks that n replicas acknowledge the primary's writes.
+// checkReplicaAcks checks that n replicas acknowledge the primary's writes.
 // After a full synchronization, a replica can be online for up to a second
 // before the primary sends it anything: the primary waits for an
 // acknowledgement that replicas send once a second. The test publishes a
 // message, which is replicated and leaves no key.
-func (v *server) replicasAcknowledge(ctx context.Context, n int) error {
-	c := v.client()
+func (srv *server) checkReplicaAcks(ctx context.Context, n int) error {
+	c := srv.client()
 	defer c.Close()
 	conn := c.Conn()
 	defer conn.Close()
@@ -91,8 +91,8 @@ func (v *server) replicasAcknowledge(ctx context.Context, n int) error {
 	return err
 }
 
-func (v *server) info(ctx context.Context, section string) (map[string]string, error) {
-	c := v.client()
+func (srv *server) info(ctx context.Context, section string) (map[string]string, error) {
+	c := srv.client()
 	defer c.Close()
 	text, err := c.Info(ctx, section).Result()
 	if err != nil {
@@ -101,28 +101,28 @@ func (v *server) info(ctx context.Context, section string) (map[string]string, e
 	return env.ParseInfo(text), nil
 }
 
-func (v *server) client() *redis.Client {
-	return redis.NewClient(hasty(env.Redis{}.Options(v.Addr)))
+func (srv *server) client() *redis.Client {
+	return redis.NewClient(withProbeTimeouts(env.Redis{}.Options(srv.Addr)))
 }
 
-// sentinelAnswers is redisAnswers for a Sentinel.
-func (v *server) sentinelAnswers(ctx context.Context) error {
-	if err := v.listens(ctx); err != nil {
+// checkSentinel is checkRedis for a Sentinel.
+func (srv *server) checkSentinel(ctx context.Context) error {
+	if err := srv.checkListening(ctx); err != nil {
 		return err
 	}
-	c := redis.NewClient(hasty(env.Redis{}.SentinelOptions(v.Addr)))
+	c := redis.NewClient(withProbeTimeouts(env.Redis{}.SentinelOptions(srv.Addr)))
 	defer c.Close()
 	text, err := c.Info(ctx, "server").Result()
 	if err != nil {
 		return err
 	}
-	return v.isOurs(env.ParseInfo(text))
+	return srv.checkIdentity(env.ParseInfo(text))
 }
 
-// sentinelAgrees checks that a Sentinel knows the primary, all replicas and the
+// checkSentinelView checks that a Sentinel knows the primary, all replicas and the
 // other Sentinels, and considers all of them up.
-func (v *server) sentinelAgrees(ctx context.Context, primary string, replicas, others int) error {
-	c := redis.NewSentinelClient(hasty(env.Redis{}.SentinelOptions(v.Addr)))
+func (srv *server) checkSentinelView(ctx context.Context, primary string, replicas, others int) error {
+	c := redis.NewSentinelClient(withProbeTimeouts(env.Redis{}.SentinelOptions(srv.Addr)))
 	defer c.Close()
 	m, err := c.Master(ctx, masterName).Result()
 	if err != nil {
@@ -145,19 +145,19 @@ func (v *server) sentinelAgrees(ctx context.Context, primary string, replicas, o
 	if err != nil {
 		return err
 	}
-	if err := allAre(rs, "slave"); err != nil {
+	if err := checkFlags(rs, "slave"); err != nil {
 		return err
 	}
 	ss, err := c.Sentinels(ctx, masterName).Result()
 	if err != nil {
 		return err
 	}
-	return allAre(ss, "sentinel")
+	return checkFlags(ss, "sentinel")
 }
 
-// allAre checks that all entries have exactly these flags, and no others such
+// checkFlags checks that all entries have exactly these flags, and no others such
 // as disconnected or s_down.
-func allAre(list []map[string]string, flags string) error {
+func checkFlags(list []map[string]string, flags string) error {
 	for _, m := range list {
 		if m["flags"] != flags {
 			return fmt.Errorf("it reports %s as %q, not %q", m["name"], m["flags"], flags)

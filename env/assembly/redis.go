@@ -21,7 +21,7 @@ func (b *builder) startRedis(ctx context.Context) error {
 	if b.primary == nil {
 		return nil
 	}
-	if err := b.launch(ctx, b.primary, b.redisFile(b.primary)); err != nil {
+	if err := b.launch(ctx, b.primary, b.redisConfig(b.primary)); err != nil {
 		return err
 	}
 	if err := b.startReplicas(ctx); err != nil {
@@ -31,55 +31,55 @@ func (b *builder) startRedis(ctx context.Context) error {
 		return err
 	}
 	return b.primary.await(ctx, func(ctx context.Context) error {
-		return b.primary.replicasAcknowledge(ctx, b.spec.Replicas)
+		return b.primary.checkReplicaAcks(ctx, b.spec.Replicas)
 	})
 }
 
-// startIndependents starts the independent Redis servers.
-func (b *builder) startIndependents(ctx context.Context) error {
+// startRedlockNodes starts the independent Redis servers.
+func (b *builder) startRedlockNodes(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
-	for _, v := range b.independents {
-		g.Go(func() error { return b.launch(gctx, v, b.redisFile(v)) })
+	for _, srv := range b.redlockNodes {
+		g.Go(func() error { return b.launch(gctx, srv, b.redisConfig(srv)) })
 	}
 	return g.Wait()
 }
 
 func (b *builder) startReplicas(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
-	for _, v := range b.replicas {
+	for _, srv := range b.replicas {
 		g.Go(func() error {
-			if err := b.launch(gctx, v, b.redisFile(v)); err != nil {
+			if err := b.launch(gctx, srv, b.redisConfig(srv)); err != nil {
 				return err
 			}
-			return v.await(gctx, func(ctx context.Context) error { return v.follows(ctx, b.primaryOf(v.Name)) })
+			return srv.await(gctx, func(ctx context.Context) error { return srv.checkReplicating(ctx, b.primaryAddrFor(srv.Name)) })
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return err
 	}
 	return b.primary.await(ctx, func(ctx context.Context) error {
-		return b.primary.replicasOnline(ctx, b.spec.Replicas)
+		return b.primary.checkReplicasOnline(ctx, b.spec.Replicas)
 	})
 }
 
-// redisFile returns the configuration of a Redis server. Sentinels make the
+// redisConfig returns the configuration of a Redis server. Sentinels make the
 // server rewrite this file when its role changes, so that it keeps its last
 // role after a crash, as in production.
-func (b *builder) redisFile(v *server) string {
+func (b *builder) redisConfig(srv *server) string {
 	// Without this setting the first synchronization would start after 5 s, and
 	// WAIT would not count the replica until then.
-	text := RedisDirectives(v.Place) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
+	text := RedisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
 	switch {
-	case slices.Contains(b.independents, v):
+	case slices.Contains(b.redlockNodes, srv):
 		return text
-	case v != b.primary:
-		return text + "replicaof " + spaced(b.primaryOf(v.Name)) + "\n"
+	case srv != b.primary:
+		return text + "replicaof " + hostSpacePort(b.primaryAddrFor(srv.Name)) + "\n"
 	}
 	if b.network != nil && len(b.sentinels) > 0 {
 		// Announce the address that the Sentinels already know. Otherwise,
 		// after a failover, they would see two replicas, and might tell one to
 		// follow the other.
-		host, port, _ := net.SplitHostPort(b.primaryOf(env.Sentinels))
+		host, port, _ := net.SplitHostPort(b.primaryAddrFor(env.Sentinels))
 		text += "replica-announce-ip " + host + "\nreplica-announce-port " + port + "\n"
 	}
 	return text
@@ -87,9 +87,9 @@ func (b *builder) redisFile(v *server) string {
 
 // RedisDirectives returns the configuration that keeps a Redis or a Sentinel
 // private.
-func RedisDirectives(v env.Place) string {
-	_, port, _ := net.SplitHostPort(v.Addr)
-	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", port, v.Folder)
+func RedisDirectives(srv env.Instance) string {
+	_, port, _ := net.SplitHostPort(srv.Addr)
+	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", port, srv.Dir)
 }
 
 // startSentinels starts the Sentinels with the whole topology in their files,
@@ -100,50 +100,50 @@ func (b *builder) startSentinels(ctx context.Context) error {
 		ids[i] = randomHex(20)
 	}
 	g, gctx := errgroup.WithContext(ctx)
-	for i, v := range b.sentinels {
+	for i, srv := range b.sentinels {
 		g.Go(func() error {
-			if err := b.launch(gctx, v, b.sentinelFile(i, ids)); err != nil {
+			if err := b.launch(gctx, srv, b.sentinelConfig(i, ids)); err != nil {
 				return err
 			}
-			return v.await(gctx, func(ctx context.Context) error {
-				return v.sentinelAgrees(ctx, b.primaryOf(env.Sentinels), len(b.replicas), len(b.sentinels)-1)
+			return srv.await(gctx, func(ctx context.Context) error {
+				return srv.checkSentinelView(ctx, b.primaryAddrFor(env.Sentinels), len(b.replicas), len(b.sentinels)-1)
 			})
 		})
 	}
 	return g.Wait()
 }
 
-// sentinelFile returns the configuration of Sentinel i. The quorum is a
+// sentinelConfig returns the configuration of Sentinel i. The quorum is a
 // majority.
-func (b *builder) sentinelFile(i int, ids []string) string {
+func (b *builder) sentinelConfig(i int, ids []string) string {
 	downAfter, failover := b.spec.DownAfter, b.spec.FailoverTimeout
 	if downAfter == 0 {
 		downAfter = defaultDownAfter
 	}
 	switch {
 	case failover > 0:
-	case b.spec.Links:
-		failover = linkedFailoverTimeout
+	case b.spec.Delays:
+		failover = delayedFailoverTimeout
 	case b.spec.Network:
 		failover = networkFailoverTimeout
 	default:
 		failover = defaultFailoverTimeout
 	}
 	var f strings.Builder
-	f.WriteString(RedisDirectives(b.sentinels[i].Place))
+	f.WriteString(RedisDirectives(b.sentinels[i].Instance))
 	set := func(directive, rest string, args ...any) {
 		fmt.Fprintf(&f, "sentinel %s %s\n", directive, fmt.Sprintf(rest, args...))
 	}
 	set("myid", "%s", ids[i])
-	set("monitor", "%s %s %d", masterName, spaced(b.primaryOf(env.Sentinels)), len(b.sentinels)/2+1)
+	set("monitor", "%s %s %d", masterName, hostSpacePort(b.primaryAddrFor(env.Sentinels)), len(b.sentinels)/2+1)
 	set("down-after-milliseconds", "%s %d", masterName, milliseconds(downAfter))
 	set("failover-timeout", "%s %d", masterName, milliseconds(failover))
-	for _, v := range b.replicas {
-		set("known-replica", "%s %s", masterName, spaced(v.Addr))
+	for _, srv := range b.replicas {
+		set("known-replica", "%s %s", masterName, hostSpacePort(srv.Addr))
 	}
-	for j, v := range b.sentinels {
+	for j, srv := range b.sentinels {
 		if j != i {
-			set("known-sentinel", "%s %s %s", masterName, spaced(v.Addr), ids[j])
+			set("known-sentinel", "%s %s %s", masterName, hostSpacePort(srv.Addr), ids[j])
 		}
 	}
 	return f.String()
@@ -154,8 +154,8 @@ func milliseconds(d time.Duration) int64 {
 	return int64((d + time.Millisecond - 1) / time.Millisecond)
 }
 
-// spaced formats an address for configuration files: host, a space, port.
-func spaced(addr string) string {
+// hostSpacePort formats an address for configuration files: host, a space, port.
+func hostSpacePort(addr string) string {
 	host, port, _ := net.SplitHostPort(addr)
 	return host + " " + port
 }

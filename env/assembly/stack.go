@@ -14,15 +14,15 @@ import (
 
 // stack has the servers of one stack, and what runs them.
 type stack struct {
-	folder *Folder
-	host   Host
-	ports  ports
+	dir   *Dir
+	host  Host
+	ports portAllocator
 
 	// mu is locked for reading while a server starts, so that Close waits for
 	// it.
 	mu      sync.RWMutex
 	servers []*server
-	links   []*proxy.Process
+	proxies []*proxy.Process
 	closed  bool
 	err     error // what Close returned
 }
@@ -31,60 +31,60 @@ var _ env.Faults = (*stack)(nil)
 
 var errClosed = errors.New("the stack is closed")
 
-// place chooses a server's addresses and folder, unless the stack has been
+// allocate chooses a server's addresses and folder, unless the stack has been
 // closed.
-func (s *stack) place(name string, kind env.Kind, service *env.Service) (*server, error) {
+func (s *stack) allocate(name string, kind env.Kind, service *env.Service) (*server, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, fmt.Errorf("%s: %w", name, errClosed)
 	}
-	v := &server{kind: kind, service: service}
+	srv := &server{kind: kind, service: service}
 	switch kind {
 	case env.KindRedis:
-		v.answers = v.redisAnswers
+		srv.ready = srv.checkRedis
 	case env.KindSentinel:
-		v.answers = v.sentinelAnswers
+		srv.ready = srv.checkSentinel
 	}
 	var err error
-	if v.Place, err = s.ports.give(name, service); err == nil {
-		v.unit, err = s.host.Place(&v.Place, kind, service)
+	if srv.Instance, err = s.ports.allocate(name, service); err == nil {
+		srv.runner, err = s.host.Prepare(&srv.Instance, kind, service)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	s.servers = append(s.servers, v)
-	return v, nil
+	s.servers = append(s.servers, srv)
+	return srv, nil
 }
 
 // start starts a server, for the first time or again, unless the stack has been
 // closed. It does not wait until the server answers.
-func (s *stack) start(ctx context.Context, v *server) error {
+func (s *stack) start(ctx context.Context, srv *server) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.closed {
-		return fmt.Errorf("%s: %w", v.Name, errClosed)
+		return fmt.Errorf("%s: %w", srv.Name, errClosed)
 	}
-	if err := v.peersAreFree(); err != nil {
-		return fmt.Errorf("%s: %w", v.Name, err)
+	if err := srv.checkPeerPorts(); err != nil {
+		return fmt.Errorf("%s: %w", srv.Name, err)
 	}
-	life, err := v.unit.Start(ctx, v.text)
+	proc, err := srv.runner.Start(ctx, srv.config)
 	if err != nil {
-		return fmt.Errorf("%s: %w", v.Name, err)
+		return fmt.Errorf("%s: %w", srv.Name, err)
 	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.life = life
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.proc = proc
 	return nil
 }
 
-// peersAreFree checks the ports that v offers to other servers. ZooKeeper uses
+// checkPeerPorts checks the ports that v offers to other servers. ZooKeeper uses
 // one of them only when it becomes the leader, and keeps running if that fails.
-func (v *server) peersAreFree() error {
-	for _, addr := range v.Peers {
+func (srv *server) checkPeerPorts() error {
+	for _, addr := range srv.Peers {
 		l, err := net.Listen("tcp4", addr)
 		if err != nil {
-			return fmt.Errorf("its address %s for other servers: %w: %w", addr, ErrPortTaken, err)
+			return fmt.Errorf("its address %s for other servers: %w: %w", addr, ErrPortInUse, err)
 		}
 		if err := l.Close(); err != nil {
 			return err
@@ -93,15 +93,15 @@ func (v *server) peersAreFree() error {
 	return nil
 }
 
-// addLinks makes Close end these links too. If the stack is already closed, it
+// addProxy makes Close end these links too. If the stack is already closed, it
 // ends them at once.
-func (s *stack) addLinks(p *proxy.Process) error {
+func (s *stack) addProxy(p *proxy.Process) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return errors.Join(fmt.Errorf("links: %w", errClosed), p.Close())
 	}
-	s.links = append(s.links, p)
+	s.proxies = append(s.proxies, p)
 	return nil
 }
 
@@ -115,74 +115,74 @@ func (s *stack) Close() error {
 		return s.err
 	}
 	s.closed = true
-	var ending []func() error
-	for _, v := range s.servers {
-		ending = append(ending, v.end)
+	var closers []func() error
+	for _, srv := range s.servers {
+		closers = append(closers, srv.stop)
 	}
-	for _, p := range s.links {
-		ending = append(ending, p.Close)
+	for _, p := range s.proxies {
+		closers = append(closers, p.Close)
 	}
-	errs := make([]error, len(ending))
+	errs := make([]error, len(closers))
 	var wg sync.WaitGroup
-	for i, end := range ending {
-		wg.Go(func() { errs[i] = end() })
+	for i, closer := range closers {
+		wg.Go(func() { errs[i] = closer() })
 	}
 	wg.Wait()
-	left := s.host.Close()
-	if left == nil {
-		left = s.folder.Remove()
+	cleanupErr := s.host.Close()
+	if cleanupErr == nil {
+		cleanupErr = s.dir.Remove()
 	} else { // the next sweep tries again, even one of this driver
-		left = errors.Join(left, s.folder.lock.Close())
+		cleanupErr = errors.Join(cleanupErr, s.dir.lock.Close())
 	}
-	s.err = errors.Join(append(errs, left)...)
+	s.err = errors.Join(append(errs, cleanupErr)...)
 	return s.err
 }
 
 // Pause is part of env.Faults.
 func (s *stack) Pause(node string) error {
-	return s.do(node, func(v *server) error { return v.signal(syscall.SIGSTOP) })
+	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGSTOP) })
 }
 
 // Resume is part of env.Faults.
 func (s *stack) Resume(node string) error {
-	return s.do(node, func(v *server) error { return v.signal(syscall.SIGCONT) })
+	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGCONT) })
 }
 
 // Terminate is part of env.Faults.
 func (s *stack) Terminate(node string) error {
-	return s.do(node, func(v *server) error { return v.signal(syscall.SIGTERM) })
+	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGTERM) })
 }
 
 // Kill is part of env.Faults.
-func (s *stack) Kill(node string) error { return s.do(node, (*server).kill) }
+func (s *stack) Kill(node string) error { return s.withRunning(node, (*server).kill) }
 
-// do calls a function for a node that is running.
-func (s *stack) do(node string, what func(*server) error) error {
-	v, err := s.server(node)
+// withRunning calls a function for a node that is running.
+func (s *stack) withRunning(node string, fn func(*server) error) error {
+	srv, err := s.server(node)
 	if err != nil {
 		return err
 	}
-	if !v.running() {
+	if !srv.running() {
 		return fmt.Errorf("%s does not run", node)
 	}
-	return what(v)
+	return fn(srv)
 }
 
 func (s *stack) Restart(ctx context.Context, node string) (env.Node, error) {
-	v, err := s.server(node)
+	srv, err := s.server(node)
 	if err != nil {
 		return env.Node{}, err
 	}
-	if v.running() {
+	if srv.running() {
 		return env.Node{}, fmt.Errorf("%s runs already", node)
 	}
-	if err := s.start(ctx, v); err != nil {
+	if err := s.start(ctx, srv); err != nil {
 		return env.Node{}, fmt.Errorf("restarting %w", err)
 	}
-	if err := v.await(ctx, v.answers); err != nil {
+	if err := srv.await(ctx, srv.ready); err != nil {
 		return env.Node{}, fmt.Errorf("restarting: %w", err)
 	}
-	return v.node(), nil
+	return srv.node(), nil
 }
 
 func (s *stack) server(name string) (*server, error) {
@@ -191,9 +191,9 @@ func (s *stack) server(name string) (*server, error) {
 	if s.closed {
 		return nil, fmt.Errorf("%s: %w", name, errClosed)
 	}
-	for _, v := range s.servers {
-		if v.Name == name {
-			return v, nil
+	for _, srv := range s.servers {
+		if srv.Name == name {
+			return srv, nil
 		}
 	}
 	return nil, fmt.Errorf("the stack has no node %q", name)

@@ -16,12 +16,12 @@ import (
 const (
 	MaxReplicas     = 16
 	MaxSentinels    = 15
-	MaxIndependents = 9
+	MaxRedlockNodes = 9
 )
 
-// leastSession is the shortest Spec.LeastSession. A busy machine can still keep
+// minSession is the shortest Spec.MinSession. A busy machine can still keep
 // it.
-const leastSession = 400 * time.Millisecond
+const minSession = 400 * time.Millisecond
 
 const (
 	// masterName is the Sentinels' name for the primary.
@@ -32,9 +32,9 @@ const (
 
 	defaultDownAfter       = 5 * time.Second
 	defaultFailoverTimeout = time.Minute
-	// linkedFailoverTimeout is longer than any stack lives. After it Sentinel
+	// delayedFailoverTimeout is longer than any stack lives. After it Sentinel
 	// would send a replica around its link.
-	linkedFailoverTimeout = 24 * time.Hour
+	delayedFailoverTimeout = 24 * time.Hour
 	// networkFailoverTimeout is long enough for one failover trial. After it
 	// Sentinel would send a replica around its link.
 	networkFailoverTimeout = 10 * time.Minute
@@ -44,8 +44,8 @@ const (
 type Options struct {
 	Dir  string              // the parent of the stack's folder
 	Port func() (int, error) // a port to try; nil means FreePort
-	// Open makes a Host for one stack.
-	Open func(folder string) Host
+	// NewHost makes a Host for one stack.
+	NewHost func(dir string) Host
 }
 
 // Check returns an error if no stack can satisfy spec.
@@ -53,8 +53,8 @@ func Check(spec env.Spec) error {
 	if spec.Replicas < 0 || spec.Replicas > MaxReplicas || spec.Sentinels < 0 || spec.Sentinels > MaxSentinels {
 		return fmt.Errorf("a stack of %d replicas and %d Sentinels: at most %d and %d", spec.Replicas, spec.Sentinels, MaxReplicas, MaxSentinels)
 	}
-	if spec.Independents < 0 || spec.Independents > MaxIndependents {
-		return fmt.Errorf("a stack of %d independent Redis servers: at most %d", spec.Independents, MaxIndependents)
+	if spec.RedlockNodes < 0 || spec.RedlockNodes > MaxRedlockNodes {
+		return fmt.Errorf("a stack of %d independent Redis servers: at most %d", spec.RedlockNodes, MaxRedlockNodes)
 	}
 	for service, n := range spec.Services {
 		if err := CheckCount(service, n); err != nil {
@@ -66,10 +66,10 @@ func Check(spec env.Spec) error {
 	default:
 		return fmt.Errorf("a stack of durability %q: %s or %s", d, env.Relaxed, env.Strict)
 	}
-	if least := spec.LeastSession; least != 0 && least < leastSession {
-		return fmt.Errorf("a stack with sessions of %v: at least %v", least, leastSession)
+	if session := spec.MinSession; session != 0 && session < minSession {
+		return fmt.Errorf("a stack with sessions of %v: at least %v", session, minSession)
 	}
-	if spec.Links && spec.Network {
+	if spec.Delays && spec.Network {
 		return errors.New("a stack with links that hold back and links that can be broken: a stack has only one of them")
 	}
 	if spec.Network {
@@ -83,12 +83,12 @@ func Check(spec env.Spec) error {
 // CheckCount checks that a stack can have n servers of a service.
 func CheckCount(service *env.Service, n int) error {
 	switch {
-	case n == 0 || n > 0 && n <= service.Most && n%2 == 1:
+	case n == 0 || n > 0 && n <= service.MaxNodes && n%2 == 1:
 		return nil
-	case n > 0 && n <= service.Most:
+	case n > 0 && n <= service.MaxNodes:
 		return fmt.Errorf("a stack of %d servers of %s: an even number survives no more crashes than the odd one below it; ask for %d or %d", n, service.Title, n-1, n+1)
 	}
-	return fmt.Errorf("a stack of %d servers of %s: at most %d, and an odd number", n, service.Title, service.Most)
+	return fmt.Errorf("a stack of %d servers of %s: at most %d, and an odd number", n, service.Title, service.MaxNodes)
 }
 
 // Start starts what spec asks for, which must have passed Check, and returns
@@ -101,38 +101,38 @@ func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
 		if err == nil {
 			return s, nil
 		}
-		if !errors.Is(err, ErrPortTaken) || attempt == startAttempts {
+		if !errors.Is(err, ErrPortInUse) || attempt == startAttempts {
 			return nil, fmt.Errorf("starting a stack: %w", err)
 		}
 	}
 }
 
 func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err error) {
-	folder, err := NewFolder(o.Dir)
+	dir, err := NewDir(o.Dir)
 	if err != nil {
 		return nil, err
 	}
-	b := builder{stack: &stack{folder: folder, host: o.Open(folder.Path), ports: ports{draw: o.Port}}, spec: spec}
+	b := builder{stack: &stack{dir: dir, host: o.NewHost(dir.Path), ports: portAllocator{pick: o.Port}}, spec: spec}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.stack.Close())
 		}
 	}()
-	if err := b.placeAll(); err != nil {
+	if err := b.allocateAll(); err != nil {
 		return nil, err
 	}
 	if err := b.startNetwork(ctx); err != nil {
 		return nil, err
 	}
 	ctx, b.fail = context.WithCancelCause(ctx)
-	b.over = make(chan struct{})
+	b.done = make(chan struct{})
 	defer b.fail(nil)
-	defer close(b.over)
+	defer close(b.done)
 	g, gctx := errgroup.WithContext(ctx)
-	for _, c := range b.clusters {
+	for _, c := range b.ensembles {
 		g.Go(func() error { return b.startService(gctx, c) })
 	}
-	for _, kind := range []func(context.Context) error{b.startRedis, b.startIndependents, b.startLedger} {
+	for _, kind := range []func(context.Context) error{b.startRedis, b.startRedlockNodes, b.startLedger} {
 		g.Go(func() error { return kind(gctx) })
 	}
 	if err := g.Wait(); err != nil {
@@ -142,51 +142,51 @@ func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err err
 }
 
 // launch starts a server with its text and waits until it answers.
-func (b *builder) launch(ctx context.Context, v *server, text string) error {
-	v.text = text
-	if err := b.run(ctx, v); err != nil {
+func (b *builder) launch(ctx context.Context, srv *server, config string) error {
+	srv.config = config
+	if err := b.run(ctx, srv); err != nil {
 		return err
 	}
-	return v.await(ctx, v.answers)
+	return srv.await(ctx, srv.ready)
 }
 
 // run starts a server. If it ends before all others are ready, the whole start
 // fails.
-func (b *builder) run(ctx context.Context, v *server) error {
-	if err := b.start(ctx, v); err != nil {
-		if ended := (*endedError)(nil); errors.As(context.Cause(ctx), &ended) {
-			return ended // another server ended, which cancelled this start
+func (b *builder) run(ctx context.Context, srv *server) error {
+	if err := b.start(ctx, srv); err != nil {
+		if exited := (*exitError)(nil); errors.As(context.Cause(ctx), &exited) {
+			return exited // another server ended, which cancelled this start
 		}
 		return err
 	}
 	go func() {
 		select {
-		case <-v.now().Ended:
-			b.fail(&endedError{v.failure()})
-		case <-b.over:
+		case <-srv.process().Exited:
+			b.fail(&exitError{srv.exitErr()})
+		case <-b.done:
 		}
 	}()
 	return nil
 }
 
-// endedError means that a server ended before the stack was ready.
-type endedError struct{ error }
+// exitError means that a server ended before the stack was ready.
+type exitError struct{ error }
 
-func (e *endedError) Unwrap() error { return e.error }
+func (e *exitError) Unwrap() error { return e.error }
 
 // builder starts the servers of one stack.
 type builder struct {
 	*stack
 	spec env.Spec
 	fail context.CancelCauseFunc // ends the start
-	over chan struct{}           // closed when the start is over
+	done chan struct{}           // closed when the start is over
 
 	primary      *server // nil without one
 	replicas     []*server
 	sentinels    []*server
 	ledger       *server // nil without one
 	ledgerDSN    string
-	independents []*server
-	clusters     []*cluster
+	redlockNodes []*server
+	ensembles    []*ensemble
 	network      *network // nil without one
 }

@@ -19,7 +19,7 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-func TestUnusableEngine(t *testing.T) {
+func TestStart_EngineUnavailable(t *testing.T) {
 	absent := "unix://" + filepath.Join(t.TempDir(), "docker.sock")
 	old := "unix://" + oldEngine(t)
 	for host, want := range map[string]string{
@@ -65,9 +65,9 @@ func oldEngine(t *testing.T) (socket string) {
 	return socket
 }
 
-func TestSocketWithoutPermission(t *testing.T) {
+func TestStart_SocketPermissionDenied(t *testing.T) {
 	if os.Geteuid() != 0 {
-		envtest.Lack(t, "only root can become a user without rights")
+		envtest.Missing(t, "only root can become a user without rights")
 	}
 	dir, err := os.MkdirTemp("", "lockcost-test-")
 	if err != nil {
@@ -87,7 +87,7 @@ func TestSocketWithoutPermission(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), as+"="+nobody, "DOCKER_HOST=unix://"+socket)
+	cmd.Env = append(os.Environ(), roleVariable+"="+nobody, "DOCKER_HOST=unix://"+socket)
 	out, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "is closed to you: be root or a member of its group") {
 		t.Errorf("without permission: %s (%v)", out, err)
@@ -96,12 +96,12 @@ func TestSocketWithoutPermission(t *testing.T) {
 
 // The containers of a rootless engine are in another network, where we cannot
 // reach them.
-func TestProcessInAnotherNetworkIsRecognised(t *testing.T) {
-	if container.OtherNetwork(os.Getpid()) {
+func TestInOtherNetns(t *testing.T) {
+	if container.InOtherNetns(os.Getpid()) {
 		t.Error("this process is in another network than itself")
 	}
 	if err := exec.Command("unshare", "--net", "true").Run(); err != nil {
-		envtest.Lack(t, "this user may not start a process in another network: "+err.Error())
+		envtest.Missing(t, "this user may not start a process in another network: "+err.Error())
 	}
 	c := exec.Command("unshare", "--net", "cat")
 	in, err := c.StdinPipe()
@@ -109,42 +109,42 @@ func TestProcessInAnotherNetworkIsRecognised(t *testing.T) {
 		err = c.Start()
 	}
 	if err != nil {
-		envtest.Lack(t, err)
+		envtest.Missing(t, err)
 	}
 	defer func() { _ = in.Close(); _ = c.Wait() }()
 	envtest.Eventually(t, "another network is recognised", func() error {
-		if !container.OtherNetwork(c.Process.Pid) {
+		if !container.InOtherNetns(c.Process.Pid) {
 			return errors.New("not yet")
 		}
 		return nil
 	})
 }
 
-func TestMissingImage(t *testing.T) {
+func TestStart_MissingImage(t *testing.T) {
 	docker(t)
 	const image = "localhost:1/lockcost-test:missing"
 	for name, c := range map[string]struct {
-		without func(p *container.Provider)
-		needs   env.Spec
-		needsNo env.Spec
+		breakImage func(p *container.Provider)
+		affected   env.Spec
+		unaffected env.Spec
 	}{
-		"Redis":     {func(p *container.Provider) { p.RedisImage = image }, env.Spec{NoRedis: true, Independents: 1}, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}},
-		"ledger":    {func(p *container.Provider) { p.LedgerImage = image }, small, env.Spec{}},
-		"etcd":      {func(p *container.Provider) { p.ServiceImages["etcd"] = image }, small, env.Spec{}},
-		"ZooKeeper": {func(p *container.Provider) { p.ServiceImages["zookeeper"] = image }, small, env.Spec{}},
+		"Redis":     {func(p *container.Provider) { p.RedisImage = image }, env.Spec{NoRedis: true, RedlockNodes: 1}, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}},
+		"ledger":    {func(p *container.Provider) { p.LedgerImage = image }, allKinds, env.Spec{}},
+		"etcd":      {func(p *container.Provider) { p.ServiceImages["etcd"] = image }, allKinds, env.Spec{}},
+		"ZooKeeper": {func(p *container.Provider) { p.ServiceImages["zookeeper"] = image }, allKinds, env.Spec{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var steps []string
 			p := containertest.Provider(etcd.Servers, zookeeper.Servers)
 			p.Progress = func(s string) { steps = append(steps, s) }
-			c.without(&p)
-			_, err := p.Start(t.Context(), c.needs)
+			c.breakImage(&p)
+			_, err := p.Start(t.Context(), c.affected)
 			var missing *container.MissingImageError
 			if !errors.As(err, &missing) {
 				t.Fatalf("got %v, want a MissingImageError", err)
 			}
 			if missing.Image != image {
-				containertest.Need(t, err)
+				containertest.SkipIfMissing(t, err)
 			}
 			for _, want := range []string{image, "connection refused", "env/container/image/build", "--redis-image localhost/lockcost:bookworm"} {
 				if !strings.Contains(err.Error(), want) {
@@ -154,16 +154,16 @@ func TestMissingImage(t *testing.T) {
 			if len(steps) == 0 || steps[len(steps)-1] != "pulling "+image {
 				t.Errorf("progress: %q", steps)
 			}
-			containertest.StartWith(t, p, c.needsNo) // it does not need the missing image
+			containertest.StartWith(t, p, c.unaffected) // it does not need the missing image
 		})
 	}
 }
 
-func TestUnfitImage(t *testing.T) {
+func TestStart_UnusableImage(t *testing.T) {
 	cli := docker(t)
-	here := containertest.Provider(etcd.Servers, zookeeper.Servers)
-	redis := func(command string) string { return commit(t, cli, here.RedisImage, command) }
-	zoo := func(command string) string { return commit(t, cli, here.ServiceImages["zookeeper"], command) }
+	base := containertest.Provider(etcd.Servers, zookeeper.Servers)
+	redis := func(command string) string { return commit(t, cli, base.RedisImage, command) }
+	zoo := func(command string) string { return commit(t, cli, base.ServiceImages["zookeeper"], command) }
 	for name, c := range map[string]struct {
 		spec  env.Spec
 		image string
@@ -183,7 +183,7 @@ func TestUnfitImage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := containertest.Provider()
 			p.RedisImage, p.ServiceImages = c.image, map[string]string{"etcd": c.image, "zookeeper": c.image}
-			s, err := p.WithReady(5*time.Second).Start(t.Context(), c.spec)
+			s, err := p.WithTimeout(5*time.Second).Start(t.Context(), c.spec)
 			if err == nil {
 				_ = s.Close()
 			}

@@ -47,8 +47,8 @@ type Provider struct {
 	// Progress is called before steps that can take long; nil is fine.
 	Progress func(step string)
 
-	port  func() (int, error) // a port to try; nil means assembly.FreePort
-	ready time.Duration       // 0 means readyTimeout
+	port    func() (int, error) // a port to try; nil means assembly.FreePort
+	timeout time.Duration       // 0 means readyTimeout
 }
 
 var _ env.Provider = Provider{}
@@ -66,31 +66,31 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, err
 	}
-	tc, err := testcontainer(cli)
+	tc, err := newDockerProvider(cli)
 	if err != nil {
 		return nil, err
 	}
-	var distant atomic.Bool // as in Docker Desktop, or with a rootless engine
-	bound := cmp.Or(p.ready, readyTimeout)
-	late := fmt.Errorf("not ready after %v", bound)
-	ctx, cancel := context.WithTimeoutCause(ctx, bound, late)
+	var remote atomic.Bool // as in Docker Desktop, or with a rootless engine
+	timeout := cmp.Or(p.timeout, readyTimeout)
+	errTimeout := fmt.Errorf("not ready after %v", timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
 	s, err := assembly.Start(ctx, spec, assembly.Options{
 		Dir: dir, Port: p.port,
-		Open: func(folder string) assembly.Host {
-			h := &host{cli: cli, tc: tc, folder: folder, image: p.image, pin: spec.Pin, distant: &distant}
-			h.life, h.end = context.WithCancel(context.Background())
+		NewHost: func(stackDir string) assembly.Host {
+			h := &host{cli: cli, tc: tc, stackDir: stackDir, image: p.image, pin: spec.Pin, remote: &remote}
+			h.ctx, h.cancel = context.WithCancel(context.Background())
 			return h
 		},
 	})
-	if errors.Is(err, late) && distant.Load() {
+	if errors.Is(err, errTimeout) && remote.Load() {
 		return nil, fmt.Errorf("%w\nThis machine may not reach Docker's containers: enable host networking in Docker Desktop's settings, or use an engine that is not rootless", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	s.Provider, s.Notes = "container", append(s.Notes, p.note(ctx, cli, spec))
-	if !distant.Load() { // a virtual machine's CPUs are not ours
+	if !remote.Load() { // a virtual machine's CPUs are not ours
 		s.Pinned = spec.Pin
 	}
 	return s, nil
@@ -99,17 +99,17 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 // engine finds the engine, pulls missing images, and removes what an earlier
 // crash left. It returns the parent of the stacks' folders too.
 func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client, dir string, err error) {
-	if cli, err = find(ctx); err != nil {
+	if cli, err = findEngine(ctx); err != nil {
 		return nil, "", err
 	}
-	settle(ctx, cli)
+	configureReaper(ctx, cli)
 	if err := p.ensureAll(ctx, cli, spec); err != nil {
 		return nil, "", err
 	}
-	if dir, err = folders(cli.DaemonHost()); err != nil {
+	if dir, err = stateDir(cli.DaemonHost()); err != nil {
 		return nil, "", err
 	}
-	if _, err := sweep(ctx, cli, dir, p.progress); err != nil {
+	if _, err := prune(ctx, cli, dir, p.progress); err != nil {
 		p.progress(fmt.Sprintf("removing what an earlier crash left: %v", err))
 	}
 	return cli, dir, context.Cause(ctx)

@@ -23,31 +23,31 @@ func TestProvider(t *testing.T) {
 }
 
 // Links are processes, also if the servers are containers.
-func TestLinksLeadToContainers(t *testing.T) {
-	distant := containertest.Start(t, env.Spec{Replicas: 1, Links: true})
-	if err := distant.Distance.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
+func TestStart_Proxies(t *testing.T) {
+	remote := containertest.Start(t, env.Spec{Replicas: 1, Delays: true})
+	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
 		t.Fatal(err)
 	}
-	if err := distant.Distance.Check(t.Context()); err != nil {
+	if err := remote.Delayer.Check(t.Context()); err != nil {
 		t.Error(err)
 	}
 	s := containertest.Start(t, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
 	for _, c := range []struct {
-		state env.WayState
+		state env.RouteState
 		want  int64
-	}{{env.WayState{HoldRequests: true, HoldReplies: true}, 0}, {env.WayState{}, 1}} {
-		if err := s.Network.Set(t.Context(), env.Way{From: "replica-1", To: "primary"}, c.state); err != nil {
+	}{{env.RouteState{HoldRequests: true, HoldReplies: true}, 0}, {env.RouteState{}, 1}} {
+		if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"}, c.state); err != nil {
 			t.Fatal(err)
 		}
-		if n, err := envtest.Acknowledged(t, s, "key", time.Second); n != c.want || err != nil {
+		if n, err := envtest.SetAndWait(t, s, "key", time.Second); n != c.want || err != nil {
 			t.Errorf("%+v: %d replicas acknowledge a write: %v", c.state, n, err)
 		}
 	}
 }
 
-func TestNodesAreContainers(t *testing.T) {
+func TestStart_ContainerIDs(t *testing.T) {
 	cli := docker(t)
-	s := containertest.Start(t, small)
+	s := containertest.Start(t, allKinds)
 	if s.Provider != "container" {
 		t.Errorf("the provider is %q", s.Provider)
 	}
@@ -66,31 +66,31 @@ func TestNodesAreContainers(t *testing.T) {
 	}
 }
 
-func TestPortTaken(t *testing.T) {
+func TestStart_PortInUse(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
 	taken := l.Addr().(*net.TCPAddr).Port
-	asked := 0
+	calls := 0
 	s := containertest.StartWith(t, containertest.Provider().WithPort(func() (int, error) {
-		if asked++; asked == 1 {
+		if calls++; calls == 1 {
 			return taken, nil
 		}
 		return assembly.FreePort()
 	}), env.Spec{})
-	if asked != 2 || s.Redis.Primary == l.Addr().String() {
-		t.Errorf("%d ports were asked for, the primary is at %s", asked, s.Redis.Primary)
+	if calls != 2 || s.Redis.Primary == l.Addr().String() {
+		t.Errorf("%d ports were asked for, the primary is at %s", calls, s.Redis.Primary)
 	}
 	_, err = containertest.Provider().WithPort(func() (int, error) { return taken, nil }).Start(t.Context(), env.Spec{})
-	if !errors.Is(err, assembly.ErrPortTaken) || !strings.Contains(err.Error(), "primary") {
+	if !errors.Is(err, assembly.ErrPortInUse) || !strings.Contains(err.Error(), "primary") {
 		t.Errorf("its port is always taken: %v", err)
 	}
 }
 
 // The port for clients may be taken, or one for the other servers.
-func TestPortOfAQuorumTaken(t *testing.T) {
+func TestStart_EnsemblePortInUse(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -100,29 +100,29 @@ func TestPortOfAQuorumTaken(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec  env.Spec
 		which int
-		asks  int // how many ports one start needs
+		ports int // how many ports one start needs
 	}{
 		"etcd, clients":      {env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, 1, 2},
 		"etcd, peers":        {env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, 2, 2},
 		"ZooKeeper, clients": {env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, 1, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			asked := 0
-			containertest.StartWith(t, containertest.Provider(c.spec.Services.Wanted()...).WithPort(func() (int, error) {
-				if asked++; asked == c.which {
+			calls := 0
+			containertest.StartWith(t, containertest.Provider(c.spec.Services.Enabled()...).WithPort(func() (int, error) {
+				if calls++; calls == c.which {
 					return taken, nil
 				}
 				return assembly.FreePort()
 			}), c.spec)
-			if asked < 2*c.asks {
-				t.Errorf("%d ports were asked for: it was not tried again", asked)
+			if calls < 2*c.ports {
+				t.Errorf("%d ports were asked for: it was not tried again", calls)
 			}
 		})
 	}
 }
 
 // In Apache's image, ZooKeeper is in another folder than in Debian.
-func TestZooKeeperAsApacheHasIt(t *testing.T) {
+func TestStart_ApacheZooKeeperLayout(t *testing.T) {
 	p := containertest.Provider(zookeeper.Servers)
 	p.ServiceImages["zookeeper"] = commit(t, docker(t), p.ServiceImages["zookeeper"], `lib=/apache-zookeeper-3.8.0-bin/lib
 		[ ! -e /usr/share/java/zookeeper.jar ] || {
@@ -131,14 +131,14 @@ func TestZooKeeperAsApacheHasIt(t *testing.T) {
 			mv /usr/share/java/slf4j-simple.jar $lib
 		}`)
 	s := containertest.StartWith(t, p, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}})
-	if err := envtest.Serve(t, s); err != nil {
+	if err := envtest.CheckServices(t, s); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestPausedInTheEngineItselfIsRemoved(t *testing.T) {
+func TestClose_PausedContainer(t *testing.T) {
 	cli := docker(t)
-	alone(t)
+	isolateCache(t)
 	s := containertest.Start(t, env.Spec{})
 	if _, err := cli.ContainerPause(t.Context(), s.Nodes[0].Container, client.ContainerPauseOptions{}); err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestPausedInTheEngineItselfIsRemoved(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	if what := remains(t, cli); len(what) > 0 {
-		t.Errorf("left: %q", what)
+	if items := leftovers(t, cli); len(items) > 0 {
+		t.Errorf("left: %q", items)
 	}
 }

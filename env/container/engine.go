@@ -21,8 +21,8 @@ import (
 const (
 	// pingTimeout limits the wait for an engine's first answer.
 	pingTimeout = 5 * time.Second
-	// oldest is the first Docker version that supports client.MinAPIVersion.
-	oldest = "Docker 19.03"
+	// minDockerVersion is the first Docker version that supports client.MinAPIVersion.
+	minDockerVersion = "Docker 19.03"
 )
 
 // UnavailableError means that there is no Docker engine for stacks.
@@ -36,10 +36,10 @@ func (e *UnavailableError) Error() string { return "no usable Docker engine: " +
 // Unwrap returns the error of the engine or the system.
 func (e *UnavailableError) Unwrap() error { return e.Err }
 
-// find returns a client of the engine at $DOCKER_HOST, or else of the first
+// findEngine returns a client of the engine at $DOCKER_HOST, or else of the first
 // engine that answers on one of the usual sockets. Its error is an
 // *UnavailableError, unless ctx has ended.
-func find(ctx context.Context) (*client.Client, error) {
+func findEngine(ctx context.Context) (*client.Client, error) {
 	if host := os.Getenv(client.EnvOverrideHost); host != "" {
 		return connect(ctx, host)
 	}
@@ -79,16 +79,16 @@ func sockets() []string {
 // connect checks that the engine at host answers, runs on this machine and is
 // new enough.
 func connect(ctx context.Context, host string) (*client.Client, error) {
-	if err := local(host); err != nil {
+	if err := checkLocal(host); err != nil {
 		return nil, err
 	}
 	cli, err := client.New(client.FromEnv, client.WithHost(host))
 	if err != nil {
 		return nil, &UnavailableError{Reason: fmt.Sprintf("%s: %v", host, err), Err: err}
 	}
-	bounded, cancel := context.WithTimeout(ctx, pingTimeout)
+	pingCtx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	ping, err := cli.Ping(bounded, client.PingOptions{})
+	ping, err := cli.Ping(pingCtx, client.PingOptions{})
 	if ctx.Err() != nil {
 		_ = cli.Close()
 		return nil, fmt.Errorf("looking for a Docker engine: %w", context.Cause(ctx))
@@ -100,27 +100,27 @@ func connect(ctx context.Context, host string) (*client.Client, error) {
 	if v := ping.APIVersion; v != "" && versions.LessThan(v, client.MinAPIVersion) {
 		_ = cli.Close()
 		return nil, &UnavailableError{Reason: fmt.Sprintf("the one at %s is too old: its API is %s, and it takes %s (%s) or newer",
-			host, v, client.MinAPIVersion, oldest)}
+			host, v, client.MinAPIVersion, minDockerVersion)}
 	}
 	return cli, nil
 }
 
-// bounded adds the timeout for one call to the engine.
-func bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+// withCallTimeout adds the timeout for one call to the engine.
+func withCallTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, callTimeout, fmt.Errorf("the Docker engine has not answered for %v", callTimeout))
 }
 
-// answered replaces err by the reason why ctx ended, if it has.
-func answered(ctx context.Context, err error) error {
+// causeOr replaces err by the reason why ctx ended, if it has.
+func causeOr(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-// local refuses an engine on another machine, because we could not reach its
+// checkLocal refuses an engine on another machine, because we could not reach its
 // servers' ports on loopback.
-func local(host string) error {
+func checkLocal(host string) error {
 	u, err := client.ParseHostURL(host)
 	if err != nil {
 		return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST: %v", err), Err: err}
@@ -153,12 +153,12 @@ func unreachable(host string, err error) error {
 	return &UnavailableError{Reason: reason, Err: err}
 }
 
-// quiet stops testcontainers from printing. We report progress ourselves.
-var quiet = log.NewNoopLogger()
+// nopLogger stops testcontainers from printing. We report progress ourselves.
+var nopLogger = log.NewNoopLogger()
 
-// testcontainer returns testcontainers' client for the same engine as cli.
-func testcontainer(cli *client.Client) (*testcontainers.DockerProvider, error) {
-	p, err := testcontainers.ProviderDocker.GetProvider(testcontainers.WithLogger(quiet))
+// newDockerProvider returns testcontainers' client for the same engine as cli.
+func newDockerProvider(cli *client.Client) (*testcontainers.DockerProvider, error) {
+	p, err := testcontainers.ProviderDocker.GetProvider(testcontainers.WithLogger(nopLogger))
 	if err != nil {
 		return nil, fmt.Errorf("testcontainers: %w", err)
 	}

@@ -7,23 +7,23 @@ import (
 
 // These are tested without an engine.
 var (
-	Folders      = folders
-	OtherNetwork = otherNetwork
+	StateDir     = stateDir
+	InOtherNetns = inOtherNetns
 )
 
 // Clean does what each start does first: it removes the stacks of killed drivers.
 // It returns their number.
 func Clean(ctx context.Context) (removed int, err error) {
-	cli, err := find(ctx)
+	cli, err := findEngine(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer cli.Close()
-	dir, err := folders(cli.DaemonHost())
+	dir, err := stateDir(cli.DaemonHost())
 	if err != nil {
 		return 0, err
 	}
-	return sweep(ctx, cli, dir, func(string) {})
+	return prune(ctx, cli, dir, func(string) {})
 }
 
 // WithPort sets the function that returns ports to try.
@@ -32,8 +32,8 @@ func (p Provider) WithPort(port func() (int, error)) Provider {
 	return p
 }
 
-// WithReady sets the time limit of a start.
-func (p Provider) WithReady(d time.Duration) Provider {
-	p.ready = d
+// WithTimeout sets the time limit of a start.
+func (p Provider) WithTimeout(d time.Duration) Provider {
+	p.timeout = d
 	return p
 }

@@ -29,32 +29,32 @@ const (
 
 // host runs the servers of one stack in containers.
 type host struct {
-	cli     *client.Client
-	tc      *testcontainers.DockerProvider
-	folder  string // the stack's, with its lock file
-	image   func(env.Kind, *env.Service) string
-	pin     []int
-	distant *atomic.Bool // set if the containers do not run on this machine or in its network
+	cli      *client.Client
+	tc       *testcontainers.DockerProvider
+	stackDir string // the stack's, with its lock file
+	image    func(env.Kind, *env.Service) string
+	pin      []int
+	remote   *atomic.Bool // set if the containers do not run on this machine or in its network
 
-	life context.Context // until the stack is closed
-	end  context.CancelFunc
+	ctx    context.Context // until the stack is closed
+	cancel context.CancelFunc
 }
 
 // asNobody gives a folder to the user nobody, and continues as that user.
 const asNobody = `mkdir -p "$0" && chown nobody "$0" && exec setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"`
 
-// Place is part of assembly.Host. The paths are inside the container.
-func (h *host) Place(at *env.Place, kind env.Kind, service *env.Service) (assembly.Unit, error) {
-	u := &unit{host: h, name: filepath.Base(h.folder) + "-" + at.Name, image: h.image(kind, service), volume: volume(kind, service)}
-	at.Folder = u.volume + "/" + u.name
-	at.File = at.Folder + "/server.conf"
+// Prepare is part of assembly.Host. The paths are inside the container.
+func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
+	u := &runner{host: h, name: filepath.Base(h.stackDir) + "-" + inst.Name, image: h.image(kind, service), volume: volume(kind, service)}
+	inst.Dir = u.volume + "/" + u.name
+	inst.File = inst.Dir + "/server.conf"
 	if service != nil && service.Script == "" { // no script runs there that could write the file
-		at.File = "/etc/lockcost/" + u.name + ".conf" // not every engine copies files into a volume before the start
-		u.copied = at.File
+		inst.File = "/etc/lockcost/" + u.name + ".conf" // not every engine copies files into a volume before the start
+		u.configPath = inst.File
 	}
-	u.command = assembly.Command(*at, kind, service)
+	u.command = assembly.Command(*inst, kind, service)
 	if service != nil && service.Unprivileged {
-		u.command = append([]string{"/bin/sh", "-c", asNobody, at.Folder}, u.command...)
+		u.command = append([]string{"/bin/sh", "-c", asNobody, inst.Dir}, u.command...)
 	}
 	return u, nil
 }
@@ -74,16 +74,16 @@ func volume(k env.Kind, service *env.Service) string {
 
 // Close is part of assembly.Host. It removes the containers and their volumes.
 func (h *host) Close() error {
-	h.end()
+	h.cancel()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	return errors.Join(remove(ctx, h.cli, h.folder), h.cli.Close())
+	return errors.Join(remove(ctx, h.cli, h.stackDir), h.cli.Close())
 }
 
 // labels tell whose a container or a volume is.
 func (h *host) labels() map[string]string {
 	l := testcontainers.GenericLabels() // the reaper's
-	l[labelFolder] = h.folder
+	l[labelDir] = h.stackDir
 	return l
 }
 
@@ -106,19 +106,19 @@ func (h *host) configure(c *container.HostConfig, volume string) {
 func (h *host) localPID(pid int, container string) int {
 	groups, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
 	if err != nil || !bytes.Contains(groups, []byte(container)) {
-		h.distant.Store(true)
+		h.remote.Store(true)
 		return 0
 	}
-	if otherNetwork(pid) {
-		h.distant.Store(true)
+	if inOtherNetns(pid) {
+		h.remote.Store(true)
 	}
 	return pid
 }
 
-// otherNetwork tells whether a process is in another network than we. For a
+// inOtherNetns tells whether a process is in another network than we. For a
 // rootless engine, the host's network is one of its own.
-func otherNetwork(pid int) bool {
-	ours, err := os.Readlink("/proc/self/ns/net")
-	theirs, errTheirs := os.Readlink("/proc/" + strconv.Itoa(pid) + "/ns/net")
-	return err == nil && errTheirs == nil && ours != theirs
+func inOtherNetns(pid int) bool {
+	self, err := os.Readlink("/proc/self/ns/net")
+	other, otherErr := os.Readlink("/proc/" + strconv.Itoa(pid) + "/ns/net")
+	return err == nil && otherErr == nil && self != other
 }

@@ -55,22 +55,22 @@ func load(t *testing.T, cli *client.Client, architecture string) (image string) 
 // removed after the test.
 func commit(t *testing.T, cli *client.Client, base, command string) (image string) {
 	t.Helper()
-	made, err := cli.ContainerCreate(t.Context(), client.ContainerCreateOptions{
+	created, err := cli.ContainerCreate(t.Context(), client.ContainerCreateOptions{
 		Config: &container.Config{Image: base, Entrypoint: []string{"sh", "-c", command}, User: "0"},
 	})
 	if errdefs.IsNotFound(err) {
-		containertest.Need(t, &lockcost.MissingImageError{Image: base, Reason: "a test makes others of it"})
+		containertest.SkipIfMissing(t, &lockcost.MissingImageError{Image: base, Reason: "a test makes others of it"})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_, _ = cli.ContainerRemove(context.Background(), made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		_, _ = cli.ContainerRemove(context.Background(), created.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	})
-	if _, err := cli.ContainerStart(t.Context(), made.ID, client.ContainerStartOptions{}); err != nil {
+	if _, err := cli.ContainerStart(t.Context(), created.ID, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	w := cli.ContainerWait(t.Context(), made.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
+	w := cli.ContainerWait(t.Context(), created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 	select {
 	case r := <-w.Result:
 		if r.StatusCode != 0 {
@@ -80,7 +80,7 @@ func commit(t *testing.T, cli *client.Client, base, command string) (image strin
 		t.Fatal(err)
 	}
 	image = newTag(t, cli)
-	if _, err := cli.ContainerCommit(t.Context(), made.ID, client.ContainerCommitOptions{Reference: image}); err != nil {
+	if _, err := cli.ContainerCommit(t.Context(), created.ID, client.ContainerCommitOptions{Reference: image}); err != nil {
 		t.Fatal(err)
 	}
 	return image

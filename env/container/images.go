@@ -61,13 +61,13 @@ func (p Provider) images(spec env.Spec) (list []string) {
 			list = append(list, image)
 		}
 	}
-	if !spec.NoRedis || spec.Independents > 0 {
+	if !spec.NoRedis || spec.RedlockNodes > 0 {
 		add(p.image(env.KindRedis, nil))
 	}
 	if spec.Ledger {
 		add(p.image(env.KindLedger, nil))
 	}
-	for _, service := range spec.Services.Wanted() {
+	for _, service := range spec.Services.Enabled() {
 		add(p.image("", service))
 	}
 	return list
@@ -117,11 +117,11 @@ func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) 
 	if err != nil {
 		return fmt.Errorf("image %s: %w", image, err)
 	}
-	ctx, cancel := bounded(ctx)
+	ctx, cancel := withCallTimeout(ctx)
 	defer cancel()
 	engine, err := cli.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
-		return fmt.Errorf("asking the engine for its platform: %w", answered(ctx, err))
+		return fmt.Errorf("asking the engine for its platform: %w", causeOr(ctx, err))
 	}
 	if found.Os != engine.Os || found.Architecture != engine.Arch {
 		return fmt.Errorf("image %s is for %s/%s, and this engine runs %[4]s/%[5]s: docker pull --platform %[4]s/%[5]s %[1]s, or choose another image",
@@ -131,10 +131,10 @@ func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) 
 }
 
 func inspect(ctx context.Context, cli *client.Client, image string) (client.ImageInspectResult, error) {
-	ctx, cancel := bounded(ctx)
+	ctx, cancel := withCallTimeout(ctx)
 	defer cancel()
 	found, err := cli.ImageInspect(ctx, image)
-	return found, answered(ctx, err)
+	return found, causeOr(ctx, err)
 }
 
 // pull pulls an image with the user's credentials for the registry.

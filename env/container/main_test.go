@@ -22,9 +22,9 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// as is the environment variable that makes this test binary do something else.
+// roleVariable is the environment variable that makes this test binary do something else.
 const (
-	as = "CONTAINER_TEST_AS"
+	roleVariable = "CONTAINER_TEST_AS"
 	// driver starts a stack, prints its nodes and waits to be killed.
 	driver = "driver"
 	// nobody starts a stack without any rights, and prints the error.
@@ -33,7 +33,7 @@ const (
 
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Part())
-	switch os.Getenv(as) {
+	switch os.Getenv(roleVariable) {
 	case driver:
 		if err := drive(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -52,15 +52,15 @@ func TestMain(m *testing.M) {
 }
 
 func drive() error {
-	s, err := containertest.Provider(small.Services.Wanted()...).Start(context.Background(), small)
+	s, err := containertest.Provider(allKinds.Services.Enabled()...).Start(context.Background(), allKinds)
 	if err != nil {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(s.Nodes)
 }
 
-// small is a stack with all kinds of servers.
-var small = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
+// allKinds is a stack with all kinds of servers.
+var allKinds = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
 // docker returns a client of the engine, or skips the test.
 func docker(t *testing.T) *client.Client {
@@ -72,22 +72,22 @@ func docker(t *testing.T) *client.Client {
 	}
 	t.Cleanup(func() { _ = cli.Close() })
 	if _, err := cli.Ping(t.Context(), client.PingOptions{}); err != nil {
-		containertest.Need(t, &container.UnavailableError{Reason: err.Error(), Err: err})
+		containertest.SkipIfMissing(t, &container.UnavailableError{Reason: err.Error(), Err: err})
 	}
 	return cli
 }
 
-// alone gives the test and its drivers their own lock files, so that they do not
+// isolateCache gives the test and its drivers their own lock files, so that they do not
 // see the stacks of other tests.
-func alone(t *testing.T) {
+func isolateCache(t *testing.T) {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("HOME", os.Getenv("XDG_CACHE_HOME")) // for the cache folder of macOS
 }
 
-// remains lists the containers, volumes and folders of the test's stacks. The test
+// leftovers lists the containers, volumes and folders of the test's stacks. The test
 // must have called alone.
-func remains(t *testing.T, cli *client.Client) (what []string) {
+func leftovers(t *testing.T, cli *client.Client) (items []string) {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -97,7 +97,7 @@ func remains(t *testing.T, cli *client.Client) (what []string) {
 	ctx := context.Background() // it is also called after the test
 	add := func(kind, name string, labels map[string]string) {
 		if strings.HasPrefix(labels["lockcost.folder"], dir) {
-			what = append(what, kind+name)
+			items = append(items, kind+name)
 		}
 	}
 	containers, err := cli.ContainerList(ctx, client.ContainerListOptions{All: true})
@@ -114,6 +114,6 @@ func remains(t *testing.T, cli *client.Client) (what []string) {
 	for _, v := range volumes.Items {
 		add("volume ", v.Name, v.Labels)
 	}
-	folders, _ := filepath.Glob(filepath.Join(dir, "*", "*")) // of each engine
-	return append(what, folders...)
+	dirs, _ := filepath.Glob(filepath.Join(dir, "*", "*")) // of each engine
+	return append(items, dirs...)
 }

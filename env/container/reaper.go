@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// reaperPull limits the single attempt to pull the reaper's image, which is
+	// reaperPullTimeout limits the single attempt to pull the reaper's image, which is
 	// small.
-	reaperPull     = 3 * time.Second
-	reaperDisabled = "TESTCONTAINERS_RYUK_DISABLED"
+	reaperPullTimeout = 3 * time.Second
+	reaperDisabled    = "TESTCONTAINERS_RYUK_DISABLED"
 )
 
-// settled makes sure that settle runs once, because testcontainers reads its
+// reaperOnce makes sure that settle runs once, because testcontainers reads its
 // settings only once per process.
-var settled sync.Once
+var reaperOnce sync.Once
 
-// settle must run before anything else uses testcontainers. It silences
+// configureReaper must run before anything else uses testcontainers. It silences
 // testcontainers, and enables its reaper if the reaper's image is available.
 // The reaper is a container that removes ours soon after this process has died.
 // Without its image testcontainers would start nothing, so settle disables it;
 // then our next start removes what was left.
-func settle(ctx context.Context, cli *client.Client) {
-	settled.Do(func() {
-		log.SetDefault(quiet)
+func configureReaper(ctx context.Context, cli *client.Client) {
+	reaperOnce.Do(func() {
+		log.SetDefault(nopLogger)
 		if os.Getenv(reaperDisabled) != "true" && !hasReaper(ctx, cli) { // no other value disables it
 			_ = os.Setenv(reaperDisabled, "true")
 		}
@@ -39,7 +39,7 @@ func settle(ctx context.Context, cli *client.Client) {
 func hasReaper(ctx context.Context, cli *client.Client) bool {
 	//lint:ignore SA1019 only this constant has the name of the image that testcontainers will use
 	image := testcontainers.ReaperDefaultImage
-	ctx, cancel := context.WithTimeout(ctx, reaperPull)
+	ctx, cancel := context.WithTimeout(ctx, reaperPullTimeout)
 	defer cancel()
 	if _, err := cli.ImageInspect(ctx, image); err == nil {
 		return true

@@ -16,18 +16,18 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// labelFolder is the label of a stack's containers and volumes. It names the
+// labelDir is the label of a stack's containers and volumes. It names the
 // stack's folder, which tells whether the driver is still running. Drivers that
 // share an engine may not see each other's folders, for example drivers of
 // other users or in containers. So each driver removes only stacks whose folder
 // it finds itself.
-const labelFolder = "lockcost.folder"
+const labelDir = "lockcost.folder"
 
-// folders returns the parent of the folders of an engine's stacks. engine is the
+// stateDir returns the parent of the folders of an engine's stacks. engine is the
 // address where it listens. Each engine has its own parent, because a sweep can
 // remove only the containers of the engine that is in use. The parent survives a
 // reboot, because stopped containers do too.
-func folders(engine string) (string, error) {
+func stateDir(engine string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("no place for lock files: %w", err)
@@ -44,16 +44,16 @@ func folders(engine string) (string, error) {
 	return dir, nil
 }
 
-// sweep removes the containers and volumes of stacks whose drivers have died,
+// prune removes the containers and volumes of stacks whose drivers have died,
 // and returns the number of those stacks.
-func sweep(ctx context.Context, cli *client.Client, dir string, progress func(string)) (int, error) {
-	ctx, cancel := bounded(ctx)
+func prune(ctx context.Context, cli *client.Client, dir string, progress func(string)) (int, error) {
+	ctx, cancel := withCallTimeout(ctx)
 	defer cancel()
 	var errs []error
-	n := assembly.Sweep(dir, func(folder string) error {
-		progress(fmt.Sprintf("removing what is left of %s, whose driver has died", filepath.Base(folder)))
-		err := remove(ctx, cli, folder)
-		errs = append(errs, answered(ctx, err))
+	n := assembly.Prune(dir, func(stackDir string) error {
+		progress(fmt.Sprintf("removing what is left of %s, whose driver has died", filepath.Base(stackDir)))
+		err := remove(ctx, cli, stackDir)
+		errs = append(errs, causeOr(ctx, err))
 		return err
 	})
 	return n, errors.Join(errs...)
@@ -66,9 +66,9 @@ const (
 
 // remove removes everything that belongs to a stack. It tries again if the
 // engine is still busy, for example with a container whose start was cancelled.
-func remove(ctx context.Context, cli *client.Client, folder string) error {
+func remove(ctx context.Context, cli *client.Client, stackDir string) error {
 	for attempt := 1; ; attempt++ {
-		err := tryRemove(ctx, cli, make(client.Filters).Add("label", labelFolder+"="+folder))
+		err := tryRemove(ctx, cli, make(client.Filters).Add("label", labelDir+"="+stackDir))
 		if err == nil || attempt == removeAttempts || ctx.Err() != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func tryRemove(ctx context.Context, cli *client.Client, filter client.Filters) e
 	for i, c := range containers.Items {
 		wg.Go(func() {
 			_, err := cli.ContainerRemove(ctx, c.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-			errs[i] = left("container", c.ID, err)
+			errs[i] = removeError("container", c.ID, err)
 		})
 	}
 	wg.Wait()
@@ -96,13 +96,13 @@ func tryRemove(ctx context.Context, cli *client.Client, filter client.Filters) e
 	errs = append(errs, err)
 	for _, v := range volumes.Items {
 		_, err := cli.VolumeRemove(ctx, v.Name, client.VolumeRemoveOptions{Force: true})
-		errs = append(errs, left("volume", v.Name, err))
+		errs = append(errs, removeError("volume", v.Name, err))
 	}
 	return errors.Join(errs...)
 }
 
-// left returns an error if something could not be removed and is still there.
-func left(kind, name string, err error) error {
+// removeError returns an error if something could not be removed and is still there.
+func removeError(kind, name string, err error) error {
 	if err == nil || errdefs.IsNotFound(err) || strings.Contains(err.Error(), "already in progress") {
 		return nil
 	}

@@ -25,7 +25,7 @@ import (
 func startDriver(t *testing.T) (nodes []env.Node, kill func()) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), as+"="+driver, "TESTCONTAINERS_RYUK_DISABLED=true")
+	cmd.Env = append(os.Environ(), roleVariable+"="+driver, "TESTCONTAINERS_RYUK_DISABLED=true")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -49,9 +49,9 @@ func startDriver(t *testing.T) (nodes []env.Node, kill func()) {
 	return nodes, kill
 }
 
-func TestKilledDriversContainersAreRemoved(t *testing.T) {
+func TestPrune_KilledDriver(t *testing.T) {
 	cli := docker(t)
-	alone(t)
+	isolateCache(t)
 	t.Cleanup(func() { _, _ = container.Clean(context.Background()) })
 	containertest.Start(t, env.Spec{}) // skips the test if something is missing
 	nodes, kill := startDriver(t)
@@ -59,37 +59,37 @@ func TestKilledDriversContainersAreRemoved(t *testing.T) {
 	if n, err := container.Clean(t.Context()); n != 0 || err != nil {
 		t.Errorf("of living drivers %d were cleaned up after: %v", n, err)
 	}
-	running(t, cli, nodes)
+	assertRunning(t, cli, nodes)
 	kill()
-	running(t, cli, nodes) // nobody has cleaned up yet
+	assertRunning(t, cli, nodes) // nobody has cleaned up yet
 	if n, err := container.Clean(t.Context()); n != 1 || err != nil {
 		t.Errorf("cleaned up after %d drivers, and one was killed: %v", n, err)
 	}
-	gone(t, cli, nodes)
+	assertRemoved(t, cli, nodes)
 
 	nodes, kill = startDriver(t)
 	kill()
 	p, steps := containertest.Provider(), []string(nil)
 	p.Progress = func(step string) { steps = append(steps, step) }
 	s := containertest.StartWith(t, p, env.Spec{})
-	gone(t, cli, nodes)
+	assertRemoved(t, cli, nodes)
 	if len(steps) != 1 || !strings.Contains(steps[0], "has died") {
 		t.Errorf("the next start told %q", steps)
 	}
-	running(t, cli, s.Nodes)
+	assertRunning(t, cli, s.Nodes)
 }
 
 // A sweep removes the containers of one engine, and then the folder. If the
 // containers were in another engine, they would stay for ever.
-func TestEachEngineHasItsOwnFolders(t *testing.T) {
-	alone(t)
+func TestStateDir_PerEngine(t *testing.T) {
+	isolateCache(t)
 	socket := filepath.Join(t.TempDir(), "docker.sock")
 	link := socket + ".link"
 	if err := errors.Join(os.WriteFile(socket, nil, 0o600), os.Symlink(socket, link)); err != nil {
 		t.Fatal(err)
 	}
 	of := func(engine string) string {
-		dir, err := container.Folders(engine)
+		dir, err := container.StateDir(engine)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func TestEachEngineHasItsOwnFolders(t *testing.T) {
 	}
 }
 
-func running(t *testing.T, cli *client.Client, nodes []env.Node) {
+func assertRunning(t *testing.T, cli *client.Client, nodes []env.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		found, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{})
@@ -113,43 +113,43 @@ func running(t *testing.T, cli *client.Client, nodes []env.Node) {
 	}
 }
 
-func gone(t *testing.T, cli *client.Client, nodes []env.Node) {
+func assertRemoved(t *testing.T, cli *client.Client, nodes []env.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		if _, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{}); err == nil {
 			t.Errorf("%s is still there", n.Name)
 		}
-		if err := envtest.Silent(n.Addr); err != nil {
+		if err := envtest.CheckNotListening(n.Addr); err != nil {
 			t.Errorf("%s: %v", n.Name, err)
 		}
 	}
 }
 
 // A cancelled start leaves nothing, whenever it is cancelled.
-func TestBrokenOffStartLeavesNothing(t *testing.T) {
+func TestStart_CanceledCleansUp(t *testing.T) {
 	cli := docker(t)
-	alone(t)
-	for _, things := range []int{0, 1, 2, 5, 8, 12} { // how many there are when it is cancelled
+	isolateCache(t)
+	for _, resources := range []int{0, 1, 2, 5, 8, 12} { // how many there are when it is cancelled
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
+		exited := make(chan error, 1)
 		go func() {
-			s, err := containertest.Provider(small.Services.Wanted()...).Start(ctx, small)
+			s, err := containertest.Provider(allKinds.Services.Enabled()...).Start(ctx, allKinds)
 			if err == nil {
 				_ = s.Close()
 			}
-			ended <- err
+			exited <- err
 		}()
-		for len(remains(t, cli)) < things && len(ended) == 0 {
+		for len(leftovers(t, cli)) < resources && len(exited) == 0 {
 			time.Sleep(5 * time.Millisecond)
 		}
 		cancel()
-		err := <-ended
-		containertest.Need(t, err)
+		err := <-exited
+		containertest.SkipIfMissing(t, err)
 		if err == nil || !strings.Contains(err.Error(), "canceled") {
-			t.Errorf("broken off with %d things there: %v", things, err)
+			t.Errorf("broken off with %d things there: %v", resources, err)
 		}
-		if what := remains(t, cli); len(what) > 0 {
-			t.Fatalf("broken off with %d things there: left %q", things, what)
+		if items := leftovers(t, cli); len(items) > 0 {
+			t.Fatalf("broken off with %d things there: left %q", resources, items)
 		}
 	}
 }

@@ -22,41 +22,41 @@ import (
 )
 
 const (
-	// waitAgain is the pause before we ask the engine again after it closed a
+	// reconnectDelay is the pause before we ask the engine again after it closed a
 	// connection.
-	waitAgain = 500 * time.Millisecond
-	// endLines is how many lines are searched for the reason why a server
+	reconnectDelay = 500 * time.Millisecond
+	// logLines is how many lines are searched for the reason why a server
 	// ended. A Java stack trace may follow that line.
-	endLines   = 100
+	logLines   = 100
 	logTimeout = 5 * time.Second
-	// programMissing is a script's exit status if the image lacks a program.
+	// exitProgramMissing is a script's exit status if the image lacks a program.
 	// The script's last line names the program.
-	programMissing = 96
+	exitProgramMissing = 96
 )
 
-// unit is the container of one server.
-type unit struct {
+// runner is the container of one server.
+type runner struct {
 	host                *host
 	name, image, volume string
 	command             []string
-	copied              string // the file for the text; "" if a script gets it
+	configPath          string // the file for the text; "" if a script gets it
 
 	id string // of the container; "" before the first start
 }
 
-func (u *unit) Start(ctx context.Context, text string) (*assembly.Life, error) {
+func (u *runner) Start(ctx context.Context, text string) (*assembly.Process, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	// Go on if the start is cancelled now, because nobody would remove what the
 	// engine creates after that.
-	ctx, cancel := bounded(context.WithoutCancel(ctx))
+	ctx, cancel := withCallTimeout(context.WithoutCancel(ctx))
 	defer cancel()
-	life, err := u.start(ctx, text)
-	return life, answered(ctx, err)
+	proc, err := u.start(ctx, text)
+	return proc, causeOr(ctx, err)
 }
 
-func (u *unit) start(ctx context.Context, text string) (*assembly.Life, error) {
+func (u *runner) start(ctx context.Context, text string) (*assembly.Process, error) {
 	cli := u.host.cli
 	if u.id == "" {
 		c, err := u.host.tc.CreateContainer(ctx, u.request(text))
@@ -67,9 +67,9 @@ func (u *unit) start(ctx context.Context, text string) (*assembly.Life, error) {
 	}
 	if _, err := cli.ContainerStart(ctx, u.id, client.ContainerStartOptions{}); err != nil {
 		switch {
-		case assembly.PortTaken(err.Error()):
-			return nil, fmt.Errorf("%w: %w", assembly.ErrPortTaken, err)
-		case u.copied != "" && strings.Contains(err.Error(), `exec: "`+u.command[0]+`"`):
+		case assembly.IsPortInUse(err.Error()):
+			return nil, fmt.Errorf("%w: %w", assembly.ErrPortInUse, err)
+		case u.configPath != "" && strings.Contains(err.Error(), `exec: "`+u.command[0]+`"`):
 			return nil, fmt.Errorf("no %s in image %s", u.command[0], u.image)
 		}
 		return nil, fmt.Errorf("starting a container of %s: %w", u.image, err)
@@ -78,24 +78,24 @@ func (u *unit) start(ctx context.Context, text string) (*assembly.Life, error) {
 	if err != nil {
 		return nil, err
 	}
-	ended, status := make(chan struct{}), int64(0)
+	exited, status := make(chan struct{}), int64(0)
 	go func() {
-		defer close(ended)
+		defer close(exited)
 		status = u.wait()
 	}()
-	life := &assembly.Life{
-		Container: u.id, Ended: ended, Signal: u.signals(),
-		How: func() string { return u.how(status) },
+	proc := &assembly.Process{
+		Container: u.id, Exited: exited, Signal: u.signals(),
+		ExitReason: func() string { return u.exitReason(status) },
 	}
 	if state := found.Container.State; state != nil && state.Running {
-		life.PID = u.host.localPID(state.Pid, u.id)
+		proc.PID = u.host.localPID(state.Pid, u.id)
 	}
-	return life, nil
+	return proc, nil
 }
 
 // request describes the server's container. It keeps the image's settings,
 // except for the command.
-func (u *unit) request(text string) testcontainers.ContainerRequest {
+func (u *runner) request(text string) testcontainers.ContainerRequest {
 	r := testcontainers.ContainerRequest{
 		Image: u.image, Name: u.name, Entrypoint: u.command, Labels: u.host.labels(),
 		HostConfigModifier: func(c *container.HostConfig) { u.host.configure(c, u.volume) },
@@ -107,18 +107,18 @@ func (u *unit) request(text string) testcontainers.ContainerRequest {
 			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}} // no health check may run beside the server
 		},
 	}
-	if u.copied != "" {
-		r.Files = []testcontainers.ContainerFile{{Reader: strings.NewReader(text), ContainerFilePath: u.copied, FileMode: 0o644}}
+	if u.configPath != "" {
+		r.Files = []testcontainers.ContainerFile{{Reader: strings.NewReader(text), ContainerFilePath: u.configPath, FileMode: 0o644}}
 	} else {
-		r.Env = map[string]string{env.TextVariable: text}
+		r.Env = map[string]string{env.ConfigVariable: text}
 	}
 	return r
 }
 
 // wait returns the container's exit status when it has ended.
-func (u *unit) wait() int64 {
+func (u *runner) wait() int64 {
 	for {
-		w := u.host.cli.ContainerWait(u.host.life, u.id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
+		w := u.host.cli.ContainerWait(u.host.ctx, u.id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 		select {
 		case r := <-w.Result:
 			return r.StatusCode
@@ -128,15 +128,15 @@ func (u *unit) wait() int64 {
 			}
 		}
 		select {
-		case <-u.host.life.Done():
+		case <-u.host.ctx.Done():
 			return 0
-		case <-time.After(waitAgain):
+		case <-time.After(reconnectDelay):
 		}
 	}
 }
 
-func (u *unit) how(status int64) string {
-	if status == programMissing {
+func (u *runner) exitReason(status int64) string {
+	if status == exitProgramMissing {
 		lines := strings.Split(strings.TrimSpace(u.Log()), "\n")
 		return fmt.Sprintf("cannot run: no %s in image %s", lines[len(lines)-1], u.image)
 	}
@@ -145,10 +145,10 @@ func (u *unit) how(status int64) string {
 
 // signals returns assembly.Life's Signal for a container that runs. The engine
 // does not pause a container twice.
-func (u *unit) signals() func(syscall.Signal) error {
+func (u *runner) signals() func(syscall.Signal) error {
 	var paused atomic.Bool
 	return func(s syscall.Signal) error {
-		ctx, cancel := context.WithTimeout(u.host.life, callTimeout)
+		ctx, cancel := context.WithTimeout(u.host.ctx, callTimeout)
 		defer cancel()
 		var err error
 		switch cli := u.host.cli; {
@@ -172,14 +172,14 @@ func (u *unit) signals() func(syscall.Signal) error {
 	}
 }
 
-func (u *unit) Log() string {
+func (u *runner) Log() string {
 	if u.id == "" {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), logTimeout)
 	defer cancel()
 	r, err := u.host.cli.ContainerLogs(ctx, u.id, client.ContainerLogsOptions{
-		ShowStdout: true, ShowStderr: true, Tail: strconv.Itoa(endLines),
+		ShowStdout: true, ShowStderr: true, Tail: strconv.Itoa(logLines),
 	})
 	if err != nil {
 		return ""

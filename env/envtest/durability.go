@@ -6,8 +6,8 @@ import (
 	"lockcost/env"
 )
 
-// durabilities checks the settings of every kind of server at each level.
-func durabilities(t *testing.T, start Start, one env.Services) {
+// testDurability checks the settings of every kind of server at each level.
+func testDurability(t *testing.T, start Start, one env.Services) {
 	fsync := func(value string, want map[string]map[string]string) map[string]map[string]string {
 		for service := range one {
 			want[service.Name] = map[string]string{"fsync": value}
@@ -27,11 +27,11 @@ func durabilities(t *testing.T, start Start, one env.Services) {
 		}),
 	} {
 		t.Run(string(level), func(t *testing.T) {
-			s := start(t, env.Spec{Replicas: 1, Ledger: true, Independents: 1, Services: one, Durability: level})
+			s := start(t, env.Spec{Replicas: 1, Ledger: true, RedlockNodes: 1, Services: one, Durability: level})
 			if s.Durability != level {
 				t.Errorf("the stack is %q", s.Durability)
 			}
-			if err := Client(t, s, s.Independents[0]).Set(t.Context(), "key", "value", 0).Err(); err != nil {
+			if err := Client(t, s, s.RedlockNodes[0]).Set(t.Context(), "key", "value", 0).Err(); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"ledger", "independent-1"} {
@@ -39,25 +39,25 @@ func durabilities(t *testing.T, start Start, one env.Services) {
 				Restart(t, s, name)
 			}
 			expectSettings(t, s, want)
-			if kept := Has(t, s, s.Independents[0], "key"); kept != (level == env.Strict) {
-				t.Errorf("a write survives a crash: %v", kept)
+			if survived := HasKey(t, s, s.RedlockNodes[0], "key"); survived != (level == env.Strict) {
+				t.Errorf("a write survives a crash: %v", survived)
 			}
 		})
 	}
 }
 
-// appendFsync checks that a stack's Redis can switch to a synced append-only
+// testAppendFsync checks that a stack's Redis can switch to a synced append-only
 // file and back, and that the file is complete when the call returns.
-func appendFsync(t *testing.T, start Start) {
-	s := start(t, env.Spec{Replicas: 1, Independents: 1})
+func testAppendFsync(t *testing.T, start Start) {
+	s := start(t, env.Spec{Replicas: 1, RedlockNodes: 1})
 	survives := func(key string) bool {
 		t.Helper()
-		if n, err := Acknowledged(t, s, key, Patience); n != 1 || err != nil {
+		if n, err := SetAndWait(t, s, key, Timeout); n != 1 || err != nil {
 			t.Fatalf("%d replicas have a write: %v", n, err)
 		}
 		Kill(t, s, "primary")
 		Restart(t, s, "primary")
-		return Has(t, s, s.Redis.Primary, key)
+		return HasKey(t, s, s.Redis.Primary, key)
 	}
 	for range 2 { // the second call has nothing to do
 		if err := env.AppendFsync(t.Context(), s, true); err != nil {
@@ -75,17 +75,17 @@ func appendFsync(t *testing.T, start Start) {
 			t.Fatal(err)
 		}
 	}
-	asItComes := map[string]string{"appendonly": "no", "appendfsync": "everysec"}
-	expectSettings(t, s, map[string]map[string]string{"primary": asItComes, "replica": asItComes})
+	defaults := map[string]string{"appendonly": "no", "appendfsync": "everysec"}
+	expectSettings(t, s, map[string]map[string]string{"primary": defaults, "replica": defaults})
 	if survives("unsynced") {
 		t.Error("a write to memory survives a crash")
 	}
-	theirs := *s
-	theirs.Ours = false
-	if err := env.AppendFsync(t.Context(), &theirs, true); err == nil {
+	external := *s
+	external.Owned = false
+	if err := env.AppendFsync(t.Context(), &external, true); err == nil {
 		t.Error("the append-only file of somebody else's servers was switched")
 	}
-	if err := env.AppendFsync(t.Context(), &env.Stack{Ours: true}, true); err == nil {
+	if err := env.AppendFsync(t.Context(), &env.Stack{Owned: true}, true); err == nil {
 		t.Error("the append-only file of no Redis was switched")
 	}
 }

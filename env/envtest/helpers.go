@@ -15,16 +15,16 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Patience limits how long tests wait. It is not a criterion for success.
-const Patience = 30 * time.Second
+// Timeout limits how long tests wait. It is not a criterion for success.
+const Timeout = 30 * time.Second
 
 // StartWith starts what spec asks for, and ends it after the test and its
 // subtests. It calls need with the error of the start first, which may skip the
 // test.
-func StartWith(t testing.TB, p env.Provider, spec env.Spec, need func(testing.TB, error)) *env.Stack {
+func StartWith(t testing.TB, p env.Provider, spec env.Spec, skip func(testing.TB, error)) *env.Stack {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
-	need(t, err)
+	skip(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,9 +45,9 @@ func Long(t testing.TB) {
 	}
 }
 
-// Lack skips the test because something is missing. If CI is set, the test
+// Missing skips the test because something is missing. If CI is set, the test
 // fails.
-func Lack(t testing.TB, what any) {
+func Missing(t testing.TB, what any) {
 	t.Helper()
 	if os.Getenv("CI") != "" {
 		t.Fatal(what)
@@ -59,7 +59,7 @@ func Lack(t testing.TB, what any) {
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()
 	var err error
-	for deadline := time.Now().Add(Patience); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(Timeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		if err = ok(); err == nil {
 			return
 		}
@@ -70,16 +70,16 @@ func Eventually(t testing.TB, what string, ok func() error) {
 // Median returns the median time that f takes.
 func Median(t testing.TB, f func() error) time.Duration {
 	t.Helper()
-	var took []time.Duration
+	var durations []time.Duration
 	for range 15 {
-		began := time.Now()
+		start := time.Now()
 		if err := f(); err != nil {
 			t.Fatal(err)
 		}
-		took = append(took, time.Since(began))
+		durations = append(durations, time.Since(start))
 	}
-	slices.Sort(took)
-	return took[len(took)/2]
+	slices.Sort(durations)
+	return durations[len(durations)/2]
 }
 
 // Client returns a client for one Redis server of the stack.
@@ -101,15 +101,15 @@ func Kill(t *testing.T, s *env.Stack, node string) {
 // Restart starts a killed node again.
 func Restart(t *testing.T, s *env.Stack, node string) env.Node {
 	t.Helper()
-	again, err := s.Faults.Restart(t.Context(), node)
+	restarted, err := s.Faults.Restart(t.Context(), node)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return again
+	return restarted
 }
 
-// Gone checks that a process has ended. It accepts 0 for no process.
-func Gone(pid int) error {
+// CheckExited checks that a process has ended. It accepts 0 for no process.
+func CheckExited(pid int) error {
 	if pid == 0 {
 		return nil
 	}
@@ -119,8 +119,8 @@ func Gone(pid int) error {
 	return nil
 }
 
-// Silent checks that nobody listens on addr.
-func Silent(addr string) error {
+// CheckNotListening checks that nobody listens on addr.
+func CheckNotListening(addr string) error {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return nil
@@ -128,20 +128,20 @@ func Silent(addr string) error {
 	return errors.Join(fmt.Errorf("%s is listened on", addr), conn.Close())
 }
 
-// Acknowledged writes a key to the primary and returns how many replicas
+// SetAndWait writes a key to the primary and returns how many replicas
 // acknowledge it.
-func Acknowledged(t *testing.T, s *env.Stack, key string, within time.Duration) (int64, error) {
+func SetAndWait(t *testing.T, s *env.Stack, key string, timeout time.Duration) (int64, error) {
 	t.Helper()
 	conn := Client(t, s, s.Redis.Primary).Conn()
 	defer conn.Close()
 	if err := conn.Set(t.Context(), key, "value", 0).Err(); err != nil {
 		return 0, err
 	}
-	return conn.Wait(t.Context(), len(s.Redis.Replicas), within).Result()
+	return conn.Wait(t.Context(), len(s.Redis.Replicas), timeout).Result()
 }
 
-// Has tells whether a server has a key.
-func Has(t *testing.T, s *env.Stack, addr, key string) bool {
+// HasKey tells whether a server has a key.
+func HasKey(t *testing.T, s *env.Stack, addr, key string) bool {
 	t.Helper()
 	n, err := Client(t, s, addr).Exists(t.Context(), key).Result()
 	if err != nil {
@@ -158,25 +158,25 @@ func Replication(t *testing.T, s *env.Stack, addr string) (map[string]string, er
 	return env.ParseInfo(text), err
 }
 
-// Announced returns the primary's address according to a Sentinel.
-func Announced(t *testing.T, s *env.Stack, sentinel string) string {
+// SentinelPrimary returns the primary's address according to a Sentinel.
+func SentinelPrimary(t *testing.T, s *env.Stack, sentinel string) string {
 	t.Helper()
 	c := redis.NewSentinelClient(s.Redis.SentinelOptions(sentinel))
 	defer c.Close()
-	at, err := c.GetMasterAddrByName(t.Context(), s.Redis.MasterName).Result()
+	addr, err := c.GetMasterAddrByName(t.Context(), s.Redis.MasterName).Result()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return net.JoinHostPort(at[0], at[1])
+	return net.JoinHostPort(addr[0], addr[1])
 }
 
-// FailedOver waits until every Sentinel announces a replica as the primary. It
+// AwaitFailover waits until every Sentinel announces a replica as the primary. It
 // returns the address that the driver uses.
-func FailedOver(t *testing.T, s *env.Stack) (promoted string) {
+func AwaitFailover(t *testing.T, s *env.Stack) (promoted string) {
 	t.Helper()
 	for _, sentinel := range s.Redis.Sentinels {
 		Eventually(t, "a replica is promoted", func() error {
-			promoted = Announced(t, s, sentinel)
+			promoted = SentinelPrimary(t, s, sentinel)
 			if !slices.Contains(s.Redis.Replicas, promoted) {
 				return fmt.Errorf("the primary is %s", promoted)
 			}
@@ -190,17 +190,17 @@ func FailedOver(t *testing.T, s *env.Stack) (promoted string) {
 	return promoted
 }
 
-// Follows waits until a replica follows a primary without a link.
-func Follows(t *testing.T, s *env.Stack, replica, primary string) {
+// AwaitReplicaOf waits until a replica follows a primary without a link.
+func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 	t.Helper()
 	Eventually(t, replica+" follows "+primary, func() error {
 		info, err := Replication(t, s, replica)
 		if err != nil {
 			return err
 		}
-		at := net.JoinHostPort(info["master_host"], info["master_port"])
-		if info["role"] != "slave" || at != primary || info["master_link_status"] != "up" {
-			return fmt.Errorf("it is a %s of %s with its link %s", info["role"], at, info["master_link_status"])
+		addr := net.JoinHostPort(info["master_host"], info["master_port"])
+		if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
+			return fmt.Errorf("it is a %s of %s with its link %s", info["role"], addr, info["master_link_status"])
 		}
 		return nil
 	})

@@ -10,28 +10,28 @@ import (
 	"lockcost/env"
 )
 
-// lockServices has the tests that need a majority of servers.
-func lockServices(t *testing.T, start Start, three, one env.Services) {
-	t.Run("leaders", func(t *testing.T) { leadersFail(t, start, three) })
+// testServices has the tests that need a majority of servers.
+func testServices(t *testing.T, start Start, three, one env.Services) {
+	t.Run("leaders", func(t *testing.T) { testLeaderFailure(t, start, three) })
 	t.Run("one of each", func(t *testing.T) {
-		s := start(t, env.Spec{NoRedis: true, Services: one, LeastSession: 400 * time.Millisecond})
-		if err := Serve(t, s); err != nil {
+		s := start(t, env.Spec{NoRedis: true, Services: one, MinSession: 400 * time.Millisecond})
+		if err := CheckServices(t, s); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// Serve checks that every server of the lock services serves.
-func Serve(t testing.TB, s *env.Stack) error {
+// CheckServices checks that every server of the lock services serves.
+func CheckServices(t testing.TB, s *env.Stack) error {
 	t.Helper()
 	var errs []error
 	for _, n := range s.Nodes {
 		if n.Service == nil {
 			continue
 		}
-		_, err := n.Service.Look(t.Context(), s.Services[n.Service.Name], n.Addr)
+		_, err := n.Service.Status(t.Context(), s.Services[n.Service.Name], n.Addr)
 		if err == nil {
-			err = n.Service.Serves(t.Context(), s.Services[n.Service.Name], n.Addr)
+			err = n.Service.Health(t.Context(), s.Services[n.Service.Name], n.Addr)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
@@ -43,17 +43,17 @@ func Serve(t testing.TB, s *env.Stack) error {
 // Leader returns the name of a service's leader. It is "" if there is none or
 // more than one, or if a server knows no leader. Servers in without are not
 // asked.
-func Leader(t testing.TB, s *env.Stack, service *env.Service, without ...string) (leader string) {
+func Leader(t testing.TB, s *env.Stack, service *env.Service, exclude ...string) (leader string) {
 	t.Helper()
 	for _, n := range s.Nodes {
-		if n.Service != service || slices.Contains(without, n.Name) {
+		if n.Service != service || slices.Contains(exclude, n.Name) {
 			continue
 		}
-		m, err := service.Look(t.Context(), s.Services[service.Name], n.Addr)
-		if err != nil || m.Leads && leader != "" {
+		m, err := service.Status(t.Context(), s.Services[service.Name], n.Addr)
+		if err != nil || m.Leader && leader != "" {
 			return ""
 		}
-		if m.Leads {
+		if m.Leader {
 			leader = n.Name
 		}
 	}
@@ -61,8 +61,8 @@ func Leader(t testing.TB, s *env.Stack, service *env.Service, without ...string)
 }
 
 // If a leader is killed or paused, another server takes over.
-func leadersFail(t *testing.T, start Start, three env.Services) {
-	s := start(t, env.Spec{NoRedis: true, Services: three, Durability: env.Relaxed, LeastSession: time.Second})
+func testLeaderFailure(t *testing.T, start Start, three env.Services) {
+	s := start(t, env.Spec{NoRedis: true, Services: three, Durability: env.Relaxed, MinSession: time.Second})
 	for service := range three {
 		t.Run(service.Name, func(t *testing.T) {
 			replaced := func(old string) {
@@ -87,12 +87,12 @@ func leadersFail(t *testing.T, start Start, three env.Services) {
 				if killed = Leader(t, s, service); killed == "" {
 					return errors.New("they do not agree on one")
 				}
-				return Serve(t, s)
+				return CheckServices(t, s)
 			})
 			Kill(t, s, killed)
 			replaced(killed)
 			Restart(t, s, killed)
-			if err := Serve(t, s); err != nil {
+			if err := CheckServices(t, s); err != nil {
 				t.Errorf("right after the restart: %v", err)
 			}
 		})

@@ -17,8 +17,8 @@ import (
 	_ "github.com/go-sql-driver/mysql" // the ledger's
 )
 
-// Everything is a stack with all kinds of servers, except the lock services.
-var Everything = env.Spec{Replicas: 2, Sentinels: 3, Ledger: true, DownAfter: 500 * time.Millisecond}
+// FullSpec is a stack with all kinds of servers, except the lock services.
+var FullSpec = env.Spec{Replicas: 2, Sentinels: 3, Ledger: true, DownAfter: 500 * time.Millisecond}
 
 // Start starts a stack that ends with the test. It fails the test on errors,
 // and skips it if a needed program is not installed.
@@ -32,19 +32,19 @@ func Run(t *testing.T, start Start, services ...*env.Service) {
 			three[service], one[service] = 3, 1
 		}
 	}
-	t.Run("whole stack", func(t *testing.T) { wholeStack(t, start, three) })
-	t.Run("paused replica acknowledges nothing", func(t *testing.T) { pausedReplica(t, start) })
-	t.Run("two at once", func(t *testing.T) { twoAtOnce(t, start) })
-	t.Run("durability", func(t *testing.T) { durabilities(t, start, one) })
-	t.Run("append-only file", func(t *testing.T) { appendFsync(t, start) })
+	t.Run("whole stack", func(t *testing.T) { testFullStack(t, start, three) })
+	t.Run("paused replica acknowledges nothing", func(t *testing.T) { testPausedReplica(t, start) })
+	t.Run("two at once", func(t *testing.T) { testConcurrentStacks(t, start) })
+	t.Run("durability", func(t *testing.T) { testDurability(t, start, one) })
+	t.Run("append-only file", func(t *testing.T) { testAppendFsync(t, start) })
 	if len(three) > 0 {
-		t.Run("services", func(t *testing.T) { lockServices(t, start, three, one) })
+		t.Run("services", func(t *testing.T) { testServices(t, start, three, one) })
 	}
 }
 
-func wholeStack(t *testing.T, start Start, services env.Services) {
-	spec := Everything
-	spec.Independents, spec.Services = 5, services
+func testFullStack(t *testing.T, start Start, services env.Services) {
+	spec := FullSpec
+	spec.RedlockNodes, spec.Services = 5, services
 	cpus, err := placement.Allowed()
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		t.Fatal(err)
@@ -53,31 +53,31 @@ func wholeStack(t *testing.T, start Start, services env.Services) {
 		spec.Pin = cpus[len(cpus)-1:]
 	}
 	s := start(t, spec)
-	t.Run("is ready", func(t *testing.T) { isReady(t, s, services) })
-	t.Run("can be inspected", func(t *testing.T) { isInspected(t, s) })
-	t.Run("is pinned", func(t *testing.T) { isPinned(t, s, spec.Pin, cpus) })
-	t.Run("ledger has no other user", func(t *testing.T) { hasNoOtherUser(t, s) })
-	t.Run("killed nodes come back", func(t *testing.T) { comeBack(t, s) })
-	t.Run("fails over", func(t *testing.T) { failsOver(t, s) })
-	t.Run("closes", func(t *testing.T) { closes(t, s) })
+	t.Run("is ready", func(t *testing.T) { testReady(t, s, services) })
+	t.Run("can be inspected", func(t *testing.T) { testInspect(t, s) })
+	t.Run("is pinned", func(t *testing.T) { testPinning(t, s, spec.Pin, cpus) })
+	t.Run("ledger has no other user", func(t *testing.T) { testLedgerAccounts(t, s) })
+	t.Run("killed nodes come back", func(t *testing.T) { testRestart(t, s) })
+	t.Run("fails over", func(t *testing.T) { testFailover(t, s) })
+	t.Run("closes", func(t *testing.T) { testClose(t, s) })
 }
 
-func isReady(t *testing.T, s *env.Stack, services env.Services) {
-	if len(s.Nodes) != 12+3*len(services) || len(s.Redis.Replicas) != 2 || len(s.Redis.Sentinels) != 3 || len(s.Independents) != 5 {
+func testReady(t *testing.T, s *env.Stack, services env.Services) {
+	if len(s.Nodes) != 12+3*len(services) || len(s.Redis.Replicas) != 2 || len(s.Redis.Sentinels) != 3 || len(s.RedlockNodes) != 5 {
 		t.Fatalf("nodes: %+v", s.Nodes)
 	}
-	if n, err := Acknowledged(t, s, "key", 2*time.Second); n != 2 || err != nil {
+	if n, err := SetAndWait(t, s, "key", 2*time.Second); n != 2 || err != nil {
 		t.Errorf("WAIT 2 right after the start: %d, %v", n, err)
 	}
-	for _, at := range s.Independents {
-		if Has(t, s, at, "key") {
-			t.Errorf("the independent server at %s has the primary's key", at)
+	for _, addr := range s.RedlockNodes {
+		if HasKey(t, s, addr, "key") {
+			t.Errorf("the independent server at %s has the primary's key", addr)
 		}
-		if err := Client(t, s, at).Set(t.Context(), "own", "value", 0).Err(); err != nil {
+		if err := Client(t, s, addr).Set(t.Context(), "own", "value", 0).Err(); err != nil {
 			t.Error(err)
 		}
 	}
-	if Has(t, s, s.Redis.Primary, "own") {
+	if HasKey(t, s, s.Redis.Primary, "own") {
 		t.Error("the primary has an independent server's key")
 	}
 	db, err := sql.Open("mysql", s.Ledger)
@@ -88,7 +88,7 @@ func isReady(t *testing.T, s *env.Stack, services env.Services) {
 	if _, err := db.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB"); err != nil {
 		t.Errorf("the ledger's user: %v", err)
 	}
-	if err := Serve(t, s); err != nil {
+	if err := CheckServices(t, s); err != nil {
 		t.Error(err)
 	}
 	for service := range services {
@@ -107,7 +107,7 @@ func isReady(t *testing.T, s *env.Stack, services env.Services) {
 	}
 }
 
-func isInspected(t *testing.T, s *env.Stack) {
+func testInspect(t *testing.T, s *env.Stack) {
 	want := map[string]map[string]string{
 		"primary": {"appendonly": "no"}, "independent": {"appendonly": "no"},
 		"ledger": {"innodb_flush_log_at_trx_commit": "1"},
@@ -160,7 +160,7 @@ func expectSettings(t *testing.T, s *env.Stack, want map[string]map[string]strin
 	return servers
 }
 
-func hasNoOtherUser(t *testing.T, s *env.Stack) {
+func testLedgerAccounts(t *testing.T, s *env.Stack) {
 	_, addr, _ := strings.Cut(s.Ledger, "@")
 	for _, user := range []string{"root", "lockcost", "nobody", "mariadb.sys"} {
 		db, err := sql.Open("mysql", user+"@"+addr)
@@ -174,9 +174,9 @@ func hasNoOtherUser(t *testing.T, s *env.Stack) {
 	}
 }
 
-// comeBack kills a server of each kind and starts it again, except the primary,
+// testRestart kills a server of each kind and starts it again, except the primary,
 // which a replica might replace.
-func comeBack(t *testing.T, s *env.Stack) {
+func testRestart(t *testing.T, s *env.Stack) {
 	for _, n := range s.Nodes {
 		if n.Kind != env.KindLedger && !strings.HasSuffix(n.Name, "-2") {
 			continue
@@ -185,7 +185,7 @@ func comeBack(t *testing.T, s *env.Stack) {
 			t.Errorf("%s was restarted while it ran", n.Name)
 		}
 		Kill(t, s, n.Name)
-		if err := errors.Join(Gone(n.PID), Silent(n.Addr)); err != nil {
+		if err := errors.Join(CheckExited(n.PID), CheckNotListening(n.Addr)); err != nil {
 			t.Errorf("%s was killed: %v", n.Name, err)
 		}
 		for what, err := range map[string]error{
@@ -195,17 +195,17 @@ func comeBack(t *testing.T, s *env.Stack) {
 				t.Errorf("%s was %s while it did not run", n.Name, what)
 			}
 		}
-		if again := Restart(t, s, n.Name); again.Addr != n.Addr || again.PID == n.PID && n.PID != 0 || again.Name != n.Name {
-			t.Errorf("%+v came back as %+v", n, again)
+		if restarted := Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 || restarted.Name != n.Name {
+			t.Errorf("%+v came back as %+v", n, restarted)
 		}
 	}
 	// This works at once, because a server answers only when it has joined its
 	// cluster again.
-	if err := Serve(t, s); err != nil {
+	if err := CheckServices(t, s); err != nil {
 		t.Error(err)
 	}
 	// Redis had saved nothing: by default it saves at most once a minute.
-	if Has(t, s, s.Independents[1], "own") {
+	if HasKey(t, s, s.RedlockNodes[1], "own") {
 		t.Error("a Redis that was killed came back with its keys")
 	}
 	if err := s.Faults.Kill("replica-9"); err == nil {
@@ -215,23 +215,23 @@ func comeBack(t *testing.T, s *env.Stack) {
 
 // A killed primary is replaced, and comes back as a replica. A client that asks
 // the Sentinels follows the new primary.
-func failsOver(t *testing.T, s *env.Stack) {
+func testFailover(t *testing.T, s *env.Stack) {
 	Long(t) // Sentinel takes at least 8 s to make the old primary a replica
 	Kill(t, s, "primary")
-	promoted := FailedOver(t, s)
+	promoted := AwaitFailover(t, s)
 	Restart(t, s, "primary")
-	Follows(t, s, s.Redis.Primary, promoted)
+	AwaitReplicaOf(t, s, s.Redis.Primary, promoted)
 }
 
-// isPinned checks that the servers run on the CPUs that were asked for, and
+// testPinning checks that the servers run on the CPUs that were asked for, and
 // that the driver may still use all.
-func isPinned(t *testing.T, s *env.Stack, asked, all []int) {
-	if !slices.Equal(s.Pinned, asked) {
-		t.Errorf("pinned to %v, asked for %v", s.Pinned, asked)
+func testPinning(t *testing.T, s *env.Stack, want, all []int) {
+	if !slices.Equal(s.Pinned, want) {
+		t.Errorf("pinned to %v, asked for %v", s.Pinned, want)
 	}
 	for _, n := range s.Nodes {
-		if on, err := placement.Of(n.PID); len(asked) > 0 && (err != nil || !slices.Equal(on, asked)) {
-			t.Errorf("%s may run on %v (%v), asked for %v", n.Name, on, err, asked)
+		if on, err := placement.Of(n.PID); len(want) > 0 && (err != nil || !slices.Equal(on, want)) {
+			t.Errorf("%s may run on %v (%v), asked for %v", n.Name, on, err, want)
 		}
 	}
 	if now, _ := placement.Allowed(); !slices.Equal(now, all) {
@@ -239,7 +239,7 @@ func isPinned(t *testing.T, s *env.Stack, asked, all []int) {
 	}
 }
 
-func closes(t *testing.T, s *env.Stack) {
+func testClose(t *testing.T, s *env.Stack) {
 	for _, n := range s.Nodes {
 		if n.Name == "replica-2" || n.Service != nil && strings.HasSuffix(n.Name, "-1") {
 			if err := s.Faults.Pause(n.Name); err != nil {
@@ -253,7 +253,7 @@ func closes(t *testing.T, s *env.Stack) {
 		}
 	}
 	for _, n := range s.Nodes {
-		if err := errors.Join(Gone(n.PID), Silent(n.Addr)); err != nil {
+		if err := errors.Join(CheckExited(n.PID), CheckNotListening(n.Addr)); err != nil {
 			t.Errorf("%s: %v", n.Name, err)
 		}
 	}
@@ -262,11 +262,11 @@ func closes(t *testing.T, s *env.Stack) {
 	}
 }
 
-func pausedReplica(t *testing.T, start Start) {
+func testPausedReplica(t *testing.T, start Start) {
 	s := start(t, env.Spec{Replicas: 1})
-	expect := func(want int64, within time.Duration) {
+	expect := func(want int64, timeout time.Duration) {
 		t.Helper()
-		if n, err := Acknowledged(t, s, "key", within); n != want || err != nil {
+		if n, err := SetAndWait(t, s, "key", timeout); n != want || err != nil {
 			t.Errorf("%d replicas acknowledge a write, want %d: %v", n, want, err)
 		}
 	}
@@ -284,7 +284,7 @@ func pausedReplica(t *testing.T, start Start) {
 	Kill(t, s, "replica-1")
 }
 
-func twoAtOnce(t *testing.T, start Start) {
+func testConcurrentStacks(t *testing.T, start Start) {
 	const n = 2
 	spec := env.Spec{Replicas: 1, Sentinels: 1, Ledger: true}
 	started := make(chan *env.Stack, n)

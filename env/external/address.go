@@ -185,6 +185,6 @@ func (p Provider) redis() (r env.Redis, independents []string, err error) {
 // access parses the addresses of a service's servers.
 func (p Provider) access(service *env.Service) (env.Access, error) {
 	var g group
-	_, err := p.add(&g, service.Title, form{plain: service.Plain, secure: service.Secure, port: service.Port}, p.Services[service])
+	_, err := p.add(&g, service.Title, form{plain: service.Scheme, secure: service.TLSScheme, port: service.Port}, p.Services[service])
 	return g.Access, err
 }

@@ -93,7 +93,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	}
 	s := &env.Stack{Provider: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
 	var err error
-	if s.Redis, s.Independents, err = p.redis(); err != nil {
+	if s.Redis, s.RedlockNodes, err = p.redis(); err != nil {
 		return nil, err
 	}
 	if s.Ledger, err = p.secureLedger(); err != nil {
@@ -149,12 +149,12 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 // s.Independents keeps those that are down, because Redlock needs a majority of
 // all.
 func addIndependents(ctx context.Context, s *env.Stack) error {
-	if len(s.Independents) == 0 {
+	if len(s.RedlockNodes) == 0 {
 		return nil
 	}
 	up, err := checkIndependents(ctx, s)
 	if err == nil {
-		addNodes(s, "independent", env.Node{Kind: env.KindRedis}, s.Independents, up)
+		addNodes(s, "independent", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
 	}
 	return err
 }
@@ -165,7 +165,7 @@ func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
 	for service, addrs := range p.Services {
 		given[service] = len(addrs)
 	}
-	for _, service := range given.Wanted() {
+	for _, service := range given.Enabled() {
 		at, err := p.access(service)
 		if err != nil {
 			return err
@@ -190,10 +190,10 @@ func (p Provider) lacks(spec env.Spec) error {
 		return errors.New("no Sentinels: give their addresses")
 	case spec.Ledger && p.Ledger == "":
 		return errors.New("no ledger: give its data source name, " + dsnForm)
-	case spec.Independents > len(p.Independents):
-		return fmt.Errorf("%d independent Redis servers and %d are needed: give the addresses of more", len(p.Independents), spec.Independents)
+	case spec.RedlockNodes > len(p.Independents):
+		return fmt.Errorf("%d independent Redis servers and %d are needed: give the addresses of more", len(p.Independents), spec.RedlockNodes)
 	}
-	for _, service := range spec.Services.Wanted() {
+	for _, service := range spec.Services.Enabled() {
 		if len(p.Services[service]) == 0 {
 			return fmt.Errorf("no %s: give the addresses of its servers", service.Title)
 		}

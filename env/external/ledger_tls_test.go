@@ -63,7 +63,7 @@ func startLedger(t *testing.T, args ...string) (addr string) {
 	t.Helper()
 	program, err := exec.LookPath("mariadbd")
 	if err != nil {
-		processtest.Need(t, &env.MissingError{Program: "mariadbd", Package: "mariadb-server-core"})
+		processtest.SkipIfMissing(t, &env.MissingError{Program: "mariadbd", Package: "mariadb-server-core"})
 	}
 	folder := t.TempDir()
 	data := filepath.Join(folder, "data")

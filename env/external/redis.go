@@ -103,7 +103,7 @@ func checkIndependents(ctx context.Context, s *env.Stack) (up []string, err erro
 		}
 		seen[info["run_id"]] = s.Redis.Primary
 	}
-	return answering(s, s.Independents, func(addr string) error {
+	return answering(s, s.RedlockNodes, func(addr string) error {
 		what := "independent Redis at " + addr
 		info, err := describe(ctx, s.Redis, what, addr)
 		if err != nil {

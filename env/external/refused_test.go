@@ -41,6 +41,6 @@ func outward(t *testing.T) string {
 			return n.IP.String()
 		}
 	}
-	envtest.Lack(t, "this machine has no address but loopback")
+	envtest.Missing(t, "this machine has no address but loopback")
 	return ""
 }

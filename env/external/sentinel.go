@@ -53,7 +53,7 @@ func askForPrimary(ctx context.Context, r env.Redis) (string, error) {
 		m, err := master(ctx, r, addr)
 		if err == nil {
 			announced := net.JoinHostPort(m["ip"], m["port"])
-			at := r.Dialled(announced)
+			at := r.DialAddr(announced)
 			if err := reach(ctx, "Redis at "+at, r.Options(at)); err != nil {
 				return "", announcedAs(err, r, addr, announced)
 			}

@@ -15,23 +15,23 @@ func checkService(ctx context.Context, s *env.Stack, service *env.Service, at en
 	first, cluster, leader := "", "", ""
 	return answering(s, at.Addrs, func(addr string) error {
 		what := service.Title + " at " + addr
-		m, err := service.Look(ctx, at, addr)
+		m, err := service.Status(ctx, at, addr)
 		switch {
 		case err != nil:
 			return explainService(what, service, at, err)
-		case m.Alone && len(at.Addrs) > 1:
+		case m.Standalone && len(at.Addrs) > 1:
 			return fmt.Errorf("%s is in no cluster with others: give it alone, or servers of one cluster", what)
-		case cluster != "" && m.Cluster != cluster:
+		case cluster != "" && m.Ensemble != cluster:
 			return fmt.Errorf("%s is of another cluster than the one at %s", what, first)
-		case m.Leads && leader != "":
+		case m.Leader && leader != "":
 			return fmt.Errorf("%s is of another cluster than the one at %s: both are leaders", what, leader)
-		case m.Leads:
+		case m.Leader:
 			leader = addr
 		}
 		if first == "" {
-			first, cluster = addr, m.Cluster
+			first, cluster = addr, m.Ensemble
 		}
-		if err := service.Serves(ctx, at, addr); err != nil {
+		if err := service.Health(ctx, at, addr); err != nil {
 			return fmt.Errorf("%s does not serve: %s", what, firstLine(err.Error()))
 		}
 		return nil
@@ -39,7 +39,7 @@ func checkService(ctx context.Context, s *env.Stack, service *env.Service, at en
 }
 
 func explainService(what string, service *env.Service, at env.Access, err error) error {
-	for text, advice := range service.Advice {
+	for text, advice := range service.Hints {
 		if strings.Contains(err.Error(), text) {
 			return fmt.Errorf("%s %s", what, advice)
 		}
@@ -50,9 +50,9 @@ func explainService(what string, service *env.Service, at env.Access, err error)
 	case isTimeout(err):
 		return silentError{fmt.Errorf("%s does not answer (timed out): see that it runs, that a majority of its cluster does, and that no firewall is between", what)}
 	case closed(err) && at.TLS != nil:
-		return fmt.Errorf("%s closes the connection: if it has no TLS, give its address as %s://", what, service.Plain)
-	case closed(err) && service.Secure != "":
-		return fmt.Errorf("%s closes the connection: is it %s? If it wants TLS, give its address as %s://", what, service.Title, service.Secure)
+		return fmt.Errorf("%s closes the connection: if it has no TLS, give its address as %s://", what, service.Scheme)
+	case closed(err) && service.TLSScheme != "":
+		return fmt.Errorf("%s closes the connection: is it %s? If it wants TLS, give its address as %s://", what, service.Title, service.TLSScheme)
 	}
 	return unreachable(what, err, at.TLS)
 }

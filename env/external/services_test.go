@@ -19,19 +19,19 @@ type given = map[*env.Service][]string
 
 // services returns the addresses of a stack's lock services for a Provider.
 func services(s *env.Stack) external.Provider {
-	return external.Provider{Independents: s.Independents, Services: given{
+	return external.Provider{Independents: s.RedlockNodes, Services: given{
 		etcd.Servers: s.Services["etcd"].Addrs, zookeeper.Servers: s.Services["zookeeper"].Addrs,
 	}}
 }
 
 func TestServicesWithoutRedisAreAccepted(t *testing.T) {
-	spec := env.Spec{NoRedis: true, Independents: 3, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 3}}
+	spec := env.Spec{NoRedis: true, RedlockNodes: 3, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 3}}
 	own := processtest.Start(t, spec)
 	s, err := services(own).Start(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Ours || s.Redis.Primary != "" || fmt.Sprint(s.Independents, s.Services) != fmt.Sprint(own.Independents, own.Services) {
+	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(own.RedlockNodes, own.Services) {
 		t.Errorf("%+v", s)
 	}
 	servers, err := env.Inspect(t.Context(), s)
@@ -66,13 +66,13 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		addrs := p.Services[service]
 		kill(names[0])
 		envtest.Eventually(t, "there is a leader, and another may have to be found", func() error {
-			return errors.Join(service.Serves(t.Context(), env.Access{}, addrs[0]), leaders(t, service, addrs[:2]))
+			return errors.Join(service.Health(t.Context(), env.Access{}, addrs[0]), leaders(t, service, addrs[:2]))
 		})
 		withWarning(t, p, spec, service.Title+" at "+addrs[2], "nothing answers there")
 		kill(names[1])
 		alone := external.Provider{Services: given{service: addrs[:1]}}
 		envtest.Eventually(t, "there is no leader", func() error {
-			if _, err := service.Look(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
+			if _, err := service.Status(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
 				return fmt.Errorf("it says %v", err)
 			}
 			return nil
@@ -92,11 +92,11 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 func leaders(t *testing.T, service *env.Service, addrs []string) error {
 	elected := false
 	for _, addr := range addrs {
-		member, err := service.Look(t.Context(), env.Access{}, addr)
+		member, err := service.Status(t.Context(), env.Access{}, addr)
 		if err != nil {
 			return err
 		}
-		elected = elected || member.Leads
+		elected = elected || member.Leader
 	}
 	if !elected {
 		return env.ErrNoLeader
@@ -139,7 +139,7 @@ func TestLocksThatCanBeEvicted(t *testing.T) {
 }
 
 func TestServicesThatDoNotFit(t *testing.T) {
-	a := processtest.Start(t, env.Spec{Replicas: 1, Independents: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
+	a := processtest.Start(t, env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
 	for name, c := range map[string]struct {
@@ -149,10 +149,10 @@ func TestServicesThatDoNotFit(t *testing.T) {
 		"two clusters":          {external.Provider{Services: given{etcd.Servers: slices.Concat(a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}}, []string{b.Services["etcd"].Addrs[0], "another cluster"}},
 		"two ensembles":         {external.Provider{Services: given{zookeeper.Servers: slices.Concat(a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}}, []string{a.Services["zookeeper"].Addrs[0], "in no cluster"}},
 		"a replica":             {external.Provider{Independents: a.Redis.Replicas}, []string{a.Redis.Replicas[0], "is a replica"}},
-		"one server twice":      {external.Provider{Independents: []string{a.Independents[0], a.Independents[0]}}, []string{"the same server"}},
+		"one server twice":      {external.Provider{Independents: []string{a.RedlockNodes[0], a.RedlockNodes[0]}}, []string{"the same server"}},
 		"the primary again":     {external.Provider{Redis: a.Redis.Primary, Independents: []string{a.Redis.Primary}}, []string{"the same server"}},
-		"a Redis as etcd":       {external.Provider{Services: given{etcd.Servers: a.Independents[:1]}}, []string{a.Independents[0]}},
-		"a Redis for ZooKeeper": {external.Provider{Services: given{zookeeper.Servers: a.Independents[:1]}}, []string{a.Independents[0]}},
+		"a Redis as etcd":       {external.Provider{Services: given{etcd.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
+		"a Redis for ZooKeeper": {external.Provider{Services: given{zookeeper.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
 		"etcd as a Redis":       {external.Provider{Independents: a.Services["etcd"].Addrs}, []string{a.Services["etcd"].Addrs[0]}},
 		"TLS with plain etcd":   {external.Provider{Services: given{etcd.Servers: []string{"https://" + a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
 		"a user of none":        {external.Provider{Services: given{etcd.Servers: []string{"http://me:" + escaped + "@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
@@ -161,8 +161,8 @@ func TestServicesThatDoNotFit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { refused(t, c.p, spec, c.want...) })
 	}
-	few := external.Provider{Independents: a.Independents}
-	refused(t, few, env.Spec{NoRedis: true, Independents: 3}, "2 independent", "3 are needed")
+	few := external.Provider{Independents: a.RedlockNodes}
+	refused(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 independent", "3 are needed")
 	refused(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
 	refused(t, few, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "no ZooKeeper")
 }

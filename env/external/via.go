@@ -52,7 +52,7 @@ func whole(addr string) error {
 // checkAnnounced checks that we can reach the primary at the address that a
 // Sentinel announces, because the lock client will dial that address.
 func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string, primary identity) error {
-	dial := r.Dialled(announced)
+	dial := r.DialAddr(announced)
 	if dial == primary.addr {
 		return nil
 	}

@@ -19,44 +19,44 @@ func (p Provider) root() (string, error) {
 	if p.Dir != "" {
 		return filepath.Abs(p.Dir)
 	}
-	return filepath.Abs(onDisk())
+	return filepath.Abs(diskTempDir())
 }
 
-// onDisk returns the system's temporary folder. If that is in memory, where a
+// diskTempDir returns the system's temporary folder. If that is in memory, where a
 // durable commit costs nothing, and the user has not chosen it, it returns
 // /var/tmp.
-func onDisk() string {
+func diskTempDir() string {
 	tmp := os.TempDir()
 	if fs := env.Filesystem(tmp); os.Getenv("TMPDIR") == "" && (fs == "tmpfs" || fs == "ramfs") {
-		const lasting = "/var/tmp"
-		if i, err := os.Stat(lasting); err == nil && i.IsDir() {
-			return lasting
+		const varTmp = "/var/tmp"
+		if i, err := os.Stat(varTmp); err == nil && i.IsDir() {
+			return varTmp
 		}
 	}
 	return tmp
 }
 
-// scarce is less than a stack needs for its data and logs, in bytes.
-const scarce = 256 << 20
+// minFreeBytes is less than a stack needs for its data and logs, in bytes.
+const minFreeBytes = 256 << 20
 
-// explained adds to a failed start that the folder is missing or the disk is
+// withDiskHint adds to a failed start that the folder is missing or the disk is
 // nearly full, because the servers' own messages about that are hard to
 // understand.
-func explained(failed error, dir string) error {
-	const way = "servers keep their data there: set TMPDIR to a folder with room"
-	there, err := disk.Usage(dir)
+func withDiskHint(startErr error, dir string) error {
+	const hint = "servers keep their data there: set TMPDIR to a folder with room"
+	usage, err := disk.Usage(dir)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w; %s", failed, way)
-	case there.Free < scarce:
-		return fmt.Errorf("%s has %d MB left, and %s: %w", dir, there.Free>>20, way, failed)
+		return fmt.Errorf("%w; %s", startErr, hint)
+	case usage.Free < minFreeBytes:
+		return fmt.Errorf("%s has %d MB left, and %s: %w", dir, usage.Free>>20, hint, startErr)
 	}
-	return failed
+	return startErr
 }
 
 // unprivileged returns the user for a server that refuses to run as root; nil
 // if we are not root. It checks that this user can enter folder.
-func unprivileged(folder string) (*syscall.Credential, error) {
+func unprivileged(stackDir string) (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
 	}
@@ -69,11 +69,11 @@ func unprivileged(folder string) (*syscall.Credential, error) {
 	if err := errors.Join(errUID, errGID); err != nil {
 		return nil, fmt.Errorf("user nobody: %w", err)
 	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, passable(folder)
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, checkTraversable(stackDir)
 }
 
-// passable checks that every user can enter path and the folders above it.
-func passable(path string) error {
+// checkTraversable checks that every user can enter path and the folders above it.
+func checkTraversable(path string) error {
 	for dir := path; ; dir = filepath.Dir(dir) {
 		i, err := os.Stat(dir)
 		if err != nil {

@@ -14,8 +14,8 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-func TestFolderClosedToTheLedgerIsNamed(t *testing.T) {
-	need(t, env.Spec{Ledger: true})
+func TestStart_InaccessibleDir(t *testing.T) {
+	requirePrograms(t, env.Spec{Ledger: true})
 	if os.Geteuid() != 0 {
 		t.Skip("MariaDB is another user only where we are root")
 	}
@@ -32,26 +32,26 @@ func TestFolderClosedToTheLedgerIsNamed(t *testing.T) {
 	}
 }
 
-func TestAFolderThatIsMissingSaysWhichVariableNamesIt(t *testing.T) {
+func TestStart_MissingDir(t *testing.T) {
 	_, err := Provider{Dir: filepath.Join(t.TempDir(), "missing")}.Start(t.Context(), env.Spec{Replicas: 1})
 	if err == nil || !strings.Contains(err.Error(), "TMPDIR") {
 		t.Errorf("%v", err)
 	}
 }
 
-func TestPortTakenMeanwhileIsTriedAgain(t *testing.T) {
-	need(t, env.Spec{Ledger: true})
-	taken, err := net.Listen("tcp4", "127.0.0.1:0")
+func TestStart_RetriesPortInUse(t *testing.T) {
+	requirePrograms(t, env.Spec{Ledger: true})
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close()
-	stolen := taken.Addr().(*net.TCPAddr).Port
+	defer listener.Close()
+	busyPort := listener.Addr().(*net.TCPAddr).Port
 	for i := range int32(2) { // the primary's port, then the ledger's
 		var calls atomic.Int32
 		p := Provider{port: func() (int, error) {
 			if calls.Add(1) == i+1 {
-				return stolen, nil
+				return busyPort, nil
 			}
 			return assembly.FreePort()
 		}}
@@ -71,13 +71,13 @@ func TestPortTakenMeanwhileIsTriedAgain(t *testing.T) {
 
 // Each port of etcd and ZooKeeper may be taken: those for clients, and those for
 // the other servers.
-func TestEveryPortTakenMeanwhileIsTriedAgain(t *testing.T) {
-	need(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
-	taken, err := net.Listen("tcp4", "127.0.0.1:0")
+func TestStart_RetriesEnsemblePortInUse(t *testing.T) {
+	requirePrograms(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close()
+	defer listener.Close()
 	for _, c := range []struct {
 		what  string
 		spec  env.Spec
@@ -92,7 +92,7 @@ func TestEveryPortTakenMeanwhileIsTriedAgain(t *testing.T) {
 			var calls atomic.Int32
 			p := Provider{port: func() (int, error) {
 				if calls.Add(1) == i+1 {
-					return taken.Addr().(*net.TCPAddr).Port, nil
+					return listener.Addr().(*net.TCPAddr).Port, nil
 				}
 				return assembly.FreePort()
 			}}
@@ -111,17 +111,17 @@ func TestEveryPortTakenMeanwhileIsTriedAgain(t *testing.T) {
 	}
 }
 
-func TestPortAlwaysTakenEnds(t *testing.T) {
-	need(t, env.Spec{})
-	taken, err := net.Listen("tcp4", "127.0.0.1:0")
+func TestStart_PortAlwaysInUse(t *testing.T) {
+	requirePrograms(t, env.Spec{})
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close()
+	defer listener.Close()
 	tries := 0
 	p := Provider{Dir: t.TempDir(), port: func() (int, error) {
 		tries++
-		return taken.Addr().(*net.TCPAddr).Port, nil
+		return listener.Addr().(*net.TCPAddr).Port, nil
 	}}
 	if s, err := p.Start(t.Context(), env.Spec{}); err == nil {
 		t.Fatal(s.Close())

@@ -22,19 +22,19 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// With driverIn, this test binary is a driver: it starts a stack in that folder,
+// With driverDir, this test binary is a driver: it starts a stack in that folder,
 // sets a distance, prints what it has started, and waits to be killed. With
 // driverNetwork the stack has a network that can be broken instead of a distance.
 // With driverServices it has other lock services too.
 const (
-	driverIn       = "PROCESS_TEST_DRIVER_IN"
+	driverDir      = "PROCESS_TEST_DRIVER_IN"
 	driverNetwork  = "PROCESS_TEST_DRIVER_NETWORK"
 	driverServices = "PROCESS_TEST_DRIVER_SERVICES"
 )
 
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Part())
-	dir := os.Getenv(driverIn)
+	dir := os.Getenv(driverDir)
 	if dir == "" {
 		os.Exit(m.Run())
 	}
@@ -45,35 +45,35 @@ func TestMain(m *testing.M) {
 	select {}
 }
 
-// driven is what a driver has started.
-type driven struct {
+// driverState is what a driver has started.
+type driverState struct {
 	Nodes []env.Node
 	Via   map[string]string
 }
 
 func drive(dir string) error {
-	ctx, spec := context.Background(), envtest.Everything
+	ctx, spec := context.Background(), envtest.FullSpec
 	spec.Network = os.Getenv(driverNetwork) != ""
-	spec.Links = !spec.Network
+	spec.Delays = !spec.Network
 	if os.Getenv(driverServices) != "" {
-		spec = env.Spec{Replicas: 1, Independents: 1, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 1}, Ledger: true, Links: true}
+		spec = env.Spec{Replicas: 1, RedlockNodes: 1, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 1}, Ledger: true, Delays: true}
 	}
 	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
 	if err != nil {
 		return err
 	}
 	if spec.Network {
-		return json.NewEncoder(os.Stdout).Encode(driven{s.Nodes, s.Network.Redis(env.Clients[0]).Via})
+		return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Network.Redis(env.Clients[0]).Via})
 	}
-	if err := s.Distance.Set(ctx, 5*time.Millisecond, 5*time.Millisecond, 0); err != nil {
+	if err := s.Delayer.Set(ctx, 5*time.Millisecond, 5*time.Millisecond, 0); err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(driven{s.Nodes, s.Distance.Via()})
+	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.Via()})
 }
 
-// public returns a temporary folder that every user can enter, unlike t.TempDir.
+// publicTempDir returns a temporary folder that every user can enter, unlike t.TempDir.
 // Some servers run as the user nobody.
-func public(t *testing.T) string {
+func publicTempDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "lockcost-test-")
 	if err != nil {
@@ -86,8 +86,8 @@ func public(t *testing.T) string {
 	return dir
 }
 
-// empty checks that a folder is empty.
-func empty(dir string) error {
+// checkEmpty checks that a folder is empty.
+func checkEmpty(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) > 0 {
 		err = fmt.Errorf("%s holds %v", dir, entries)
@@ -95,24 +95,24 @@ func empty(dir string) error {
 	return err
 }
 
-// nothingIsLeft checks that no process and no file of a stack is left in a
+// assertNoLeftovers checks that no process and no file of a stack is left in a
 // folder. A killed process may still be giving its memory back.
-func nothingIsLeft(t *testing.T, after, dir string) {
+func assertNoLeftovers(t *testing.T, after, dir string) {
 	t.Helper()
 	envtest.Eventually(t, after, func() error {
-		if left := workingIn(dir); len(left) > 0 {
+		if left := processesIn(dir); len(left) > 0 {
 			return fmt.Errorf("processes %v are left", left)
 		}
 		return nil
 	})
-	if err := empty(dir); err != nil {
+	if err := checkEmpty(dir); err != nil {
 		t.Errorf("%s: %v", after, err)
 	}
 }
 
-// workingIn returns the processes whose working directory is inside a folder. It
+// processesIn returns the processes whose working directory is inside a folder. It
 // finds none on systems without /proc.
-func workingIn(dir string) (pids []int) {
+func processesIn(dir string) (pids []int) {
 	links, _ := filepath.Glob("/proc/[0-9]*/cwd")
 	for _, l := range links {
 		cwd, err := os.Readlink(l)

@@ -14,27 +14,27 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// breakable is a stack whose network can be broken. It has only one Sentinel,
+// networkSpec is a stack whose network can be broken. It has only one Sentinel,
 // because three may vote for different leaders. The Sentinel is slow to react,
 // because a busy machine could otherwise cause a second failover that disturbs
 // the test.
-var breakable = env.Spec{Replicas: 2, Sentinels: 1, Network: true, DownAfter: 3 * time.Second}
+var networkSpec = env.Spec{Replicas: 2, Sentinels: 1, Network: true, DownAfter: 3 * time.Second}
 
 var (
-	hole  = env.WayState{HoldRequests: true, HoldReplies: true}
-	whole = env.WayState{}
+	blackhole = env.RouteState{HoldRequests: true, HoldReplies: true}
+	healthy   = env.RouteState{}
 )
 
 func TestNetwork(t *testing.T) {
 	t.Run("of a whole stack", func(t *testing.T) {
-		s := processtest.Start(t, breakable)
-		t.Run("leads to every server", func(t *testing.T) { leadsEverywhere(t, s) })
-		t.Run("client cut off", func(t *testing.T) { clientCutOff(t, s) })
-		t.Run("held acknowledgements", func(t *testing.T) { heldAcknowledgements(t, s) })
-		t.Run("held replication", func(t *testing.T) { heldReplication(t, s) })
-		t.Run("faults", func(t *testing.T) { faultsBehindLinks(t, s) })
-		t.Run("replica sent around", func(t *testing.T) { sentAround(t, s) })
-		t.Run("closed", func(t *testing.T) { closedNetwork(t, s) })
+		s := processtest.Start(t, networkSpec)
+		t.Run("leads to every server", func(t *testing.T) { testRoutes(t, s) })
+		t.Run("client cut off", func(t *testing.T) { testClientCut(t, s) })
+		t.Run("held acknowledgements", func(t *testing.T) { testHeldAcks(t, s) })
+		t.Run("held replication", func(t *testing.T) { testHeldReplication(t, s) })
+		t.Run("faults", func(t *testing.T) { testNodeFaults(t, s) })
+		t.Run("replica sent around", func(t *testing.T) { testReplicaBypass(t, s) })
+		t.Run("closed", func(t *testing.T) { testNetworkClosed(t, s) })
 	})
 	t.Run("none asked for", func(t *testing.T) {
 		if s := processtest.Start(t, env.Spec{}); s.Network != nil {
@@ -43,34 +43,34 @@ func TestNetwork(t *testing.T) {
 	})
 	t.Run("without Sentinels", func(t *testing.T) {
 		s := processtest.Start(t, env.Spec{Replicas: 1, Network: true})
-		setWay(t, s, env.Clients[0], "primary", hole)
-		if err := s.Network.Set(t.Context(), env.Way{From: env.Sentinels, To: "primary"}, hole); err == nil {
+		setRoute(t, s, env.Clients[0], "primary", blackhole)
+		if err := s.Network.Set(t.Context(), env.Route{From: env.Sentinels, To: "primary"}, blackhole); err == nil {
 			t.Error("a stack without Sentinels has a link from them")
 		}
 	})
 }
 
-// setWay changes the state of one way.
-func setWay(t testing.TB, s *env.Stack, from, to string, state env.WayState) {
+// setRoute changes the state of one way.
+func setRoute(t testing.TB, s *env.Stack, from, to string, state env.RouteState) {
 	t.Helper()
-	if err := s.Network.Set(t.Context(), env.Way{From: from, To: to}, state); err != nil {
+	if err := s.Network.Set(t.Context(), env.Route{From: from, To: to}, state); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// mend repairs every way and waits until both replicas acknowledge again.
-func mend(t *testing.T, s *env.Stack) {
+// heal repairs every way and waits until both replicas acknowledge again.
+func heal(t *testing.T, s *env.Stack) {
 	t.Helper()
-	if err := s.Network.Mend(t.Context()); err != nil {
+	if err := s.Network.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	healed(t, s)
+	awaitReplicas(t, s)
 }
 
-func healed(t *testing.T, s *env.Stack) {
+func awaitReplicas(t *testing.T, s *env.Stack) {
 	t.Helper()
 	envtest.Eventually(t, "both replicas acknowledge", func() error {
-		if n, err := envtest.Acknowledged(t, s, "healed", time.Second); n != 2 || err != nil {
+		if n, err := envtest.SetAndWait(t, s, "healed", time.Second); n != 2 || err != nil {
 			return fmt.Errorf("WAIT 2 counted %d: %v", n, err)
 		}
 		return nil
@@ -80,7 +80,7 @@ func healed(t *testing.T, s *env.Stack) {
 	}
 }
 
-func leadsEverywhere(t *testing.T, s *env.Stack) {
+func testRoutes(t *testing.T, s *env.Stack) {
 	if err := s.Network.Check(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -88,14 +88,14 @@ func leadsEverywhere(t *testing.T, s *env.Stack) {
 	for _, client := range env.Clients {
 		r := s.Network.Redis(client)
 		for _, addr := range append([]string{r.Primary}, r.Replicas...) {
-			leadsTo(t, s, r.Via[addr], addr)
+			assertUpstream(t, s, r.Via[addr], addr)
 			if seen[r.Via[addr]] {
 				t.Errorf("%s has no link of its own to %s", client, addr)
 			}
 			seen[r.Via[addr]] = true
 		}
 		for _, sentinel := range s.Redis.Sentinels {
-			if at := envtest.Announced(t, s, sentinel); r.Via[at] != r.Via[r.Primary] || s.Redis.Via[at] != r.Primary {
+			if at := envtest.SentinelPrimary(t, s, sentinel); r.Via[at] != r.Via[r.Primary] || s.Redis.Via[at] != r.Primary {
 				t.Errorf("the announced primary %s is reached at %q by %s and at %q without links", at, r.Via[at], client, s.Redis.Via[at])
 			}
 		}
@@ -103,38 +103,38 @@ func leadsEverywhere(t *testing.T, s *env.Stack) {
 	if r := s.Network.Redis("third"); len(r.Via) != len(s.Redis.Via) {
 		t.Errorf("a client without links goes via %v", r.Via)
 	}
-	if err := s.Network.Set(t.Context(), env.Way{From: "replica-1", To: "replica-2"}, hole); err == nil || !strings.Contains(err.Error(), "replica-2") {
+	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "replica-2"}, blackhole); err == nil || !strings.Contains(err.Error(), "replica-2") {
 		t.Errorf("a link that there is not: %v", err)
 	}
-	if err := s.Network.Set(t.Context(), env.Way{From: "replica-1", To: "primary"}, env.WayState{Delay: -1}); err == nil {
+	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"}, env.RouteState{Delay: -1}); err == nil {
 		t.Error("a delay below 0 was set")
 	}
 }
 
-// leadsTo checks which server a link leads to.
-func leadsTo(t *testing.T, s *env.Stack, way, addr string) {
+// assertUpstream checks which server a link leads to.
+func assertUpstream(t *testing.T, s *env.Stack, proxyAddr, addr string) {
 	t.Helper()
-	port, err := envtest.Client(t, s, way).ConfigGet(t.Context(), "port").Result()
+	port, err := envtest.Client(t, s, proxyAddr).ConfigGet(t.Context(), "port").Result()
 	if err != nil || net.JoinHostPort("127.0.0.1", port["port"]) != addr {
-		t.Errorf("the way %q to %s leads to port %q: %v", way, addr, port, err)
+		t.Errorf("the way %q to %s leads to port %q: %v", proxyAddr, addr, port, err)
 	}
 }
 
-func clientCutOff(t *testing.T, s *env.Stack) {
+func testClientCut(t *testing.T, s *env.Stack) {
 	ping := func(client string) error {
 		return envtest.Client(t, s, s.Network.Redis(client).Via[s.Redis.Primary]).Ping(t.Context()).Err()
 	}
-	setWay(t, s, env.Clients[0], "primary", env.WayState{Cut: true})
+	setRoute(t, s, env.Clients[0], "primary", env.RouteState{Cut: true})
 	if err := ping(env.Clients[0]); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("a client that is cut off: %v", err)
 	}
 	if err := ping(env.Clients[1]); err != nil {
 		t.Errorf("the other client: %v", err)
 	}
-	if n, err := envtest.Acknowledged(t, s, "key", envtest.Patience); n != 2 || err != nil {
+	if n, err := envtest.SetAndWait(t, s, "key", envtest.Timeout); n != 2 || err != nil {
 		t.Errorf("WAIT 2 beside a client that is cut off: %d, %v", n, err)
 	}
-	mend(t, s)
+	heal(t, s)
 	if err := ping(env.Clients[0]); err != nil {
 		t.Errorf("a client that was cut off: %v", err)
 	}
@@ -142,44 +142,44 @@ func clientCutOff(t *testing.T, s *env.Stack) {
 
 // Only the replicas' messages to the primary are held back, so the replicas
 // have the write.
-func heldAcknowledgements(t *testing.T, s *env.Stack) {
+func testHeldAcks(t *testing.T, s *env.Stack) {
 	const key = "unacknowledged"
 	for _, replica := range []string{"replica-1", "replica-2"} {
-		setWay(t, s, replica, "primary", env.WayState{HoldRequests: true})
+		setRoute(t, s, replica, "primary", env.RouteState{HoldRequests: true})
 	}
-	if n, err := envtest.Acknowledged(t, s, key, 200*time.Millisecond); n != 0 || err != nil {
+	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 0 || err != nil {
 		t.Errorf("WAIT counts %d acknowledgements that are held: %v", n, err)
 	}
 	for _, addr := range s.Redis.Replicas {
 		envtest.Eventually(t, "a replica has the write", func() error {
-			if !envtest.Has(t, s, addr, key) {
+			if !envtest.HasKey(t, s, addr, key) {
 				return fmt.Errorf("%s has it not", addr)
 			}
 			return nil
 		})
 	}
-	mend(t, s)
+	heal(t, s)
 }
 
-func heldReplication(t *testing.T, s *env.Stack) {
+func testHeldReplication(t *testing.T, s *env.Stack) {
 	const key = "held"
-	setWay(t, s, "replica-1", "primary", hole)
-	if n, err := envtest.Acknowledged(t, s, key, 200*time.Millisecond); n != 1 || err != nil {
+	setRoute(t, s, "replica-1", "primary", blackhole)
+	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 1 || err != nil {
 		t.Errorf("WAIT 2 with one of two replicas in a hole: %d, %v", n, err)
 	}
-	if envtest.Has(t, s, s.Redis.Replicas[0], key) {
+	if envtest.HasKey(t, s, s.Redis.Replicas[0], key) {
 		t.Error("a replica in a hole has a write")
 	}
 	if err := s.Network.Check(t.Context()); err != nil {
 		t.Errorf("a hole is not a way around: %v", err)
 	}
-	mend(t, s)
-	if !envtest.Has(t, s, s.Redis.Replicas[0], key) {
+	heal(t, s)
+	if !envtest.HasKey(t, s, s.Redis.Replicas[0], key) {
 		t.Error("a replica has acknowledged what it has not")
 	}
 }
 
-func faultsBehindLinks(t *testing.T, s *env.Stack) {
+func testNodeFaults(t *testing.T, s *env.Stack) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -187,34 +187,34 @@ func faultsBehindLinks(t *testing.T, s *env.Stack) {
 		}
 	}
 	must(s.Faults.Pause("replica-1"))
-	if n, err := envtest.Acknowledged(t, s, "key", 200*time.Millisecond); n != 1 || err != nil {
+	if n, err := envtest.SetAndWait(t, s, "key", 200*time.Millisecond); n != 1 || err != nil {
 		t.Errorf("WAIT 2 with one of two replicas paused: %d, %v", n, err)
 	}
 	must(s.Faults.Resume("replica-1"))
-	healed(t, s)
+	awaitReplicas(t, s)
 	for _, node := range []string{"replica-1", "sentinel-1"} {
 		envtest.Kill(t, s, node)
 		envtest.Restart(t, s, node)
 	}
-	healed(t, s)
-	if at := envtest.Announced(t, s, s.Redis.Sentinels[0]); s.Redis.Via[at] != s.Redis.Primary {
+	awaitReplicas(t, s)
+	if at := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]); s.Redis.Via[at] != s.Redis.Primary {
 		t.Errorf("a Sentinel that comes back says that the primary is %s", at)
 	}
 	// This is too short for a Sentinel to notice.
 	must(s.Faults.Pause("primary"))
 	must(s.Faults.Resume("primary"))
-	healed(t, s)
+	awaitReplicas(t, s)
 }
 
-func sentAround(t *testing.T, s *env.Stack) {
-	astray := s.Redis.Replicas[1]
-	info, err := envtest.Replication(t, s, astray)
+func testReplicaBypass(t *testing.T, s *env.Stack) {
+	bypassing := s.Redis.Replicas[1]
+	info, err := envtest.Replication(t, s, bypassing)
 	if err != nil {
 		t.Fatal(err)
 	}
 	follow := func(host, port string) {
 		t.Helper()
-		if err := envtest.Client(t, s, astray).ReplicaOf(t.Context(), host, port).Err(); err != nil {
+		if err := envtest.Client(t, s, bypassing).ReplicaOf(t.Context(), host, port).Err(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -227,18 +227,18 @@ func sentAround(t *testing.T, s *env.Stack) {
 		t.Errorf("Check: %v", err)
 	}
 	follow(info["master_host"], info["master_port"])
-	healed(t, s)
+	awaitReplicas(t, s)
 }
 
-func closedNetwork(t *testing.T, s *env.Stack) {
-	way := s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary]
+func testNetworkClosed(t *testing.T, s *env.Stack) {
+	proxyAddr := s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary]
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := envtest.Silent(way); err != nil {
+	if err := envtest.CheckNotListening(proxyAddr); err != nil {
 		t.Errorf("a link outlives its stack: %v", err)
 	}
-	if err := s.Network.Mend(t.Context()); err == nil {
+	if err := s.Network.Heal(t.Context()); err == nil {
 		t.Error("the network of a closed stack was mended")
 	}
 	if err := s.Network.Check(t.Context()); err == nil {

@@ -13,36 +13,36 @@ import (
 
 // If the primary is killed before any replica has a write, the write is lost. A
 // lock that only the primary knows is lost in the same way.
-func TestNetworkLosesAWrite(t *testing.T) {
+func TestNetwork_LostWrite(t *testing.T) {
 	envtest.Long(t)
-	s := processtest.Start(t, breakable)
+	s := processtest.Start(t, networkSpec)
 	const key = "lost"
-	known := envtest.Announced(t, s, s.Redis.Sentinels[0])
+	known := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0])
 	for _, replica := range []string{"replica-1", "replica-2"} {
-		setWay(t, s, replica, "primary", hole)
+		setRoute(t, s, replica, "primary", blackhole)
 	}
-	if n, err := envtest.Acknowledged(t, s, key, 100*time.Millisecond); n != 0 || err != nil {
+	if n, err := envtest.SetAndWait(t, s, key, 100*time.Millisecond); n != 0 || err != nil {
 		t.Errorf("WAIT counts %d replicas in a hole: %v", n, err)
 	}
-	if !envtest.Has(t, s, s.Redis.Primary, key) || envtest.Has(t, s, s.Redis.Replicas[0], key) || envtest.Has(t, s, s.Redis.Replicas[1], key) {
+	if !envtest.HasKey(t, s, s.Redis.Primary, key) || envtest.HasKey(t, s, s.Redis.Replicas[0], key) || envtest.HasKey(t, s, s.Redis.Replicas[1], key) {
 		t.Fatal("the primary is not the only one that has the key")
 	}
 	envtest.Kill(t, s, "primary")
-	promoted := envtest.FailedOver(t, s)
-	if envtest.Has(t, s, promoted, key) {
+	promoted := envtest.AwaitFailover(t, s)
+	if envtest.HasKey(t, s, promoted, key) {
 		t.Error("the promoted replica has a write that was held")
 	}
 	other := s.Redis.Replicas[0]
 	if other == promoted {
 		other = s.Redis.Replicas[1]
 	}
-	envtest.Follows(t, s, other, promoted)
-	if err := s.Network.Mend(t.Context()); err != nil {
+	envtest.AwaitReplicaOf(t, s, other, promoted)
+	if err := s.Network.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	envtest.Restart(t, s, "primary")
-	envtest.Follows(t, s, s.Redis.Primary, promoted)
-	if envtest.Has(t, s, promoted, key) || envtest.Has(t, s, other, key) {
+	envtest.AwaitReplicaOf(t, s, s.Redis.Primary, promoted)
+	if envtest.HasKey(t, s, promoted, key) || envtest.HasKey(t, s, other, key) {
 		t.Error("a write that was lost is back")
 	}
 	info, err := envtest.Replication(t, s, promoted)
@@ -65,12 +65,12 @@ func announcedAs(line, addr string) bool {
 
 // If only the Sentinels cannot reach the primary, it is replaced without
 // knowing it.
-func TestPrimaryThatSentinelsDoNotReach(t *testing.T) {
+func TestNetwork_SplitBrain(t *testing.T) {
 	envtest.Long(t)
-	s := processtest.Start(t, breakable)
-	setWay(t, s, env.Sentinels, "primary", hole)
-	promoted := envtest.FailedOver(t, s)
-	ctx, cancel := context.WithTimeout(t.Context(), envtest.Patience)
+	s := processtest.Start(t, networkSpec)
+	setRoute(t, s, env.Sentinels, "primary", blackhole)
+	promoted := envtest.AwaitFailover(t, s)
+	ctx, cancel := context.WithTimeout(t.Context(), envtest.Timeout)
 	defer cancel()
 	first := envtest.Client(t, s, s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary])
 	if err := first.Set(ctx, "key", "of the old primary", 0).Err(); err != nil {
@@ -80,8 +80,8 @@ func TestPrimaryThatSentinelsDoNotReach(t *testing.T) {
 	if err := second.Set(ctx, "key", "of the new primary", 0).Err(); err != nil {
 		t.Errorf("the new primary takes no writes: %v", err)
 	}
-	setWay(t, s, env.Sentinels, "primary", whole)
-	envtest.Follows(t, s, s.Redis.Primary, promoted)
+	setRoute(t, s, env.Sentinels, "primary", healthy)
+	envtest.AwaitReplicaOf(t, s, s.Redis.Primary, promoted)
 	if got, err := first.Get(ctx, "key").Result(); got != "of the new primary" || err != nil {
 		t.Errorf("the old primary has %q: %v", got, err)
 	}

@@ -47,11 +47,11 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err := assembly.Check(spec); err != nil {
 		return nil, err
 	}
-	programs, err := find(spec, p.RedisServer)
+	programs, err := findPrograms(spec, p.RedisServer)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := p.swept()
+	dir, err := p.prunedRoot()
 	if err != nil {
 		return nil, err
 	}
@@ -63,20 +63,20 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	defer cancel()
 	stack, err := assembly.Start(ctx, spec, assembly.Options{
 		Dir: dir, Port: p.port,
-		Open: func(folder string) assembly.Host { return host{programs, folder, pin} },
+		NewHost: func(stackDir string) assembly.Host { return host{programs, stackDir, pin} },
 	})
 	if err != nil {
-		return nil, explained(err, dir)
+		return nil, withDiskHint(err, dir)
 	}
 	stack.Provider, stack.Pinned = "process", pin
 	return stack, nil
 }
 
-// swept returns the parent of the stacks' folders, after a sweep.
-func (p Provider) swept() (string, error) {
+// prunedRoot returns the parent of the stacks' folders, after a sweep.
+func (p Provider) prunedRoot() (string, error) {
 	dir, err := p.root()
 	if err == nil {
-		assembly.Sweep(dir, func(string) error { return nil })
+		assembly.Prune(dir, func(string) error { return nil })
 	}
 	return dir, err
 }

@@ -26,7 +26,7 @@ func TestProvider(t *testing.T) {
 	envtest.Run(t, processtest.Start, etcd.Servers, zookeeper.Servers)
 }
 
-func TestKilledDriverTakesItsServersAlong(t *testing.T) {
+func TestServers_ExitWithKilledDriver(t *testing.T) {
 	// With a network, the primary has one more address: the one that the
 	// Sentinels announce.
 	t.Run("distance", func(t *testing.T) { killedDriver(t, 3) })
@@ -41,15 +41,15 @@ func TestKilledDriverTakesItsServersAlong(t *testing.T) {
 }
 
 // killedDriver starts a driver whose clients have this many links, and kills it.
-func killedDriver(t *testing.T, ways int, environ ...string) {
-	dir := public(t)
+func killedDriver(t *testing.T, routes int, environ ...string) {
+	dir := publicTempDir(t)
 	processtest.Start(t, env.Spec{Ledger: true}).Close() // installed?
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	driver := exec.Command(exe)
-	driver.Env = append(append(os.Environ(), driverIn+"="+dir), environ...)
+	driver.Env = append(append(os.Environ(), driverDir+"="+dir), environ...)
 	driver.Stderr = os.Stderr
 	out, err := driver.StdoutPipe()
 	if err != nil {
@@ -58,35 +58,35 @@ func killedDriver(t *testing.T, ways int, environ ...string) {
 	if err := driver.Start(); err != nil {
 		t.Fatal(err)
 	}
-	var its driven
-	decodeErr := json.NewDecoder(out).Decode(&its)
+	var state driverState
+	decodeErr := json.NewDecoder(out).Decode(&state)
 	if err := driver.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = driver.Wait()
-	if decodeErr != nil || len(its.Nodes) < 7 || len(its.Via) != ways {
-		t.Fatalf("the driver told %v, %v", its, decodeErr)
+	if decodeErr != nil || len(state.Nodes) < 7 || len(state.Via) != routes {
+		t.Fatalf("the driver told %v, %v", state, decodeErr)
 	}
-	for _, n := range its.Nodes {
-		envtest.Eventually(t, n.Name+" outlives its driver", func() error { return envtest.Gone(n.PID) })
+	for _, n := range state.Nodes {
+		envtest.Eventually(t, n.Name+" outlives its driver", func() error { return envtest.CheckExited(n.PID) })
 	}
-	for _, addr := range its.Via {
-		envtest.Eventually(t, "a link outlives its driver", func() error { return envtest.Silent(addr) })
+	for _, addr := range state.Via {
+		envtest.Eventually(t, "a link outlives its driver", func() error { return envtest.CheckNotListening(addr) })
 	}
-	if empty(dir) == nil {
+	if checkEmpty(dir) == nil {
 		t.Fatal("the killed driver has left no folder to sweep")
 	}
 	if err := processtest.StartWith(t, process.Provider{Dir: dir}, env.Spec{}).Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := empty(dir); err != nil {
+	if err := checkEmpty(dir); err != nil {
 		t.Errorf("the next start has not swept: %v", err)
 	}
 }
 
-func TestDistanceAndNetworkAreNotForOneStack(t *testing.T) {
+func TestStart_DelaysExcludeNetwork(t *testing.T) {
 	dir := t.TempDir()
-	s, err := process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1, Links: true, Network: true})
+	s, err := process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1, Delays: true, Network: true})
 	if err == nil {
 		_ = s.Close()
 		t.Fatal("started")
@@ -94,36 +94,36 @@ func TestDistanceAndNetworkAreNotForOneStack(t *testing.T) {
 	if !strings.Contains(err.Error(), "only one of them") {
 		t.Error(err)
 	}
-	if err := empty(dir); err != nil {
+	if err := checkEmpty(dir); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestClosedOrCancelledStartLeavesNothing(t *testing.T) {
-	dir := public(t)
+func TestStart_CanceledCleansUp(t *testing.T) {
+	dir := publicTempDir(t)
 	p := process.Provider{Dir: dir}
-	began := time.Now()
-	if err := processtest.StartWith(t, p, envtest.Everything).Close(); err != nil {
+	start := time.Now()
+	if err := processtest.StartWith(t, p, envtest.FullSpec).Close(); err != nil {
 		t.Fatal(err)
 	}
-	whole := time.Since(began)
-	if err := empty(dir); err != nil {
+	whole := time.Since(start)
+	if err := checkEmpty(dir); err != nil {
 		t.Errorf("closed: %v", err)
 	}
 	for _, i := range []int{0, 2, 4, 7} {
 		ctx, cancel := context.WithTimeoutCause(t.Context(), whole*time.Duration(i)/10, context.Canceled)
-		s, err := p.Start(ctx, envtest.Everything)
+		s, err := p.Start(ctx, envtest.FullSpec)
 		cancel()
 		if err == nil {
 			err = s.Close() // it was faster this time
 		} else if !errors.Is(err, context.Canceled) {
 			t.Errorf("cancelled after %d/10: %v", i, err)
 		}
-		nothingIsLeft(t, fmt.Sprintf("cancelled after %d/10 (%v)", i, err), dir)
+		assertNoLeftovers(t, fmt.Sprintf("cancelled after %d/10 (%v)", i, err), dir)
 	}
 }
 
-func TestPostgreSQLLeavesNoSharedMemory(t *testing.T) {
+func TestClose_PostgreSQLSharedMemory(t *testing.T) {
 	s := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{postgres.Servers: 1}})
 	creator := fmt.Sprintf(" %d ", s.Nodes[0].PID)
 	segments := func() bool {
@@ -144,7 +144,7 @@ func TestPostgreSQLLeavesNoSharedMemory(t *testing.T) {
 	}
 }
 
-func TestServerThatEndsIsNamedWithItsLog(t *testing.T) {
+func TestStart_ErrorIncludesServerLog(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\necho cannot open the moon >&2\nexit 3\n"
 	if err := os.WriteFile(dir+"/redis-server", []byte(script), 0o755); err != nil {
@@ -164,12 +164,12 @@ func TestServerThatEndsIsNamedWithItsLog(t *testing.T) {
 
 // If a server ends while others start, the error names that server, not one that
 // waits for it.
-func TestServerThatEndsDuringTheStartIsNamed(t *testing.T) {
+func TestStart_ServerCrashes(t *testing.T) {
 	real, err := exec.LookPath("redis-server")
 	if err != nil {
-		processtest.Need(t, &env.MissingError{Program: "redis-server", Package: "redis-server"})
+		processtest.SkipIfMissing(t, &env.MissingError{Program: "redis-server", Package: "redis-server"})
 	}
-	bin, dir := t.TempDir(), public(t)
+	bin, dir := t.TempDir(), publicTempDir(t)
 	script := fmt.Sprintf("#!/bin/sh\ncase $1 in */replica-1/*) exec sleep 60 ;; esac\nexec %s \"$@\"\n", real)
 	if err := os.WriteFile(bin+"/redis-server", []byte(script), 0o755); err != nil {
 		t.Fatal(err)
@@ -182,7 +182,7 @@ func TestServerThatEndsDuringTheStartIsNamed(t *testing.T) {
 			}
 			time.Sleep(5 * time.Millisecond)
 		}
-		for _, pid := range workingIn(dir) {
+		for _, pid := range processesIn(dir) {
 			if cwd, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); strings.HasSuffix(cwd, "/primary") {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}

@@ -18,11 +18,11 @@ type programs struct {
 // redisVariable names the program to run instead of redis-server.
 const redisVariable = "LOCKCOST_REDIS_SERVER"
 
-// find looks for the programs that spec needs. If redis is not "", it replaces
+// findPrograms looks for the programs that spec needs. If redis is not "", it replaces
 // redis-server. The error is an *env.MissingError if a program is not
 // installed.
-func find(spec env.Spec, redis string) (p programs, err error) {
-	if !spec.NoRedis || spec.Independents > 0 {
+func findPrograms(spec env.Spec, redis string) (p programs, err error) {
+	if !spec.NoRedis || spec.RedlockNodes > 0 {
 		if p.redis, err = findRedis(redis); err != nil {
 			return p, err
 		}
@@ -33,7 +33,7 @@ func find(spec env.Spec, redis string) (p programs, err error) {
 		}
 	}
 	p.services = map[*env.Service]string{}
-	for _, service := range spec.Services.Wanted() {
+	for _, service := range spec.Services.Enabled() {
 		if p.services[service], err = service.Program(); err != nil {
 			return p, err
 		}
@@ -42,17 +42,17 @@ func find(spec env.Spec, redis string) (p programs, err error) {
 }
 
 // findRedis returns the program to run as redis-server.
-func findRedis(chosen string) (string, error) {
+func findRedis(override string) (string, error) {
 	from := "the redis-server that was asked for"
-	if chosen == "" {
-		chosen, from = os.Getenv(redisVariable), redisVariable
+	if override == "" {
+		override, from = os.Getenv(redisVariable), redisVariable
 	}
-	if chosen == "" {
+	if override == "" {
 		return env.FindProgram("redis-server", "redis-server")
 	}
-	path, err := exec.LookPath(chosen)
+	path, err := exec.LookPath(override)
 	if err != nil {
-		return "", fmt.Errorf("%s, %s, cannot be run: %w", from, chosen, err)
+		return "", fmt.Errorf("%s, %s, cannot be run: %w", from, override, err)
 	}
 	return filepath.Abs(path)
 }

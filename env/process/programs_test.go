@@ -12,41 +12,41 @@ import (
 	"lockcost/env/envtest"
 )
 
-// need is processtest.Need, which this package cannot import.
-func need(t *testing.T, spec env.Spec) {
+// requirePrograms is processtest.Need, which this package cannot import.
+func requirePrograms(t *testing.T, spec env.Spec) {
 	t.Helper()
 	if len(spec.Services) > 0 {
 		envtest.Long(t)
 	}
-	if _, err := find(spec, ""); err != nil {
-		envtest.Lack(t, err)
+	if _, err := findPrograms(spec, ""); err != nil {
+		envtest.Missing(t, err)
 	}
 }
 
-func TestRedisServerThatIsChosen(t *testing.T) {
-	ours, theirs := filepath.Join(t.TempDir(), "valkey-server"), filepath.Join(t.TempDir(), "redis-server")
-	for _, path := range []string{ours, theirs} {
+func TestFindPrograms_RedisOverride(t *testing.T) {
+	fromFlag, fromEnv := filepath.Join(t.TempDir(), "valkey-server"), filepath.Join(t.TempDir(), "redis-server")
+	for _, path := range []string{fromFlag, fromEnv} {
 		if err := os.WriteFile(path, nil, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Setenv(redisVariable, theirs)
-	for chosen, want := range map[string]string{"": theirs, ours: ours} {
-		if p, err := find(env.Spec{}, chosen); p.redis != want {
-			t.Errorf("asked for %q: %q, %v", chosen, p.redis, err)
+	t.Setenv(redisVariable, fromEnv)
+	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
+		if p, err := findPrograms(env.Spec{}, override); p.redis != want {
+			t.Errorf("asked for %q: %q, %v", override, p.redis, err)
 		}
 	}
 	for _, missing := range []string{"/no/redis-server", t.TempDir()} {
-		if _, err := find(env.Spec{}, missing); err == nil || !strings.Contains(err.Error(), missing) {
+		if _, err := findPrograms(env.Spec{}, missing); err == nil || !strings.Contains(err.Error(), missing) {
 			t.Errorf("asked for %s: %v", missing, err)
 		}
 	}
 }
 
-func TestRedisServersAreTheInstalledOneAndThoseUnpacked(t *testing.T) {
+func TestProvider_RedisServers(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)
-	make := func(path string) string {
+	create := func(path string) string {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -55,11 +55,11 @@ func TestRedisServersAreTheInstalledOneAndThoseUnpacked(t *testing.T) {
 		}
 		return path
 	}
-	own := make(filepath.Join(t.TempDir(), "my-redis"))
+	own := create(filepath.Join(t.TempDir(), "my-redis"))
 	unpacked := filepath.Join(cache, "lockcost", "servers")
-	redis8 := make(filepath.Join(unpacked, "redis-8", "bin", "redis-server"))
-	make(filepath.Join(unpacked, "redis-8", "bin", "redis-cli"))
-	valkey := make(filepath.Join(unpacked, "valkey-8", "bin", "valkey-server"))
+	redis8 := create(filepath.Join(unpacked, "redis-8", "bin", "redis-server"))
+	create(filepath.Join(unpacked, "redis-8", "bin", "redis-cli"))
+	valkey := create(filepath.Join(unpacked, "valkey-8", "bin", "valkey-server"))
 	got, err := Provider{RedisServer: own}.RedisServers()
 	if want := []string{own, redis8, valkey}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v, want %v", got, err, want)
@@ -73,14 +73,14 @@ func TestRedisServersAreTheInstalledOneAndThoseUnpacked(t *testing.T) {
 	}
 }
 
-func TestASentinelIsTriedAndEnds(t *testing.T) {
-	need(t, env.Spec{})
+func TestProvider_TrySentinel(t *testing.T) {
+	requirePrograms(t, env.Spec{})
 	bad, err := Provider{}.TrySentinel(t.Context(), time.Minute, "sentinel nonsense")
-	if err != nil || !bad.Ended || !strings.Contains(bad.Log, "nonsense") {
+	if err != nil || !bad.Exited || !strings.Contains(bad.Log, "nonsense") {
 		t.Errorf("nonsense: %+v, %v", bad, err)
 	}
 	good, err := Provider{}.TrySentinel(t.Context(), 300*time.Millisecond, "sentinel monitor mymaster 127.0.0.1 1 1")
-	if err != nil || good.Ended {
+	if err != nil || good.Exited {
 		t.Errorf("a Sentinel of nobody: %+v, %v", good, err)
 	}
 }

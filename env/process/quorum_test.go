@@ -16,9 +16,9 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// instead puts a shell script called name first on the PATH. The script can run
+// wrapProgram puts a shell script called name first on the PATH. The script can run
 // the real program as $REAL.
-func instead(t *testing.T, name, real, script string) {
+func wrapProgram(t *testing.T, name, real, script string) {
 	t.Helper()
 	bin := t.TempDir()
 	text := fmt.Sprintf("#!/bin/sh\nREAL=%s\n%s\n", real, script)
@@ -42,11 +42,11 @@ func programOf(t *testing.T, spec env.Spec, name string) string {
 	return ""
 }
 
-// fails starts a stack that cannot get ready. It checks that the error contains
+// assertStartFails starts a stack that cannot get ready. It checks that the error contains
 // all of want, and that nothing is left.
-func fails(t *testing.T, spec env.Spec, want ...string) {
+func assertStartFails(t *testing.T, spec env.Spec, want ...string) {
 	t.Helper()
-	dir := public(t)
+	dir := publicTempDir(t)
 	const long = 15 * time.Second // on a busy machine a JVM starts slowly
 	ctx, cancel := context.WithTimeoutCause(t.Context(), long, fmt.Errorf("not ready after %v", long))
 	defer cancel()
@@ -60,41 +60,41 @@ func fails(t *testing.T, spec env.Spec, want ...string) {
 			t.Errorf("%q is not in: %v", w, err)
 		}
 	}
-	nothingIsLeft(t, "a start that failed", dir)
+	assertNoLeftovers(t, "a start that failed", dir)
 }
 
-func TestEtcdWithoutQuorumIsNamed(t *testing.T) {
+func TestStart_EtcdWithoutQuorum(t *testing.T) {
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}
 	real := programOf(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "etcd-1")
-	instead(t, "etcd", real, `case $2 in */etcd-1/*) exec $REAL "$@" ;; esac; echo sitting on my hands; exec sleep 60`)
-	fails(t, spec, "etcd-2, etcd-3: 2 of 3", "do not listen", "not ready", "sitting on my hands")
+	wrapProgram(t, "etcd", real, `case $2 in */etcd-1/*) exec $REAL "$@" ;; esac; echo sitting on my hands; exec sleep 60`)
+	assertStartFails(t, spec, "etcd-2, etcd-3: 2 of 3", "do not listen", "not ready", "sitting on my hands")
 }
 
-func TestZooKeeperWithoutQuorumIsNamed(t *testing.T) {
+func TestStart_ZooKeeperWithoutQuorum(t *testing.T) {
 	spec := env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 3}}
 	real := programOf(t, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "zookeeper-1")
-	instead(t, "java", real, `case "$*" in */zookeeper-3/*) exec $REAL "$@" ;; esac; exec sleep 60`)
-	fails(t, spec, "zookeeper-1, zookeeper-2: 2 of 3", "do not listen", "not ready")
+	wrapProgram(t, "java", real, `case "$*" in */zookeeper-3/*) exec $REAL "$@" ;; esac; exec sleep 60`)
+	assertStartFails(t, spec, "zookeeper-1, zookeeper-2: 2 of 3", "do not listen", "not ready")
 }
 
-func TestServerOfAQuorumThatEndsIsNamed(t *testing.T) {
+func TestStart_EnsembleMemberExits(t *testing.T) {
 	real := programOf(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "etcd-1")
-	instead(t, "etcd", real, `case $2 in */etcd-2/*) echo cannot open the moon >&2; exit 3 ;; esac; exec $REAL "$@"`)
-	fails(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, "etcd-2", "exit status 3", "cannot open the moon")
+	wrapProgram(t, "etcd", real, `case $2 in */etcd-2/*) echo cannot open the moon >&2; exit 3 ;; esac; exec $REAL "$@"`)
+	assertStartFails(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, "etcd-2", "exit status 3", "cannot open the moon")
 }
 
 // A JVM that cannot run ends at once. The error must not blame the ledger, whose
 // start is cancelled because of that.
-func TestZooKeeperThatCannotRunIsNamed(t *testing.T) {
+func TestStart_BrokenJVM(t *testing.T) {
 	programOf(t, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "zookeeper-1")
-	instead(t, "java", "", `echo "Error: Could not find or load main class" >&2; exit 1`)
-	fails(t, env.Spec{Services: env.Services{zookeeper.Servers: 3}, Replicas: 1, Ledger: true}, "starting a stack: zookeeper-", "ended: exit status 1", "Could not find or load main class")
+	wrapProgram(t, "java", "", `echo "Error: Could not find or load main class" >&2; exit 1`)
+	assertStartFails(t, env.Spec{Services: env.Services{zookeeper.Servers: 3}, Replicas: 1, Ledger: true}, "starting a stack: zookeeper-", "ended: exit status 1", "Could not find or load main class")
 }
 
-func TestStacksThatCannotBe(t *testing.T) {
+func TestStart_InvalidSpec(t *testing.T) {
 	for _, spec := range []env.Spec{
-		{Services: env.Services{etcd.Servers: 2}}, {Services: env.Services{etcd.Servers: 9}}, {Services: env.Services{etcd.Servers: -1}}, {Services: env.Services{zookeeper.Servers: 4}}, {Services: env.Services{zookeeper.Servers: -3}}, {Independents: 10}, {Independents: -1},
-		{Durability: "some"}, {Services: env.Services{etcd.Servers: 1}, LeastSession: time.Millisecond}, {NoRedis: true, Network: true},
+		{Services: env.Services{etcd.Servers: 2}}, {Services: env.Services{etcd.Servers: 9}}, {Services: env.Services{etcd.Servers: -1}}, {Services: env.Services{zookeeper.Servers: 4}}, {Services: env.Services{zookeeper.Servers: -3}}, {RedlockNodes: 10}, {RedlockNodes: -1},
+		{Durability: "some"}, {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond}, {NoRedis: true, Network: true},
 	} {
 		dir := t.TempDir()
 		s, err := process.Provider{Dir: dir}.Start(t.Context(), spec)
@@ -102,17 +102,17 @@ func TestStacksThatCannotBe(t *testing.T) {
 			_ = s.Close()
 			t.Errorf("%+v: started", spec)
 		}
-		if err := empty(dir); err != nil {
+		if err := checkEmpty(dir); err != nil {
 			t.Errorf("%+v: %v", spec, err)
 		}
 	}
 }
 
-func TestAnotherRedisServerIsRun(t *testing.T) {
+func TestStart_OtherRedisVersions(t *testing.T) {
 	for _, v := range processtest.Versions()[1:] {
 		t.Run(v.Name, func(t *testing.T) {
 			p := process.Provider{RedisServer: v.Program(t)}
-			s := processtest.StartWith(t, p, env.Spec{Replicas: 1, Sentinels: 1, Independents: 1, Durability: env.Strict})
+			s := processtest.StartWith(t, p, env.Spec{Replicas: 1, Sentinels: 1, RedlockNodes: 1, Durability: env.Strict})
 			servers, err := env.Inspect(t.Context(), s)
 			if err != nil {
 				t.Fatal(err)

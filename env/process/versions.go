@@ -17,10 +17,10 @@ func (p Provider) RedisServers() ([]string, error) {
 		return nil, err
 	}
 	var unpacked []string
-	if cache, ok := env.CacheFolder(); ok {
+	if cache, ok := env.CacheDir(); ok {
 		for _, name := range []string{"redis-server", "valkey-server"} {
-			some, _ := filepath.Glob(filepath.Join(cache, "lockcost", "servers", "*", "bin", name))
-			unpacked = append(unpacked, some...)
+			matches, _ := filepath.Glob(filepath.Join(cache, "lockcost", "servers", "*", "bin", name))
+			unpacked = append(unpacked, matches...)
 		}
 	}
 	slices.Sort(unpacked)

@@ -17,7 +17,7 @@ const (
 
 // State is what one link of a Process does to the data, in addition to the delay
 // that SetDelay has set for all links.
-type State env.WayState
+type State env.RouteState
 
 // pieceTime is how much data a limited link passes at once, as a time.
 const pieceTime = 10 * time.Millisecond

@@ -39,28 +39,28 @@ func (l *ledger) read(ctx context.Context) (env.Reading, error) {
 	if l.err != nil {
 		return env.Reading{}, l.err
 	}
-	status, err := env.Show(ctx, l.db, "SHOW GLOBAL STATUS WHERE Variable_name IN ('"+strings.Join(ledgerStatus, "','")+"')")
+	status, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL STATUS WHERE Variable_name IN ('"+strings.Join(ledgerStatus, "','")+"')")
 	if err != nil {
 		return env.Reading{}, err
 	}
-	variables, err := env.Show(ctx, l.db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog','version')")
+	variables, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog','version')")
 	if err != nil {
 		return env.Reading{}, err
 	}
 	r := env.NewReading()
-	r.Take(env.BytesIn, status["Bytes_received"])
-	r.Take(env.BytesOut, status["Bytes_sent"])
-	r.Take(env.Commands, status["Questions"])
-	r.Take(env.Fsyncs, status["Innodb_data_fsyncs"])
+	r.Parse(env.BytesIn, status["Bytes_received"])
+	r.Parse(env.BytesOut, status["Bytes_sent"])
+	r.Parse(env.Commands, status["Questions"])
+	r.Parse(env.Fsyncs, status["Innodb_data_fsyncs"])
 	// env/assembly enables this counter. Reading it needs extra rights.
-	commits, err := env.Show(ctx, l.db, "SELECT name, count FROM information_schema.innodb_metrics WHERE name = 'trx_rw_commits' AND time_enabled IS NOT NULL")
+	commits, err := env.QueryMap(ctx, l.db, "SELECT name, count FROM information_schema.innodb_metrics WHERE name = 'trx_rw_commits' AND time_enabled IS NOT NULL")
 	if n, found := commits["trx_rw_commits"]; err == nil && found {
-		r.Take(env.Commits, n)
+		r.Parse(env.Commits, n)
 	}
 	r.Unknown[env.CPU] = env.NoCPU
 	if variables["log_bin"] == "ON" && variables["sync_binlog"] != "0" {
 		binlog := env.NewReading()
-		binlog.Take(env.Fsyncs, status["Binlog_group_commits"])
+		binlog.Parse(env.Fsyncs, status["Binlog_group_commits"])
 		if _, known := binlog.Values[env.Fsyncs]; known && variables["sync_binlog"] == "1" {
 			r.Values[env.Fsyncs] += binlog.Values[env.Fsyncs]
 		} else {

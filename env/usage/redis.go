@@ -30,9 +30,9 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	}
 	info := env.ParseInfo(text)
 	r := env.NewReading()
-	r.Take(env.BytesIn, info["total_net_input_bytes"])
-	r.Take(env.BytesOut, info["total_net_output_bytes"])
-	r.Take(env.Commands, info["total_commands_processed"])
+	r.Parse(env.BytesIn, info["total_net_input_bytes"])
+	r.Parse(env.BytesOut, info["total_net_output_bytes"])
+	r.Parse(env.Commands, info["total_commands_processed"])
 	if _, known := r.Values[env.BytesOut]; known {
 		const frame = 9 // $, a length of four digits, and two line ends
 		r.Values[env.BytesOut] += float64(len(text) + frame)
@@ -66,7 +66,7 @@ func readReplication(r env.Reading, info map[string]string) {
 	if info["role"] == "slave" {
 		field = "total_net_repl_input_bytes"
 	}
-	r.Take(env.Replication, info[field])
+	r.Parse(env.Replication, info[field])
 }
 
 // readFsyncs counts the syncs of a Redis without an append-only file: none. With
@@ -77,7 +77,7 @@ func readFsyncs(r env.Reading, info map[string]string) {
 		return
 	}
 	r.Values[env.Fsyncs] = 0
-	r.Take(rdbSaves, info["rdb_saves"])
+	r.Parse(rdbSaves, info["rdb_saves"])
 	delete(r.Unknown, rdbSaves) // Redis before 7.0 does not report it
 	if info["rdb_bgsave_in_progress"] != "0" {
 		r.Values[rdbSaves] += 0.5 // differs from the numbers before and after the snapshot

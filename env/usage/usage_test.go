@@ -15,7 +15,7 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Independents: 1, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
+var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, RedlockNodes: 1, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
 // The readings show exactly what a known number of commands used. Reading itself
 // does not count.

@@ -111,7 +111,7 @@ func (c Client) environment(at At) ([]string, error) {
 	}
 	var all []string
 	for _, v := range [][2]string{
-		{"REDIS", r.Dialled(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
+		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
 		{"VIA", strings.Join(via, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
 		{"SERVERS", strings.Join(at.Servers, ",")}, {"PREFIX", at.Prefix},
@@ -147,7 +147,7 @@ var sources embed.FS
 // installed returns the cache folder in which `make clients` has installed the
 // adapter.
 func (c Client) installed() (string, error) {
-	cache, _ := env.CacheFolder() // if it is unknown, the files below are not there
+	cache, _ := env.CacheDir() // if it is unknown, the files below are not there
 	dir := filepath.Join(cache, "lockcost", "clients", c.Language)
 	files, err := sources.ReadDir(c.Language)
 	if err != nil {

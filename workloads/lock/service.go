@@ -37,7 +37,7 @@ type Service struct {
 	// are nil for a service without such experiments.
 	Write   func(ctx context.Context, at env.Access, addr, prefix string) error
 	Observe func(at env.Access, addr, prefix string) (Observer, error)
-	// Impatient is the Spec.LeastSession with which its servers notice a silent
+	// Impatient is the Spec.MinSession with which its servers notice a silent
 	// leader within a few seconds; 0 if they always do.
 	Impatient time.Duration
 	// Weight is the load of one new server on the machine, measured in stacks

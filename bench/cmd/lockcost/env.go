@@ -79,10 +79,10 @@ const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
 	f.spec.Ledger = f.ledger != "none"
-	f.spec.Links = f.replicaRTT > 0
+	f.spec.Delays = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
 	nodes := f.nodes.counts()
-	f.spec.Independents, f.spec.Services = nodes[workloads.RedlockNodes.Name], env.Services{}
+	f.spec.RedlockNodes, f.spec.Services = nodes[workloads.RedlockNodes.Name], env.Services{}
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),
@@ -101,7 +101,7 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 		}
 	}
 	for flag, part := range map[string]env.Spec{
-		"--redlock-nodes": {Independents: f.spec.Independents}, "--durability": {Durability: f.spec.Durability},
+		"--redlock-nodes": {RedlockNodes: f.spec.RedlockNodes}, "--durability": {Durability: f.spec.Durability},
 	} {
 		if err := assembly.Check(part); err != nil {
 			return fmt.Errorf("%s: %w", flag, err)
@@ -163,7 +163,7 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	if err != nil || f.replicaRTT == 0 {
 		return stack, err
 	}
-	if err := stack.Distance.Set(ctx, f.replicaRTT, 0, 0); err != nil {
+	if err := stack.Delayer.Set(ctx, f.replicaRTT, 0, 0); err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
 	return stack, nil
@@ -184,7 +184,7 @@ func variables(s *env.Stack) map[string]string {
 		"LOCKCOST_MASTER_NAME": s.Redis.MasterName,
 		"LOCKCOST_VIA":         strings.Join(via, ","),
 		"LOCKCOST_LEDGER":      s.Ledger,
-		"LOCKCOST_REDLOCK":     strings.Join(s.Independents, ","),
+		"LOCKCOST_REDLOCK":     strings.Join(s.RedlockNodes, ","),
 		"LOCKCOST_SERVER_CPUS": placement.Format(s.Pinned),
 	}
 	for _, service := range workloads.Services() {

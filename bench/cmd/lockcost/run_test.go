@@ -32,7 +32,7 @@ func needServers(t *testing.T) {
 		if _, found := os.Stat("/usr/sbin/" + program); err == nil || found == nil {
 			continue
 		}
-		envtest.Lack(t, program+" is not installed: make deps")
+		envtest.Missing(t, program+" is not installed: make deps")
 	}
 }
 

@@ -39,7 +39,7 @@ type nodeFlags map[string]*int
 func newNodeFlags(set *pflag.FlagSet, defaultCount func(*lock.Service) int) nodeFlags {
 	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultCount(workloads.RedlockNodes), "independent Redis servers to start for redlock")}
 	for _, s := range workloads.Services() {
-		if s.Most > 1 {
+		if s.MaxNodes > 1 {
 			f[s.Name] = set.Int(s.Name+"-nodes", defaultCount(s), "servers of "+s.Title+" to start for paths that need them")
 		}
 	}

@@ -135,7 +135,7 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 func (f *sweepFlags) hasNode(node string) bool {
 	spec := f.stackSpec(f.sweep.Spec())
 	counts := map[string]int{
-		"replica": spec.Replicas, "sentinel": spec.Sentinels, "independent": spec.Independents,
+		"replica": spec.Replicas, "sentinel": spec.Sentinels, "independent": spec.RedlockNodes,
 		"primary": 1, "ledger": 1, // capacity.Plan refuses these, and says why
 	}
 	for service, n := range spec.Services {

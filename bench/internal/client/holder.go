@@ -55,7 +55,7 @@ type beginRequest struct {
 // and ledger.
 func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Holder, error) {
 	h := holderConfig{
-		Path: path.Label(), Redis: stack.Redis, Independents: stack.Independents, Services: stack.Services,
+		Path: path.Label(), Redis: stack.Redis, Independents: stack.RedlockNodes, Services: stack.Services,
 		Ledger: stack.Ledger, Options: opts,
 	}
 	h.Options.Settings.SameProcessGroup = true
@@ -111,7 +111,7 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 	if err != nil {
 		return err
 	}
-	stack := &env.Stack{Redis: h.Redis, Independents: h.Independents, Services: h.Services, Ledger: h.Ledger}
+	stack := &env.Stack{Redis: h.Redis, RedlockNodes: h.Independents, Services: h.Services, Ledger: h.Ledger}
 	c, err := Open(ctx, path, stack, h.Options)
 	if err != nil {
 		return err

@@ -65,10 +65,10 @@ func (in *Injector) SentinelFailover(ctx context.Context) error {
 }
 
 // SetNetwork sets the state of the proxies from some nodes to others until Heal.
-func (in *Injector) SetNetwork(ctx context.Context, state env.WayState, from, to []string) error {
+func (in *Injector) SetNetwork(ctx context.Context, state env.RouteState, from, to []string) error {
 	for _, source := range from {
 		for _, target := range to {
-			if err := in.stack.Network.Set(ctx, env.Way{From: source, To: target}, state); err != nil {
+			if err := in.stack.Network.Set(ctx, env.Route{From: source, To: target}, state); err != nil {
 				return err
 			}
 		}
@@ -91,7 +91,7 @@ func (in *Injector) ProxyLedger(ctx context.Context, dsn string) (string, error)
 }
 
 // SetLedger sets the state of the proxy of ProxyLedger until Heal.
-func (in *Injector) SetLedger(ctx context.Context, state env.WayState) error {
+func (in *Injector) SetLedger(ctx context.Context, state env.RouteState) error {
 	return in.ledger.SetState(ctx, 0, proxy.State(state))
 }
 
@@ -103,14 +103,14 @@ func (in *Injector) Heal(ctx context.Context) error {
 	}
 	in.paused = nil
 	if in.ledger != nil {
-		if err := in.SetLedger(ctx, env.WayState{}); err != nil {
+		if err := in.SetLedger(ctx, env.RouteState{}); err != nil {
 			return err
 		}
 	}
 	if in.stack.Network == nil {
 		return nil
 	}
-	return in.stack.Network.Mend(ctx)
+	return in.stack.Network.Heal(ctx)
 }
 
 // Close stops the ledger's proxy.

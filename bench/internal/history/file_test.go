@@ -203,7 +203,7 @@ func TestWrite_Atomic(t *testing.T) {
 func TestWrite_DiskFull(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
-		envtest.Lack(t, fmt.Sprintf("needs a device that is always full: %v", err))
+		envtest.Missing(t, fmt.Sprintf("needs a device that is always full: %v", err))
 	}
 	defer full.Close()
 	if err := encode(full, header, sampleOps()); !errors.Is(err, syscall.ENOSPC) {

@@ -45,13 +45,13 @@ func Measure(ctx context.Context, plan Plan, provider env.Provider) (results.Win
 }
 
 func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Window, err error) {
-	stack, err := provider.Start(ctx, env.Spec{Replicas: 1, Links: p.ReplicaRTT > 0, Pin: placement.Current().Pin()})
+	stack, err := provider.Start(ctx, env.Spec{Replicas: 1, Delays: p.ReplicaRTT > 0, Pin: placement.Current().Pin()})
 	if err != nil {
 		return w, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	if p.ReplicaRTT > 0 {
-		if err := stack.Distance.Set(ctx, p.ReplicaRTT, 0, p.Jitter); err != nil {
+		if err := stack.Delayer.Set(ctx, p.ReplicaRTT, 0, p.Jitter); err != nil {
 			return w, err
 		}
 	}
@@ -70,7 +70,7 @@ func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Win
 		return w, err
 	}
 	plan := load.Plan{
-		Rate: p.Rate, Warmup: time.Second, Duration: p.Duration, Workers: 1024, Timeout: p.OpTimeout, Sleep: stack.Unplaced(),
+		Rate: p.Rate, Warmup: time.Second, Duration: p.Duration, Workers: 1024, Timeout: p.OpTimeout, Sleep: stack.SharesDriverCPUs(),
 	}
 	warmup := load.WarmupSlots(plan)
 	var mu sync.Mutex

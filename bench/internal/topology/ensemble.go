@@ -59,7 +59,7 @@ func (e *Ensemble) states(ctx context.Context, nodes []string) (map[string]env.M
 	states := map[string]env.Member{}
 	for _, node := range nodes {
 		wg.Go(func() {
-			state, err := e.service.Look(ctx, e.access, e.servers.Addr(node))
+			state, err := e.service.Status(ctx, e.access, e.servers.Addr(node))
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -76,7 +76,7 @@ func (e *Ensemble) states(ctx context.Context, nodes []string) (map[string]env.M
 // leaderOf returns the leader with the highest epoch, or "" if nobody leads.
 func leaderOf(states map[string]env.Member) (leader string, epoch uint64) {
 	for node, state := range states {
-		if state.Leads && state.Epoch >= epoch {
+		if state.Leader && state.Epoch >= epoch {
 			leader, epoch = node, state.Epoch
 		}
 	}
@@ -98,7 +98,7 @@ func (e *Ensemble) AwaitHealthy(ctx context.Context, timeout time.Duration) erro
 			return errNoLeader
 		}
 		for node, state := range states {
-			if state.Leads != (node == leader) || state.Epoch != 0 && state.Epoch != epoch {
+			if state.Leader != (node == leader) || state.Epoch != 0 && state.Epoch != epoch {
 				return fmt.Errorf("%s does not follow %s yet", node, leader)
 			}
 		}

@@ -66,7 +66,7 @@ func (s *Servers) Addr(node string) string {
 // nodeAt names the node at an address that a Sentinel announces.
 func (s *Servers) nodeAt(addr string) string {
 	for _, n := range s.stack.Nodes {
-		if n.Addr == s.stack.Redis.Dialled(addr) {
+		if n.Addr == s.stack.Redis.DialAddr(addr) {
 			return n.Name
 		}
 	}

@@ -16,10 +16,10 @@ import (
 // The labels of an image list its packages. An image that has everything is not
 // built again.
 func TestBuild(t *testing.T) {
-	needBuilder(t)
+	requireBuilder(t)
 	id, err := exec.Command("docker", "image", "inspect", "--format", "{{.Id}}", localImage).Output()
 	if err != nil {
-		envtest.Lack(t, "there is no image "+localImage+": run ./build")
+		envtest.Missing(t, "there is no image "+localImage+": run ./build")
 	}
 	labels := docker(t, "image", "inspect", "--format", "{{json .Config.Labels}}", localImage)
 	for _, want := range []string{`"project":"lockcost"`, `"suite":"bookworm"`, "redis-server ", "mariadb-server-core ", "libzookeeper-java ", ", etcd 3."} {
@@ -46,9 +46,9 @@ func TestBuild(t *testing.T) {
 
 // An image of an older version of the script or of go.mod is built again. Images
 // that are not ours are kept.
-func TestBuildFindsOutWhatIsLacking(t *testing.T) {
-	needBuilder(t)
-	for labels, lacks := range map[string]string{
+func TestBuild_OutdatedImage(t *testing.T) {
+	requireBuilder(t)
+	for labels, missing := range map[string]string{
 		`project=lockcost packages="redis-server 5:7.0.15-1, etcd 3.0.0"`: "without mariadb-server-core libzookeeper-java default-jre-headless etcd 3.",
 		`project=another packages="redis-server 5:7.0.15-1"`:              "",
 		`maintainer=somebody`: "",
@@ -60,79 +60,79 @@ func TestBuildFindsOutWhatIsLacking(t *testing.T) {
 			t.Fatalf("docker import: %v: %s", err, out)
 		}
 		got := build(t, t.TempDir(), "--tag", tag, "--mirror", "http://127.0.0.1:1/")
-		kept := strings.Contains(got.stderr, "is there already")
-		if kept != (lacks == "") || kept != (got.status == 0) || !strings.Contains(got.stderr, lacks) {
+		reused := strings.Contains(got.stderr, "is there already")
+		if reused != (missing == "") || reused != (got.status == 0) || !strings.Contains(got.stderr, missing) {
 			t.Errorf("an image of %s: status %d, stderr: %s", labels, got.status, got.stderr)
 		}
 	}
 }
 
 // The error names the wrong option, or what is missing on the machine.
-func TestBuildRefuses(t *testing.T) {
-	needBuilder(t)
+func TestBuild_Errors(t *testing.T) {
+	requireBuilder(t)
 	noPrograms := t.TempDir()
 	for name, c := range map[string]struct {
 		args, env []string
 		status    int
-		says      string
+		wantErr   string
 	}{
-		"unknown option":  {args: []string{"--frobnicate"}, status: 2, says: "--frobnicate is no option"},
-		"no value":        {args: []string{"--suite"}, status: 2, says: "--suite needs a value"},
-		"empty value":     {args: []string{"--tag="}, status: 2, says: "--tag needs a value"},
-		"odd packages":    {args: []string{"--packages", "a b"}, status: 2, says: "commas between them"},
-		"odd suite":       {args: []string{"--suite", "../x"}, status: 2, says: "is no suite"},
-		"odd tag":         {args: []string{"--tag", "UPPER"}, status: 2, says: "is no name of an image"},
-		"unknown suite":   {args: []string{"--suite", "nosuchsuite"}, status: 1, says: "nosuchsuite"},
-		"unknown package": {args: []string{"--packages", "no-such-package"}, status: 1, says: "no-such-package"},
-		"no mirror":       {args: []string{"--mirror", "http://127.0.0.1:1/"}, status: 1, says: "http://127.0.0.1:1/"},
-		"no engine":       {env: []string{"DOCKER_HOST=unix:///nonexistent/docker.sock"}, status: 1, says: "the Docker engine does not answer"},
-		"no docker":       {env: []string{"PATH=" + noPrograms}, status: 1, says: "there is no docker here"},
-		"no TMPDIR":       {env: []string{"TMPDIR=/nonexistent"}, status: 1, says: "is TMPDIR right?"},
+		"unknown option":  {args: []string{"--frobnicate"}, status: 2, wantErr: "--frobnicate is no option"},
+		"no value":        {args: []string{"--suite"}, status: 2, wantErr: "--suite needs a value"},
+		"empty value":     {args: []string{"--tag="}, status: 2, wantErr: "--tag needs a value"},
+		"odd packages":    {args: []string{"--packages", "a b"}, status: 2, wantErr: "commas between them"},
+		"odd suite":       {args: []string{"--suite", "../x"}, status: 2, wantErr: "is no suite"},
+		"odd tag":         {args: []string{"--tag", "UPPER"}, status: 2, wantErr: "is no name of an image"},
+		"unknown suite":   {args: []string{"--suite", "nosuchsuite"}, status: 1, wantErr: "nosuchsuite"},
+		"unknown package": {args: []string{"--packages", "no-such-package"}, status: 1, wantErr: "no-such-package"},
+		"no mirror":       {args: []string{"--mirror", "http://127.0.0.1:1/"}, status: 1, wantErr: "http://127.0.0.1:1/"},
+		"no engine":       {env: []string{"DOCKER_HOST=unix:///nonexistent/docker.sock"}, status: 1, wantErr: "the Docker engine does not answer"},
+		"no docker":       {env: []string{"PATH=" + noPrograms}, status: 1, wantErr: "there is no docker here"},
+		"no TMPDIR":       {env: []string{"TMPDIR=/nonexistent"}, status: 1, wantErr: "is TMPDIR right?"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tmp := t.TempDir()
 			got := run(t, command(tmp, c.env, append([]string{"--tag", testTag(t)}, c.args...)...))
-			if got.status != c.status || got.stdout != "" || !strings.Contains(got.stderr, c.says) {
+			if got.status != c.status || got.stdout != "" || !strings.Contains(got.stderr, c.wantErr) {
 				t.Errorf("status %d (not %d), stdout %q, stderr: %s", got.status, c.status, got.stdout, got.stderr)
 			}
-			empty(t, tmp)
+			assertEmpty(t, tmp)
 		})
 	}
 }
 
-func TestBuildWithoutGo(t *testing.T) {
-	needBuilder(t)
-	var folders []string
-	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
-		if _, err := os.Stat(filepath.Join(folder, "go")); err != nil {
-			folders = append(folders, folder)
+func TestBuild_WithoutGo(t *testing.T) {
+	requireBuilder(t)
+	var dirs []string
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		if _, err := os.Stat(filepath.Join(dir, "go")); err != nil {
+			dirs = append(dirs, dir)
 		}
 	}
-	path := "PATH=" + strings.Join(folders, string(filepath.ListSeparator))
+	path := "PATH=" + strings.Join(dirs, string(filepath.ListSeparator))
 	has := exec.Command("sh", "-c", "command -v docker && command -v debootstrap")
 	has.Env = []string{path}
 	if has.Run() != nil {
-		envtest.Lack(t, "go is in one folder with docker or debootstrap")
+		envtest.Missing(t, "go is in one folder with docker or debootstrap")
 	}
 	tmp := t.TempDir()
 	got := run(t, command(tmp, []string{path, "XDG_CACHE_HOME=" + t.TempDir()}, "--tag", testTag(t)))
 	if got.status != 1 || !strings.Contains(got.stderr, "there is no go here") {
 		t.Errorf("status %d, stderr: %s", got.status, got.stderr)
 	}
-	empty(t, tmp)
+	assertEmpty(t, tmp)
 }
 
 // If the file system is the reason for a failure, the error says so.
-func TestBuildFileSystem(t *testing.T) {
-	needBuilder(t)
-	for options, says := range map[string]string{
+func TestBuild_FileSystemErrors(t *testing.T) {
+	requireBuilder(t)
+	for options, wantErr := range map[string]string{
 		"nodev,size=1g": "set TMPDIR to a folder where they are allowed",
 		"size=30m":      "No space left on device",
 	} {
 		t.Run(options, func(t *testing.T) {
 			tmp := t.TempDir()
 			if err := exec.Command("mount", "-t", "tmpfs", "-o", options, "tmpfs", tmp).Run(); err != nil {
-				envtest.Lack(t, fmt.Sprintf("a file system cannot be mounted here: %v", err))
+				envtest.Missing(t, fmt.Sprintf("a file system cannot be mounted here: %v", err))
 			}
 			t.Cleanup(func() {
 				if out, err := exec.Command("umount", tmp).CombinedOutput(); err != nil {
@@ -140,18 +140,18 @@ func TestBuildFileSystem(t *testing.T) {
 				}
 			})
 			got := build(t, tmp, "--tag", testTag(t))
-			if got.status != 1 || !strings.Contains(got.stderr, says) {
+			if got.status != 1 || !strings.Contains(got.stderr, wantErr) {
 				t.Errorf("status %d, stderr: %s", got.status, got.stderr)
 			}
-			empty(t, tmp)
+			assertEmpty(t, tmp)
 		})
 	}
 }
 
 // If it is terminated while it installs packages, it leaves no file, mount or
 // process.
-func TestBuildStops(t *testing.T) {
-	needBuilder(t)
+func TestBuild_SIGTERM(t *testing.T) {
+	requireBuilder(t)
 	tmp := t.TempDir()
 	c := command(tmp, nil, "--tag", testTag(t), "--packages", "redis-server")
 	c.Stderr = &trigger{at: "Unpacking required", do: func() { c.Process.Signal(syscall.SIGTERM) }}
@@ -159,7 +159,7 @@ func TestBuildStops(t *testing.T) {
 	if status := c.ProcessState.ExitCode(); status != 128+int(syscall.SIGTERM) {
 		t.Errorf("%v; stderr: %s", err, c.Stderr)
 	}
-	empty(t, tmp)
+	assertEmpty(t, tmp)
 	mounts, err := os.ReadFile("/proc/mounts")
 	if err != nil || bytes.Contains(mounts, []byte(tmp)) {
 		t.Errorf("%v; mounts are left: %s", err, mounts)

@@ -39,15 +39,15 @@ func run(t *testing.T, c *exec.Cmd) result {
 	return result{c.ProcessState.ExitCode(), stdout.String(), stderr.String()}
 }
 
-// needBuilder skips the test if something is missing that the script needs.
-func needBuilder(t *testing.T) {
+// requireBuilder skips the test if something is missing that the script needs.
+func requireBuilder(t *testing.T) {
 	t.Helper()
-	needEngine(t)
+	requireEngine(t)
 	if os.Geteuid() != 0 {
-		envtest.Lack(t, "an image is built by root alone")
+		envtest.Missing(t, "an image is built by root alone")
 	}
 	if _, err := exec.LookPath("debootstrap"); err != nil {
-		envtest.Lack(t, "there is no debootstrap here")
+		envtest.Missing(t, "there is no debootstrap here")
 	}
 }
 
@@ -63,7 +63,7 @@ func testTag(t *testing.T) string {
 	return tag
 }
 
-func empty(t *testing.T, dir string) {
+func assertEmpty(t *testing.T, dir string) {
 	t.Helper()
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) > 0 {

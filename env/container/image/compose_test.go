@@ -19,7 +19,7 @@ import (
 
 const (
 	masterName = "mymaster"
-	patience   = 2 * time.Minute // not a criterion for success
+	timeout    = 2 * time.Minute // not a criterion for success
 )
 
 // The stack of env/compose.yaml starts, survives a crash of its primary and leaves
@@ -32,29 +32,29 @@ func TestCompose(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t, settings)
 			p.compose(t, "up", "-d")
-			p.agree(t)
-			p.letsIn(t)
+			p.awaitSentinels(t)
+			p.awaitLedger(t)
 			primary, replica := p.redis(t, p.primary), p.redis(t, p.replica)
-			replicated(t, primary, "before")
+			awaitReplication(t, primary, "before")
 
 			docker(t, "kill", p.container(t, "primary"))
 			eventually(t, "the replica is promoted", func(ctx context.Context) error { return hasRole(ctx, replica, "master") })
 			docker(t, "start", p.container(t, "primary"))
 			eventually(t, "the old primary follows", func(ctx context.Context) error { return hasRole(ctx, primary, "slave") })
-			replicated(t, replica, "after")
+			awaitReplication(t, replica, "after")
 			if got := primary.Get(t.Context(), "before").Val(); got != "1" {
 				t.Errorf("what was replicated before the failover: got %q, want 1", got)
 			}
 
 			docker(t, "restart", p.container(t, "ledger"))
-			p.letsIn(t)
+			p.awaitLedger(t)
 		})
 	}
 }
 
-// agree waits until each Sentinel knows the replica and the other two Sentinels,
+// awaitSentinels waits until each Sentinel knows the replica and the other two Sentinels,
 // and considers all of them up.
-func (p *project) agree(t *testing.T) {
+func (p *project) awaitSentinels(t *testing.T) {
 	t.Helper()
 	for _, port := range p.sentinels {
 		c := redis.NewSentinelClient(&redis.Options{Addr: loopback(port)})
@@ -75,8 +75,8 @@ func (p *project) agree(t *testing.T) {
 	}
 }
 
-// letsIn waits until the ledger lets lockcost create a table.
-func (p *project) letsIn(t *testing.T) {
+// awaitLedger waits until the ledger lets lockcost create a table.
+func (p *project) awaitLedger(t *testing.T) {
 	t.Helper()
 	c, err := mysql.ParseDSN(fmt.Sprintf("lockcost:lockcost@tcp(%s)/lockcost?timeout=3s&readTimeout=10s", loopback(p.ledger)))
 	if err != nil {
@@ -103,8 +103,8 @@ func (p *project) redis(t *testing.T, port int) *redis.Client {
 	return c
 }
 
-// replicated writes a key until a replica acknowledges it.
-func replicated(t *testing.T, c *redis.Client, key string) {
+// awaitReplication writes a key until a replica acknowledges it.
+func awaitReplication(t *testing.T, c *redis.Client, key string) {
 	t.Helper()
 	eventually(t, "WAIT 1 counts the replica", func(ctx context.Context) error {
 		conn := c.Conn()
@@ -137,7 +137,7 @@ func hasRole(ctx context.Context, c *redis.Client, role string) error {
 // eventually repeats try until it succeeds.
 func eventually(t *testing.T, what string, try func(context.Context) error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	for {
 		err := try(ctx)
@@ -146,7 +146,7 @@ func eventually(t *testing.T, what string, try func(context.Context) error) {
 		}
 		select {
 		case <-ctx.Done():
-			t.Fatalf("%s: not in %v: %v", what, patience, err)
+			t.Fatalf("%s: not in %v: %v", what, timeout, err)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

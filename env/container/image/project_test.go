@@ -83,7 +83,7 @@ func (p *project) remove(t *testing.T) {
 
 func (p *project) compose(t *testing.T, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	if out, err := p.command(ctx, args...).CombinedOutput(); err != nil {
 		t.Fatalf("compose %s: %v: %s", strings.Join(args, " "), err, out)
@@ -107,7 +107,7 @@ func (p *project) container(t *testing.T, service string) string {
 // docker runs a docker command and returns its output.
 func docker(t *testing.T, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	var stderr bytes.Buffer
 	c := exec.CommandContext(ctx, "docker", args...)
@@ -123,7 +123,7 @@ func docker(t *testing.T, args ...string) string {
 // docker-compose.
 func composeProgram(t *testing.T) []string {
 	t.Helper()
-	needEngine(t)
+	requireEngine(t)
 	if set := os.Getenv("LOCKCOST_COMPOSE"); set != "" {
 		return strings.Fields(set)
 	}
@@ -132,15 +132,15 @@ func composeProgram(t *testing.T) []string {
 			return program
 		}
 	}
-	envtest.Lack(t, "neither docker compose nor docker-compose is here")
+	envtest.Missing(t, "neither docker compose nor docker-compose is here")
 	return nil
 }
 
-func needEngine(t *testing.T) {
+func requireEngine(t *testing.T) {
 	t.Helper()
 	envtest.Long(t)
 	if out, err := exec.Command("docker", "version").CombinedOutput(); err != nil {
-		envtest.Lack(t, fmt.Sprintf("no Docker engine: %v: %s", err, out))
+		envtest.Missing(t, fmt.Sprintf("no Docker engine: %v: %s", err, out))
 	}
 }
 
@@ -152,7 +152,7 @@ func image(t *testing.T, variable string) string {
 		name = localImage
 	}
 	if exec.Command("docker", "image", "inspect", name).Run() != nil {
-		envtest.Lack(t, fmt.Sprintf("there is no image %s here: make it with env/container/image/build", name))
+		envtest.Missing(t, fmt.Sprintf("there is no image %s here: make it with env/container/image/build", name))
 	}
 	return name
 }

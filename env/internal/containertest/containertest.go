@@ -36,24 +36,24 @@ func Provider(services ...*env.Service) container.Provider {
 // reason, or fails if CI is set.
 func Start(t testing.TB, spec env.Spec) *env.Stack {
 	t.Helper()
-	return StartWith(t, Provider(spec.Services.Wanted()...), spec)
+	return StartWith(t, Provider(spec.Services.Enabled()...), spec)
 }
 
 // StartWith is Start with another provider.
 func StartWith(t testing.TB, p container.Provider, spec env.Spec) *env.Stack {
 	t.Helper()
 	envtest.Long(t)
-	return envtest.StartWith(t, p, spec, Need)
+	return envtest.StartWith(t, p, spec, SkipIfMissing)
 }
 
-// Need skips the test if err means that there is no Docker engine or no image.
+// SkipIfMissing skips the test if err means that there is no Docker engine or no image.
 // If CI is set, the test fails instead. Need ignores all other errors.
-func Need(t testing.TB, err error) {
+func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	var missing *container.MissingImageError
 	var unavailable *container.UnavailableError
 	if !errors.As(err, &missing) && !errors.As(err, &unavailable) {
 		return
 	}
-	envtest.Lack(t, err)
+	envtest.Missing(t, err)
 }

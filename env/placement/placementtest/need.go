@@ -14,7 +14,7 @@ import (
 func OwnCPU(t testing.TB) {
 	t.Helper()
 	if p := placement.Current(); !p.Pinned {
-		envtest.Lack(t, p.Note)
+		envtest.Missing(t, p.Note)
 	}
 }
 
@@ -24,11 +24,11 @@ func TwoCPUs(t testing.TB) []int {
 	cpus, err := placement.Allowed()
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		envtest.Lack(t, err)
+		envtest.Missing(t, err)
 	case err != nil:
 		t.Fatal(err)
 	case len(cpus) < 2:
-		envtest.Lack(t, "this test needs two CPUs")
+		envtest.Missing(t, "this test needs two CPUs")
 	}
 	return cpus
 }

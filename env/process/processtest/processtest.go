@@ -21,19 +21,19 @@ func Start(t testing.TB, spec env.Spec) *env.Stack {
 // StartWith is Start with another provider.
 func StartWith(t testing.TB, p process.Provider, spec env.Spec) *env.Stack {
 	t.Helper()
-	if len(spec.Services.Wanted()) > 0 {
+	if len(spec.Services.Enabled()) > 0 {
 		envtest.Long(t)
 	}
-	return envtest.StartWith(t, p, spec, Need)
+	return envtest.StartWith(t, p, spec, SkipIfMissing)
 }
 
-// Need skips the test if err means that a program is not installed. If CI is
+// SkipIfMissing skips the test if err means that a program is not installed. If CI is
 // set, the test fails instead. Need ignores all other errors.
-func Need(t testing.TB, err error) {
+func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	var missing *env.MissingError
 	if !errors.As(err, &missing) {
 		return
 	}
-	envtest.Lack(t, err)
+	envtest.Missing(t, err)
 }

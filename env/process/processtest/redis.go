@@ -39,16 +39,16 @@ func Sentinel(t testing.TB, settings ...string) (addr string) {
 // RedisOf is Redis with a certain version.
 func RedisOf(t testing.TB, v Version, settings ...string) (addr string) {
 	t.Helper()
-	return bare(t, v, env.KindRedis, append([]string{`save ""`}, settings...))
+	return startSingle(t, v, env.KindRedis, append([]string{`save ""`}, settings...))
 }
 
 // SentinelOf is Sentinel with a certain version.
 func SentinelOf(t testing.TB, v Version, settings ...string) (addr string) {
 	t.Helper()
-	return bare(t, v, env.KindSentinel, settings)
+	return startSingle(t, v, env.KindSentinel, settings)
 }
 
-func bare(t testing.TB, v Version, kind env.Kind, settings []string) string {
+func startSingle(t testing.TB, v Version, kind env.Kind, settings []string) string {
 	t.Helper()
 	p := process.Provider{RedisServer: v.Program(t)}
 	var log string
@@ -59,7 +59,7 @@ func bare(t testing.TB, v Version, kind env.Kind, settings []string) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if listens(s) {
+		if awaitListening(s) {
 			t.Cleanup(func() { _ = s.Close() })
 			return s.Addr
 		}
@@ -70,11 +70,11 @@ func bare(t testing.TB, v Version, kind env.Kind, settings []string) string {
 	return ""
 }
 
-// listens waits until the server listens, or has ended.
-func listens(s *process.Single) bool {
-	for deadline := time.Now().Add(envtest.Patience); time.Now().Before(deadline); {
+// awaitListening waits until the server listens, or has ended.
+func awaitListening(s *process.Single) bool {
+	for deadline := time.Now().Add(envtest.Timeout); time.Now().Before(deadline); {
 		select {
-		case <-s.Ended:
+		case <-s.Exited:
 			return false
 		case <-time.After(5 * time.Millisecond):
 		}

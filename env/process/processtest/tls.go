@@ -25,10 +25,10 @@ type Authority struct {
 }
 
 // NewAuthority creates a CA whose certificate is valid until the given time.
-func NewAuthority(t testing.TB, until time.Time) *Authority {
+func NewAuthority(t testing.TB, notAfter time.Time) *Authority {
 	t.Helper()
 	a := &Authority{next: 1}
-	a.cert = a.template("CA of "+t.Name()+" "+rand.Text(), until)
+	a.cert = a.template("CA of "+t.Name()+" "+rand.Text(), notAfter)
 	a.cert.IsCA, a.cert.KeyUsage = true, x509.KeyUsageCertSign|x509.KeyUsageDigitalSignature
 	a.key = newKey(t)
 	a.File = filepath.Join(t.TempDir(), "ca.pem")
@@ -37,9 +37,9 @@ func NewAuthority(t testing.TB, until time.Time) *Authority {
 }
 
 // Issue creates a certificate for host names and IP addresses, with its key.
-func (a *Authority) Issue(t testing.TB, until time.Time, names ...string) (certFile, keyFile string) {
+func (a *Authority) Issue(t testing.TB, notAfter time.Time, names ...string) (certFile, keyFile string) {
 	t.Helper()
-	c := a.template("a test's certificate", until)
+	c := a.template("a test's certificate", notAfter)
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
 			c.IPAddresses = append(c.IPAddresses, ip)
@@ -52,30 +52,30 @@ func (a *Authority) Issue(t testing.TB, until time.Time, names ...string) (certF
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := t.TempDir()
-	certFile, keyFile = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "key.pem")
+	dir := t.TempDir()
+	certFile, keyFile = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	writePEM(t, certFile, "CERTIFICATE", a.sign(t, c, key.Public()))
 	writePEM(t, keyFile, "PRIVATE KEY", der)
 	return certFile, keyFile
 }
 
 // Redis returns the settings of a server that accepts only TLS and has a
-// certificate for these names. askClients is its tls-auth-clients: yes, no or
+// certificate for these names. authClients is its tls-auth-clients: yes, no or
 // optional.
-func (a *Authority) Redis(t testing.TB, askClients string, names ...string) []string {
+func (a *Authority) Redis(t testing.TB, authClients string, names ...string) []string {
 	t.Helper()
 	cert, key := a.Issue(t, time.Now().Add(time.Hour), names...)
 	return []string{
-		"port 0", "tls-port " + Port, "tls-replication yes", "tls-auth-clients " + askClients,
+		"port 0", "tls-port " + Port, "tls-replication yes", "tls-auth-clients " + authClients,
 		"tls-cert-file " + cert, "tls-key-file " + key, "tls-ca-cert-file " + a.File,
 	}
 }
 
-func (a *Authority) template(name string, until time.Time) *x509.Certificate {
+func (a *Authority) template(name string, notAfter time.Time) *x509.Certificate {
 	a.next++
 	return &x509.Certificate{
 		SerialNumber: big.NewInt(a.next), Subject: pkix.Name{CommonName: name},
-		NotBefore: until.Add(-2 * time.Hour), NotAfter: until, BasicConstraintsValid: true,
+		NotBefore: notAfter.Add(-2 * time.Hour), NotAfter: notAfter, BasicConstraintsValid: true,
 	}
 }
 

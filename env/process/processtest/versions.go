@@ -32,12 +32,12 @@ func (v Version) Program(t testing.TB) string {
 	program := v.program
 	if v != Installed {
 		envtest.Long(t)
-		cache, _ := env.CacheFolder()
+		cache, _ := env.CacheDir()
 		program = filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
 	}
 	path, err := exec.LookPath(program)
 	if err != nil {
-		envtest.Lack(t, fmt.Sprintf("%s is missing: make test-deps (%v)", v.Name, err))
+		envtest.Missing(t, fmt.Sprintf("%s is missing: make test-deps (%v)", v.Name, err))
 	}
 	return path
 }

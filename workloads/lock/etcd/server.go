@@ -20,14 +20,14 @@ import (
 
 // Servers describes the members of an etcd cluster.
 var Servers = &env.Service{
-	Name: "etcd", Title: "etcd", Port: "2379", Most: 7,
-	Plain: "http", Secure: "https",
-	PeerPorts: 1, PeerLink: true,
+	Name: "etcd", Title: "etcd", Port: "2379", MaxNodes: 7,
+	Scheme: "http", TLSScheme: "https",
+	PeerPorts: 1, PeerProxy: true,
 	Program: program, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in go.mod
-	Question: []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
-	Config:   config, Ready: ready, Look: look, Serves: serves, Inspect: inspect, Usage: usage,
-	Advice: map[string]string{
+	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
+	Config: config, Ready: ready, Status: look, Health: serves, Inspect: inspect, Usage: usage,
+	Hints: map[string]string{
 		"user name is empty":                             "wants a user: give its address as http://user:password@host:port",
 		"authentication failed":                          "refuses the user or the password that was given",
 		"authentication is not enabled":                  "has no users: give its address without one",
@@ -46,7 +46,7 @@ func program() (string, error) {
 	if err == nil {
 		return path, nil
 	}
-	cache, ok := env.CacheFolder()
+	cache, ok := env.CacheDir()
 	if !ok {
 		return "", err
 	}
@@ -75,15 +75,15 @@ func times(leastSession time.Duration) (heartbeat, election time.Duration) {
 
 // config returns a member's configuration. It advertises the address at which
 // other members reach it, which is a link if the network can be broken.
-func config(v env.Place, c env.Cluster) string {
+func config(v env.Instance, c env.Ensemble) string {
 	var members []string
 	for _, m := range c.Servers {
 		members = append(members, m.Name+"=http://"+m.Via)
 	}
-	heartbeat, election := times(c.LeastSession)
+	heartbeat, election := times(c.MinSession)
 	f := strings.Builder{}
 	set := func(key string, value any) { fmt.Fprintf(&f, "%s: %v\n", key, value) }
-	set("data-dir", strconv.Quote(filepath.Join(v.Folder, "data")))
+	set("data-dir", strconv.Quote(filepath.Join(v.Dir, "data")))
 	set("listen-client-urls", "http://"+v.Addr)
 	set("listen-peer-urls", "http://"+v.Peers[0])
 	set("name", v.Name)
@@ -106,7 +106,7 @@ func config(v env.Place, c env.Cluster) string {
 
 // ready checks that a member serves and is the one we started. No other cluster
 // has a member with the address Via.
-func ready(ctx context.Context, v env.Place, _ env.Cluster) error {
+func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 	var list struct {
 		Members []struct{ PeerURLs []string }
 	}
@@ -137,7 +137,7 @@ func look(ctx context.Context, at env.Access, addr string) (m env.Member, err er
 	if status.Leader == "" || status.Leader == "0" {
 		return m, env.ErrNoLeader
 	}
-	m.Cluster, m.Leads = status.Header.Cluster_ID, status.Leader == status.Header.Member_ID
+	m.Ensemble, m.Leader = status.Header.Cluster_ID, status.Leader == status.Header.Member_ID
 	if m.Epoch, err = strconv.ParseUint(status.RaftTerm, 10, 64); err != nil {
 		return m, fmt.Errorf("its raft term is %q", status.RaftTerm)
 	}
@@ -162,9 +162,9 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 	if err := Ask(ctx, s.Services[n.Service.Name], n.Addr, "/version", nil, &told); err != nil {
 		return "", nil, err
 	}
-	settings = map[string]string{"datadir_filesystem": n.Filesystem(n.FolderOf("/member/snap/db"))}
-	if s.Ours {
-		heartbeat, election := times(s.LeastSession)
+	settings = map[string]string{"datadir_filesystem": n.Filesystem(n.OpenFileDir("/member/snap/db"))}
+	if s.Owned {
+		heartbeat, election := times(s.MinSession)
 		settings["heartbeat-interval"] = strconv.FormatInt(heartbeat.Milliseconds(), 10)
 		settings["election-timeout"] = strconv.FormatInt(election.Milliseconds(), 10)
 	}

@@ -24,19 +24,19 @@ const user = "lockcost" // created by the script
 
 // Servers describes a PostgreSQL server.
 var Servers = &env.Service{
-	Name: "postgres", Title: "PostgreSQL", Port: "5432", Most: 1,
-	Plain: "postgres", Secure: "postgres+tls",
-	Program: program, Script: script, Unprivileged: true, Quit: syscall.SIGQUIT,
+	Name: "postgres", Title: "PostgreSQL", Port: "5432", MaxNodes: 1,
+	Scheme: "postgres", TLSScheme: "postgres+tls",
+	Program: program, Script: script, Unprivileged: true, QuitSignal: syscall.SIGQUIT,
 	Image: "postgres:17", Volume: "/var/lib/postgresql/data",
 	// The greeting logs in as a user without any rights. The question is an
 	// empty statement.
-	Greeting: message("", "\x00\x03\x00\x00user\x00probe\x00database\x00postgres\x00\x00"),
-	Question: message("Q", "\x00"),
-	User:     user,
-	Config:   config, Ready: ready, Look: look,
-	Serves:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
+	Handshake: message("", "\x00\x03\x00\x00user\x00probe\x00database\x00postgres\x00\x00"),
+	Ping:      message("Q", "\x00"),
+	User:      user,
+	Config:    config, Ready: ready, Status: look,
+	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
 	Inspect: inspect, Usage: usage,
-	Advice: map[string]string{
+	Hints: map[string]string{
 		"password authentication failed": "refuses the user or the password that was given",
 		"no password":                    "wants a user: give its address as postgres://user:password@host:port",
 		"server refused TLS connection":  "has no TLS: give its address as postgres://",
@@ -58,7 +58,7 @@ func program() (string, error) {
 
 // config returns a server's configuration. The script reads the password from
 // its first line.
-func config(v env.Place, c env.Cluster) string {
+func config(v env.Instance, c env.Ensemble) string {
 	_, port, _ := net.SplitHostPort(v.Addr)
 	return strings.Join([]string{
 		"# " + c.Secret,
@@ -66,7 +66,7 @@ func config(v env.Place, c env.Cluster) string {
 		"port = " + port,
 		"unix_socket_directories = ''",
 		"max_connections = 1000",
-		"hba_file = '" + v.Folder + "/hba.conf'",
+		"hba_file = '" + v.Dir + "/hba.conf'",
 	}, "\n") + "\n"
 }
 
@@ -86,14 +86,14 @@ func ask(ctx context.Context, at env.Access, addr, question string, answers ...a
 }
 
 // ready checks that the server is the one we started, by its folder.
-func ready(ctx context.Context, v env.Place, c env.Cluster) error {
+func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	folder := ""
 	at := env.Access{Username: user, Password: c.Secret}
 	if err := ask(ctx, at, v.Addr, "SHOW data_directory", &folder); err != nil {
 		return err
 	}
-	if filepath.Dir(folder) != v.Folder {
-		return fmt.Errorf("%s is answered by a server of the folder %s, not of one in %s", v.Addr, folder, v.Folder)
+	if filepath.Dir(folder) != v.Dir {
+		return fmt.Errorf("%s is answered by a server of the folder %s, not of one in %s", v.Addr, folder, v.Dir)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func ready(ctx context.Context, v env.Place, c env.Cluster) error {
 func look(ctx context.Context, at env.Access, addr string) (env.Member, error) {
 	var started int64
 	err := ask(ctx, at, addr, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint", &started)
-	return env.Member{Alone: true, Leads: true, Epoch: uint64(started)}, err
+	return env.Member{Standalone: true, Leader: true, Epoch: uint64(started)}, err
 }
 
 func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, settings map[string]string, err error) {

@@ -28,8 +28,8 @@ type nodes struct {
 
 func startNodes(t *testing.T, n int, config redis.Config) *nodes {
 	t.Helper()
-	s := &nodes{Stack: processtest.Start(t, env.Spec{NoRedis: true, Independents: n})}
-	for _, addr := range s.Independents {
+	s := &nodes{Stack: processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: n})}
+	for _, addr := range s.RedlockNodes {
 		config.Primary, config.PoolSize = addr, 4
 		client := open(t, config)
 		if err := client.LoadScripts(t.Context()); err != nil {
@@ -110,7 +110,7 @@ func (s *nodes) noQuorum(t *testing.T, err error, silent ...int) {
 	names, _, _ = strings.Cut(names, ": ")
 	var want []string
 	for _, n := range silent {
-		want = append(want, s.Independents[n-1])
+		want = append(want, s.RedlockNodes[n-1])
 	}
 	if all := strings.Join(want, ", "); !strings.HasPrefix(all, names) || names == "" {
 		t.Errorf("%v names %q, want %q", err, names, all)
@@ -159,7 +159,7 @@ func TestRedlockIsRefusedWithTheReason(t *testing.T) {
 		{s.clients[:1], []string{"1 node is setnx"}},
 		{s.clients[:2], []string{"2 nodes", "3 or more"}},
 		{s.clients, []string{"4 nodes", "even", "than 3"}},
-		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]}, []string{s.Independents[0], "twice"}},
+		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]}, []string{s.RedlockNodes[0], "twice"}},
 	} {
 		_, err := redis.NewRedlock(c.clients, redis.RedlockOptions{})
 		refused(t, err, c.words...)

@@ -22,17 +22,17 @@ var script string
 
 // Servers describes the servers of a ZooKeeper ensemble.
 var Servers = &env.Service{
-	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", Most: 7,
+	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", MaxNodes: 7,
 	PeerPorts: 2, // for the quorum and for elections
 	Program:   program, Script: script,
 	Image: "zookeeper:3.9", Volume: "/data",
 	// The greeting requests a session: its length, version, last zxid, a
 	// timeout of 30 s, id, the length of the password, and the password. The
 	// question is a ping in this session: its length, xid -2, type 11.
-	Greeting: slices.Concat([]byte{0, 0, 0, 44, 0, 0, 0, 0}, make([]byte, 8), []byte{0, 0, 0x75, 0x30}, make([]byte, 8), []byte{0, 0, 0, 16}, make([]byte, 16)),
-	Question: []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
-	Config:   config, Ready: ready, Look: look,
-	Serves:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
+	Handshake: slices.Concat([]byte{0, 0, 0, 44, 0, 0, 0, 0}, make([]byte, 8), []byte{0, 0, 0x75, 0x30}, make([]byte, 8), []byte{0, 0, 0, 16}, make([]byte, 16)),
+	Ping:      []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
+	Config:    config, Ready: ready, Status: look,
+	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
 	Inspect: inspect, Usage: usage,
 }
 
@@ -72,15 +72,15 @@ const (
 )
 
 // config returns a server's configuration.
-func config(v env.Place, c env.Cluster) string {
+func config(v env.Instance, c env.Ensemble) string {
 	tick := defaultTick
-	if least := c.LeastSession; least > 0 {
+	if least := c.MinSession; least > 0 {
 		tick = min(tick, least/2)
 	}
 	_, port, _ := net.SplitHostPort(v.Addr)
 	f := strings.Builder{}
 	set := func(key string, value any) { fmt.Fprintf(&f, "%s=%v\n", key, value) }
-	set("dataDir", v.Folder)
+	set("dataDir", v.Dir)
 	set("clientPort", port)
 	set("clientPortAddress", "127.0.0.1")
 	set("tickTime", tick.Milliseconds())
@@ -102,7 +102,7 @@ func config(v env.Place, c env.Cluster) string {
 // members returns the list of servers for each server's configuration. A single
 // server gets an empty list, because otherwise it would report that it is in no
 // ensemble.
-func members(c env.Cluster) map[string]string {
+func members(c env.Ensemble) map[string]string {
 	all := map[string]string{}
 	for _, v := range c.Servers {
 		if len(c.Servers) > 1 {
@@ -115,7 +115,7 @@ func members(c env.Cluster) map[string]string {
 
 // ready checks that a server serves, as a leader or a follower, and is the one
 // we started.
-func ready(ctx context.Context, v env.Place, c env.Cluster) error {
+func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	// Do not just test whether the port is open: the server logs a stack trace
 	// for each connection without a request.
 	if _, err := look(ctx, env.Access{}, v.Addr); err != nil {
@@ -125,7 +125,7 @@ func ready(ctx context.Context, v env.Place, c env.Cluster) error {
 	if err != nil {
 		return err
 	}
-	if dir := v.Folder + "/version-2"; conf["dataDir"] != dir {
+	if dir := v.Dir + "/version-2"; conf["dataDir"] != dir {
 		return fmt.Errorf("%s is answered by a server of the folder %q, not of %s", v.Addr, conf["dataDir"], dir)
 	}
 	for key, at := range members(c) {
@@ -149,13 +149,13 @@ func look(ctx context.Context, _ env.Access, addr string) (m env.Member, err err
 	case mode == "":
 		return m, fmt.Errorf("%w: it says %q", env.ErrNoLeader, fields[""])
 	case mode != "leader":
-		return env.Member{Alone: mode == "standalone"}, nil
+		return env.Member{Standalone: mode == "standalone"}, nil
 	}
 	zxid, err := strconv.ParseUint(strings.TrimPrefix(fields["Zxid"], "0x"), 16, 64)
 	if err != nil {
 		return m, fmt.Errorf("its zxid is %q", fields["Zxid"])
 	}
-	return env.Member{Leads: true, Epoch: zxid >> 32}, nil
+	return env.Member{Leader: true, Epoch: zxid >> 32}, nil
 }
 
 func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, known map[string]string, err error) {
@@ -189,11 +189,11 @@ func usage(ctx context.Context, _ env.Access, addr string) (env.Reading, error) 
 	fields := parse(text, "\t")
 	r := env.NewReading()
 	r.Unknown[env.CPU] = env.NoCPU
-	r.Take(env.BytesIn, fields["zk_bytes_received_count"])
+	r.Parse(env.BytesIn, fields["zk_bytes_received_count"])
 	r.Unknown[env.BytesOut] = "ZooKeeper does not count it"
-	r.Take(env.Commands, fields["zk_packets_received"])
+	r.Parse(env.Commands, fields["zk_packets_received"])
 	r.Unknown[env.Replication] = "ZooKeeper does not count it"
-	r.Take(env.Fsyncs, fields["zk_cnt_fsynctime"])
+	r.Parse(env.Fsyncs, fields["zk_cnt_fsynctime"])
 	return r, nil
 }
 

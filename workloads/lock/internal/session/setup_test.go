@@ -75,7 +75,7 @@ const (
 
 // forEachSessionService runs test with each service, of three servers each.
 func forEachSessionService(t *testing.T, spec env.Spec, test func(t *testing.T, s *sessions)) {
-	spec.NoRedis, spec.Durability, spec.LeastSession = true, env.Relaxed, shortSession
+	spec.NoRedis, spec.Durability, spec.MinSession = true, env.Relaxed, shortSession
 	for name, start := range map[string]func(*testing.T, env.Spec) *sessions{"etcd": startEtcd, "zookeeper": startZooKeeper} {
 		t.Run(name, func(t *testing.T) { test(t, start(t, spec)) })
 	}
@@ -208,14 +208,14 @@ func (s *sessions) nodes() []string {
 func (s *sessions) cutOff(t *testing.T) (mend func()) {
 	t.Helper()
 	for _, node := range s.nodes() {
-		way := env.Way{From: env.Clients[0], To: node}
-		if err := s.Network.Set(t.Context(), way, env.WayState{HoldRequests: true, HoldReplies: true}); err != nil {
+		way := env.Route{From: env.Clients[0], To: node}
+		if err := s.Network.Set(t.Context(), way, env.RouteState{HoldRequests: true, HoldReplies: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return func() {
 		t.Helper()
-		if err := s.Network.Mend(t.Context()); err != nil {
+		if err := s.Network.Heal(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
