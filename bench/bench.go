@@ -59,11 +59,11 @@ type Plan struct {
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
 	Nodes map[string]int
-	// Lenient leaves out paths that the servers cannot run, and notes them in
+	// SkipUnsupported leaves out paths that the servers cannot run, and notes them in
 	// the record. At least one path must remain.
-	Lenient bool
-	NotRun  []string // paths that were already left out, each with the reason
-	Shard   Shard    // this driver's part, if several drivers share the load
+	SkipUnsupported bool
+	Skipped         []string // paths that were already left out, each with the reason
+	Shard           Shard    // this driver's part, if several drivers share the load
 }
 
 // DefaultPlan has the defaults of `lockcost run`, without paths.
@@ -79,17 +79,17 @@ func DefaultPlan() Plan {
 // workers defaults to twice what is needed if every operation takes until its timeout,
 // so that the workers never limit the system.
 func (p Plan) workers(rate float64) int {
-	longest := max(p.OpTimeout, p.AcquireTimeout, p.WaitTimeout)
-	need := 2 * rate / float64(max(p.Shard.Of, 1)) * (longest + p.Hold).Seconds()
+	timeout := max(p.OpTimeout, p.AcquireTimeout, p.WaitTimeout)
+	need := 2 * rate / float64(max(p.Shard.Count, 1)) * (timeout + p.Hold).Seconds()
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
 
 // DefaultDuration is long enough for each round to have a P99 of its own, from 200
 // arrivals a second. Several drivers pause between runs, so theirs are longer.
 func (p Plan) DefaultDuration() time.Duration {
-	const samples, longest = 500, 2500 * time.Millisecond
-	if p.Shard.Of > 0 || !(p.Rate > samples/longest.Seconds()) {
-		return longest
+	const samples, maxDuration = 500, 2500 * time.Millisecond
+	if p.Shard.Count > 0 || !(p.Rate > samples/maxDuration.Seconds()) {
+		return maxDuration
 	}
 	return max(DefaultPlan().Duration, time.Duration(samples/p.Rate*float64(time.Second)).Round(time.Millisecond))
 }
@@ -110,8 +110,8 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 	return c
 }
 
-// waits tells whether a path of the plan uses WAIT.
-func (p Plan) waits() bool {
+// usesWait tells whether a path of the plan uses WAIT.
+func (p Plan) usesWait() bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Needs(p.settings()).Replicas > 0 })
 }
 
@@ -121,7 +121,7 @@ func (p Plan) load(s Schedule) load.Plan {
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: p.Warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
 		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout, Hold: p.Hold,
-		Stages: stages, Classify: classify, Shard: p.Shard.ofLoad(),
+		Stages: stages, Classify: classify, Shard: p.Shard.toLoad(),
 	}
 }
 
@@ -139,7 +139,7 @@ func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
 		OpTimeout: p.OpTimeout, AcquireTimeout: p.AcquireTimeout,
 		WaitReplicas: p.WaitReplicas, WaitTimeout: p.WaitTimeout, TTL: p.TTL,
-		Workers: p.workers(p.Rate), Drivers: p.Shard.Of, Ledger: p.Ledger,
+		Workers: p.workers(p.Rate), Drivers: p.Shard.Count, Ledger: p.Ledger,
 		Nodes: p.Nodes,
 	}
 }
@@ -155,9 +155,9 @@ func (p Plan) withControl() []workloads.Path {
 	return paths
 }
 
-// Unguarded says which paths run without their guard because there is no
+// UnguardedNote says which paths run without their guard because there is no
 // ledger; "" if none does.
-func (p Plan) Unguarded() string {
+func (p Plan) UnguardedNote() string {
 	var labels []string
 	for _, path := range p.Paths {
 		if path.Guarded() && !p.Ledger {

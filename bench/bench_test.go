@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
-		load.HoldGarbage()
+		load.DeferGC()
 	}
 	m.Run()
 }
@@ -66,7 +66,7 @@ func benchmark(b *testing.B, span results.SpanName) {
 // starts the servers, and they are stopped before it returns.
 func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 	plan := DefaultPlan()
-	plan.Ledger, plan.RelaxedLedger, plan.Lenient = span == results.SpanJob, true, true
+	plan.Ledger, plan.RelaxedLedger, plan.SkipUnsupported = span == results.SpanJob, true, true
 	if plan.Ledger && os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") != "" && os.Getenv("LOCKCOST_LEDGER") == "" {
 		b.Skip("LOCKCOST_LEDGER is not set")
 	}
@@ -106,7 +106,7 @@ func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 // measureArrivals measures b.N arrivals in one long slice.
 func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) results.Run {
 	if !slices.ContainsFunc(testbed.Paths, func(p workloads.Path) bool { return p.Label() == path.Label() }) {
-		b.Skip(testbed.notRun)
+		b.Skip(testbed.skipped)
 	}
 	s := Schedule{Paths: []workloads.Path{path}, Conditions: testbed.plan.Conditions(results.Network{})}
 	s.Duration = time.Duration(float64(b.N) / s.RatePerS * float64(time.Second))
@@ -138,22 +138,22 @@ func report(b *testing.B, run results.Run, span results.SpanName) {
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
-	own := external.Provider{
-		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicasAt: list("LOCKCOST_REPLICAS"), Sentinels: list("LOCKCOST_SENTINEL"),
+	provider := external.Provider{
+		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicasAt: getenvList("LOCKCOST_REPLICAS"), Sentinels: getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
-		Via:          list("LOCKCOST_VIA"),
-		Independents: list("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
+		Via:          getenvList("LOCKCOST_VIA"),
+		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
 		TLS: external.TLSFiles{
 			CA: os.Getenv("LOCKCOST_TLS_CA"), Cert: os.Getenv("LOCKCOST_TLS_CERT"), Key: os.Getenv("LOCKCOST_TLS_KEY"),
 		},
 	}
 	for _, s := range workloads.Services() {
-		if addrs := list(s.Variable("")); len(addrs) > 0 {
-			own.Services[s.Service] = addrs
+		if addrs := getenvList(s.Variable("")); len(addrs) > 0 {
+			provider.Services[s.Service] = addrs
 		}
 	}
-	if own.Redis != "" || len(own.Sentinels) > 0 {
-		stack, err := own.Start(ctx, plan.Spec())
+	if provider.Redis != "" || len(provider.Sentinels) > 0 {
+		stack, err := provider.Start(ctx, plan.Spec())
 		if err == nil {
 			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // of lockcost env
 		}
@@ -167,7 +167,7 @@ func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
 	return process.Provider{}.Start(ctx, spec)
 }
 
-func list(variable string) []string {
+func getenvList(variable string) []string {
 	if v := os.Getenv(variable); v != "" {
 		return strings.Split(v, ",")
 	}

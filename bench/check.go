@@ -12,9 +12,9 @@ import (
 	"lockcost/workloads"
 )
 
-// Refuse returns an error with this text if something is wrong, or else nil.
-func Refuse(wrong bool, format string, args ...any) error {
-	if !wrong {
+// ErrorIf returns an error with this text if something is wrong, or else nil.
+func ErrorIf(cond bool, format string, args ...any) error {
+	if !cond {
 		return nil
 	}
 	return fmt.Errorf(format, args...)
@@ -26,35 +26,35 @@ const (
 	// shortHold is a hold so short that the locks held at the end cannot look
 	// like a backlog.
 	shortHold = 100 * time.Millisecond
-	// shortestSession and longestSession limit a session's TTL. Lock services
+	// minSessionTTL and longestSession limit a session's TTL. Lock services
 	// with default settings grant no others.
-	shortestSession = 4 * time.Second
-	longestSession  = 40 * time.Second
+	minSessionTTL = 4 * time.Second
+	maxSessionTTL = 40 * time.Second
 )
 
 // Check returns what is wrong with the plan, in terms of the command's flags.
 func (p Plan) Check() error {
 	err := cmp.Or(
-		Refuse(len(p.Paths) == 0, "--paths: name at least one path"),
-		Refuse(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
-		Refuse(p.Slice <= 0, "--slice %v: must be above 0", p.Slice),
-		Refuse(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
-		Refuse(p.Keys < 0, "--keys %d: must be 0, for a fresh key each time, or above", p.Keys),
-		Refuse(p.Orders < 0, "--orders %d: must be 0, for a fresh order each time, or above", p.Orders),
-		Refuse(max(p.Keys, p.Orders) > maxDistinct, "--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
-		Refuse(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: an order has a key of its own, so give only one of them", p.Orders, p.Keys),
-		Refuse(p.Orders > 0 && !p.Ledger, "--orders %d: orders are in a ledger, and there is none", p.Orders),
-		Refuse(p.OpTimeout <= 0, "--op-timeout %v: must be above 0", p.OpTimeout),
-		Refuse(p.Workers < 0, "--workers %d: must be 0, for a number that follows from the rate, or above", p.Workers),
-		Refuse(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
-		Refuse(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v, after which the operation is given up on", p.AcquireTimeout, p.OpTimeout),
-		Refuse(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
-		Refuse(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
+		ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
+		ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
+		ErrorIf(p.Slice <= 0, "--slice %v: must be above 0", p.Slice),
+		ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
+		ErrorIf(p.Keys < 0, "--keys %d: must be 0, for a fresh key each time, or above", p.Keys),
+		ErrorIf(p.Orders < 0, "--orders %d: must be 0, for a fresh order each time, or above", p.Orders),
+		ErrorIf(max(p.Keys, p.Orders) > maxDistinct, "--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
+		ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: an order has a key of its own, so give only one of them", p.Orders, p.Keys),
+		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: orders are in a ledger, and there is none", p.Orders),
+		ErrorIf(p.OpTimeout <= 0, "--op-timeout %v: must be above 0", p.OpTimeout),
+		ErrorIf(p.Workers < 0, "--workers %d: must be 0, for a number that follows from the rate, or above", p.Workers),
+		ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
+		ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v, after which the operation is given up on", p.AcquireTimeout, p.OpTimeout),
+		ErrorIf(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
+		ErrorIf(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
 			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever", p.WaitTimeout),
-		Refuse(p.WaitTimeout >= p.OpTimeout && p.waits(), "--wait-timeout %v: must be below --op-timeout %v, at which the operation is given up on", p.WaitTimeout, p.OpTimeout),
-		Refuse(p.Hold > p.Warmup && p.Hold > shortHold,
+		ErrorIf(p.WaitTimeout >= p.OpTimeout && p.usesWait(), "--wait-timeout %v: must be below --op-timeout %v, at which the operation is given up on", p.WaitTimeout, p.OpTimeout),
+		ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
 			"--warmup %v: must be at least --hold %v, or more and more locks are held while it is measured, which looks like a system that does not keep up", p.Warmup, p.Hold),
-		Refuse(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
+		ErrorIf(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
 			"--durability %q: must be %s or %s, or be left out to keep the servers' own settings", p.Durability, env.Relaxed, env.Strict),
 		p.checkPaths(),
 		p.checkNodes(),
@@ -68,7 +68,7 @@ func (p Plan) Check() error {
 	if err := p.load(first).Check(); err != nil {
 		return fmt.Errorf("--%w", err)
 	}
-	return Refuse(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: not one operation would be due", p.Rate, p.Duration)
+	return ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: not one operation would be due", p.Rate, p.Duration)
 }
 
 func (p Plan) checkPaths() error {
@@ -76,11 +76,11 @@ func (p Plan) checkPaths() error {
 	for _, path := range p.Paths {
 		label, service := path.Label(), path.Service()
 		if err := cmp.Or(
-			Refuse(seen[label], "--paths: %s is named twice", label),
-			Refuse(path.NeedsLedger() && !p.Ledger, "--paths %s: it cannot do without a ledger: give --ledger, or leave the path out", label),
-			Refuse(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s waits for disks; leave the path out", p.Durability, path.Name),
-			Refuse(service != nil && service.Sessions && (p.TTL < shortestSession || p.TTL > longestSession),
-				"--ttl %v: %s holds its locks by a session of that length, which its servers grant from %v to %v", p.TTL, path.Name, shortestSession, longestSession),
+			ErrorIf(seen[label], "--paths: %s is named twice", label),
+			ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: it cannot do without a ledger: give --ledger, or leave the path out", label),
+			ErrorIf(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s waits for disks; leave the path out", p.Durability, path.Name),
+			ErrorIf(service != nil && service.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL),
+				"--ttl %v: %s holds its locks by a session of that length, which its servers grant from %v to %v", p.TTL, path.Name, minSessionTTL, maxSessionTTL),
 		); err != nil {
 			return err
 		}
@@ -91,16 +91,16 @@ func (p Plan) checkPaths() error {
 
 // checkNodes checks how many servers to start for each lock service.
 func (p Plan) checkNodes() error {
-	bad := func(name string, least, most int) bool {
-		n, given := p.Nodes[name]
-		return given && (n < least || n > most || n%2 == 0)
+	invalid := func(name string, minNodes, maxNodes int) bool {
+		n, ok := p.Nodes[name]
+		return ok && (n < minNodes || n > maxNodes || n%2 == 0)
 	}
-	independents := workloads.RedlockNodes.Name
-	if bad(independents, 3, 9) {
-		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9, as a majority decides", p.Nodes[independents])
+	redlock := workloads.RedlockNodes.Name
+	if invalid(redlock, 3, 9) {
+		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9, as a majority decides", p.Nodes[redlock])
 	}
 	for _, s := range workloads.Services() {
-		if bad(s.Name, 1, s.MaxNodes) {
+		if invalid(s.Name, 1, s.MaxNodes) {
 			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d, as a majority decides", s.Name, p.Nodes[s.Name], s.MaxNodes)
 		}
 	}
@@ -117,9 +117,9 @@ func (p Plan) checkNetworks() error {
 		}
 		for _, rtt := range rtts {
 			if err := cmp.Or(
-				Refuse(rtt < 0, "--%s %v: must not be negative", hop, rtt),
-				Refuse(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
-				Refuse(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v", p.RTTJitter, hop, rtt),
+				ErrorIf(rtt < 0, "--%s %v: must not be negative", hop, rtt),
+				ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
+				ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v", p.RTTJitter, hop, rtt),
 			); err != nil {
 				return err
 			}
@@ -128,32 +128,32 @@ func (p Plan) checkNetworks() error {
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
-			Refuse(slices.Contains(networks[:i], n), "--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
-			Refuse(replica > 0 && ledger == 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
+			ErrorIf(slices.Contains(networks[:i], n), "--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
+			ErrorIf(replica > 0 && ledger == 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
-			Refuse(replica >= p.WaitTimeout && p.waits(), "--replica-rtt %v: must be below --wait-timeout %v", replica, p.WaitTimeout),
-			Refuse(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
-			Refuse(maxLedgerRoundTrips*ledger >= p.OpTimeout,
+			ErrorIf(replica >= p.WaitTimeout && p.usesWait(), "--replica-rtt %v: must be below --wait-timeout %v", replica, p.WaitTimeout),
+			ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
+			ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,
 				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v", ledger, maxLedgerRoundTrips, p.OpTimeout),
 		); err != nil {
 			return err
 		}
 	}
 	return cmp.Or(
-		Refuse(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
-		Refuse(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary", p.RTTJitter),
+		ErrorIf(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
+		ErrorIf(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary", p.RTTJitter),
 	)
 }
 
 // checkShard checks the flags for several drivers.
 func (p Plan) checkShard() error {
 	s := p.Shard
-	if s.Of == 0 {
+	if s.Count == 0 {
 		return nil
 	}
 	return cmp.Or(
-		Refuse(s.Of < 0 || s.Of > load.MaxShards || s.Number < 1 || s.Number > s.Of,
-			"--shard %d/%d: the first of four is 1/4 and the last 4/4, and there may be %d", s.Number, s.Of, load.MaxShards),
-		Refuse(s.Gap != 0 && s.Gap < 2*assemblingFor, "--gap %v: must be at least %v", s.Gap, 2*assemblingFor),
+		ErrorIf(s.Count < 0 || s.Count > load.MaxShards || s.Number < 1 || s.Number > s.Count,
+			"--shard %d/%d: the first of four is 1/4 and the last 4/4, and there may be %d", s.Number, s.Count, load.MaxShards),
+		ErrorIf(s.Gap != 0 && s.Gap < 2*startupTime, "--gap %v: must be at least %v", s.Gap, 2*startupTime),
 	)
 }

@@ -17,7 +17,7 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 	runs := make([]results.Run, len(recordings))
 	for i, r := range recordings {
 		runs[i] = results.Run{
-			Round: round, Interleaved: len(recordings), StartedAt: r.Began.UTC(), Interrupted: r.Interrupted,
+			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
 			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
 			Held: r.Refused[kindHeld], Unreplicated: r.Refused[kindUnreplicated], Errors: r.Failed,
 			Spans: r.Recorded, Instrument: r.Instrument,
@@ -49,8 +49,8 @@ func (p Plan) record() results.Plan {
 	if p.Ledger {
 		plan.Effect = results.EffectCharge
 	}
-	if p.Shard.Of > 0 {
-		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Of
+	if p.Shard.Count > 0 {
+		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Count
 		plan.StartAt, plan.GapNS = p.Shard.StartAt.UTC(), int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
 	}
 	for _, path := range p.withControl() {

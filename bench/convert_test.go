@@ -9,7 +9,7 @@ import (
 
 // results knows some paths by their names alone, as it is to know nothing of
 // workloads.
-func TestResultsKnowsThePathsOfTheCatalogue(t *testing.T) {
+func TestToPath_MatchesCatalog(t *testing.T) {
 	baseline := false
 	for _, path := range workloads.Catalog() {
 		recorded := toPath(path)

@@ -29,25 +29,25 @@ type dataset struct {
 	seeded     int64 // how many of the orders the ledger has
 }
 
-// draw returns the number of a slot's key. Keys taken in turn would hardly ever collide,
+// keyIndex returns the number of a slot's key. Keys taken in turn would hardly ever collide,
 // so they are drawn at random, as a function of the slot.
-func (d *dataset) draw(slot int64) int64 {
+func (d *dataset) keyIndex(slot int64) int64 {
 	if d.distinct == 0 {
 		return slot
 	}
 	return int64(rand.NewPCG(d.plan.Seed, uint64(slot)).Uint64() % uint64(d.distinct))
 }
 
-func (d *dataset) key(slot int64) string { return d.numbered(d.draw(slot)) }
+func (d *dataset) key(slot int64) string { return d.keyAt(d.keyIndex(slot)) }
 
-func (d *dataset) numbered(n int64) string {
+func (d *dataset) keyAt(n int64) string {
 	buffer := append(make([]byte, 0, 64), d.prefix...)
 	return string(strconv.AppendInt(buffer, n, 10))
 }
 
 func (d *dataset) order(slot int64) int64 {
 	if d.hot {
-		return d.firstOrder + d.draw(slot)
+		return d.firstOrder + d.keyIndex(slot)
 	}
 	return d.firstOrder + d.plan.Shard.Nth(slot)
 }
@@ -59,7 +59,7 @@ func (d *dataset) liveKeys() iter.Seq[string] {
 		first, end := max(0, d.slots-live), d.slots
 		key := func(i int64) string { return d.key(d.plan.Shard.Slot(i)) }
 		if d.distinct > 0 && d.distinct <= end-first {
-			first, end, key = 0, d.distinct, d.numbered
+			first, end, key = 0, d.distinct, d.keyAt
 		}
 		for i := first; i < end; i++ {
 			if !yield(key(i)) {
@@ -73,22 +73,22 @@ func (d *dataset) liveKeys() iter.Seq[string] {
 // runs, a minute ahead, which adds about 1 % to its writes. Writing all of them first would
 // take minutes and gigabytes, and the ledger would still be flushing when the load begins.
 const (
-	seedAhead   = time.Minute
-	minSeedRows = 10_000
-	seedEvery   = 100 * time.Millisecond
-	seedShare   = 10 // a tenth of the missing orders at a time, because there are many after an outage
+	seedAhead        = time.Minute
+	minSeedRows      = 10_000
+	seedInterval     = 100 * time.Millisecond
+	seedBatchDivisor = 10 // a tenth of the missing orders at a time, because there are many after an outage
 )
 
-// due returns how many of this driver's operations start within t.
-func (d *dataset) due(t time.Duration) int64 {
-	return int64(d.plan.Rate / float64(max(d.plan.Shard.Of, 1)) * t.Seconds())
+// arrivalsWithin returns how many of this driver's operations start within t.
+func (d *dataset) arrivalsWithin(t time.Duration) int64 {
+	return int64(d.plan.Rate / float64(max(d.plan.Shard.Count, 1)) * t.Seconds())
 }
 
 func (d *dataset) initialOrders() int64 {
 	if d.hot {
 		return d.orders
 	}
-	return min(d.orders, max(minSeedRows, d.due(seedAhead)))
+	return min(d.orders, max(minSeedRows, d.arrivalsWithin(seedAhead)))
 }
 
 // seed writes the first orders. It must precede any operation.
@@ -101,15 +101,15 @@ func (d *dataset) seed(ctx context.Context) error {
 	return d.tables.Seed(ctx, d.firstOrder, int(d.seeded))
 }
 
-// feed writes the remaining orders in time, until stop is called. It retries a batch that
+// seedInBackground writes the remaining orders in time, until stop is called. It retries a batch that
 // fails. An operation fails only if its order is still missing when it starts.
-func (d *dataset) feed(ctx context.Context) (stop func()) {
+func (d *dataset) seedInBackground(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var feeding sync.WaitGroup
-	feeding.Go(func() {
-		began := time.Now()
-		for d.seeded < d.orders && until(ctx, time.Now().Add(seedEvery)) == nil {
-			from, n := d.nextOrders(time.Since(began))
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		start := time.Now()
+		for d.seeded < d.orders && sleepUntil(ctx, time.Now().Add(seedInterval)) == nil {
+			from, n := d.nextOrders(time.Since(start))
 			if n > 0 && d.tables.SeedMissing(ctx, d.firstOrder+from, int(n)) == nil {
 				d.seeded = from + n
 			}
@@ -117,16 +117,16 @@ func (d *dataset) feed(ctx context.Context) (stop func()) {
 	})
 	return func() {
 		cancel()
-		feeding.Wait()
+		wg.Wait()
 	}
 }
 
 // nextOrders returns the batch to write now. It skips orders whose operations have
 // already timed out.
 func (d *dataset) nextOrders(elapsed time.Duration) (from, n int64) {
-	from = max(d.seeded, d.due(elapsed-2*d.plan.Timeout-d.plan.Hold))
-	missing := d.due(elapsed+seedAhead) - from
-	return from, min((missing+seedShare-1)/seedShare, d.orders-from)
+	from = max(d.seeded, d.arrivalsWithin(elapsed-2*d.plan.Timeout-d.plan.Hold))
+	missing := d.arrivalsWithin(elapsed+seedAhead) - from
+	return from, min((missing+seedBatchDivisor-1)/seedBatchDivisor, d.orders-from)
 }
 
 // auditPerOrder is how long the ledger may take to check one order.

@@ -12,7 +12,7 @@ import (
 
 // An order that two holders found unpaid is reported, also where it is a hot
 // one, which is paid in the warm-up.
-func TestDoubleChargesAreReported(t *testing.T) {
+func TestAudit_DuplicateCharge(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Ledger: true})
 	for _, c := range []struct {
 		path   string
@@ -55,18 +55,18 @@ func TestDoubleChargesAreReported(t *testing.T) {
 	}
 }
 
-func TestASetupThatCannotMakeItsTablesLeavesNothingOpen(t *testing.T) {
-	const tries = 20
+func TestOpenTestbed_NoLeakOnError(t *testing.T) {
+	const attempts = 20
 	stack := &env.Stack{Ledger: "user@tcp(127.0.0.1:1)/absent", Nodes: []env.Node{{Name: "ledger", Kind: env.KindLedger}}}
 	before := runtime.NumGoroutine()
-	for range tries {
+	for range attempts {
 		if _, err := openTestbed(t.Context(), Plan{Ledger: true}, stack); err == nil {
 			t.Fatal("there is a ledger where nobody listens")
 		}
 	}
-	for until := time.Now().Add(3 * time.Second); runtime.NumGoroutine() >= before+tries; time.Sleep(10 * time.Millisecond) {
+	for until := time.Now().Add(3 * time.Second); runtime.NumGoroutine() >= before+attempts; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(until) {
-			t.Fatalf("%d goroutines of %d tries are left", runtime.NumGoroutine()-before, tries)
+			t.Fatalf("%d goroutines of %d tries are left", runtime.NumGoroutine()-before, attempts)
 		}
 	}
 }

@@ -27,10 +27,10 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 		ClockSource: firstLine("/sys/devices/system/clocksource/clocksource0/current_clocksource", "unknown"),
 	}
 	describeMachine(ctx, &e)
-	placed := placement.Current()
+	layout := placement.Current()
 	e.Placement = results.Placement{
-		Pinned: placed.Pinned, Preferred: placed.Preferred,
-		DriverCPUs: placed.Driver, ServerCPUs: stack.Pinned, Note: placed.Note,
+		Pinned: layout.Pinned, Preferred: layout.Preferred,
+		DriverCPUs: layout.Driver, ServerCPUs: stack.Pinned, Note: layout.Note,
 	}
 	servers, err := env.Inspect(ctx, stack)
 	if err != nil {
@@ -42,7 +42,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 		})
 	}
 	e.Topology = topology(servers)
-	e.Notes = notes(stack, placed)
+	e.Notes = notes(stack, layout)
 	return e, nil
 }
 
@@ -61,11 +61,11 @@ func describeMachine(ctx context.Context, e *results.Environment) {
 	}
 }
 
-func firstLine(path, otherwise string) string {
+func firstLine(path, fallback string) string {
 	data, err := os.ReadFile(path)
 	line, _, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
 	if err != nil || line == "" {
-		return otherwise
+		return fallback
 	}
 	return line
 }
@@ -125,7 +125,7 @@ func topology(servers []env.Server) string {
 	return strings.Join(parts, ", ")
 }
 
-func notes(stack *env.Stack, placed placement.Placement) []string {
+func notes(stack *env.Stack, layout placement.Placement) []string {
 	notes := slices.Concat(stack.Warnings, stack.Notes)
 	if !stack.Owned {
 		notes = append(notes, "The servers were not started by lockcost: what else they were doing is not known.")
@@ -133,11 +133,11 @@ func notes(stack *env.Stack, placed placement.Placement) []string {
 	if stack.Redis.TLS != nil {
 		notes = append(notes, "Redis was reached over TLS: its cost is in every figure. What the driver adds to a round trip was not measured, as raw system calls do not speak TLS.")
 	}
-	if placed.Pinned && stack.SharesDriverCPUs() {
+	if layout.Pinned && stack.SharesDriverCPUs() {
 		notes = append(notes, "Placement: servers run on this machine, where nothing keeps them off the driver's CPUs, so the driver sleeps between operations and is late by a wake-up; confine them (taskset, cpuset), or let lockcost start them.")
 	}
-	if placed.Note != "" {
-		notes = append(notes, "Placement: "+placed.Note+".")
+	if layout.Note != "" {
+		notes = append(notes, "Placement: "+layout.Note+".")
 	}
 	if !timer.Fine {
 		notes = append(notes, "This system has no timer finer than a millisecond for the driver: expect lag, and invalid runs.")

@@ -26,20 +26,20 @@ func mustFind(t testing.TB, spec string) workloads.Path {
 	return p
 }
 
-// before and during say when a fault is injected: just before the run, or
+// beforeRun and during say when a fault is injected: just before the run, or
 // after the first second of its window.
 const (
-	before = iota
-	during
+	beforeRun = iota
+	duringRun
 )
 
-// drive measures the plan's first path once, with a fault.
-func drive(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) results.Run {
+// measureWithFault measures the plan's first path once, with a fault.
+func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) results.Run {
 	t.Helper()
-	return driveAt(t, stack, plan, results.Network{}, when, inject)
+	return measureOnNetwork(t, stack, plan, results.Network{}, when, inject)
 }
 
-func driveAt(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int, inject func()) results.Run {
+func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int, inject func()) results.Run {
 	t.Helper()
 	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
@@ -55,7 +55,7 @@ func driveAt(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when 
 	}
 	var once sync.Once
 	var injected sync.WaitGroup
-	if when == before {
+	if when == beforeRun {
 		once.Do(inject)
 	}
 	runs, err := testbed.Measure(t.Context(), schedule(plan, n), func(Interval) {
@@ -72,7 +72,7 @@ func schedule(plan Plan, n results.Network) Schedule {
 	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration}
 }
 
-func named(reasons []string, start string) bool {
+func anyHasPrefix(reasons []string, start string) bool {
 	return slices.ContainsFunc(reasons, func(r string) bool { return strings.HasPrefix(r, start) })
 }
 
@@ -86,21 +86,21 @@ func faultPlan(path workloads.Path) Plan {
 // Redis stands still for 200 ms of 3 s. The 200 arrivals of that time are
 // answered when it is back, after 200, 199, …, 1 ms. Of 3000 samples the
 // 31st largest is P99, which is 170 ms; the 301st, P90, is next to nothing.
-func TestFrozenRedisIsTheServersFault(t *testing.T) {
+func TestMeasure_ServerStall(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	var frozen time.Duration // 200 ms, and what a busy machine adds
 	var run results.Run
 	for range 3 { // a busy machine may disturb the driver just then
-		run = drive(t, stack, faultPlan(mustFind(t, "setnx")), during, func() {
+		run = measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
 			if err := stack.Faults.Pause("primary"); err != nil {
 				t.Error(err)
 			}
-			began := time.Now()
+			start := time.Now()
 			time.Sleep(200 * time.Millisecond)
 			if err := stack.Faults.Resume("primary"); err != nil {
 				t.Error(err)
 			}
-			frozen = time.Since(began)
+			frozen = time.Since(start)
 		})
 		if run.Verdict != results.Invalid {
 			break
@@ -112,9 +112,9 @@ func TestFrozenRedisIsTheServersFault(t *testing.T) {
 	}
 	acquire := run.Spans[results.SpanAcquire]
 	// Of 3000 operations 30 are slower than P99: those of the first 30 ms.
-	byHand := frozen - 30*time.Millisecond
-	if p99 := time.Duration(*acquire.P99NS); p99 < byHand-25*time.Millisecond || p99 > byHand+50*time.Millisecond {
-		t.Errorf("P99 is %v, want %v as computed by hand", p99, byHand)
+	want := frozen - 30*time.Millisecond
+	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
+		t.Errorf("P99 is %v, want %v as computed by hand", p99, want)
 	}
 	if p90 := time.Duration(*acquire.P90NS); p90 > 50*time.Millisecond {
 		t.Errorf("P90 is %v: the freeze is charged to operations that it did not meet", p90)
@@ -125,10 +125,10 @@ func TestFrozenRedisIsTheServersFault(t *testing.T) {
 }
 
 // The child of this test is stopped for 200 ms while it measures.
-func TestFrozenDriverIsNotChargedToTheServer(t *testing.T) {
+func TestMeasure_DriverStall(t *testing.T) {
 	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
 		stack := processtest.Start(t, env.Spec{})
-		run := drive(t, stack, faultPlan(mustFind(t, "setnx")), during, func() {
+		run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
 			// The shell stops us and lets us go on; we could not do both.
 			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
 		})
@@ -157,11 +157,11 @@ func TestFrozenDriverIsNotChargedToTheServer(t *testing.T) {
 
 // With the replica stopped each WAIT takes its whole timeout, 100 ms; four
 // workers can then do 40 operations a second of the 200 that are due.
-func TestTooFewWorkersSaturate(t *testing.T) {
+func TestMeasure_TooFewWorkers(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Rate, plan.Workers, plan.Duration, plan.OpTimeout = 200, 4, time.Second, time.Second
-	run := drive(t, stack, plan, before, func() {
+	run := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)
 		}
@@ -171,7 +171,7 @@ func TestTooFewWorkersSaturate(t *testing.T) {
 	if run.Verdict == results.Valid {
 		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
-	if !named(run.Reasons, "workers") {
+	if !anyHasPrefix(run.Reasons, "workers") {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
 	}
 	if run.Instrument.Queued == 0 || run.Offered != run.Completed+run.Expired {
@@ -181,11 +181,11 @@ func TestTooFewWorkersSaturate(t *testing.T) {
 
 // A Redis that is gone for good answers nothing: every operation is given up
 // on at its timeout, which no number of workers hides.
-func TestDeadRedisSaturates(t *testing.T) {
+func TestMeasure_UnresponsiveRedis(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate, plan.OpTimeout = 200, 300*time.Millisecond
-	run := drive(t, stack, plan, during, func() {
+	run := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Pause("primary"); err != nil {
 			t.Error(err)
 		}
@@ -202,12 +202,12 @@ func TestDeadRedisSaturates(t *testing.T) {
 	}
 }
 
-func TestReplicaRestartIsCountedAndTheRunGoesOn(t *testing.T) {
+func TestMeasure_ReplicaRestart(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Duration, plan.WaitTimeout = 4*time.Second, 50*time.Millisecond
-	run := drive(t, stack, plan, during, func() {
+	run := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Kill("replica-1"); err != nil {
 			t.Error(err)
 		}
@@ -224,12 +224,12 @@ func TestReplicaRestartIsCountedAndTheRunGoesOn(t *testing.T) {
 	}
 }
 
-func TestPoolThatIsTooSmallIsNamed(t *testing.T) {
+func TestMeasure_PoolExhausted(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait:pool=1"))
 	plan.Rate, plan.OpTimeout, plan.Duration = 200, 300*time.Millisecond, 2*time.Second // enough for a P99
-	run := drive(t, stack, plan, before, func() {
+	run := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)
 		}
@@ -237,16 +237,16 @@ func TestPoolThatIsTooSmallIsNamed(t *testing.T) {
 	if run.Spans[results.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
 		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms", time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
 	}
-	if !named(run.Reasons, "pool") {
+	if !anyHasPrefix(run.Reasons, "pool") {
 		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
 	}
 }
 
-func TestHeldLocksAreCountedApart(t *testing.T) {
+func TestMeasure_Contention(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Keys, plan.Hold, plan.Rate, plan.Duration = 1, 50*time.Millisecond, 200, time.Second
-	run := drive(t, stack, plan, before, func() {})
+	run := measureWithFault(t, stack, plan, beforeRun, func() {})
 	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
 	}
@@ -256,7 +256,7 @@ func TestHeldLocksAreCountedApart(t *testing.T) {
 
 	plan.AcquireTimeout = 500 * time.Millisecond
 	plan.Rate, plan.Hold = 20, 10*time.Millisecond
-	if patient := drive(t, stack, plan, before, func() {}); patient.Held > 0 {
-		t.Errorf("%d of %d refused although each tried for 500 ms", patient.Held, patient.Offered)
+	if retrying := measureWithFault(t, stack, plan, beforeRun, func() {}); retrying.Held > 0 {
+		t.Errorf("%d of %d refused although each tried for 500 ms", retrying.Held, retrying.Offered)
 	}
 }

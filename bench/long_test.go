@@ -15,12 +15,12 @@ import (
 
 // The primary is killed a second into the run, and Sentinel promotes the
 // replica: the run goes on, and says so.
-func TestARunGoesOnAfterAFailover(t *testing.T) {
+func TestMeasure_SentinelFailover(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate, plan.Duration = 200, 8*time.Second
-	run := drive(t, stack, plan, during, func() {
+	run := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Kill("primary"); err != nil {
 			t.Error(err)
 		}
@@ -32,12 +32,12 @@ func TestARunGoesOnAfterAFailover(t *testing.T) {
 		t.Errorf("%d operations were granted: none after the failover?", run.Granted)
 	}
 	want := "the primary changed from " + stack.Redis.Primary + " to " + stack.Redis.Replicas[0] + " at "
-	if !named(run.Failovers, want) {
+	if !anyHasPrefix(run.Failovers, want) {
 		t.Errorf("warnings %q, want %s…", run.Failovers, want)
 	}
 }
 
-func TestAChangeIsToldFromRolesWithoutSentinels(t *testing.T) {
+func TestWatchPrimary_WithoutSentinel(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	w := watchPrimary(t.Context(), stack.Redis)
 	if warnings := w.end(t.Context()); len(warnings) > 0 {
@@ -53,7 +53,7 @@ func TestAChangeIsToldFromRolesWithoutSentinels(t *testing.T) {
 }
 
 // What the driver holds does not follow from how many operations there were.
-func TestMemoryDoesNotGrowWithOperations(t *testing.T) {
+func TestMeasure_BoundedMemory(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
@@ -81,7 +81,7 @@ func TestMemoryDoesNotGrowWithOperations(t *testing.T) {
 	}
 }
 
-func TestOrdersAreSeededAheadOfTheRun(t *testing.T) {
+func TestDataset_SeedAhead(t *testing.T) {
 	d := &dataset{plan: load.Plan{Rate: 1000, Timeout: time.Second}, orders: 7_000}
 	if n := d.initialOrders(); n != 7_000 {
 		t.Errorf("of a short run %d of 7000 orders are seeded at first", n)
@@ -91,8 +91,8 @@ func TestOrdersAreSeededAheadOfTheRun(t *testing.T) {
 	if d.seeded != 60_000 {
 		t.Errorf("of two hours %d orders are seeded at first, want a minute's", d.seeded)
 	}
-	for since := time.Duration(0); since < 10*time.Minute; since += seedEvery {
-		due := d.due(since)
+	for since := time.Duration(0); since < 10*time.Minute; since += seedInterval {
+		due := d.arrivalsWithin(since)
 		from, n := d.nextOrders(since)
 		if from != d.seeded || n > 101 || from+n < due+58_900 {
 			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, d.seeded)

@@ -54,9 +54,9 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 		jobs = append(jobs, (&task{m.data, session}).job)
 	}
 
-	stopFeed := m.data.feed(ctx)
+	stopSeeding := m.data.seedInBackground(ctx)
 	recordings, err := load.Interleave(ctx, plan, jobs)
-	stopFeed()
+	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
@@ -68,7 +68,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	}
 	m.data.slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
 	if resources != nil {
-		resources.end(cleanup, recordings[0], max(plan.Shard.Of, 1), &runs[0])
+		resources.end(cleanup, recordings[0], max(plan.Shard.Count, 1), &runs[0])
 	}
 	for _, l := range m.logs {
 		err = errors.Join(err, l.log.End())

@@ -86,8 +86,8 @@ func (n *namespace) remove(ctx context.Context, plan Plan, stack *env.Stack) (er
 	if !slices.ContainsFunc(n.datasets, func(d *dataset) bool { return d.used }) {
 		return err
 	}
-	if left := workloads.Remove(ctx, stack, settings, plan.services(), n.keys(settings.Prefix)); left != nil {
-		err = errors.Join(err, fmt.Errorf("removing the keys %s*, which expire in %v: %w", settings.Prefix, plan.TTL, left))
+	if removeErr := workloads.Remove(ctx, stack, settings, plan.services(), n.keys(settings.Prefix)); removeErr != nil {
+		err = errors.Join(err, fmt.Errorf("removing the keys %s*, which expire in %v: %w", settings.Prefix, plan.TTL, removeErr))
 	}
 	return err
 }

@@ -13,22 +13,22 @@ import (
 	"lockcost/workloads"
 )
 
-const far = 20 * time.Millisecond
+const testRTT = 20 * time.Millisecond
 
-func distantPlan(t *testing.T) Plan {
+func rttPlan(t *testing.T) Plan {
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Rate, plan.Duration = 200, time.Second
-	plan.ReplicaRTTs, plan.ClientRTTs = []time.Duration{0, far, 0, far}, []time.Duration{0, 0, far, far}
+	plan.ReplicaRTTs, plan.ClientRTTs = []time.Duration{0, testRTT, 0, testRTT}, []time.Duration{0, 0, testRTT, testRTT}
 	return plan
 }
 
 func TestMeasure_ProxyRTTs(t *testing.T) {
-	plan := distantPlan(t)
+	plan := rttPlan(t)
 	stack := processtest.Start(t, plan.Spec())
 	for _, n := range plan.Networks() {
-		run := driveAt(t, stack, plan, n, before, func() {})
+		run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
 		added := n.ReplicaRTTNS + n.ClientRTTNS
-		if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(far) {
+		if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT) {
 			t.Errorf("%+v: acquire P50 = %v, want just over %v", n, time.Duration(p50), time.Duration(added))
 		}
 		for hop, got := range map[results.Hop]*results.MeasuredRTT{results.ReplicaRTT: run.ReplicaRTT, results.ClientRTT: run.ClientRTT} {
@@ -39,12 +39,12 @@ func TestMeasure_ProxyRTTs(t *testing.T) {
 	}
 }
 
-func TestRunThatWentAroundItsLinkIsInvalid(t *testing.T) {
-	plan := distantPlan(t)
+func TestMeasure_ProxyBypassed(t *testing.T) {
+	plan := rttPlan(t)
 	plan.Duration = 2 * time.Second
 	stack := processtest.Start(t, plan.Spec())
-	v := results.Network{ReplicaRTTNS: int64(far)}
-	run := driveAt(t, stack, plan, v, during, func() {
+	v := results.Network{ReplicaRTTNS: int64(testRTT)}
+	run := measureOnNetwork(t, stack, plan, v, duringRun, func() {
 		replica := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
 		defer replica.Close()
 		host, port, _ := strings.Cut(stack.Redis.Primary, ":")
@@ -63,7 +63,7 @@ func TestSetProxies_NoProxy(t *testing.T) {
 	}
 }
 
-func TestBadDistancesAreRefused(t *testing.T) {
+func TestPlanCheck_InvalidRTT(t *testing.T) {
 	for want, change := range map[string]func(*Plan){
 		"--replica-rtt -1ms: must not be negative":    func(p *Plan) { p.ReplicaRTTs = []time.Duration{-time.Millisecond} },
 		"has 2 values for 3 networks":                 func(p *Plan) { p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, 1}, []time.Duration{0, 1, 2} },

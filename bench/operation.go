@@ -78,17 +78,17 @@ func (c *caller) do(ctx context.Context, o *load.Op) error {
 		o.Sleep(c.plan.Hold)
 		o.Skip()
 	}
-	unlocked := lease.Unlock(ctx)
+	unlockErr := lease.Unlock(ctx)
 	o.End(stageRelease)
-	return errors.Join(err, unlocked)
+	return errors.Join(err, unlockErr)
 }
 
 // trace records the parts of the operation's acquire.
 func (c *caller) trace(o *load.Op) {
 	o.PoolWait = c.pool.Wait
-	for i, took := range []time.Duration{c.redis.Wait, c.client.Call, c.client.Way, c.client.Plain} {
-		if took > 0 {
-			o.Took(stageWait+i, took)
+	for i, elapsed := range []time.Duration{c.redis.Wait, c.client.Call, c.client.Way, c.client.Plain} {
+		if elapsed > 0 {
+			o.Record(stageWait+i, elapsed)
 		}
 	}
 }
@@ -148,9 +148,9 @@ func classify(err error) (load.Outcome, string) {
 	return load.Failed, kind
 }
 
-// try does one operation before any measurement, to find out whether the path
+// runOnce does one operation before any measurement, to find out whether the path
 // works.
-func (t *task) try(ctx context.Context, slot int64) error {
+func (t *task) runOnce(ctx context.Context, slot int64) error {
 	lease, err := t.session.Locker.TryLock(ctx, t.key(slot), t.ttl)
 	if err != nil {
 		return fmt.Errorf("taking a lock: %w", err)

@@ -18,11 +18,11 @@ import (
 
 // How spinning and sleeping are compared.
 const (
-	knownTime    = 300 * time.Microsecond // about as long as a lock's round trip
-	pacingWindow = 200 * time.Millisecond
-	pacingWarmup = 50 * time.Millisecond
-	pacingRate   = 1000 // highest rate, per second
-	pacingTrials = 3    // for each way: some trials meet a stall that has other causes
+	referenceDelay = 300 * time.Microsecond // about as long as a lock's round trip
+	pacingWindow   = 200 * time.Millisecond
+	pacingWarmup   = 50 * time.Millisecond
+	pacingRate     = 1000 // highest rate, per second
+	pacingTrials   = 3    // for each way: some trials meet a stall that has other causes
 )
 
 // choosePacing finds out whether the driver should spin or sleep while it
@@ -35,11 +35,11 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
-	known, err := doctor.StartExact(ctx, placement.Current().Pin(), []time.Duration{knownTime})
-	if err != nil || known == nil {
+	reference, err := doctor.StartExact(ctx, placement.Current().Pin(), []time.Duration{referenceDelay})
+	if err != nil || reference == nil {
 		return results.Driver{Spins: true}, err
 	}
-	defer known.Close()
+	defer reference.Close()
 	plan.Rate = min(plan.Rate, pacingRate)
 	plan.Arrivals, plan.Shard, plan.Stages = load.Constant, load.Shard{}, plan.Stages[:1]
 	all := plan
@@ -58,28 +58,28 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
 	for trial := range int64(2 * pacingTrials) {
 		plan.Sleep = trial%2 == 1
-		seen, err := t.timeKnown(ctx, plan, trial*load.Slots(plan), known.Locker(0))
+		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker(0))
 		if err != nil {
 			return results.Driver{}, fmt.Errorf("finding out how the driver waits best: %w", err)
 		}
-		measured[plan.Sleep] = append(measured[plan.Sleep], knownError(seen))
+		measured[plan.Sleep] = append(measured[plan.Sleep], referenceError(latencies))
 	}
 	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
 	// driver sleeps only if even its best spinning trial is far worse.
-	spinning, sleeping := slices.Min(measured[false]), middleOf(measured[true])
+	spinning, sleeping := slices.Min(measured[false]), median(measured[true])
 	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
 }
 
-func middleOf(values []int64) int64 {
+func median(values []int64) int64 {
 	slices.Sort(values)
 	return values[len(values)/2]
 }
 
-// timeKnown does jobs, starting with the order first. After each job it asks a
+// measureReference does jobs, starting with the order first. After each job it asks a
 // server that takes a known time. It returns how long that seemed to take.
-func (t *task) timeKnown(ctx context.Context, plan load.Plan, first int64, server lock.Locker) (*hlog.Histogram, error) {
+func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64, server lock.Locker) (*hlog.Histogram, error) {
 	recording, err := load.Run(ctx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
-		if err := t.try(ctx, first+o.Slot); err != nil {
+		if err := t.runOnce(ctx, first+o.Slot); err != nil {
 			return err
 		}
 		o.Skip()
@@ -93,16 +93,16 @@ func (t *task) timeKnown(ctx context.Context, plan load.Plan, first int64, serve
 	return recording.Spans[results.SpanAcquireService], ctx.Err()
 }
 
-// knownError returns how far the measured P50 and P99 are from the known time,
+// referenceError returns how far the measured P50 and P99 are from the known time,
 // added up, in nanoseconds. It returns the highest value if nothing was
 // measured.
-func knownError(h *hlog.Histogram) (ns int64) {
+func referenceError(h *hlog.Histogram) (ns int64) {
 	if h == nil || h.Count() == 0 {
 		return math.MaxInt64 // the driver stood still all the time
 	}
 	for _, p := range []results.Percentile{results.P50, results.P99} {
-		off := h.Quantile(p.Quantile()) - int64(knownTime)
-		ns += max(off, -off)
+		diff := h.Quantile(p.Quantile()) - int64(referenceDelay)
+		ns += max(diff, -diff)
 	}
 	return ns
 }

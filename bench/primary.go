@@ -18,7 +18,7 @@ import (
 type primaryWatch struct {
 	redis env.Redis
 	stop  context.CancelFunc
-	ended sync.WaitGroup
+	wg    sync.WaitGroup
 	role  string // the primary before the run, if there are no Sentinels
 
 	mu       sync.Mutex
@@ -32,9 +32,9 @@ type primarySwitch struct {
 	from, to string
 }
 
-// switchedChannel is where Sentinels announce a new primary
+// switchMasterChannel is where Sentinels announce a new primary
 // (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#pubsub-messages).
-const switchedChannel = "+switch-master"
+const switchMasterChannel = "+switch-master"
 
 func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
 	w := &primaryWatch{redis: r}
@@ -45,7 +45,7 @@ func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
 	}
 	ctx, w.stop = context.WithCancel(context.WithoutCancel(ctx))
 	for _, addr := range r.Sentinels {
-		w.ended.Go(func() { w.listen(ctx, addr) })
+		w.wg.Go(func() { w.listen(ctx, addr) })
 	}
 	return w
 }
@@ -55,10 +55,10 @@ func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
 func (w *primaryWatch) listen(ctx context.Context, addr string) {
 	sentinel := redis.NewSentinelClient(w.redis.SentinelOptions(addr))
 	defer sentinel.Close()
-	news := sentinel.Subscribe(ctx, switchedChannel)
-	defer context.AfterFunc(ctx, func() { _ = news.Close() })() // only closing ends a wait for news
+	pubsub := sentinel.Subscribe(ctx, switchMasterChannel)
+	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // only closing ends a wait for news
 	for ctx.Err() == nil {
-		m, err := news.ReceiveMessage(ctx)
+		m, err := pubsub.ReceiveMessage(ctx)
 		if err != nil {
 			select {
 			case <-ctx.Done():
@@ -102,7 +102,7 @@ func (w *primaryWatch) primary(ctx context.Context) string {
 // end stops the watch, and describes each change.
 func (w *primaryWatch) end(ctx context.Context) (changes []string) {
 	w.stop()
-	w.ended.Wait()
+	w.wg.Wait()
 	for _, s := range w.switches {
 		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
 			s.from, s.to, s.at.UTC().Format("15:04:05.0 UTC")))

@@ -17,15 +17,15 @@ type Progress struct {
 	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
 	Done, Total int
 	Last        string        // what ended last, in words; "" if nothing has
-	Left        time.Duration // estimated time to the end
+	Remaining   time.Duration // estimated time to the end
 
 	Path     string       // label of the path that the next two are about
 	Interval *Interval    // its latest interval, or nil; valid only during the call
 	Finished *results.Run // its run that has just ended, or nil
 }
 
-// During adds the latest interval of a run in progress.
-func (p Progress) During(in Interval) Progress {
+// WithInterval adds the latest interval of a run in progress.
+func (p Progress) WithInterval(in Interval) Progress {
 	p.Path, p.Interval = in.Path, &in
 	return p
 }

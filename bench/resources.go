@@ -23,8 +23,8 @@ type resourceWatch struct {
 func watchResources(ctx context.Context, meter *usage.Meter, open *sessions) *resourceWatch {
 	session := open.paths[0]
 	w := &resourceWatch{meter: meter, before: meter.Read(ctx), ledger: open.ledger, pools: newPools(
-		poolUse{name: results.LockPool, size: session.PoolSize, inUse: session.LockInUse},
-		poolUse{name: results.LedgerPool, size: session.LedgerPoolSize, inUse: session.LedgerInUse},
+		poolUsage{name: results.LockPool, size: session.PoolSize, inUse: session.LockInUse},
+		poolUsage{name: results.LedgerPool, size: session.LedgerPoolSize, inUse: session.LedgerInUse},
 	)}
 	if w.ledger != nil {
 		w.roundTrips = w.ledger.RoundTrips()
@@ -55,7 +55,7 @@ func toResources(used usage.Usage, recording *load.Recording, drivers int) map[s
 	}
 	all := map[string]results.Resources{}
 	for name, reading := range used {
-		share := shareOf(reading, float64(recording.Slots)*float64(drivers))
+		share := perOperation(reading, float64(recording.Slots)*float64(drivers))
 		all[name] = share
 		if role := results.RoleOf(name); role != "replica" && role != "sentinel" {
 			addTraffic(&driver, name, share)
@@ -72,9 +72,9 @@ var resourceKeys = map[env.Counter]string{
 	env.Commits: "commits_per_op",
 }
 
-// shareOf divides a server's reading by n operations.
-func shareOf(reading env.Reading, n float64) results.Resources {
-	of := func(c env.Counter) *float64 {
+// perOperation divides a server's reading by n operations.
+func perOperation(reading env.Reading, n float64) results.Resources {
+	perOp := func(c env.Counter) *float64 {
 		v, ok := reading.Values[c]
 		if !ok {
 			return nil
@@ -83,26 +83,26 @@ func shareOf(reading env.Reading, n float64) results.Resources {
 		return &v
 	}
 	r := results.Resources{
-		CPUNS: of(env.CPU), BytesIn: of(env.BytesIn), BytesOut: of(env.BytesOut), Commands: of(env.Commands),
-		ReplicationBytes: of(env.Replication), Fsyncs: of(env.Fsyncs), Commits: of(env.Commits),
+		CPUNS: perOp(env.CPU), BytesIn: perOp(env.BytesIn), BytesOut: perOp(env.BytesOut), Commands: perOp(env.Commands),
+		ReplicationBytes: perOp(env.Replication), Fsyncs: perOp(env.Fsyncs), Commits: perOp(env.Commits),
 	}
-	for c, why := range reading.Unknown {
+	for c, reason := range reading.Unknown {
 		if r.Unknown == nil {
 			r.Unknown = map[string]string{}
 		}
-		r.Unknown[resourceKeys[c]] = why
+		r.Unknown[resourceKeys[c]] = reason
 	}
 	return r
 }
 
-// idle is how many commands per operation a server handles at most if
+// maxIdleCommands is how many commands per operation a server handles at most if
 // operations do not use it.
-const idle = 0.05
+const maxIdleCommands = 0.05
 
 // addTraffic adds a server's traffic to the driver's: what the server received,
 // the driver has sent.
 func addTraffic(driver *results.Resources, name string, server results.Resources) {
-	sum := func(to **float64, v *float64, key, theirs string) {
+	sum := func(to **float64, v *float64, key, serverKey string) {
 		switch {
 		case driver.Unknown[key] != "":
 		case v != nil && *to == nil:
@@ -110,11 +110,11 @@ func addTraffic(driver *results.Resources, name string, server results.Resources
 			*to = &one
 		case v != nil:
 			**to += *v
-		case server.Commands == nil || *server.Commands > idle:
+		case server.Commands == nil || *server.Commands > maxIdleCommands:
 			if driver.Unknown == nil {
 				driver.Unknown = map[string]string{}
 			}
-			driver.Unknown[key], *to = name+": "+server.Unknown[theirs], nil // a sum without this server would be wrong
+			driver.Unknown[key], *to = name+": "+server.Unknown[serverKey], nil // a sum without this server would be wrong
 		}
 	}
 	in, out, commands := resourceKeys[env.BytesIn], resourceKeys[env.BytesOut], resourceKeys[env.Commands]
@@ -124,16 +124,16 @@ func addTraffic(driver *results.Resources, name string, server results.Resources
 }
 
 // pools counts how many connections of each pool are in use, at random times.
-type pools []poolUse
+type pools []poolUsage
 
-type poolUse struct {
+type poolUsage struct {
 	name   string
 	size   int
 	inUse  func() int
 	counts []int64 // by number of connections
 }
 
-func newPools(all ...poolUse) (used pools) {
+func newPools(all ...poolUsage) (used pools) {
 	for _, p := range all {
 		if p.size > 0 {
 			p.counts = make([]int64, p.size+1)
@@ -177,7 +177,7 @@ func (all pools) results() map[string]results.Connections {
 
 // quantile returns the lowest number of connections that covers this share of
 // the samples.
-func (p poolUse) quantile(q results.Percentile, samples int64) int {
+func (p poolUsage) quantile(q results.Percentile, samples int64) int {
 	need, seen := int64(math.Ceil(q.Quantile()*float64(samples))), int64(0)
 	for n, count := range p.counts {
 		if seen += count; seen >= need {

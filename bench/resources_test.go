@@ -12,24 +12,24 @@ import (
 )
 
 // What a run used is stored with it, for each operation.
-func TestARunHasWhatItUsed(t *testing.T) {
+func TestMeasure_ResourceUsage(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Ledger, plan.Rate = true, 200 // a rate that a busy machine keeps, too
 	stack := processtest.Start(t, plan.Spec())
 	// Little's law: a ledger's connection is in use for the effect.
 	var run results.Run
-	var inUse, little float64
+	var inUse, predicted float64
 	for range 3 { // where the machine stood still, jobs are not done, and nobody counted meanwhile
-		run = drive(t, stack, plan, before, func() {})
+		run = measureWithFault(t, stack, plan, beforeRun, func() {})
 		inUse = run.Connections[results.LedgerPool].Mean
-		little = plan.Rate * float64(run.Spans[results.SpanEffect].MeanNS) / 1e9
-		if run.Granted == run.Offered && inUse > little/2 && inUse < 1.5*little+0.2 {
+		predicted = plan.Rate * float64(run.Spans[results.SpanEffect].MeanNS) / 1e9
+		if run.Granted == run.Offered && inUse > predicted/2 && inUse < 1.5*predicted+0.2 {
 			break
 		}
-		t.Logf("again: %d of %d granted, %v connections in use, by Little's law %v", run.Granted, run.Offered, inUse, little)
+		t.Logf("again: %d of %d granted, %v connections in use, by Little's law %v", run.Granted, run.Offered, inUse, predicted)
 	}
-	if inUse < little/2 || inUse > 1.5*little+0.2 {
-		t.Errorf("%v connections to the ledger were in use, and by Little's law %v", inUse, little)
+	if inUse < predicted/2 || inUse > 1.5*predicted+0.2 {
+		t.Errorf("%v connections to the ledger were in use, and by Little's law %v", inUse, predicted)
 	}
 	at := func(server string, of func(results.Resources) *float64) float64 {
 		t.Helper()
@@ -72,20 +72,20 @@ func TestARunHasWhatItUsed(t *testing.T) {
 
 // Made-up readings: the driver's share is what the servers that it asks say,
 // and what one of them does not tell is not known.
-func TestTheDriversShareIsWhatServersSay(t *testing.T) {
+func TestToResources_DriverTraffic(t *testing.T) {
 	reading := func(in, out, commands float64) env.Reading {
 		return env.Reading{Values: map[env.Counter]float64{env.BytesIn: in, env.BytesOut: out, env.Commands: commands}}
 	}
-	mute := reading(10, 0, 500)
-	delete(mute.Values, env.BytesOut)
-	mute.Unknown = map[env.Counter]string{env.BytesOut: "it does not count"}
+	partial := reading(10, 0, 500)
+	delete(partial.Values, env.BytesOut)
+	partial.Unknown = map[env.Counter]string{env.BytesOut: "it does not count"}
 	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.Instrument{CPUNS: 5000}}
 	all := toResources(usage.Usage{"primary": reading(1000, 500, 200), "replica-1": reading(7, 7, 7), "ledger": reading(300, 100, 400)}, recording, 1)
 	driver := all[results.DriverResources]
 	if *driver.CPUNS != 100 || *driver.BytesOut != 13 || *driver.BytesIn != 6 || *driver.Commands != 6 {
 		t.Errorf("%v ns, %v bytes out, %v in, %v commands", *driver.CPUNS, *driver.BytesOut, *driver.BytesIn, *driver.Commands)
 	}
-	driver = toResources(usage.Usage{"primary": reading(1000, 500, 200), "zookeeper-1": mute}, recording, 1)[results.DriverResources]
+	driver = toResources(usage.Usage{"primary": reading(1000, 500, 200), "zookeeper-1": partial}, recording, 1)[results.DriverResources]
 	if driver.Unknown["bytes_in_per_op"] != "zookeeper-1: it does not count" || driver.BytesIn != nil || driver.BytesOut == nil {
 		t.Errorf("%+v", driver)
 	}
@@ -94,9 +94,9 @@ func TestTheDriversShareIsWhatServersSay(t *testing.T) {
 	}
 }
 
-func TestConnectionsInUseAreCountedByQuantile(t *testing.T) {
+func TestPools_Quantiles(t *testing.T) {
 	now := 0
-	all := newPools(poolUse{name: "lock", size: 8, inUse: func() int { return now }}, poolUse{name: "absent"})
+	all := newPools(poolUsage{name: "lock", size: 8, inUse: func() int { return now }}, poolUsage{name: "absent"})
 	for range 9990 {
 		all.sample()
 	}

@@ -39,7 +39,7 @@ func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 		path.Synced() || // needs other server settings
 		saturated(entry) || // would leave a backlog
 		p.Keys > 0 || p.Orders > 0 || // would contend for the next path's locks
-		p.Shard.Of > 0 || // clock skew between drivers would mix short slices
+		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
 		p.slice(entry.Conditions) > p.Duration
 }
 
@@ -56,17 +56,17 @@ type Rounds struct {
 func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 	comparisons := results.Comparisons(paths)
 	plan := r.Testbed.plan
-	began, measured := time.Now(), 0
+	start, measured := time.Now(), 0
 	progress := func() Progress {
 		p := Progress{Step: "measuring", Unit: "rounds"}
 		for _, c := range comparisons {
 			each := plan.Warmup + time.Duration(len(c.Paths))*plan.Duration
 			if measured > 0 {
-				each = time.Since(began) / time.Duration(measured)
+				each = time.Since(start) / time.Duration(measured)
 			}
 			p.Done += c.Rounds()
 			p.Total += c.Rounds() + plan.remaining(c)
-			p.Left += each * time.Duration(plan.remaining(c))
+			p.Remaining += each * time.Duration(plan.remaining(c))
 		}
 		return p
 	}
@@ -88,7 +88,7 @@ func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 // repeated. If most of a path's runs are invalid, up to twice the planned rounds are run.
 func (p Plan) remaining(c results.Comparison) int {
 	planned := max(0, p.Rounds-c.Rounds())
-	if planned > 0 || p.Shard.Of > 0 {
+	if planned > 0 || p.Shard.Count > 0 {
 		return planned
 	}
 	extra := 0
@@ -125,7 +125,7 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress Progre
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))
 		}
-		runs, err := t.Measure(ctx, s, func(in Interval) { r.Watch(progress.During(in)) })
+		runs, err := t.Measure(ctx, s, func(in Interval) { r.Watch(progress.WithInterval(in)) })
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, run)
 			finished := progress

@@ -23,29 +23,29 @@ import (
 // error it also returns what was measured, or nil if there is nothing.
 func Run(
 	ctx context.Context, plan Plan, stack *env.Stack,
-	folder *store.Folder[results.Record], before *results.Record, watch func(Progress),
+	dir *store.Folder[results.Record], previous *results.Record, watch func(Progress),
 ) (record *results.Record, err error) {
-	if before != nil {
-		plan.Seed = before.Plan.Seed
+	if previous != nil {
+		plan.Seed = previous.Plan.Seed
 	}
 	t, err := NewTestbed(ctx, plan, stack, func(step string) { watch(Progress{Step: step}) })
 	if err != nil {
-		return before, err
+		return previous, err
 	}
 	defer func() { err = errors.Join(err, t.Close(ctx)) }()
 
-	if record = before; record == nil {
+	if record = previous; record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
 			return nil, err
 		}
-	} else if changed := Differs(before.Plan, t.Plan(), before.Environment, t.Environment); changed != "" {
-		return before, fmt.Errorf("cannot resume %s: %s", folder.Dir(), changed)
+	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
+		return previous, fmt.Errorf("cannot resume %s: %s", dir.Dir(), changed)
 	}
 	t.Driver = record.Driver // all rounds use the same pacing
 
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
-		if err := errors.Join(analysis.Summarize(record.Paths), folder.Save(record)); err != nil {
+		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
 			return fmt.Errorf("saving the results: %w", err)
 		}
 		return nil
@@ -53,10 +53,10 @@ func Run(
 	if err := save(); err != nil {
 		return record, err
 	}
-	if plan.Shard.Of > 0 {
+	if plan.Shard.Count > 0 {
 		watch(Progress{Step: "waiting for the other drivers, to begin at " + plan.Shard.StartAt.Format(time.TimeOnly)})
 	}
-	err = Rounds{Testbed: t, LogDir: folder.Dir(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
+	err = Rounds{Testbed: t, LogDir: dir.Dir(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, save())
 }
@@ -76,34 +76,34 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 	return record, nil
 }
 
-// Differs says why a record cannot be resumed with another plan or on another machine. It
+// ResumeConflict says why a record cannot be resumed with another plan or on another machine. It
 // returns "" if it can.
-func Differs(before, now results.Plan, there, here results.Environment) string {
+func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
 	switch {
-	case !Same(before, now):
-		return changedField(before, now)
-	case there.CPU != here.CPU || there.CPUs != here.CPUs:
-		return fmt.Sprintf("the machine was %d × %s", there.CPUs, there.CPU)
-	case there.Topology != here.Topology:
-		return fmt.Sprintf("the servers were %s, now %s", there.Topology, here.Topology)
+	case !EqualJSON(oldPlan, newPlan):
+		return changedField(oldPlan, newPlan)
+	case oldEnv.CPU != newEnv.CPU || oldEnv.CPUs != newEnv.CPUs:
+		return fmt.Sprintf("the machine was %d × %s", oldEnv.CPUs, oldEnv.CPU)
+	case oldEnv.Topology != newEnv.Topology:
+		return fmt.Sprintf("the servers were %s, now %s", oldEnv.Topology, newEnv.Topology)
 	}
 	return ""
 }
 
 // changedField describes the first difference between two plans, by its JSON key.
-func changedField(before, now results.Plan) string {
-	a, b := reflect.ValueOf(before), reflect.ValueOf(now)
+func changedField(oldPlan, newPlan results.Plan) string {
+	a, b := reflect.ValueOf(oldPlan), reflect.ValueOf(newPlan)
 	for i := range a.NumField() {
-		if was, is := a.Field(i).Interface(), b.Field(i).Interface(); !Same(was, is) {
+		if oldValue, newValue := a.Field(i).Interface(), b.Field(i).Interface(); !EqualJSON(oldValue, newValue) {
 			key, _, _ := strings.Cut(a.Type().Field(i).Tag.Get("json"), ",")
-			return fmt.Sprintf("%s was %v, now %v", key, was, is)
+			return fmt.Sprintf("%s was %v, now %v", key, oldValue, newValue)
 		}
 	}
 	return ""
 }
 
-// Same tells whether two values are stored as the same JSON.
-func Same(a, b any) bool {
+// EqualJSON tells whether two values are stored as the same JSON.
+func EqualJSON(a, b any) bool {
 	first, errA := json.Marshal(a)
 	second, errB := json.Marshal(b)
 	return errA == nil && errB == nil && string(first) == string(second)

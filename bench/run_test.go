@@ -29,14 +29,14 @@ func runPlan(t *testing.T, paths ...string) Plan {
 	return plan
 }
 
-func newFolder(t *testing.T) *store.Folder[results.Record] {
+func newRunDir(t *testing.T) *store.Folder[results.Record] {
 	t.Helper()
-	folder, err := store.Runs.Create(t.TempDir())
+	dir, err := store.Runs.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { folder.Close() })
-	return folder
+	t.Cleanup(func() { dir.Close() })
+	return dir
 }
 
 // inSecondRound returns a watcher that calls inject once the second round has taken a lock.
@@ -71,17 +71,17 @@ func checkWarning(t *testing.T, record *results.Record, pattern string) {
 
 func TestRun_ServerStall(t *testing.T) {
 	const stall = 500 * time.Millisecond
-	plan, folder := runPlan(t, "setnx"), newFolder(t)
+	plan, dir := runPlan(t, "setnx"), newRunDir(t)
 	plan.Warmup = 0
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, folder, nil, inSecondRound(t, stack, func(c *redis.Client) {
+	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(c *redis.Client) {
 		c.ClientPause(t.Context(), stall)
 	}))
 	if err != nil {
 		t.Fatal(err)
 	}
 	setnx := record.Paths[1]
-	intervals, err := hlog.Read(setnx, folder.Dir(), 0, results.SpanAcquire)
+	intervals, err := hlog.Read(setnx, dir.Dir(), 0, results.SpanAcquire)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 	plan := runPlan(t, "setnx")
 	plan.Rounds = 4
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newFolder(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
 		c.ConfigSet(t.Context(), "maxmemory", "1")
 		time.Sleep(700 * time.Millisecond)
 		c.ConfigSet(t.Context(), "maxmemory", "0")
@@ -112,9 +112,9 @@ func TestRun_OutOfMemory(t *testing.T) {
 
 func TestRun_ResumeAfterServerDied(t *testing.T) {
 	envtest.Long(t)
-	plan, folder := runPlan(t, "setnx"), newFolder(t)
+	plan, dir := runPlan(t, "setnx"), newRunDir(t)
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, folder, nil, inSecondRound(t, stack, func(*redis.Client) {
+	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
 		if err := stack.Faults.Kill("primary"); err != nil {
 			t.Error(err)
 		}
@@ -122,7 +122,7 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 	if err == nil || !record.Interrupted {
 		t.Fatalf("error = %v, want an interrupted run", err)
 	}
-	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), folder, record, func(Progress) {}); err != nil {
+	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), dir, record, func(Progress) {}); err != nil {
 		t.Fatal(err)
 	}
 	if setnx := &record.Paths[1]; len(setnx.Runs) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
@@ -132,12 +132,12 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 }
 
 // Each remedy adds one round trip, so all of them pay for the network, not only WAIT.
-func TestRun_EveryHopPays(t *testing.T) {
+func TestRun_OneExtraRoundTrip(t *testing.T) {
 	const rtt = 5 * time.Millisecond
 	plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
 	plan.Rate, plan.Duration, plan.Ledger = 100, 400*time.Millisecond, true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
-	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newFolder(t), nil, func(Progress) {})
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.Rounds, plan.Ledger, plan.Workers = 300, 1, true, 12
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
-	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newFolder(t), nil, func(Progress) {})
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,7 +114,7 @@ func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...work
 	const pause = 500 * time.Millisecond
 	for deadline := time.Now().Add(failoverTimeout); ; {
 		open, err := s.open(ctx, c, paths...)
-		if err == nil || time.Now().After(deadline) || until(ctx, time.Now().Add(pause)) != nil {
+		if err == nil || time.Now().After(deadline) || sleepUntil(ctx, time.Now().Add(pause)) != nil {
 			return open, err
 		}
 	}
@@ -146,7 +146,7 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 	ctx, cancel := context.WithTimeout(ctx, s.plan.OpTimeout+s.plan.WaitTimeout+2*firstAckTimeout)
 	defer cancel()
 	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(50 * time.Millisecond) {
-		err = t.try(ctx, 0)
+		err = t.runOnce(ctx, 0)
 		if !errors.Is(err, lock.ErrUnreplicated) || time.Now().After(deadline) {
 			break
 		}

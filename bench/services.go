@@ -31,7 +31,7 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 	for i, v := range e.Servers {
 		servers[i] = env.Server{Name: v.Name, Settings: v.Settings}
 		if v.Name == "ledger" && settings.Ledger {
-			ledger = commits(v.Settings)
+			ledger = commitDurability(v.Settings)
 		}
 	}
 	d, ok := path.Durability(servers, settings)
@@ -41,8 +41,8 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 	return &results.Durability{Memory: d.Memory, Disk: d.Disk, Nodes: d.Nodes, Ledger: ledger}
 }
 
-// commits says whether a ledger syncs its commits.
-func commits(settings map[string]string) string {
+// commitDurability says whether a ledger syncs its commits.
+func commitDurability(settings map[string]string) string {
 	binlog := settings["log_bin"] == "ON" || settings["log_bin"] == "1"
 	switch {
 	case settings["innodb_flush_log_at_trx_commit"] != "1":

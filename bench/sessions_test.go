@@ -11,7 +11,7 @@ import (
 )
 
 // A run says that a session was lost, whatever became of its operations.
-func TestASessionThatWasLostIsNamed(t *testing.T) {
+func TestMeasure_SessionLost(t *testing.T) {
 	const ttl = time.Second
 	stack := processtest.Start(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, MinSession: ttl})
 	for path, node := range map[string]string{"etcd": "etcd-1", "zookeeper": "zookeeper-1"} {
@@ -21,12 +21,12 @@ func TestASessionThatWasLostIsNamed(t *testing.T) {
 			if lose {
 				plan.Duration += 3 * ttl
 			}
-			run := drive(t, stack, plan, during, func() {
+			run := measureWithFault(t, stack, plan, duringRun, func() {
 				if lose {
 					pause(t, stack, node, 2*ttl)
 				}
 			})
-			if named(run.Warnings, "sessions lost: ") != lose {
+			if anyHasPrefix(run.Warnings, "sessions lost: ") != lose {
 				t.Errorf("%s, its session lost: %v, and yet the warnings are %q", path, lose, run.Warnings)
 			}
 		}

@@ -22,34 +22,34 @@ import (
 // No driver waits for another. With the zero Shard, a driver makes the whole
 // load.
 type Shard struct {
-	Number, Of int           // from 1
-	StartAt    time.Time     // when the first run's warm-up begins
-	Gap        time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
+	Number, Count int           // from 1
+	StartAt       time.Time     // when the first run's warm-up begins
+	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
 }
 
 // What a driver does between two runs, and how long it takes.
 const (
-	openingTime   = 5 * time.Second // audit the ledger and open sessions
-	seedingPerS   = 20_000          // orders per second
-	assemblingFor = time.Second     // read what the servers have used so far, and start workers
+	setupTime   = 5 * time.Second // audit the ledger and open sessions
+	seedingPerS = 20_000          // orders per second
+	startupTime = time.Second     // read what the servers have used so far, and start workers
 )
 
 // DefaultGap is long enough to let operations end, open sessions and write the
 // next orders.
 func (p Plan) DefaultGap() time.Duration {
-	gap := openingTime + p.OpTimeout + p.Hold
+	gap := setupTime + p.OpTimeout + p.Hold
 	if p.Ledger {
 		gap += time.Duration(p.Rate * (p.Warmup + p.Duration).Seconds() / seedingPerS * float64(time.Second))
 	}
 	return time.Duration(math.Ceil(gap.Seconds())) * time.Second
 }
 
-// ofLoad returns this driver's part of the schedule.
-func (s Shard) ofLoad() load.Shard {
-	if s.Of == 0 {
+// toLoad returns this driver's part of the schedule.
+func (s Shard) toLoad() load.Shard {
+	if s.Count == 0 {
 		return load.Shard{}
 	}
-	return load.Shard{Index: s.Number - 1, Of: s.Of}
+	return load.Shard{Index: s.Number - 1, Count: s.Count}
 }
 
 // timetable gives each schedule the same start time on every driver.
@@ -69,19 +69,19 @@ func (t *timetable) reserve(schedule load.Plan) time.Time {
 	return start
 }
 
-// missed returns an invalid run if this driver is too late for it, or else nil.
+// missedRun returns an invalid run if this driver is too late for it, or else nil.
 // The run is not repeated, because the other drivers have already begun it.
-func missed(p load.Plan, round int) *results.Run {
-	begins := p.Start
-	left := time.Until(begins.Add(-assemblingFor / 2))
-	if begins.IsZero() || left >= 0 {
+func missedRun(p load.Plan, round int) *results.Run {
+	start := p.Start
+	remaining := time.Until(start.Add(-startupTime / 2))
+	if start.IsZero() || remaining >= 0 {
 		return nil
 	}
 	return &results.Run{
-		Round: round, Interleaved: 1, StartedAt: begins.Add(p.Warmup).UTC(), Verdict: results.Invalid,
+		Round: round, Interleaved: 1, StartedAt: start.Add(p.Warmup).UTC(), Verdict: results.Invalid,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
 		Reasons: []string{fmt.Sprintf("this driver was ready %s too late for the run, and left it out: begin later (--start-at), or leave more time between runs (--gap)",
-			units.Duration(int64(-left)))},
+			units.Duration(int64(-remaining)))},
 	}
 }
 
@@ -96,11 +96,11 @@ func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*resul
 		return nil, err
 	}
 
-	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)}, until(ctx, start.Add(-assemblingFor))
+	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)}, sleepUntil(ctx, start.Add(-startupTime))
 }
 
-// until waits for a time of the wall clock.
-func until(ctx context.Context, at time.Time) error {
+// sleepUntil waits for a time of the wall clock.
+func sleepUntil(ctx context.Context, at time.Time) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -109,9 +109,9 @@ func until(ctx context.Context, at time.Time) error {
 	}
 }
 
-// ordersApart separates the orders of different drivers in the tables that they
+// shardOrderStride separates the orders of different drivers in the tables that they
 // share. Hot orders belong to all drivers, and have lower numbers.
-const ordersApart = 1 << 40
+const shardOrderStride = 1 << 40
 
 // sharedNamespace opens the namespace of all drivers. Each driver creates what is missing,
 // and removes everything at the end. It also does so if it is interrupted, since the load
@@ -121,7 +121,7 @@ func sharedNamespace(ctx context.Context, plan Plan, stack *env.Stack) (*namespa
 	if err != nil {
 		return nil, err
 	}
-	n := &namespace{name: hex.EncodeToString(id), nextOrder: int64(plan.Shard.Number) * ordersApart}
+	n := &namespace{name: hex.EncodeToString(id), nextOrder: int64(plan.Shard.Number) * shardOrderStride}
 	if plan.Ledger {
 		n.tables, err = ledger.ShareTables(ctx, stack.Ledger, n.settings(plan).Tables)
 	}

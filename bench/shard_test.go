@@ -12,15 +12,15 @@ import (
 	"lockcost/workloads"
 )
 
-func shardPlan(number, of int) Plan {
+func shardPlan(number, count int) Plan {
 	p := DefaultPlan()
 	p.Paths = []workloads.Path{}
 	p.Seed = 1
-	p.Shard = Shard{Number: number, Of: of, StartAt: time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)}
+	p.Shard = Shard{Number: number, Count: count, StartAt: time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)}
 	return p
 }
 
-func TestAllDriversHaveTheSameTimetable(t *testing.T) {
+func TestShard_SharedTimetable(t *testing.T) {
 	first, last := shardPlan(1, 3), shardPlan(3, 3)
 	times := &timetable{next: first.Shard.StartAt, gap: 7 * time.Second}
 	for turn := range 3 {
@@ -38,25 +38,25 @@ func TestAllDriversHaveTheSameTimetable(t *testing.T) {
 	}
 }
 
-func TestADriverThatComesTooLateLeavesTheRunOut(t *testing.T) {
+func TestShard_MissedStart(t *testing.T) {
 	var p load.Plan
 	p.Start = time.Now().Add(time.Hour)
-	if run := missed(p, 0); run != nil {
+	if run := missedRun(p, 0); run != nil {
 		t.Errorf("an hour before: %+v", run)
 	}
 	p.Start = time.Now().Add(-time.Second)
-	run := missed(p, 0)
+	run := missedRun(p, 0)
 	if run == nil || run.Verdict != results.Invalid || !strings.Contains(run.Reasons[0], "--start-at") {
 		t.Errorf("a second after: %+v", run)
 	}
 }
 
-// TestKeysAndOrdersOfSeveralDrivers holds what drivers lock and charge against
+// TestShard_KeysAndOrders holds what drivers lock and charge against
 // each other: fresh keys and orders are nobody else's, and others everybody's.
-func TestKeysAndOrdersOfSeveralDrivers(t *testing.T) {
+func TestShard_KeysAndOrders(t *testing.T) {
 	const drivers, slots = 3, 20
 	for _, c := range []struct {
-		what     string
+		name     string
 		distinct int64
 		hot      bool
 		keys     int // of all drivers
@@ -70,24 +70,24 @@ func TestKeysAndOrdersOfSeveralDrivers(t *testing.T) {
 		var keys []string
 		var orders []int64
 		for index := range drivers {
-			first := int64(index+1) * ordersApart
+			first := int64(index+1) * shardOrderStride
 			if c.hot {
 				first = 0
 			}
-			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Of: drivers}}, distinct: c.distinct, hot: c.hot, firstOrder: first}
+			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}}, distinct: c.distinct, hot: c.hot, firstOrder: first}
 			removed := slices.Collect(one.liveKeys())
 			for n := range int64(slots) {
 				slot := one.plan.Shard.Slot(n)
 				keys, orders = append(keys, one.key(slot)), append(orders, one.order(slot))
 				if !slices.Contains(removed, one.key(slot)) {
-					t.Errorf("%s: %s is not removed", c.what, one.key(slot))
+					t.Errorf("%s: %s is not removed", c.name, one.key(slot))
 				}
 			}
 		}
 		slices.Sort(keys)
 		slices.Sort(orders)
 		if k, o := len(slices.Compact(keys)), len(slices.Compact(orders)); k != c.keys || o != c.orders {
-			t.Errorf("%s: %d keys and %d orders, want %d and %d", c.what, k, o, c.keys, c.orders)
+			t.Errorf("%s: %d keys and %d orders, want %d and %d", c.name, k, o, c.keys, c.orders)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 const (
 	minSolo = 500 * time.Millisecond
 	maxSolo = 5 * time.Second
-	// soloTries is how often a path may try to sustain the rate: one stall fails a try.
-	soloTries = 3
+	// soloAttempts is how often a path may try to sustain the rate: one stall fails a try.
+	soloAttempts = 3
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
 )
@@ -26,16 +26,16 @@ const (
 // acquire at the full rate, and the job at a rate that they do sustain.
 func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]results.Path, error) {
 	full := t.plan.Conditions(n)
-	if t.plan.Shard.Of > 0 { // drivers cannot agree on another rate
+	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
 		return t.Entries(full), nil
 	}
-	jobs, err := Solos(ctx, t, full)
+	jobs, err := MeasureSolo(ctx, t, full)
 	if err != nil || !t.plan.Ledger || !slices.ContainsFunc(jobs, saturated) {
 		return jobs, err
 	}
 	lockOnly := full
 	lockOnly.Effect = results.EffectNone
-	locks, err := Solos(ctx, t, lockOnly)
+	locks, err := MeasureSolo(ctx, t, lockOnly)
 	ledgerBound := func(job results.Path) bool {
 		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool { return l.Name() == job.Name() && saturated(l) })
 	}
@@ -47,7 +47,7 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 		if lower.RatePerS /= 2; lower.RatePerS*t.plan.Duration.Seconds() < 1 {
 			break
 		}
-		slower, err := Solos(ctx, t, lower)
+		slower, err := MeasureSolo(ctx, t, lower)
 		if err != nil || !slices.ContainsFunc(slower, ledgerBound) {
 			return append(locks, slower...), err
 		}
@@ -55,8 +55,8 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 	return jobs, nil
 }
 
-// Solos returns the entries for the conditions, each with its solo run.
-func Solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
+// MeasureSolo returns the entries for the conditions, each with its solo run.
+func MeasureSolo(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	total := time.Duration(t.plan.Rounds) * t.plan.Duration
 	length := min(max(total/10, minSolo), maxSolo)
 	entries := t.Entries(c)
@@ -65,12 +65,12 @@ func Solos(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Pat
 		if entry.Control {
 			continue
 		}
-		tries := soloTries
+		attempts := soloAttempts
 		if slices.ContainsFunc(entries[:i], saturated) {
-			tries-- // an overload is likely, and each try is slow
+			attempts-- // an overload is likely, and each try is slow
 		}
 		s := Schedule{Paths: []workloads.Path{t.Path(*entry)}, Conditions: c, Duration: length}
-		for range tries {
+		for range attempts {
 			runs, err := t.Measure(ctx, s, func(Interval) {})
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, err

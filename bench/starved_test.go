@@ -62,7 +62,7 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 	return runs[0], nil
 }
 
-func TestStarvedDriverIsInvalid(t *testing.T) {
+func TestMeasure_StarvedDriver(t *testing.T) {
 	cpus := placementtest.TwoCPUs(t)
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
 	var run results.Run

@@ -28,9 +28,9 @@ type Testbed struct {
 	Paths       []workloads.Path // the control, and those of the plan that the servers can run
 
 	servers
-	notRun    []string // the other paths, each with the reason
+	skipped   []string // the other paths, each with the reason
 	meter     *usage.Meter
-	logs      *logwriter.Scribe // nil until a schedule needs it
+	logs      *logwriter.Writer // nil until a schedule needs it
 	idle      *reexec.Process   // see keepAwake; may be nil
 	timetable *timetable        // nil for a single driver
 }
@@ -70,7 +70,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 	}
 	return &Testbed{
 		servers: servers{plan, stack, namespace, new(workloads.Clients)},
-		notRun:  plan.NotRun, meter: usage.NewMeter(stack),
+		skipped: plan.Skipped, meter: usage.NewMeter(stack),
 	}, nil
 }
 
@@ -79,8 +79,8 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)
-		case t.plan.Lenient && errors.Is(err, lock.ErrUnsupported):
-			t.notRun = append(t.notRun, err.Error())
+		case t.plan.SkipUnsupported && errors.Is(err, lock.ErrUnsupported):
+			t.skipped = append(t.skipped, err.Error())
 		default:
 			return err
 		}
@@ -97,7 +97,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 		}
 		t.Environment.Placement.IdlePoll = t.idle != nil
 	}
-	if t.plan.Shard.Of > 0 { // other drivers may be measuring already, and a warm-up would disturb them
+	if t.plan.Shard.Count > 0 { // other drivers may be measuring already, and a warm-up would disturb them
 		return t.join(ctx)
 	}
 	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
@@ -113,15 +113,15 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 		return err
 	}
 	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
-	if unguarded := t.plan.Unguarded(); unguarded != "" {
+	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
 		t.Environment.Notes = append(t.Environment.Notes, unguarded)
 	}
 	if t.plan.Ledger && t.stack.Owned {
-		took, err := env.SyncCommit(ctx, t.stack.Ledger)
+		elapsed, err := env.SyncCommit(ctx, t.stack.Ledger)
 		if err != nil {
 			return fmt.Errorf("timing a synced commit: %w", err)
 		}
-		t.Environment.SyncCommitNS = int64(took)
+		t.Environment.SyncCommitNS = int64(elapsed)
 	}
 	return nil
 }
@@ -136,9 +136,9 @@ func (t *Testbed) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := t.namespace
+	private := t.namespace
 	t.namespace = shared
-	if err := own.remove(ctx, t.plan, t.stack); err != nil {
+	if err := private.remove(ctx, t.plan, t.stack); err != nil {
 		return err
 	}
 	t.timetable = &timetable{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
@@ -149,7 +149,7 @@ func (t *Testbed) join(ctx context.Context) error {
 // it first waits until their last schedule has ended.
 func (t *Testbed) Close(ctx context.Context) error {
 	if t.timetable != nil {
-		_ = until(ctx, t.timetable.next)
+		_ = sleepUntil(ctx, t.timetable.next)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
@@ -166,7 +166,7 @@ func (t *Testbed) Plan() results.Plan {
 	plan.Env = t.stack.Provider
 	plan.Replicas = len(t.stack.Redis.Replicas)
 	plan.Sentinels = len(t.stack.Redis.Sentinels)
-	plan.NotRun = t.notRun
+	plan.NotRun = t.skipped
 	return plan
 }
 
@@ -199,7 +199,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	plan.Start = t.timetable.reserve(plan)
 	data := t.namespace.allocate(t.plan, plan, s.Effect)
-	if run := missed(plan, s.Round); run != nil {
+	if run := missedRun(plan, s.Round); run != nil {
 		return []results.Run{*run}, nil
 	}
 
@@ -219,7 +219,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 	if err != nil {
 		return nil, err
 	}
-	if run := missed(plan, s.Round); run != nil {
+	if run := missedRun(plan, s.Round); run != nil {
 		return []results.Run{*run}, nil
 	}
 

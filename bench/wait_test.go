@@ -10,15 +10,15 @@ import (
 
 // WAIT alone is told where it is a round trip of its own: it takes the
 // replica's distance, and the acquire takes that and the SET besides.
-func TestWaitAlone(t *testing.T) {
+func TestMeasure_WaitSpan(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx-wait:round-trips=2"))
 	plan.Rate, plan.Duration = 200, time.Second
-	plan.ReplicaRTTs = []time.Duration{far}
+	plan.ReplicaRTTs = []time.Duration{testRTT}
 	stack := processtest.Start(t, plan.Spec())
 	v := plan.Networks()[0]
-	run := driveAt(t, stack, plan, v, before, func() {})
+	run := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
 	wait, acquire := run.Spans[results.SpanWait], run.Spans[results.SpanAcquireService]
-	if wait.Count < run.Granted/2 || *wait.P50NS < int64(far)*9/10 || wait.MeanNS >= acquire.MeanNS {
+	if wait.Count < run.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
 		t.Errorf("WAIT alone %+v, inside %+v", wait, acquire)
 	}
 }

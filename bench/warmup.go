@@ -16,14 +16,14 @@ import (
 // that has just started takes several times the CPU that it takes in
 // production.
 const (
-	longestWarmUp = 20 * time.Second
-	warmUpAtOnce  = 16
+	maxWarmUp         = 20 * time.Second
+	warmUpConcurrency = 16
 )
 
 // warmUp warms up the JVMs among the servers that lockcost started, and every lock client
 // in another language. It returns notes for the record.
 func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(step string)) (notes []string, err error) {
-	length := min(longestWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
+	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
 	for _, service := range workloads.Services() {
 		if service.Cold == "" || !s.stack.Owned || !s.plan.Uses(service) {
 			continue
@@ -76,7 +76,7 @@ func warmUpPath(ctx context.Context, s servers, path workloads.Path, n results.N
 	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
 	var workers sync.WaitGroup
-	for worker := range warmUpAtOnce {
+	for worker := range warmUpConcurrency {
 		workers.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				key := fmt.Sprintf("%swarm-up:%d:%d", settings.Prefix, worker, i)

@@ -42,60 +42,60 @@ func DefaultPlan() Plan {
 
 // Check returns what is wrong with the plan, in terms of the command's flags.
 func (p Plan) Check() error {
-	lockless := func(path workloads.Path) bool { return path.Control }
+	isControl := func(path workloads.Path) bool { return path.Control }
 	err := cmp.Or(
-		bench.Refuse(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
-		bench.Refuse(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to find out: give --slo, such as p99=5ms, or --vary"),
-		bench.Refuse(!(p.From >= 1 && p.From <= load.MaxRate), "--from %v: must be from 1 to %d per second", p.From, load.MaxRate),
-		bench.Refuse(!(p.To >= p.From && p.To <= load.MaxRate), "--to %v: must be from --from %v to %d per second", p.To, p.From, load.MaxRate),
-		bench.Refuse(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second", p.Min, p.From),
-		bench.Refuse(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
-		bench.Refuse(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
-		bench.Refuse(slices.ContainsFunc(p.Paths, lockless), "--paths: the controls null and ping have no lock, and so no limit to find"),
+		bench.ErrorIf(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
+		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to find out: give --slo, such as p99=5ms, or --vary"),
+		bench.ErrorIf(!(p.From >= 1 && p.From <= load.MaxRate), "--from %v: must be from 1 to %d per second", p.From, load.MaxRate),
+		bench.ErrorIf(!(p.To >= p.From && p.To <= load.MaxRate), "--to %v: must be from --from %v to %d per second", p.To, p.From, load.MaxRate),
+		bench.ErrorIf(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second", p.Min, p.From),
+		bench.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
+		bench.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
+		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl), "--paths: the controls null and ping have no lock, and so no limit to find"),
 	)
 	for i, slo := range p.SLOs {
 		err = cmp.Or(err,
-			bench.Refuse(slices.Contains(p.SLOs[:i], slo), "--slo %s: is given twice", slo),
-			bench.Refuse(slo.Span != results.SpanAcquire && slo.Span != results.SpanRelease && !p.Ledger,
+			bench.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo %s: is given twice", slo),
+			bench.ErrorIf(slo.Span != results.SpanAcquire && slo.Span != results.SpanRelease && !p.Ledger,
 				"--slo %s: without a ledger there is no whole job and no effect", slo),
-			bench.Refuse(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v, at which an operation is given up on", slo, p.OpTimeout),
+			bench.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v, at which an operation is given up on", slo, p.OpTimeout),
 		)
 	}
 	for i, v := range p.Vary {
-		twice := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Hop == v.Hop })
-		err = cmp.Or(err, bench.Refuse(twice, "--vary %s: is given twice", v.Hop), v.check(p.Plan))
+		duplicate := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Hop == v.Hop })
+		err = cmp.Or(err, bench.ErrorIf(duplicate, "--vary %s: is given twice", v.Hop), v.check(p.Plan))
 	}
 	for _, node := range p.Down {
 		role := results.RoleOf(node)
-		err = cmp.Or(err, bench.Refuse(role == "primary" || role == "ledger",
+		err = cmp.Or(err, bench.ErrorIf(role == "primary" || role == "ledger",
 			"--down %s: without it there is nothing to measure; what becomes of locks then is for lockcost failover to tell", node))
 	}
 	first := p.Plan
 	if err == nil && len(p.SLOs) > 0 {
-		first.Rate, first.Duration = p.From, p.length(p.From, false)
+		first.Rate, first.Duration = p.From, p.runDuration(p.From, false)
 	}
 	return cmp.Or(err, first.Check())
 }
 
 const minStep = 500 * time.Millisecond
 
-// longestStep is the longest measured window of a step. At very low rates, a
+// maxStep is the longest measured window of a step. At very low rates, a
 // high percentile would need more, but is not worth the wait.
-const longestStep = 2 * time.Minute
+const maxStep = 2 * time.Minute
 
 // sampleFactor is how many times the samples that a percentile needs a step
 // should have.
 const sampleFactor = 2
 
-// length returns the measured time of a probe or of a long run at a rate.
-func (p Plan) length(rate float64, long bool) time.Duration {
+// runDuration returns the measured time of a probe or of a long run at a rate.
+func (p Plan) runDuration(rate float64, long bool) time.Duration {
 	length := p.Step
 	if !long {
 		length = max(p.Step/10, minStep)
 	}
 	for _, slo := range p.SLOs {
 		need := time.Duration(sampleFactor * float64(results.SamplesFor(slo.Percentile)) / rate * float64(time.Second))
-		length = max(length, min(need, longestStep))
+		length = max(length, min(need, maxStep))
 	}
 	return length
 }

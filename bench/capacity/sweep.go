@@ -23,14 +23,14 @@ import (
 // an error it also returns what was measured, or nil if there is nothing.
 func Sweep(
 	ctx context.Context, plan Plan, stack *env.Stack,
-	folder *store.Folder[results.Capacity], before *results.Capacity, watch func(bench.Progress),
+	dir *store.Folder[results.Capacity], previous *results.Capacity, watch func(bench.Progress),
 ) (record *results.Capacity, err error) {
-	if before != nil {
-		plan.Seed = before.Plan.Seed
+	if previous != nil {
+		plan.Seed = previous.Plan.Seed
 	}
 	t, err := bench.NewTestbed(ctx, plan.Plan, stack, func(step string) { watch(bench.Progress{Step: step}) })
 	if err != nil {
-		return before, err
+		return previous, err
 	}
 	defer func() { err = errors.Join(err, t.Close(ctx)) }()
 
@@ -40,40 +40,40 @@ func Sweep(
 		Points: []results.Point{}, Varied: []results.Series{},
 	}
 
-	if before != nil {
-		if changed := differs(before, record); changed != "" {
-			return before, fmt.Errorf("cannot resume %s: %s", folder.Dir(), changed)
+	if previous != nil {
+		if changed := resumeConflict(previous, record); changed != "" {
+			return previous, fmt.Errorf("cannot resume %s: %s", dir.Dir(), changed)
 		}
-		record, t.Driver = before, before.Driver
+		record, t.Driver = previous, previous.Driver
 	}
-	s := &sweep{plan: plan, testbed: t, folder: folder, watch: watch, record: record}
+	s := &sweep{plan: plan, testbed: t, dir: dir, watch: watch, record: record}
 	err = s.run(ctx, stack)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, s.save())
 }
 
-// differs says why a sweep cannot be resumed as another, or returns "".
-func differs(before, now *results.Capacity) string {
+// resumeConflict says why a sweep cannot be resumed as another, or returns "".
+func resumeConflict(previous, current *results.Capacity) string {
 	switch {
-	case !bench.Same(before.Search, now.Search):
+	case !bench.EqualJSON(previous.Search, current.Search):
 		return "--slo or the rates to try have changed"
-	case !bench.Same(before.Down, now.Down):
+	case !bench.EqualJSON(previous.Down, current.Down):
 		return "--down has changed"
 	}
-	return bench.Differs(before.Plan, now.Plan, before.Environment, now.Environment)
+	return bench.ResumeConflict(previous.Plan, current.Plan, previous.Environment, current.Environment)
 }
 
 // sweep is one call of Sweep.
 type sweep struct {
 	plan    Plan
 	testbed *bench.Testbed
-	folder  *store.Folder[results.Capacity]
+	dir     *store.Folder[results.Capacity]
 	watch   func(bench.Progress)
 	record  *results.Capacity
 }
 
 func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
-	if err := errors.Join(s.save(), s.down(ctx, stack)); err != nil {
+	if err := errors.Join(s.save(), s.killNodes(ctx, stack)); err != nil {
 		return err
 	}
 	for _, v := range s.plan.Vary[min(len(s.record.Varied), len(s.plan.Vary)):] {
@@ -95,17 +95,17 @@ func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
-	if err := errors.Join(analysis.Conclude(s.record), s.folder.Save(s.record)); err != nil {
+	if err := errors.Join(analysis.Conclude(s.record), s.dir.Save(s.record)); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
 	}
 	return nil
 }
 
-// noticeTime is how long the other servers have to notice that one is gone.
-const noticeTime = 3 * time.Second
+// failureDetectionTime is how long the other servers have to notice that one is gone.
+const failureDetectionTime = 3 * time.Second
 
-// down kills the nodes that should be down.
-func (s *sweep) down(ctx context.Context, stack *env.Stack) error {
+// killNodes kills the nodes that should be down.
+func (s *sweep) killNodes(ctx context.Context, stack *env.Stack) error {
 	if len(s.plan.Down) == 0 {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (s *sweep) down(ctx context.Context, stack *env.Stack) error {
 	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(noticeTime):
+	case <-time.After(failureDetectionTime):
 	}
 	return nil
 }
@@ -178,8 +178,8 @@ func (s *sweep) measure(ctx context.Context, entry results.Path, long bool, prog
 	s.watch(progress)
 	runs, err := s.testbed.Measure(ctx, bench.Schedule{
 		Paths: []workloads.Path{s.testbed.Path(entry)}, Conditions: entry.Conditions,
-		Duration: s.plan.length(entry.RatePerS, long), Round: s.record.Count(),
-	}, func(in bench.Interval) { s.watch(progress.During(in)) })
+		Duration: s.plan.runDuration(entry.RatePerS, long), Round: s.record.Count(),
+	}, func(in bench.Interval) { s.watch(progress.WithInterval(in)) })
 	if len(runs) == 0 || runs[0].Interrupted {
 		return err
 	}
@@ -213,6 +213,6 @@ func (s *sweep) progress(targets []target) bench.Progress {
 		remaining += remainingRuns(analysis.Steps(s.record, t.entry, t.slo), s.record.Search)
 	}
 	p.Total = p.Done + remaining
-	p.Left = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2 // probes and corrections add about half
+	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2 // probes and corrections add about half
 	return p
 }

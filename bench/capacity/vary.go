@@ -20,12 +20,12 @@ type Variation struct {
 
 // ParseVariation parses HOP=RTT,RTT,…, such as replica-rtt=0,1ms.
 func ParseVariation(text string) (Variation, error) {
-	name, list, given := strings.Cut(text, "=")
+	name, list, ok := strings.Cut(text, "=")
 	v := Variation{Hop: results.Hop(strings.TrimSpace(name))}
 	if !slices.Contains(results.Hops, v.Hop) {
 		return v, fmt.Errorf("--vary %s: only replica-rtt, ledger-rtt and client-rtt can be varied", text)
 	}
-	if !given {
+	if !ok {
 		return v, fmt.Errorf("--vary %s: the values are missing, as in replica-rtt=0,1ms,5ms", text)
 	}
 	for value := range strings.SplitSeq(list, ",") {
@@ -58,7 +58,7 @@ func (v Variation) check(p bench.Plan) error {
 // entries returns the paths at each RTT, with their solo runs.
 func (v Variation) entries(ctx context.Context, p bench.Plan, t *bench.Testbed) (all []results.Path, err error) {
 	for _, network := range v.apply(p).Networks() {
-		entries, err := bench.Solos(ctx, t, p.Conditions(network))
+		entries, err := bench.MeasureSolo(ctx, t, p.Conditions(network))
 		if err != nil {
 			return nil, err
 		}

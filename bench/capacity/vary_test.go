@@ -31,34 +31,34 @@ func variation(t *testing.T, text string) Variation {
 	return v
 }
 
-func TestWhatCanBeVariedIsReadAndOtherwiseRefused(t *testing.T) {
+func TestParseVariation(t *testing.T) {
 	v := variation(t, "replica-rtt=1ms,0,250us")
 	if !slices.Equal(v.RTTs, []time.Duration{0, 250 * time.Microsecond, time.Millisecond}) {
 		t.Errorf("%+v", v.RTTs)
 	}
-	for text, says := range map[string]string{
+	for text, want := range map[string]string{
 		"keys=10,100":          "only replica-rtt, ledger-rtt and client-rtt can be varied",
 		"replica-rtt":          "values are missing",
 		"replica-rtt=1":        "not a duration",
 		"replica-rtt=0,1ms,1x": "not a duration",
 	} {
-		if _, err := ParseVariation(text); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := ParseVariation(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 }
 
-func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
-	good := func() Plan {
+func TestPlanCheck_Invalid(t *testing.T) {
+	valid := func() Plan {
 		p := DefaultPlan()
 		p.Paths = paths(t, "setnx", "setnx-wait")
 		p.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 		return p
 	}
-	if err := good().Check(); err != nil {
+	if err := valid().Check(); err != nil {
 		t.Fatal(err)
 	}
-	for says, change := range map[string]func(*Plan){
+	for want, change := range map[string]func(*Plan){
 		"nothing to find out": func(p *Plan) { p.SLOs = nil },
 		"--from":              func(p *Plan) { p.From = 0 },
 		"--to 100":            func(p *Plan) { p.To = 100 },
@@ -77,23 +77,23 @@ func TestBadSweepsAreRefusedInTheWordsOfTheFlags(t *testing.T) {
 		"--replica-rtt 200ms":       func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,200ms")} },
 		"lockcost failover to tell": func(p *Plan) { p.Down = []string{"primary"} },
 	} {
-		p := good()
+		p := valid()
 		change(&p)
-		if err := p.Check(); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", says, err)
+		if err := p.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
 		}
 	}
 }
 
 // A step is long enough for the percentile that it is to have.
-func TestAStepIsAsLongAsItsPercentileNeeds(t *testing.T) {
+func TestPlan_RunDuration(t *testing.T) {
 	p := DefaultPlan()
 	p.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 	for _, rate := range []float64{10, 100, 1000, 30000} {
-		if n := rate * p.length(rate, false).Seconds(); int64(n) < results.SamplesFor(results.P99) {
+		if n := rate * p.runDuration(rate, false).Seconds(); int64(n) < results.SamplesFor(results.P99) {
 			t.Errorf("a probe at %v/s has %v samples, too few for a P99", rate, n)
 		}
-		if got := p.length(rate, true); got < 10*time.Second {
+		if got := p.runDuration(rate, true); got < 10*time.Second {
 			t.Errorf("a confirming run at %v/s takes %v, want at least 10s", rate, got)
 		}
 	}

@@ -43,13 +43,13 @@ func Run(ctx context.Context, plan Plan, dir *store.Folder[results.Claims], prev
 		return slices.ContainsFunc(record.Claims, func(tested results.Claim) bool { return tested.ID == c.ID })
 	})
 	for i, c := range claims {
-		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Left: Estimate(claims[i:])}
+		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Remaining: Estimate(claims[i:])}
 		start := time.Now()
 		l := &runner{
 			claim: c.ID, dir: dir.Dir(), provider: plan.Provider, seed: plan.Seed, record: record,
 			watch: func(step string) {
 				p := progress
-				p.Step, p.Left = c.ID+": "+step, max(0, p.Left-time.Since(start))
+				p.Step, p.Remaining = c.ID+": "+step, max(0, p.Remaining-time.Since(start))
 				watch(p)
 			},
 		}
@@ -61,7 +61,7 @@ func Run(ctx context.Context, plan Plan, dir *store.Folder[results.Claims], prev
 		if err := save(); err != nil {
 			return record, err
 		}
-		progress.Done, progress.Left, progress.Last = i+1, Estimate(claims[i+1:]), c.ID+": "+string(tested.Verdict)
+		progress.Done, progress.Remaining, progress.Last = i+1, Estimate(claims[i+1:]), c.ID+": "+string(tested.Verdict)
 		watch(progress)
 	}
 	record.Interrupted = false

@@ -202,7 +202,7 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	r.done++
 	remaining := time.Since(r.startedAt) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
 	r.progress(bench.Progress{
-		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Left: remaining,
+		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Remaining: remaining,
 	})
 }
 

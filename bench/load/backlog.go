@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// leastStandstill is the shortest standstill of the driver that causes a
+// minBacklogLag is the shortest standstill of the driver that causes a
 // backlog.
-const leastStandstill = time.Millisecond
+const minBacklogLag = time.Millisecond
 
 // backlog finds bursts that only the driver caused. After a standstill, all
 // operations that were due meanwhile start at once. Nobody asked for that load,
@@ -17,14 +17,14 @@ const leastStandstill = time.Millisecond
 // This decision uses only times that are known before an operation starts. So
 // slow and fast operations are set aside alike.
 type backlog struct {
-	standstill time.Duration // the shortest lag that means a backlog
-	until      atomic.Int64  // when the backlog ends, since the start of the run
+	minLag time.Duration // the shortest lag that means a backlog
+	until  atomic.Int64  // when the backlog ends, since the start of the run
 }
 
 // newBacklog sets the standstill so that one overdue operation alone is no
 // burst, however long it waited.
 func newBacklog(p Plan) backlog {
-	return backlog{standstill: max(leastStandstill, time.Duration(2/p.ownRate()*float64(time.Second)))}
+	return backlog{minLag: max(minBacklogLag, time.Duration(2/p.shardRate()*float64(time.Second)))}
 }
 
 // includes tells whether an operation that starts now, with this lag, belongs to
@@ -32,7 +32,7 @@ func newBacklog(p Plan) backlog {
 // length. That is long enough: a server that keeps up is at most half busy, so
 // it works off the burst in the time that the standstill lasted.
 func (b *backlog) includes(now, lag time.Duration) bool {
-	if lag < b.standstill {
+	if lag < b.minLag {
 		return int64(now) < b.until.Load()
 	}
 	for until := b.until.Load(); until < int64(now+lag); until = b.until.Load() {

@@ -46,10 +46,10 @@ func newCollector(d *driver) (*collector, error) {
 	return c, nil
 }
 
-// windowBegins is called when the warm-up is over.
-func (c *collector) windowBegins() {
-	c.driver.pauses.restart()
-	c.driver.inFlight.restart()
+// beginWindow is called when the warm-up is over.
+func (c *collector) beginWindow() {
+	c.driver.stalls.reset()
+	c.driver.inFlight.reset()
 	c.usage = c.driver.readUsage()
 }
 
@@ -79,10 +79,10 @@ func (c *collector) drain(until time.Duration) (err error) {
 	for _, w := range workers {
 		w.drain()
 	}
-	pauses := d.pauses.list() // only now, so that no pause is missing that a sample has met
+	stalls := d.stalls.list() // only now, so that no pause is missing that a sample has met
 	for _, w := range workers {
 		for _, s := range w.drained {
-			c.add(s, pauses)
+			c.add(s, stalls)
 			c.step(1)
 		}
 	}
@@ -105,41 +105,41 @@ func (c *collector) step(n int) {
 	}
 }
 
-func (c *collector) add(s sample, pauses []pause) {
-	lag, queueing := s.delays(pauses)
+func (c *collector) add(s sample, stalls []driverStall) {
+	lag, queueing := s.delays(stalls)
 	c.offered++
 	switch end := c.end(); {
 	case s.done >= end:
 		c.instrument.InFlightAtEnd++
-		if s.begun >= end && queueing == 0 {
+		if s.started >= end && queueing == 0 {
 			c.instrument.LateAtEnd++
 		}
 	case !s.expired:
 		c.inWindow++
 	}
 	if !s.expired {
-		c.spacing.add(c.driver.plan.Shard.Nth(s.slot), s.begun)
+		c.spacing.add(c.driver.plan.Shard.Nth(s.slot), s.started)
 	}
 	// A long wait for a worker collects many short driver stalls, but is the system's doing.
-	s.excluded = s.excluded || lag >= max(c.driver.backlog.standstill, queueing)
-	c.recorders[s.job].add(s, lag, queueing, pauses)
+	s.excluded = s.excluded || lag >= max(c.driver.backlog.minLag, queueing)
+	c.recorders[s.job].add(s, lag, queueing, stalls)
 }
 
 // delays splits the time before the operation began into lag, which the driver
 // caused, and queueing, which the system caused. If the driver stood still
 // while the operation waited for a worker, that part is lag.
-func (s sample) delays(pauses []pause) (lag, queueing time.Duration) {
-	delay := s.begun - s.due
+func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
+	delay := s.started - s.intended
 	if s.late != lateBySystem {
 		return delay, 0
 	}
-	lag = min(blind(pauses, s.due, s.begun), delay)
+	lag = min(stallOverlap(stalls, s.intended, s.started), delay)
 	return lag, delay - lag
 }
 
-// blind returns for how long the driver stood still between two moments.
-func blind(pauses []pause, from, to time.Duration) (sum time.Duration) {
-	for _, p := range pauses {
+// stallOverlap returns for how long the driver stood still between two moments.
+func stallOverlap(stalls []driverStall, from, to time.Duration) (sum time.Duration) {
+	for _, p := range stalls {
 		if overlap := min(p.to, to) - max(p.from, from); overlap > 0 {
 			sum += overlap
 		}
@@ -147,9 +147,9 @@ func blind(pauses []pause, from, to time.Duration) (sum time.Duration) {
 	return sum
 }
 
-// last drains the rest when all workers are done. It returns an error if the
+// finalDrain drains the rest when all workers are done. It returns an error if the
 // sums do not cover every planned slot.
-func (c *collector) last() error {
+func (c *collector) finalDrain() error {
 	d := c.driver
 	c.snapshotInstrument()
 	err := c.drain(max(d.clock.Now(), c.from))
@@ -162,12 +162,12 @@ func (c *collector) last() error {
 // snapshotInstrument reads the driver's state before the last drain adds to it.
 func (c *collector) snapshotInstrument() {
 	d, in := c.driver, &c.instrument
-	in.InFlightAtStart = d.early.Load()
+	in.InFlightAtStart = d.carriedOver.Load()
 	in.Polled = d.poller != nil
 	in.Workers = d.plan.Workers
 	in.WorkersStarted = int(d.started.Load())
-	in.WorkersBusyMax = int(d.inFlight.most.Load())
-	d.pauses.record(in)
+	in.WorkersBusyMax = int(d.inFlight.peak.Load())
+	d.stalls.record(in)
 	if !c.usage.at.IsZero() {
 		d.readUsage().since(c.usage, in)
 	}

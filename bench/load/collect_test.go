@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-func TestDelaysAreSharedOutBetweenInstrumentAndSystem(t *testing.T) {
+func TestSample_Delays(t *testing.T) {
 	ms := time.Millisecond
-	pauses := []pause{{100 * ms, 300 * ms}, {500 * ms, 510 * ms}}
+	stalls := []driverStall{{100 * ms, 300 * ms}, {500 * ms, 510 * ms}}
 	for _, c := range []struct {
-		name          string
-		late          lateness
-		due, begun    time.Duration
-		lag, queueing time.Duration
+		name              string
+		late              lateness
+		intended, started time.Duration
+		lag, queueing     time.Duration
 	}{
 		{"timer woke late", onTime, 10 * ms, 12 * ms, 2 * ms, 0},
 		{"a worker was free", lateByDriver, 10 * ms, 12 * ms, 2 * ms, 0},
@@ -21,7 +21,7 @@ func TestDelaysAreSharedOutBetweenInstrumentAndSystem(t *testing.T) {
 		{"a short pause in a long queue", lateBySystem, 310 * ms, 910 * ms, 10 * ms, 590 * ms},
 		{"two pauses", lateBySystem, 0, 1000 * ms, 210 * ms, 790 * ms},
 	} {
-		lag, queueing := sample{due: c.due, begun: c.begun, late: c.late}.delays(pauses)
+		lag, queueing := sample{intended: c.intended, started: c.started, late: c.late}.delays(stalls)
 		if lag != c.lag || queueing != c.queueing {
 			t.Errorf("%s: lag %v and queueing %v, want %v and %v", c.name, lag, queueing, c.lag, c.queueing)
 		}

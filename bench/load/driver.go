@@ -12,13 +12,13 @@ import (
 	"lockcost/env/timer"
 )
 
-// The driver begins with firstWorkers. It starts another whenever fewer than
+// The driver begins with initialWorkers. It starts another whenever fewer than
 // spareWorkers are waiting for a due time. So a limit of thousands costs
 // nothing until the system stalls, and the few active workers stay in the CPU's
 // cache.
 const (
-	firstWorkers = 64
-	spareWorkers = 32
+	initialWorkers = 64
+	spareWorkers   = 32
 )
 
 // drainMargin is how long pauses are kept after an operation's deadline. In
@@ -36,17 +36,17 @@ type driver struct {
 	schedule schedule
 	started  atomic.Int64 // workers
 	inFlight inFlight
-	pauses   *pauses
+	stalls   *stallTracker
 	backlog  backlog
 
 	stopped   atomic.Bool
 	stoppedAt atomic.Int64 // since the start of the run; 0 until then
 
-	mu      sync.Mutex
-	workers []*worker
-	failure error // the first failure of the driver itself
-	wait    sync.WaitGroup
-	early   atomic.Int64 // warm-up operations that completed in the window
+	mu          sync.Mutex
+	workers     []*worker
+	failure     error // the first failure of the driver itself
+	wg          sync.WaitGroup
+	carriedOver atomic.Int64 // warm-up operations that completed in the window
 }
 
 func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
@@ -59,21 +59,21 @@ func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 	}
 	return &driver{
 		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan), backlog: newBacklog(plan),
-		pauses: &pauses{clock: clock, keep: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
+		stalls: &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
 	}
 }
 
-// watch starts what wakes the workers and looks for pauses: a poller, which
+// startPacing starts what wakes the workers and looks for pauses: a poller, which
 // takes a whole CPU, or kernel timers.
-func (d *driver) watch() (stop func(), err error) {
+func (d *driver) startPacing() (stop func(), err error) {
 	if d.plan.NewTimer != nil || d.plan.Sleep || !Spins(d.plan) {
 		if d.plan.NewTimer == nil {
 			d.plan.NewTimer = timer.New
 		}
-		if d.plan.Unwatched {
+		if d.plan.NoStallDetection {
 			return func() {}, nil
 		}
-		ticker, err := watchPauses(d.pauses, d.plan.NewTimer)
+		ticker, err := watchStalls(d.stalls, d.plan.NewTimer)
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +83,7 @@ func (d *driver) watch() (stop func(), err error) {
 		return nil, err
 	}
 	d.plan.NewTimer = d.poller.newTimer
-	d.poller.pauses = d.pauses
+	d.poller.stalls = d.stalls
 	procs := runtime.GOMAXPROCS(1)
 	d.poller.start()
 	return func() {
@@ -97,24 +97,24 @@ func (d *driver) watch() (stop func(), err error) {
 // if ctx ends or something breaks.
 func (d *driver) collect(ctx context.Context, c *collector) (err error) {
 	finished := make(chan struct{})
-	go func() { d.wait.Wait(); close(finished) }()
+	go func() { d.wg.Wait(); close(finished) }()
 	at, end := d.plan.Warmup, d.plan.Warmup+d.plan.Duration
-	collected := d.clock.Now()
+	lastGC := d.clock.Now()
 	tick := time.NewTimer(at - d.clock.Now())
 	defer tick.Stop()
 	for done := ctx.Done(); ; {
 		select {
 		case <-finished:
-			return errors.Join(err, c.last())
+			return errors.Join(err, c.finalDrain())
 		case <-done:
 			done = nil
 			d.stop(nil)
 		case <-tick.C:
 			if at == d.plan.Warmup {
-				c.windowBegins()
-			} else if !d.short() {
-				if drained := c.drain(at); drained != nil && err == nil {
-					err = drained
+				c.beginWindow()
+			} else if !d.deferDrain() {
+				if drainErr := c.drain(at); drainErr != nil && err == nil {
+					err = drainErr
 					d.stop(nil)
 				}
 			}
@@ -122,19 +122,19 @@ func (d *driver) collect(ctx context.Context, c *collector) (err error) {
 				at = min(at+time.Second, end)
 				tick.Reset(at - d.clock.Now())
 			} else {
-				d.pauses.windowEnds()
+				d.stalls.endWindow()
 			}
-			if now := d.clock.Now(); now-collected >= collectEvery {
-				collected = now
+			if now := d.clock.Now(); now-lastGC >= gcInterval {
+				lastGC = now
 				runtime.GC()
 			}
 		}
 	}
 }
 
-// short reports whether the samples can wait until the run is over. A drain would
+// deferDrain reports whether the samples can wait until the run is over. A drain would
 // disturb whichever job has its turn. The window must be shorter than drainMargin.
-func (d *driver) short() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
+func (d *driver) deferDrain() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
 
 // startWorker starts one more worker, unless all are started or the run is
 // being stopped.
@@ -152,7 +152,7 @@ func (d *driver) startWorker() {
 	}
 	d.started.Add(1)
 	d.workers = append(d.workers, w)
-	d.wait.Go(w.run)
+	d.wg.Go(w.run)
 }
 
 // exhausted tells whether all allowed workers were started. Then a worker that
@@ -180,16 +180,16 @@ func (d *driver) stop(failure error) {
 }
 
 // inFlight counts the operations in flight. Each of them keeps a worker busy.
-type inFlight struct{ now, most atomic.Int64 }
+type inFlight struct{ now, peak atomic.Int64 }
 
-// restart forgets the highest count of the warm-up.
-func (f *inFlight) restart() { f.most.Store(f.now.Load()) }
+// reset forgets the highest count of the warm-up.
+func (f *inFlight) reset() { f.peak.Store(f.now.Load()) }
 
 // begin counts one more operation, and returns how many are in flight.
 func (f *inFlight) begin() int64 {
 	n := f.now.Add(1)
-	for most := f.most.Load(); n > most && !f.most.CompareAndSwap(most, n); {
-		most = f.most.Load()
+	for peak := f.peak.Load(); n > peak && !f.peak.CompareAndSwap(peak, n); {
+		peak = f.peak.Load()
 	}
 	return n
 }

@@ -16,13 +16,13 @@ import (
 // The child of this test is stopped for 300 ms, twice, while it drives a server
 // of which one answer in 25 is slow. It must report the P50 and the P99 that it
 // reports when nobody stops it, and say how many operations it did not see.
-func TestAStoppedDriverReportsWhatItReportsWithout(t *testing.T) {
+func TestRun_DriverStall(t *testing.T) {
 	if os.Getenv("LOCKCOST_TEST_STOPPED") != "" {
-		without := driveSlowServer(t)
+		baseline := driveSlowServer(t)
 		os.Stdout.WriteString("running\n")
 		stopped := driveSlowServer(t)
 		for _, q := range []float64{0.5, 0.99} {
-			a, b := without.Spans[results.SpanAcquire].Quantile(q), stopped.Spans[results.SpanAcquire].Quantile(q)
+			a, b := baseline.Spans[results.SpanAcquire].Quantile(q), stopped.Spans[results.SpanAcquire].Quantile(q)
 			if ratio := float64(b) / float64(a); ratio < 0.7 || ratio > 1.4 {
 				t.Errorf("P%v is %v, and %v when the driver is stopped", 100*q, time.Duration(a), time.Duration(b))
 			}
@@ -35,12 +35,12 @@ func TestAStoppedDriverReportsWhatItReportsWithout(t *testing.T) {
 	}
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	child.Env = append(os.Environ(), "LOCKCOST_TEST_STOPPED=1")
-	out := &lines{began: make(chan struct{})}
+	out := &childOutput{start: make(chan struct{})}
 	child.Stdout = out
 	if err := child.Start(); err != nil {
 		t.Fatal(err)
 	}
-	<-out.began
+	<-out.start
 	for range 2 {
 		time.Sleep(700 * time.Millisecond)
 		_ = child.Process.Signal(syscall.SIGSTOP)
@@ -58,27 +58,27 @@ func driveSlowServer(t *testing.T) *Recording {
 	p := plan()
 	p.Duration = 3 * time.Second
 	return mustRun(t, p, func(_ context.Context, o *Op) error {
-		took := 2 * time.Millisecond
+		latency := 2 * time.Millisecond
 		if o.Slot%25 == 0 {
-			took *= 5
+			latency *= 5
 		}
-		o.Sleep(took)
+		o.Sleep(latency)
 		o.End(0)
 		return nil
 	})
 }
 
-// lines keeps what a child prints, and tells when it says that it is running.
-type lines struct {
+// childOutput keeps what a child prints, and tells when it says that it is running.
+type childOutput struct {
 	text  strings.Builder
-	began chan struct{}
+	start chan struct{}
 	once  sync.Once
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *childOutput) Write(p []byte) (int, error) {
 	l.text.Write(p)
 	if strings.Contains(l.text.String(), "running") {
-		l.once.Do(func() { close(l.began) })
+		l.once.Do(func() { close(l.start) })
 	}
 	return len(p), nil
 }

@@ -96,17 +96,17 @@ type Plan struct {
 	// would starve them.
 	Sleep bool
 
-	// Unwatched turns off the search for pauses of the driver, which wakes each
+	// NoStallDetection turns off the search for pauses of the driver, which wakes each
 	// millisecond. It is for runs whose latencies do not matter.
-	Unwatched bool
+	NoStallDetection bool
 
 	// NewTimer makes the timer that wakes a worker for its slot. If it is nil,
 	// the driver chooses one. Tests use it to put in a worse timer.
 	NewTimer func(*timer.Clock) (timer.Timer, error)
 }
 
-// ownRate is this driver's part of the rate.
-func (p Plan) ownRate() float64 { return p.Rate / float64(p.Shard.step()) }
+// shardRate is this driver's part of the rate.
+func (p Plan) shardRate() float64 { return p.Rate / float64(p.Shard.stride()) }
 
 // Outcome says how an operation ended.
 type Outcome uint8
@@ -153,9 +153,9 @@ func (o *Op) End(stage int) {
 	o.marked = now
 }
 
-// Took records the time of a stage that is part of another stage. It does not
+// Record records the time of a stage that is part of another stage. It does not
 // end the current one.
-func (o *Op) Took(stage int, d time.Duration) { o.stages[stage] = d }
+func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 
 // Skip leaves the time since the last mark out of every stage. The time of the
 // whole operation still includes it.
@@ -174,7 +174,7 @@ func (o *Op) Sleep(d time.Duration) {
 // flight when the window ended. A short interleaved window is a single interval.
 type Interval struct {
 	Job           int                          // index in the jobs of Interleave
-	Began         time.Time                    // start of the window
+	WindowStart   time.Time                    // start of the window
 	Start, Length time.Duration                // Start is counted from Began
 	Samples       map[results.SpanName][]int64 // nanoseconds
 	Completed     int64
@@ -202,7 +202,7 @@ type Recording struct {
 	// Window is the planned length of the measured window, or its real length
 	// if the run was cut short. Rates refer to it.
 	Window      time.Duration
-	Began       time.Time // start of the measured window
+	WindowStart time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
 	// Spans has each operation's times as the driver saw them, except for
 	// those excluded after driver stalls (Instrument.Excluded).
@@ -255,20 +255,20 @@ func Interleave(ctx context.Context, plan Plan, jobs []Job) ([]*Recording, error
 	if err := plan.Check(); err != nil {
 		return nil, err
 	}
-	if !plan.Unwatched {
+	if !plan.NoStallDetection {
 		runtime.GC()
 	}
 	d := newDriver(ctx, plan, jobs)
-	unwatch, err := d.watch()
+	stopPacing, err := d.startPacing()
 	if err != nil {
 		return nil, fmt.Errorf("starting the load generator: %w", err)
 	}
-	defer unwatch()
+	defer stopPacing()
 	c, err := newCollector(d)
 	if err != nil {
 		return nil, fmt.Errorf("starting the load generator: %w", err)
 	}
-	for range min(firstWorkers, plan.Workers) {
+	for range min(initialWorkers, plan.Workers) {
 		d.startWorker()
 	}
 	err = d.collect(ctx, c)

@@ -31,7 +31,7 @@ func mustRun(t *testing.T, p Plan, do Operation) *Recording {
 	return r
 }
 
-func TestEverySlotIsAccountedFor(t *testing.T) {
+func TestRun_Accounting(t *testing.T) {
 	refusal, failure := errors.New("held"), errors.New("broken")
 	p := plan()
 	p.Classify = func(err error) (Outcome, string) {
@@ -76,7 +76,7 @@ func samples(r *Recording, spans ...results.SpanName) (n int64) {
 	return n
 }
 
-func TestRateIsExactWhateverTheNumberOfWorkers(t *testing.T) {
+func TestRun_ExactRate(t *testing.T) {
 	for _, workers := range []int{1, 256} {
 		p := plan()
 		p.Rate, p.Workers, p.Duration = 100, workers, time.Second
@@ -86,11 +86,11 @@ func TestRateIsExactWhateverTheNumberOfWorkers(t *testing.T) {
 	}
 }
 
-func TestWorkersAreCountedWhileInside(t *testing.T) {
+func TestRun_BusyWorkers(t *testing.T) {
 	p := plan()
 	p.Rate = 100
 	quick := mustRun(t, p, func(context.Context, *Op) error { return nil })
-	if in := quick.Instrument; in.WorkersBusyMax > 20 || in.WorkersStarted > firstWorkers {
+	if in := quick.Instrument; in.WorkersBusyMax > 20 || in.WorkersStarted > initialWorkers {
 		t.Errorf("an operation that takes no time: %d busy at once, %d started", in.WorkersBusyMax, in.WorkersStarted)
 	}
 	p.Rate, p.Duration = 1000, 300*time.Millisecond
@@ -100,7 +100,7 @@ func TestWorkersAreCountedWhileInside(t *testing.T) {
 	}
 }
 
-func TestArrivalsAreSpreadEvenly(t *testing.T) {
+func TestRun_EvenArrivals(t *testing.T) {
 	var mu sync.Mutex
 	var starts []time.Duration
 	p := plan()
@@ -123,17 +123,17 @@ func TestArrivalsAreSpreadEvenly(t *testing.T) {
 	}
 }
 
-// hasty wakes long before its time.
-type hasty struct{ timer.Timer }
+// earlyTimer wakes long before its time.
+type earlyTimer struct{ timer.Timer }
 
-func (h hasty) Wait(until time.Duration) error { return h.Timer.Wait(until - time.Millisecond) }
+func (h earlyTimer) Wait(until time.Duration) error { return h.Timer.Wait(until - time.Millisecond) }
 
-func TestNothingStartsBeforeItsDueTime(t *testing.T) {
+func TestRun_EarlyTimer(t *testing.T) {
 	p := plan()
 	p.Duration = 100 * time.Millisecond
 	p.NewTimer = func(c *timer.Clock) (timer.Timer, error) {
 		inner, err := timer.New(c)
-		return hasty{inner}, err
+		return earlyTimer{inner}, err
 	}
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.End(0); return nil })
 	for name, h := range r.Spans {
@@ -151,7 +151,7 @@ func TestNothingStartsBeforeItsDueTime(t *testing.T) {
 // of 1000 samples the 11th largest, which is P99, is 290 ms, and the 101st,
 // P90, is 200 ms. With enough workers all of it is service, with one worker
 // all but one is queueing; the response must show it in full either way.
-func TestStalledServerShowsInFull(t *testing.T) {
+func TestRun_NoCoordinatedOmission(t *testing.T) {
 	for _, workers := range []int{1, 2000} {
 		var frozen sync.RWMutex
 		var once sync.Once
@@ -193,7 +193,7 @@ func TestStalledServerShowsInFull(t *testing.T) {
 
 // A server that can do 900 operations a second of the 1000 that are due falls
 // behind by a hundred each second. All of them are done in the end.
-func TestWhatIsLeftInFlightIsNotAchieved(t *testing.T) {
+func TestRun_InFlightAtEnd(t *testing.T) {
 	var mu sync.Mutex
 	p := plan()
 	p.Duration, p.Warmup, p.Rate = time.Second, 200*time.Millisecond, 100
@@ -218,7 +218,7 @@ func TestWhatIsLeftInFlightIsNotAchieved(t *testing.T) {
 
 // With one worker and arrivals closer together than a timer's lag, each slot
 // but the first has to queue: none of it is the instrument's.
-func TestSlotsThatQueueAreNotLag(t *testing.T) {
+func TestRun_QueueingIsNotLag(t *testing.T) {
 	p := plan()
 	p.Workers, p.Arrivals, p.Rate, p.Seed, p.Duration = 1, Poisson, 500, 3, time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
@@ -230,7 +230,7 @@ func TestSlotsThatQueueAreNotLag(t *testing.T) {
 	}
 }
 
-func TestLostSampleIsFoundOut(t *testing.T) {
+func TestRun_LostSample(t *testing.T) {
 	p := plan()
 	p.Duration = 200 * time.Millisecond
 	_, err := Run(t.Context(), p, Operation(func(_ context.Context, o *Op) error {
@@ -244,7 +244,7 @@ func TestLostSampleIsFoundOut(t *testing.T) {
 	}
 }
 
-func TestSlotsExpireWhenNobodyCanStartThem(t *testing.T) {
+func TestRun_ExpiredSlots(t *testing.T) {
 	p := plan()
 	p.Workers, p.Timeout, p.Duration = 4, 100*time.Millisecond, time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
@@ -259,7 +259,7 @@ func TestSlotsExpireWhenNobodyCanStartThem(t *testing.T) {
 	}
 }
 
-func TestOperationIsGivenUpOnAtItsDeadline(t *testing.T) {
+func TestRun_Timeout(t *testing.T) {
 	p := plan()
 	p.Timeout, p.Duration = 200*time.Millisecond, 200*time.Millisecond
 	p.Classify = func(err error) (Outcome, string) {
@@ -283,7 +283,7 @@ func TestOperationIsGivenUpOnAtItsDeadline(t *testing.T) {
 	}
 }
 
-func TestInterruptionKeepsWhatWasMeasured(t *testing.T) {
+func TestRun_Interrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	p := plan()
 	p.Duration = time.Minute
@@ -306,7 +306,7 @@ func TestInterruptionKeepsWhatWasMeasured(t *testing.T) {
 	}
 }
 
-func TestObserverSeesEverySampleAndMayEndTheRun(t *testing.T) {
+func TestRun_Observe(t *testing.T) {
 	p := plan()
 	p.Duration = 2500 * time.Millisecond
 	var seen int
@@ -336,7 +336,7 @@ func TestObserverSeesEverySampleAndMayEndTheRun(t *testing.T) {
 	}
 }
 
-func TestWarmupIsNotRecorded(t *testing.T) {
+func TestRun_Warmup(t *testing.T) {
 	p := plan()
 	p.Warmup = 300 * time.Millisecond
 	var run atomic.Int64
@@ -346,7 +346,7 @@ func TestWarmupIsNotRecorded(t *testing.T) {
 	}
 }
 
-func TestHoldIsInTheWholeButInNoStage(t *testing.T) {
+func TestRun_HoldOutsideStages(t *testing.T) {
 	p := plan()
 	p.Hold, p.Duration = 20*time.Millisecond, 100*time.Millisecond
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
@@ -364,7 +364,7 @@ func TestHoldIsInTheWholeButInNoStage(t *testing.T) {
 	}
 }
 
-func TestBadPlansAreRefused(t *testing.T) {
+func TestRun_InvalidPlan(t *testing.T) {
 	for want, change := range map[string]func(*Plan){
 		"rate":     func(p *Plan) { p.Rate = 0 },
 		"rate ":    func(p *Plan) { p.Rate = -1 },

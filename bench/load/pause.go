@@ -16,43 +16,43 @@ import (
 // delays workers delays these too: a stopped process, a CPU that was taken
 // away, a stall of Go's runtime.
 const (
-	pauseTick = time.Millisecond
-	// pauseFloor is the shortest delay that counts as a pause. Shorter ones are
+	stallTick = time.Millisecond
+	// minDriverStall is the shortest delay that counts as a pause. Shorter ones are
 	// ordinary lag. A pause may be measured up to one tick too short.
-	pauseFloor = time.Millisecond
+	minDriverStall = time.Millisecond
 
-	sampleEvery = time.Millisecond // on average
+	sampleInterval = time.Millisecond // on average
 )
 
-// pause is a time in which the driver stood still.
-type pause struct{ from, to time.Duration }
+// driverStall is a time in which the driver stood still.
+type driverStall struct{ from, to time.Duration }
 
-// pauses keeps each pause until all operations that overlapped it must have
+// stallTracker keeps each pause until all operations that overlapped it must have
 // been drained.
-type pauses struct {
-	keep   time.Duration
-	clock  *timer.Clock
-	sample func() // see Plan.Sample
+type stallTracker struct {
+	retention time.Duration
+	clock     *timer.Clock
+	sample    func() // see Plan.Sample
 
-	mu      sync.Mutex
-	next    time.Duration // time of the next sample; 0 outside the window
-	seen    time.Duration // pauses are known up to this time
-	recent  []pause
-	count   int64         // since the window began
-	longest time.Duration // of those that are counted
+	mu       sync.Mutex
+	next     time.Duration // time of the next sample; 0 outside the window
+	observed time.Duration // pauses are known up to this time
+	recent   []driverStall
+	count    int64         // since the window began
+	longest  time.Duration // of those that are counted
 }
 
-// note records a time in which nobody looked at the clock.
-func (p *pauses) note(from, to time.Duration) {
+// observe records a time in which nobody looked at the clock.
+func (p *stallTracker) observe(from, to time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.seen = to
+	p.observed = to
 	if p.next > 0 && to >= p.next {
-		p.next = to + sampleEvery/2 + rand.N(sampleEvery)
+		p.next = to + sampleInterval/2 + rand.N(sampleInterval)
 		p.sample()
 	}
-	if late := to - from; late > pauseFloor {
-		p.recent = append(p.recent, pause{from, to})
+	if late := to - from; late > minDriverStall {
+		p.recent = append(p.recent, driverStall{from, to})
 		p.count++
 		p.longest = max(p.longest, late)
 	}
@@ -60,20 +60,20 @@ func (p *pauses) note(from, to time.Duration) {
 
 // list returns the pauses that are kept, and the current one if the driver may
 // be standing still now.
-func (p *pauses) list() []pause {
+func (p *stallTracker) list() []driverStall {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Now()
-	p.recent = slices.DeleteFunc(p.recent, func(old pause) bool { return old.to < now-p.keep })
+	p.recent = slices.DeleteFunc(p.recent, func(old driverStall) bool { return old.to < now-p.retention })
 	listed := slices.Clone(p.recent)
-	if now-p.seen > pauseTick+pauseFloor {
-		listed = append(listed, pause{p.seen, now})
+	if now-p.observed > stallTick+minDriverStall {
+		listed = append(listed, driverStall{p.observed, now})
 	}
 	return listed
 }
 
-// restart starts the count again at the measured window, and begins to sample.
-func (p *pauses) restart() {
+// reset starts the count again at the measured window, and begins to sample.
+func (p *stallTracker) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count, p.longest = 0, 0
@@ -82,15 +82,15 @@ func (p *pauses) restart() {
 	}
 }
 
-// windowEnds stops the sampling.
-func (p *pauses) windowEnds() {
+// endWindow stops the sampling.
+func (p *stallTracker) endWindow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.next = 0
 }
 
 // record reports how often and how long the driver stood still in the window.
-func (p *pauses) record(in *results.Instrument) {
+func (p *stallTracker) record(in *results.Instrument) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
@@ -99,25 +99,25 @@ func (p *pauses) record(in *results.Instrument) {
 // ticker looks for pauses when the driver sleeps.
 type ticker struct {
 	timer timer.Timer
-	ended chan struct{}
+	done  chan struct{}
 }
 
-func watchPauses(p *pauses, newTimer func(*timer.Clock) (timer.Timer, error)) (*ticker, error) {
+func watchStalls(p *stallTracker, newTimer func(*timer.Clock) (timer.Timer, error)) (*ticker, error) {
 	t, err := newTimer(p.clock)
 	if err != nil {
 		return nil, err
 	}
-	w := &ticker{timer: timer.Exactly(t, p.clock), ended: make(chan struct{})}
+	w := &ticker{timer: timer.Exactly(t, p.clock), done: make(chan struct{})}
 	go func() {
-		defer close(w.ended)
+		defer close(w.done)
 		for {
 			// Ticks come at random times between slots. If two timers fire
 			// together, the second delays the worker that the first woke.
-			tick := p.clock.Now() + pauseTick/2 + rand.N(pauseTick)
+			tick := p.clock.Now() + stallTick/2 + rand.N(stallTick)
 			if w.timer.Wait(tick) != nil {
 				return
 			}
-			p.note(tick, p.clock.Now())
+			p.observe(tick, p.clock.Now())
 		}
 	}()
 	return w, nil
@@ -125,6 +125,6 @@ func watchPauses(p *pauses, newTimer func(*timer.Clock) (timer.Timer, error)) (*
 
 func (w *ticker) close() {
 	w.timer.Stop()
-	<-w.ended
+	<-w.done
 	_ = w.timer.Close()
 }

@@ -11,13 +11,13 @@ import (
 	"lockcost/env/timer"
 )
 
-// PollSwitch is an environment variable. If it is "off", the driver always
+// PollEnv is an environment variable. If it is "off", the driver always
 // sleeps while it waits.
-const PollSwitch = "LOCKCOST_POLL"
+const PollEnv = "LOCKCOST_POLL"
 
-// pollRateMost is the highest rate, per second, that one CPU can drive. Above
+// maxPollRate is the highest rate, per second, that one CPU can drive. Above
 // it the driver uses all of its CPUs, and sleeps when it has nothing to do.
-const pollRateMost = 20_000
+const maxPollRate = 20_000
 
 // poller keeps the driver awake while it has a CPU to itself.
 //
@@ -34,38 +34,38 @@ const pollRateMost = 20_000
 // ever waits for an interrupt.
 type poller struct {
 	clock   *timer.Clock
-	turn    func() // lets everything run that can run, and asks the network
+	poll    func() // lets everything run that can run, and asks the network
 	close   func() error
 	stopped atomic.Bool
-	ended   chan struct{}
+	done    chan struct{}
 
 	mu      sync.Mutex
 	waiting waiters
-	turns   pollTimes
+	times   pollTimes
 	last    time.Duration // end of the last turn
-	pauses  *pauses
+	stalls  *stallTracker
 }
 
 // pollTimes says how the poller spent its time.
 type pollTimes struct {
-	least time.Duration // the shortest turn, in which nothing else ran
-	busy  time.Duration // total of the turns in which something ran
+	shortest time.Duration // the shortest turn, in which nothing else ran
+	busy     time.Duration // total of the turns in which something ran
 }
 
 // Spins tells whether the driver will spin instead of sleeping. It needs a CPU
 // that no server shares, and a plan that allows it.
 func Spins(p Plan) bool {
-	return p.ownRate() <= pollRateMost && placement.Current().Pinned && os.Getenv(PollSwitch) != "off"
+	return p.shardRate() <= maxPollRate && placement.Current().Pinned && os.Getenv(PollEnv) != "off"
 }
 
 // start begins the turns, which go on until stop is called.
 func (p *poller) start() {
-	p.ended = make(chan struct{})
+	p.done = make(chan struct{})
 	p.last = p.clock.Now()
 	go func() {
-		defer close(p.ended)
+		defer close(p.done)
 		for !p.stopped.Load() {
-			p.turn()
+			p.poll()
 			p.wake(p.clock.Now())
 		}
 	}()
@@ -76,16 +76,16 @@ func (p *poller) wake(now time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	length := now - p.last
-	p.pauses.note(p.last, now)
+	p.stalls.observe(p.last, now)
 	p.last = now
-	if p.turns.least == 0 || length < p.turns.least {
-		p.turns.least = length
+	if p.times.shortest == 0 || length < p.times.shortest {
+		p.times.shortest = length
 	}
-	if length > 4*p.turns.least {
-		p.turns.busy += length
+	if length > 4*p.times.shortest {
+		p.times.busy += length
 	}
 	for len(p.waiting) > 0 && p.waiting[0].until <= now {
-		heap.Pop(&p.waiting).(*polledTimer).let()
+		heap.Pop(&p.waiting).(*polledTimer).fire()
 	}
 }
 
@@ -93,26 +93,26 @@ func (p *poller) wake(now time.Duration) {
 func (p *poller) busy() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.turns.busy
+	return p.times.busy
 }
 
 // stop ends the turns. Call it when no worker waits any more.
 func (p *poller) stop() {
 	p.stopped.Store(true)
-	<-p.ended
+	<-p.done
 	_ = p.close()
 }
 
 // newTimer makes a timer that the poller wakes.
 func (p *poller) newTimer(*timer.Clock) (timer.Timer, error) {
-	return &polledTimer{poller: p, due: make(chan struct{}, 1)}, nil
+	return &polledTimer{poller: p, fired: make(chan struct{}, 1)}, nil
 }
 
 // polledTimer is a timer.Timer that needs no interrupt.
 type polledTimer struct {
 	poller  *poller
 	until   time.Duration
-	due     chan struct{}
+	fired   chan struct{}
 	stopped atomic.Bool
 }
 
@@ -124,7 +124,7 @@ func (t *polledTimer) Wait(until time.Duration) error {
 	t.until = until
 	heap.Push(&t.poller.waiting, t)
 	t.poller.mu.Unlock()
-	<-t.due
+	<-t.fired
 	if t.stopped.Load() {
 		return timer.ErrStopped
 	}
@@ -133,15 +133,15 @@ func (t *polledTimer) Wait(until time.Duration) error {
 
 func (t *polledTimer) Stop() {
 	t.stopped.Store(true)
-	t.let()
+	t.fire()
 }
 
 func (t *polledTimer) Close() error { return nil }
 
-// let ends a wait. A stopped timer may be released twice.
-func (t *polledTimer) let() {
+// fire ends a wait. A stopped timer may be released twice.
+func (t *polledTimer) fire() {
 	select {
-	case t.due <- struct{}{}:
+	case t.fired <- struct{}{}:
 	default:
 	}
 }

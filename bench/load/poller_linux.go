@@ -24,10 +24,10 @@ func newPoller(c *timer.Clock) (*poller, error) {
 	if err != nil {
 		return nil, fmt.Errorf("eventfd: %w", err)
 	}
-	return &poller{clock: c, close: file.Close, turn: turning(conn)}, nil
+	return &poller{clock: c, close: file.Close, poll: pollFunc(conn)}, nil
 }
 
-func turning(conn syscall.RawConn) func() {
+func pollFunc(conn syscall.RawConn) func() {
 	one := []byte{1, 0, 0, 0, 0, 0, 0, 0}
 	raised := false
 	raise := func(fd uintptr) bool {

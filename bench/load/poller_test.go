@@ -23,11 +23,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// sleeping has f run by a driver that sleeps.
-func sleeping(t *testing.T, f func()) {
-	t.Setenv(PollSwitch, "off")
+// withoutPolling has f run by a driver that sleeps.
+func withoutPolling(t *testing.T, f func()) {
+	t.Setenv(PollEnv, "off")
 	f()
-	if err := os.Unsetenv(PollSwitch); err != nil {
+	if err := os.Unsetenv(PollEnv); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -63,7 +63,7 @@ func echo(t *testing.T, n int) []net.Conn {
 
 // A poller that kept the scheduler to itself would leave replies to the
 // runtime's watchdog, which looks for them every 10 ms.
-func TestPollingStartsSoonerAndDelaysNoReply(t *testing.T) {
+func TestPoller_ReducesLag(t *testing.T) {
 	placementtest.OwnCPU(t) // without, a driver never polls
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
@@ -94,7 +94,7 @@ func TestPollingStartsSoonerAndDelaysNoReply(t *testing.T) {
 	}
 	for range 3 {
 		add(0, measure(true))
-		sleeping(t, func() { add(1, measure(false)) })
+		withoutPolling(t, func() { add(1, measure(false)) })
 	}
 	if polled, asleep := lag[0].Quantile(0.5), lag[1].Quantile(0.5); polled >= asleep {
 		t.Errorf("lag at P50: %d ns polled, %d ns asleep", polled, asleep)
@@ -104,13 +104,13 @@ func TestPollingStartsSoonerAndDelaysNoReply(t *testing.T) {
 	}
 }
 
-func TestPollingIsNotCountedAsWork(t *testing.T) {
+func TestPoller_CPUAccounting(t *testing.T) {
 	placementtest.OwnCPU(t) // without, a driver never polls
 	busy := func(work time.Duration) float64 {
 		p := plan()
 		p.Rate = 500
 		r := mustRun(t, p, func(context.Context, *Op) error {
-			for began := time.Now(); time.Since(began) < work; {
+			for start := time.Now(); time.Since(start) < work; {
 			}
 			return nil
 		})
@@ -122,13 +122,13 @@ func TestPollingIsNotCountedAsWork(t *testing.T) {
 	}
 }
 
-func TestPollerNoticesThatItStoodStill(t *testing.T) {
+func TestPoller_DetectsStall(t *testing.T) {
 	placementtest.OwnCPU(t) // without, a driver never polls
 	p := plan()
 	p.Rate = 100
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
 		if o.Slot == 20 { // the only CPU of the driver's is taken away
-			for began := time.Now(); time.Since(began) < 8*time.Millisecond; {
+			for start := time.Now(); time.Since(start) < 8*time.Millisecond; {
 			}
 		}
 		return nil
@@ -138,10 +138,10 @@ func TestPollerNoticesThatItStoodStill(t *testing.T) {
 	}
 }
 
-func TestFastSchedulesAreNotPolled(t *testing.T) {
+func TestPoller_DisabledAtHighRate(t *testing.T) {
 	placementtest.OwnCPU(t) // without, a driver never polls
 	p := plan()
-	p.Rate, p.Duration = 2*pollRateMost, 50*time.Millisecond
+	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
 	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Instrument.Polled {
 		t.Error("polled on one CPU, at a rate that may take several")
 	}

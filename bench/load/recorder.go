@@ -20,36 +20,36 @@ type recorder struct {
 
 // Indexes into recorder.spans. The stages of the plan follow.
 const (
-	ofAcquire = iota
-	ofJob
-	ofAcquireIntended
-	ofJobIntended
-	ofLag
-	ofQueueing
-	ofPoolWait
-	ofRefused
-	ofFailed
-	ofExcluded
-	ofStages
+	spanAcquire = iota
+	spanJob
+	spanAcquireIntended
+	spanJobIntended
+	spanLag
+	spanQueueing
+	spanPoolWait
+	spanRefused
+	spanFailed
+	spanExcluded
+	spanStages
 )
 
-func newRecorder(job int, plan Plan, began time.Time) *recorder {
+func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
 		warmup:    plan.Warmup,
-		recording: Recording{Began: began, Refused: map[string]int64{}, Failed: map[string]int64{}},
+		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
 		interval: Interval{
-			Job: job, Began: began,
+			Job: job, WindowStart: start,
 			Samples: map[results.SpanName][]int64{}, Refused: map[string]int64{}, Failed: map[string]int64{},
 		},
 	}
 	names := []results.SpanName{
-		ofAcquire: results.SpanAcquire, ofJob: results.SpanJob,
-		ofAcquireIntended: results.SpanAcquireIntended, ofJobIntended: results.SpanJobIntended,
-		ofLag: results.SpanLag, ofQueueing: results.SpanQueueing, ofPoolWait: results.SpanPoolWait,
-		ofRefused: results.SpanRefused, ofFailed: results.SpanFailed, ofExcluded: results.SpanExcluded,
+		spanAcquire: results.SpanAcquire, spanJob: results.SpanJob,
+		spanAcquireIntended: results.SpanAcquireIntended, spanJobIntended: results.SpanJobIntended,
+		spanLag: results.SpanLag, spanQueueing: results.SpanQueueing, spanPoolWait: results.SpanPoolWait,
+		spanRefused: results.SpanRefused, spanFailed: results.SpanFailed, spanExcluded: results.SpanExcluded,
 	}
 	for _, name := range append(names, plan.Stages...) {
-		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), shortest: hlog.NewHistogram()})
+		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
 	}
 	return r
 }
@@ -63,7 +63,7 @@ func (r *recorder) beginInterval(start, length time.Duration) {
 	clear(in.Samples)
 	for i := range r.spans {
 		s := &r.spans[i]
-		s.samples, s.shorter = s.samples[:0], s.shorter[:0]
+		s.samples, s.adjusted = s.samples[:0], s.adjusted[:0]
 	}
 }
 
@@ -79,49 +79,49 @@ func (r *recorder) endInterval(step func(samples int)) Interval {
 		}
 		for i, ns := range s.samples {
 			s.all.Record(ns)
-			s.shortest.Record(s.shorter[i])
+			s.allAdjusted.Record(s.adjusted[i])
 			step(1)
 		}
 	}
 	return r.interval
 }
 
-func (r *recorder) add(s sample, lag, queueing time.Duration, pauses []pause) {
+func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverStall) {
 	r.count(s, queueing)
 	r.addIntended(s)
 	if s.expired {
 		if !s.excluded {
-			r.spans[ofAcquire].addTimeout(s.begun - s.due)
-			r.spans[ofJob].addTimeout(s.begun - s.due)
+			r.spans[spanAcquire].addTimeout(s.started - s.intended)
+			r.spans[spanJob].addTimeout(s.started - s.intended)
 		}
 		return
 	}
 	if queueing > 0 {
-		r.spans[ofQueueing].add(queueing, 0)
+		r.spans[spanQueueing].add(queueing, 0)
 	}
 	if lag > 0 || queueing == 0 {
-		r.spans[ofLag].add(lag, 0)
+		r.spans[spanLag].add(lag, 0)
 	}
-	r.spans[ofPoolWait].add(s.poolWait, 0)
+	r.spans[spanPoolWait].add(s.poolWait, 0)
 
-	latency := queueing + s.done - s.begun
+	latency := queueing + s.done - s.started
 	switch {
 	case s.excluded:
 		r.excluded++
-		r.spans[ofExcluded].add(latency, 0)
+		r.spans[spanExcluded].add(latency, 0)
 	case s.outcome == Refused:
-		r.spans[ofRefused].add(latency, 0)
+		r.spans[spanRefused].add(latency, 0)
 	case s.outcome == Failed:
-		r.spans[ofFailed].add(latency, 0)
-		r.addStages(s, queueing, pauses) // the acquire may have succeeded
+		r.spans[spanFailed].add(latency, 0)
+		r.addStages(s, queueing, stalls) // the acquire may have succeeded
 	case s.outcome == TimedOut:
 		r.addTimedOut(s, latency)
-		r.addStages(s, queueing, pauses)
+		r.addStages(s, queueing, stalls)
 	default:
-		unseen := blind(pauses, s.begun, s.done)
-		r.spans[ofJob].add(latency, unseen)
-		r.spans[ofJob].noteStall(s.due-r.warmup, latency, unseen)
-		r.addStages(s, queueing, pauses)
+		stalled := stallOverlap(stalls, s.started, s.done)
+		r.spans[spanJob].add(latency, stalled)
+		r.spans[spanJob].trackStall(s.intended-r.warmup, latency, stalled)
+		r.addStages(s, queueing, stalls)
 	}
 }
 
@@ -157,38 +157,38 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 func (r *recorder) addIntended(s sample) {
 	timed := s.outcome == Done || s.outcome == TimedOut
 	if timed {
-		r.spans[ofJobIntended].add(s.done-s.due, 0)
+		r.spans[spanJobIntended].add(s.done-s.intended, 0)
 	}
 	if timed || s.ends[0] > 0 {
-		r.spans[ofAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.due, 0)
+		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
 	}
 }
 
 func (r *recorder) addTimedOut(s sample, latency time.Duration) {
-	r.spans[ofFailed].add(latency, 0)
-	r.spans[ofJob].addTimeout(latency)
-	r.spans[ofJob].noteStall(s.due-r.warmup, latency, 0)
+	r.spans[spanFailed].add(latency, 0)
+	r.spans[spanJob].addTimeout(latency)
+	r.spans[spanJob].trackStall(s.intended-r.warmup, latency, 0)
 	if s.stages[0] != notReached {
 		return
 	}
-	r.spans[ofAcquire].addTimeout(latency)
-	r.spans[ofAcquire].noteStall(s.due-r.warmup, latency, 0)
-	if len(r.spans) > ofStages {
-		r.spans[ofStages].addTimeout(s.done - s.begun)
+	r.spans[spanAcquire].addTimeout(latency)
+	r.spans[spanAcquire].trackStall(s.intended-r.warmup, latency, 0)
+	if len(r.spans) > spanStages {
+		r.spans[spanStages].addTimeout(s.done - s.started)
 	}
 }
 
-func (r *recorder) addStages(s sample, queueing time.Duration, pauses []pause) {
-	for i := range r.spans[ofStages:] {
+func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverStall) {
+	for i := range r.spans[spanStages:] {
 		if s.stages[i] == notReached {
 			continue
 		}
 		end := cmp.Or(s.ends[i], s.ends[0]) // a stage without an end is part of the first
-		unseen := blind(pauses, end-s.stages[i], end)
-		r.spans[ofStages+i].add(s.stages[i], unseen)
+		stalled := stallOverlap(stalls, end-s.stages[i], end)
+		r.spans[spanStages+i].add(s.stages[i], stalled)
 		if i == 0 {
-			r.spans[ofAcquire].add(queueing+s.stages[i], unseen)
-			r.spans[ofAcquire].noteStall(s.due-r.warmup, queueing+s.stages[i], unseen)
+			r.spans[spanAcquire].add(queueing+s.stages[i], stalled)
+			r.spans[spanAcquire].trackStall(s.intended-r.warmup, queueing+s.stages[i], stalled)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 type schedule interface {
 	// next claims the next slot. due is counted from the start of the run. ok
 	// is false if there are no more slots.
-	next() (slot int64, due time.Duration, ok bool)
+	next() (slot int64, intended time.Duration, ok bool)
 	// taken returns how many slots have been claimed.
 	taken() int64
 }
@@ -28,7 +28,7 @@ func newSchedule(p Plan) schedule {
 		}
 	}
 	c := &constant{rateMilli: rateMilli(p.Rate), shard: p.Shard}
-	c.slots = c.before(p.Warmup + p.Duration)
+	c.slots = c.countBefore(p.Warmup + p.Duration)
 	return c
 }
 
@@ -48,22 +48,22 @@ func (c *constant) next() (int64, time.Duration, bool) {
 	if slot >= c.slots {
 		return 0, 0, false
 	}
-	return slot, c.due(slot), true
+	return slot, c.intendedStart(slot), true
 }
 
-func (c *constant) taken() int64 { return min(c.claimed.Load(), c.shard.below(c.slots)) }
+func (c *constant) taken() int64 { return min(c.claimed.Load(), c.shard.countBelow(c.slots)) }
 
-// due returns slot × 10¹² / rateMilli. It calculates with 128 bits, because the
+// intendedStart returns slot × 10¹² / rateMilli. It calculates with 128 bits, because the
 // product overflows 64 bits after a few hours.
-func (c *constant) due(slot int64) time.Duration {
+func (c *constant) intendedStart(slot int64) time.Duration {
 	high, low := bits.Mul64(uint64(slot), 1e12)
 	ns, _ := bits.Div64(high, low, c.rateMilli)
 	return time.Duration(ns)
 }
 
-// before returns the number of slots that are due before t. These have slot ×
+// countBefore returns the number of slots that are due before t. These have slot ×
 // 10¹² < t × rateMilli, because due rounds down.
-func (c *constant) before(t time.Duration) int64 {
+func (c *constant) countBefore(t time.Duration) int64 {
 	high, low := bits.Mul64(uint64(t), c.rateMilli)
 	n, rest := bits.Div64(high, low, 1e12)
 	if rest > 0 {
@@ -91,13 +91,13 @@ func (p *poisson) next() (int64, time.Duration, bool) {
 		// The conversion stops the compiler from fusing the product with the
 		// sum. Fused, they would round differently on different processors.
 		p.at += float64(p.random.ExpFloat64() / p.rate * 1e9)
-		due := time.Duration(p.at)
-		if due >= p.end {
+		intended := time.Duration(p.at)
+		if intended >= p.end {
 			return 0, 0, false
 		}
 		p.slot++
-		if p.shard.has(p.slot - 1) {
-			return p.slot - 1, due, true
+		if p.shard.contains(p.slot - 1) {
+			return p.slot - 1, intended, true
 		}
 	}
 }
@@ -105,7 +105,7 @@ func (p *poisson) next() (int64, time.Duration, bool) {
 func (p *poisson) taken() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.shard.below(p.slot)
+	return p.shard.countBelow(p.slot)
 }
 
 // Slots returns the number of arrivals in this driver's part, including the
@@ -113,7 +113,7 @@ func (p *poisson) taken() int64 {
 func Slots(p Plan) int64 {
 	s := newSchedule(p)
 	if c, ok := s.(*constant); ok {
-		return p.Shard.below(c.slots)
+		return p.Shard.countBelow(c.slots)
 	}
 	for {
 		if _, _, ok := s.next(); !ok {

@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-func slots(p Plan) (due []time.Duration) {
+func slots(p Plan) (intended []time.Duration) {
 	s := newSchedule(p)
 	for {
 		slot, at, ok := s.next()
 		if !ok {
-			return due
+			return intended
 		}
-		if slot != int64(len(due)) {
+		if slot != int64(len(intended)) {
 			panic("slots are not in order")
 		}
-		due = append(due, at)
+		intended = append(intended, at)
 	}
 }
 
-func TestConstantScheduleOffersExactlyTheRate(t *testing.T) {
+func TestConstant_ExactRate(t *testing.T) {
 	for _, c := range []struct {
 		rate             float64
 		warmup, duration time.Duration
@@ -35,41 +35,41 @@ func TestConstantScheduleOffersExactlyTheRate(t *testing.T) {
 		{333.333, 0, 3 * time.Second, 0, 1000},
 	} {
 		p := Plan{Rate: c.rate, Warmup: c.warmup, Duration: c.duration}
-		due := slots(p)
+		intended := slots(p)
 		warm := 0
-		for _, at := range due {
+		for _, at := range intended {
 			if at < c.warmup {
 				warm++
 			}
 		}
-		if warm != c.warm || len(due)-warm != c.measured {
+		if warm != c.warm || len(intended)-warm != c.measured {
 			t.Errorf("rate %v, warm-up %v, duration %v: %d + %d slots, want %d + %d",
-				c.rate, c.warmup, c.duration, warm, len(due)-warm, c.warm, c.measured)
+				c.rate, c.warmup, c.duration, warm, len(intended)-warm, c.warm, c.measured)
 		}
 	}
 }
 
-func TestConstantScheduleDoesNotDriftOrOverflow(t *testing.T) {
+func TestConstant_NoDriftOrOverflow(t *testing.T) {
 	c := &constant{rateMilli: rateMilli(1000)}
 	for _, hours := range []int64{1, 24, 24 * 365} {
 		slot := hours * 3600 * 1000
-		if got, want := c.due(slot), time.Duration(hours)*time.Hour; got != want {
+		if got, want := c.intendedStart(slot), time.Duration(hours)*time.Hour; got != want {
 			t.Errorf("slot %d is due at %v, want %v", slot, got, want)
 		}
 	}
 	third := &constant{rateMilli: rateMilli(3)}
-	if got, want := third.due(3_000_000_001), 1_000_000_000*time.Second+333333333; got != want {
+	if got, want := third.intendedStart(3_000_000_001), 1_000_000_000*time.Second+333333333; got != want {
 		t.Errorf("slot 3000000001 at 3/s is due at %v, want %v", got, want)
 	}
 }
 
 // gaps returns the mean of the gaps in seconds and their coefficient of
 // variation.
-func gaps(due []time.Duration) (mean, variation float64) {
+func gaps(intended []time.Duration) (mean, variation float64) {
 	var sum, squares float64
-	n := float64(len(due) - 1)
-	for i := 1; i < len(due); i++ {
-		gap := (due[i] - due[i-1]).Seconds()
+	n := float64(len(intended) - 1)
+	for i := 1; i < len(intended); i++ {
+		gap := (intended[i] - intended[i-1]).Seconds()
 		sum += gap
 		squares += gap * gap
 	}
@@ -77,13 +77,13 @@ func gaps(due []time.Duration) (mean, variation float64) {
 	return mean, math.Sqrt(squares/n-mean*mean) / mean
 }
 
-func TestGapsAreEvenOrExponential(t *testing.T) {
+func TestSchedule_GapDistribution(t *testing.T) {
 	_, constant := gaps(slots(Plan{Rate: 1000, Duration: 20 * time.Second}))
 	if constant > 1e-3 {
 		t.Errorf("constant arrivals: coefficient of variation %v, want about 0", constant)
 	}
-	due := slots(Plan{Rate: 1000, Duration: 20 * time.Second, Arrivals: Poisson, Seed: 1})
-	mean, poisson := gaps(due)
+	intended := slots(Plan{Rate: 1000, Duration: 20 * time.Second, Arrivals: Poisson, Seed: 1})
+	mean, poisson := gaps(intended)
 	if math.Abs(poisson-1) > 0.05 {
 		t.Errorf("Poisson arrivals: coefficient of variation %v, want about 1", poisson)
 	}
@@ -92,7 +92,7 @@ func TestGapsAreEvenOrExponential(t *testing.T) {
 	}
 }
 
-func TestPoissonScheduleIsGivenByItsSeed(t *testing.T) {
+func TestPoisson_Deterministic(t *testing.T) {
 	p := Plan{Rate: 1000, Duration: time.Second, Arrivals: Poisson, Seed: 7}
 	first, second := slots(p), slots(p)
 	p.Seed = 8

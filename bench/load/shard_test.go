@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// TestPartsAreTheScheduleAndNothingElse draws schedules of any kind, and holds
+// TestShard_PartitionsSchedule draws schedules of any kind, and holds
 // what all parts have together against the whole.
-func TestPartsAreTheScheduleAndNothingElse(t *testing.T) {
+func TestShard_PartitionsSchedule(t *testing.T) {
 	const seed = 1
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 2000 {
-		whole := anyPlan(random)
-		of := 1 + random.IntN(12)
-		dues := slots(whole)
-		seen := make([]int, len(dues))
+		whole := randomPlan(random)
+		count := 1 + random.IntN(12)
+		starts := slots(whole)
+		seen := make([]int, len(starts))
 		var warmup, all int64
-		for index := range of {
+		for index := range count {
 			part := whole
-			part.Shard = Shard{Index: index, Of: of}
+			part.Shard = Shard{Index: index, Count: count}
 			s, claimed := newSchedule(part), int64(0)
-			for slot, due, ok := s.next(); ok; slot, due, ok = s.next() {
-				if slot >= int64(len(dues)) || due != dues[slot] {
-					t.Fatalf("%+v: slot %d is due at %v in part %d of %d, and not so in the whole of %d", whole, slot, due, index, of, len(dues))
+			for slot, intended, ok := s.next(); ok; slot, intended, ok = s.next() {
+				if slot >= int64(len(starts)) || intended != starts[slot] {
+					t.Fatalf("%+v: slot %d is due at %v in part %d of %d, and not so in the whole of %d", whole, slot, intended, index, count, len(starts))
 				}
 				if part.Shard.Nth(slot) != claimed {
-					t.Fatalf("slot %d is number %d of part %d of %d, not %d", slot, claimed, index, of, part.Shard.Nth(slot))
+					t.Fatalf("slot %d is number %d of part %d of %d, not %d", slot, claimed, index, count, part.Shard.Nth(slot))
 				}
 				seen[slot]++
 				claimed++
@@ -39,7 +39,7 @@ func TestPartsAreTheScheduleAndNothingElse(t *testing.T) {
 		}
 		for slot, times := range seen {
 			if times != 1 {
-				t.Fatalf("%+v: slot %d is in %d of %d parts", whole, slot, times, of)
+				t.Fatalf("%+v: slot %d is in %d of %d parts", whole, slot, times, count)
 			}
 		}
 		if warmup != WarmupSlots(whole) || all != Slots(whole) {
@@ -48,8 +48,8 @@ func TestPartsAreTheScheduleAndNothingElse(t *testing.T) {
 	}
 }
 
-// anyPlan is a schedule of up to some thousand slots, at any rate.
-func anyPlan(random *rand.Rand) Plan {
+// randomPlan is a schedule of up to some thousand slots, at any rate.
+func randomPlan(random *rand.Rand) Plan {
 	p := Plan{Rate: MinRate * float64(1+random.IntN(1000)), Seed: random.Uint64(), Arrivals: Constant}
 	for p.Rate < MaxRate/10 && random.IntN(4) > 0 {
 		p.Rate *= 10 * random.Float64()
@@ -64,15 +64,15 @@ func anyPlan(random *rand.Rand) Plan {
 	return p
 }
 
-func TestDriversThatShareAScheduleBeginTogether(t *testing.T) {
+func TestShard_SynchronizedStart(t *testing.T) {
 	for _, in := range []time.Duration{300 * time.Millisecond, -100 * time.Millisecond} { // one is late, and shifts nothing
 		start := time.Now().Add(in)
 		plan := Plan{
 			Rate: 200, Warmup: 200 * time.Millisecond, Duration: 200 * time.Millisecond, Workers: 4, Timeout: time.Second,
-			Start: start, Shard: Shard{Index: 1, Of: 2},
+			Start: start, Shard: Shard{Index: 1, Count: 2},
 		}
 		recording := mustRun(t, plan, func(context.Context, *Op) error { return nil })
-		if off := recording.Began.Sub(start.Add(plan.Warmup)).Abs(); off > time.Microsecond {
+		if off := recording.WindowStart.Sub(start.Add(plan.Warmup)).Abs(); off > time.Microsecond {
 			t.Errorf("the window began %v from when it was to", off)
 		}
 		if recording.Offered != 20 {

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-func TestTurns_BalancedAndShuffled(t *testing.T) {
+func TestRotation_BalancedAndShuffled(t *testing.T) {
 	const jobs, cycles, slice = 4, 50, 100 * time.Millisecond
-	turns := newTurns(Plan{Warmup: time.Second, Duration: jobs * cycles * slice, Slice: slice}, jobs)
+	rotation := newRotation(Plan{Warmup: time.Second, Duration: jobs * cycles * slice, Slice: slice}, jobs)
 	orders := map[[jobs]int]bool{}
 	for cycle := range cycles {
 		var order [jobs]int
 		for i := range order {
 			start := time.Second + time.Duration(cycle*jobs+i)*slice
-			if order[i] = turns.job(start); turns.job(start+slice-1) != order[i] {
+			if order[i] = rotation.job(start); rotation.job(start+slice-1) != order[i] {
 				t.Fatalf("the job changes within the slice at %v", start)
 			}
 		}

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-func TestVariationOfGaps(t *testing.T) {
+func TestSpacing_Variation(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for name, c := range map[string]struct {
-		gap      func(int) float64
-		low, top float64
+		gap       func(int) float64
+		low, high float64
 	}{
 		"even":      {func(int) float64 { return 1 }, 0, 1e-6},
 		"Poisson":   {func(int) float64 { return random.ExpFloat64() }, 0.9, 1.1},
@@ -31,8 +31,8 @@ func TestVariationOfGaps(t *testing.T) {
 			}
 			g.end()
 		}
-		if cv := g.variation(); cv < c.low || cv > c.top {
-			t.Errorf("%s: %.3f, want %v to %v", name, cv, c.low, c.top)
+		if cv := g.variation(); cv < c.low || cv > c.high {
+			t.Errorf("%s: %.3f, want %v to %v", name, cv, c.low, c.high)
 		}
 	}
 	if cv := new(spacing).variation(); cv != 0 {

@@ -12,18 +12,18 @@ import (
 // span has the samples of one span: those of the interval, and all of them. Each sample
 // is there twice: as the driver saw it, and without the driver stalls that it overlapped.
 type span struct {
-	name             results.SpanName
-	samples, shorter []int64
-	all, shortest    *hlog.Histogram
-	timedOut         time.Duration // the shortest latency of an operation that timed out; 0 if none did
-	fastest          time.Duration // of the operations passed to noteStall
-	stalls           []results.Stall
+	name              results.SpanName
+	samples, adjusted []int64
+	all, allAdjusted  *hlog.Histogram
+	timedOut          time.Duration // the shortest latency of an operation that timed out; 0 if none did
+	fastest           time.Duration // of the operations passed to trackStall
+	stalls            []results.Stall
 }
 
 // add records a latency, during which the driver was stalled for unseen.
-func (s *span) add(latency, unseen time.Duration) {
+func (s *span) add(latency, stalled time.Duration) {
 	s.samples = append(s.samples, int64(latency))
-	s.shorter = append(s.shorter, int64(max(latency-unseen, 0)))
+	s.adjusted = append(s.adjusted, int64(max(latency-stalled, 0)))
 }
 
 // addTimeout records an operation that would have taken at least this long.
@@ -36,14 +36,14 @@ func (s *span) addTimeout(latency time.Duration) {
 // candidate for a stall. The analysis decides later which candidates are stalls.
 const minStall = 500 * time.Microsecond
 
-// noteStall keeps the slowest operation of each cluster of slow ones, and of those the
+// trackStall keeps the slowest operation of each cluster of slow ones, and of those the
 // results.MaxStalls slowest.
-func (s *span) noteStall(start, latency, unseen time.Duration) {
+func (s *span) trackStall(start, latency, stalled time.Duration) {
 	s.fastest = min(latency, cmp.Or(s.fastest, latency))
-	if latency-unseen < 2*s.fastest+minStall {
+	if latency-stalled < 2*s.fastest+minStall {
 		return
 	}
-	stall := results.Stall{StartNS: int64(start), LatencyNS: int64(latency - unseen)}
+	stall := results.Stall{StartNS: int64(start), LatencyNS: int64(latency - stalled)}
 	for _, other := range s.stalls {
 		if other.Overlaps(stall) && other.LatencyNS >= stall.LatencyNS {
 			return
@@ -55,7 +55,7 @@ func (s *span) noteStall(start, latency, unseen time.Duration) {
 }
 
 func (s *span) record() results.Span {
-	span := hlog.Record(s.name, s.all, s.shortest)
+	span := hlog.Record(s.name, s.all, s.allAdjusted)
 	span.TimedOutNS = int64(s.timedOut)
 	span.Stalls = s.stalls
 	return span

@@ -30,9 +30,9 @@ func (d *driver) readUsage() usage {
 	samples := []metrics.Sample{{Name: metricCycles}, {Name: metricPauses}, {Name: metricLatency}}
 	metrics.Read(samples)
 	u := usage{at: time.Now()}
-	var own syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err == nil {
-		u.cpu = time.Duration(own.Utime.Nano() + own.Stime.Nano())
+	var rusage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &rusage); err == nil {
+		u.cpu = time.Duration(rusage.Utime.Nano() + rusage.Stime.Nano())
 	}
 	if d.poller != nil { // polling takes all the CPU time that is left
 		u.cpu = d.poller.busy()

@@ -11,12 +11,12 @@ import (
 
 // worker claims slots and runs them one after the other.
 type worker struct {
-	driver *driver
-	timer  timer.Timer
-	turns  turns
-	jobs   []boundJob
-	op     Op
-	busy   bool // counted in driver.inFlight, without a break if the next slot is due already
+	driver   *driver
+	timer    timer.Timer
+	rotation rotation
+	jobs     []boundJob
+	op       Op
+	busy     bool // counted in driver.inFlight, without a break if the next slot is due already
 
 	mu      sync.Mutex // protects the samples from the drain, once a second
 	samples []sample
@@ -31,16 +31,16 @@ type boundJob struct {
 
 // sample is what is kept of a slot until the next drain.
 type sample struct {
-	slot             int64
-	job              int
-	due, begun, done time.Duration // since the start of the run
-	late             lateness
-	excluded         bool // see backlog
-	expired          bool
-	outcome          Outcome
-	kind             string // of a refusal or failure
-	poolWait         time.Duration
-	stages, ends     [MaxStages]time.Duration
+	slot                    int64
+	job                     int
+	intended, started, done time.Duration // since the start of the run
+	late                    lateness
+	excluded                bool // see backlog
+	expired                 bool
+	outcome                 Outcome
+	kind                    string // of a refusal or failure
+	poolWait                time.Duration
+	stages, ends            [MaxStages]time.Duration
 }
 
 // lateness says why a slot did not start at its due time.
@@ -58,7 +58,7 @@ func newWorker(d *driver) (*worker, error) {
 		return nil, err
 	}
 	w := &worker{driver: d, timer: timer.Exactly(t, d.clock)}
-	w.turns = newTurns(d.plan, len(d.jobs))
+	w.rotation = newRotation(d.plan, len(d.jobs))
 	for _, job := range d.jobs {
 		ctx, operation := job(d.ctx)
 		w.jobs = append(w.jobs, boundJob{ctx, operation})
@@ -77,20 +77,20 @@ func (w *worker) run() {
 		if !ok {
 			return
 		}
-		if s.begun >= s.due+d.plan.Timeout {
-			s.done, s.expired = s.begun, true
-			w.keep(s)
+		if s.started >= s.intended+d.plan.Timeout {
+			s.done, s.expired = s.started, true
+			w.store(s)
 			continue
 		}
 		job := w.jobs[s.job]
-		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.due+d.plan.Timeout+d.plan.Hold))
+		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.intended+d.plan.Timeout+d.plan.Hold))
 		o.Slot, o.PoolWait = s.slot, 0
 		for i := range o.stages {
 			o.stages[i], o.ends[i] = notReached, 0
 		}
-		s.begun = d.clock.Now()
-		s.excluded = s.late != lateBySystem && d.backlog.includes(s.begun, s.begun-s.due)
-		o.marked = s.begun
+		s.started = d.clock.Now()
+		s.excluded = s.late != lateBySystem && d.backlog.includes(s.started, s.started-s.intended)
+		o.marked = s.started
 		err := job.operation(ctx, o)
 		s.done = d.clock.Now()
 		cancel()
@@ -98,7 +98,7 @@ func (w *worker) run() {
 			s.outcome, s.kind = d.plan.Classify(err)
 		}
 		s.poolWait, s.stages, s.ends = o.PoolWait, o.stages, o.ends
-		w.keep(s)
+		w.store(s)
 	}
 }
 
@@ -107,11 +107,11 @@ func (w *worker) run() {
 func (w *worker) claim() (s sample, ok bool) {
 	d := w.driver
 	if !d.stopped.Load() {
-		s.slot, s.due, ok = d.schedule.next()
-		s.job = w.turns.job(s.due)
+		s.slot, s.intended, ok = d.schedule.next()
+		s.job = w.rotation.job(s.intended)
 	}
-	s.begun = d.clock.Now()
-	if ok && s.begun >= s.due {
+	s.started = d.clock.Now()
+	if ok && s.started >= s.intended {
 		s.late = lateByDriver
 		if w.busy && d.exhausted() {
 			s.late = lateBySystem
@@ -123,13 +123,13 @@ func (w *worker) claim() (s sample, ok bool) {
 	if !ok || w.busy {
 		return s, ok
 	}
-	if err := w.timer.Wait(s.due); err != nil {
+	if err := w.timer.Wait(s.intended); err != nil {
 		if !errors.Is(err, timer.ErrStopped) {
 			d.stop(err)
 		}
 		return s, false
 	}
-	s.begun = d.clock.Now()
+	s.started = d.clock.Now()
 	w.busy = true
 	if free := d.started.Load() - d.inFlight.begin(); free < spareWorkers && !d.exhausted() {
 		d.startWorker()
@@ -137,12 +137,12 @@ func (w *worker) claim() (s sample, ok bool) {
 	return s, true
 }
 
-// keep stores a sample for the next drain. Samples of the warm-up are dropped,
+// store stores a sample for the next drain. Samples of the warm-up are dropped,
 // but it counts those operations that complete inside the window.
-func (w *worker) keep(s sample) {
-	if warmup := w.driver.plan.Warmup; s.due < warmup {
+func (w *worker) store(s sample) {
+	if warmup := w.driver.plan.Warmup; s.intended < warmup {
 		if s.done >= warmup && !s.expired {
-			w.driver.early.Add(1)
+			w.driver.carriedOver.Add(1)
 		}
 		return
 	}

@@ -12,17 +12,17 @@ import (
 	"lockcost/env"
 )
 
-// form says how the addresses of one kind of server are written: host:port, or
+// addressFormat says how the addresses of one kind of server are written: host:port, or
 // a URL with a user, a password and TLS.
-type form struct {
-	plain, secure string // the URL's schemes, without and with TLS; "" for none
-	port          string // the default
-	databases     bool   // the URL may end with the number of a database
+type addressFormat struct {
+	scheme, tlsScheme string // the URL's schemes, without and with TLS; "" for none
+	port              string // the default
+	databases         bool   // the URL may end with the number of a database
 }
 
 var (
-	redisForm    = form{plain: "redis", secure: "rediss", port: "6379", databases: true}
-	sentinelForm = form{plain: "redis", secure: "rediss", port: "26379", databases: true}
+	redisFormat    = addressFormat{scheme: "redis", tlsScheme: "rediss", port: "6379", databases: true}
+	sentinelFormat = addressFormat{scheme: "redis", tlsScheme: "rediss", port: "26379", databases: true}
 )
 
 // endpoint is a parsed address.
@@ -35,10 +35,10 @@ type endpoint struct {
 
 // parse reads an address. Its errors never quote s, because a misspelt address
 // may have a password anywhere.
-func (f form) parse(s string) (e endpoint, err error) {
+func (f addressFormat) parse(s string) (e endpoint, err error) {
 	want := errors.New("want host:port")
-	if f.plain != "" {
-		want = fmt.Errorf("want host:port, or %s://user:password@host:port, with special characters of the password as %%XX", f.plain)
+	if f.scheme != "" {
+		want = fmt.Errorf("want host:port, or %s://user:password@host:port, with special characters of the password as %%XX", f.scheme)
 	}
 	scheme, rest, isURL := strings.Cut(s, "://")
 	switch {
@@ -48,7 +48,7 @@ func (f form) parse(s string) (e endpoint, err error) {
 		return e, want
 	case !isURL:
 		return endpoint{addr: withPort(s, f.port)}, nil
-	case scheme != f.plain && scheme != f.secure:
+	case scheme != f.scheme && scheme != f.tlsScheme:
 		return e, want
 	case unescaped(rest):
 		return e, errUnescaped
@@ -57,7 +57,7 @@ func (f form) parse(s string) (e endpoint, err error) {
 	if err != nil || u.Hostname() == "" || u.RawQuery != "" {
 		return e, want
 	}
-	e = endpoint{addr: withPort(u.Host, f.port), username: u.User.Username(), tls: scheme == f.secure, plain: scheme == f.plain}
+	e = endpoint{addr: withPort(u.Host, f.port), username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
 	e.password, _ = u.User.Password()
 	if path := strings.Trim(u.Path, "/"); path != "" {
 		if e.db, err = strconv.Atoi(path); err != nil || !f.databases {
@@ -85,8 +85,8 @@ func unescaped(rest string) bool {
 }
 
 func withPort(addr, port string) string {
-	host, given, err := net.SplitHostPort(addr)
-	if err == nil && given != "" {
+	host, explicit, err := net.SplitHostPort(addr)
+	if err == nil && explicit != "" {
 		return addr
 	}
 	if err == nil {
@@ -98,35 +98,35 @@ func withPort(addr, port string) string {
 // group is servers that share user, password, TLS and database.
 type group struct {
 	env.Access
-	db      int
-	decided bool // whether they use TLS
+	db       int
+	tlsKnown bool // whether they use TLS
 }
 
 // add parses the addresses of some servers and adds them to a group. It returns
 // them as host:port. what names the servers in errors.
-func (p Provider) add(g *group, what string, f form, given []string) (addrs []string, err error) {
+func (p Provider) add(g *group, server string, f addressFormat, inputs []string) (addrs []string, err error) {
 	before := len(g.Addrs)
-	for i, s := range given {
+	for i, s := range inputs {
 		if err := p.addOne(g, f, s); err != nil {
-			return nil, fmt.Errorf("the address of %s %d: %w", what, i+1, err)
+			return nil, fmt.Errorf("the address of %s %d: %w", server, i+1, err)
 		}
 	}
 	return slices.Clone(g.Addrs[before:]), nil
 }
 
-func (p Provider) addOne(g *group, f form, s string) error {
+func (p Provider) addOne(g *group, f addressFormat, s string) error {
 	e, err := f.parse(s)
 	switch {
 	case err != nil:
 		return err
-	case e.tls && !g.decided:
+	case e.tls && !g.tlsKnown:
 		if g.TLS, err = p.TLS.load(); err != nil {
 			return err
 		}
 	case e.tls && g.TLS == nil, e.plain && g.TLS != nil:
-		return fmt.Errorf("TLS must be used with every server or with none: %s:// for all, or %s://", f.secure, f.plain)
+		return fmt.Errorf("TLS must be used with every server or with none: %s:// for all, or %s://", f.tlsScheme, f.scheme)
 	}
-	g.decided = true
+	g.tlsKnown = true
 	if e.username == "" && e.password == g.Password {
 		e.username = g.Username // one address with the user is enough
 	}
@@ -145,30 +145,30 @@ func (p Provider) addOne(g *group, f form, s string) error {
 
 // redis parses the addresses of all Redis servers and Sentinels. Either all of
 // them use TLS or none. The Sentinels have their own user and password.
-func (p Provider) redis() (r env.Redis, independents []string, err error) {
+func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 	if _, err := p.TLS.load(); err != nil {
 		return r, nil, err
 	}
 	if r.Via, err = p.via(); err != nil {
 		return r, nil, fmt.Errorf("--via: %w", err)
 	}
-	var data, watchers group
+	var data, sentinels group
 	if p.Redis != "" {
-		if err := p.addOne(&data, redisForm, p.Redis); err != nil {
+		if err := p.addOne(&data, redisFormat, p.Redis); err != nil {
 			return r, nil, fmt.Errorf("the primary's address: %w", err)
 		}
 		r.Primary = data.Addrs[0]
 	}
 	password := data.Password
-	if r.Replicas, err = p.add(&data, "replica", redisForm, p.ReplicasAt); err != nil {
+	if r.Replicas, err = p.add(&data, "replica", redisFormat, p.ReplicasAt); err != nil {
 		return r, nil, err
 	}
-	watchers.TLS, watchers.decided = data.TLS, data.decided
-	if r.Sentinels, err = p.add(&watchers, "Sentinel", sentinelForm, p.Sentinels); err != nil {
+	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
+	if r.Sentinels, err = p.add(&sentinels, "Sentinel", sentinelFormat, p.Sentinels); err != nil {
 		return r, nil, err
 	}
-	data.TLS, data.decided = watchers.TLS, watchers.decided
-	if independents, err = p.add(&data, "independent Redis", redisForm, p.Independents); err != nil {
+	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
+	if redlockNodes, err = p.add(&data, "independent Redis", redisFormat, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}
 	if p.Redis != "" && data.Password != password {
@@ -178,13 +178,13 @@ func (p Provider) redis() (r env.Redis, independents []string, err error) {
 		r.MasterName = p.MasterName
 	}
 	r.Username, r.Password, r.DB, r.TLS = data.Username, data.Password, data.db, data.TLS
-	r.SentinelUsername, r.SentinelPassword = watchers.Username, watchers.Password
-	return r, independents, nil
+	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
+	return r, redlockNodes, nil
 }
 
 // access parses the addresses of a service's servers.
 func (p Provider) access(service *env.Service) (env.Access, error) {
 	var g group
-	_, err := p.add(&g, service.Title, form{plain: service.Scheme, secure: service.TLSScheme, port: service.Port}, p.Services[service])
+	_, err := p.add(&g, service.Title, addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme, port: service.Port}, p.Services[service])
 	return g.Access, err
 }

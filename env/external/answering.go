@@ -7,30 +7,30 @@ import (
 	"lockcost/env"
 )
 
-// silentError means that a server is down or cannot be reached.
-type silentError struct{ error }
+// unreachableError means that a server is down or cannot be reached.
+type unreachableError struct{ error }
 
-func (e silentError) Unwrap() error { return e.error }
+func (e unreachableError) Unwrap() error { return e.error }
 
-// answering checks each server and returns those that answer. If only a
+// checkQuorum checks each server and returns those that answer. If only a
 // minority is silent, the service still works, so we continue with a warning
 // for each silent server. It fails if no majority answers, and for every other
 // error.
-func answering(s *env.Stack, addrs []string, check func(addr string) error) (up []string, err error) {
-	var silent []error
+func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (up []string, err error) {
+	var down []error
 	for _, addr := range addrs {
 		err := check(addr)
-		_, isSilent := err.(silentError) // a wrapped silentError is about another server
+		_, isDown := err.(unreachableError) // a wrapped unreachableError is about another server
 		switch {
-		case isSilent:
-			silent = append(silent, err)
+		case isDown:
+			down = append(down, err)
 		case err != nil:
 			return nil, err
 		default:
 			up = append(up, addr)
 		}
 	}
-	for _, err := range silent {
+	for _, err := range down {
 		if len(addrs) == 1 {
 			return nil, err
 		}
@@ -44,8 +44,8 @@ func answering(s *env.Stack, addrs []string, check func(addr string) error) (up 
 
 // addNodes adds a node like n for each server that is up. Its number is its
 // position among all given addresses.
-func addNodes(s *env.Stack, name string, n env.Node, given, up []string) {
-	for i, a := range given {
+func addNodes(s *env.Stack, name string, n env.Node, all, up []string) {
+	for i, a := range all {
 		if slices.Contains(up, a) {
 			n.Name, n.Addr = fmt.Sprintf("%s-%d", name, i+1), a
 			s.Nodes = append(s.Nodes, n)

@@ -9,28 +9,28 @@ import (
 	"time"
 )
 
-// answerTimeout limits the wait for a server's first reply.
-const answerTimeout = 3 * time.Second
+// replyTimeout limits the wait for a server's first reply.
+const replyTimeout = 3 * time.Second
 
-// admitted waits for a reply over TLS. In TLS 1.3 a server reports a missing or
+// checkClientCert waits for a reply over TLS. In TLS 1.3 a server reports a missing or
 // rejected client certificate only after the handshake.
-func admitted(what string, c *tls.Conn, secure *tls.Config) error {
-	if err := c.SetDeadline(time.Now().Add(answerTimeout)); err != nil {
-		return unreachable(what, err, secure)
+func checkClientCert(server string, c *tls.Conn, tlsConfig *tls.Config) error {
+	if err := c.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
+		return explainNetwork(server, err, tlsConfig)
 	}
 	_, err := c.Write([]byte("PING\r\n"))
-	if err == nil || closed(err) {
+	if err == nil || isClosed(err) {
 		_, err = c.Read(make([]byte, 1)) // any reply is fine; after a failed write, the server's alert says more
 	}
 	if err != nil {
-		return unreachable(what, err, secure)
+		return explainNetwork(server, err, tlsConfig)
 	}
 	return nil
 }
 
-// alerts are the TLS errors that servers report about our certificate, with
+// tlsAlerts are the TLS errors that servers report about our certificate, with
 // advice.
-var alerts = []struct{ contains, advice string }{
+var tlsAlerts = []struct{ contains, advice string }{
 	{"tls: certificate required", "wants a certificate of ours: give it with --tls-cert FILE and --tls-key FILE"},
 	{"tls: unknown certificate authority", "does not know the authority of the certificate given with --tls-cert"},
 	{"tls: error decrypting message", "does not accept the certificate given with --tls-cert, or whoever signed it"},
@@ -40,9 +40,9 @@ var alerts = []struct{ contains, advice string }{
 	{"tls: protocol version not supported", "speaks no TLS from version 1.2 on"},
 }
 
-// distrust explains why one side rejects the other's certificate. It returns
+// explainTLS explains why one side rejects the other's certificate. It returns
 // nil if err is about something else.
-func distrust(what string, err error, secure *tls.Config) error {
+func explainTLS(server string, err error, tlsConfig *tls.Config) error {
 	var (
 		unknown x509.UnknownAuthorityError
 		host    x509.HostnameError
@@ -50,34 +50,34 @@ func distrust(what string, err error, secure *tls.Config) error {
 		cert    *tls.CertificateVerificationError
 	)
 	switch {
-	case errors.As(err, &unknown) && secure.RootCAs == nil:
-		return fmt.Errorf("%s has a certificate by an authority that this machine does not know: give its CA with --tls-ca FILE", what)
+	case errors.As(err, &unknown) && tlsConfig.RootCAs == nil:
+		return fmt.Errorf("%s has a certificate by an authority that this machine does not know: give its CA with --tls-ca FILE", server)
 	case errors.As(err, &unknown):
-		return fmt.Errorf("%s has a certificate that the CA given with --tls-ca has not signed: give the one that has", what)
+		return fmt.Errorf("%s has a certificate that the CA given with --tls-ca has not signed: give the one that has", server)
 	case errors.As(err, &host):
 		return fmt.Errorf("%s has a certificate that is not for %s: give its address by a name that it is for (%s)",
-			what, host.Host, strings.Join(namesOf(host.Certificate), ", "))
+			server, host.Host, strings.Join(subjectAltNames(host.Certificate), ", "))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return fmt.Errorf("%s has a certificate that has expired or is not valid yet: renew it", what)
+		return fmt.Errorf("%s has a certificate that has expired or is not valid yet: renew it", server)
 	case errors.As(err, &cert):
-		return fmt.Errorf("%s has a certificate that does not verify: %w", what, err)
+		return fmt.Errorf("%s has a certificate that does not verify: %w", server, err)
 	}
-	for _, a := range alerts {
+	for _, a := range tlsAlerts {
 		if strings.Contains(err.Error(), a.contains) {
-			return fmt.Errorf("%s %s", what, a.advice)
+			return fmt.Errorf("%s %s", server, a.advice)
 		}
 	}
 	if strings.Contains(err.Error(), "tls: handshake failure") {
-		if len(secure.Certificates) == 0 {
-			return fmt.Errorf("%s breaks off the TLS handshake: if it wants a certificate of ours, give it with --tls-cert FILE and --tls-key FILE", what)
+		if len(tlsConfig.Certificates) == 0 {
+			return fmt.Errorf("%s breaks off the TLS handshake: if it wants a certificate of ours, give it with --tls-cert FILE and --tls-key FILE", server)
 		}
-		return fmt.Errorf("%s breaks off the TLS handshake: see its log", what)
+		return fmt.Errorf("%s breaks off the TLS handshake: see its log", server)
 	}
 	return nil
 }
 
-// namesOf returns the hosts that a certificate is valid for.
-func namesOf(c *x509.Certificate) []string {
+// subjectAltNames returns the hosts that a certificate is valid for.
+func subjectAltNames(c *x509.Certificate) []string {
 	names := append([]string{}, c.DNSNames...)
 	for _, ip := range c.IPAddresses {
 		names = append(names, ip.String())

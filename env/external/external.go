@@ -28,10 +28,10 @@ type Provider struct {
 	// Sentinels watch the primary. If they need a password, give it in their
 	// URLs.
 	Sentinels []string
-	// Independents are Redis servers that know neither each other nor the
+	// RedlockNodes are Redis servers that know neither each other nor the
 	// primary. They have the primary's user, password and TLS, or those of the
 	// first independent server if there is no primary.
-	Independents []string
+	RedlockNodes []string
 	// Services has the addresses of other lock services: host:port, or a URL
 	// such as http://user:password@host:port if the service has users.
 	Services map[*env.Service][]string
@@ -61,15 +61,15 @@ func (p Provider) Check() error {
 	if _, err := p.secureLedger(); err != nil {
 		return err
 	}
-	secure := r.TLS != nil || verified(p.Ledger)
+	usesTLS := r.TLS != nil || verifiesTLS(p.Ledger)
 	for service := range p.Services {
 		a, err := p.access(service)
 		if err != nil {
 			return err
 		}
-		secure = secure || a.TLS != nil
+		usesTLS = usesTLS || a.TLS != nil
 	}
-	if p.TLS.given() && !secure {
+	if p.TLS.isSet() && !usesTLS {
 		return errors.New("files for TLS were given and no server uses it: give addresses as rediss://, etcd's as https://, or the ledger's with tls=true")
 	}
 	return nil
@@ -85,7 +85,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if p.MasterName == "" {
 		p.MasterName = DefaultMasterName
 	}
-	if err := p.lacks(spec); err != nil {
+	if err := p.checkRequired(spec); err != nil {
 		return nil, err
 	}
 	if err := p.Check(); err != nil {
@@ -102,7 +102,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err := addReplicated(ctx, s, spec.Replicas); err != nil {
 		return nil, err
 	}
-	for _, add := range []func(context.Context, *env.Stack) error{addLedger, addIndependents, p.addServices, warnOfEviction} {
+	for _, add := range []func(context.Context, *env.Stack) error{addLedger, addRedlockNodes, p.addServices, warnEviction} {
 		if err := add(ctx, s); err != nil {
 			return nil, err
 		}
@@ -112,19 +112,19 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 
 // addReplicated checks the replicated Redis, if one was given, and adds its
 // nodes. needed is how many replicas it must have online.
-func addReplicated(ctx context.Context, s *env.Stack, needed int) (err error) {
+func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) {
 	if s.Redis.Primary == "" && len(s.Redis.Sentinels) == 0 {
 		return nil
 	}
-	if s.Redis.Primary, err = presentPrimary(ctx, s.Redis); err != nil {
+	if s.Redis.Primary, err = currentPrimary(ctx, s.Redis); err != nil {
 		return err
 	}
-	online, err := checkRedis(ctx, s, needed)
+	online, err := checkRedis(ctx, s, required)
 	if err != nil {
 		return err
 	}
 	if online != len(s.Redis.Replicas) {
-		s.Notes = append(s.Notes, fmt.Sprintf("The primary had %s online; the record knows of those that --replicas-at names.", replicas(online)))
+		s.Notes = append(s.Notes, fmt.Sprintf("The primary had %s online; the record knows of those that --replicas-at names.", formatReplicas(online)))
 	}
 	return nil
 }
@@ -139,20 +139,20 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 		return err
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: addr})
-	if overTLS(s.Ledger) {
+	if ledgerUsesTLS(s.Ledger) {
 		s.Notes = append(s.Notes, "The ledger is reached over TLS.")
 	}
 	return nil
 }
 
-// addIndependents checks the independent Redis servers and adds their nodes.
+// addRedlockNodes checks the independent Redis servers and adds their nodes.
 // s.Independents keeps those that are down, because Redlock needs a majority of
 // all.
-func addIndependents(ctx context.Context, s *env.Stack) error {
+func addRedlockNodes(ctx context.Context, s *env.Stack) error {
 	if len(s.RedlockNodes) == 0 {
 		return nil
 	}
-	up, err := checkIndependents(ctx, s)
+	up, err := checkRedlockNodes(ctx, s)
 	if err == nil {
 		addNodes(s, "independent", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
 	}
@@ -161,37 +161,37 @@ func addIndependents(ctx context.Context, s *env.Stack) error {
 
 // addServices checks the other lock services, and adds their nodes.
 func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
-	given := env.Services{}
+	counts := env.Services{}
 	for service, addrs := range p.Services {
-		given[service] = len(addrs)
+		counts[service] = len(addrs)
 	}
-	for _, service := range given.Enabled() {
-		at, err := p.access(service)
+	for _, service := range counts.Enabled() {
+		access, err := p.access(service)
 		if err != nil {
 			return err
 		}
-		up, err := checkService(ctx, s, service, at)
+		up, err := checkService(ctx, s, service, access)
 		if err != nil {
 			return err
 		}
-		addNodes(s, service.Name, env.Node{Kind: env.Kind(service.Name), Service: service}, at.Addrs, up)
-		at.Addrs = up
-		s.Services[service.Name] = at
+		addNodes(s, service.Name, env.Node{Kind: env.Kind(service.Name), Service: service}, access.Addrs, up)
+		access.Addrs = up
+		s.Services[service.Name] = access
 	}
 	return nil
 }
 
-// lacks returns an error if spec needs servers that were not given.
-func (p Provider) lacks(spec env.Spec) error {
+// checkRequired returns an error if spec needs servers that were not given.
+func (p Provider) checkRequired(spec env.Spec) error {
 	switch {
 	case p.Redis == "" && len(p.Sentinels) == 0 && !spec.NoRedis:
 		return errors.New("no Redis: give the primary's address, or its Sentinels'")
 	case spec.Sentinels > 0 && len(p.Sentinels) == 0 && !spec.NoRedis:
 		return errors.New("no Sentinels: give their addresses")
 	case spec.Ledger && p.Ledger == "":
-		return errors.New("no ledger: give its data source name, " + dsnForm)
-	case spec.RedlockNodes > len(p.Independents):
-		return fmt.Errorf("%d independent Redis servers and %d are needed: give the addresses of more", len(p.Independents), spec.RedlockNodes)
+		return errors.New("no ledger: give its data source name, " + dsnFormat)
+	case spec.RedlockNodes > len(p.RedlockNodes):
+		return fmt.Errorf("%d independent Redis servers and %d are needed: give the addresses of more", len(p.RedlockNodes), spec.RedlockNodes)
 	}
 	for _, service := range spec.Services.Enabled() {
 		if len(p.Services[service]) == 0 {
@@ -203,9 +203,9 @@ func (p Provider) lacks(spec env.Spec) error {
 
 // checkRedis checks the primary, the replicas and the Sentinels, and adds their
 // nodes. It returns how many replicas the primary has online.
-func checkRedis(ctx context.Context, s *env.Stack, needed int) (online int, err error) {
+func checkRedis(ctx context.Context, s *env.Stack, required int) (online int, err error) {
 	r := s.Redis
-	primary, err := checkPrimary(ctx, r, needed)
+	primary, err := checkPrimary(ctx, r, required)
 	if err != nil {
 		return 0, err
 	}
@@ -214,7 +214,7 @@ func checkRedis(ctx context.Context, s *env.Stack, needed int) (online int, err 
 			return 0, err
 		}
 	}
-	up, err := answering(s, r.Sentinels, func(addr string) error { return checkSentinel(ctx, r, addr, primary) })
+	up, err := checkQuorum(s, r.Sentinels, func(addr string) error { return checkSentinel(ctx, r, addr, primary) })
 	if err != nil {
 		return 0, err
 	}

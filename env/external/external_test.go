@@ -22,9 +22,9 @@ const secret = "Geheim%sss"
 // escaped is secret as it is written in a URL.
 const escaped = "Geheim%25sss"
 
-// refused checks that p does not start, and that the error is one line with all
+// wantError checks that p does not start, and that the error is one line with all
 // of want and without a password.
-func refused(t *testing.T, p external.Provider, spec env.Spec, want ...string) {
+func wantError(t *testing.T, p external.Provider, spec env.Spec, want ...string) {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
 	if err == nil {
@@ -44,8 +44,8 @@ func refused(t *testing.T, p external.Provider, spec env.Spec, want ...string) {
 	}
 }
 
-// nobody returns an address at which nobody listens.
-func nobody(t *testing.T) string {
+// unusedAddr returns an address at which nobody listens.
+func unusedAddr(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -65,27 +65,27 @@ func do(t *testing.T, addr string, args ...any) {
 	}
 }
 
-func TestWholeStackIsAccepted(t *testing.T) {
-	own := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
-	given := external.Provider{
-		Redis: own.Redis.Primary, ReplicasAt: own.Redis.Replicas, Sentinels: own.Redis.Sentinels, Ledger: own.Ledger,
+func TestStart_FullStack(t *testing.T) {
+	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
+	provider := external.Provider{
+		Redis: stack.Redis.Primary, ReplicasAt: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels, Ledger: stack.Ledger,
 	}
-	asked := given
-	asked.Redis = ""
-	for name, p := range map[string]external.Provider{"address given": given, "Sentinels asked": asked} {
+	discovered := provider
+	discovered.Redis = ""
+	for name, p := range map[string]external.Provider{"address given": provider, "Sentinels asked": discovered} {
 		s, err := p.Start(t.Context(), env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if got, want := fmt.Sprint(s.Redis), fmt.Sprint(own.Redis); got != want {
+		if got, want := fmt.Sprint(s.Redis), fmt.Sprint(stack.Redis); got != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
-		if s.Ledger != own.Ledger || len(s.Nodes) != len(own.Nodes) {
+		if s.Ledger != stack.Ledger || len(s.Nodes) != len(stack.Nodes) {
 			t.Errorf("%s: %+v", name, s)
 		}
 		for i, n := range s.Nodes {
-			if w := own.Nodes[i]; n.PID != 0 || n.Name != w.Name || n.Kind != w.Kind || n.Addr != w.Addr {
+			if w := stack.Nodes[i]; n.PID != 0 || n.Name != w.Name || n.Kind != w.Kind || n.Addr != w.Addr {
 				t.Errorf("%s: node %+v, want %+v without its PID", name, n, w)
 			}
 		}
@@ -95,13 +95,13 @@ func TestWholeStackIsAccepted(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotGiven(t *testing.T) {
-	refused(t, external.Provider{}, env.Spec{}, "no Redis")
-	refused(t, external.Provider{Redis: "h:1"}, env.Spec{Sentinels: 1}, "no Sentinels")
-	refused(t, external.Provider{Redis: "h:1"}, env.Spec{Ledger: true}, "no ledger")
+func TestStart_MissingServers(t *testing.T) {
+	wantError(t, external.Provider{}, env.Spec{}, "no Redis")
+	wantError(t, external.Provider{Redis: "h:1"}, env.Spec{Sentinels: 1}, "no Sentinels")
+	wantError(t, external.Provider{Redis: "h:1"}, env.Spec{Ledger: true}, "no ledger")
 }
 
-func TestMisspeltAddresses(t *testing.T) {
+func TestStart_MalformedAddress(t *testing.T) {
 	for _, p := range []external.Provider{
 		{Redis: "user:" + secret + "@h:1"},
 		{Redis: "redis://:" + secret + "@h:1"},           // %ss is no escape
@@ -114,63 +114,63 @@ func TestMisspeltAddresses(t *testing.T) {
 		{Redis: "h:1", Sentinels: []string{"rediss://h:2"}},
 		{Redis: "h:1", Sentinels: []string{"redis://:" + escaped + "@h:2", "redis://:x" + escaped + "@h:3"}},
 	} {
-		refused(t, p, env.Spec{}, "address")
+		wantError(t, p, env.Spec{}, "address")
 	}
 }
 
-func TestOneAddressNamesTheUserOfAll(t *testing.T) {
+func TestCheck_SharedCredentials(t *testing.T) {
 	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1", ReplicasAt: []string{"redis://:" + escaped + "@h:2", "h:3"}}
 	if err := p.Check(); err != nil {
 		t.Error(err)
 	}
 	p.ReplicasAt = append(p.ReplicasAt, "redis://other:"+escaped+"@h:4")
-	refused(t, p, env.Spec{}, "replica 3", "the same user and password")
+	wantError(t, p, env.Spec{}, "replica 3", "the same user and password")
 }
 
-func TestPasswordThatIsNotEscaped(t *testing.T) {
+func TestStart_UnescapedPassword(t *testing.T) {
 	for _, password := range []string{"Geheim/sss", "Geheim?sss", "Geheim#sss", "Ge@heim/w?sss", "Geheim%sss", "6379#sss"} {
 		url := "://:" + password + "@h:1"
 		for _, p := range []external.Provider{
 			{Redis: "redis" + url},
 			{Redis: "h:1", Sentinels: []string{"redis" + url}},
-			{Redis: "h:1", Independents: []string{"redis" + url}},
+			{Redis: "h:1", RedlockNodes: []string{"redis" + url}},
 			{Redis: "h:1", Services: map[*env.Service][]string{etcd.Servers: {"http" + url}}},
 		} {
-			refused(t, p, env.Spec{}, "address", "/ as %2F")
+			wantError(t, p, env.Spec{}, "address", "/ as %2F")
 		}
 	}
 }
 
-func TestNothingAnswers(t *testing.T) {
-	at := nobody(t)
-	refused(t, external.Provider{Redis: at}, env.Spec{}, at, "nothing answers there")
-	refused(t, external.Provider{Redis: "redis://:" + escaped + "@" + at}, env.Spec{}, at, "nothing answers there")
-	refused(t, external.Provider{Sentinels: []string{at}}, env.Spec{}, "Sentinel at "+at, "nothing answers there")
-	refused(t, external.Provider{Redis: "no-such-host.invalid:1"}, env.Spec{}, "no-such-host.invalid")
+func TestStart_Unreachable(t *testing.T) {
+	addr := unusedAddr(t)
+	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "nothing answers there")
+	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr}, env.Spec{}, addr, "nothing answers there")
+	wantError(t, external.Provider{Sentinels: []string{addr}}, env.Spec{}, "Sentinel at "+addr, "nothing answers there")
+	wantError(t, external.Provider{Redis: "no-such-host.invalid:1"}, env.Spec{}, "no-such-host.invalid")
 }
 
-func TestPasswords(t *testing.T) {
+func TestStart_Password(t *testing.T) {
 	s := processtest.Start(t, env.Spec{})
-	at := s.Redis.Primary
-	do(t, at, "CONFIG", "SET", "requirepass", secret)
-	refused(t, external.Provider{Redis: at}, env.Spec{}, at, "wants a password")
-	refused(t, external.Provider{Redis: "redis://:x" + escaped + "@" + at}, env.Spec{}, at, "refuses")
-	refused(t, external.Provider{Redis: "rediss://:" + escaped + "@" + at}, env.Spec{}, at, "TLS")
-	refused(t, external.Provider{Redis: "redis://:" + escaped + "@" + at + "/99"}, env.Spec{}, at, "no database")
-	found, err := external.Provider{Redis: "redis://:" + escaped + "@" + at + "/3"}.Start(t.Context(), env.Spec{})
+	addr := s.Redis.Primary
+	do(t, addr, "CONFIG", "SET", "requirepass", secret)
+	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "wants a password")
+	wantError(t, external.Provider{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "refuses")
+	wantError(t, external.Provider{Redis: "rediss://:" + escaped + "@" + addr}, env.Spec{}, addr, "TLS")
+	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/99"}, env.Spec{}, addr, "no database")
+	found, err := external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/3"}.Start(t.Context(), env.Spec{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := found.Redis; r.Primary != at || r.Password != secret || r.DB != 3 || found.Nodes[0].Addr != at {
+	if r := found.Redis; r.Primary != addr || r.Password != secret || r.DB != 3 || found.Nodes[0].Addr != addr {
 		t.Errorf("found %+v", found)
 	}
 }
 
-func TestUserWithFewRights(t *testing.T) {
+func TestStart_RestrictedUser(t *testing.T) {
 	s := processtest.Start(t, env.Spec{})
-	at := s.Redis.Primary
-	do(t, at, "ACL", "SETUSER", "clerk", "on", ">"+secret, "~*", "+@all", "-config")
-	found, err := external.Provider{Redis: "redis://clerk:" + escaped + "@" + at}.Start(t.Context(), env.Spec{})
+	addr := s.Redis.Primary
+	do(t, addr, "ACL", "SETUSER", "clerk", "on", ">"+secret, "~*", "+@all", "-config")
+	found, err := external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}.Start(t.Context(), env.Spec{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,36 +178,36 @@ func TestUserWithFewRights(t *testing.T) {
 	if err != nil || len(servers) != 1 || servers[0].Version == "" || len(servers[0].Settings) != 0 {
 		t.Errorf("inspected without CONFIG: %+v, %v", servers, err)
 	}
-	do(t, at, "ACL", "SETUSER", "clerk", "-info")
-	refused(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + at}, env.Spec{}, at, "does not allow")
+	do(t, addr, "ACL", "SETUSER", "clerk", "-info")
+	wantError(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{}, addr, "does not allow")
 }
 
-func TestRolesMixedUp(t *testing.T) {
+func TestStart_WrongRole(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	other := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	primary, replica, sentinel := s.Redis.Primary, s.Redis.Replicas[0], s.Redis.Sentinels[0]
-	refused(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
-	refused(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
-	refused(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
-	refused(t, external.Provider{Redis: primary, ReplicasAt: []string{primary}}, env.Spec{},
+	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
+	wantError(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
+	wantError(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
+	wantError(t, external.Provider{Redis: primary, ReplicasAt: []string{primary}}, env.Spec{},
 		"replica at "+primary, "is no replica")
-	refused(t, external.Provider{Redis: primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
+	wantError(t, external.Provider{Redis: primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
 		other.Redis.Replicas[0], other.Redis.Primary, "another primary than "+primary)
-	refused(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
+	wantError(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
 		other.Redis.Sentinels[0], "another primary than "+primary)
-	refused(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is no Sentinel")
-	refused(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
+	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is no Sentinel")
+	wantError(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
 		sentinel, "no primary called orders", "it watches mymaster")
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
-	do(t, other.Redis.Replicas[0], "REPLICAOF", "127.0.0.1", strings.Split(nobody(t), ":")[1])
-	refused(t, external.Provider{Redis: other.Redis.Primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
+	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
+	do(t, other.Redis.Replicas[0], "REPLICAOF", "127.0.0.1", strings.Split(unusedAddr(t), ":")[1])
+	wantError(t, external.Provider{Redis: other.Redis.Primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
 		other.Redis.Replicas[0], "has lost its primary")
 }
 
-func TestLedgers(t *testing.T) {
+func TestStart_LedgerErrors(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true})
 	try := func(change func(*mysql.Config), want ...string) {
 		t.Helper()
@@ -216,22 +216,22 @@ func TestLedgers(t *testing.T) {
 			t.Fatal(err)
 		}
 		change(c)
-		refused(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
+		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
 	}
 	try(func(c *mysql.Config) { c.Passwd = secret }, "refuses user \"lockcost\"")
 	try(func(c *mysql.Config) { c.DBName = "" }, "names no database")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
-	at := nobody(t)
-	try(func(c *mysql.Config) { c.Addr = at }, "ledger at "+at, "nothing answers there")
+	addr := unusedAddr(t)
+	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "nothing answers there")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
 	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db", "mysql://user:" + secret + "@h:1/db"} {
-		refused(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "cannot be read")
+		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "cannot be read")
 	}
 	ledger := s.Nodes[len(s.Nodes)-1].Addr
-	refused(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)
+	wantError(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)
 }
 
-func TestCancelledWhileNothingAnswers(t *testing.T) {
+func TestStart_Canceled(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0") // accepts and never answers
 	if err != nil {
 		t.Fatal(err)

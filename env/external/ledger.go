@@ -11,16 +11,16 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-const dsnForm = "user:password@tcp(host:port)/database"
+const dsnFormat = "user:password@tcp(host:port)/database"
 
 // The error numbers with which MySQL and MariaDB refuse a connection.
 const (
-	tooManyConnections = 1040
-	deniedDatabase     = 1044
-	deniedUser         = 1045
-	unknownDatabase    = 1049
-	deniedHost         = 1130
-	deniedPlain        = 3159
+	errTooManyConnections = 1040
+	errDatabaseDenied     = 1044
+	errAccessDenied       = 1045
+	errUnknownDatabase    = 1049
+	errHostDenied         = 1130
+	errTLSRequired        = 3159
 )
 
 // checkLedger checks that the ledger accepts us, and returns its address. Its
@@ -28,61 +28,61 @@ const (
 func checkLedger(ctx context.Context, dsn string) (addr string, err error) {
 	c, err := mysql.ParseDSN(dsn)
 	if err != nil {
-		return "", errors.New("the ledger's data source name cannot be read: want " + dsnForm)
+		return "", errors.New("the ledger's data source name cannot be read: want " + dsnFormat)
 	}
-	what := "ledger at " + c.Addr
+	server := "ledger at " + c.Addr
 	if c.DBName == "" {
-		return "", fmt.Errorf("%s: its data source name names no database: want %s", what, dsnForm)
+		return "", fmt.Errorf("%s: its data source name names no database: want %s", server, dsnFormat)
 	}
 	db, err := env.OpenLedger(dsn)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w: want %s", what, err, dsnForm)
+		return "", fmt.Errorf("%s: %w: want %s", server, err, dsnFormat)
 	}
 	defer db.Close()
 	if err := db.PingContext(ctx); err != nil {
-		return "", explainLedger(what, c, err)
+		return "", explainLedger(server, c, err)
 	}
 	return c.Addr, nil
 }
 
-func explainLedger(what string, c *mysql.Config, err error) error {
-	var refusal *mysql.MySQLError
+func explainLedger(server string, c *mysql.Config, err error) error {
+	var serverErr *mysql.MySQLError
 	if errors.Is(err, mysql.ErrNoTLS) {
-		return fmt.Errorf("%s has no TLS: leave tls=%s out of its data source name", what, c.TLSConfig)
+		return fmt.Errorf("%s has no TLS: leave tls=%s out of its data source name", server, c.TLSConfig)
 	}
-	if !errors.As(err, &refusal) {
+	if !errors.As(err, &serverErr) {
 		if errors.Is(err, driver.ErrBadConn) || errors.Is(err, mysql.ErrInvalidConn) {
-			return fmt.Errorf("%s closes the connection: is it a MySQL or MariaDB?", what)
+			return fmt.Errorf("%s closes the connection: is it a MySQL or MariaDB?", server)
 		}
-		return unreachable(what, err, c.TLS)
+		return explainNetwork(server, err, c.TLS)
 	}
-	switch refusal.Number {
-	case deniedUser:
+	switch serverErr.Number {
+	case errAccessDenied:
 		if c.TLS == nil { // MariaDB, and every server for a user with REQUIRE SSL
 			return fmt.Errorf("%s refuses user %q or the password that was given, or admits them only over TLS: "+
-				"then add ?tls=true to its data source name", what, c.User)
+				"then add ?tls=true to its data source name", server, c.User)
 		}
-		return fmt.Errorf("%s refuses user %q or the password that was given", what, c.User)
-	case deniedDatabase:
-		return fmt.Errorf("%s does not allow user %q database %q: see GRANT", what, c.User, c.DBName)
-	case unknownDatabase:
-		return fmt.Errorf("%s has no database %q: CREATE DATABASE %s, or name another", what, c.DBName, c.DBName)
-	case deniedHost:
-		return fmt.Errorf("%s does not admit user %q from this machine: see CREATE USER", what, c.User)
-	case deniedPlain:
-		return fmt.Errorf("%s admits only TLS: add ?tls=true to its data source name", what)
-	case tooManyConnections:
-		return fmt.Errorf("%s has as many connections as it admits: see its max_connections", what)
+		return fmt.Errorf("%s refuses user %q or the password that was given", server, c.User)
+	case errDatabaseDenied:
+		return fmt.Errorf("%s does not allow user %q database %q: see GRANT", server, c.User, c.DBName)
+	case errUnknownDatabase:
+		return fmt.Errorf("%s has no database %q: CREATE DATABASE %s, or name another", server, c.DBName, c.DBName)
+	case errHostDenied:
+		return fmt.Errorf("%s does not admit user %q from this machine: see CREATE USER", server, c.User)
+	case errTLSRequired:
+		return fmt.Errorf("%s admits only TLS: add ?tls=true to its data source name", server)
+	case errTooManyConnections:
+		return fmt.Errorf("%s has as many connections as it admits: see its max_connections", server)
 	}
-	return fmt.Errorf("%s answers %q", what, firstLine(refusal.Error()))
+	return fmt.Errorf("%s answers %q", server, firstLine(serverErr.Error()))
 }
 
-// ownTLS is the name of our TLS settings in the driver.
-const ownTLS = "lockcost"
+// tlsConfigName is the name of our TLS settings in the driver.
+const tlsConfigName = "lockcost"
 
-// verified tells whether a data source name asks for TLS that verifies the
+// verifiesTLS tells whether a data source name asks for TLS that verifies the
 // server.
-func verified(dsn string) bool {
+func verifiesTLS(dsn string) bool {
 	c, err := mysql.ParseDSN(dsn)
 	return err == nil && dsn != "" && c.TLSConfig == "true"
 }
@@ -93,26 +93,26 @@ func verified(dsn string) bool {
 // client certificate: a MariaDB without a CA closes the connection if a client
 // sends one.
 func (p Provider) secureLedger() (dsn string, err error) {
-	if p.TLS.CA == "" || !verified(p.Ledger) {
+	if p.TLS.CA == "" || !verifiesTLS(p.Ledger) {
 		return p.Ledger, nil
 	}
-	secure, err := TLSFiles{CA: p.TLS.CA}.load()
+	tlsConfig, err := TLSFiles{CA: p.TLS.CA}.load()
 	if err != nil {
 		return "", err
 	}
-	if err := mysql.RegisterTLSConfig(ownTLS, secure); err != nil {
+	if err := mysql.RegisterTLSConfig(tlsConfigName, tlsConfig); err != nil {
 		return "", fmt.Errorf("the ledger's TLS: %w", err)
 	}
 	c, err := mysql.ParseDSN(p.Ledger)
 	if err != nil {
-		return "", errors.New("the ledger's data source name cannot be read: want " + dsnForm)
+		return "", errors.New("the ledger's data source name cannot be read: want " + dsnFormat)
 	}
-	c.TLSConfig, c.TLS = ownTLS, nil
+	c.TLSConfig, c.TLS = tlsConfigName, nil
 	return c.FormatDSN(), nil
 }
 
-// overTLS tells whether a data source name asks for TLS.
-func overTLS(dsn string) bool {
+// ledgerUsesTLS tells whether a data source name asks for TLS.
+func ledgerUsesTLS(dsn string) bool {
 	c, err := mysql.ParseDSN(dsn)
 	return err == nil && (c.TLS != nil || c.TLSConfig != "")
 }

@@ -19,21 +19,21 @@ import (
 
 // This uses a ledger with a certificate of a private CA, and each value of the
 // driver's tls parameter.
-func TestLedgerOverTLS(t *testing.T) {
-	ca := processtest.NewAuthority(t, soon())
-	another := processtest.NewAuthority(t, soon())
-	cert, key := ca.Issue(t, soon(), "127.0.0.1")
-	at := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key, "--ssl-ca="+ca.File)
+func TestLedger_TLS(t *testing.T) {
+	ca := processtest.NewAuthority(t, certExpiry())
+	another := processtest.NewAuthority(t, certExpiry())
+	cert, key := ca.Issue(t, certExpiry(), "127.0.0.1")
+	addr := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key, "--ssl-ca="+ca.File)
 	primary := processtest.Redis(t)
-	given := func(setting string, ca string) external.Provider {
+	provider := func(setting string, ca string) external.Provider {
 		return external.Provider{
-			Redis: primary, Ledger: "u:" + secret + "@tcp(" + at + ")/lockcost" + setting, TLS: external.TLSFiles{CA: ca},
+			Redis: primary, Ledger: "u:" + secret + "@tcp(" + addr + ")/lockcost" + setting, TLS: external.TLSFiles{CA: ca},
 		}
 	}
 	for _, c := range []struct{ setting, ca string }{
 		{"?tls=true", ca.File}, {"?tls=skip-verify", ""}, {"?tls=preferred", ""}, {"?charset=utf8mb4&tls=true", ca.File},
 	} {
-		s, err := given(c.setting, c.ca).Start(t.Context(), env.Spec{Ledger: true})
+		s, err := provider(c.setting, c.ca).Start(t.Context(), env.Spec{Ledger: true})
 		if err != nil {
 			t.Errorf("%s: %v", c.setting, err)
 			continue
@@ -42,20 +42,20 @@ func TestLedgerOverTLS(t *testing.T) {
 			t.Errorf("%s: inspected %+v, %v", c.setting, servers, err)
 		}
 	}
-	refused(t, given("?tls=true", ""), env.Spec{}, at, "does not know", "--tls-ca FILE")
-	refused(t, given("?tls=true", another.File), env.Spec{}, at, "has not signed")
-	refused(t, given("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
+	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "does not know", "--tls-ca FILE")
+	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "has not signed")
+	wantError(t, provider("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
 
-	own, ownKey := ca.Issue(t, soon()) // for Redis; this ledger has no CA to verify it with
+	clientCert, clientKey := ca.Issue(t, certExpiry()) // for Redis; this ledger has no CA to verify it with
 	without := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key)
 	p := external.Provider{Redis: primary, Ledger: "u@tcp(" + without + ")/lockcost?tls=true"}
-	p.TLS = external.TLSFiles{CA: ca.File, Cert: own, Key: ownKey}
+	p.TLS = external.TLSFiles{CA: ca.File, Cert: clientCert, Key: clientKey}
 	if _, err := p.Start(t.Context(), env.Spec{Ledger: true}); err != nil {
 		t.Error(err)
 	}
 
 	plain := startLedger(t)
-	refused(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain, "has no TLS")
+	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain, "has no TLS")
 }
 
 // startLedger starts a MariaDB that needs no password, and creates a database.
@@ -65,17 +65,17 @@ func startLedger(t *testing.T, args ...string) (addr string) {
 	if err != nil {
 		processtest.SkipIfMissing(t, &env.MissingError{Program: "mariadbd", Package: "mariadb-server-core"})
 	}
-	folder := t.TempDir()
-	data := filepath.Join(folder, "data")
+	dir := t.TempDir()
+	data := filepath.Join(dir, "data")
 	if err := os.Mkdir(data, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	addr = nobody(t)
+	addr = unusedAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
 	cmd := exec.Command(program, append([]string{
 		"--no-defaults", "--skip-grant-tables", "--bind-address=127.0.0.1", "--innodb-buffer-pool-size=16M",
-		"--datadir=" + data, "--port=" + port, "--socket=" + filepath.Join(folder, "s"), "--user=root",
-		"--log-error=" + filepath.Join(folder, "log"),
+		"--datadir=" + data, "--port=" + port, "--socket=" + filepath.Join(dir, "s"), "--user=root",
+		"--log-error=" + filepath.Join(dir, "log"),
 	}, args...)...)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func startLedger(t *testing.T, args ...string) (addr string) {
 	createDatabase(t, &mysql.Config{
 		User: "u", Net: "tcp", Addr: addr, AllowNativePasswords: true, TLSConfig: "preferred",
 		Logger: &mysql.NopLogger{},
-	}, filepath.Join(folder, "log"))
+	}, filepath.Join(dir, "log"))
 	return addr
 }
 
@@ -114,7 +114,7 @@ func createDatabase(t *testing.T, c *mysql.Config, log string) {
 	}
 }
 
-func TestLedgerThatAdmitsOnlyTLS(t *testing.T) {
+func TestLedger_TLSRequired(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true})
 	db, err := sql.Open("mysql", s.Ledger)
 	if err != nil {
@@ -124,5 +124,5 @@ func TestLedgerThatAdmitsOnlyTLS(t *testing.T) {
 	if _, err := db.ExecContext(t.Context(), "SET GLOBAL require_secure_transport = 1"); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "only over TLS", "tls=true")
+	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "only over TLS", "tls=true")
 }

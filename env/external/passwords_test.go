@@ -14,10 +14,10 @@ import (
 
 // The primary and the replica have one password, the Sentinel another one, for
 // its default user or for a user with a name.
-func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
+func TestSentinel_SeparatePassword(t *testing.T) {
 	primary := processtest.Redis(t, "requirepass "+secret, "repl-diskless-sync-delay 0")
-	replica := processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+spaced(t, primary))
-	watch := []string{"sentinel monitor mymaster " + spaced(t, primary) + " 1", "sentinel auth-pass mymaster " + secret}
+	replica := processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+configAddr(t, primary))
+	watch := []string{"sentinel monitor mymaster " + configAddr(t, primary) + " 1", "sentinel auth-pass mymaster " + secret}
 	for name, c := range map[string]struct {
 		setting, user string
 	}{
@@ -26,12 +26,12 @@ func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sentinel := processtest.Sentinel(t, append(watch, c.setting)...)
-			given := external.Provider{
+			provider := external.Provider{
 				Redis:      "redis://:" + escaped + "@" + primary,
 				ReplicasAt: []string{replica},
 				Sentinels:  []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
 			}
-			s := accepted(t, given, env.Spec{Replicas: 1, Sentinels: 1})
+			s := mustStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
 				t.Errorf("found %+v", r)
 			}
@@ -40,20 +40,20 @@ func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
 				t.Errorf("inspected: %+v, %v", servers, err)
 			}
 
-			without, wrong := given, given
+			without, wrong := provider, provider
 			without.Sentinels = []string{sentinel}
-			refused(t, without, env.Spec{}, "Sentinel at "+sentinel, "wants a password")
+			wantError(t, without, env.Spec{}, "Sentinel at "+sentinel, "wants a password")
 			wrong.Sentinels = []string{"redis://" + c.user + ":" + escaped + "@" + sentinel}
-			refused(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "refuses the user or the password")
-			without = given
+			wantError(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "refuses the user or the password")
+			without = provider
 			without.Redis = primary
-			refused(t, without, env.Spec{}, "Redis at "+primary, "wants a password")
+			wantError(t, without, env.Spec{}, "Redis at "+primary, "wants a password")
 		})
 	}
 }
 
-// spaced formats an address for configuration files.
-func spaced(t *testing.T, addr string) string {
+// configAddr formats an address for configuration files.
+func configAddr(t *testing.T, addr string) string {
 	t.Helper()
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -62,9 +62,9 @@ func spaced(t *testing.T, addr string) string {
 	return host + " " + port
 }
 
-// accepted tries to start p until it succeeds, because new servers need a moment
+// mustStart tries to start p until it succeeds, because new servers need a moment
 // to find each other.
-func accepted(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
+func mustStart(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		s, err := p.Start(t.Context(), spec)

@@ -21,24 +21,24 @@ type identity struct {
 // checkPrimary checks that r.Primary is a primary, is not part of a cluster,
 // and has at least this many replicas online.
 func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error) {
-	what := "Redis at " + r.Primary
-	info, err := describe(ctx, r, what, r.Primary)
+	server := "Redis at " + r.Primary
+	info, err := serverInfo(ctx, r, server, r.Primary)
 	if err != nil {
 		return identity{}, err
 	}
 	if info["role"] != "master" {
 		return identity{}, fmt.Errorf("%s is a replica of %s:%s; give the primary's address",
-			what, info["master_host"], info["master_port"])
+			server, info["master_host"], info["master_port"])
 	}
 	n := env.OnlineReplicas(info)
 	if n < online {
 		return identity{}, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
-			"or wait until those it has are synchronized", what, replicas(n), online)
+			"or wait until those it has are synchronized", server, formatReplicas(n), online)
 	}
 	return identity{addr: r.Primary, online: n, runID: info["run_id"], replID: info["master_replid"]}, nil
 }
 
-func replicas(n int) string {
+func formatReplicas(n int) string {
 	if n == 1 {
 		return "1 replica"
 	}
@@ -49,87 +49,87 @@ func replicas(n int) string {
 // compares their replication history, because the replica may reach the primary
 // at another address than we do.
 func checkReplica(ctx context.Context, r env.Redis, addr string, primary identity) error {
-	what := "replica at " + addr
-	info, err := describe(ctx, r, what, addr)
+	server := "replica at " + addr
+	info, err := serverInfo(ctx, r, server, addr)
 	if err != nil {
 		return err
 	}
-	of := info["master_host"] + ":" + info["master_port"]
+	upstream := info["master_host"] + ":" + info["master_port"]
 	switch {
 	case info["role"] != "slave":
-		return fmt.Errorf("%s is no replica but a primary: give the address of a replica of %s", what, primary.addr)
+		return fmt.Errorf("%s is no replica but a primary: give the address of a replica of %s", server, primary.addr)
 	case info["master_link_status"] != "up":
 		return fmt.Errorf("%s has lost its primary %s (its link is %s): see that the two reach each other",
-			what, of, info["master_link_status"])
+			server, upstream, info["master_link_status"])
 	case info["master_replid"] != primary.replID:
-		return fmt.Errorf("%s is a replica of %s, which is another primary than %s", what, of, primary.addr)
+		return fmt.Errorf("%s is a replica of %s, which is another primary than %s", server, upstream, primary.addr)
 	}
 	return nil
 }
 
-// describe returns INFO of a Redis. It fails for a Sentinel and for a member of
+// serverInfo returns INFO of a Redis. It fails for a Sentinel and for a member of
 // a cluster. what names the server in errors.
-func describe(ctx context.Context, r env.Redis, what, addr string) (map[string]string, error) {
+func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[string]string, error) {
 	o := r.Options(addr)
-	if err := reach(ctx, what, o); err != nil {
+	if err := checkDial(ctx, server, o); err != nil {
 		return nil, err
 	}
 	c := redis.NewClient(o)
 	defer c.Close()
 	text, err := c.Info(ctx).Result()
 	if err != nil {
-		return nil, explain(what, lastWords(ctx, o, err), r.TLS)
+		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 	}
 	info := env.ParseInfo(text)
 	switch {
 	case info["redis_mode"] == "sentinel":
-		return nil, fmt.Errorf("%s is a Sentinel: give it as one, and here the primary that it watches", what)
+		return nil, fmt.Errorf("%s is a Sentinel: give it as one, and here the primary that it watches", server)
 	case info["cluster_enabled"] == "1":
 		return nil, fmt.Errorf("%s is part of a Redis Cluster, which has no one primary to measure: "+
-			"give a Redis with cluster-enabled no", what)
+			"give a Redis with cluster-enabled no", server)
 	}
 	return info, nil
 }
 
-// checkIndependents checks that each server is a primary and that no server is
+// checkRedlockNodes checks that each server is a primary and that no server is
 // given twice, so that one crash costs only one vote. It returns the servers
 // that answer.
-func checkIndependents(ctx context.Context, s *env.Stack) (up []string, err error) {
+func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err error) {
 	seen := map[string]string{} // addresses, by run id
 	if s.Redis.Primary != "" {
-		info, err := describe(ctx, s.Redis, "Redis at "+s.Redis.Primary, s.Redis.Primary)
+		info, err := serverInfo(ctx, s.Redis, "Redis at "+s.Redis.Primary, s.Redis.Primary)
 		if err != nil {
 			return nil, err
 		}
 		seen[info["run_id"]] = s.Redis.Primary
 	}
-	return answering(s, s.RedlockNodes, func(addr string) error {
-		what := "independent Redis at " + addr
-		info, err := describe(ctx, s.Redis, what, addr)
+	return checkQuorum(s, s.RedlockNodes, func(addr string) error {
+		server := "independent Redis at " + addr
+		info, err := serverInfo(ctx, s.Redis, server, addr)
 		if err != nil {
 			return err
 		}
 		if info["role"] != "master" {
 			return fmt.Errorf("%s is a replica of %s:%s: give servers that know nothing of each other",
-				what, info["master_host"], info["master_port"])
+				server, info["master_host"], info["master_port"])
 		}
-		if other, twice := seen[info["run_id"]]; twice {
-			return fmt.Errorf("%s is the same server as the one at %s: give servers of their own", what, other)
+		if other, duplicate := seen[info["run_id"]]; duplicate {
+			return fmt.Errorf("%s is the same server as the one at %s: give servers of their own", server, other)
 		}
 		seen[info["run_id"]] = addr
 		return nil
 	})
 }
 
-// warnOfEviction warns about each Redis that may evict a lock while it is held.
+// warnEviction warns about each Redis that may evict a lock while it is held.
 // Locks have a TTL, so every policy except noeviction may evict them.
-func warnOfEviction(ctx context.Context, s *env.Stack) error {
+func warnEviction(ctx context.Context, s *env.Stack) error {
 	for _, n := range s.Nodes {
 		if n.Kind != env.KindRedis {
 			continue
 		}
-		what := "Redis at " + n.Addr
-		info, err := describe(ctx, s.Redis, what, n.Addr)
+		server := "Redis at " + n.Addr
+		info, err := serverInfo(ctx, s.Redis, server, n.Addr)
 		if err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func warnOfEviction(ctx context.Context, s *env.Stack) error {
 		}
 		s.Warnings = append(s.Warnings, fmt.Sprintf("%s has maxmemory-policy %s: when its memory is full (maxmemory %s), "+
 			"it can evict a lock that is still held, and another client then gets it. Keep locks on a server with maxmemory-policy noeviction.",
-			what, policy, info["maxmemory_human"]))
+			server, policy, info["maxmemory_human"]))
 	}
 	return nil
 }

@@ -10,27 +10,27 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-func TestClusterIsRefused(t *testing.T) {
+func TestStart_Cluster(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		at := processtest.RedisOf(t, v, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
-		refused(t, external.Provider{Redis: at}, env.Spec{}, at, "Redis Cluster")
+		addr := processtest.RedisOf(t, v, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
+		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "Redis Cluster")
 	})
 }
 
-func TestProtectedModeIsRefused(t *testing.T) {
-	own := outward(t)
+func TestStart_ProtectedMode(t *testing.T) {
+	ip := nonLoopbackIP(t)
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		_, port, err := net.SplitHostPort(processtest.RedisOf(t, v, "bind 0.0.0.0", "protected-mode yes"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := net.JoinHostPort(own, port)
-		refused(t, external.Provider{Redis: at}, env.Spec{}, at, "protected mode")
+		addr := net.JoinHostPort(ip, port)
+		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "protected mode")
 	})
 }
 
-// outward returns an address of this machine that is not loopback.
-func outward(t *testing.T) string {
+// nonLoopbackIP returns an address of this machine that is not loopback.
+func nonLoopbackIP(t *testing.T) string {
 	t.Helper()
 	all, err := net.InterfaceAddrs()
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// watcherCommands are the commands that the lock client and we send to a
+// sentinelCommands are the commands that the lock client and we send to a
 // Sentinel, besides SENTINEL MASTER.
-func watcherCommands(master string) [][]any {
+func sentinelCommands(master string) [][]any {
 	return [][]any{
 		{"sentinel", "get-master-addr-by-name", master},
 		{"sentinel", "sentinels", master},
@@ -22,34 +22,34 @@ func watcherCommands(master string) [][]any {
 	}
 }
 
-// checkWatcher checks that a Sentinel's user may run all commands that
+// checkSentinelACL checks that a Sentinel's user may run all commands that
 // following the primary needs, and names the missing ones. Without them the
 // lock client would still work, but would notice a failover late.
-func checkWatcher(ctx context.Context, r env.Redis, addr string) error {
+func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	c := redis.NewClient(r.SentinelOptions(addr))
 	defer c.Close()
-	what := "Sentinel at " + addr
+	server := "Sentinel at " + addr
 	var errs []error
-	for _, command := range watcherCommands(r.MasterName) {
+	for _, command := range sentinelCommands(r.MasterName) {
 		errs = append(errs, c.Do(ctx, command...).Err())
 	}
 	errs = append(errs, subscribe(ctx, c))
-	var rights []string
+	var aclRules []string
 	for _, err := range errs {
 		if err == nil {
 			continue
 		}
-		right := missingRight(err)
-		if right == "" {
-			return explain(what, err, r.TLS)
+		rule := missingACLRule(err)
+		if rule == "" {
+			return explain(server, err, r.TLS)
 		}
-		rights = append(rights, right)
+		aclRules = append(aclRules, rule)
 	}
-	if rights == nil {
+	if aclRules == nil {
 		return nil
 	}
 	return fmt.Errorf("%s does not allow the user that was given all that is needed: try ACL SETUSER <user> %s",
-		what, strings.Join(rights, " "))
+		server, strings.Join(aclRules, " "))
 }
 
 // subscribe subscribes to the messages that tell the lock client about a
@@ -57,15 +57,15 @@ func checkWatcher(ctx context.Context, r env.Redis, addr string) error {
 func subscribe(ctx context.Context, c *redis.Client) error {
 	s := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done")
 	defer s.Close()
-	_, err := s.ReceiveTimeout(ctx, answerTimeout)
+	_, err := s.ReceiveTimeout(ctx, replyTimeout)
 	return err
 }
 
 var deniedCommand = regexp.MustCompile(`'([^']+)' command`)
 
-// missingRight returns the ACL rule that would allow what err says is
+// missingACLRule returns the ACL rule that would allow what err says is
 // forbidden. It is "" if err is about something else.
-func missingRight(err error) string {
+func missingACLRule(err error) string {
 	if !redis.IsPermissionError(err) {
 		return ""
 	}

@@ -12,52 +12,52 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// presentPrimary returns the address of the current primary. That is the given
+// currentPrimary returns the address of the current primary. That is the given
 // one, unless it is down or has become a replica in a failover, and a Sentinel
 // announces another.
-func presentPrimary(ctx context.Context, r env.Redis) (string, error) {
+func currentPrimary(ctx context.Context, r env.Redis) (string, error) {
 	if r.Primary == "" {
-		return askForPrimary(ctx, r)
+		return discoverPrimary(ctx, r)
 	}
 	if len(r.Sentinels) == 0 {
 		return r.Primary, nil
 	}
-	what := "Redis at " + r.Primary
-	var given map[string]string
-	if reach(ctx, what, r.Options(r.Primary)) == nil {
+	server := "Redis at " + r.Primary
+	var configured map[string]string
+	if checkDial(ctx, server, r.Options(r.Primary)) == nil {
 		var err error
-		if given, err = describe(ctx, r, what, r.Primary); err != nil || given["role"] == "master" {
+		if configured, err = serverInfo(ctx, r, server, r.Primary); err != nil || configured["role"] == "master" {
 			return r.Primary, nil // checkPrimary will say what is wrong, if anything
 		}
 	}
-	now, err := askForPrimary(ctx, r)
+	announced, err := discoverPrimary(ctx, r)
 	if err != nil {
 		return r.Primary, nil
 	}
-	if given == nil {
-		return now, nil
+	if configured == nil {
+		return announced, nil
 	}
-	found, err := describe(ctx, r, "Redis at "+now, now)
-	if err != nil || found["master_replid"] != given["master_replid"] {
+	found, err := serverInfo(ctx, r, "Redis at "+announced, announced)
+	if err != nil || found["master_replid"] != configured["master_replid"] {
 		return r.Primary, nil // it is a replica in another group
 	}
-	return now, nil
+	return announced, nil
 }
 
-// askForPrimary asks one Sentinel after the other for the primary, and returns
+// discoverPrimary asks one Sentinel after the other for the primary, and returns
 // the address to dial. It fails with all their errors if none answers, and if
 // the first announced address cannot be reached.
-func askForPrimary(ctx context.Context, r env.Redis) (string, error) {
+func discoverPrimary(ctx context.Context, r env.Redis) (string, error) {
 	var errs []error
 	for _, addr := range r.Sentinels {
-		m, err := master(ctx, r, addr)
+		m, err := sentinelMaster(ctx, r, addr)
 		if err == nil {
 			announced := net.JoinHostPort(m["ip"], m["port"])
-			at := r.DialAddr(announced)
-			if err := reach(ctx, "Redis at "+at, r.Options(at)); err != nil {
-				return "", announcedAs(err, r, addr, announced)
+			target := r.DialAddr(announced)
+			if err := checkDial(ctx, "Redis at "+target, r.Options(target)); err != nil {
+				return "", explainAnnounced(err, r, addr, announced)
 			}
-			return at, nil
+			return target, nil
 		}
 		errs = append(errs, err)
 	}
@@ -68,29 +68,29 @@ func askForPrimary(ctx context.Context, r env.Redis) (string, error) {
 // compares the process's run id, because the Sentinel may reach the primary at
 // another address than we do.
 func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identity) error {
-	m, err := master(ctx, r, addr)
+	m, err := sentinelMaster(ctx, r, addr)
 	if err != nil {
 		return err
 	}
-	what := "Sentinel at " + addr
+	server := "Sentinel at " + addr
 	if m["runid"] != primary.runID {
 		return fmt.Errorf("%s watches %s as %s, which is another primary than %s",
-			what, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, primary.addr)
+			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, primary.addr)
 	}
 	if m["flags"] != "master" {
-		return fmt.Errorf("%s reports %s as %q: wait until it is up again", what, r.MasterName, m["flags"])
+		return fmt.Errorf("%s reports %s as %q: wait until it is up again", server, r.MasterName, m["flags"])
 	}
-	if err := checkWatcher(ctx, r, addr); err != nil {
+	if err := checkSentinelACL(ctx, r, addr); err != nil {
 		return err
 	}
 	return checkAnnounced(ctx, r, addr, net.JoinHostPort(m["ip"], m["port"]), primary)
 }
 
-// master returns what a Sentinel knows about the primary.
-func master(ctx context.Context, r env.Redis, addr string) (map[string]string, error) {
-	what := "Sentinel at " + addr
+// sentinelMaster returns what a Sentinel knows about the primary.
+func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]string, error) {
+	server := "Sentinel at " + addr
 	o := r.SentinelOptions(addr)
-	if err := reach(ctx, what, o); err != nil {
+	if err := checkDial(ctx, server, o); err != nil {
 		return nil, err
 	}
 	c := redis.NewSentinelClient(o)
@@ -100,15 +100,15 @@ func master(ctx context.Context, r env.Redis, addr string) (map[string]string, e
 	case err == nil:
 		return m, nil
 	case strings.Contains(err.Error(), "No such master"):
-		return nil, fmt.Errorf("%s watches no primary called %s%s", what, r.MasterName, watched(ctx, c))
+		return nil, fmt.Errorf("%s watches no primary called %s%s", server, r.MasterName, monitoredNames(ctx, c))
 	case strings.Contains(err.Error(), "unknown command"):
-		return nil, fmt.Errorf("%s is no Sentinel: give the address of one (their port is %s by default)", what, sentinelForm.port)
+		return nil, fmt.Errorf("%s is no Sentinel: give the address of one (their port is %s by default)", server, sentinelFormat.port)
 	}
-	return nil, explain(what, lastWords(ctx, o, err), r.TLS)
+	return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 }
 
-// watched says which other primaries a Sentinel watches; "" if none.
-func watched(ctx context.Context, c *redis.SentinelClient) string {
+// monitoredNames says which other primaries a Sentinel watches; "" if none.
+func monitoredNames(ctx context.Context, c *redis.SentinelClient) string {
 	list, err := c.Masters(ctx).Result()
 	if err != nil {
 		return ""

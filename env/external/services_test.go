@@ -15,23 +15,23 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-type given = map[*env.Service][]string
+type serviceAddrs = map[*env.Service][]string
 
 // services returns the addresses of a stack's lock services for a Provider.
 func services(s *env.Stack) external.Provider {
-	return external.Provider{Independents: s.RedlockNodes, Services: given{
+	return external.Provider{RedlockNodes: s.RedlockNodes, Services: serviceAddrs{
 		etcd.Servers: s.Services["etcd"].Addrs, zookeeper.Servers: s.Services["zookeeper"].Addrs,
 	}}
 }
 
-func TestServicesWithoutRedisAreAccepted(t *testing.T) {
+func TestServices_WithoutRedis(t *testing.T) {
 	spec := env.Spec{NoRedis: true, RedlockNodes: 3, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 3}}
-	own := processtest.Start(t, spec)
-	s, err := services(own).Start(t.Context(), spec)
+	stack := processtest.Start(t, spec)
+	s, err := services(stack).Start(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(own.RedlockNodes, own.Services) {
+	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(stack.RedlockNodes, stack.Services) {
 		t.Errorf("%+v", s)
 	}
 	servers, err := env.Inspect(t.Context(), s)
@@ -39,17 +39,17 @@ func TestServicesWithoutRedisAreAccepted(t *testing.T) {
 		t.Fatalf("%d servers: %v", len(servers), err)
 	}
 	for i, v := range servers {
-		if v.Version == "" || v.Name != own.Nodes[i].Name {
+		if v.Version == "" || v.Name != stack.Nodes[i].Name {
 			t.Errorf("%+v", v)
 		}
 		if fsync, known := v.Settings["fsync"]; known {
 			t.Errorf("%s is somebody else's, and its fsync is said to be %s", v.Name, fsync)
 		}
 	}
-	needed := spec
-	needed.NoRedis = false
-	refused(t, services(own), needed, "no Redis")
-	withoutQuorum(t, own, services(own), spec)
+	required := spec
+	required.NoRedis = false
+	wantError(t, services(stack), required, "no Redis")
+	withoutQuorum(t, stack, services(stack), spec)
 }
 
 // withoutQuorum kills servers until there is no majority.
@@ -66,30 +66,30 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		addrs := p.Services[service]
 		kill(names[0])
 		envtest.Eventually(t, "there is a leader, and another may have to be found", func() error {
-			return errors.Join(service.Health(t.Context(), env.Access{}, addrs[0]), leaders(t, service, addrs[:2]))
+			return errors.Join(service.Health(t.Context(), env.Access{}, addrs[0]), checkLeader(t, service, addrs[:2]))
 		})
-		withWarning(t, p, spec, service.Title+" at "+addrs[2], "nothing answers there")
+		wantWarning(t, p, spec, service.Title+" at "+addrs[2], "nothing answers there")
 		kill(names[1])
-		alone := external.Provider{Services: given{service: addrs[:1]}}
+		alone := external.Provider{Services: serviceAddrs{service: addrs[:1]}}
 		envtest.Eventually(t, "there is no leader", func() error {
 			if _, err := service.Status(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
 				return fmt.Errorf("it says %v", err)
 			}
 			return nil
 		})
-		refused(t, alone, env.Spec{NoRedis: true}, service.Title+" at "+addrs[0], "no quorum")
+		wantError(t, alone, env.Spec{NoRedis: true}, service.Title+" at "+addrs[0], "no quorum")
 		delete(p.Services, service)
 		delete(spec.Services, service)
 	}
 	kill("independent-2")
-	withWarning(t, p, spec, "independent Redis at "+p.Independents[1], "nothing answers there", "other 2 of 3")
+	wantWarning(t, p, spec, "independent Redis at "+p.RedlockNodes[1], "nothing answers there", "other 2 of 3")
 	kill("independent-1")
-	refused(t, p, spec, "independent Redis at "+p.Independents[0], "nothing answers there", "only 1 of 3")
+	wantError(t, p, spec, "independent Redis at "+p.RedlockNodes[0], "nothing answers there", "only 1 of 3")
 }
 
-// leaders checks that all the servers know a leader, and that it is one of them. For a
+// checkLeader checks that all the servers know a leader, and that it is one of them. For a
 // moment after their leader is killed, its followers still report that they follow it.
-func leaders(t *testing.T, service *env.Service, addrs []string) error {
+func checkLeader(t *testing.T, service *env.Service, addrs []string) error {
 	elected := false
 	for _, addr := range addrs {
 		member, err := service.Status(t.Context(), env.Access{}, addr)
@@ -104,9 +104,9 @@ func leaders(t *testing.T, service *env.Service, addrs []string) error {
 	return nil
 }
 
-// withWarning checks that p starts with one warning that has all the words, and
+// wantWarning checks that p starts with one warning that has all the words, and
 // that its servers can be inspected.
-func withWarning(t *testing.T, p external.Provider, spec env.Spec, words ...string) {
+func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...string) {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
 	if err != nil {
@@ -125,10 +125,10 @@ func withWarning(t *testing.T, p external.Provider, spec env.Spec, words ...stri
 	}
 }
 
-func TestLocksThatCanBeEvicted(t *testing.T) {
+func TestStart_EvictionWarning(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "volatile-ttl"} {
-		at := processtest.Redis(t, "maxmemory 100mb", "maxmemory-policy "+policy)
-		withWarning(t, external.Provider{Redis: at}, env.Spec{}, at, policy, "evict")
+		addr := processtest.Redis(t, "maxmemory 100mb", "maxmemory-policy "+policy)
+		wantWarning(t, external.Provider{Redis: addr}, env.Spec{}, addr, policy, "evict")
 	}
 	for _, settings := range [][]string{{"maxmemory-policy allkeys-lru"}, {"maxmemory 100mb", "maxmemory-policy noeviction"}} {
 		s, err := external.Provider{Redis: processtest.Redis(t, settings...)}.Start(t.Context(), env.Spec{})
@@ -138,7 +138,7 @@ func TestLocksThatCanBeEvicted(t *testing.T) {
 	}
 }
 
-func TestServicesThatDoNotFit(t *testing.T) {
+func TestServices_Mismatched(t *testing.T) {
 	a := processtest.Start(t, env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
@@ -146,30 +146,30 @@ func TestServicesThatDoNotFit(t *testing.T) {
 		p    external.Provider
 		want []string
 	}{
-		"two clusters":          {external.Provider{Services: given{etcd.Servers: slices.Concat(a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}}, []string{b.Services["etcd"].Addrs[0], "another cluster"}},
-		"two ensembles":         {external.Provider{Services: given{zookeeper.Servers: slices.Concat(a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}}, []string{a.Services["zookeeper"].Addrs[0], "in no cluster"}},
-		"a replica":             {external.Provider{Independents: a.Redis.Replicas}, []string{a.Redis.Replicas[0], "is a replica"}},
-		"one server twice":      {external.Provider{Independents: []string{a.RedlockNodes[0], a.RedlockNodes[0]}}, []string{"the same server"}},
-		"the primary again":     {external.Provider{Redis: a.Redis.Primary, Independents: []string{a.Redis.Primary}}, []string{"the same server"}},
-		"a Redis as etcd":       {external.Provider{Services: given{etcd.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
-		"a Redis for ZooKeeper": {external.Provider{Services: given{zookeeper.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
-		"etcd as a Redis":       {external.Provider{Independents: a.Services["etcd"].Addrs}, []string{a.Services["etcd"].Addrs[0]}},
-		"TLS with plain etcd":   {external.Provider{Services: given{etcd.Servers: []string{"https://" + a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
-		"a user of none":        {external.Provider{Services: given{etcd.Servers: []string{"http://me:" + escaped + "@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
-		"a strange scheme":      {external.Provider{Services: given{etcd.Servers: []string{"ftp://" + a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
-		"no host":               {external.Provider{Services: given{zookeeper.Servers: []string{""}}}, []string{"ZooKeeper 1", "host:port"}},
+		"two clusters":          {external.Provider{Services: serviceAddrs{etcd.Servers: slices.Concat(a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}}, []string{b.Services["etcd"].Addrs[0], "another cluster"}},
+		"two ensembles":         {external.Provider{Services: serviceAddrs{zookeeper.Servers: slices.Concat(a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}}, []string{a.Services["zookeeper"].Addrs[0], "in no cluster"}},
+		"a replica":             {external.Provider{RedlockNodes: a.Redis.Replicas}, []string{a.Redis.Replicas[0], "is a replica"}},
+		"one server twice":      {external.Provider{RedlockNodes: []string{a.RedlockNodes[0], a.RedlockNodes[0]}}, []string{"the same server"}},
+		"the primary again":     {external.Provider{Redis: a.Redis.Primary, RedlockNodes: []string{a.Redis.Primary}}, []string{"the same server"}},
+		"a Redis as etcd":       {external.Provider{Services: serviceAddrs{etcd.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
+		"a Redis for ZooKeeper": {external.Provider{Services: serviceAddrs{zookeeper.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
+		"etcd as a Redis":       {external.Provider{RedlockNodes: a.Services["etcd"].Addrs}, []string{a.Services["etcd"].Addrs[0]}},
+		"TLS with plain etcd":   {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"https://" + a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
+		"a user of none":        {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://me:" + escaped + "@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
+		"a strange scheme":      {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"ftp://" + a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
+		"no host":               {external.Provider{Services: serviceAddrs{zookeeper.Servers: []string{""}}}, []string{"ZooKeeper 1", "host:port"}},
 	} {
-		t.Run(name, func(t *testing.T) { refused(t, c.p, spec, c.want...) })
+		t.Run(name, func(t *testing.T) { wantError(t, c.p, spec, c.want...) })
 	}
-	few := external.Provider{Independents: a.RedlockNodes}
-	refused(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 independent", "3 are needed")
-	refused(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
-	refused(t, few, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "no ZooKeeper")
+	few := external.Provider{RedlockNodes: a.RedlockNodes}
+	wantError(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 independent", "3 are needed")
+	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
+	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "no ZooKeeper")
 }
 
-func TestEtcdWithUsers(t *testing.T) {
-	own := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}})
-	at := own.Services["etcd"].Addrs[0]
+func TestServices_EtcdAuth(t *testing.T) {
+	stack := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}})
+	addr := stack.Services["etcd"].Addrs[0]
 	for _, step := range []struct {
 		path    string
 		request map[string]string
@@ -178,21 +178,21 @@ func TestEtcdWithUsers(t *testing.T) {
 		{"/v3/auth/user/grant", map[string]string{"user": "root", "role": "root"}},
 		{"/v3/auth/enable", map[string]string{}},
 	} {
-		if err := etcd.Ask(t.Context(), own.Services["etcd"], at, step.path, step.request, &struct{}{}); err != nil {
+		if err := etcd.Ask(t.Context(), stack.Services["etcd"], addr, step.path, step.request, &struct{}{}); err != nil {
 			t.Fatalf("%s: %v", step.path, err)
 		}
 	}
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}
-	s, err := external.Provider{Services: given{etcd.Servers: []string{"http://root:" + escaped + "@" + at}}}.Start(t.Context(), spec)
+	s, err := external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:" + escaped + "@" + addr}}}.Start(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := s.Services["etcd"]; a.Username != "root" || a.Password != secret || s.Nodes[0].Addr != at {
+	if a := s.Services["etcd"]; a.Username != "root" || a.Password != secret || s.Nodes[0].Addr != addr {
 		t.Errorf("%+v, %+v", a, s.Nodes)
 	}
 	if _, err := env.Inspect(t.Context(), s); err != nil {
 		t.Error(err)
 	}
-	refused(t, external.Provider{Services: given{etcd.Servers: []string{"http://root:wrong@" + at}}}, spec, at, "refuses the user or the password")
-	refused(t, external.Provider{Services: given{etcd.Servers: []string{at}}}, spec, at, "wants a user")
+	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec, addr, "refuses the user or the password")
+	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr, "wants a user")
 }

@@ -19,15 +19,15 @@ type TLSFiles struct {
 	Key  string // the certificate's key
 }
 
-// given tells whether any file is given.
-func (f TLSFiles) given() bool { return f != TLSFiles{} }
+// isSet tells whether any file is given.
+func (f TLSFiles) isSet() bool { return f != TLSFiles{} }
 
 // load reads the files. Its error names the file and what is wrong with it.
 func (f TLSFiles) load() (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	var err error
 	if f.CA != "" {
-		if c.RootCAs, err = authorities(f.CA); err != nil {
+		if c.RootCAs, err = loadCAs(f.CA); err != nil {
 			return nil, fmt.Errorf("the CA in %s: %w", f.CA, err)
 		}
 	}
@@ -39,16 +39,16 @@ func (f TLSFiles) load() (*tls.Config, error) {
 	case f.Cert == "":
 		return nil, fmt.Errorf("the key %s was given without its certificate: add --tls-cert FILE", f.Key)
 	}
-	own, err := ownCertificate(f.Cert, f.Key)
+	pair, err := loadClientCert(f.Cert, f.Key)
 	if err != nil {
 		return nil, err
 	}
-	c.Certificates = []tls.Certificate{own}
+	c.Certificates = []tls.Certificate{pair}
 	return c, nil
 }
 
-// authorities reads certificates. At least one of them must be valid now.
-func authorities(file string) (*x509.CertPool, error) {
+// loadCAs reads certificates. At least one of them must be valid now.
+func loadCAs(file string) (*x509.CertPool, error) {
 	text, err := readFile(file)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func authorities(file string) (*x509.CertPool, error) {
 		if err != nil {
 			return nil, fmt.Errorf("a certificate cannot be read: %w", err)
 		}
-		if err := current(c); err != nil {
+		if err := checkValidity(c); err != nil {
 			invalid = err
 			continue
 		}
@@ -80,27 +80,27 @@ func authorities(file string) (*x509.CertPool, error) {
 	return nil, errors.New("there is no PEM certificate in it")
 }
 
-// ownCertificate reads a client certificate and its key.
-func ownCertificate(cert, key string) (own tls.Certificate, err error) {
+// loadClientCert reads a client certificate and its key.
+func loadClientCert(cert, key string) (pair tls.Certificate, err error) {
 	certText, err := readFile(cert)
 	if err != nil {
-		return own, fmt.Errorf("the certificate in %s: %w", cert, err)
+		return pair, fmt.Errorf("the certificate in %s: %w", cert, err)
 	}
 	keyText, err := readFile(key)
 	if err != nil {
-		return own, fmt.Errorf("the key in %s: %w", key, err)
+		return pair, fmt.Errorf("the key in %s: %w", key, err)
 	}
-	if own, err = tls.X509KeyPair(certText, keyText); err != nil {
-		return own, fmt.Errorf("the certificate in %s with the key in %s: %s", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
+	if pair, err = tls.X509KeyPair(certText, keyText); err != nil {
+		return pair, fmt.Errorf("the certificate in %s with the key in %s: %s", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
 	}
-	if err := current(own.Leaf); err != nil {
-		return own, fmt.Errorf("the certificate in %s: %w", cert, err)
+	if err := checkValidity(pair.Leaf); err != nil {
+		return pair, fmt.Errorf("the certificate in %s: %w", cert, err)
 	}
-	return own, nil
+	return pair, nil
 }
 
-// current checks that a certificate is valid now.
-func current(c *x509.Certificate) error {
+// checkValidity checks that a certificate is valid now.
+func checkValidity(c *x509.Certificate) error {
 	switch now := time.Now(); {
 	case now.After(c.NotAfter):
 		return fmt.Errorf("it expired on %s", c.NotAfter.UTC().Format(time.RFC3339))

@@ -11,55 +11,55 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// soon is when the certificates of these tests expire.
-func soon() time.Time { return time.Now().Add(time.Hour) }
+// certExpiry is when the certificates of these tests expire.
+func certExpiry() time.Time { return time.Now().Add(time.Hour) }
 
-func TestCertificates(t *testing.T) {
+func TestTLS_Certificates(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		ca := processtest.NewAuthority(t, soon())
-		another := processtest.NewAuthority(t, soon())
-		own, key := ca.Issue(t, soon())
-		foreign, foreignKey := another.Issue(t, soon())
-		given := func(addr string, f external.TLSFiles) external.Provider {
+		ca := processtest.NewAuthority(t, certExpiry())
+		another := processtest.NewAuthority(t, certExpiry())
+		clientCert, key := ca.Issue(t, certExpiry())
+		foreign, foreignKey := another.Issue(t, certExpiry())
+		provider := func(addr string, f external.TLSFiles) external.Provider {
 			return external.Provider{Redis: "rediss://" + addr, TLS: f}
 		}
-		at := processtest.RedisOf(t, v, ca.Redis(t, "no", "127.0.0.1")...)
-		s, err := given(at, external.TLSFiles{CA: ca.File}).Start(t.Context(), env.Spec{})
+		addr := processtest.RedisOf(t, v, ca.Redis(t, "no", "127.0.0.1")...)
+		s, err := provider(addr, external.TLSFiles{CA: ca.File}).Start(t.Context(), env.Spec{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 1 || servers[0].Version == "" {
 			t.Errorf("inspected: %+v, %v", servers, err)
 		}
-		refused(t, given(at, external.TLSFiles{}), env.Spec{}, at, "does not know", "--tls-ca FILE")
-		refused(t, given(at, external.TLSFiles{CA: another.File}), env.Spec{}, at, "has not signed")
-		refused(t, external.Provider{Redis: at}, env.Spec{}, at, "rediss://")
+		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "does not know", "--tls-ca FILE")
+		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "has not signed")
+		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "rediss://")
 
-		at = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
-		refused(t, given(at, external.TLSFiles{CA: ca.File}), env.Spec{}, at, "not for 127.0.0.1", "redis.example")
+		addr = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "not for 127.0.0.1", "redis.example")
 
-		at = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
-		if _, err := given(at, external.TLSFiles{CA: ca.File, Cert: own, Key: key}).Start(t.Context(), env.Spec{}); err != nil {
+		addr = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
+		if _, err := provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}).Start(t.Context(), env.Spec{}); err != nil {
 			t.Error(err)
 		}
-		refused(t, given(at, external.TLSFiles{CA: ca.File}), env.Spec{}, at, "wants a certificate of ours", "--tls-cert")
-		refused(t, given(at, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, at, "--tls-cert")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "wants a certificate of ours", "--tls-cert")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr, "--tls-cert")
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
-		refused(t, given(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "wants a certificate of ours")
+		wantError(t, provider(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "wants a certificate of ours")
 		plain := processtest.RedisOf(t, v)
-		refused(t, given(plain, external.TLSFiles{CA: ca.File}), env.Spec{}, plain, "redis://")
+		wantError(t, provider(plain, external.TLSFiles{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
 }
 
 // Files are checked before any server is asked. Here there is no server.
-func TestFilesOfTLS(t *testing.T) {
-	ca := processtest.NewAuthority(t, soon())
-	own, key := ca.Issue(t, soon())
-	_, otherKey := ca.Issue(t, soon())
+func TestTLS_InvalidFiles(t *testing.T) {
+	ca := processtest.NewAuthority(t, certExpiry())
+	clientCert, key := ca.Issue(t, certExpiry())
+	_, otherKey := ca.Issue(t, certExpiry())
 	past := time.Now().Add(-time.Minute)
 	expired := processtest.NewAuthority(t, past)
-	expiredOwn, expiredKey := ca.Issue(t, past)
+	expiredCert, expiredKey := ca.Issue(t, past)
 	empty := filepath.Join(t.TempDir(), "empty.pem")
 	if err := os.WriteFile(empty, []byte("nothing\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -73,22 +73,22 @@ func TestFilesOfTLS(t *testing.T) {
 		"no certificate":    {external.TLSFiles{CA: empty}, []string{empty, "no PEM certificate"}},
 		"a key for a CA":    {external.TLSFiles{CA: key}, []string{key, "no PEM certificate"}},
 		"an expired CA":     {external.TLSFiles{CA: expired.File}, []string{expired.File, "expired"}},
-		"without key":       {external.TLSFiles{Cert: own}, []string{"--tls-key"}},
+		"without key":       {external.TLSFiles{Cert: clientCert}, []string{"--tls-key"}},
 		"without cert":      {external.TLSFiles{Key: key}, []string{"--tls-cert"}},
-		"another's key":     {external.TLSFiles{Cert: own, Key: otherKey}, []string{own, otherKey, "does not match"}},
-		"an expired cert":   {external.TLSFiles{Cert: expiredOwn, Key: expiredKey}, []string{expiredOwn, "expired"}},
-		"exchanged":         {external.TLSFiles{Cert: key, Key: own}, []string{own, key}},
-		"absent key":        {external.TLSFiles{Cert: own, Key: "absent.pem"}, []string{"absent.pem"}},
+		"another's key":     {external.TLSFiles{Cert: clientCert, Key: otherKey}, []string{clientCert, otherKey, "does not match"}},
+		"an expired cert":   {external.TLSFiles{Cert: expiredCert, Key: expiredKey}, []string{expiredCert, "expired"}},
+		"exchanged":         {external.TLSFiles{Cert: key, Key: clientCert}, []string{clientCert, key}},
+		"absent key":        {external.TLSFiles{Cert: clientCert, Key: "absent.pem"}, []string{"absent.pem"}},
 		"absent cert":       {external.TLSFiles{Cert: "absent.pem", Key: key}, []string{"absent.pem"}},
 		"an empty cert":     {external.TLSFiles{Cert: empty, Key: key}, []string{empty}},
 		"nothing to verify": {external.TLSFiles{CA: ca.File}, []string{"rediss://"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			at := "rediss://127.0.0.1:1"
+			addr := "rediss://127.0.0.1:1"
 			if name == "nothing to verify" {
-				at = "127.0.0.1:1"
+				addr = "127.0.0.1:1"
 			}
-			refused(t, external.Provider{Redis: at, TLS: c.files}, env.Spec{}, c.want...)
+			wantError(t, external.Provider{Redis: addr, TLS: c.files}, env.Spec{}, c.want...)
 		})
 	}
 	for _, p := range []external.Provider{
@@ -98,7 +98,7 @@ func TestFilesOfTLS(t *testing.T) {
 		{Redis: "h:1", ReplicasAt: []string{"rediss://h:2"}},
 		{Sentinels: []string{"rediss://h:1", "redis://h:2"}},
 	} {
-		refused(t, p, env.Spec{}, "with every server or with none")
+		wantError(t, p, env.Spec{}, "with every server or with none")
 	}
 }
 

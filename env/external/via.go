@@ -25,11 +25,11 @@ func (p Provider) via() (map[string]string, error) {
 			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port", pair)
 		}
 		for _, addr := range []string{announced, dial} {
-			if err := whole(addr); err != nil {
+			if err := checkHostPort(addr); err != nil {
 				return nil, fmt.Errorf("%q: %w", pair, err)
 			}
 		}
-		if _, twice := via[announced]; twice {
+		if _, duplicate := via[announced]; duplicate {
 			return nil, fmt.Errorf("%q: %s is there twice", pair, announced)
 		}
 		via[announced] = dial
@@ -37,8 +37,8 @@ func (p Provider) via() (map[string]string, error) {
 	return via, nil
 }
 
-// whole checks that addr has both a host and a port.
-func whole(addr string) error {
+// checkHostPort checks that addr has both a host and a port.
+func checkHostPort(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host == "" {
 		return fmt.Errorf("%q is no host:port", addr)
@@ -56,18 +56,18 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 	if dial == primary.addr {
 		return nil
 	}
-	info, err := describe(ctx, r, "Redis at "+dial, dial)
+	info, err := serverInfo(ctx, r, "Redis at "+dial, dial)
 	if err == nil && info["run_id"] != primary.runID {
 		err = fmt.Errorf("the Redis at %s is another server than the primary at %s", dial, primary.addr)
 	}
 	if err != nil {
-		return announcedAs(err, r, sentinel, announced)
+		return explainAnnounced(err, r, sentinel, announced)
 	}
 	return nil
 }
 
-// announcedAs adds to an error where the announced address came from.
-func announcedAs(err error, r env.Redis, sentinel, announced string) error {
+// explainAnnounced adds to an error where the announced address came from.
+func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
 	if other, ok := r.Via[announced]; ok {
 		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --via replaces by %s", err, sentinel, announced, other)
 	}

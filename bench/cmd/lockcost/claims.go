@@ -72,9 +72,9 @@ func takes(some []claims.Claim) (d time.Duration) {
 func (f *claimsFlags) check(c *cobra.Command) error {
 	if err := cmp.Or(
 		f.output.check(),
-		bench.Refuse(c.Flags().Changed("only") && f.only == "", "--only names no claim: leave it out to test all of them"),
-		bench.Refuse(f.list && f.format == formatMarkdown, "--format markdown: the list comes as text or json"),
-		bench.Refuse(f.list && f.out != "", "--out: nothing comes out of --list"),
+		bench.ErrorIf(c.Flags().Changed("only") && f.only == "", "--only names no claim: leave it out to test all of them"),
+		bench.ErrorIf(f.list && f.format == formatMarkdown, "--format markdown: the list comes as text or json"),
+		bench.ErrorIf(f.list && f.out != "", "--out: nothing comes out of --list"),
 	); err != nil {
 		return err
 	}

@@ -86,11 +86,11 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),
-		bench.Refuse(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d", f.spec.Replicas, assembly.MaxReplicas),
-		bench.Refuse(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
-		bench.Refuse(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v", f.replicaRTT, maxRTT),
-		bench.Refuse(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica: leave out --replicas 0"),
-		bench.Refuse(f.ledger != "" && f.ledger != "none", "--ledger must be none or left out: env starts its own"),
+		bench.ErrorIf(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d", f.spec.Replicas, assembly.MaxReplicas),
+		bench.ErrorIf(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
+		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v", f.replicaRTT, maxRTT),
+		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica: leave out --replicas 0"),
+		bench.ErrorIf(f.ledger != "" && f.ledger != "none", "--ledger must be none or left out: env starts its own"),
 	); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func main() {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; going on without\n", err)
 		}
-		load.HoldGarbage()
+		load.DeferGC()
 	}
 	signal.Ignore(syscall.SIGPIPE) // a run goes on even if nobody reads its output
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)

@@ -48,7 +48,7 @@ different plans, servers or versions of lockcost.`,
 }
 
 func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
-	if err := cmp.Or(f.check(), bench.Refuse(f.out == "", "--out: name a folder for the merged run")); err != nil {
+	if err := cmp.Or(f.check(), bench.ErrorIf(f.out == "", "--out: name a folder for the merged run")); err != nil {
 		return usage(err)
 	}
 	shards, err := merge.Open(dirs)

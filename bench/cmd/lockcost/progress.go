@@ -86,10 +86,10 @@ func barLabel(now bench.Progress) string {
 
 // timeLeft returns the estimated time to the end; "" if there is no estimate yet.
 func timeLeft(now bench.Progress) string {
-	if now.Left <= 0 {
+	if now.Remaining <= 0 {
 		return ""
 	}
-	return fmt.Sprintf(", %s left", now.Left.Round(time.Second))
+	return fmt.Sprintf(", %s left", now.Remaining.Round(time.Second))
 }
 
 func (p *progress) close() {

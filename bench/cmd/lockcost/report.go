@@ -93,9 +93,9 @@ func (f *reportFlags) complete(dirs []string) error {
 	}
 	if err := cmp.Or(
 		f.check(),
-		bench.Refuse(!strings.HasSuffix(f.out, ".html"), "--out %s: name a file that ends in .html", f.out),
-		bench.Refuse(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.options.RatePerS),
-		bench.Refuse(f.options.Hold <= 0, "--hold %v: must be above 0", f.options.Hold),
+		bench.ErrorIf(!strings.HasSuffix(f.out, ".html"), "--out %s: name a file that ends in .html", f.out),
+		bench.ErrorIf(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.options.RatePerS),
+		bench.ErrorIf(f.options.Hold <= 0, "--hold %v: must be above 0", f.options.Hold),
 	); err != nil || f.force {
 		return err
 	}

@@ -120,7 +120,7 @@ idempotent inserts, on real servers.`,
 		SilenceUsage:  true,
 		Args:          noArguments,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
-			for _, name := range []string{placement.Switch, load.PollSwitch} {
+			for _, name := range []string{placement.Switch, load.PollEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or absent", name, v))
 				}
@@ -185,7 +185,7 @@ func (o *output) flags(c *cobra.Command, more ...string) {
 }
 
 func (o *output) check() error {
-	return bench.Refuse(!slices.Contains(o.formats, o.format), "--format %q: must be %s", o.format, strings.Join(o.formats, " or "))
+	return bench.ErrorIf(!slices.Contains(o.formats, o.format), "--format %q: must be %s", o.format, strings.Join(o.formats, " or "))
 }
 
 // log says on stderr what happened to a file or an address, unless --quiet is

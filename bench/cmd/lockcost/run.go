@@ -178,7 +178,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 	set.StringVar(&f.servers.TLS.CA, "tls-ca", "", "external: PEM file of the CA that signed the servers' certificates (default: those that this machine trusts); for rediss:// and the ledger's tls=true")
 	set.StringVar(&f.servers.TLS.Cert, "tls-cert", "", "external: PEM file of our certificate, for servers that want one")
 	set.StringVar(&f.servers.TLS.Key, "tls-key", "", "external: PEM file of its key")
-	set.StringSliceVar(&f.servers.Independents, "redlock-at", nil, "external: the independent Redis servers of redlock, host:port,…")
+	set.StringSliceVar(&f.servers.RedlockNodes, "redlock-at", nil, "external: the independent Redis servers of redlock, host:port,…")
 	f.addresses = map[*env.Service]*[]string{}
 	for _, s := range workloads.Services() {
 		f.addresses[s.Service] = set.StringSlice(s.Name, nil, "external: the servers of "+s.Title+", host:port,…")
@@ -191,7 +191,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
 	p.Nodes = f.nodes.counts()
-	if p.Paths, p.Lenient, err = f.clients.paths(f.paths); err != nil {
+	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
 	if !c.Flags().Changed("rate") && slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {

@@ -32,9 +32,9 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	if !owned {
 		started, far := firstSet(c, started...), firstSet(c, "replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter")
 		return cmp.Or(
-			bench.Refuse(far != "", "--%s needs servers that lockcost starts: it cannot add distance between your own", far),
-			bench.Refuse(started != "", "--%s is about servers to start: with --env external give the addresses of yours, as they are", started),
-			bench.Refuse(f.servers.Redis == "" && len(f.servers.Sentinels) == 0,
+			bench.ErrorIf(far != "", "--%s needs servers that lockcost starts: it cannot add distance between your own", far),
+			bench.ErrorIf(started != "", "--%s is about servers to start: with --env external give the addresses of yours, as they are", started),
+			bench.ErrorIf(f.servers.Redis == "" && len(f.servers.Sentinels) == 0,
 				"--env external: give --redis, or --sentinel and --master-name: every run also measures PING, so it always needs a Redis"),
 			f.checkExternal(),
 		)
@@ -44,12 +44,12 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	}
 	outside, need := firstSet(c, yours...), p.Spec().Replicas
 	return cmp.Or(
-		bench.Refuse(outside != "", "--%s is about servers of yours: add --env external", outside),
-		bench.Refuse(f.ledger != "" && f.ledger != "none", "--ledger names a server of yours: add --env external, or use --ledger none"),
-		bench.Refuse(f.replicas < 0 || max(f.replicas, p.WaitReplicas) > assembly.MaxReplicas,
+		bench.ErrorIf(outside != "", "--%s is about servers of yours: add --env external", outside),
+		bench.ErrorIf(f.ledger != "" && f.ledger != "none", "--ledger names a server of yours: add --env external, or use --ledger none"),
+		bench.ErrorIf(f.replicas < 0 || max(f.replicas, p.WaitReplicas) > assembly.MaxReplicas,
 			"--replicas %d, --wait-replicas %d: must be from 0 to %d", f.replicas, p.WaitReplicas, assembly.MaxReplicas),
-		bench.Refuse(c.Flags().Changed("replicas") && f.replicas < need, "--replicas %d: a path waits for %d: start as many, or leave it out", f.replicas, need),
-		bench.Refuse(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
+		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need, "--replicas %d: a path waits for %d: start as many, or leave it out", f.replicas, need),
+		bench.ErrorIf(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
 	)
 }
 
@@ -63,7 +63,7 @@ func (f *runFlags) checkExternal() error {
 	}
 	f.servers.Services = map[*env.Service][]string{}
 	missing := map[*lock.Service]string{}
-	if n := len(f.servers.Independents); n > 0 {
+	if n := len(f.servers.RedlockNodes); n > 0 {
 		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n} // one for each address
 	} else {
 		missing[workloads.RedlockNodes] = "--redlock-at"
@@ -96,13 +96,13 @@ func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 		for _, service := range path.Services() {
 			if flag := missing[service]; flag != "" {
 				reason = fmt.Sprintf("no %s was given", flag)
-				if !p.Lenient {
+				if !p.SkipUnsupported {
 					return fmt.Errorf("--paths %s: give %s host:port,… of your servers, or leave the path out", path.Label(), flag)
 				}
 			}
 		}
-		if reason != "" && p.Lenient {
-			p.NotRun = append(p.NotRun, fmt.Sprintf("path %s: %s", path.Label(), reason))
+		if reason != "" && p.SkipUnsupported {
+			p.Skipped = append(p.Skipped, fmt.Sprintf("path %s: %s", path.Label(), reason))
 		} else {
 			supported = append(supported, path) // the plan's own check says what is wrong with it
 		}
@@ -123,7 +123,7 @@ func (f *runFlags) start(ctx context.Context, need env.Spec, show func(bench.Pro
 	if err != nil {
 		return nil, err
 	}
-	for _, warning := range append(stack.Warnings, f.plan.Unguarded()) {
+	for _, warning := range append(stack.Warnings, f.plan.UnguardedNote()) {
 		if warning != "" {
 			show(bench.Progress{Warning: warning})
 		}

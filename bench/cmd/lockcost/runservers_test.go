@@ -35,8 +35,8 @@ func TestRunFlags_RelaxedDurability(t *testing.T) {
 	if slices.ContainsFunc(plan.Paths, workloads.Path.Synced) || len(plan.Paths) < 5 {
 		t.Errorf("%d paths, with one that waits for disks", len(plan.Paths))
 	}
-	if len(plan.NotRun) != 1 || !strings.HasPrefix(plan.NotRun[0], "path waitaof: it waits for disks") {
-		t.Errorf("not run: %q", plan.NotRun)
+	if len(plan.Skipped) != 1 || !strings.HasPrefix(plan.Skipped[0], "path waitaof: it waits for disks") {
+		t.Errorf("not run: %q", plan.Skipped)
 	}
 	if _, err := planOf(t, "--paths", "setnx,waitaof", "--durability", "relaxed"); err == nil {
 		t.Error("waitaof was accepted by its name")

@@ -87,9 +87,9 @@ func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 	}
 	name := firstSet(c, containerFlags...)
 	return cmp.Or(
-		bench.Refuse(!slices.Contains(allowed, s.env), "--env %q: must be %s", s.env, strings.Join(allowed, " or ")),
-		bench.Refuse(name != "" && s.env != envContainer, "--%s is about containers: add --env container", name),
-		bench.Refuse(s.redis != "" && s.env != envProcess, "--redis-server is a program of this machine: it needs --env %s", envProcess),
+		bench.ErrorIf(!slices.Contains(allowed, s.env), "--env %q: must be %s", s.env, strings.Join(allowed, " or ")),
+		bench.ErrorIf(name != "" && s.env != envContainer, "--%s is about containers: add --env container", name),
+		bench.ErrorIf(s.redis != "" && s.env != envProcess, "--redis-server is a program of this machine: it needs --env %s", envProcess),
 	)
 }
 

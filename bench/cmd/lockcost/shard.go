@@ -32,21 +32,21 @@ const maxStartDelay = 24 * time.Hour
 func (f *runFlags) checkShard(now time.Time) (err error) {
 	s := &f.plan.Shard
 	if f.shard == "" {
-		return bench.Refuse(!s.StartAt.IsZero() || s.Gap != 0, "--start-at and --gap are for several drivers: add --shard, such as 1/2")
+		return bench.ErrorIf(!s.StartAt.IsZero() || s.Gap != 0, "--start-at and --gap are for several drivers: add --shard, such as 1/2")
 	}
 	wait, at := s.StartAt.Sub(now), s.StartAt.Format(time.RFC3339)
 	if err := cmp.Or(
-		bench.Refuse(f.env != envExternal, "--shard with --env %s: each driver would start servers of its own, and none would load the others': add --env external and the addresses of servers that all reach", f.env),
-		bench.Refuse(s.StartAt.IsZero(), "--shard needs --start-at, the same time for all drivers, such as %s", now.Add(time.Minute).UTC().Format(time.RFC3339)),
-		bench.Refuse(wait > maxStartDelay, "--start-at %s: is %v from now: must be at most %v", at, wait.Round(time.Hour), maxStartDelay),
-		bench.Refuse(wait <= 0, "--start-at %s: was %v ago, and the other drivers have begun: start all of them anew with a later time", at, (-wait).Round(time.Second)),
+		bench.ErrorIf(f.env != envExternal, "--shard with --env %s: each driver would start servers of its own, and none would load the others': add --env external and the addresses of servers that all reach", f.env),
+		bench.ErrorIf(s.StartAt.IsZero(), "--shard needs --start-at, the same time for all drivers, such as %s", now.Add(time.Minute).UTC().Format(time.RFC3339)),
+		bench.ErrorIf(wait > maxStartDelay, "--start-at %s: is %v from now: must be at most %v", at, wait.Round(time.Hour), maxStartDelay),
+		bench.ErrorIf(wait <= 0, "--start-at %s: was %v ago, and the other drivers have begun: start all of them anew with a later time", at, (-wait).Round(time.Second)),
 	); err != nil {
 		return err
 	}
 	if f.plan.Seed == 0 {
 		f.plan.Seed = uint64(s.StartAt.Unix()) // all drivers must have the same seed
 	}
-	s.Number, s.Of, err = parseShard(f.shard)
+	s.Number, s.Count, err = parseShard(f.shard)
 	return err
 }
 

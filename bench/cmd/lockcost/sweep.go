@@ -108,8 +108,8 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 			return err
 		}
 		if err := cmp.Or(
-			bench.Refuse(f.env == envExternal, "--vary %s needs servers that lockcost starts: it cannot add distance between your own", vary.Hop),
-			bench.Refuse(c.Flags().Changed(string(vary.Hop)), "--%s is given and varied: give only one of them", vary.Hop),
+			bench.ErrorIf(f.env == envExternal, "--vary %s needs servers that lockcost starts: it cannot add distance between your own", vary.Hop),
+			bench.ErrorIf(c.Flags().Changed(string(vary.Hop)), "--%s is given and varied: give only one of them", vary.Hop),
 		); err != nil {
 			return err
 		}

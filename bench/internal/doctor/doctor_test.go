@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	if err := placement.Enter(); err != nil {
 		panic(err)
 	}
-	load.HoldGarbage()
+	load.DeferGC()
 	os.Exit(m.Run())
 }
 

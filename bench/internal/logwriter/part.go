@@ -16,53 +16,53 @@ const partName = "scribe"
 // Part returns the part of the program that New starts as a process.
 func Part() reexec.Part { return reexec.Part{Name: partName, Run: run} }
 
-// order asks the process to write a second, or to finish the run. The process
+// request asks the process to write a second, or to finish the run. The process
 // answers with the new end of the log.
-type order struct {
-	Log    hlog.RunLog
-	Second *hlog.Second // nil to finish the run
-	Behind int          // how many more seconds are waiting
+type request struct {
+	Log     hlog.RunLog
+	Second  *hlog.Second // nil to finish the run
+	Backlog int          // how many more seconds are waiting
 }
 
-// farBehind is how many seconds may wait before the process no longer yields to
+// maxIdleBacklog is how many seconds may wait before the process no longer yields to
 // the servers. If they use all of their CPUs, it would otherwise never run.
-const farBehind = 10
+const maxIdleBacklog = 10
 
-func (o order) do() (end int64, err error) {
-	if o.Second == nil {
-		return o.Log.End, o.Log.Sync()
+func (req request) do() (end int64, err error) {
+	if req.Second == nil {
+		return req.Log.End, req.Log.Sync()
 	}
-	return o.Log.Write(*o.Second)
+	return req.Log.Write(*req.Second)
 }
 
-// garbagePercent makes the process collect garbage once every few seconds,
+// gcPercent makes the process collect garbage once every few seconds,
 // instead of several times a second.
-const garbagePercent = 800
+const gcPercent = 800
 
 func run(_ context.Context, c *reexec.Child) error {
-	debug.SetGCPercent(garbagePercent)
-	var nothing struct{}
-	if err := c.Config(&nothing); err != nil {
+	debug.SetGCPercent(gcPercent)
+	var empty struct{}
+	if err := c.Config(&empty); err != nil {
 		return err
 	}
-	if err := c.Ready(nothing); err != nil {
+	if err := c.Ready(empty); err != nil {
 		return err
 	}
 	runtime.LockOSThread() // the priority is set for this thread
 	policy := placement.Yielding
-	return c.Serve(func(request json.RawMessage) (any, error) {
-		var o order
-		if err := json.Unmarshal(request, &o); err != nil {
+	return c.Serve(func(message json.RawMessage) (any, error) {
+		var req request
+		if err := json.Unmarshal(message, &req); err != nil {
 			return nil, err
 		}
-		due := placement.Yielding
-		if o.Behind >= farBehind {
-			due = placement.Ordinary
+		want := placement.Yielding
+		if req.Backlog >= maxIdleBacklog {
+			want = placement.Ordinary
 		}
-		if due != policy {
-			policy = due
+		if want != policy {
+			policy = want
 			_ = placement.ThreadAs(nil, policy) // on systems without priorities the thread stays as it is
 		}
-		return o.do()
+		return req.do()
 	})
 }

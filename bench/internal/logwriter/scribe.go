@@ -20,91 +20,91 @@ import (
 )
 
 const (
-	// patience is how long writing one second may take. Servers that use all of
+	// writeTimeout is how long writing one second may take. Servers that use all of
 	// their CPUs leave the process little time.
-	patience = time.Minute
-	// mostBehind is how many seconds can wait to be written.
-	mostBehind = 600
+	writeTimeout = time.Minute
+	// maxBacklog is how many seconds can wait to be written.
+	maxBacklog = 600
 )
 
-// Scribe writes the logs of runs. The program must pass
+// Writer writes the logs of runs. The program must pass
 // Part to reexec.Main.
-type Scribe struct {
+type Writer struct {
 	mu      sync.Mutex // the logs of interleaved runs take turns
 	process *reexec.Process
 }
 
 // New starts the process.
-func New(ctx context.Context) (*Scribe, error) {
-	s := &Scribe{}
-	return s, s.start(ctx)
+func New(ctx context.Context) (*Writer, error) {
+	w := &Writer{}
+	return w, w.start(ctx)
 }
 
-func (s *Scribe) start(ctx context.Context) (err error) {
-	s.process, err = reexec.Start(ctx, reexec.Options{
+func (w *Writer) start(ctx context.Context) (err error) {
+	w.process, err = reexec.Start(ctx, reexec.Options{
 		Part: partName, Config: struct{}{}, CPUs: placement.Current().Pin(), Policy: placement.Yielding,
 	}, nil)
 	return err
 }
 
 // Close ends the process, if there is one. End every Log first.
-func (s *Scribe) Close() error {
-	if s == nil || s.process == nil {
+func (w *Writer) Close() error {
+	if w == nil || w.process == nil {
 		return nil
 	}
-	return s.process.Close()
+	return w.process.Close()
 }
 
 // do carries out an order, in the process or, if that fails, here.
-func (s *Scribe) do(o order) (end int64, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (w *Writer) do(req request) (end int64, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	for range 2 {
-		if s.process == nil {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
-			err = s.start(ctx)
+		if w.process == nil {
+			ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+			err = w.start(ctx)
 			cancel()
 		}
 		if err != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
-		err = s.process.Call(ctx, o, &end)
+		ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+		err = w.process.Call(ctx, req, &end)
 		cancel()
 		if err == nil {
 			return end, nil
 		}
-		_ = s.process.Close() // err already says what went wrong
-		s.process = nil
+		_ = w.process.Close() // err already says what went wrong
+		w.process = nil
 	}
-	return o.do()
+	return req.do()
 }
 
 // Log is the log of one run. Only one goroutine may use it. A nil Log can be
 // ended.
 type Log struct {
-	scribe  *Scribe
-	opened  hlog.RunLog
+	writer  *Writer
+	run     hlog.RunLog
 	seconds chan hlog.Second
-	ended   chan struct{} // closed when all seconds are written
+	done    chan struct{} // closed when all seconds are written
 	failed  chan error    // the first failure
 }
 
 // Begin prepares the log of a run. run.Began and run.End may be unset.
-func (s *Scribe) Begin(run hlog.RunLog) (*Log, error) {
+func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 	if err := run.Open(); err != nil {
 		return nil, err
 	}
-	return &Log{scribe: s, opened: run, failed: make(chan error, 1)}, nil
+	return &Log{writer: w, run: run, failed: make(chan error, 1)}, nil
 }
 
 // Add passes a second on to be written soon. began is the start of the run's
 // measured window. An error is about an earlier second.
-func (l *Log) Add(began time.Time, second hlog.Second) error {
+func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
 	if l.seconds == nil {
-		l.seconds, l.ended = make(chan hlog.Second, mostBehind), make(chan struct{})
-		l.opened.Began = began
-		go l.write(l.opened)
+		l.seconds, l.done = make(chan hlog.Second, maxBacklog), make(chan struct{})
+		l.run.Began = windowStart
+		go l.write(l.run)
 	}
 	select {
 	case err := <-l.failed:
@@ -116,17 +116,17 @@ func (l *Log) Add(began time.Time, second hlog.Second) error {
 
 // write writes seconds until there are no more, or one fails.
 func (l *Log) write(run hlog.RunLog) {
-	defer close(l.ended)
+	defer close(l.done)
 	var err error
 	for second := range l.seconds {
 		if err == nil {
-			if run.End, err = l.scribe.do(order{run, &second, len(l.seconds)}); err != nil {
+			if run.End, err = l.writer.do(request{run, &second, len(l.seconds)}); err != nil {
 				l.failed <- err
 			}
 		}
 	}
 	if err == nil {
-		if _, err = l.scribe.do(order{Log: run}); err != nil {
+		if _, err = l.writer.do(request{Log: run}); err != nil {
 			l.failed <- err
 		}
 	}
@@ -139,10 +139,10 @@ func (l *Log) End() error {
 		return nil
 	}
 	select {
-	case <-l.ended:
+	case <-l.done:
 	default:
 		close(l.seconds)
-		<-l.ended
+		<-l.done
 	}
 	select {
 	case err := <-l.failed:

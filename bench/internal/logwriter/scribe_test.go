@@ -22,18 +22,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func begin(t *testing.T, dir string) (*Scribe, *Log) {
+func begin(t *testing.T, dir string) (*Writer, *Log) {
 	t.Helper()
-	s, err := New(t.Context())
+	w, err := New(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.Close() })
-	l, err := s.Begin(hlog.RunLog{Dir: dir, File: "setnx.hlog"})
+	t.Cleanup(func() { _ = w.Close() })
+	l, err := w.Begin(hlog.RunLog{Dir: dir, File: "setnx.hlog"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s, l
+	return w, l
 }
 
 // add logs ten operations of a second.
@@ -57,12 +57,12 @@ func count(t *testing.T, dir string) (int64, int64) {
 // await waits until so many operations can be read.
 func await(t *testing.T, dir string, n int64) {
 	t.Helper()
-	for until := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
 		got, _ := count(t, dir)
 		if got == n {
 			return
 		}
-		if time.Now().After(until) {
+		if time.Now().After(deadline) {
 			t.Fatalf("%d operations are logged, want %d", got, n)
 		}
 	}
@@ -86,7 +86,7 @@ func killChild(t *testing.T) {
 
 // The log can be read while the run goes on, and whoever writes it may be
 // killed: nothing is lost, and nothing is there twice.
-func TestNothingIsLostWithTheProcess(t *testing.T) {
+func TestWriter_ProcessKilled(t *testing.T) {
 	dir := t.TempDir()
 	_, l := begin(t, dir)
 	for second := range 100 {
@@ -106,7 +106,7 @@ func TestNothingIsLostWithTheProcess(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeWrittenEndsTheRun(t *testing.T) {
+func TestWriter_WriteError(t *testing.T) {
 	dir := t.TempDir()
 	_, l := begin(t, dir)
 	if err := os.Mkdir(filepath.Join(dir, "setnx.hlog"), 0o755); err != nil {

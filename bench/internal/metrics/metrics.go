@@ -32,7 +32,7 @@ type Server struct {
 	spans                    map[results.SpanName]*prometheus.HistogramVec
 	operations, errors, runs *prometheus.CounterVec
 
-	left prometheus.Gauge
+	remaining prometheus.Gauge
 }
 
 // buckets are the upper bounds of the histograms' buckets, in seconds.
@@ -62,11 +62,11 @@ func Serve(address, revision string) (*Server, error) {
 		errors:     counter("errors", "Failed operations by the kind of error.", "kind"),
 		runs:       counter("runs", "Finished runs by their verdict.", "verdict"),
 
-		left: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Rounds that remain."}),
+		remaining: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Rounds that remain."}),
 	}
 	build := gauge("build_info", "1, with the revision of the program and the version of Go.", "revision", "goversion")
 	build.WithLabelValues(revision, runtime.Version()).Set(1)
-	s.registry.MustRegister(s.operations, s.errors, s.runs, s.left, build)
+	s.registry.MustRegister(s.operations, s.errors, s.runs, s.remaining, build)
 	for _, h := range s.spans {
 		s.registry.MustRegister(h)
 	}
@@ -113,7 +113,7 @@ func (s *Server) Watch(p bench.Progress) {
 	if s == nil {
 		return
 	}
-	s.left.Set(float64(max(0, p.Total-p.Done)))
+	s.remaining.Set(float64(max(0, p.Total-p.Done)))
 
 	if p.Finished != nil {
 		s.runs.WithLabelValues(p.Path, string(p.Finished.Verdict)).Inc()

@@ -49,8 +49,8 @@ func scrape(t *testing.T, url string) families {
 	return found
 }
 
-// of is the metric of a family with these values of its labels.
-func (f families) of(name string, values ...string) *dto.Metric {
+// find is the metric of a family with these values of its labels.
+func (f families) find(name string, values ...string) *dto.Metric {
 	for _, m := range f[name].GetMetric() {
 		var have []string
 		for _, l := range m.GetLabel() {
@@ -67,7 +67,7 @@ func (f families) of(name string, values ...string) *dto.Metric {
 	return nil
 }
 
-func TestScrapesAgreeWithTheRecord(t *testing.T) {
+func TestServer_MatchesRecord(t *testing.T) {
 	path, err := workloads.Find("setnx")
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	plan.Keys = 1 // so that some are refused
 	plan.Hold = 8 * time.Millisecond
 	stack := processtest.Start(t, plan.Spec())
-	folder, err := store.Runs.Create(t.TempDir() + "/run")
+	dir, err := store.Runs.Create(t.TempDir() + "/run")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,18 +88,18 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	}
 	defer server.Close()
 	var scraping sync.WaitGroup
-	over := make(chan struct{})
+	done := make(chan struct{})
 	live := false
 	scraping.Go(func() {
 		last := 0.0
 		for {
 			select {
-			case <-over:
+			case <-done:
 				return
 			case <-time.After(100 * time.Millisecond):
 			}
 			now := scrape(t, server.URL())
-			n := now.of("lockcost_operations_total", "setnx", "granted").GetCounter().GetValue()
+			n := now.find("lockcost_operations_total", "setnx", "granted").GetCounter().GetValue()
 			if n < last {
 				t.Errorf("a counter went from %v to %v", last, n)
 			}
@@ -107,8 +107,8 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 			live = live || n > 0
 		}
 	})
-	record, err := bench.Run(t.Context(), plan, stack, folder, nil, server.Watch)
-	close(over)
+	record, err := bench.Run(t.Context(), plan, stack, dir, nil, server.Watch)
+	close(done)
 	scraping.Wait()
 	if err != nil {
 		t.Fatal(err)
@@ -120,23 +120,23 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 	for _, p := range record.Paths {
 		r := p.Runs[0]
 		for outcome, want := range map[string]int64{"granted": r.Granted, "held": r.Held, "expired": r.Expired} {
-			if n := now.of("lockcost_operations_total", p.Path, outcome).GetCounter().GetValue(); n != float64(want) {
+			if n := now.find("lockcost_operations_total", p.Path, outcome).GetCounter().GetValue(); n != float64(want) {
 				t.Errorf("%s: %v operations were %s, and %d in the record", p.Path, n, outcome, want)
 			}
 		}
-		if n := now.of("lockcost_runs_total", p.Path, string(r.Verdict)).GetCounter().GetValue(); n != 1 {
+		if n := now.find("lockcost_runs_total", p.Path, string(r.Verdict)).GetCounter().GetValue(); n != 1 {
 			t.Errorf("%s: %v runs with the verdict %s", p.Path, n, r.Verdict)
 		}
 		for span, name := range map[results.SpanName]string{results.SpanAcquire: "lockcost_acquire_seconds", results.SpanLag: "lockcost_lag_seconds"} {
-			h := now.of(name, p.Path).GetHistogram()
+			h := now.find(name, p.Path).GetHistogram()
 			want := r.Spans[span]
 			if h.GetSampleCount() != uint64(want.Count) || h.GetSampleSum() > 1e-9*float64(want.Count)*(float64(want.MeanNS)+1) || h.GetSampleSum() < 1e-9*float64(want.Count)*(float64(want.MeanNS)-1) {
 				t.Errorf("%s, %s: %d samples of %v s, and in the record %d of mean %d ns", p.Path, span, h.GetSampleCount(), h.GetSampleSum(), want.Count, want.MeanNS)
 			}
 		}
 	}
-	if left := now.of("lockcost_rounds_left").GetGauge().GetValue(); left != 0 {
-		t.Errorf("%v runs are left", left)
+	if remaining := now.find("lockcost_rounds_left").GetGauge().GetValue(); remaining != 0 {
+		t.Errorf("%v runs are left", remaining)
 	}
 	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil || len(problems) > 0 {
 		t.Errorf("against Prometheus's conventions: %v %v", problems, err)
@@ -145,7 +145,7 @@ func TestScrapesAgreeWithTheRecord(t *testing.T) {
 
 // Made-up samples: each is in the bucket that Prometheus has it in, bounds
 // included.
-func TestBuckets(t *testing.T) {
+func TestServer_Buckets(t *testing.T) {
 	in := bench.Interval{Interval: load.Interval{Completed: 7, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}}, Failed: map[string]int64{"redis-timeout": 2}}}
 	server, err := metrics.Serve("127.0.0.1:0", "abc")
 	if err != nil {
@@ -154,16 +154,16 @@ func TestBuckets(t *testing.T) {
 	defer server.Close()
 	server.Watch(bench.Progress{Path: "setnx", Interval: &in})
 	now := scrape(t, server.URL())
-	h := now.of("lockcost_acquire_seconds", "setnx").GetHistogram()
+	h := now.find("lockcost_acquire_seconds", "setnx").GetHistogram()
 	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 || h.GetBucket()[4].GetCumulativeCount() != 4 {
 		t.Errorf("%v", h)
 	}
-	if n := now.of("lockcost_errors_total", "setnx", "redis-timeout").GetCounter().GetValue(); n != 2 {
+	if n := now.find("lockcost_errors_total", "setnx", "redis-timeout").GetCounter().GetValue(); n != 2 {
 		t.Errorf("%v errors", n)
 	}
 }
 
-func TestAddresses(t *testing.T) {
+func TestServe_Addresses(t *testing.T) {
 	for text, want := range map[string]string{"0": "http://127.0.0.1:", ":0": "http://127.0.0.1:", "127.0.0.2:0": "http://127.0.0.2:"} {
 		server, err := metrics.Serve(text, "")
 		if err != nil {

@@ -67,7 +67,7 @@ func (s Schedule) start(slot int64) time.Duration {
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
 		Rate: s.Rate, Duration: maxDuration, Workers: 8192,
-		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, Unwatched: !precise,
+		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
 	var ops history.Recorder
 	operation := func(ctx context.Context, o *load.Op) error {
@@ -100,7 +100,7 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 			return 0, err
 		}
 		for _, op := range ops.Ops() {
-			op.IntendedNS += int64(recording.Began.Sub(t.config.Options.Clock.Start))
+			op.IntendedNS += int64(recording.WindowStart.Sub(t.config.Options.Clock.Start))
 			t.recorder.Add(op)
 		}
 		if err == nil && !recording.Interrupted {
