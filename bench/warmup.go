@@ -25,18 +25,18 @@ const (
 func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(step string)) (notes []string, err error) {
 	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
 	for _, service := range workloads.Services() {
-		if service.Cold == "" || !s.stack.Owned || !s.plan.Uses(service) {
+		if service.WarmupTarget == "" || !s.stack.Owned || !s.plan.Uses(service) {
 			continue
 		}
 		path, err := workloads.Find(service.Path)
 		if err != nil {
 			return nil, err
 		}
-		watch(fmt.Sprintf("warming up %s for %v", service.Cold, length))
+		watch(fmt.Sprintf("warming up %s for %v", service.WarmupTarget, length))
 		if err := warmUpPath(ctx, s, path, results.Network{}, length); err != nil {
 			return nil, err
 		}
-		notes = append(notes, fmt.Sprintf("%s were warmed up for %v before the first round.", service.Cold, length))
+		notes = append(notes, fmt.Sprintf("%s were warmed up for %v before the first round.", service.WarmupTarget, length))
 	}
 	if !s.plan.hasClients() {
 		return notes, nil

@@ -47,7 +47,7 @@ type Session struct {
 
 type connections struct {
 	redis        *redis.Client
-	redlockNodes redis.Majority
+	redlockNodes redis.Quorum
 	services     map[*lock.Service]lock.Client
 	db           *ledger.DB
 }
@@ -92,7 +92,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	}
 	session.watchdog, _ = session.Locker.(*redis.Watchdog)
 	if s.AcquireTimeout > 0 {
-		session.Locker = lock.Persist(session.Locker, s.AcquireTimeout)
+		session.Locker = lock.Retry(session.Locker, s.AcquireTimeout)
 	}
 	return nil
 }
@@ -116,12 +116,12 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 	for _, service := range services {
 		switch service {
 		case Redis:
-			c.redis, err = redis.OpenFilled(ctx, config)
+			c.redis, err = redis.OpenWarm(ctx, config)
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
 				return errors.New("the stack has no independent Redis servers: give --redlock-at host:port,…")
 			}
-			c.redlockNodes, err = redis.OpenMajority(ctx, config, dialAddrs(stack, stack.RedlockNodes))
+			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
 		default:
 			access := stack.Services[service.Name]
 			access.Addrs = dialAddrs(stack, access.Addrs)
@@ -176,7 +176,7 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 // needs. Its error says what is missing and what to try.
 func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 	if session.redis != nil {
-		needs := redis.Needs{
+		needs := redis.Requirements{
 			Path: p.Label(), Prefix: s.Prefix,
 			Tokens: p.tokens && p.value("token") == "redis", WaitAOF: p.needsFsync,
 		}
@@ -188,7 +188,7 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 		}
 	}
 	if err := session.redlockNodes.Do(ctx, func(ctx context.Context, client *redis.Client) error {
-		return redis.Check(ctx, client, redis.Needs{Path: p.Label(), Prefix: s.Prefix})
+		return redis.Check(ctx, client, redis.Requirements{Path: p.Label(), Prefix: s.Prefix})
 	}); err != nil {
 		return err
 	}

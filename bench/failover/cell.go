@@ -269,7 +269,7 @@ func (c *cell) spec() env.Spec {
 	case n.TTL > 0 && c.usesSessions():
 		spec.MinSession = c.ttl()
 	case n.FastElection:
-		spec.MinSession = service.Impatient
+		spec.MinSession = service.FailoverSession
 	}
 	spec = spec.Merge(c.path.Needs(c.settings()))
 	spec.Ledger = false

@@ -70,7 +70,7 @@ func (a *Adapter) refused(r reply, doing string) error {
 	if strings.Contains(strings.ToLower(kind), "timeout") {
 		kind = "timeout"
 	}
-	return &lock.Failure{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s", doing, a.options.Name, strings.Join(r.rest, " "))}
+	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s", doing, a.options.Name, strings.Join(r.rest, " "))}
 }
 
 // hire returns a worker without a lock. In many libraries a lock belongs to a

@@ -224,7 +224,7 @@ func (a *Adapter) fail(reason error) {
 	case <-a.exited: // so that we have all that it wrote to its standard error
 	case <-time.After(endTimeout):
 	}
-	a.failure = &lock.Failure{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
+	a.failure = &lock.Error{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
 		a.options.Name, strings.Join(a.options.Command, " "), reason, a.words)}
 	if a.closing {
 		a.failure = lock.ErrClosed

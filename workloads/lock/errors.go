@@ -9,15 +9,15 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// Failure is an error with the kind under which it is counted. A kind is a
+// Error is an error with the kind under which it is counted. A kind is a
 // short name that begins with the service's name.
-type Failure struct {
+type Error struct {
 	Kind string
 	Err  error
 }
 
-func (e *Failure) Error() string { return e.Err.Error() }
-func (e *Failure) Unwrap() error { return e.Err }
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
 
 // KindSessionLost is for attempts without a session, or whose session ended
 // meanwhile.
@@ -29,7 +29,7 @@ const KindSessionLost = "session-lost"
 //
 // If handling a failure failed too, Kind names the first failure.
 func Kind(err error) string {
-	own := (*Failure)(nil)
+	typed := (*Error)(nil)
 	switch {
 	case err == nil:
 		return ""
@@ -45,8 +45,8 @@ func Kind(err error) string {
 		return "closed"
 	case errors.Is(err, pool.ErrTimeout):
 		return "pool-timeout"
-	case errors.As(err, &own):
-		return own.Kind
+	case errors.As(err, &typed):
+		return typed.Kind
 	case errors.Is(err, context.Canceled):
 		return "canceled"
 	case errors.Is(err, context.DeadlineExceeded):
@@ -55,31 +55,31 @@ func Kind(err error) string {
 	return "other"
 }
 
-// aftermath is a failure together with a later one that happened while the
+// cleanupError is a failure together with a later one that happened while the
 // first was handled.
-type aftermath struct{ cause, then error }
+type cleanupError struct{ cause, cleanup error }
 
-// Then joins a failure with a later one that it led to.
-func Then(cause, then error) error { return &aftermath{cause, then} }
+// WithCleanupError joins a failure with a later one that it led to.
+func WithCleanupError(cause, cleanup error) error { return &cleanupError{cause, cleanup} }
 
-func (e *aftermath) Error() string   { return e.cause.Error() + "; then " + e.then.Error() }
-func (e *aftermath) Unwrap() []error { return []error{e.cause, e.then} }
+func (e *cleanupError) Error() string   { return e.cause.Error() + "; then " + e.cleanup.Error() }
+func (e *cleanupError) Unwrap() []error { return []error{e.cause, e.cleanup} }
 
-// First returns the first failure, without those that it led to.
-func First(err error) error {
-	for later := (*aftermath)(nil); errors.As(err, &later); {
-		err = later.cause
+// Cause returns the first failure, without those that it led to.
+func Cause(err error) error {
+	for wrapped := (*cleanupError)(nil); errors.As(err, &wrapped); {
+		err = wrapped.cause
 	}
 	return err
 }
 
-// Over tells whether ctx's deadline has passed. A connection has the same
+// Expired tells whether ctx's deadline has passed. A connection has the same
 // deadline, and may report it before ctx does.
-func Over(ctx context.Context) bool {
+func Expired(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() != nil || ok && !time.Now().Before(deadline)
 }
 
 // HeldUntil returns the error for a lock that somebody else held until the
 // context ended.
-func HeldUntil(end error) error { return fmt.Errorf("%w: %w", ErrHeld, end) }
+func HeldUntil(cause error) error { return fmt.Errorf("%w: %w", ErrHeld, cause) }

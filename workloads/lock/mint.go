@@ -17,8 +17,8 @@ type Minter interface {
 // lock.
 var ErrMint = errors.New("no fencing token for the lock")
 
-// minted gets locks from one service and tokens from another.
-type minted struct {
+// mintingLocker gets locks from one service and tokens from another.
+type mintingLocker struct {
 	locker Locker
 	minter Minter
 }
@@ -28,11 +28,11 @@ type minted struct {
 // of the grants. It takes locker's round trips and then minter's. If minting
 // fails, it releases the lock and returns an ErrMint.
 func WithMinter(locker Locker, minter Minter) Locker {
-	return minted{locker: locker, minter: minter}
+	return mintingLocker{locker: locker, minter: minter}
 }
 
 // TryLock takes the lock, then mints a token.
-func (m minted) TryLock(ctx context.Context, key string, ttl time.Duration) (Lease, error) {
+func (m mintingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (Lease, error) {
 	lease, err := m.locker.TryLock(ctx, key, ttl)
 	if err != nil {
 		return nil, err
@@ -43,8 +43,8 @@ func (m minted) TryLock(ctx context.Context, key string, ttl time.Duration) (Lea
 	}
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrMint, err)
-		if undone := lease.Unlock(ctx); undone != nil { // has its own time limit if ctx is over
-			err = Then(err, undone)
+		if unlockErr := lease.Unlock(ctx); unlockErr != nil { // has its own time limit if ctx is over
+			err = WithCleanupError(err, unlockErr)
 		}
 		return nil, err
 	}

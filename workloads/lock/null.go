@@ -13,12 +13,12 @@ var _ Locker = Null{}
 
 // TryLock always grants.
 func (Null) TryLock(context.Context, string, time.Duration) (Lease, error) {
-	return nothing{}, nil
+	return nullLease{}, nil
 }
 
-// nothing is a lease without a lock.
-type nothing struct{}
+// nullLease is a lease without a lock.
+type nullLease struct{}
 
-func (nothing) Token() uint64                { return 0 }
-func (nothing) Alive() context.Context       { return nil }
-func (nothing) Unlock(context.Context) error { return nil }
+func (nullLease) Token() uint64                { return 0 }
+func (nullLease) Alive() context.Context       { return nil }
+func (nullLease) Unlock(context.Context) error { return nil }

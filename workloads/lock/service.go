@@ -18,7 +18,7 @@ type Service struct {
 	Nodes         int // default number of servers
 
 	// Open connects to the servers.
-	Open func(ctx context.Context, at env.Access, o Options) (Client, error)
+	Open func(ctx context.Context, access env.Access, o Options) (Client, error)
 	// Sessions tells whether a lock lasts as long as its session, whose length
 	// is the TTL.
 	Sessions bool
@@ -28,18 +28,18 @@ type Service struct {
 	// InMemory tells that its locks are never on disk, however durable its
 	// servers are.
 	InMemory bool
-	// Cold names what is slow in new servers and must be warmed up before a
+	// WarmupTarget names what is slow in new servers and must be warmed up before a
 	// measurement; "" for nothing.
-	Cold string
+	WarmupTarget string
 
 	// Write writes something through one server. Observe looks for locks with a
 	// prefix on one server. Both are for experiments that break servers, and
 	// are nil for a service without such experiments.
-	Write   func(ctx context.Context, at env.Access, addr, prefix string) error
-	Observe func(at env.Access, addr, prefix string) (Observer, error)
-	// Impatient is the Spec.MinSession with which its servers notice a silent
+	Write   func(ctx context.Context, access env.Access, addr, prefix string) error
+	Observe func(access env.Access, addr, prefix string) (Observer, error)
+	// FailoverSession is the Spec.MinSession with which its servers notice a silent
 	// leader within a few seconds; 0 if they always do.
-	Impatient time.Duration
+	FailoverSession time.Duration
 	// Weight is the load of one new server on the machine, measured in stacks
 	// of the replicated Redis.
 	Weight float64

@@ -13,7 +13,7 @@ import (
 )
 
 // failure adds the kind to an error of the library.
-func failure(err error) error { return &lock.Failure{Kind: kindOf(err), Err: err} }
+func failure(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
 // kindOf returns the kind of an error of the library. A timeout on the server
 // arrives as Unavailable.

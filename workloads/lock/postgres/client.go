@@ -185,7 +185,7 @@ func (l *lease) Alive() context.Context { return nil }
 func (l *lease) Unlock(ctx context.Context) error {
 	defer l.client.gate.Release()
 	defer l.conn.Release()
-	if lock.Over(ctx) {
+	if lock.Expired(ctx) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), resolveTimeout)
 		defer cancel()
@@ -197,7 +197,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		return nil
 	case err == nil:
 		return lock.ErrLost
-	case l.conn.Conn().IsClosed() && !lock.Over(ctx):
+	case l.conn.Conn().IsClosed() && !lock.Expired(ctx):
 		l.client.lost.Add(1)
 		return fmt.Errorf("%w: %w", lock.ErrLost, err)
 	}
@@ -219,7 +219,7 @@ func failure(err error) error {
 	} else if pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) {
 		kind = "postgres-timeout"
 	}
-	return &lock.Failure{Kind: kind, Err: err}
+	return &lock.Error{Kind: kind, Err: err}
 }
 
 // Minter returns nil. PostgreSQL could mint tokens with a sequence, but

@@ -23,9 +23,9 @@ func BenchmarkAllocations(b *testing.B) {
 	if err := client.LoadScripts(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	for _, way := range ways {
-		b.Run(way.name, func(b *testing.B) {
-			locker, err := way.of(client)
+	for _, variant := range variants {
+		b.Run(variant.name, func(b *testing.B) {
+			locker, err := variant.newLocker(client)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -13,8 +13,8 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Needs is what a path requires from its Redis.
-type Needs struct {
+// Requirements is what a path requires from its Redis.
+type Requirements struct {
 	Path     string // its name, for messages: setnx-wait
 	Replicas int    // how many must acknowledge; 0 if the path does not wait
 	Tokens   bool   // the path mints tokens in Redis
@@ -28,10 +28,10 @@ type Needs struct {
 // line that names the server, what is missing, and what to try. It leaves no
 // key behind; if it is interrupted, its key expires after 10 s. If a right is
 // missing, the server's statistics may count some error replies.
-func Check(ctx context.Context, client *Client, needs Needs) error {
+func Check(ctx context.Context, client *Client, needs Requirements) error {
 	fields, err := client.info(ctx)
 	if err != nil {
-		return client.explain(err, "INFO")
+		return client.explainACL(err, "INFO")
 	}
 	if fields["cluster_enabled"] == "1" {
 		return fmt.Errorf("%s is a node of a Redis Cluster, where a key's lock and its token may be on different nodes; give a server with cluster-enabled no", client.name)
@@ -45,7 +45,7 @@ func Check(ctx context.Context, client *Client, needs Needs) error {
 			return err
 		}
 	}
-	if err := client.checkRights(ctx, needs); err != nil {
+	if err := client.checkCommands(ctx, needs); err != nil {
 		return err
 	}
 	return client.checkReplicas(needs, fields)
@@ -53,19 +53,19 @@ func Check(ctx context.Context, client *Client, needs Needs) error {
 
 // checkAOF fails if the server lacks WAITAOF or an append-only file. Valkey
 // reports the version of Redis that it is compatible with.
-func (c *Client) checkAOF(needs Needs, fields map[string]string) error {
-	if version := fields["redis_version"]; before(version, 7, 2) {
-		return &unsupported{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; try a newer one (--redis-server), or --paths without %s", c.name, version, needs.Path)}
+func (c *Client) checkAOF(needs Requirements, fields map[string]string) error {
+	if version := fields["redis_version"]; versionBefore(version, 7, 2) {
+		return &unsupportedError{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; try a newer one (--redis-server), or --paths without %s", c.name, version, needs.Path)}
 	}
 	if fields["aof_enabled"] == "0" {
-		return &unsupported{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; try CONFIG SET appendonly yes", needs.Path, c.name)}
+		return &unsupportedError{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; try CONFIG SET appendonly yes", needs.Path, c.name)}
 	}
 	return nil
 }
 
-// before tells whether a version is older than major.minor. It is false if the
+// versionBefore tells whether a version is older than major.minor. It is false if the
 // version is unknown.
-func before(version string, major, minor int) bool {
+func versionBefore(version string, major, minor int) bool {
 	var a, b int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n != 2 {
 		return false
@@ -74,7 +74,7 @@ func before(version string, major, minor int) bool {
 }
 
 // checkReplicas checks that the replicas that WAIT needs are online.
-func (c *Client) checkReplicas(needs Needs, fields map[string]string) error {
+func (c *Client) checkReplicas(needs Requirements, fields map[string]string) error {
 	if online := env.OnlineReplicas(fields); online < needs.Replicas {
 		return fmt.Errorf("too few replicas are online: %s needs %d, and %s has %d; start more, or use --paths without %s",
 			needs.Path, needs.Replicas, c.name, online, needs.Path)
@@ -82,9 +82,9 @@ func (c *Client) checkReplicas(needs Needs, fields map[string]string) error {
 	return nil
 }
 
-// checkRights sends each command that the path's lockers send, with its own
+// checkCommands sends each command that the path's lockers send, with its own
 // key, and names all that the server refuses.
-func (c *Client) checkRights(ctx context.Context, needs Needs) error {
+func (c *Client) checkCommands(ctx context.Context, needs Requirements) error {
 	if err := c.enter(ctx); err != nil {
 		return err
 	}
@@ -96,16 +96,16 @@ func (c *Client) checkRights(ctx context.Context, needs Needs) error {
 		return err
 	}
 	if set.Err() != nil && replyCode(set.Err()) == "" {
-		return c.refused(first, needs)
+		return c.probeError(first, needs)
 	}
 	rest := probes(ctx, needs, key, set.Err() == nil)
 	if err := c.send(ctx, rest); err != nil {
 		return err
 	}
-	return c.refused(append(first, rest...), needs)
+	return c.probeError(append(first, rest...), needs)
 }
 
-// probeTTL is when the key of checkRights expires.
+// probeTTL is when the key of checkCommands expires.
 const probeTTL = 10 * time.Second
 
 func probeSet(ctx context.Context, key string) redis.Cmder {
@@ -116,7 +116,7 @@ func probeSet(ctx context.Context, key string) redis.Cmder {
 // in scripts. Some of them could create a key that never expires. These are
 // sent only if SET is allowed, and after a SET that gives the key its TTL. So
 // no key remains, whatever is refused and whenever the connection breaks.
-func probes(ctx context.Context, needs Needs, key string, settable bool) []redis.Cmder {
+func probes(ctx context.Context, needs Requirements, key string, settable bool) []redis.Cmder {
 	var cmds []redis.Cmder
 	if settable {
 		cmds = append(cmds, probeSet(ctx, key), redis.NewCmd(ctx, "setnx", key, "1"))
@@ -124,9 +124,9 @@ func probes(ctx context.Context, needs Needs, key string, settable bool) []redis
 	cmds = append(cmds,
 		redis.NewCmd(ctx, "get", key),
 		redis.NewCmd(ctx, "pexpire", key, probeTTL.Milliseconds()),
-		redis.NewCmd(ctx, "script", "load", release.source),
-		redis.NewCmd(ctx, "eval", release.source, 1, key, ""),
-		redis.NewCmd(ctx, "evalsha", release.sha, 1, key, ""),
+		redis.NewCmd(ctx, "script", "load", releaseScript.source),
+		redis.NewCmd(ctx, "eval", releaseScript.source, 1, key, ""),
+		redis.NewCmd(ctx, "evalsha", releaseScript.sha, 1, key, ""),
 	)
 	switch { // with 0 replicas, neither command waits
 	case needs.WaitAOF:
@@ -150,31 +150,31 @@ func (c *Client) send(ctx context.Context, cmds []redis.Cmder) error {
 	return nil
 }
 
-// refused returns an error that names all refused commands, or else the first
+// probeError returns an error that names all refused commands, or else the first
 // other failure.
-func (c *Client) refused(cmds []redis.Cmder, needs Needs) error {
+func (c *Client) probeError(cmds []redis.Cmder, needs Requirements) error {
 	var denied []string
 	var failed error
 	for _, cmd := range cmds {
 		switch err := cmd.Err(); {
 		case err == nil || err == redis.Nil:
 		case !redis.IsPermissionError(err):
-			failed = cmp.Or(failed, c.unserved(cmd, needs))
+			failed = cmp.Or(failed, c.commandError(cmd, needs))
 		case strings.Contains(err.Error(), "key"):
-			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*", c.user, needs.Prefix, c.name, c.user, family(needs.Prefix))
+			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*", c.user, needs.Prefix, c.name, c.user, namespace(needs.Prefix))
 		default:
-			denied = append(denied, right(cmd))
+			denied = append(denied, aclName(cmd))
 		}
 	}
 	if denied != nil { // the missing right may also explain a failed script
-		return c.lacks(denied...)
+		return c.permissionError(denied...)
 	}
 	return failed
 }
 
-// unwilling explains errors of a server that has a command but does not execute
+// rejectionHints explains errors of a server that has a command but does not execute
 // it, with advice.
-var unwilling = map[string]string{
+var rejectionHints = map[string]string{
 	"OOM":        "has reached its maxmemory: raise that, or free some",
 	"NOREPLICAS": "has fewer replicas online than its min-replicas-to-write asks for: start some, or lower that",
 	"MISCONF":    "could not save its data and so takes no writes: see its log, or stop-writes-on-bgsave-error",
@@ -182,36 +182,36 @@ var unwilling = map[string]string{
 	"MASTERDOWN": "is a replica that has lost its primary: give the primary's address, or the Sentinels'",
 }
 
-// unserved returns the error for a command that failed or got no reply.
-func (c *Client) unserved(cmd redis.Cmder, needs Needs) error {
+// commandError returns the error for a command that failed or got no reply.
+func (c *Client) commandError(cmd redis.Cmder, needs Requirements) error {
 	err := cmd.Err()
-	if why, ok := unwilling[replyCode(err)]; ok {
-		return fmt.Errorf("%s does not serve %s: it %s (%w)", c.name, right(cmd), why, err)
+	if why, ok := rejectionHints[replyCode(err)]; ok {
+		return fmt.Errorf("%s does not serve %s: it %s (%w)", c.name, aclName(cmd), why, err)
 	}
 	if replyCode(err) == "" || !strings.Contains(err.Error(), "unknown command") {
-		return fmt.Errorf("%s does not serve %s: %w", c.name, right(cmd), err)
+		return fmt.Errorf("%s does not serve %s: %w", c.name, aclName(cmd), err)
 	}
 	return fmt.Errorf("%s needs %s, which %s does not have: it was renamed or taken away in its configuration, "+
-		"or is no part of this server; use --paths without %s", needs.Path, right(cmd), c.name, needs.Path)
+		"or is no part of this server; use --paths without %s", needs.Path, aclName(cmd), c.name, needs.Path)
 }
 
-// family returns the common beginning of the prefixes of all runs.
-func family(prefix string) string {
+// namespace returns the common beginning of the prefixes of all runs.
+func namespace(prefix string) string {
 	first, _, _ := strings.Cut(prefix, ":")
 	return first + ":"
 }
 
-// explain improves the error if the server refused command because of a missing
+// explainACL improves the error if the server refused command because of a missing
 // right.
-func (c *Client) explain(err error, command string) error {
+func (c *Client) explainACL(err error, command string) error {
 	if redis.IsPermissionError(err) {
-		return c.lacks(command)
+		return c.permissionError(command)
 	}
 	return err
 }
 
-// lacks returns the error for a user who may not run some commands.
-func (c *Client) lacks(commands ...string) error {
+// permissionError returns the error for a user who may not run some commands.
+func (c *Client) permissionError(commands ...string) error {
 	grants := make([]string, len(commands))
 	for i, command := range commands {
 		grants[i] = "+" + strings.ReplaceAll(strings.ToLower(command), " ", "|")
@@ -220,8 +220,8 @@ func (c *Client) lacks(commands ...string) error {
 		c.user, strings.Join(commands, ", "), c.name, c.user, strings.Join(grants, " "))
 }
 
-// right returns a command's name as in ACL rules, with its subcommand.
-func right(cmd redis.Cmder) string {
+// aclName returns a command's name as in ACL rules, with its subcommand.
+func aclName(cmd redis.Cmder) string {
 	name := strings.ToUpper(cmd.Name())
 	if name == "SCRIPT" {
 		name += " LOAD"
@@ -229,11 +229,11 @@ func right(cmd redis.Cmder) string {
 	return name
 }
 
-// unsupported is an ErrUnsupported that says what the server lacks.
-type unsupported struct{ text string }
+// unsupportedError is an ErrUnsupported that says what the server lacks.
+type unsupportedError struct{ text string }
 
-func (e *unsupported) Error() string        { return e.text }
-func (e *unsupported) Is(target error) bool { return target == lock.ErrUnsupported }
+func (e *unsupportedError) Error() string        { return e.text }
+func (e *unsupportedError) Is(target error) bool { return target == lock.ErrUnsupported }
 
 // info returns the fields of INFO's default sections. Servers before 7.0 accept
 // only one section.

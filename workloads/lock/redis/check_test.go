@@ -11,16 +11,16 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// refused checks that an error is one line and has all the words.
-func refused(t *testing.T, err error, words ...string) {
+// wantError checks that an error is one line and has all the words.
+func wantError(t *testing.T, err error, substrings ...string) {
 	t.Helper()
 	if err == nil {
-		t.Errorf("accepted, want a refusal with %q", words)
+		t.Errorf("accepted, want a refusal with %q", substrings)
 		return
 	}
-	for _, word := range words {
-		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%q does not say %q", err, word)
+	for _, substring := range substrings {
+		if !strings.Contains(err.Error(), substring) {
+			t.Errorf("%q does not say %q", err, substring)
 		}
 	}
 	if strings.Contains(err.Error(), "\n") {
@@ -28,22 +28,22 @@ func refused(t *testing.T, err error, words ...string) {
 	}
 }
 
-func TestCheckReplicas(t *testing.T) {
+func TestCheck_Replicas(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1})
 	primary := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
-	needs := redis.Needs{Path: "setnx-wait", Replicas: 1, Prefix: prefix}
+	needs := redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}
 	if err := redis.Check(t.Context(), primary, needs); err != nil {
 		t.Error(err)
 	}
 	needs.Replicas = 3
-	refused(t, redis.Check(t.Context(), primary, needs),
+	wantError(t, redis.Check(t.Context(), primary, needs),
 		"setnx-wait needs 3", s.Redis.Primary+" has 1", "start more", "--paths without setnx-wait")
 	if keys := must(s.raw.Keys(t.Context(), "*").Result())(t); len(keys) != 0 {
 		t.Errorf("left keys %q", keys)
 	}
 
 	replica := open(t, redis.Config{Primary: s.Redis.Replicas[0], PoolSize: 2})
-	refused(t, redis.Check(t.Context(), replica, redis.Needs{Path: "setnx", Prefix: prefix}),
+	wantError(t, redis.Check(t.Context(), replica, redis.Requirements{Path: "setnx", Prefix: prefix}),
 		s.Redis.Replicas[0]+" is a replica of "+s.Redis.Primary)
 
 	if err := s.Faults.Kill("replica-1"); err != nil {
@@ -51,11 +51,11 @@ func TestCheckReplicas(t *testing.T) {
 	}
 	needs.Replicas = 1
 	eventually(t, "the primary has noticed", func() bool { return redis.Check(t.Context(), primary, needs) != nil })
-	refused(t, redis.Check(t.Context(), primary, needs),
+	wantError(t, redis.Check(t.Context(), primary, needs),
 		"setnx-wait needs 1", s.Redis.Primary+" has 0", "start more")
 }
 
-func fields(s string) []any {
+func commandArgs(s string) []any {
 	var all []any
 	for field := range strings.FieldsSeq(s) {
 		all = append(all, field)
@@ -64,13 +64,13 @@ func fields(s string) []any {
 }
 
 // Whatever a user may not do, the check leaves no key that stays.
-func TestCheckLeavesNothing(t *testing.T) {
+func TestCheck_NoPersistentKeys(t *testing.T) {
 	s := start(t, env.Spec{})
 	for _, rules := range []string{
 		"+@all", "+@all -set", "+@all -pexpire -del -unlink", "+@all -set -pexpire -del -unlink", "+@all -@scripting -del -unlink",
 	} {
-		client := must(s.as(t, "~* "+rules))(t)
-		err := redis.Check(t.Context(), client, redis.Needs{Path: "fencing", Tokens: true, Prefix: prefix})
+		client := must(s.openAs(t, "~* "+rules))(t)
+		err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix})
 		if denied := strings.Contains(rules, "-"); denied != (err != nil) {
 			t.Errorf("%s: %v", rules, err)
 		}
@@ -86,13 +86,13 @@ func TestCheckLeavesNothing(t *testing.T) {
 }
 
 // The connection breaks while the check goes on.
-func TestCheckThatIsCutOffLeavesNothing(t *testing.T) {
+func TestCheck_NoPersistentKeysAfterDisconnect(t *testing.T) {
 	s := start(t, env.Spec{})
 	for n := range 4 {
 		client := s.open(t, redis.Config{PoolSize: 1})
-		s.link.CutReply(n + 1)
-		err := redis.Check(t.Context(), client, redis.Needs{Path: "fencing", Tokens: true, Prefix: prefix})
-		s.link.Mend()
+		s.proxy.CutReply(n + 1)
+		err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix})
+		s.proxy.Mend()
 		t.Logf("reply %d lost: %v", n+1, err)
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 {
@@ -103,9 +103,9 @@ func TestCheckThatIsCutOffLeavesNothing(t *testing.T) {
 }
 
 // Where the right to WAIT is taken away during a run, SET has been executed.
-func TestRefusedWaitIsUndone(t *testing.T) {
+func TestWait_RollbackOnNOPERM(t *testing.T) {
 	s := startWithReplica(t)
-	client := must(s.as(t, "~* +@all -wait"))(t)
+	client := must(s.openAs(t, "~* +@all -wait"))(t)
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		if kind := lock.Kind(err); kind != "redis-noperm" {
@@ -117,11 +117,11 @@ func TestRefusedWaitIsUndone(t *testing.T) {
 	})
 }
 
-func TestWrongPassword(t *testing.T) {
+func TestOpen_WrongPassword(t *testing.T) {
 	addr := processtest.Redis(t, "requirepass right")
-	mustNotOpen(t, redis.Config{Primary: addr, Password: "wrong"}, "redis-noauth")
+	wantOpenError(t, redis.Config{Primary: addr, Password: "wrong"}, "redis-noauth")
 	client := open(t, redis.Config{Primary: addr, Password: "right", PoolSize: 1})
-	if err := redis.Check(t.Context(), client, redis.Needs{Path: "setnx", Prefix: prefix}); err != nil {
+	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}); err != nil {
 		t.Error(err)
 	}
 }

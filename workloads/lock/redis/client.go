@@ -79,8 +79,8 @@ type Client struct {
 	readTimeout    time.Duration
 	resolveTimeout time.Duration
 
-	session string // the first part of each owner value, random
-	owners  atomic.Uint64
+	ownerPrefix string // the first part of each owner value, random
+	owners      atomic.Uint64
 }
 
 // The library also logs connection failures to stderr, with thousands of lines
@@ -94,7 +94,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Hello(ctx); err != nil {
+	if err := c.Ping(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -116,7 +116,7 @@ func New(config Config) (*Client, error) {
 		user:           cmp.Or(config.Username, "default"),
 		readTimeout:    config.ReadTimeout,
 		resolveTimeout: cmp.Or(config.ResolveTimeout, DefaultResolveTimeout),
-		session:        hex.EncodeToString(seed[:]) + "-",
+		ownerPrefix:    hex.EncodeToString(seed[:]) + "-",
 	}
 	switch {
 	case len(config.Sentinels) > 0 && config.MasterName == "":
@@ -126,20 +126,20 @@ func New(config Config) (*Client, error) {
 	case config.Primary == "":
 		return nil, errors.New("lock client: neither a primary's address nor Sentinels")
 	}
-	c.redis = redis.NewUniversalClient(libraryOptions(config)).(*redis.Client)
+	c.redis = redis.NewUniversalClient(clientOptions(config)).(*redis.Client)
 	return c, nil
 }
 
-// Hello makes one round trip. An error because the user may not run PING is
+// Ping makes one round trip. An error because the user may not run PING is
 // fine, because it proves that the login worked.
-func (c *Client) Hello(ctx context.Context) error {
+func (c *Client) Ping(ctx context.Context) error {
 	if err := c.enter(ctx); err != nil {
 		return err
 	}
 	defer c.leave()
 	err := c.redis.Ping(ctx).Err()
 	if err != nil && !redis.IsPermissionError(err) {
-		return failure(fmt.Errorf("cannot use redis at %s: %w", c.name, err))
+		return classify(fmt.Errorf("cannot use redis at %s: %w", c.name, err))
 	}
 	return nil
 }
@@ -152,18 +152,18 @@ func (c *Client) Fill(ctx context.Context) error {
 			return nil, err
 		}
 		conn := c.redis.Conn()
-		giveBack := func() {
+		put := func() {
 			conn.Close() // returns it to the library's pool
 			c.leave()
 		}
 		if err := conn.Ping(ctx).Err(); err != nil && !redis.IsPermissionError(err) {
-			giveBack()
+			put()
 			return nil, err
 		}
-		return giveBack, nil
+		return put, nil
 	})
 	if err != nil {
-		return failure(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), c.name, err))
+		return classify(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), c.name, err))
 	}
 	return nil
 }
@@ -205,6 +205,6 @@ func (c *Client) leave() { c.gate.Release() }
 // contains it, and only its owner deletes the key.
 func (c *Client) newOwner() string {
 	buffer := make([]byte, 0, 40)
-	buffer = append(buffer, c.session...)
+	buffer = append(buffer, c.ownerPrefix...)
 	return string(strconv.AppendUint(buffer, c.owners.Add(1), 36))
 }

@@ -14,7 +14,7 @@ import (
 	"lockcost/workloads/pool"
 )
 
-func TestFillOpensEveryConnection(t *testing.T) {
+func TestFill_OpensAllConnections(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 100, Primary: s.Redis.Primary})
 	before := s.infoField(t, "total_connections_received")
@@ -27,31 +27,31 @@ func TestFillOpensEveryConnection(t *testing.T) {
 	if opened := must(s.raw.ClientList(t.Context()).Result())(t); strings.Count(opened, "id=") < 100 {
 		t.Errorf("too few connections:\n%s", opened)
 	}
-	for _, way := range ways { // none opens another, pipelines included
-		var running sync.WaitGroup
+	for _, variant := range variants { // none opens another, pipelines included
+		var wg sync.WaitGroup
 		for range 100 {
-			running.Go(func() {
-				locker, err := way.of(client)
+			wg.Go(func() {
+				locker, err := variant.newLocker(client)
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				if _, err := locker.TryLock(t.Context(), prefix+way.name, time.Second); err != nil && err != lock.ErrHeld {
-					t.Errorf("%s: %v", way.name, err)
+				if _, err := locker.TryLock(t.Context(), prefix+variant.name, time.Second); err != nil && err != lock.ErrHeld {
+					t.Errorf("%s: %v", variant.name, err)
 				}
 			})
 		}
-		running.Wait()
+		wg.Wait()
 	}
 	if now := s.infoField(t, "total_connections_received"); now != after {
 		t.Errorf("%s connections before Fill, %s after it, %s after locking", before, after, now)
 	}
 }
 
-func TestFillFails(t *testing.T) {
+func TestFill_ServerUnreachable(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 8})
-	if err := s.link.Close(); err != nil {
+	if err := s.proxy.Close(); err != nil {
 		t.Fatal(err)
 	}
 	err := client.Fill(t.Context())
@@ -60,7 +60,7 @@ func TestFillFails(t *testing.T) {
 	}
 }
 
-func TestNoErrorReplies(t *testing.T) {
+func TestClient_NoErrorReplies(t *testing.T) {
 	s := startWithReplica(t)
 	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
 		t.Fatal(err)
@@ -69,10 +69,10 @@ func TestNoErrorReplies(t *testing.T) {
 	if err := client.Fill(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := redis.Check(t.Context(), client, redis.Needs{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
+	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
 		t.Fatal(err)
 	}
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		for range 3 {
 			lease := must(locker.TryLock(t.Context(), key, time.Second))(t)
 			if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
@@ -93,17 +93,17 @@ func (s *server) blocked(t *testing.T) string { return s.infoField(t, "blocked_c
 
 // Each caller waits for its own write on its own connection: both are in
 // WAIT at the same time.
-func TestTwoCallersDoNotSerialize(t *testing.T) {
+func TestWait_ConcurrentCallers(t *testing.T) {
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{PoolSize: 2, ReadTimeout: 2 * patience})
-	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: patience}))(t)
+	client := s.open(t, redis.Config{PoolSize: 2, ReadTimeout: 2 * testTimeout})
+	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
 	if err := s.Faults.Pause("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	var running sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, key := range []string{"a", "b"} {
-		running.Go(func() {
-			if _, err := locker.TryLock(t.Context(), prefix+key, 2*patience); err != nil {
+		wg.Go(func() {
+			if _, err := locker.TryLock(t.Context(), prefix+key, 2*testTimeout); err != nil {
 				t.Error(err)
 			}
 		})
@@ -112,24 +112,24 @@ func TestTwoCallersDoNotSerialize(t *testing.T) {
 	if err := s.Faults.Resume("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	running.Wait()
+	wg.Wait()
 }
 
-func TestWaitForAConnectionIsTraced(t *testing.T) {
+func TestClient_TracesPoolWait(t *testing.T) {
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{PoolSize: 1, ReadTimeout: 2 * patience})
-	holder := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: patience}))(t)
+	client := s.open(t, redis.Config{PoolSize: 1, ReadTimeout: 2 * testTimeout})
+	holder := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
 	if err := s.Faults.Pause("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	var running sync.WaitGroup
-	running.Go(func() {
-		if _, err := holder.TryLock(t.Context(), prefix+"holder", 2*patience); err != nil {
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		if _, err := holder.TryLock(t.Context(), prefix+"holder", 2*testTimeout); err != nil {
 			t.Error(err)
 		}
 	})
 	eventually(t, "the only connection is in WAIT", func() bool { return s.blocked(t) == "1" })
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		var trace pool.Trace
 		ctx, cancel := context.WithTimeout(pool.WithTrace(t.Context(), &trace), 5*time.Millisecond)
 		defer cancel()
@@ -147,10 +147,10 @@ func TestWaitForAConnectionIsTraced(t *testing.T) {
 	if err := s.Faults.Resume("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	running.Wait()
+	wg.Wait()
 }
 
-func TestCloseLeavesNoGoroutines(t *testing.T) {
+func TestClient_NoGoroutineLeak(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1, Sentinels: 3})
 	for name, config := range map[string]redis.Config{
 		"direct":    {Primary: s.Redis.Primary, PoolSize: 20},
@@ -172,7 +172,7 @@ func TestCloseLeavesNoGoroutines(t *testing.T) {
 
 // A client that has been told so by the Sentinels goes on with the promoted
 // replica, which has none of our scripts.
-func TestFailover(t *testing.T) {
+func TestClient_SentinelFailover(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	client := open(t, redis.Config{
 		Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, PoolSize: 4,
@@ -181,7 +181,7 @@ func TestFailover(t *testing.T) {
 	if err := client.LoadScripts(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := redis.Check(t.Context(), client, redis.Needs{Path: "setnx", Prefix: prefix}); err != nil {
+	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}); err != nil {
 		t.Fatal(err)
 	}
 	if err := client.Fill(t.Context()); err != nil {
@@ -190,10 +190,10 @@ func TestFailover(t *testing.T) {
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	for _, way := range ways {
-		locker := must(way.of(client))(t)
-		eventually(t, way.name+" is granted by the promoted replica", func() bool {
-			lease, err := locker.TryLock(t.Context(), prefix+way.name, 30*time.Second)
+	for _, variant := range variants {
+		locker := must(variant.newLocker(client))(t)
+		eventually(t, variant.name+" is granted by the promoted replica", func() bool {
+			lease, err := locker.TryLock(t.Context(), prefix+variant.name, 30*time.Second)
 			if err != nil {
 				if kind := lock.Kind(err); kind == "other" || kind == "" {
 					t.Errorf("no kind for %v", err)
@@ -208,7 +208,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpen_InvalidConfig(t *testing.T) {
 	for name, config := range map[string]redis.Config{
 		"nothing":                 {},
 		"Sentinels without name":  {Sentinels: []string{"127.0.0.1:1"}},

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
-// libraryOptions returns the library's settings for a server with a fixed
+// clientOptions returns the library's settings for a server with a fixed
 // address, or for a primary that Sentinels announce.
 //
 //   - MaxRetries -1: a retried SET NX would find the key that its first attempt
@@ -22,7 +22,7 @@ import (
 //     them with errors on each new connection.
 //   - RESP2: with RESP3 the library looks for push messages around each
 //     command, and there are none.
-func libraryOptions(config Config) *redis.UniversalOptions {
+func clientOptions(config Config) *redis.UniversalOptions {
 	options := &redis.UniversalOptions{
 		Addrs:                 []string{config.Primary},
 		Username:              config.Username,
@@ -51,17 +51,17 @@ func libraryOptions(config Config) *redis.UniversalOptions {
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
-	options.Dialer = lateErrors(detour(redis.NewDialer(options.Simple()), config.Via))
+	options.Dialer = deferDialErrors(dialVia(redis.NewDialer(options.Simple()), config.Via))
 	return options
 }
 
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// detour dials the address that via gives for a server, but makes the
+// dialVia dials the address that via gives for a server, but makes the
 // connection report the original address. Otherwise the library would close it
 // in a failover, because its remote address is not the one that the Sentinels
 // announce.
-func detour(dial dialer, via map[string]string) dialer {
+func dialVia(dial dialer, via map[string]string) dialer {
 	if len(via) == 0 {
 		return dial
 	}
@@ -75,42 +75,42 @@ func detour(dial dialer, via map[string]string) dialer {
 			return nil, err
 		}
 		if tcp, ok := conn.(*net.TCPConn); ok {
-			return detouredTCP{tcp, address{network, addr}}, nil
+			return proxiedTCPConn{tcp, address{network, addr}}, nil
 		}
-		return detoured{conn, address{network, addr}}, nil
+		return proxiedConn{conn, address{network, addr}}, nil
 	}
 }
 
-// detouredTCP is a TCP connection that reports another remote address. It keeps
+// proxiedTCPConn is a TCP connection that reports another remote address. It keeps
 // the methods of a TCP connection, because the library uses them to check
 // whether the other side has closed an idle one.
-type detouredTCP struct {
+type proxiedTCPConn struct {
 	*net.TCPConn
 	remote address
 }
 
-func (d detouredTCP) RemoteAddr() net.Addr { return d.remote }
+func (d proxiedTCPConn) RemoteAddr() net.Addr { return d.remote }
 
-// detoured is the same for other connections, such as TLS.
-type detoured struct {
+// proxiedConn is the same for other connections, such as TLS.
+type proxiedConn struct {
 	net.Conn
 	remote address
 }
 
-func (d detoured) RemoteAddr() net.Addr { return d.remote }
+func (d proxiedConn) RemoteAddr() net.Addr { return d.remote }
 
-// lateErrors turns a failed dial into a connection whose first write returns
+// deferDialErrors turns a failed dial into a connection whose first write returns
 // the dial's error.
 //
 // The library counts failed dials. After PoolSize of them it refuses all
 // connections until a test dial succeeds, which it tries once a second. We
 // would notice a restarted server up to a second late, and count that second as
 // part of the failover.
-func lateErrors(dial dialer) dialer {
+func deferDialErrors(dial dialer) dialer {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := dial(ctx, network, addr)
 		if err != nil {
-			return unconnected{err: &dialError{addr, err}, remote: address{network, addr}}, nil
+			return failedConn{err: &dialError{addr, err}, remote: address{network, addr}}, nil
 		}
 		return conn, nil
 	}
@@ -129,20 +129,20 @@ func (e *dialError) Error() string { return "cannot connect to " + e.addr + ": "
 // does not work on lists, so this error survives.
 func (e *dialError) Unwrap() []error { return []error{e.err} }
 
-// unconnected stands for a connection that could not be made.
-type unconnected struct {
+// failedConn stands for a connection that could not be made.
+type failedConn struct {
 	err    error
 	remote address
 }
 
-func (u unconnected) Read([]byte) (int, error)         { return 0, u.err }
-func (u unconnected) Write([]byte) (int, error)        { return 0, u.err }
-func (u unconnected) Close() error                     { return nil }
-func (u unconnected) LocalAddr() net.Addr              { return address{u.remote.network, ""} }
-func (u unconnected) RemoteAddr() net.Addr             { return u.remote }
-func (u unconnected) SetDeadline(time.Time) error      { return nil }
-func (u unconnected) SetReadDeadline(time.Time) error  { return nil }
-func (u unconnected) SetWriteDeadline(time.Time) error { return nil }
+func (u failedConn) Read([]byte) (int, error)         { return 0, u.err }
+func (u failedConn) Write([]byte) (int, error)        { return 0, u.err }
+func (u failedConn) Close() error                     { return nil }
+func (u failedConn) LocalAddr() net.Addr              { return address{u.remote.network, ""} }
+func (u failedConn) RemoteAddr() net.Addr             { return u.remote }
+func (u failedConn) SetDeadline(time.Time) error      { return nil }
+func (u failedConn) SetReadDeadline(time.Time) error  { return nil }
+func (u failedConn) SetWriteDeadline(time.Time) error { return nil }
 
 type address struct{ network, addr string }
 

@@ -3,9 +3,9 @@ package redis
 // CounterKey returns the key of the token counter for a prefix.
 func CounterKey(prefix string) string { return prefix + "fencing-counter" }
 
-// setAndMint takes the lock and mints its token. It replies nil if the lock is
+// fencingScript takes the lock and mints its token. It replies nil if the lock is
 // held.
-var setAndMint = newScript(`
+var fencingScript = newScript(`
 if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
 	return redis.call('INCR', KEYS[2])
 end
@@ -20,7 +20,7 @@ return false`)
 // and then the same token is given twice. lock.WithMinter uses tokens from
 // another source.
 func NewFencing(client *Client, prefix string) *Locker {
-	return &Locker{client: client, write: write{script: &setAndMint, counter: CounterKey(prefix)}}
+	return &Locker{client: client, command: lockCommand{script: &fencingScript, counter: CounterKey(prefix)}}
 }
 
 // NewFencingWait returns the lock of NewFencing that also waits for replicas, as

@@ -10,16 +10,16 @@ import (
 
 // A new connection's greeting is answered with an error: nothing was sent, so
 // the lock is neither ours nor held by another.
-func TestRefusedGreetingIsNoAnswerAboutTheLock(t *testing.T) {
+func TestTryLock_HandshakeError(t *testing.T) {
 	s := startWithReplica(t)
-	if _, err := s.as(t, "~* +@all"); err != nil {
+	if _, err := s.openAs(t, "~* +@all"); err != nil {
 		t.Fatal(err)
 	}
 	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4, ResolveTimeout: 100 * time.Millisecond})
-	if err := s.raw.Do(t.Context(), fields("acl setuser app resetpass >changed")...).Err(); err != nil {
+	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err(); err != nil {
 		t.Fatal(err)
 	}
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		if err := s.raw.Do(t.Context(), "client", "kill", "user", "app").Err(); err != nil {
 			t.Fatal(err)
 		}

@@ -13,12 +13,12 @@ import (
 )
 
 // What is done under a lock ends once its holder is told that it is lost.
-func TestHoldEndsWithTheLock(t *testing.T) {
+func TestHold_CanceledOnLoss(t *testing.T) {
 	s := start(t, env.Spec{})
-	dog := redis.NewWatchdog(s.open(t, redis.Config{}), redis.WatchdogOptions{Notify: true})
-	defer dog.Close()
+	watchdog := redis.NewWatchdog(s.open(t, redis.Config{}), redis.WatchdogOptions{Notify: true})
+	defer watchdog.Close()
 	key := prefix + t.Name()
-	lease := must(dog.TryLock(t.Context(), key, shortLease))(t)
+	lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
 	ctx, done := lock.Hold(t.Context(), lease)
 	defer done()
 	if err := s.raw.Set(t.Context(), key, "another", 0).Err(); err != nil {
@@ -26,20 +26,20 @@ func TestHoldEndsWithTheLock(t *testing.T) {
 	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(patience):
-		t.Fatalf("not ended within %v", patience)
+	case <-time.After(testTimeout):
+		t.Fatalf("not ended within %v", testTimeout)
 	}
 	if cause := context.Cause(ctx); !errors.Is(cause, lock.ErrLost) {
 		t.Errorf("ended with %v, want ErrLost", cause)
 	}
 }
 
-func TestHoldEndsWithItsParent(t *testing.T) {
+func TestHold_CanceledWithParent(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	reason := errors.New("the operation is over")
-	forBothWatchdogs(t, client, func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-		lease := must(dog.TryLock(t.Context(), key, time.Hour))(t)
+	forEachWatchdog(t, client, func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+		lease := must(watchdog.TryLock(t.Context(), key, time.Hour))(t)
 		parent, end := context.WithCancelCause(t.Context())
 		ctx, done := lock.Hold(parent, lease)
 		defer done()
@@ -77,25 +77,25 @@ func (q *queue) TryLock(ctx context.Context, key string, ttl time.Duration) (loc
 
 func (q *queue) Lock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	q.queued.Add(1)
-	return lock.Persist(q.Locker, time.Hour).TryLock(ctx, key, ttl)
+	return lock.Retry(q.Locker, time.Hour).TryLock(ctx, key, ttl)
 }
 
 // Persist waits in the service's own queue where it has one, once.
-func TestPersistUsesTheServicesQueue(t *testing.T) {
+func TestRetry_UsesQueuer(t *testing.T) {
 	_, w, holder, key := contended(t)
 	q := &queue{Locker: w.Locker}
-	_, err := lock.Persist(q, 30*time.Millisecond).TryLock(t.Context(), key, time.Minute)
-	mustBeHeld(t, err)
+	_, err := lock.Retry(q, 30*time.Millisecond).TryLock(t.Context(), key, time.Minute)
+	wantHeld(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 	defer cancel()
-	_, err = lock.Persist(q, time.Hour).TryLock(ctx, key, time.Minute)
-	mustBeHeld(t, err)
+	_, err = lock.Retry(q, time.Hour).TryLock(ctx, key, time.Minute)
+	wantHeld(t, err)
 	time.AfterFunc(20*time.Millisecond, func() {
 		if err := holder.Unlock(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})
-	lease := must(lock.Persist(q, patience).TryLock(t.Context(), key, time.Minute))(t)
+	lease := must(lock.Retry(q, testTimeout).TryLock(t.Context(), key, time.Minute))(t)
 	if err := lease.Unlock(t.Context()); err != nil {
 		t.Error(err)
 	}

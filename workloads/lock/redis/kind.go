@@ -13,11 +13,11 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// refusals maps error codes to the kinds under which they are counted. With
+// rejections maps error codes to the kinds under which they are counted. With
 // these codes Redis refuses a command or a whole script before it writes
 // anything. In a script they can occur only at the first write
 // (scriptVerifyWriteCommandAllow in Redis's script.c).
-var refusals = map[string]string{
+var rejections = map[string]string{
 	"READONLY":    "redis-readonly",
 	"NOREPLICAS":  "redis-noreplicas",
 	"OOM":         "redis-oom",
@@ -32,27 +32,27 @@ var refusals = map[string]string{
 	"NOSCRIPT":    "redis-noscript",
 }
 
-// failure adds the kind to an error: redis- and the server's code
+// classify adds the kind to an error: redis- and the server's code
 // (redis-readonly, redis-noreplicas, redis-oom, redis-loading and others),
 // redis-error for any other error reply, redis-timeout if there was no reply in
 // time, and redis-connection if the connection broke or could not be made. It
 // does not change errors that callers act on, such as ErrHeld.
-func failure(err error) error {
+func classify(err error) error {
 	switch lock.Kind(err) {
 	case "other", "timeout", "canceled":
 	default:
 		return err
 	}
-	first := lock.First(err)
-	kind := kindOfSilence(first)
+	first := lock.Cause(err)
+	kind := transportKind(first)
 	if code := replyCode(first); code != "" {
-		kind = kindOfReply(code)
+		kind = replyKind(code)
 	}
-	return &lock.Failure{Kind: kind, Err: err}
+	return &lock.Error{Kind: kind, Err: err}
 }
 
-func kindOfReply(code string) string {
-	if kind, ok := refusals[code]; ok {
+func replyKind(code string) string {
+	if kind, ok := rejections[code]; ok {
 		return kind
 	}
 	switch code {
@@ -64,8 +64,8 @@ func kindOfReply(code string) string {
 	return "redis-error"
 }
 
-// kindOfSilence returns the kind of a failure without a reply.
-func kindOfSilence(err error) string {
+// transportKind returns the kind of a failure without a reply.
+func transportKind(err error) string {
 	var dial *dialError
 	var network net.Error
 	switch {

@@ -13,7 +13,7 @@ import (
 )
 
 // What a server refuses is counted by its own code, and nothing is written.
-func TestKindsOfRefusals(t *testing.T) {
+func TestKind_ErrorReplies(t *testing.T) {
 	s := startWithReplica(t)
 	for setting, c := range map[string]struct{ value, before, kind string }{
 		"maxmemory":             {value: "1", before: "0", kind: "redis-oom"},
@@ -23,7 +23,7 @@ func TestKindsOfRefusals(t *testing.T) {
 		if err := s.raw.ConfigSet(t.Context(), setting, c.value).Err(); err != nil {
 			t.Fatal(err)
 		}
-		forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 			_, err := locker.TryLock(t.Context(), key, time.Second)
 			if kind := lock.Kind(err); kind != c.kind {
 				t.Errorf("got %v (%s), want %s", err, kind, c.kind)
@@ -37,7 +37,7 @@ func TestKindsOfRefusals(t *testing.T) {
 		}
 	}
 	replica := open(t, redis.Config{Primary: s.Redis.Replicas[0], PoolSize: 2})
-	forEach(t, replica, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, replica, func(t *testing.T, locker lock.Locker, key string) {
 		_, err := locker.TryLock(t.Context(), key, time.Second)
 		if kind := lock.Kind(err); kind != "redis-readonly" {
 			t.Errorf("got %v (%s), want redis-readonly", err, kind)
@@ -45,7 +45,7 @@ func TestKindsOfRefusals(t *testing.T) {
 	})
 }
 
-func TestKindOfATimeout(t *testing.T) {
+func TestKind_Timeout(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{ReadTimeout: 20 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
 	locker := must(redis.NewSetNX(client, ""))(t)
@@ -61,7 +61,7 @@ func TestKindOfATimeout(t *testing.T) {
 	}
 }
 
-func TestKinds(t *testing.T) {
+func TestKind_WrappedErrors(t *testing.T) {
 	for want, err := range map[string]error{
 		"":             nil,
 		"held":         lock.ErrHeld,

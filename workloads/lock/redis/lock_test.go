@@ -13,10 +13,10 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-func TestLockAndUnlock(t *testing.T) {
+func TestLockers_LockAndUnlock(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
 		if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl <= 0 || ttl > 30*time.Second {
 			t.Errorf("TTL of %v, want up to 30s", ttl)
@@ -42,7 +42,7 @@ func TestLockAndUnlock(t *testing.T) {
 
 // What each locker sends is what it costs: nothing may be added unseen, a
 // TTL is always in milliseconds, and no reply is an error.
-func TestCommandsSent(t *testing.T) {
+func TestLockers_CommandsSent(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	sent := map[string]string{ // of a lock and an unlock
@@ -58,7 +58,7 @@ func TestCommandsSent(t *testing.T) {
 		"fencing by another minter":  "set 1, evalsha 1",
 	}
 	counted := []string{"ping", "set", "setnx", "pexpire", "wait", "eval", "evalsha", "script|load", "incr", "multi", "client|setinfo", "hello"}
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, name, _ := strings.Cut(key, "/")
 		want := sent[strings.ReplaceAll(name, "_", " ")]
 		got := ""
@@ -97,7 +97,7 @@ func (s *server) calls(t *testing.T, command string) (n int) {
 	return n
 }
 
-func TestTTLIsSentAsPX(t *testing.T) {
+func TestTryLock_SendsPX(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	locker := must(redis.NewSetNX(client, ""))(t)
@@ -125,10 +125,10 @@ func TestTTLIsSentAsPX(t *testing.T) {
 	}
 }
 
-func TestTTLBelowAMillisecondIsRefused(t *testing.T) {
+func TestTryLock_InvalidTTL(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		for _, ttl := range []time.Duration{-time.Second, 0, time.Millisecond - 1} {
 			if _, err := locker.TryLock(t.Context(), key, ttl); err == nil {
 				t.Errorf("TTL of %v was accepted", ttl)
@@ -140,10 +140,10 @@ func TestTTLBelowAMillisecondIsRefused(t *testing.T) {
 	})
 }
 
-func TestUnlockAfterAnotherTookIt(t *testing.T) {
+func TestUnlock_AfterExpiry(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		first := must(locker.TryLock(t.Context(), key, time.Millisecond))(t)
 		eventually(t, "the first lock expires", func() bool { return !s.exists(t, key) })
 		second := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
@@ -159,19 +159,19 @@ func TestUnlockAfterAnotherTookIt(t *testing.T) {
 	})
 }
 
-func TestTokensStrictlyIncrease(t *testing.T) {
+func TestFencing_TokensIncrease(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	for _, way := range ways {
-		t.Run(way.name, func(t *testing.T) {
-			locker := must(way.of(client))(t)
+	for _, variant := range variants {
+		t.Run(variant.name, func(t *testing.T) {
+			locker := must(variant.newLocker(client))(t)
 			var last uint64
 			for range 20 {
 				lease := must(locker.TryLock(t.Context(), prefix+t.Name(), time.Second))(t)
-				if way.tokens && lease.Token() <= last {
+				if variant.tokens && lease.Token() <= last {
 					t.Errorf("token %d after %d", lease.Token(), last)
 				}
-				if !way.tokens && lease.Token() != 0 {
+				if !variant.tokens && lease.Token() != 0 {
 					t.Errorf("token %d of a locker that mints none", lease.Token())
 				}
 				last = lease.Token()
@@ -184,7 +184,7 @@ func TestTokensStrictlyIncrease(t *testing.T) {
 }
 
 // The counter is Fencing's: who waits and who does not have one order.
-func TestFencingWaitSharesTheCounter(t *testing.T) {
+func TestFencingWait_SharesCounter(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	var last uint64
@@ -205,29 +205,29 @@ func TestFencingWaitSharesTheCounter(t *testing.T) {
 	}
 }
 
-// noMinter fails, after it has ended the operation's context if it has one
+// failingMinter fails, after it has ended the operation's context if it has one
 // to end.
-type noMinter struct{ end context.CancelFunc }
+type failingMinter struct{ cancel context.CancelFunc }
 
 var errNoToken = errors.New("sequence is out of order")
 
-func (m noMinter) Mint(context.Context) (uint64, error) {
-	if m.end != nil {
-		m.end()
+func (m failingMinter) Mint(context.Context) (uint64, error) {
+	if m.cancel != nil {
+		m.cancel()
 	}
 	return 0, errNoToken
 }
 
-func TestFailedMintReleasesTheLock(t *testing.T) {
+func TestWithMinter_ReleasesOnError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	for _, name := range []string{"fails", "fails with the operation's end"} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			var minter noMinter
+			var minter failingMinter
 			if name != "fails" {
-				minter.end = cancel
+				minter.cancel = cancel
 			}
 			key := prefix + t.Name()
 			locker := lock.WithMinter(must(redis.NewSetNX(client, ""))(t), minter)
@@ -243,20 +243,20 @@ func TestFailedMintReleasesTheLock(t *testing.T) {
 }
 
 // A script that fails half way has written the lock already.
-func TestFailedCounterReleasesTheLock(t *testing.T) {
+func TestFencing_InvalidCounter(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	for _, way := range ways {
-		if !way.tokens || strings.Contains(way.name, "another minter") {
+	for _, variant := range variants {
+		if !variant.tokens || strings.Contains(variant.name, "another minter") {
 			continue
 		}
 		for _, value := range []string{"not a number", "-2"} {
-			t.Run(way.name+" "+value, func(t *testing.T) {
+			t.Run(variant.name+" "+value, func(t *testing.T) {
 				if err := s.raw.Set(t.Context(), redis.CounterKey(prefix), value, 0).Err(); err != nil {
 					t.Fatal(err)
 				}
 				key := prefix + t.Name()
-				if _, err := must(way.of(client))(t).TryLock(t.Context(), key, 30*time.Second); err == nil || errors.Is(err, lock.ErrHeld) {
+				if _, err := must(variant.newLocker(client))(t).TryLock(t.Context(), key, 30*time.Second); err == nil || errors.Is(err, lock.ErrHeld) {
 					t.Errorf("got %v, want another failure", err)
 				}
 				if s.exists(t, key) {
@@ -268,7 +268,7 @@ func TestFailedCounterReleasesTheLock(t *testing.T) {
 }
 
 // A restarted server, or a promoted replica, has none of our scripts.
-func TestServerWithoutTheScripts(t *testing.T) {
+func TestLockers_EmptyScriptCache(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	withoutScripts := func(test func(t *testing.T, locker lock.Locker, key string)) func(*testing.T, lock.Locker, string) {
@@ -279,16 +279,16 @@ func TestServerWithoutTheScripts(t *testing.T) {
 			test(t, locker, key)
 		}
 	}
-	forEach(t, client, withoutScripts(func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, withoutScripts(func(t *testing.T, locker lock.Locker, key string) {
 		if err := must(locker.TryLock(t.Context(), key, 30*time.Second))(t).Unlock(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}))
 	s.pauseReplica(t)
-	forEachWait(t, client, withoutScripts(s.mustBeUnreplicated)) // WAIT behind a script that did not run tells nothing
+	forEachWait(t, client, withoutScripts(s.wantUnreplicated)) // WAIT behind a script that did not run tells nothing
 }
 
-func TestFloors(t *testing.T) {
+func TestControls_WriteNoKeys(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	for name, locker := range map[string]lock.Locker{"null": lock.Null{}, "ping": redis.NewPing(client)} {

@@ -16,23 +16,23 @@ import (
 // only its owner knows. The files setnx.go, fencing.go, wait.go and waitaof.go
 // say how each path writes the key, and what it waits for.
 type Locker struct {
-	client *Client
-	write  write
-	wait   *acknowledgement // nil: the primary alone decides
+	client  *Client
+	command lockCommand
+	wait    *waitCommand // nil: the primary alone decides
 }
 
 var _ lock.Locker = (*Locker)(nil)
 
-// write is the command that takes a lock. It replies nil if the lock is held.
-type write struct {
+// lockCommand is the command that takes a lock. It replies nil if the lock is held.
+type lockCommand struct {
 	script  *script // nil for SET key owner NX PX ttl
 	counter string  // the key of the counter from which the script mints a token; "" for none
 }
 
-// command returns the command's arguments. full sends the script's source
+// args returns the command's arguments. full sends the script's source
 // instead of its hash. SET always has PX: the library would use EX for whole
 // seconds, and we would measure another command.
-func (w write) command(key, owner string, ttlMS int64, full bool) []any {
+func (w lockCommand) args(key, owner string, ttlMS int64, full bool) []any {
 	if w.script == nil {
 		return []any{"set", key, owner, "nx", "px", ttlMS}
 	}
@@ -67,31 +67,31 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 	}
 	defer c.leave()
 	granted := &lease{client: c, key: key, owner: c.newOwner()}
-	written, err := l.send(ctx, l.write.command(key, granted.owner, ttlMS, false))
+	written, err := l.send(ctx, l.command.args(key, granted.owner, ttlMS, false))
 	if redis.HasErrorPrefix(written.Err(), "NOSCRIPT") {
-		written, err = l.send(ctx, l.write.command(key, granted.owner, ttlMS, true))
+		written, err = l.send(ctx, l.command.args(key, granted.owner, ttlMS, true))
 	}
 	if err == redis.Nil {
 		return nil, lock.ErrHeld
 	}
-	if err == nil && l.write.counter != "" {
-		granted.token, err = l.write.token(written)
+	if err == nil && l.command.counter != "" {
+		granted.token, err = l.command.token(written)
 	}
 	if err == nil {
 		return granted, nil
 	}
 	// Without an error the lock was written, and only WAIT fell short.
-	if l.write.mayBeWritten(written.Err()) {
-		if undoErr := c.deleteInTime(ctx, key, granted.owner); undoErr != nil {
-			err = lock.Then(err, fmt.Errorf("%s could not be undone and stays until its TTL: %w", key, undoErr))
+	if l.command.mayBeWritten(written.Err()) {
+		if rollbackErr := c.rollback(ctx, key, granted.owner); rollbackErr != nil {
+			err = lock.WithCleanupError(err, fmt.Errorf("%s could not be undone and stays until its TTL: %w", key, rollbackErr))
 		}
 	}
-	return nil, c.failed(key, err)
+	return nil, c.lockError(key, err)
 }
 
-// failed adds the lock and the server to the error of a failed attempt.
-func (c *Client) failed(key string, err error) error {
-	return failure(fmt.Errorf("locking %s on %s: %w", key, c.name, err))
+// lockError adds the lock and the server to the error of a failed attempt.
+func (c *Client) lockError(key string, err error) error {
+	return classify(fmt.Errorf("locking %s on %s: %w", key, c.name, err))
 }
 
 // send sends the write, and then what waits for its acknowledgement on the same
@@ -102,13 +102,13 @@ func (l *Locker) send(ctx context.Context, args []any) (written *redis.Cmd, err 
 		return written, l.client.redis.Process(ctx, written)
 	}
 	waited := redis.NewCmd(ctx, l.wait.args...)
-	if l.wait.apart {
+	if l.wait.separate {
 		conn := l.client.redis.Conn()
 		defer conn.Close()
 		if err := conn.Process(ctx, written); err != nil {
 			return written, err
 		}
-		timed(ctx, func() { _ = conn.Process(ctx, waited) })
+		traceWait(ctx, func() { _ = conn.Process(ctx, waited) })
 	} else {
 		pipe := l.client.redis.Pipeline() // TxPipeline would be a transaction, in which nothing waits
 		_ = pipe.BatchProcess(ctx, written, waited)
@@ -122,11 +122,11 @@ func (l *Locker) send(ctx context.Context, args []any) (written *redis.Cmd, err 
 			return written, err
 		}
 	}
-	return written, l.wait.judge(waited.Val())
+	return written, l.wait.check(waited.Val())
 }
 
 // token returns the token in the script's reply.
-func (w write) token(written *redis.Cmd) (uint64, error) {
+func (w lockCommand) token(written *redis.Cmd) (uint64, error) {
 	token, _ := written.Val().(int64)
 	if token < 1 { // somebody else has changed it
 		return 0, fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", w.counter, token)
@@ -136,11 +136,11 @@ func (w write) token(written *redis.Cmd) (uint64, error) {
 
 // mayBeWritten tells whether a lock may have been written although the write
 // returned err.
-func (w write) mayBeWritten(err error) bool {
+func (w lockCommand) mayBeWritten(err error) bool {
 	if code := replyCode(err); code != "" {
-		return w.script != nil && refusals[code] == ""
+		return w.script != nil && rejections[code] == ""
 	}
-	return err == nil || lost(err)
+	return err == nil || indeterminate(err)
 }
 
 // lease is a granted lock of any locker on one primary.
@@ -165,67 +165,67 @@ func (l *lease) Alive() context.Context { return nil }
 // or if no connection becomes free in time, the lock stays until its TTL is over.
 func (l *lease) Unlock(ctx context.Context) error {
 	c := l.client
-	if lock.Over(ctx) {
+	if lock.Expired(ctx) {
 		var cancel context.CancelFunc
-		ctx, cancel = c.later(ctx)
+		ctx, cancel = c.cleanupContext(ctx)
 		defer cancel()
 	}
 	if err := c.gate.Acquire(ctx); err != nil {
-		return failure(fmt.Errorf("unlocking %s: %w", l.key, err))
+		return classify(fmt.Errorf("unlocking %s: %w", l.key, err))
 	}
 	defer c.leave()
-	deleted, err := c.run(ctx, release, 1, l.key, l.owner)
+	deleted, err := c.run(ctx, releaseScript, 1, l.key, l.owner)
 	if err == nil && deleted == 0 {
 		return lock.ErrLost
 	}
-	if err != nil && lost(err) {
-		again := c.deleteInTime(ctx, l.key, l.owner)
-		if again == nil {
+	if err != nil && indeterminate(err) {
+		retryErr := c.rollback(ctx, l.key, l.owner)
+		if retryErr == nil {
 			return nil
 		}
-		err = lock.Then(err, fmt.Errorf("trying again: %w", again))
+		err = lock.WithCleanupError(err, fmt.Errorf("trying again: %w", retryErr))
 	}
 	if err != nil {
-		return failure(fmt.Errorf("unlocking %s on %s: %w", l.key, c.name, err))
+		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.name, err))
 	}
 	return nil
 }
 
-// release deletes a lock's key if we still own it. If our lock has expired, a
+// releaseScript deletes a lock's key if we still own it. If our lock has expired, a
 // plain DEL would delete another holder's.
-var release = newScript(`
+var releaseScript = newScript(`
 if redis.call('GET', KEYS[1]) == ARGV[1] then
 	return redis.call('DEL', KEYS[1])
 end
 return 0`)
 
-// deleteInTime deletes a key if we still own it. It does so even if ctx is over,
+// rollback deletes a key if we still own it. It does so even if ctx is over,
 // and tries again until there is a reply or the ResolveTimeout is over.
-func (c *Client) deleteInTime(ctx context.Context, key, owner string) error {
-	ctx, cancel := c.later(ctx)
+func (c *Client) rollback(ctx context.Context, key, owner string) error {
+	ctx, cancel := c.cleanupContext(ctx)
 	defer cancel()
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
-		_, err := c.run(ctx, release, 1, key, owner)
+	for backoff := 5 * time.Millisecond; ; backoff = min(2*backoff, 100*time.Millisecond) {
+		_, err := c.run(ctx, releaseScript, 1, key, owner)
 		if err == nil || replyCode(err) != "" || errors.Is(err, redis.ErrClosed) {
 			return err
 		}
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(pause):
+		case <-time.After(backoff):
 		}
 	}
 }
 
-// later returns a context for cleaning up after ctx. It does not end with ctx,
+// cleanupContext returns a context for cleaning up after ctx. It does not end with ctx,
 // but after the ResolveTimeout.
-func (c *Client) later(ctx context.Context) (context.Context, context.CancelFunc) {
+func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.resolveTimeout)
 }
 
-// lost tells whether a request may have been sent but got no reply, because the
+// indeterminate tells whether a request may have been sent but got no reply, because the
 // network failed or the time was over.
-func lost(err error) bool {
+func indeterminate(err error) bool {
 	var unsent *dialError
 	for _, refusal := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {
 		if errors.Is(err, refusal) {

@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// dialNode limits the wait for an independent server that is down, because
+// redlockDialTimeout limits the wait for an independent server that is down, because
 // every session has to wait for it.
-const dialNode = time.Second
+const redlockDialTimeout = time.Second
 
-// Majority has clients of independent servers. An action succeeds if it
+// Quorum has clients of independent servers. An action succeeds if it
 // succeeds on a majority of them.
-type Majority []*Client
+type Quorum []*Client
 
-// OpenFilled opens a client of one Redis, loads the lockers' scripts, and opens
+// OpenWarm opens a client of one Redis, loads the lockers' scripts, and opens
 // all connections, so that none of this is measured.
-func OpenFilled(ctx context.Context, config Config) (*Client, error) {
+func OpenWarm(ctx context.Context, config Config) (*Client, error) {
 	client, err := New(config)
 	if err != nil {
 		return nil, err
@@ -30,10 +30,10 @@ func OpenFilled(ctx context.Context, config Config) (*Client, error) {
 	return client, nil
 }
 
-// OpenMajority is OpenFilled for independent servers. A minority may be down.
+// OpenQuorum is OpenWarm for independent servers. A minority may be down.
 // All use the same config, except for their addresses.
-func OpenMajority(ctx context.Context, config Config, addrs []string) (m Majority, err error) {
-	config.Sentinels, config.MasterName, config.DialTimeout = nil, "", dialNode
+func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
+	config.Sentinels, config.MasterName, config.DialTimeout = nil, "", redlockDialTimeout
 	for _, addr := range addrs {
 		config.Primary = addr
 		client, err := New(config)
@@ -49,7 +49,7 @@ func OpenMajority(ctx context.Context, config Config, addrs []string) (m Majorit
 }
 
 func prepare(ctx context.Context, client *Client) error {
-	if err := client.Hello(ctx); err != nil {
+	if err := client.Ping(ctx); err != nil {
 		return err
 	}
 	if err := client.LoadScripts(ctx); err != nil {
@@ -60,35 +60,35 @@ func prepare(ctx context.Context, client *Client) error {
 
 // Do calls a function for every server. It is enough if a majority answers,
 // because Redlock works without the rest.
-func (m Majority) Do(ctx context.Context, do func(context.Context, *Client) error) error {
+func (m Quorum) Do(ctx context.Context, do func(context.Context, *Client) error) error {
 	answered := 0
-	var silence error
+	var lastErr error
 	for _, client := range m {
 		err := do(ctx, client)
 		switch {
 		case err == nil:
 			answered++
-		case ctx.Err() != nil || !silent(err):
+		case ctx.Err() != nil || !unreachable(err):
 			return err
 		default:
-			silence = err
+			lastErr = err
 		}
 	}
-	if silence != nil && 2*answered <= len(m) {
-		return fmt.Errorf("only %d of %d independent Redis servers answer, and a majority must: %w", answered, len(m), silence)
+	if lastErr != nil && 2*answered <= len(m) {
+		return fmt.Errorf("only %d of %d independent Redis servers answer, and a majority must: %w", answered, len(m), lastErr)
 	}
 	return nil
 }
 
-// silent tells whether a server cannot be reached or does not answer. It is
+// unreachable tells whether a server cannot be reached or does not answer. It is
 // false if the server refuses a request.
-func silent(err error) bool {
+func unreachable(err error) bool {
 	var network net.Error
 	return replyCode(err) == "" && (errors.As(err, &network) || errors.Is(err, io.EOF))
 }
 
 // Close closes every connection.
-func (m Majority) Close() error {
+func (m Quorum) Close() error {
 	var errs []error
 	for _, client := range m {
 		errs = append(errs, client.Close())

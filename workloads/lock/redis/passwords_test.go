@@ -13,7 +13,7 @@ import (
 
 // Redis asks for one password and the Sentinel for another, each of its
 // default user or of one with a name.
-func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
+func TestOpen_SentinelAuth(t *testing.T) {
 	for name, c := range map[string]struct {
 		redis, sentinel []string
 		config          redis.Config
@@ -44,7 +44,7 @@ func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
 			if err := client.Fill(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if err := redis.Check(t.Context(), client, redis.Needs{Path: "fencing", Tokens: true, Prefix: prefix}); err != nil {
+			if err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix}); err != nil {
 				t.Error(err)
 			}
 			lease := must(redis.NewFencing(client, prefix).TryLock(t.Context(), prefix+"passwords", time.Minute))(t)
@@ -54,19 +54,19 @@ func TestPasswordOnRedisAndOnSentinel(t *testing.T) {
 
 			wrong := right
 			wrong.Password = "of-sentinel"
-			mustNotOpen(t, wrong, "redis-noauth", "WRONGPASS")
+			wantOpenError(t, wrong, "redis-noauth", "WRONGPASS")
 			wrong = right
 			wrong.SentinelPassword = "of-redis"
-			mustNotOpen(t, wrong, "redis-noauth", "WRONGPASS", sentinel)
+			wantOpenError(t, wrong, "redis-noauth", "WRONGPASS", sentinel)
 			wrong.SentinelUsername, wrong.SentinelPassword = "", ""
-			mustNotOpen(t, wrong, "redis-noauth", "NOAUTH", sentinel)
+			wantOpenError(t, wrong, "redis-noauth", "NOAUTH", sentinel)
 		})
 	}
 }
 
-// mustNotOpen checks that config is refused, with an error of that kind that
+// wantOpenError checks that config is refused, with an error of that kind that
 // has all the words.
-func mustNotOpen(t *testing.T, config redis.Config, kind string, words ...string) {
+func wantOpenError(t *testing.T, config redis.Config, kind string, substrings ...string) {
 	t.Helper()
 	client, err := redis.Open(t.Context(), config)
 	if err == nil {
@@ -77,9 +77,9 @@ func mustNotOpen(t *testing.T, config redis.Config, kind string, words ...string
 	if got := lock.Kind(err); got != kind {
 		t.Errorf("got %v (%s), want %s", err, got, kind)
 	}
-	for _, word := range words {
-		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%q does not say %q", err, word)
+	for _, substring := range substrings {
+		if !strings.Contains(err.Error(), substring) {
+			t.Errorf("%q does not say %q", err, substring)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (p *Ping) TryLock(ctx context.Context, _ string, _ time.Duration) (lock.Lea
 	}
 	defer p.client.leave()
 	if err := p.client.redis.Ping(ctx).Err(); err != nil {
-		return nil, failure(fmt.Errorf("ping %s: %w", p.client.name, err))
+		return nil, classify(fmt.Errorf("ping %s: %w", p.client.name, err))
 	}
 	return lock.Null{}.TryLock(ctx, "", 0)
 }

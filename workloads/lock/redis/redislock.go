@@ -36,7 +36,7 @@ func (l *Redislock) TryLock(ctx context.Context, key string, ttl time.Duration) 
 		return nil, lock.ErrHeld
 	}
 	if err != nil {
-		return nil, l.client.failed(key, err)
+		return nil, l.client.lockError(key, err)
 	}
 	return &redislockLease{l.client, held}, nil
 }
@@ -60,7 +60,7 @@ func (l *redislockLease) Unlock(ctx context.Context) error {
 		return lock.ErrLost
 	}
 	if err != nil {
-		return failure(fmt.Errorf("unlocking %s on %s: %w", l.held.Key(), l.client.name, err))
+		return classify(fmt.Errorf("unlocking %s on %s: %w", l.held.Key(), l.client.name, err))
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// redlockPatience is how long a node may take to answer, as a part of the TTL.
+// redlockTimeoutFactor is how long a node may take to answer, as a part of the TTL.
 // It is redsync's default: 1.5 s of 30 s.
-const redlockPatience = 0.05
+const redlockTimeoutFactor = 0.05
 
 // RedlockOptions says how Redlock asks its nodes.
 type RedlockOptions struct {
@@ -45,10 +45,10 @@ type Redlock struct {
 var _ lock.Locker = (*Redlock)(nil)
 
 // ErrNoQuorum: no majority of Redlock's nodes answered.
-var ErrNoQuorum error = &lock.Failure{Kind: "redlock-no-quorum", Err: errors.New("no majority of nodes answered")}
+var ErrNoQuorum error = &lock.Error{Kind: "redlock-no-quorum", Err: errors.New("no majority of nodes answered")}
 
-// errTooLate: the lock was granted only after its TTL was over.
-var errTooLate error = &lock.Failure{Kind: "redlock-too-late", Err: errors.New("the lock was granted after its validity had ended")}
+// errValidityExpired: the lock was granted only after its TTL was over.
+var errValidityExpired error = &lock.Error{Kind: "redlock-too-late", Err: errors.New("the lock was granted after its validity had ended")}
 
 // NewRedlock returns a locker that uses the connections of clients, one for
 // each node. There must be an odd number of nodes, at least 3. An even number
@@ -87,53 +87,53 @@ func (l *Redlock) TryLock(ctx context.Context, key string, ttl time.Duration) (l
 	if err != nil {
 		return nil, err
 	}
-	if lock.Over(ctx) {
-		return nil, ended(ctx)
+	if lock.Expired(ctx) {
+		return nil, contextError(ctx)
 	}
 	ttl = time.Duration(ttlMS) * time.Millisecond
 	owner := l.clients[0].newOwner()
 	mutex := l.mutex(key, owner, ttl)
 	if err := mutex.TryLockContext(ctx); err != nil {
-		return nil, l.refusal(ctx, mutex, l.count(err))
+		return nil, l.acquireError(ctx, mutex, l.count(err))
 	}
-	return &redlockLease{redlock: l, mutex: mutex, patience: l.patience(ttl)}, nil
+	return &redlockLease{redlock: l, mutex: mutex, timeout: l.unlockTimeout(ttl)}, nil
 }
 
-// ended returns the reason why ctx has ended or, if only its deadline has
+// contextError returns the reason why ctx has ended or, if only its deadline has
 // passed, is about to end.
-func ended(ctx context.Context) error {
-	return failure(cmp.Or(context.Cause(ctx), context.DeadlineExceeded))
+func contextError(ctx context.Context) error {
+	return classify(cmp.Or(context.Cause(ctx), context.DeadlineExceeded))
 }
 
 // mutex returns redsync's mutex for one attempt.
 func (l *Redlock) mutex(key, owner string, ttl time.Duration) *redsync.Mutex {
 	return l.nodes.NewMutex(key,
 		redsync.WithExpiry(ttl),
-		redsync.WithTimeoutFactor(redlockPatience),
+		redsync.WithTimeoutFactor(redlockTimeoutFactor),
 		redsync.WithFailFast(l.options.FailFast),
 		redsync.WithValue(owner),
 		redsync.WithGenValueFunc(func() (string, error) { return owner, nil }),
 	)
 }
 
-// refusal explains why an attempt failed. redsync has released what a minority
+// acquireError explains why an attempt failed. redsync has released what a minority
 // had granted. If ctx was over by then, redsync had no time for that, so
 // refusal does it.
-func (l *Redlock) refusal(ctx context.Context, mutex *redsync.Mutex, got tally) error {
-	late := lock.Over(ctx)
+func (l *Redlock) acquireError(ctx context.Context, mutex *redsync.Mutex, got tally) error {
+	late := lock.Expired(ctx)
 	if late {
 		got = l.release(ctx, mutex).or(got, l.quorum())
 	}
 	key, n := mutex.Name(), len(l.clients)
 	switch {
-	case got.others >= l.quorum():
+	case got.taken >= l.quorum():
 		return lock.ErrHeld
-	case got.answered() < l.quorum():
+	case got.replied() < l.quorum():
 		return fmt.Errorf("locking %s: %w", key, l.noQuorum(got))
 	case late: // a majority answers now, so only ctx was too short
-		return fmt.Errorf("locking %s at %d nodes: %w", key, n, ended(ctx))
-	case got.done >= l.quorum():
-		return fmt.Errorf("locking %s at %d nodes: %w", key, n, errTooLate)
+		return fmt.Errorf("locking %s at %d nodes: %w", key, n, contextError(ctx))
+	case got.ok >= l.quorum():
+		return fmt.Errorf("locking %s at %d nodes: %w", key, n, errValidityExpired)
 	}
 	return lock.ErrHeld
 }
@@ -141,7 +141,7 @@ func (l *Redlock) refusal(ctx context.Context, mutex *redsync.Mutex, got tally) 
 // release deletes the lock from every node that has it, within the
 // ResolveTimeout.
 func (l *Redlock) release(ctx context.Context, mutex *redsync.Mutex) tally {
-	ctx, cancel := l.clients[0].later(ctx)
+	ctx, cancel := l.clients[0].cleanupContext(ctx)
 	defer cancel()
 	return l.unlock(ctx, mutex)
 }
@@ -149,33 +149,33 @@ func (l *Redlock) release(ctx context.Context, mutex *redsync.Mutex) tally {
 func (l *Redlock) unlock(ctx context.Context, mutex *redsync.Mutex) tally {
 	released, err := mutex.UnlockContext(ctx)
 	if released {
-		return tally{done: l.quorum()} // the other nodes' answers are unknown
+		return tally{ok: l.quorum()} // the other nodes' answers are unknown
 	}
 	return l.count(err)
 }
 
 func (l *Redlock) quorum() int { return len(l.clients)/2 + 1 }
 
-// patience is how long a node may take to release a lock: as long as for taking
+// unlockTimeout is how long a node may take to release a lock: as long as for taking
 // it, but at least the ResolveTimeout of the other lockers.
-func (l *Redlock) patience(ttl time.Duration) time.Duration {
-	return max(time.Duration(redlockPatience*float64(ttl)), l.clients[0].resolveTimeout)
+func (l *Redlock) unlockTimeout(ttl time.Duration) time.Duration {
+	return max(time.Duration(redlockTimeoutFactor*float64(ttl)), l.clients[0].resolveTimeout)
 }
 
 // tally counts the nodes' answers to one request.
 type tally struct {
-	done   int           // succeeded, or were not waited for
-	others int           // have another's lock
+	ok     int           // succeeded, or were not waited for
+	taken  int           // have another's lock
 	absent int           // have no lock
-	silent map[int]error // by node: the errors of those that did not answer or failed
+	failed map[int]error // by node: the errors of those that did not answer or failed
 }
 
-// answered returns how many nodes answered.
-func (t tally) answered() int { return t.done + t.others + t.absent }
+// replied returns how many nodes answered.
+func (t tally) replied() int { return t.ok + t.taken + t.absent }
 
 // or returns t, unless another holder had a majority before.
 func (t tally) or(before tally, quorum int) tally {
-	if before.others >= quorum {
+	if before.taken >= quorum {
 		return before
 	}
 	return t
@@ -183,9 +183,9 @@ func (t tally) or(before tally, quorum int) tally {
 
 // count counts the answers in redsync's error, which is a tree.
 func (l *Redlock) count(err error) tally {
-	t := tally{silent: make(map[int]error)}
+	t := tally{failed: make(map[int]error)}
 	t.add(err)
-	t.done = len(l.clients) - t.others - t.absent - len(t.silent)
+	t.ok = len(l.clients) - t.taken - t.absent - len(t.failed)
 	return t
 }
 
@@ -193,11 +193,11 @@ func (t *tally) add(err error) {
 	switch e := err.(type) {
 	case nil:
 	case *redsync.ErrTaken:
-		t.others += len(e.Nodes)
+		t.taken += len(e.Nodes)
 	case *redsync.ErrNodeTaken:
-		t.others++
+		t.taken++
 	case *redsync.RedisError:
-		t.silent[e.Node] = e.Err
+		t.failed[e.Node] = e.Err
 	case interface{ Unwrap() []error }:
 		for _, inner := range e.Unwrap() {
 			t.add(inner)
@@ -215,7 +215,7 @@ func (l *Redlock) noQuorum(t tally) error {
 	var names []string
 	var first error
 	for i, c := range l.clients {
-		if err, ok := t.silent[i]; ok {
+		if err, ok := t.failed[i]; ok {
 			names = append(names, c.name)
 			if first == nil {
 				first = err
@@ -223,14 +223,14 @@ func (l *Redlock) noQuorum(t tally) error {
 		}
 	}
 	return fmt.Errorf("%w: %d of %d did, %d must; none came from %s: %w",
-		ErrNoQuorum, t.answered(), len(l.clients), l.quorum(), strings.Join(names, ", "), first)
+		ErrNoQuorum, t.replied(), len(l.clients), l.quorum(), strings.Join(names, ", "), first)
 }
 
 // redlockLease is a lock on a majority of nodes.
 type redlockLease struct {
-	redlock  *Redlock
-	mutex    *redsync.Mutex
-	patience time.Duration
+	redlock *Redlock
+	mutex   *redsync.Mutex
+	timeout time.Duration
 }
 
 var _ lock.Lease = (*redlockLease)(nil)
@@ -249,17 +249,17 @@ func (l *redlockLease) Alive() context.Context { return nil }
 func (l *redlockLease) Unlock(ctx context.Context) error {
 	r := l.redlock
 	var cancel context.CancelFunc
-	if lock.Over(ctx) {
-		ctx, cancel = r.clients[0].later(ctx)
+	if lock.Expired(ctx) {
+		ctx, cancel = r.clients[0].cleanupContext(ctx)
 	} else {
-		ctx, cancel = context.WithTimeout(ctx, l.patience)
+		ctx, cancel = context.WithTimeout(ctx, l.timeout)
 	}
 	defer cancel()
 	t := r.unlock(ctx, l.mutex)
 	switch {
-	case t.done >= r.quorum():
+	case t.ok >= r.quorum():
 		return nil
-	case t.others+t.absent >= r.quorum():
+	case t.taken+t.absent >= r.quorum():
 		return lock.ErrLost
 	}
 	return fmt.Errorf("unlocking %s: %w", l.mutex.Name(), r.noQuorum(t))

@@ -19,16 +19,16 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// nodes are Redis servers that know nothing of each other.
-type nodes struct {
+// redlockNodes are Redis servers that know nothing of each other.
+type redlockNodes struct {
 	*env.Stack
 	raw     []*goredis.Client
 	clients []*redis.Client
 }
 
-func startNodes(t *testing.T, n int, config redis.Config) *nodes {
+func startRedlockNodes(t *testing.T, n int, config redis.Config) *redlockNodes {
 	t.Helper()
-	s := &nodes{Stack: processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: n})}
+	s := &redlockNodes{Stack: processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: n})}
 	for _, addr := range s.RedlockNodes {
 		config.Primary, config.PoolSize = addr, 4
 		client := open(t, config)
@@ -40,13 +40,13 @@ func startNodes(t *testing.T, n int, config redis.Config) *nodes {
 	return s
 }
 
-func (s *nodes) redlock(t *testing.T, options redis.RedlockOptions) *redis.Redlock {
+func (s *redlockNodes) redlock(t *testing.T, options redis.RedlockOptions) *redis.Redlock {
 	t.Helper()
 	return must(redis.NewRedlock(s.clients, options))(t)
 }
 
-// do is one of Faults on some nodes, which are numbered from 1.
-func (s *nodes) do(t *testing.T, fault func(string) error, numbers ...int) {
+// inject is one of Faults on some nodes, which are numbered from 1.
+func (s *redlockNodes) inject(t *testing.T, fault func(string) error, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
 		if err := fault(fmt.Sprintf("independent-%d", n)); err != nil {
@@ -55,16 +55,16 @@ func (s *nodes) do(t *testing.T, fault func(string) error, numbers ...int) {
 	}
 }
 
-func (s *nodes) restart(t *testing.T, numbers ...int) {
+func (s *redlockNodes) restart(t *testing.T, numbers ...int) {
 	t.Helper()
-	s.do(t, func(node string) error {
+	s.inject(t, func(node string) error {
 		_, err := s.Faults.Restart(t.Context(), node)
 		return err
 	}, numbers...)
 }
 
-// having is which of some nodes have key.
-func (s *nodes) having(t *testing.T, key string, numbers ...int) (has []int) {
+// nodesWithKey is which of some nodes have key.
+func (s *redlockNodes) nodesWithKey(t *testing.T, key string, numbers ...int) (has []int) {
 	t.Helper()
 	for _, n := range numbers {
 		if must(s.raw[n-1].Exists(t.Context(), key).Result())(t) == 1 {
@@ -74,15 +74,15 @@ func (s *nodes) having(t *testing.T, key string, numbers ...int) (has []int) {
 	return has
 }
 
-// mustBeFree waits until none of some nodes has key: with FailFast the last
+// awaitReleased waits until none of some nodes has key: with FailFast the last
 // are heard after an answer has been given.
-func (s *nodes) mustBeFree(t *testing.T, key string, numbers ...int) {
+func (s *redlockNodes) awaitReleased(t *testing.T, key string, numbers ...int) {
 	t.Helper()
-	eventually(t, "no node has the lock", func() bool { return s.having(t, key, numbers...) == nil })
+	eventually(t, "no node has the lock", func() bool { return s.nodesWithKey(t, key, numbers...) == nil })
 }
 
-// another writes another's lock at some nodes.
-func (s *nodes) another(t *testing.T, key string, numbers ...int) {
+// setForeignLock writes another's lock at some nodes.
+func (s *redlockNodes) setForeignLock(t *testing.T, key string, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
 		if err := s.raw[n-1].Set(t.Context(), key, "another", 0).Err(); err != nil {
@@ -91,7 +91,7 @@ func (s *nodes) another(t *testing.T, key string, numbers ...int) {
 	}
 }
 
-func forBothRedlocks(t *testing.T, s *nodes, test func(t *testing.T, locker *redis.Redlock, key string)) {
+func forEachRedlock(t *testing.T, s *redlockNodes, test func(t *testing.T, locker *redis.Redlock, key string)) {
 	for _, failFast := range []bool{false, true} {
 		t.Run(fmt.Sprintf("fail-fast=%v", failFast), func(t *testing.T) {
 			test(t, s.redlock(t, redis.RedlockOptions{FailFast: failFast}), prefix+t.Name())
@@ -99,8 +99,8 @@ func forBothRedlocks(t *testing.T, s *nodes, test func(t *testing.T, locker *red
 	}
 }
 
-// noQuorum checks an error that tells which nodes did not answer.
-func (s *nodes) noQuorum(t *testing.T, err error, silent ...int) {
+// wantNoQuorum checks an error that tells which nodes did not answer.
+func (s *redlockNodes) wantNoQuorum(t *testing.T, err error, unreachable ...int) {
 	t.Helper()
 	if !errors.Is(err, redis.ErrNoQuorum) || errors.Is(err, lock.ErrHeld) || lock.Kind(err) != "redlock-no-quorum" {
 		t.Errorf("got %v (%s), want ErrNoQuorum", err, lock.Kind(err))
@@ -109,7 +109,7 @@ func (s *nodes) noQuorum(t *testing.T, err error, silent ...int) {
 	_, names, _ := strings.Cut(err.Error(), "none came from ")
 	names, _, _ = strings.Cut(names, ": ")
 	var want []string
-	for _, n := range silent {
+	for _, n := range unreachable {
 		want = append(want, s.RedlockNodes[n-1])
 	}
 	if all := strings.Join(want, ", "); !strings.HasPrefix(all, names) || names == "" {
@@ -118,10 +118,10 @@ func (s *nodes) noQuorum(t *testing.T, err error, silent ...int) {
 }
 
 func TestRedlock(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{})
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+	s := startRedlockNodes(t, 5, redis.Config{})
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		eventually(t, "all nodes have the lock", func() bool { return len(s.having(t, key, 1, 2, 3, 4, 5)) == 5 })
+		eventually(t, "all nodes have the lock", func() bool { return len(s.nodesWithKey(t, key, 1, 2, 3, 4, 5)) == 5 })
 		for _, raw := range s.raw {
 			if ttl := must(raw.PTTL(t.Context(), key).Result())(t); ttl <= 0 || ttl > 30*time.Second {
 				t.Errorf("TTL of %v, want up to 30s", ttl)
@@ -136,7 +136,7 @@ func TestRedlock(t *testing.T) {
 		if err := lease.Unlock(t.Context()); err != nil {
 			t.Errorf("unlock: %v", err)
 		}
-		s.mustBeFree(t, key, 1, 2, 3, 4, 5)
+		s.awaitReleased(t, key, 1, 2, 3, 4, 5)
 		if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
 			t.Errorf("second unlock: %v, want ErrLost", err)
 		}
@@ -149,11 +149,11 @@ func TestRedlock(t *testing.T) {
 	}
 }
 
-func TestRedlockIsRefusedWithTheReason(t *testing.T) {
-	s := startNodes(t, 4, redis.Config{})
+func TestRedlock_InvalidInput(t *testing.T) {
+	s := startRedlockNodes(t, 4, redis.Config{})
 	for _, c := range []struct {
-		clients []*redis.Client
-		words   []string
+		clients    []*redis.Client
+		substrings []string
 	}{
 		{nil, []string{"0 nodes", "3 or more"}},
 		{s.clients[:1], []string{"1 node is setnx"}},
@@ -162,7 +162,7 @@ func TestRedlockIsRefusedWithTheReason(t *testing.T) {
 		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]}, []string{s.RedlockNodes[0], "twice"}},
 	} {
 		_, err := redis.NewRedlock(c.clients, redis.RedlockOptions{})
-		refused(t, err, c.words...)
+		wantError(t, err, c.substrings...)
 	}
 	locker := must(redis.NewRedlock(s.clients[:3], redis.RedlockOptions{}))(t)
 	if _, err := locker.TryLock(t.Context(), prefix+t.Name(), time.Millisecond-1); err == nil {
@@ -173,15 +173,15 @@ func TestRedlockIsRefusedWithTheReason(t *testing.T) {
 	if _, err := locker.TryLock(ctx, prefix+t.Name(), time.Second); lock.Kind(err) != "canceled" {
 		t.Errorf("cancelled before: %v (%s)", err, lock.Kind(err))
 	}
-	if has := s.having(t, prefix+t.Name(), 1, 2, 3); has != nil {
+	if has := s.nodesWithKey(t, prefix+t.Name(), 1, 2, 3); has != nil {
 		t.Errorf("nodes %v have a lock that was refused", has)
 	}
 }
 
-func TestRedlockStandsTheLossOfAMinority(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{})
-	s.do(t, s.Faults.Kill, 2, 5)
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+func TestRedlock_MinorityDown(t *testing.T) {
+	s := startRedlockNodes(t, 5, redis.Config{})
+	s.inject(t, s.Faults.Kill, 2, 5)
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
 		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
 			t.Errorf("second lock: %v, want ErrHeld", err)
@@ -189,94 +189,94 @@ func TestRedlockStandsTheLossOfAMinority(t *testing.T) {
 		if err := lease.Unlock(t.Context()); err != nil {
 			t.Errorf("unlock: %v", err)
 		}
-		s.mustBeFree(t, key, 1, 3, 4)
+		s.awaitReleased(t, key, 1, 3, 4)
 	})
 }
 
 // Nodes that are down are not reported as held, whatever the others say.
-func TestRedlockWithoutAMajority(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{})
+func TestRedlock_NoQuorum(t *testing.T) {
+	s := startRedlockNodes(t, 5, redis.Config{})
 	held := s.redlock(t, redis.RedlockOptions{})
 	lease := must(held.TryLock(t.Context(), prefix+"held", 30*time.Second))(t)
-	s.do(t, s.Faults.Kill, 1, 3, 4)
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+	s.inject(t, s.Faults.Kill, 1, 3, 4)
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		s.noQuorum(t, err, 1, 3, 4)
-		s.mustBeFree(t, key, 2, 5)
-		s.another(t, key, 2, 5)
+		s.wantNoQuorum(t, err, 1, 3, 4)
+		s.awaitReleased(t, key, 2, 5)
+		s.setForeignLock(t, key, 2, 5)
 		_, err = locker.TryLock(t.Context(), key, 30*time.Second)
-		s.noQuorum(t, err, 1, 3, 4)
+		s.wantNoQuorum(t, err, 1, 3, 4)
 	})
-	s.noQuorum(t, lease.Unlock(t.Context()), 1, 3, 4)
-	s.mustBeFree(t, prefix+"held", 2, 5)
+	s.wantNoQuorum(t, lease.Unlock(t.Context()), 1, 3, 4)
+	s.awaitReleased(t, prefix+"held", 2, 5)
 }
 
 // Nobody answers for the nodes that are stopped: 5 % of the TTL bounds it.
-func TestRedlockIsBoundedWhereNodesAreSilent(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
-	s.do(t, s.Faults.Pause, 2, 4, 5)
-	t.Cleanup(func() { s.do(t, s.Faults.Resume, 2, 4, 5) })
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+func TestRedlock_NodeTimeout(t *testing.T) {
+	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
+	s.inject(t, s.Faults.Pause, 2, 4, 5)
+	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 2, 4, 5) })
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		_, err := locker.TryLock(t.Context(), key, 4*time.Second)
-		s.noQuorum(t, err, 2, 4, 5)
-		s.mustBeFree(t, key, 1, 3)
+		s.wantNoQuorum(t, err, 2, 4, 5)
+		s.awaitReleased(t, key, 1, 3)
 	})
 }
 
 // The operation's context ends while silent nodes are waited for: by then
 // the others have granted the lock, which redsync does not release any more.
-func TestRedlockReleasesAfterTheContextEnded(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
-	s.do(t, s.Faults.Pause, 2, 4, 5)
+func TestRedlock_RollbackAfterDeadline(t *testing.T) {
+	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
+	s.inject(t, s.Faults.Pause, 2, 4, 5)
 	resumed := false
 	resume := func() {
 		if !resumed {
 			resumed = true
-			s.do(t, s.Faults.Resume, 2, 4, 5)
+			s.inject(t, s.Faults.Resume, 2, 4, 5)
 		}
 	}
 	t.Cleanup(resume)
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		_, err := locker.TryLock(ctx, key, time.Hour)
-		s.noQuorum(t, err, 2, 4, 5)
-		s.mustBeFree(t, key, 1, 3)
+		s.wantNoQuorum(t, err, 2, 4, 5)
+		s.awaitReleased(t, key, 1, 3)
 	})
 	// One silent node of a minority: the others are a majority, and it is the
 	// context that was too short.
 	resume()
-	s.do(t, s.Faults.Pause, 1)
-	t.Cleanup(func() { s.do(t, s.Faults.Resume, 1) })
+	s.inject(t, s.Faults.Pause, 1)
+	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 1) })
 	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
-	s.another(t, key, 2, 3)
+	s.setForeignLock(t, key, 2, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	_, err := locker.TryLock(ctx, key, time.Hour)
 	if kind := lock.Kind(err); kind != "redis-timeout" || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v (%s), want redis-timeout", err, kind)
 	}
-	s.mustBeFree(t, key, 4, 5)
-	if has := s.having(t, key, 2, 3); len(has) != 2 {
+	s.awaitReleased(t, key, 4, 5)
+	if has := s.nodesWithKey(t, key, 2, 3); len(has) != 2 {
 		t.Errorf("another's lock is left at nodes %v, want 2 and 3", has)
 	}
 }
 
-func TestRedlockUnlockAfterTheTTLRanOutAndAnotherTookIt(t *testing.T) {
-	s := startNodes(t, 3, redis.Config{})
-	forBothRedlocks(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
+func TestRedlock_UnlockAfterExpiry(t *testing.T) {
+	s := startRedlockNodes(t, 3, redis.Config{})
+	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		first := must(locker.TryLock(t.Context(), key, 10*time.Second))(t)
 		for _, raw := range s.raw { // as if the 10 s were over
 			if err := raw.PExpire(t.Context(), key, time.Millisecond).Err(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		s.mustBeFree(t, key, 1, 2, 3)
+		s.awaitReleased(t, key, 1, 2, 3)
 		second := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
 		if err := first.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) || lock.Kind(err) != "lost" {
 			t.Errorf("unlock of the expired lock: %v, want ErrLost", err)
 		}
-		if has := s.having(t, key, 1, 2, 3); len(has) < 2 {
+		if has := s.nodesWithKey(t, key, 1, 2, 3); len(has) < 2 {
 			t.Errorf("the other's lock is left at nodes %v only", has)
 		}
 		if err := second.Unlock(t.Context()); err != nil {
@@ -287,16 +287,16 @@ func TestRedlockUnlockAfterTheTTLRanOutAndAnotherTookIt(t *testing.T) {
 
 // The known hole: a node that comes back without its memory grants again what
 // it has granted, and two holders have a majority each.
-func TestRedlockNodeRestartedEmptyLetsASecondHolderIn(t *testing.T) {
-	s := startNodes(t, 5, redis.Config{})
+func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
+	s := startRedlockNodes(t, 5, redis.Config{})
 	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
-	s.do(t, s.Faults.Kill, 4, 5)
+	s.inject(t, s.Faults.Kill, 4, 5)
 	first := must(locker.TryLock(t.Context(), key, time.Hour))(t)
 	s.restart(t, 4, 5)
 	if _, err := locker.TryLock(t.Context(), key, time.Hour); err != lock.ErrHeld {
 		t.Fatalf("with 3 nodes that remember: %v, want ErrHeld", err)
 	}
-	s.do(t, s.Faults.Kill, 3)
+	s.inject(t, s.Faults.Kill, 3)
 	s.restart(t, 3)
 	second, err := locker.TryLock(t.Context(), key, time.Hour)
 	if err != nil {
@@ -312,13 +312,13 @@ func TestRedlockNodeRestartedEmptyLetsASecondHolderIn(t *testing.T) {
 
 // Many try at the same time: never are there two holders, and what a minority
 // granted is released.
-func TestRedlockContended(t *testing.T) {
-	s := startNodes(t, 3, redis.Config{})
-	locker, key := lock.Persist(s.redlock(t, redis.RedlockOptions{}), patience), prefix+t.Name()
-	var running sync.WaitGroup
+func TestRedlock_Contention(t *testing.T) {
+	s := startRedlockNodes(t, 3, redis.Config{})
+	locker, key := lock.Retry(s.redlock(t, redis.RedlockOptions{}), testTimeout), prefix+t.Name()
+	var wg sync.WaitGroup
 	var holders atomic.Int64
 	for range 8 {
-		running.Go(func() {
+		wg.Go(func() {
 			ctx := pool.WithTrace(t.Context(), new(pool.Trace)) // which is for one goroutine
 			lease, err := locker.TryLock(ctx, key, time.Minute)
 			if err != nil {
@@ -328,13 +328,13 @@ func TestRedlockContended(t *testing.T) {
 			if n := holders.Add(1); n != 1 {
 				t.Errorf("%d holders", n)
 			}
-			s.having(t, key, 1, 2, 3)
+			s.nodesWithKey(t, key, 1, 2, 3)
 			holders.Add(-1)
 			if err := lease.Unlock(ctx); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	running.Wait()
-	s.mustBeFree(t, key, 1, 2, 3)
+	wg.Wait()
+	s.awaitReleased(t, key, 1, 2, 3)
 }

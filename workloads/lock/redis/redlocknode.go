@@ -14,25 +14,27 @@ import (
 // the measurement. redsync does not export it, so we let redsync run it on a
 // fake connection that stores it.
 var redsyncRelease = func() script {
-	var shown showing
+	var recorder scriptRecorder
 	// This does not release a lock: there is none.
-	_, _ = redsync.New(&shown).NewMutex("").Unlock()
-	return script{source: shown.Src, sha: shown.Hash}
+	_, _ = redsync.New(&recorder).NewMutex("").Unlock()
+	return script{source: recorder.Src, sha: recorder.Hash}
 }()
 
-// showing stores the script that it should run.
-type showing struct{ redsyncredis.Script }
+// scriptRecorder stores the script that it should run.
+type scriptRecorder struct{ redsyncredis.Script }
 
-func (s *showing) Get(context.Context) (redsyncredis.Conn, error) { return keeping{to: s}, nil }
-
-type keeping struct {
-	redsyncredis.Conn // nil, because no other method is called
-	to                *showing
+func (s *scriptRecorder) Get(context.Context) (redsyncredis.Conn, error) {
+	return recordingConn{recorder: s}, nil
 }
 
-func (k keeping) Close() error { return nil }
-func (k keeping) Eval(script *redsyncredis.Script, _ ...any) (any, error) {
-	k.to.Script = *script
+type recordingConn struct {
+	redsyncredis.Conn // nil, because no other method is called
+	recorder          *scriptRecorder
+}
+
+func (k recordingConn) Close() error { return nil }
+func (k recordingConn) Eval(script *redsyncredis.Script, _ ...any) (any, error) {
+	k.recorder.Script = *script
 	return int64(0), nil
 }
 
@@ -54,12 +56,12 @@ func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
 	if !ok {
 		deadline = time.Now().Add(n.client.readTimeout)
 	}
-	own, cancel := context.WithDeadline(pool.WithTrace(context.WithoutCancel(ctx), new(pool.Trace)), deadline)
-	if err := n.client.enter(own); err != nil {
+	nodeCtx, cancel := context.WithDeadline(pool.WithTrace(context.WithoutCancel(ctx), new(pool.Trace)), deadline)
+	if err := n.client.enter(nodeCtx); err != nil {
 		cancel()
 		return nil, err
 	}
-	conn, err := n.pool.Get(own)
+	conn, err := n.pool.Get(nodeCtx)
 	if err != nil {
 		cancel()
 		n.client.leave()

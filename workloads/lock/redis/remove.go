@@ -26,8 +26,8 @@ func (c *Client) Remove(ctx context.Context, keys iter.Seq[string]) (int64, erro
 	defer c.leave()
 	var deleted int64
 	pipe := c.redis.Pipeline()
-	for some := range slices.Chunk(slices.Collect(keys), keysPerCommand) {
-		pipe.Unlink(ctx, some...)
+	for batch := range slices.Chunk(slices.Collect(keys), keysPerCommand) {
+		pipe.Unlink(ctx, batch...)
 		if pipe.Len() < commandsPerRoundTrip {
 			continue
 		}
@@ -48,7 +48,7 @@ func (c *Client) unlink(ctx context.Context, pipe redis.Pipeliner) (deleted int6
 		deleted += cmd.(*redis.IntCmd).Val() // 0 if it failed
 	}
 	if err != nil {
-		err = fmt.Errorf("removing keys from %s: %w", c.name, c.explain(err, "UNLINK"))
+		err = fmt.Errorf("removing keys from %s: %w", c.name, c.explainACL(err, "UNLINK"))
 	}
 	return deleted, err
 }

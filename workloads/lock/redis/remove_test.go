@@ -45,7 +45,7 @@ func TestRemove(t *testing.T) {
 }
 
 // What the server has that is not ours costs nothing: no command looks at it.
-func TestRemoveLooksAtNoOtherKey(t *testing.T) {
+func TestRemove_DoesNotScan(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
@@ -60,11 +60,11 @@ func TestRemoveLooksAtNoOtherKey(t *testing.T) {
 	}
 }
 
-func TestRemoveFails(t *testing.T) {
+func TestRemove_Errors(t *testing.T) {
 	addr := processtest.Redis(t, "user app on >secret ~* +@all -unlink")
 	client := open(t, redis.Config{Primary: addr, Username: "app", Password: "secret", PoolSize: 1})
 	_, err := client.Remove(t.Context(), slices.Values([]string{"a"}))
-	refused(t, err, addr, "UNLINK", "+unlink")
+	wantError(t, err, addr, "UNLINK", "+unlink")
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

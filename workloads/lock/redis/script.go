@@ -22,7 +22,7 @@ func newScript(source string) script {
 
 // scripts returns all scripts of this package's lockers.
 func scripts() []script {
-	return []script{release, setThenExpire, setAndMint, extend, redsyncRelease}
+	return []script{releaseScript, setnxScript, fencingScript, extendScript, redsyncRelease}
 }
 
 // run runs s in one round trip, or two if the server does not have the script
@@ -54,7 +54,7 @@ func (c *Client) LoadScripts(ctx context.Context) error {
 		pipe.ScriptLoad(ctx, s.source)
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
-		return fmt.Errorf("loading scripts into %s: %w", c.name, c.explain(err, "SCRIPT LOAD"))
+		return fmt.Errorf("loading scripts into %s: %w", c.name, c.explainACL(err, "SCRIPT LOAD"))
 	}
 	return nil
 }

@@ -10,9 +10,9 @@ const (
 	FormScript  Form = "script"  // SETNX and PEXPIRE in one script
 )
 
-// setThenExpire is how locks were written before SET accepted NX and PX
+// setnxScript is how locks were written before SET accepted NX and PX
 // together. The script makes it atomic. It replies nil if the lock is held.
-var setThenExpire = newScript(`
+var setnxScript = newScript(`
 if redis.call('SETNX', KEYS[1], ARGV[1]) == 1 then
 	redis.call('PEXPIRE', KEYS[1], ARGV[2])
 	return 1
@@ -28,7 +28,7 @@ func NewSetNX(client *Client, form Form) (*Locker, error) {
 	case "", FormCommand:
 		return &Locker{client: client}, nil
 	case FormScript:
-		return &Locker{client: client, write: write{script: &setThenExpire}}, nil
+		return &Locker{client: client, command: lockCommand{script: &setnxScript}}, nil
 	}
 	return nil, fmt.Errorf("setnx has no form %q, only %s and %s", form, FormCommand, FormScript)
 }

@@ -18,14 +18,14 @@ import (
 // prefix is that of every key of these tests.
 const prefix = "lockcost:test:"
 
-// patience bounds what a test waits for; nothing depends on how long it took.
-const patience = 30 * time.Second
+// testTimeout bounds what a test waits for; nothing depends on how long it took.
+const testTimeout = 30 * time.Second
 
 // server is a running Redis with a link in front of its primary.
 type server struct {
 	*env.Stack
-	raw  *goredis.Client // past the link
-	link *proxytest.Link
+	raw   *goredis.Client // past the link
+	proxy *proxytest.Link
 }
 
 func start(t *testing.T, spec env.Spec) *server {
@@ -37,7 +37,7 @@ func start(t *testing.T, spec env.Spec) *server {
 	}
 	raw := rawClient(t, stack.Redis.Primary)
 	t.Cleanup(func() { l.Close() })
-	return &server{Stack: stack, raw: raw, link: l}
+	return &server{Stack: stack, raw: raw, proxy: l}
 }
 
 // startWithReplica starts a primary and a replica that is online.
@@ -58,7 +58,7 @@ func rawClient(t *testing.T, addr string) *goredis.Client {
 func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 	t.Helper()
 	if config.Primary == "" {
-		config.Primary = s.link.Addr()
+		config.Primary = s.proxy.Addr()
 	}
 	if config.PoolSize == 0 {
 		config.PoolSize = 4
@@ -87,45 +87,45 @@ func open(t *testing.T, config redis.Config) *redis.Client {
 // waitTimeout is WAIT's where the replica runs: a busy machine is no failure.
 const waitTimeout = 4 * time.Second
 
-// ways is every locker in Redis, in every form.
-var ways = []struct {
-	name     string
-	replicas int
-	tokens   bool
-	of       func(*redis.Client) (lock.Locker, error)
+// variants is every locker in Redis, in every form.
+var variants = []struct {
+	name      string
+	replicas  int
+	tokens    bool
+	newLocker func(*redis.Client) (lock.Locker, error)
 }{
-	{name: "setnx", of: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormCommand) }},
-	{name: "setnx form=script", of: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormScript) }},
-	{name: "setnx-wait", replicas: 1, of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "setnx", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormCommand) }},
+	{name: "setnx form=script", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormScript) }},
+	{name: "setnx-wait", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 1})
 	}},
-	{name: "setnx-wait round-trips=2", replicas: 1, of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "setnx-wait round-trips=2", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 2})
 	}},
-	{name: "watchdog", of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "watchdog", newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewWatchdog(c, redis.WatchdogOptions{}), nil
 	}},
-	{name: "watchdog notify", of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "watchdog notify", newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewWatchdog(c, redis.WatchdogOptions{Notify: true}), nil
 	}},
-	{name: "fencing-wait", replicas: 1, tokens: true, of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "fencing-wait", replicas: 1, tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewFencingWait(c, prefix, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout})
 	}},
-	{name: "fencing-wait round-trips=2", replicas: 1, tokens: true, of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "fencing-wait round-trips=2", replicas: 1, tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewFencingWait(c, prefix, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 2})
 	}},
-	{name: "fencing", tokens: true, of: func(c *redis.Client) (lock.Locker, error) { return redis.NewFencing(c, prefix), nil }},
-	{name: "fencing by another minter", tokens: true, of: func(c *redis.Client) (lock.Locker, error) {
+	{name: "fencing", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewFencing(c, prefix), nil }},
+	{name: "fencing by another minter", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		locker, err := redis.NewSetNX(c, redis.FormCommand)
 		return lock.WithMinter(locker, new(counter)), err
 	}},
 }
 
-// forEach runs test with each locker, on a key of its own.
-func forEach(t *testing.T, client *redis.Client, test func(t *testing.T, locker lock.Locker, key string)) {
-	for _, way := range ways {
-		t.Run(way.name, func(t *testing.T) {
-			test(t, must(way.of(client))(t), prefix+t.Name())
+// forEachLocker runs test with each locker, on a key of its own.
+func forEachLocker(t *testing.T, client *redis.Client, test func(t *testing.T, locker lock.Locker, key string)) {
+	for _, variant := range variants {
+		t.Run(variant.name, func(t *testing.T) {
+			test(t, must(variant.newLocker(client))(t), prefix+t.Name())
 		})
 	}
 }
@@ -146,22 +146,22 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// lockLosing makes one attempt at a lock, of which the replies with these
+// lockDroppingReplies makes one attempt at a lock, of which the replies with these
 // numbers, in rising order, are lost on the way. Replies that came together
 // were fewer: then it tries again.
-func (s *server) lockLosing(t *testing.T, locker lock.Locker, key string, numbers ...int) (lock.Lease, error) {
+func (s *server) lockDroppingReplies(t *testing.T, locker lock.Locker, key string, numbers ...int) (lock.Lease, error) {
 	t.Helper()
 	for {
-		var happened <-chan struct{}
+		var fired <-chan struct{}
 		for _, n := range numbers {
-			happened = s.link.CutReply(n)
+			fired = s.proxy.CutReply(n)
 		}
 		lease, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		select {
-		case <-happened:
+		case <-fired:
 			return lease, err
 		default:
-			s.link.Mend()
+			s.proxy.Mend()
 		}
 		if err == nil {
 			if err := lease.Unlock(t.Context()); err != nil {
@@ -180,9 +180,9 @@ func (s *server) exists(t *testing.T, key string) bool {
 // eventually waits for a state of the servers that nothing tells of.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(2 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !holds(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", testTimeout, what)
 		}
 	}
 }

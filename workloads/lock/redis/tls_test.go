@@ -19,7 +19,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-func TestTLS(t *testing.T) {
+func TestOpen_TLS(t *testing.T) {
 	certFile, keyFile, roots := selfSigned(t)
 	addr := processtest.Redis(t, "port 0", "tls-port "+processtest.Port, "tls-auth-clients no",
 		"tls-cert-file "+certFile, "tls-key-file "+keyFile, "tls-ca-cert-file "+certFile)
@@ -35,11 +35,11 @@ func TestTLS(t *testing.T) {
 		t.Error(err)
 	}
 
-	distrusting, err := redis.Open(t.Context(), redis.Config{
+	untrusted, err := redis.Open(t.Context(), redis.Config{
 		Primary: addr, TLS: &tls.Config{RootCAs: x509.NewCertPool()},
 	})
 	if err == nil {
-		distrusting.Close()
+		untrusted.Close()
 		t.Fatal("a certificate that nobody vouches for was accepted")
 	}
 	if kind := lock.Kind(err); kind != "redis-connection" {
@@ -62,8 +62,8 @@ func selfSigned(t *testing.T) (certFile, keyFile string, roots *x509.CertPool) {
 	der := must(x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key))(t)
 	roots = x509.NewCertPool()
 	roots.AddCert(must(x509.ParseCertificate(der))(t))
-	folder := t.TempDir()
-	certFile, keyFile = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "key.pem")
+	dir := t.TempDir()
+	certFile, keyFile = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	writePEM(t, certFile, "CERTIFICATE", der)
 	writePEM(t, keyFile, "PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(key))(t))
 	return certFile, keyFile, roots

@@ -13,7 +13,7 @@ import (
 )
 
 // A lock whose reply is lost is not granted, and is undone.
-func TestLostReplyIsUndone(t *testing.T) {
+func TestTryLock_RollbackOnLostReply(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1})
 	for name, numbers := range map[string][]int{
@@ -22,16 +22,16 @@ func TestLostReplyIsUndone(t *testing.T) {
 		"and that of the undoing": {1, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
-				_, err := s.lockLosing(t, locker, key, numbers...)
-				s.mustHaveFailed(t, err, key)
+			forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
+				_, err := s.lockDroppingReplies(t, locker, key, numbers...)
+				s.wantConnectionError(t, err, key)
 			})
 		})
 	}
 }
 
-// mustHaveFailed checks that a connection has broken, and that there is no lock.
-func (s *server) mustHaveFailed(t *testing.T, err error, key string) {
+// wantConnectionError checks that a connection has broken, and that there is no lock.
+func (s *server) wantConnectionError(t *testing.T, err error, key string) {
 	t.Helper()
 	if kind := lock.Kind(err); kind != "redis-connection" {
 		t.Errorf("got %v (%s), want redis-connection", err, kind)
@@ -42,24 +42,24 @@ func (s *server) mustHaveFailed(t *testing.T, err error, key string) {
 }
 
 // The request was lost, so the lock was never written.
-func TestLostRequestIsNoGrant(t *testing.T) {
+func TestTryLock_LostRequest(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		happened := s.link.CutRequest(1)
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
+		fired := s.proxy.CutRequest(1)
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		<-happened
-		s.mustHaveFailed(t, err, key)
+		<-fired
+		s.wantConnectionError(t, err, key)
 	})
 }
 
 // The reply that the lock is another's is lost. The other keeps it.
-func TestLostRefusalLeavesTheHolderAlone(t *testing.T) {
+func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if _, err := s.lockLosing(t, locker, key, 1); lock.Kind(err) != "redis-connection" {
+		if _, err := s.lockDroppingReplies(t, locker, key, 1); lock.Kind(err) != "redis-connection" {
 			t.Errorf("got %v, want redis-connection", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
@@ -68,15 +68,15 @@ func TestLostRefusalLeavesTheHolderAlone(t *testing.T) {
 	})
 }
 
-func TestUnlockIsTriedAgain(t *testing.T) {
+func TestUnlock_Retries(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	for lost, cut := range map[string]func(int) <-chan struct{}{"reply": s.link.CutReply, "request": s.link.CutRequest} {
-		forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	for lost, cut := range map[string]func(int) <-chan struct{}{"reply": s.proxy.CutReply, "request": s.proxy.CutRequest} {
+		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 			lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-			happened := cut(1)
+			fired := cut(1)
 			err := lease.Unlock(t.Context())
-			<-happened
+			<-fired
 			if err != nil {
 				t.Errorf("unlock, whose %s was lost: %v", lost, err)
 			}
@@ -87,7 +87,7 @@ func TestUnlockIsTriedAgain(t *testing.T) {
 	}
 }
 
-func TestUnlockAfterTheOperationsEnd(t *testing.T) {
+func TestUnlock_CanceledContext(t *testing.T) {
 	s := start(t, env.Spec{})
 	locker := must(redis.NewSetNX(s.open(t, redis.Config{}), ""))(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -108,10 +108,10 @@ func TestUnlockAfterTheOperationsEnd(t *testing.T) {
 // The primary does not answer until the operation's deadline is over: it has
 // the lock then, and the caller was told that it has not. There is no link
 // between, in which the undoing could overtake the lock.
-func TestDeadlineLeavesNoLock(t *testing.T) {
+func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: patience})
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: testTimeout})
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		if err := client.Fill(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +161,7 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 
 // No reply arrives any more, so the failure says that the lock may be there.
 // It is not: the request to delete it has arrived.
-func TestNoAnswerToTheUndoing(t *testing.T) {
+func TestTryLock_RollbackReplyLost(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ResolveTimeout: 20 * time.Millisecond})
 	test := func(t *testing.T, locker lock.Locker, key string) {
@@ -169,10 +169,10 @@ func TestNoAnswerToTheUndoing(t *testing.T) {
 			t.Fatal(err)
 		}
 		for n := range 1000 { // more than can be asked for in that time
-			s.link.CutReply(n + 1)
+			s.proxy.CutReply(n + 1)
 		}
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		s.link.Mend()
+		s.proxy.Mend()
 		if kind := lock.Kind(err); kind != "redis-connection" {
 			t.Errorf("got %v (%s), want redis-connection", err, kind)
 		}
@@ -183,48 +183,48 @@ func TestNoAnswerToTheUndoing(t *testing.T) {
 			t.Error("key is there")
 		}
 	}
-	for _, way := range ways {
-		if way.replicas == 0 {
-			t.Run(way.name, func(t *testing.T) { test(t, must(way.of(client))(t), prefix+t.Name()) })
+	for _, variant := range variants {
+		if variant.replicas == 0 {
+			t.Run(variant.name, func(t *testing.T) { test(t, must(variant.newLocker(client))(t), prefix+t.Name()) })
 		}
 	}
 	forEachWait(t, client, test)
 }
 
 // Without a connection nothing was sent, and there is nothing to undo.
-func TestNoConnectionIsNoLostReply(t *testing.T) {
+func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: patience})
+	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: testTimeout})
 	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), 30*time.Second))(t)
-	if err := s.link.Close(); err != nil {
+	if err := s.proxy.Close(); err != nil {
 		t.Fatal(err)
 	}
-	notUndone := func(t *testing.T, err error) {
+	wantDialError := func(t *testing.T, err error) {
 		t.Helper()
 		if kind := lock.Kind(err); kind != "redis-connection" {
 			t.Errorf("got %v (%s), want redis-connection", err, kind)
 		}
-		if err != nil && (!strings.Contains(err.Error(), "cannot connect to "+s.link.Addr()) || strings.Contains(err.Error(), "; then ")) {
+		if err != nil && (!strings.Contains(err.Error(), "cannot connect to "+s.proxy.Addr()) || strings.Contains(err.Error(), "; then ")) {
 			t.Errorf("undone: %v", err)
 		}
 	}
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		// More often than the pool has connections: the library would stop
 		// trying.
 		for range 3 {
 			_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-			notUndone(t, err)
+			wantDialError(t, err)
 		}
 	})
-	notUndone(t, lease.Unlock(t.Context()))
+	wantDialError(t, lease.Unlock(t.Context()))
 }
 
-func TestContextIsOverBeforeAnythingIsSent(t *testing.T) {
+func TestTryLock_CanceledContext(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		if _, err := locker.TryLock(ctx, key, time.Second); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want %v", err, context.Canceled)
 		}

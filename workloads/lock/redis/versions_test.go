@@ -13,12 +13,12 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// rights is what a user must have for every path, on keys of the prefix. It
+// minimalACL is what a user must have for every path, on keys of the prefix. It
 // is env/README's line.
-const rights = "+ping +info +set +setnx +get +del +unlink +pexpire +incr +eval +evalsha +script|load +wait"
+const minimalACL = "+ping +info +set +setnx +get +del +unlink +pexpire +incr +eval +evalsha +script|load +wait"
 
-// pair starts a primary of a version and a replica of it that is online.
-func pair(t *testing.T, v processtest.Version, settings ...string) *server {
+// startPair starts a primary of a version and a replica of it that is online.
+func startPair(t *testing.T, v processtest.Version, settings ...string) *server {
 	t.Helper()
 	primary := processtest.RedisOf(t, v, append(settings, "repl-diskless-sync-delay 0")...)
 	host, port, _ := net.SplitHostPort(primary)
@@ -30,10 +30,10 @@ func pair(t *testing.T, v processtest.Version, settings ...string) *server {
 	return s
 }
 
-// as opens a client of the user that has these rules and no others.
-func (s *server) as(t *testing.T, rules string) (*redis.Client, error) {
+// openAs opens a client of the user that has these rules and no others.
+func (s *server) openAs(t *testing.T, rules string) (*redis.Client, error) {
 	t.Helper()
-	if err := s.raw.Do(t.Context(), fields("acl setuser app reset on >secret "+rules)...).Err(); err != nil {
+	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app reset on >secret "+rules)...).Err(); err != nil {
 		t.Fatal(err)
 	}
 	client, err := redis.Open(t.Context(), redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 2})
@@ -43,8 +43,8 @@ func (s *server) as(t *testing.T, rules string) (*redis.Client, error) {
 	return client, err
 }
 
-// ready does what comes before a run.
-func ready(t *testing.T, client *redis.Client, needs redis.Needs) error {
+// prepareAndCheck does what comes before a run.
+func prepareAndCheck(t *testing.T, client *redis.Client, needs redis.Requirements) error {
 	t.Helper()
 	if err := client.LoadScripts(t.Context()); err != nil {
 		return err
@@ -61,14 +61,14 @@ func forEachVersion(t *testing.T, test func(t *testing.T, v processtest.Version)
 	}
 }
 
-func TestEveryLockerWithTheRightsThatAreDocumented(t *testing.T) {
+func TestLockers_MinimalACL(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		s := pair(t, v)
-		client := must(s.as(t, "~lockcost:* "+rights))(t)
-		if err := ready(t, client, redis.Needs{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
+		s := startPair(t, v)
+		client := must(s.openAs(t, "~lockcost:* "+minimalACL))(t)
+		if err := prepareAndCheck(t, client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
 			t.Fatal(err)
 		}
-		forEach(t, client, func(t *testing.T, locker lock.Locker, key string) {
+		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 			lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
 			if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
 				t.Errorf("second lock: %v, want ErrHeld", err)
@@ -80,7 +80,7 @@ func TestEveryLockerWithTheRightsThatAreDocumented(t *testing.T) {
 		if _, err := redis.NewPing(client).TryLock(t.Context(), prefix, time.Second); err != nil {
 			t.Error(err)
 		}
-		if n := must(client.Remove(t.Context(), one(redis.CounterKey(prefix))))(t); n != 1 {
+		if n := must(client.Remove(t.Context(), singleKey(redis.CounterKey(prefix))))(t); n != 1 {
 			t.Errorf("removed %d keys, want the counter", n)
 		}
 		if n := must(s.raw.DBSize(t.Context()).Result())(t); n != 0 {
@@ -89,45 +89,45 @@ func TestEveryLockerWithTheRightsThatAreDocumented(t *testing.T) {
 	})
 }
 
-func one(key string) func(func(string) bool) {
+func singleKey(key string) func(func(string) bool) {
 	return func(yield func(string) bool) { yield(key) }
 }
 
 // Whatever right a user lacks, the check says which; a path does without
 // those that only others need.
-func TestEachMissingRightIsNamed(t *testing.T) {
+func TestCheck_MissingPermission(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		s := pair(t, v)
-		all := strings.Fields(rights)
+		s := startPair(t, v)
+		all := strings.Fields(minimalACL)
 		for _, c := range []struct {
-			needs redis.Needs
-			spare string // what the path does without
+			needs    redis.Requirements
+			unneeded string // what the path does without
 		}{
-			{redis.Needs{Path: "setnx"}, "+incr +wait"},
-			{redis.Needs{Path: "setnx-wait", Replicas: 1}, "+incr"},
-			{redis.Needs{Path: "fencing", Tokens: true}, "+wait"},
+			{redis.Requirements{Path: "setnx"}, "+incr +wait"},
+			{redis.Requirements{Path: "setnx-wait", Replicas: 1}, "+incr"},
+			{redis.Requirements{Path: "fencing", Tokens: true}, "+wait"},
 		} {
 			c.needs.Prefix = prefix
-			for _, right := range all {
-				without := strings.Join(remove(all, right), " ")
-				client, err := s.as(t, "~lockcost:* "+without)
+			for _, permission := range all {
+				without := strings.Join(remove(all, permission), " ")
+				client, err := s.openAs(t, "~lockcost:* "+without)
 				if err == nil {
-					err = ready(t, client, c.needs)
+					err = prepareAndCheck(t, client, c.needs)
 				}
-				if strings.Contains(" "+c.spare+" ", " "+right+" ") {
+				if strings.Contains(" "+c.unneeded+" ", " "+permission+" ") {
 					if err != nil {
-						t.Errorf("%s without %s, which it does not need: %v", c.needs.Path, right, err)
+						t.Errorf("%s without %s, which it does not need: %v", c.needs.Path, permission, err)
 					}
 					continue
 				}
-				refused(t, err, "lacks the right to", "ACL SETUSER app "+right, s.Redis.Primary)
+				wantError(t, err, "lacks the right to", "ACL SETUSER app "+permission, s.Redis.Primary)
 			}
 		}
-		client := must(s.as(t, "~lockcost:* +@all -@scripting"))(t)
-		refused(t, redis.Check(t.Context(), client, redis.Needs{Path: "setnx", Prefix: prefix}),
+		client := must(s.openAs(t, "~lockcost:* +@all -@scripting"))(t)
+		wantError(t, redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}),
 			"SCRIPT LOAD, EVAL, EVALSHA", "+script|load +eval +evalsha")
-		client = must(s.as(t, "~other:* "+rights))(t)
-		refused(t, ready(t, client, redis.Needs{Path: "setnx", Prefix: prefix}), "may not use keys", "~lockcost:")
+		client = must(s.openAs(t, "~other:* "+minimalACL))(t)
+		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}), "may not use keys", "~lockcost:")
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none
 				t.Errorf("%s stays for ever", key)
@@ -141,11 +141,11 @@ func remove(all []string, one string) []string {
 }
 
 // A server that takes no writes is refused with the reason.
-func TestServersThatTakeNoWrites(t *testing.T) {
+func TestCheck_UnusableServer(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		for name, c := range map[string]struct {
-			setting string
-			words   []string
+			setting    string
+			substrings []string
 		}{
 			"maxmemory":             {"maxmemory 100kb", []string{"SET", "maxmemory", "OOM"}},
 			"min-replicas-to-write": {"min-replicas-to-write 1", []string{"SET", "min-replicas-to-write", "NOREPLICAS"}},
@@ -156,7 +156,7 @@ func TestServersThatTakeNoWrites(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				addr := processtest.RedisOf(t, v, c.setting)
 				client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-				refused(t, ready(t, client, redis.Needs{Path: "setnx-wait", Replicas: 1, Prefix: prefix}), append(c.words, addr)...)
+				wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}), append(c.substrings, addr)...)
 			})
 		}
 	})

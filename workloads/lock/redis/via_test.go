@@ -14,46 +14,46 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// viaLinks puts a link in front of every Redis of the stack.
-func viaLinks(t *testing.T, s *env.Stack) (via map[string]string, links map[string]*proxytest.Link) {
+// startProxies puts a link in front of every Redis of the stack.
+func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies map[string]*proxytest.Link) {
 	t.Helper()
-	via, links = map[string]string{}, map[string]*proxytest.Link{}
+	via, proxies = map[string]string{}, map[string]*proxytest.Link{}
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
 		l, err := proxytest.New(addr)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = l.Close() })
-		via[addr], links[addr] = l.Addr(), l
+		via[addr], proxies[addr] = l.Addr(), l
 	}
-	return via, links
+	return via, proxies
 }
 
-func TestClientGoesViaItsLink(t *testing.T) {
+func TestVia_DialsProxy(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1, Sentinels: 3})
-	via, links := viaLinks(t, s.Stack)
+	via, proxies := startProxies(t, s.Stack)
 	for name, config := range map[string]redis.Config{
 		"direct":    {Primary: s.Redis.Primary},
 		"Sentinels": {Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName},
 	} {
 		config.Via, config.PoolSize = via, 2
 		client := open(t, config)
-		passed := links[s.Redis.Primary].CutReply(1)
+		passed := proxies[s.Redis.Primary].CutReply(1)
 		locker := must(redis.NewSetNX(client, redis.FormCommand))(t)
 		if _, err := locker.TryLock(t.Context(), prefix+name, time.Second); lock.Kind(err) != "redis-connection" {
 			t.Errorf("%s: %v, want redis-connection", name, err)
 		}
-		if !happened(passed) {
+		if !fired(passed) {
 			t.Errorf("%s: the lock's reply did not pass the link", name)
 		}
 	}
 }
 
-func TestServerIsNamedAsAnnouncedThoughItGoesViaALink(t *testing.T) {
+func TestVia_ErrorNamesServer(t *testing.T) {
 	s := start(t, env.Spec{})
-	via, links := viaLinks(t, s.Stack)
+	via, proxies := startProxies(t, s.Stack)
 	client := open(t, redis.Config{Primary: s.Redis.Primary, Via: via, PoolSize: 2})
-	if err := links[s.Redis.Primary].Close(); err != nil {
+	if err := proxies[s.Redis.Primary].Close(); err != nil {
 		t.Fatal(err)
 	}
 	err := client.Fill(t.Context())
@@ -62,25 +62,25 @@ func TestServerIsNamedAsAnnouncedThoughItGoesViaALink(t *testing.T) {
 	}
 }
 
-func TestFailoverIsFollowedViaLinks(t *testing.T) {
+func TestVia_SentinelFailover(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a failover takes seconds")
 	}
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
-	via, links := viaLinks(t, s.Stack)
+	via, proxies := startProxies(t, s.Stack)
 	client := open(t, redis.Config{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, Via: via, PoolSize: 4})
 	locker := must(redis.NewSetNX(client, redis.FormCommand))(t)
 	var passed []<-chan struct{}
 	for _, addr := range s.Redis.Replicas {
-		passed = append(passed, links[addr].CutReply(1))
+		passed = append(passed, proxies[addr].CutReply(1))
 	}
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	for {
-		_, err := locker.TryLock(ctx, prefix+"failover", patience)
+		_, err := locker.TryLock(ctx, prefix+"failover", testTimeout)
 		if err == nil || errors.Is(err, lock.ErrHeld) {
 			break
 		}
@@ -89,13 +89,13 @@ func TestFailoverIsFollowedViaLinks(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	if !slices.ContainsFunc(passed, happened) {
+	if !slices.ContainsFunc(passed, fired) {
 		t.Error("the new primary was not reached by its link")
 	}
 }
 
-// happened tells whether a link's cut did.
-func happened(cut <-chan struct{}) bool {
+// fired tells whether a link's cut did.
+func fired(cut <-chan struct{}) bool {
 	select {
 	case <-cut:
 		return true

@@ -8,12 +8,12 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// acknowledgement is a command that waits until the last write on its
+// waitCommand is a command that waits until the last write on its
 // connection is acknowledged.
-type acknowledgement struct {
-	args  []any
-	apart bool                  // sent only after the lock was granted
-	judge func(reply any) error // nil, or ErrUnreplicated
+type waitCommand struct {
+	args     []any
+	separate bool                  // sent only after the lock was granted
+	check    func(reply any) error // nil, or ErrUnreplicated
 }
 
 // WaitOptions says how a lock waits for replicas. The zero value is not valid.
@@ -48,17 +48,17 @@ func NewSetNXWait(client *Client, options WaitOptions) (*Locker, error) {
 }
 
 // wait returns WAIT, which replies with the number of replicas.
-func (o WaitOptions) wait(path string, client *Client) (*acknowledgement, error) {
+func (o WaitOptions) wait(path string, client *Client) (*waitCommand, error) {
 	switch {
 	case o.Replicas < 1:
 		return nil, fmt.Errorf("%s for %d replicas: at least 1 must acknowledge", path, o.Replicas)
 	case o.RoundTrips < 0 || o.RoundTrips > 2:
 		return nil, fmt.Errorf("%s in %d round trips: only 1 and 2 are known", path, o.RoundTrips)
 	}
-	return &acknowledgement{
-		args:  []any{"wait", o.Replicas, o.Timeout.Milliseconds()},
-		apart: o.RoundTrips == 2,
-		judge: func(reply any) error {
+	return &waitCommand{
+		args:     []any{"wait", o.Replicas, o.Timeout.Milliseconds()},
+		separate: o.RoundTrips == 2,
+		check: func(reply any) error {
 			if n, _ := reply.(int64); n < int64(o.Replicas) {
 				return fmt.Errorf("%w: %v of %d within %v", lock.ErrUnreplicated, reply, o.Replicas, o.Timeout)
 			}
@@ -99,11 +99,11 @@ func WithTrace(ctx context.Context, t *Trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// timed calls f and records its time as that of WAIT.
-func timed(ctx context.Context, f func()) {
-	began := time.Now()
+// traceWait calls f and records its time as that of WAIT.
+func traceWait(ctx context.Context, f func()) {
+	start := time.Now()
 	f()
 	if t, ok := ctx.Value(traceKey{}).(*Trace); ok {
-		t.Wait = time.Since(began)
+		t.Wait = time.Since(start)
 	}
 }

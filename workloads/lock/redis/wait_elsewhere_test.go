@@ -17,7 +17,7 @@ import (
 // WAIT in other places than behind the write on its own connection does not
 // tell whether that write was acknowledged. This shows what it tells instead,
 // with a replica that acknowledges nothing, beside what setnx-wait says then.
-func TestWaitInOtherPlacesIsWrong(t *testing.T) {
+func TestWait_FalseAcknowledgements(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	ctx := t.Context()
@@ -26,7 +26,7 @@ func TestWaitInOtherPlacesIsWrong(t *testing.T) {
 	if err := early.Set(ctx, prefix+"early", "owner", 0).Err(); err != nil {
 		t.Fatal(err)
 	}
-	s.pauseReplicaThatIsUpToDate(t)
+	s.pauseSyncedReplica(t)
 	inTransaction := goredis.NewIntCmd(ctx, "wait", 1, 20)
 	if _, err := early.TxPipelined(ctx, func(tx goredis.Pipeliner) error {
 		tx.Set(ctx, prefix+"in a transaction", "owner", 0)
@@ -34,7 +34,7 @@ func TestWaitInOtherPlacesIsWrong(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	forEachWait(t, client, s.mustBeUnreplicated)
+	forEachWait(t, client, s.wantUnreplicated)
 
 	fresh := waitOnFreshConnection(t, s.Redis.Primary)
 	used := s.raw.Conn() // the library has said HELLO on it
@@ -59,17 +59,17 @@ func TestWaitInOtherPlacesIsWrong(t *testing.T) {
 	if fresh != "1" {
 		t.Errorf("on a fresh connection: %s, known is 1", fresh)
 	}
-	if want := newer(t, version, 7, 2); (onUsed == 1) != want {
+	if want := versionAtLeast(t, version, 7, 2); (onUsed == 1) != want {
 		t.Errorf("on a used connection: %d, known is 0 up to 7.0, and 1 from 7.2", onUsed)
 	}
-	if !newer(t, version, 7, 2) && scriptErr == nil {
+	if !versionAtLeast(t, version, 7, 2) && scriptErr == nil {
 		t.Errorf("in a script: %v, known of this version is an error", inScript)
 	}
 }
 
-// pauseReplicaThatIsUpToDate pauses the replica when it has acknowledged all
+// pauseSyncedReplica pauses the replica when it has acknowledged all
 // that was written, the primary's own messages to it included.
-func (s *server) pauseReplicaThatIsUpToDate(t *testing.T) {
+func (s *server) pauseSyncedReplica(t *testing.T) {
 	t.Helper()
 	upToDate := func() bool {
 		return strings.Contains(s.infoField(t, "slave0"), ",offset="+s.infoField(t, "master_repl_offset")+",")
@@ -109,7 +109,7 @@ func waitOnFreshConnection(t *testing.T, addr string) string {
 	return strings.Trim(reply, ":\r\n")
 }
 
-func newer(t *testing.T, version string, major, minor int) bool {
+func versionAtLeast(t *testing.T, version string, major, minor int) bool {
 	t.Helper()
 	parts := strings.Split(version, ".")
 	a, b := must(strconv.Atoi(parts[0]))(t), must(strconv.Atoi(parts[1]))(t)

@@ -40,13 +40,13 @@ func (s *server) pauseReplica(t *testing.T) {
 	})
 }
 
-func (s *server) mustBeUnreplicated(t *testing.T, locker lock.Locker, key string) {
+func (s *server) wantUnreplicated(t *testing.T, locker lock.Locker, key string) {
 	t.Helper()
 	_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-	s.mustHaveBeenUndone(t, err, key)
+	s.wantRolledBack(t, err, key)
 }
 
-func (s *server) mustHaveBeenUndone(t *testing.T, err error, key string) {
+func (s *server) wantRolledBack(t *testing.T, err error, key string) {
 	t.Helper()
 	if !errors.Is(err, lock.ErrUnreplicated) {
 		t.Errorf("got %v, want ErrUnreplicated", err)
@@ -59,7 +59,7 @@ func (s *server) mustHaveBeenUndone(t *testing.T, err error, key string) {
 	}
 }
 
-func TestUnreplicatedIsUndone(t *testing.T) {
+func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
@@ -69,12 +69,12 @@ func TestUnreplicatedIsUndone(t *testing.T) {
 			t.Errorf("%v does not tell got from wanted", err)
 		}
 		for range 3 { // on connections that have been used, too
-			s.mustBeUnreplicated(t, locker, key)
+			s.wantUnreplicated(t, locker, key)
 		}
 	})
 }
 
-func TestHeldWithoutReplicaIsHeld(t *testing.T) {
+func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
@@ -93,38 +93,38 @@ func TestHeldWithoutReplicaIsHeld(t *testing.T) {
 
 // Reply 1 is SET's; 2 is WAIT's, which comes by itself in either form, since
 // the server sends what it has before it blocks the connection.
-func TestLostReplyOfWait(t *testing.T) {
+func TestWait_LostReply(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	for _, way := range ways {
-		if way.replicas == 0 {
+	for _, variant := range variants {
+		if variant.replicas == 0 {
 			continue
 		}
-		t.Run(way.name, func(t *testing.T) {
-			locker, key := must(way.of(client))(t), prefix+t.Name()
-			_, err := s.lockLosing(t, locker, key, 2)
-			s.mustHaveFailed(t, err, key)
+		t.Run(variant.name, func(t *testing.T) {
+			locker, key := must(variant.newLocker(client))(t), prefix+t.Name()
+			_, err := s.lockDroppingReplies(t, locker, key, 2)
+			s.wantConnectionError(t, err, key)
 		})
 	}
 }
 
 // The deadline passes while WAIT blocks: the lock is written by then.
-func TestDeadlineDuringWaitLeavesNoLock(t *testing.T) {
+func TestWait_RollbackAfterDeadline(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
-	for _, way := range ways {
-		if way.replicas == 0 {
+	for _, variant := range variants {
+		if variant.replicas == 0 {
 			continue
 		}
-		t.Run(way.name, func(t *testing.T) {
-			s.mustTimeOut(t, must(way.of(client))(t))
+		t.Run(variant.name, func(t *testing.T) {
+			s.wantTimeout(t, must(variant.newLocker(client))(t))
 		})
 	}
 }
 
-// mustTimeOut tries a lock whose deadline passes while the replica is silent.
-func (s *server) mustTimeOut(t *testing.T, locker lock.Locker) {
+// wantTimeout tries a lock whose deadline passes while the replica is silent.
+func (s *server) wantTimeout(t *testing.T, locker lock.Locker) {
 	t.Helper()
 	key := prefix + t.Name()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
@@ -138,7 +138,7 @@ func (s *server) mustTimeOut(t *testing.T, locker lock.Locker) {
 	}
 }
 
-func TestReplicaRestarts(t *testing.T) {
+func TestWait_ReplicaRestart(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	online := func() int {
@@ -150,22 +150,22 @@ func TestReplicaRestarts(t *testing.T) {
 	if err := s.Faults.Kill("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	forEachWait(t, client, s.mustBeUnreplicated)
+	forEachWait(t, client, s.wantUnreplicated)
 	if _, err := s.Faults.Restart(t.Context(), "replica-1"); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the replica is online again", func() bool { return online() == 1 })
-	for _, way := range ways {
-		lease, err := must(way.of(client))(t).TryLock(t.Context(), prefix+way.name, 30*time.Second)
+	for _, variant := range variants {
+		lease, err := must(variant.newLocker(client))(t).TryLock(t.Context(), prefix+variant.name, 30*time.Second)
 		if err != nil {
-			t.Errorf("%s: %v", way.name, err)
+			t.Errorf("%s: %v", variant.name, err)
 		} else if err := lease.Unlock(t.Context()); err != nil {
-			t.Errorf("%s: %v", way.name, err)
+			t.Errorf("%s: %v", variant.name, err)
 		}
 	}
 }
 
-func TestWaitOptionsRefused(t *testing.T) {
+func TestWait_InvalidOptions(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ReadTimeout: time.Second})
 	for name, options := range map[string]redis.WaitOptions{

@@ -55,9 +55,9 @@ func NewWaitAOF(client *Client, o WaitAOFOptions) (*Locker, error) {
 	if err := checkTimeout("waitaof", "WAITAOF", client, o.Timeout); err != nil {
 		return nil, err
 	}
-	return &Locker{client: client, wait: &acknowledgement{
+	return &Locker{client: client, wait: &waitCommand{
 		args: []any{"waitaof", o.Local, o.Replicas, o.Timeout.Milliseconds()},
-		judge: func(reply any) error {
+		check: func(reply any) error {
 			var synced [2]int64 // the primary, and the replicas
 			list, _ := reply.([]any)
 			for i := range min(len(list), len(synced)) {

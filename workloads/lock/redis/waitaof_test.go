@@ -20,7 +20,7 @@ func forEachWithWaitAOF(t *testing.T, test func(t *testing.T, v processtest.Vers
 		if v == processtest.Installed {
 			addr := processtest.RedisOf(t, v)
 			s := &server{raw: rawClient(t, addr)}
-			if version := s.infoField(t, "redis_version"); !newer(t, version, 7, 2) {
+			if version := s.infoField(t, "redis_version"); !versionAtLeast(t, version, 7, 2) {
 				t.Logf("%s is %s, without WAITAOF", v.Name, version)
 				return
 			}
@@ -29,10 +29,10 @@ func forEachWithWaitAOF(t *testing.T, test func(t *testing.T, v processtest.Vers
 	})
 }
 
-// aofPair is pair with append-only files, and the replica.
-func aofPair(t *testing.T, v processtest.Version, fsync string) (s *server, replica *server) {
+// startAOFPair is pair with append-only files, and the replica.
+func startAOFPair(t *testing.T, v processtest.Version, fsync string) (s *server, replica *server) {
 	t.Helper()
-	s = pair(t, v, "appendonly yes", "appendfsync "+fsync)
+	s = startPair(t, v, "appendonly yes", "appendfsync "+fsync)
 	return s, &server{raw: rawClient(t, s.Redis.Replicas[0])}
 }
 
@@ -48,13 +48,13 @@ func (s *server) stop(t *testing.T) {
 
 var allDisks = redis.WaitAOFOptions{Local: 1, Replicas: 1, Timeout: waitTimeout}
 
-func TestWaitAOFWithTheRightsItNeeds(t *testing.T) {
+func TestWaitAOF_MinimalACL(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
-		s, _ := aofPair(t, v, "always")
-		needs := redis.Needs{Path: "waitaof", WaitAOF: true, Replicas: 1, Prefix: prefix}
-		own := strings.ReplaceAll(rights, "+wait", "+waitaof")
-		client := must(s.as(t, "~lockcost:* "+strings.ReplaceAll(own, "+incr ", "")))(t)
-		if err := ready(t, client, needs); err != nil {
+		s, _ := startAOFPair(t, v, "always")
+		needs := redis.Requirements{Path: "waitaof", WaitAOF: true, Replicas: 1, Prefix: prefix}
+		own := strings.ReplaceAll(minimalACL, "+wait", "+waitaof")
+		client := must(s.openAs(t, "~lockcost:* "+strings.ReplaceAll(own, "+incr ", "")))(t)
+		if err := prepareAndCheck(t, client, needs); err != nil {
 			t.Fatal(err)
 		}
 		locker, key := must(redis.NewWaitAOF(client, allDisks))(t), prefix+t.Name()
@@ -68,21 +68,21 @@ func TestWaitAOFWithTheRightsItNeeds(t *testing.T) {
 		if n := must(s.raw.DBSize(t.Context()).Result())(t); n != 0 {
 			t.Errorf("%d keys are left", n)
 		}
-		client = must(s.as(t, "~lockcost:* "+strings.ReplaceAll(own, "+waitaof", "")))(t)
-		refused(t, ready(t, client, needs), "lacks the right to WAITAOF", "ACL SETUSER app +waitaof", s.Redis.Primary)
+		client = must(s.openAs(t, "~lockcost:* "+strings.ReplaceAll(own, "+waitaof", "")))(t)
+		wantError(t, prepareAndCheck(t, client, needs), "lacks the right to WAITAOF", "ACL SETUSER app +waitaof", s.Redis.Primary)
 	})
 }
 
-func TestWaitAOFWithAReplicaStopped(t *testing.T) {
+func TestWaitAOF_ReplicaStopped(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
-		s, replica := aofPair(t, v, "always")
+		s, replica := startAOFPair(t, v, "always")
 		client := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
 		replica.stop(t)
 		options := redis.WaitAOFOptions{Local: 1, Replicas: 1, Timeout: 20 * time.Millisecond}
 		locker, key := must(redis.NewWaitAOF(client, options))(t), prefix+t.Name()
 		for range 3 {
 			_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-			s.mustHaveBeenUndone(t, err, key)
+			s.wantRolledBack(t, err, key)
 			if err == nil || !strings.Contains(err.Error(), "1 of 1 primaries and 0 of 1 replicas") {
 				t.Errorf("%v does not tell whose disk is missing", err)
 			}
@@ -91,8 +91,8 @@ func TestWaitAOFWithAReplicaStopped(t *testing.T) {
 		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
-		alone := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t)
-		if _, err := alone.TryLock(t.Context(), key+"alone", time.Second); err != nil {
+		localOnly := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t)
+		if _, err := localOnly.TryLock(t.Context(), key+"alone", time.Second); err != nil {
 			t.Errorf("for the primary's disk alone: %v", err)
 		}
 	})
@@ -100,23 +100,23 @@ func TestWaitAOFWithAReplicaStopped(t *testing.T) {
 
 // With everysec WAITAOF waits for the next sync of the second, and so does
 // every lock.
-func TestWaitAOFWithEverysec(t *testing.T) {
+func TestWaitAOF_Everysec(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
-		s, _ := aofPair(t, v, "everysec")
+		s, _ := startAOFPair(t, v, "everysec")
 		client := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
 		locker := must(redis.NewWaitAOF(client, allDisks))(t)
-		var took []time.Duration
+		var elapsed []time.Duration
 		for i := range 4 {
-			began := time.Now()
+			start := time.Now()
 			must(locker.TryLock(t.Context(), fmt.Sprint(prefix, i), 30*time.Second))(t)
-			took = append(took, time.Since(began).Round(time.Millisecond))
+			elapsed = append(elapsed, time.Since(start).Round(time.Millisecond))
 		}
-		t.Logf("appendfsync everysec: %v", took)
-		hasty := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: time.Millisecond}))(t)
+		t.Logf("appendfsync everysec: %v", elapsed)
+		shortTimeout := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: time.Millisecond}))(t)
 		unreplicated := 0
 		for i := range 10 {
 			key := fmt.Sprint(prefix, "hasty", i)
-			if _, err := hasty.TryLock(t.Context(), key, 30*time.Second); errors.Is(err, lock.ErrUnreplicated) {
+			if _, err := shortTimeout.TryLock(t.Context(), key, 30*time.Second); errors.Is(err, lock.ErrUnreplicated) {
 				unreplicated++
 				if s.exists(t, key) {
 					t.Error("key is there")
@@ -131,17 +131,17 @@ func TestWaitAOFWithEverysec(t *testing.T) {
 	})
 }
 
-func TestCheckRefusesAServerWithoutWaitAOF(t *testing.T) {
-	needs := redis.Needs{Path: "waitaof", WaitAOF: true, Prefix: prefix}
+func TestCheck_WaitAOFUnsupported(t *testing.T) {
+	needs := redis.Requirements{Path: "waitaof", WaitAOF: true, Prefix: prefix}
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v)
 		s := &server{raw: rawClient(t, addr)}
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
 		err := redis.Check(t.Context(), client, needs)
-		if version := s.infoField(t, "redis_version"); !newer(t, version, 7, 2) {
-			refused(t, err, "WAITAOF needs Redis 7.2 or later", addr+" is "+version)
+		if version := s.infoField(t, "redis_version"); !versionAtLeast(t, version, 7, 2) {
+			wantError(t, err, "WAITAOF needs Redis 7.2 or later", addr+" is "+version)
 		} else {
-			refused(t, err, "needs appendonly yes", addr)
+			wantError(t, err, "needs appendonly yes", addr)
 		}
 		if sent := s.infoField(t, "cmdstat_set"); sent != "" {
 			t.Errorf("SET was sent before: %s", sent)
@@ -150,17 +150,17 @@ func TestCheckRefusesAServerWithoutWaitAOF(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v, "appendonly yes", `rename-command WAITAOF ""`)
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-		refused(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF", addr, "renamed")
+		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF", addr, "renamed")
 		addr = processtest.RedisOf(t, v, "appendonly yes")
 		client = open(t, redis.Config{Primary: addr, PoolSize: 1})
 		needs := needs
 		needs.Replicas = 1
-		refused(t, redis.Check(t.Context(), client, needs), "waitaof needs 1", addr+" has 0")
+		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs 1", addr+" has 0")
 	})
 }
 
 // The file is switched off during a run: SET has been executed by then.
-func TestRefusedWaitAOFIsUndone(t *testing.T) {
+func TestWaitAOF_RollbackOnError(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v)
 		s := &server{raw: rawClient(t, addr)}
@@ -176,16 +176,16 @@ func TestRefusedWaitAOFIsUndone(t *testing.T) {
 	})
 }
 
-func TestWaitAOFsDeadlineLeavesNoLock(t *testing.T) {
+func TestWaitAOF_RollbackAfterDeadline(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
-		s, replica := aofPair(t, v, "always")
+		s, replica := startAOFPair(t, v, "always")
 		client := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
 		replica.stop(t)
-		s.mustTimeOut(t, must(redis.NewWaitAOF(client, allDisks))(t))
+		s.wantTimeout(t, must(redis.NewWaitAOF(client, allDisks))(t))
 	})
 }
 
-func TestWaitAOFOptionsRefused(t *testing.T) {
+func TestWaitAOF_InvalidOptions(t *testing.T) {
 	client := open(t, redis.Config{Primary: processtest.Redis(t), PoolSize: 1, ReadTimeout: time.Second})
 	for name, options := range map[string]redis.WaitAOFOptions{
 		"zero value":           {},

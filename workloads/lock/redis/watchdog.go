@@ -12,9 +12,9 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// extend gives a lock its full TTL again if we still own it. It does not take a
+// extendScript gives a lock its full TTL again if we still own it. It does not take a
 // lost lock again.
-var extend = newScript(`
+var extendScript = newScript(`
 if redis.call('GET', KEYS[1]) == ARGV[1] then
 	return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end
@@ -51,11 +51,11 @@ type Watchdog struct {
 	locker *Locker
 	notify bool
 	alive  context.Context // ends when the watchdog is closed
-	end    context.CancelCauseFunc
+	cancel context.CancelCauseFunc
 
 	mu       sync.Mutex // protects the fields below, and those of all leases
 	renewals Renewals
-	running  sync.WaitGroup // renewals
+	wg       sync.WaitGroup // renewals
 }
 
 var _ lock.Locker = (*Watchdog)(nil)
@@ -72,7 +72,7 @@ type Renewals struct {
 // you close the client.
 func NewWatchdog(client *Client, options WatchdogOptions) *Watchdog {
 	w := &Watchdog{locker: &Locker{client: client}, notify: options.Notify}
-	w.alive, w.end = context.WithCancelCause(context.Background())
+	w.alive, w.cancel = context.WithCancelCause(context.Background())
 	return w
 }
 
@@ -87,39 +87,39 @@ func (w *Watchdog) Renewals() Renewals {
 // held will expire, so their Alive ends.
 func (w *Watchdog) Close() error {
 	w.mu.Lock()
-	w.end(fmt.Errorf("%w: its watchdog was closed", lock.ErrLost))
+	w.cancel(fmt.Errorf("%w: its watchdog was closed", lock.ErrLost))
 	w.mu.Unlock()
-	w.running.Wait()
+	w.wg.Wait()
 	return nil
 }
 
 // TryLock makes one round trip. Each renewal takes another.
 func (w *Watchdog) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	if w.alive.Err() != nil {
-		return nil, w.locker.client.failed(key, lock.ErrClosed)
+		return nil, w.locker.client.lockError(key, lock.ErrClosed)
 	}
-	began := time.Now() // the server's TTL starts later
+	start := time.Now() // the server's TTL starts later
 	granted, err := w.locker.TryLock(ctx, key, ttl)
 	if err != nil {
 		return nil, err
 	}
-	l := &watched{lease: granted.(*lease), dog: w, ttl: ttl, tell: func(error) {}}
+	l := &watchedLease{lease: granted.(*lease), watchdog: w, ttl: ttl, cancel: func(error) {}}
 	if w.notify {
-		l.alive, l.tell = context.WithCancelCause(w.alive)
+		l.alive, l.cancel = context.WithCancelCause(w.alive)
 	}
-	if !l.startRenewals(began) {
-		return nil, errors.Join(w.locker.client.failed(key, lock.ErrClosed), l.lease.Unlock(ctx))
+	if !l.startRenewals(start) {
+		return nil, errors.Join(w.locker.client.lockError(key, lock.ErrClosed), l.lease.Unlock(ctx))
 	}
 	return l, nil
 }
 
-// watched is a lease that is renewed.
-type watched struct {
+// watchedLease is a lease that is renewed.
+type watchedLease struct {
 	*lease
-	dog   *Watchdog
-	ttl   time.Duration
-	alive context.Context // nil without Notify
-	tell  context.CancelCauseFunc
+	watchdog *Watchdog
+	ttl      time.Duration
+	alive    context.Context // nil without Notify
+	cancel   context.CancelCauseFunc
 
 	next     *time.Timer // the next renewal
 	expires  time.Time   // by our own clock, counted from the sending of the last successful renewal
@@ -128,85 +128,85 @@ type watched struct {
 
 // startRenewals returns false if the watchdog was closed meanwhile, as nobody would
 // renew the lock.
-func (l *watched) startRenewals(began time.Time) bool {
-	l.dog.mu.Lock()
-	defer l.dog.mu.Unlock()
-	if l.dog.alive.Err() != nil {
+func (l *watchedLease) startRenewals(start time.Time) bool {
+	l.watchdog.mu.Lock()
+	defer l.watchdog.mu.Unlock()
+	if l.watchdog.alive.Err() != nil {
 		return false
 	}
-	l.expires = began.Add(l.ttl)
+	l.expires = start.Add(l.ttl)
 	// A timer, and not a goroutine for each lock that is only held.
-	l.next = time.AfterFunc(time.Until(began.Add(l.ttl/renewalsPerLease)), l.renew)
+	l.next = time.AfterFunc(time.Until(start.Add(l.ttl/renewalsPerLease)), l.renew)
 	return true
 }
 
 // Alive ends with a cause that is ErrLost, or else after Unlock. It is nil
 // without Notify.
-func (l *watched) Alive() context.Context { return l.alive }
+func (l *watchedLease) Alive() context.Context { return l.alive }
 
 // Unlock stops the renewals and releases the lock. If a renewal reaches the
 // server after the lock was deleted, it does no harm, because it renews only our
 // own lock.
-func (l *watched) Unlock(ctx context.Context) error {
-	l.dog.mu.Lock()
+func (l *watchedLease) Unlock(ctx context.Context) error {
+	l.watchdog.mu.Lock()
 	l.released = true
 	l.next.Stop()
-	l.dog.mu.Unlock()
+	l.watchdog.mu.Unlock()
 	err := l.lease.Unlock(ctx)
-	l.tell(err)
+	l.cancel(err)
 	return err
 }
 
 // renew makes one renewal and schedules the next. If the lock is lost, it does
 // not take it again.
-func (l *watched) renew() {
-	w, c := l.dog, l.client
+func (l *watchedLease) renew() {
+	w, c := l.watchdog, l.client
 	w.mu.Lock()
 	if w.alive.Err() != nil || l.released {
 		w.mu.Unlock()
 		return
 	}
-	w.running.Add(1)
-	defer w.running.Done()
+	w.wg.Add(1)
+	defer w.wg.Done()
 	deadline := l.expires
 	w.mu.Unlock()
 
-	began := time.Now()
-	if least := began.Add(l.ttl / renewalsPerLease); !w.notify && deadline.Before(least) {
-		deadline = least // the server may still have the lock, and nobody waits for the end of the lease
+	start := time.Now()
+	if earliest := start.Add(l.ttl / renewalsPerLease); !w.notify && deadline.Before(earliest) {
+		deadline = earliest // the server may still have the lock, and nobody waits for the end of the lease
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
-	found, took, err := c.extend(ctx, l.lease, l.ttl)
+	found, elapsed, err := c.extend(ctx, l.lease, l.ttl)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if found {
 		w.renewals.Count++
-		w.renewals.Time += took
+		w.renewals.Time += elapsed
 	}
 	switch {
 	case l.released: // so the lock may be gone because we have deleted it
 	case found:
-		l.expires = began.Add(l.ttl)
-		l.next.Reset(time.Until(began.Add(l.ttl / renewalsPerLease)))
+		l.expires = start.Add(l.ttl)
+		l.next.Reset(time.Until(start.Add(l.ttl / renewalsPerLease)))
 	case err == nil:
 		w.renewals.Lost++
-		l.tell(lock.ErrLost)
+		l.cancel(lock.ErrLost)
 	default:
 		w.renewals.Failed++
 		if errors.Is(err, redis.ErrClosed) || !time.Now().Before(l.expires) {
-			l.tell(fmt.Errorf("%w: its lease ran out, and renewing failed: %w", lock.ErrLost, err))
+			l.cancel(fmt.Errorf("%w: its lease ran out, and renewing failed: %w", lock.ErrLost, err))
 			return
 		}
-		pause := max(l.ttl/renewalsPerLease/retriesPerRenewal, time.Millisecond)
-		l.next.Reset(min(pause, time.Until(l.expires))) // the holder must be told when the lease ends, not later
+		backoff := max(l.ttl/renewalsPerLease/retriesPerRenewal, time.Millisecond)
+		l.next.Reset(min(backoff, time.Until(l.expires))) // the holder must be told when the lease ends, not later
 	}
 }
 
 // extend makes one round trip. It tells whether the lock was still ours, and how
 // long the round trip took.
-func (c *Client) extend(ctx context.Context, l *lease, ttl time.Duration) (found bool, took time.Duration, err error) {
+func (c *Client) extend(ctx context.Context, l *lease, ttl time.Duration) (found bool, elapsed time.Duration, err error) {
 	ttlMS, err := milliseconds(ttl)
 	if err != nil {
 		return false, 0, err
@@ -215,7 +215,7 @@ func (c *Client) extend(ctx context.Context, l *lease, ttl time.Duration) (found
 		return false, 0, err
 	}
 	defer c.leave()
-	began := time.Now()
-	n, err := c.run(ctx, extend, 1, l.key, l.owner, ttlMS)
-	return n == 1, time.Since(began), err
+	start := time.Now()
+	n, err := c.run(ctx, extendScript, 1, l.key, l.owner, ttlMS)
+	return n == 1, time.Since(start), err
 }

@@ -15,17 +15,17 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// stall is a relay to a server, of which one connection can be made silent
+// stallingProxy is a relay to a server, of which one connection can be made silent
 // while the others go on: the one that asks next.
-type stall struct {
+type stallingProxy struct {
 	net.Listener
 	armed   atomic.Bool
 	stalled chan struct{} // closed once one is silent
 }
 
-func newStall(t *testing.T, target string) *stall {
+func newStallingProxy(t *testing.T, target string) *stallingProxy {
 	t.Helper()
-	s := &stall{Listener: must(net.Listen("tcp", "127.0.0.1:0"))(t), stalled: make(chan struct{})}
+	s := &stallingProxy{Listener: must(net.Listen("tcp", "127.0.0.1:0"))(t), stalled: make(chan struct{})}
 	var mu sync.Mutex
 	var open []net.Conn
 	t.Cleanup(func() {
@@ -51,13 +51,13 @@ func newStall(t *testing.T, target string) *stall {
 			open = append(open, client, server)
 			mu.Unlock()
 			go func() { _, _ = io.Copy(client, server); client.Close() }()
-			go s.requests(server, client)
+			go s.forwardRequests(server, client)
 		}
 	}()
 	return s
 }
 
-func (s *stall) requests(server, client net.Conn) {
+func (s *stallingProxy) forwardRequests(server, client net.Conn) {
 	defer server.Close()
 	buffer := make([]byte, 4096)
 	for {
@@ -77,27 +77,27 @@ func (s *stall) requests(server, client net.Conn) {
 }
 
 // One renewal gets no answer; those of the other locks go on meanwhile.
-func TestRenewalsDoNotWaitForEachOther(t *testing.T) {
+func TestWatchdog_StalledRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
-	relay := newStall(t, s.Redis.Primary)
-	client := s.open(t, redis.Config{Primary: relay.Addr().String(), PoolSize: 8, ReadTimeout: patience})
-	dog := redis.NewWatchdog(client, redis.WatchdogOptions{Notify: true})
-	t.Cleanup(func() { dog.Close() })
+	relay := newStallingProxy(t, s.Redis.Primary)
+	client := s.open(t, redis.Config{Primary: relay.Addr().String(), PoolSize: 8, ReadTimeout: testTimeout})
+	watchdog := redis.NewWatchdog(client, redis.WatchdogOptions{Notify: true})
+	t.Cleanup(func() { watchdog.Close() })
 	var leases []lock.Lease
 	for i := range 20 {
-		leases = append(leases, must(dog.TryLock(t.Context(), fmt.Sprint(prefix, i), 3*time.Second))(t))
+		leases = append(leases, must(watchdog.TryLock(t.Context(), fmt.Sprint(prefix, i), 3*time.Second))(t))
 	}
 	relay.armed.Store(true)
 	<-relay.stalled
-	before := dog.Renewals()
-	eventually(t, "the others have been renewed", func() bool { return dog.Renewals().Count >= before.Count+19 })
-	told := 0
+	before := watchdog.Renewals()
+	eventually(t, "the others have been renewed", func() bool { return watchdog.Renewals().Count >= before.Count+19 })
+	notified := 0
 	for _, lease := range leases {
 		if context.Cause(lease.Alive()) != nil {
-			told++
+			notified++
 		}
 	}
-	if told > 1 {
-		t.Errorf("%d holders were told, of one whose renewal had no answer", told)
+	if notified > 1 {
+		t.Errorf("%d holders were told, of one whose renewal had no answer", notified)
 	}
 }

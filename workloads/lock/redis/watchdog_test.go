@@ -17,18 +17,18 @@ import (
 // on a machine that is too busy to renew it in time, it is lost.
 const shortLease = 300 * time.Millisecond
 
-func forBothWatchdogs(t *testing.T, client *redis.Client, test func(t *testing.T, dog *redis.Watchdog, notify bool, key string)) {
+func forEachWatchdog(t *testing.T, client *redis.Client, test func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string)) {
 	for _, notify := range []bool{false, true} {
 		t.Run(fmt.Sprintf("notify=%v", notify), func(t *testing.T) {
-			dog := redis.NewWatchdog(client, redis.WatchdogOptions{Notify: notify})
-			t.Cleanup(func() { dog.Close() })
-			test(t, dog, notify, prefix+t.Name())
+			watchdog := redis.NewWatchdog(client, redis.WatchdogOptions{Notify: notify})
+			t.Cleanup(func() { watchdog.Close() })
+			test(t, watchdog, notify, prefix+t.Name())
 		})
 	}
 }
 
-// mustEnd waits until the holder is told, if it is to be.
-func mustEnd(t *testing.T, lease lock.Lease, notify bool) {
+// wantLossNotified waits until the holder is told, if it is to be.
+func wantLossNotified(t *testing.T, lease lock.Lease, notify bool) {
 	t.Helper()
 	if !notify {
 		if lease.Alive() != nil {
@@ -38,20 +38,20 @@ func mustEnd(t *testing.T, lease lock.Lease, notify bool) {
 	}
 	select {
 	case <-lease.Alive().Done():
-	case <-time.After(patience):
-		t.Fatalf("the holder was not told within %v", patience)
+	case <-time.After(testTimeout):
+		t.Fatalf("the holder was not told within %v", testTimeout)
 	}
 	if cause := context.Cause(lease.Alive()); !errors.Is(cause, lock.ErrLost) {
 		t.Errorf("told %v, want ErrLost", cause)
 	}
 }
 
-func TestWatchdogKeepsTheLock(t *testing.T) {
+func TestWatchdog_Renews(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-		lease := must(dog.TryLock(t.Context(), key, time.Second))(t)
-		eventually(t, "renewed beyond its TTL", func() bool { return dog.Renewals().Count >= 4 })
-		if _, err := dog.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+		lease := must(watchdog.TryLock(t.Context(), key, time.Second))(t)
+		eventually(t, "renewed beyond its TTL", func() bool { return watchdog.Renewals().Count >= 4 })
+		if _, err := watchdog.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
 			t.Errorf("second lock after its TTL: %v, want ErrHeld", err)
 		}
 		if notify && lease.Alive().Err() != nil {
@@ -60,20 +60,20 @@ func TestWatchdogKeepsTheLock(t *testing.T) {
 		if err := lease.Unlock(t.Context()); err != nil {
 			t.Error(err)
 		}
-		if r := dog.Renewals(); r.Lost != 0 || r.Failed != 0 || r.Time <= 0 {
+		if r := watchdog.Renewals(); r.Lost != 0 || r.Failed != 0 || r.Time <= 0 {
 			t.Errorf("%+v, want renewals that took a while, and no others", r)
 		}
 	})
 }
 
 // Renewal after unlock: never; the TTL is not refreshed after release.
-func TestRenewalAfterUnlockNever(t *testing.T) {
+func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		for range 20 { // now between two renewals, now in the middle of one
-			lease := must(dog.TryLock(t.Context(), key, 9*time.Millisecond))(t)
-			before := dog.Renewals()
-			eventually(t, "renewed, or lost on a busy machine", func() bool { return dog.Renewals() != before })
+			lease := must(watchdog.TryLock(t.Context(), key, 9*time.Millisecond))(t)
+			before := watchdog.Renewals()
+			eventually(t, "renewed, or lost on a busy machine", func() bool { return watchdog.Renewals() != before })
 			if err := lease.Unlock(t.Context()); err != nil && !errors.Is(err, lock.ErrLost) {
 				t.Fatal(err)
 			}
@@ -96,11 +96,11 @@ func TestRenewalAfterUnlockNever(t *testing.T) {
 
 // A renewal is on its way when the lock is released: it counts, and the key is
 // gone afterwards.
-func TestUnlockDuringARenewal(t *testing.T) {
+func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		eventually(t, "a renewal is answered before the release", func() bool {
-			lease := must(dog.TryLock(t.Context(), key, 3*time.Second))(t)
+			lease := must(watchdog.TryLock(t.Context(), key, 3*time.Second))(t)
 			// Afterwards the server executes what has come meanwhile, in that order.
 			if err := s.raw.ClientPause(t.Context(), 1500*time.Millisecond).Err(); err != nil {
 				t.Fatal(err)
@@ -112,16 +112,16 @@ func TestUnlockDuringARenewal(t *testing.T) {
 			if s.exists(t, key) {
 				t.Error("key is there after the release")
 			}
-			return dog.Renewals().Count > 0
+			return watchdog.Renewals().Count > 0
 		})
-		if r := dog.Renewals(); r.Lost != 0 {
+		if r := watchdog.Renewals(); r.Lost != 0 {
 			t.Errorf("%+v: a renewal went out after the release", r)
 		}
 	})
 }
 
 // Extend on a lost lock: fails; does not take it anew.
-func TestExtendOnALostLock(t *testing.T) {
+func TestWatchdog_LostLock(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	for name, lose := range map[string]func(t *testing.T, key string){
@@ -137,11 +137,11 @@ func TestExtendOnALostLock(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forBothWatchdogs(t, client, func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-				lease := must(dog.TryLock(t.Context(), key, shortLease))(t)
+			forEachWatchdog(t, client, func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+				lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
 				lose(t, key)
-				eventually(t, "a renewal finds it lost", func() bool { return dog.Renewals().Lost == 1 })
-				mustEnd(t, lease, notify)
+				eventually(t, "a renewal finds it lost", func() bool { return watchdog.Renewals().Lost == 1 })
+				wantLossNotified(t, lease, notify)
 				if name == "gone" && s.exists(t, key) {
 					t.Error("the lock was taken anew")
 				}
@@ -151,7 +151,7 @@ func TestExtendOnALostLock(t *testing.T) {
 					}
 				}
 				time.Sleep(shortLease)
-				if r := dog.Renewals(); r.Lost != 1 {
+				if r := watchdog.Renewals(); r.Lost != 1 {
 					t.Errorf("%+v: renewed after it was lost", r)
 				}
 				if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
@@ -164,15 +164,15 @@ func TestExtendOnALostLock(t *testing.T) {
 
 // The server is silent until the lease has run out by the client's clock:
 // the holder is told before the server could say anything.
-func TestWatchdogTellsWhenRenewingFails(t *testing.T) {
+func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-		lease := must(dog.TryLock(t.Context(), key, shortLease))(t)
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+		lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
 		if err := s.Faults.Pause("primary"); err != nil {
 			t.Fatal(err)
 		}
-		mustEnd(t, lease, notify)
-		eventually(t, "a renewal has failed", func() bool { return dog.Renewals().Failed > 0 })
+		wantLossNotified(t, lease, notify)
+		eventually(t, "a renewal has failed", func() bool { return watchdog.Renewals().Failed > 0 })
 		if err := s.Faults.Resume("primary"); err != nil {
 			t.Fatal(err)
 		}
@@ -180,16 +180,16 @@ func TestWatchdogTellsWhenRenewingFails(t *testing.T) {
 }
 
 // A renewal that fails is tried again while the lease lasts.
-func TestFailedRenewalIsTriedAgain(t *testing.T) {
+func TestWatchdog_RetriesRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-		lease := must(dog.TryLock(t.Context(), key, 1500*time.Millisecond))(t)
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+		lease := must(watchdog.TryLock(t.Context(), key, 1500*time.Millisecond))(t)
 		for range 2 {
-			before := dog.Renewals()
-			cut := s.link.CutRequest(1)
+			before := watchdog.Renewals()
+			cut := s.proxy.CutRequest(1)
 			eventually(t, "a renewal is lost, and made up for", func() bool {
-				r := dog.Renewals()
-				return happened(cut) && r.Failed > before.Failed && r.Count > before.Count
+				r := watchdog.Renewals()
+				return fired(cut) && r.Failed > before.Failed && r.Count > before.Count
 			})
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
@@ -198,39 +198,39 @@ func TestFailedRenewalIsTriedAgain(t *testing.T) {
 	})
 }
 
-func TestHeldLocksTakeNoGoroutines(t *testing.T) {
+func TestWatchdog_NoGoroutinePerLock(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
-	forBothWatchdogs(t, client, func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
+	forEachWatchdog(t, client, func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		before := runtime.NumGoroutine()
 		for i := range 1000 {
-			must(dog.TryLock(t.Context(), fmt.Sprint(key, i), time.Hour))(t)
+			must(watchdog.TryLock(t.Context(), fmt.Sprint(key, i), time.Hour))(t)
 		}
 		if now := runtime.NumGoroutine(); now > before+100 {
 			t.Errorf("%d goroutines before 1000 locks, %d with them", before, now)
 		}
-		if err := dog.Close(); err != nil {
+		if err := watchdog.Close(); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestClosedWatchdogDoesNothing(t *testing.T) {
+func TestWatchdog_Close(t *testing.T) {
 	s := start(t, env.Spec{})
-	forBothWatchdogs(t, s.open(t, redis.Config{}), func(t *testing.T, dog *redis.Watchdog, notify bool, key string) {
-		lease := must(dog.TryLock(t.Context(), key, shortLease))(t)
+	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
+		lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
 		for range 2 {
-			if err := dog.Close(); err != nil {
+			if err := watchdog.Close(); err != nil {
 				t.Error(err)
 			}
 		}
-		mustEnd(t, lease, notify)
-		before := dog.Renewals()
+		wantLossNotified(t, lease, notify)
+		before := watchdog.Renewals()
 		eventually(t, "the lock runs out", func() bool { return !s.exists(t, key) })
-		if r := dog.Renewals(); r != before {
+		if r := watchdog.Renewals(); r != before {
 			t.Errorf("renewals after the end: %+v, then %+v", before, r)
 		}
-		_, err := dog.TryLock(t.Context(), key, time.Hour)
+		_, err := watchdog.TryLock(t.Context(), key, time.Hour)
 		if !errors.Is(err, lock.ErrClosed) || lock.Kind(err) != "closed" {
 			t.Errorf("lock after the end: %v (%s), want ErrClosed", err, lock.Kind(err))
 		}

@@ -45,7 +45,7 @@ func TestKinds(t *testing.T) {
 		zk.ErrNoAuth:                                 "zookeeper-noperm",
 		zk.ErrNotEmpty:                               "zookeeper-error",
 	} {
-		err = lock.Then(failure(err), errors.New("it could not be undone"))
+		err = lock.WithCleanupError(failure(err), errors.New("it could not be undone"))
 		if got := lock.Kind(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // failure adds the kind to an error of the library.
-func failure(err error) error { return &lock.Failure{Kind: kindOf(err), Err: err} }
+func failure(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
 // kindOf returns the kind of an error of the library. An unknown error is a
 // failure of the connection, because the library returns those unchanged,

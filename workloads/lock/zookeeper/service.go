@@ -16,10 +16,10 @@ import (
 
 // Service describes ZooKeeper as a lock service.
 var Service = &lock.Service{
-	Service: Servers, Nodes: 3, Weight: 3, Cold: "ZooKeeper's JVMs",
+	Service: Servers, Nodes: 3, Weight: 3, WarmupTarget: "ZooKeeper's JVMs",
 	Path: "zookeeper", Summary: "an ephemeral sequential node in ZooKeeper, as Curator's InterProcessMutex has it",
 	Sessions: true, Tokens: true,
-	Impatient: time.Second, // makes ticks of 500 ms, so that a leader is missed after 2.5 s instead of 10
+	FailoverSession: time.Second, // makes ticks of 500 ms, so that a leader is missed after 2.5 s instead of 10
 	Open: func(ctx context.Context, at env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, Config{Servers: at.Addrs, Root: root(o.Prefix), SessionTimeout: o.TTL})
 	},

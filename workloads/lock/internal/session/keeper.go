@@ -109,7 +109,7 @@ func noSession(ctx context.Context, failure error) error {
 	}
 	why := "its session ended, and no other could be opened yet"
 	if failure == nil {
-		return &lock.Failure{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, ctx.Err())}
+		return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, ctx.Err())}
 	}
-	return &lock.Failure{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, failure)}
+	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, failure)}
 }

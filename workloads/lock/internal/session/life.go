@@ -90,5 +90,5 @@ func (s *Life) Over() bool {
 // Ended returns the error for an attempt whose session ended before the lock
 // was granted. It is no ErrLost, because there was no lock to lose.
 func (s *Life) Ended() error {
-	return &lock.Failure{Kind: lock.KindSessionLost, Err: fmt.Errorf("session ended during the attempt: %v", context.Cause(s.ctx))}
+	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("session ended during the attempt: %v", context.Cause(s.ctx))}
 }

@@ -45,7 +45,7 @@ type Entry interface {
 
 // ErrThrownOut: our entry is gone. Either the session has ended and we do not
 // know it yet, or somebody deleted the entry.
-var ErrThrownOut error = &lock.Failure{Kind: lock.KindSessionLost, Err: errors.New("our entry in the queue is gone, so the session has ended")}
+var ErrThrownOut error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("our entry in the queue is gone, so the session has ended")}
 
 const (
 	DefaultTTL = 10 * time.Second // of a session
@@ -245,12 +245,12 @@ func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, 
 	if e.Over() {
 		return c.failed(key, e.Ended())
 	}
-	own := (*lock.Failure)(nil)
+	own := (*lock.Error)(nil)
 	if named := errors.As(cause, &own) || errors.Is(cause, lock.ErrHeld); !named {
 		cause = c.Failure(cause)
 	}
-	if made && !c.undo(ctx, e) && !lock.Over(ctx) {
-		cause = lock.Then(cause, fmt.Errorf("it could not be undone within %v, and is tried again as long as its session lasts", ResolveTimeout))
+	if made && !c.undo(ctx, e) && !lock.Expired(ctx) {
+		cause = lock.WithCleanupError(cause, fmt.Errorf("it could not be undone within %v, and is tried again as long as its session lasts", ResolveTimeout))
 	}
 	return c.failed(key, cause)
 }
@@ -291,7 +291,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		return lock.ErrLost
 	}
 	bound := c.Bounded
-	if lock.Over(ctx) {
+	if lock.Expired(ctx) {
 		bound = c.later
 	}
 	leaving, cancel := bound(ctx)

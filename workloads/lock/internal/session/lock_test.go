@@ -207,7 +207,7 @@ func leavingTheQueue(t *testing.T, s *sessions) {
 	} else if err := g.lease.Unlock(within(t)); err != nil {
 		t.Error(err)
 	}
-	persist := lock.Persist(one, 50*time.Millisecond)
+	persist := lock.Retry(one, 50*time.Millisecond)
 	lease = must(two.TryLock(within(t), t.Name(), 0))(t)
 	if _, err := persist.TryLock(within(t), t.Name(), 0); !errors.Is(err, lock.ErrHeld) {
 		t.Errorf("an attempt that went on for 50ms: %v, want ErrHeld", err)
