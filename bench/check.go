@@ -26,7 +26,7 @@ const (
 	// shortHold is a hold so short that the locks held at the end cannot look
 	// like a backlog.
 	shortHold = 100 * time.Millisecond
-	// minSessionTTL and longestSession limit a session's TTL. Lock services
+	// minSessionTTL and maxSession limit a session's TTL. Lock services
 	// with default settings grant no others.
 	minSessionTTL = 4 * time.Second
 	maxSessionTTL = 40 * time.Second

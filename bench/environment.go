@@ -29,7 +29,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	describeMachine(ctx, &e)
 	layout := placement.Current()
 	e.Placement = results.Placement{
-		Pinned: layout.Pinned, Preferred: layout.Preferred,
+		Pinned: layout.Pinned, Preferred: layout.HighPriority,
 		DriverCPUs: layout.Driver, ServerCPUs: stack.Pinned, Note: layout.Note,
 	}
 	servers, err := env.Inspect(ctx, stack)
@@ -139,7 +139,7 @@ func notes(stack *env.Stack, layout placement.Placement) []string {
 	if layout.Note != "" {
 		notes = append(notes, "Placement: "+layout.Note+".")
 	}
-	if !timer.Fine {
+	if !timer.HighResolution {
 		notes = append(notes, "This system has no timer finer than a millisecond for the driver: expect lag, and invalid runs.")
 	}
 	return notes

@@ -86,7 +86,7 @@ func (c *caller) do(ctx context.Context, o *load.Op) error {
 // trace records the parts of the operation's acquire.
 func (c *caller) trace(o *load.Op) {
 	o.PoolWait = c.pool.Wait
-	for i, elapsed := range []time.Duration{c.redis.Wait, c.client.Call, c.client.Way, c.client.Plain} {
+	for i, elapsed := range []time.Duration{c.redis.Wait, c.client.Call, c.client.IPC, c.client.Plain} {
 		if elapsed > 0 {
 			o.Record(stageWait+i, elapsed)
 		}

@@ -35,7 +35,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
-	reference, err := doctor.StartExact(ctx, placement.Current().Pin(), []time.Duration{referenceDelay})
+	reference, err := doctor.StartDelayServer(ctx, placement.Current().Pin(), []time.Duration{referenceDelay})
 	if err != nil || reference == nil {
 		return results.Driver{Spins: true}, err
 	}

@@ -9,6 +9,6 @@ import (
 
 // Parts returns the parts of a run that are separate processes. A program that
 // calls Run must first pass them to reexec.Main.
-func Parts() []reexec.Part {
-	return []reexec.Part{doctor.Part(), proxy.Part(), logwriter.Part(), idlePart()}
+func Parts() []reexec.Worker {
+	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Part(), idlePart()}
 }

@@ -164,7 +164,7 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 // which run on the same CPUs. Otherwise the P99 of Redis would mostly be time
 // that the ledger took. It does so only for servers that lockcost placed on
 // CPUs of their own.
-func prioritizeRedis(stack *env.Stack) placement.Favoured {
+func prioritizeRedis(stack *env.Stack) placement.PriorityMode {
 	if len(stack.Pinned) == 0 { // the servers may be on the driver's CPUs
 		return ""
 	}
@@ -178,5 +178,5 @@ func prioritizeRedis(stack *env.Stack) placement.Favoured {
 			ledger = append(ledger, n.PID)
 		}
 	}
-	return placement.Favour(redis, ledger)
+	return placement.Prioritize(redis, ledger)
 }

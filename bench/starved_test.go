@@ -19,8 +19,8 @@ import (
 
 // starvedPart is a driver that gets a tenth of a CPU and needs more: it runs
 // at a lower priority than a loop on the same CPU.
-func starvedPart() reexec.Part {
-	return reexec.Part{Name: "starved driver", Run: func(ctx context.Context, c *reexec.Child) error {
+func starvedPart() reexec.Worker {
+	return reexec.Worker{Name: "starved driver", Run: func(ctx context.Context, c *reexec.Child) error {
 		var redis env.Redis
 		if err := c.Config(&redis); err != nil {
 			return err
@@ -63,10 +63,10 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 }
 
 func TestMeasure_StarvedDriver(t *testing.T) {
-	cpus := placementtest.TwoCPUs(t)
+	cpus := placementtest.RequireTwoCPUs(t)
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
 	var run results.Run
-	p, err := reexec.Start(t.Context(), reexec.Options{Part: "starved driver", Config: stack.Redis, CPUs: cpus[:1]}, &run)
+	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]}, &run)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -168,7 +168,7 @@ func Catalog() []Path {
 	for _, service := range Services() {
 		all = append(all, servicePath(service))
 	}
-	for _, client := range clients.Catalogue() {
+	for _, client := range clients.Catalog() {
 		all = append(all, clientPath(client))
 	}
 	kinds := []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}

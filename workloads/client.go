@@ -52,7 +52,7 @@ func (p Path) WithConfig(file string) Path {
 
 // openClient starts the library's adapter, or finds the one that is running.
 func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*clients.Adapter, error) {
-	target := clients.At{
+	target := clients.Target{
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL,
 	}
@@ -62,7 +62,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
-		return p.client.Open(ctx, target, arguments, clients.Options{Together: s.SameProcessGroup, Sampled: s.Clients != nil})
+		return p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup, Sampled: s.Clients != nil})
 	}
 	if s.Clients == nil {
 		a, err := start()

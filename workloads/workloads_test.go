@@ -100,7 +100,7 @@ func TestPath_Needs(t *testing.T) {
 			t.Errorf("%s: needs not stated here, or without a summary or a kind", p.Name)
 		}
 	}
-	if controls := DefaultControls(); len(controls) != 1 || controls[0].Name != "ping" || len(All()) != len(Catalog())-2-len(clients.Catalogue()) {
+	if controls := DefaultControls(); len(controls) != 1 || controls[0].Name != "ping" || len(All()) != len(Catalog())-2-len(clients.Catalog()) {
 		t.Errorf("measured beside all others: %v", controls)
 	}
 }

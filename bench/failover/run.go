@@ -26,7 +26,7 @@ import (
 )
 
 // Parts returns the parts of fault experiments that run as separate processes.
-func Parts() []reexec.Part { return client.Parts() }
+func Parts() []reexec.Worker { return client.Parts() }
 
 // maxFailures is how many trials in a row may fail to run before Run gives up.
 // With several at once, it is how many rounds of them.

@@ -55,7 +55,7 @@ func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 	}
 	clock := timer.NewClock()
 	if !plan.Start.IsZero() {
-		clock = clock.Later(plan.Start.Sub(clock.Base))
+		clock = clock.Shift(plan.Start.Sub(clock.Base))
 	}
 	return &driver{
 		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan), backlog: newBacklog(plan),

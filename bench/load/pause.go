@@ -107,7 +107,7 @@ func watchStalls(p *stallTracker, newTimer func(*timer.Clock) (timer.Timer, erro
 	if err != nil {
 		return nil, err
 	}
-	w := &ticker{timer: timer.Exactly(t, p.clock), done: make(chan struct{})}
+	w := &ticker{timer: timer.NeverEarly(t, p.clock), done: make(chan struct{})}
 	go func() {
 		defer close(w.done)
 		for {

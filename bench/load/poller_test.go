@@ -64,7 +64,7 @@ func echo(t *testing.T, n int) []net.Conn {
 // A poller that kept the scheduler to itself would leave replies to the
 // runtime's watchdog, which looks for them every 10 ms.
 func TestPoller_ReducesLag(t *testing.T) {
-	placementtest.OwnCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
 		p := plan()
@@ -105,7 +105,7 @@ func TestPoller_ReducesLag(t *testing.T) {
 }
 
 func TestPoller_CPUAccounting(t *testing.T) {
-	placementtest.OwnCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
 	busy := func(work time.Duration) float64 {
 		p := plan()
 		p.Rate = 500
@@ -123,7 +123,7 @@ func TestPoller_CPUAccounting(t *testing.T) {
 }
 
 func TestPoller_DetectsStall(t *testing.T) {
-	placementtest.OwnCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
 	p := plan()
 	p.Rate = 100
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
@@ -139,7 +139,7 @@ func TestPoller_DetectsStall(t *testing.T) {
 }
 
 func TestPoller_DisabledAtHighRate(t *testing.T) {
-	placementtest.OwnCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
 	p := plan()
 	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
 	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Instrument.Polled {

@@ -57,7 +57,7 @@ func newWorker(d *driver) (*worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{driver: d, timer: timer.Exactly(t, d.clock)}
+	w := &worker{driver: d, timer: timer.NeverEarly(t, d.clock)}
 	w.rotation = newRotation(d.plan, len(d.jobs))
 	for _, job := range d.jobs {
 		ctx, operation := job(d.ctx)

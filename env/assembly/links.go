@@ -11,7 +11,7 @@ import (
 
 // redisProbe measures round trips to Redis. Redis always answers a PING, sometimes
 // with an error.
-var redisProbe = proxy.Probe{Question: []byte("PING\r\n")}
+var redisProbe = proxy.Probe{Request: []byte("PING\r\n")}
 
 // proxyGroup share one process, which starts when it is first needed.
 type proxyGroup struct {
@@ -30,7 +30,7 @@ func (l *proxyGroup) add(srv *server) {
 	if len(l.targets) == 0 {
 		l.probe = redisProbe
 		if service := srv.node().Service; service != nil {
-			l.probe = proxy.Probe{Greeting: service.Handshake, Question: service.Ping}
+			l.probe = proxy.Probe{Handshake: service.Handshake, Request: service.Ping}
 		}
 	}
 	l.targets = append(l.targets, srv.Addr)
@@ -72,7 +72,7 @@ func (l *proxyGroup) start(ctx context.Context) error {
 
 func (l *proxyGroup) running() bool {
 	select {
-	case <-l.process.Ended():
+	case <-l.process.Done():
 		return false
 	default:
 		return true
@@ -105,14 +105,14 @@ func (l *proxyGroup) watch(ctx context.Context) (stop func(context.Context) (env
 	}, nil
 }
 
-func (l *proxyGroup) summarize(samples proxy.Trips) env.RTT {
+func (l *proxyGroup) summarize(samples proxy.RTTStats) env.RTT {
 	direct := samples.Direct.P50
 	return env.RTT{
 		Requested: l.rtt,
-		P50:       samples.Via.P50 - direct, P90: samples.Via.P90 - direct, P99: samples.Via.P99 - direct,
+		P50:       samples.Proxied.P50 - direct, P90: samples.Proxied.P90 - direct, P99: samples.Proxied.P99 - direct,
 		Direct: direct, Overhead: l.calibration.Overhead,
-		Upstream: l.delay(samples.Out), Downstream: l.delay(samples.Back),
-		Probes: samples.Via.Count, Failed: samples.Failed,
+		Upstream: l.delay(samples.Upstream), Downstream: l.delay(samples.Downstream),
+		Probes: samples.Proxied.Count, Failed: samples.Failed,
 	}
 }
 

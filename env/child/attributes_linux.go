@@ -8,5 +8,5 @@ const diesWithParent = true
 // attributes make the kernel kill the child when we end. This stops working if
 // the program changes its own user, so start it as the right user.
 func attributes(o Options) *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: o.Grouped, Pdeathsig: syscall.SIGKILL, Credential: o.As}
+	return &syscall.SysProcAttr{Setpgid: o.NewGroup, Pdeathsig: syscall.SIGKILL, Credential: o.Credential}
 }

@@ -9,5 +9,5 @@ import "syscall"
 const diesWithParent = false
 
 func attributes(o Options) *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: o.Grouped, Credential: o.As}
+	return &syscall.SysProcAttr{Setpgid: o.NewGroup, Credential: o.Credential}
 }

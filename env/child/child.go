@@ -16,28 +16,28 @@ import (
 type Options struct {
 	CPUs   []int // pins the child; empty means all CPUs that this process had at first
 	Policy placement.Policy
-	// Grouped gives the child its own process group, so that Ctrl-C in a
+	// NewGroup gives the child its own process group, so that Ctrl-C in a
 	// terminal does not reach it.
-	Grouped bool
-	As      *syscall.Credential // the child's user; nil for ours
+	NewGroup   bool
+	Credential *syscall.Credential // the child's user; nil for ours
 }
 
 // Start starts cmd. The channel is closed when the child has ended; then
 // cmd.ProcessState says how. Do not call cmd.Wait.
-func Start(cmd *exec.Cmd, o Options) (ended <-chan struct{}, err error) {
+func Start(cmd *exec.Cmd, o Options) (exited <-chan struct{}, err error) {
 	cmd.SysProcAttr = attributes(o)
-	started, over := make(chan error, 1), make(chan struct{})
-	go attend(cmd, o, started, over)
-	return over, <-started
+	started, done := make(chan error, 1), make(chan struct{})
+	go supervise(cmd, o, started, done)
+	return done, <-started
 }
 
-// attend starts the child and waits for its end on the same thread. On Linux a
+// supervise starts the child and waits for its end on the same thread. On Linux a
 // child inherits this thread's CPUs and priority, and is killed when the thread
 // ends.
-func attend(cmd *exec.Cmd, o Options, started chan<- error, over chan<- struct{}) {
+func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struct{}) {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
-	defer close(over)
-	if err := placement.ThreadAs(o.CPUs, o.Policy); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	defer close(done)
+	if err := placement.ConfigureThread(o.CPUs, o.Policy); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		started <- fmt.Errorf("placing it: %w", err)
 		return
 	}
@@ -45,10 +45,10 @@ func attend(cmd *exec.Cmd, o Options, started chan<- error, over chan<- struct{}
 		started <- err
 		return
 	}
-	var w *warden
+	var r *reaper
 	if !diesWithParent {
 		var err error
-		if w, err = guard(cmd.Process.Pid, o.Grouped); err != nil {
+		if r, err = startReaper(cmd.Process.Pid, o.NewGroup); err != nil {
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
 			started <- err
@@ -57,5 +57,5 @@ func attend(cmd *exec.Cmd, o Options, started chan<- error, over chan<- struct{}
 	}
 	started <- nil
 	_ = cmd.Wait()
-	w.dismiss()
+	r.stop()
 }

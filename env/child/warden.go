@@ -8,16 +8,16 @@ import (
 	"syscall"
 )
 
-// warden kills a child when we end, on systems without a signal for that. It is
+// reaper kills a child when we end, on systems without a signal for that. It is
 // a shell that waits for the end of a pipe. We hold the other end, which the
 // system closes even if we crash.
-type warden struct {
+type reaper struct {
 	cmd  *exec.Cmd
 	pipe io.WriteCloser
 }
 
-// guard starts a warden for a process, or for the process group that it leads.
-func guard(pid int, group bool) (*warden, error) {
+// startReaper starts a warden for a process, or for the process group that it leads.
+func startReaper(pid int, group bool) (*reaper, error) {
 	target := strconv.Itoa(pid)
 	if group {
 		target = "-" + target
@@ -31,14 +31,14 @@ func guard(pid int, group bool) (*warden, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("guarding process %d: %w", pid, err)
 	}
-	return &warden{cmd: cmd, pipe: pipe}, nil
+	return &reaper{cmd: cmd, pipe: pipe}, nil
 }
 
-// dismiss ends the warden without killing the child. A nil warden is fine.
-func (w *warden) dismiss() {
-	if w == nil {
+// stop ends the warden without killing the child. A nil warden is fine.
+func (r *reaper) stop() {
+	if r == nil {
 		return
 	}
-	_ = w.cmd.Process.Kill()
-	_ = w.cmd.Wait() // also closes the pipe, which is safe now
+	_ = r.cmd.Process.Kill()
+	_ = r.cmd.Wait() // also closes the pipe, which is safe now
 }

@@ -5,34 +5,34 @@ import (
 	"testing"
 )
 
-func TestWardenActsWhenThePipeEnds(t *testing.T) {
+func TestReaper_KillsOnEOF(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		end  func(*warden)
+		end  func(*reaper)
 		dies bool
 	}{
-		{"starter gone", func(w *warden) { _ = w.pipe.Close() }, true},
-		{"dismissed", (*warden).dismiss, false},
+		{"starter gone", func(r *reaper) { _ = r.pipe.Close() }, true},
+		{"dismissed", (*reaper).stop, false},
 	} {
 		cmd := exec.Command("sleep", "1000")
-		ended, err := Start(cmd, Options{Grouped: true})
+		exited, err := Start(cmd, Options{NewGroup: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, err := guard(cmd.Process.Pid, true)
+		r, err := startReaper(cmd.Process.Pid, true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.end(w)
-		_ = w.cmd.Wait() // so that it has done what it does
+		c.end(r)
+		_ = r.cmd.Wait() // so that it has done what it does
 		if !c.dies {
 			if err := cmd.Process.Kill(); err != nil {
 				t.Errorf("%s: the child is gone: %v", c.name, err)
 			}
 		}
-		<-ended
-		if how := cmd.ProcessState.String(); how != "signal: killed" {
-			t.Errorf("%s: the child ended with %s", c.name, how)
+		<-exited
+		if state := cmd.ProcessState.String(); state != "signal: killed" {
+			t.Errorf("%s: the child ended with %s", c.name, state)
 		}
 	}
 }

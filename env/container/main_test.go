@@ -32,7 +32,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(proxy.Part())
+	reexec.Main(proxy.Worker())
 	switch os.Getenv(roleVariable) {
 	case driver:
 		if err := drive(); err != nil {

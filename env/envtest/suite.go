@@ -230,7 +230,7 @@ func testPinning(t *testing.T, s *env.Stack, want, all []int) {
 		t.Errorf("pinned to %v, asked for %v", s.Pinned, want)
 	}
 	for _, n := range s.Nodes {
-		if on, err := placement.Of(n.PID); len(want) > 0 && (err != nil || !slices.Equal(on, want)) {
+		if on, err := placement.Affinity(n.PID); len(want) > 0 && (err != nil || !slices.Equal(on, want)) {
 			t.Errorf("%s may run on %v (%v), asked for %v", n.Name, on, err, want)
 		}
 	}

@@ -178,7 +178,7 @@ func TestServices_EtcdAuth(t *testing.T) {
 		{"/v3/auth/user/grant", map[string]string{"user": "root", "role": "root"}},
 		{"/v3/auth/enable", map[string]string{}},
 	} {
-		if err := etcd.Ask(t.Context(), stack.Services["etcd"], addr, step.path, step.request, &struct{}{}); err != nil {
+		if err := etcd.Call(t.Context(), stack.Services["etcd"], addr, step.path, step.request, &struct{}{}); err != nil {
 			t.Fatalf("%s: %v", step.path, err)
 		}
 	}

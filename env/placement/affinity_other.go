@@ -13,15 +13,15 @@ var errNoAffinity = fmt.Errorf("%s has no CPU affinity: %w", runtime.GOOS, error
 // Allowed always fails on this system.
 func Allowed() ([]int, error) { return nil, errNoAffinity }
 
-// Of always fails on this system.
-func Of(pid int) ([]int, error) { return nil, errNoAffinity }
+// Affinity always fails on this system.
+func Affinity(pid int) ([]int, error) { return nil, errNoAffinity }
 
-// ThreadAs always fails on this system, with errors.ErrUnsupported.
-func ThreadAs(cpus []int, policy Policy) error { return errNoAffinity }
+// ConfigureThread always fails on this system, with errors.ErrUnsupported.
+func ConfigureThread(cpus []int, policy Policy) error { return errNoAffinity }
 
-func enter(cpus []int, mark string) error { return errNoAffinity }
+func execPinned(cpus []int, envVar string) error { return errNoAffinity }
 
-func preferred() bool { return false }
+func hasHighPriority() bool { return false }
 
 func eachThread(int, func(int) error) error { return errNoAffinity }
 

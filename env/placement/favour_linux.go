@@ -13,14 +13,14 @@ import (
 // does not slow down a real network.
 const (
 	serverPriority = 1
-	linkPriority   = 2
+	proxyPriority  = 2
 )
 
 // The nice values of servers that come before the user's other programs, or
 // after the favoured servers.
 const (
-	raised  = -10
-	lowered = 10
+	raisedNice  = -10
+	loweredNice = 10
 )
 
 func serverRealtime(thread int) error {
@@ -28,14 +28,14 @@ func serverRealtime(thread int) error {
 }
 
 func serverNice(thread int) error {
-	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: mostPreferred})
+	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: minNice})
 }
 
 // serverRaised also applies to threads that a ledger starts later, one for each
 // connection, because they inherit the nice value.
-func serverRaised(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raised) }
+func serverRaised(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raisedNice) }
 
-func serverLowered(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, lowered) }
+func serverLowered(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, loweredNice) }
 
 // setServer sets a thread's scheduling. A child that Redis forks for a snapshot
 // does not inherit the priority.

@@ -10,7 +10,7 @@ import (
 )
 
 // In whatever way Favour succeeds, the favoured process must have priority.
-func TestFavour(t *testing.T) {
+func TestPrioritize(t *testing.T) {
 	var pids []int
 	for range 2 {
 		c := exec.Command("sleep", "60")
@@ -20,7 +20,7 @@ func TestFavour(t *testing.T) {
 		t.Cleanup(func() { _, _ = c.Process.Kill(), c.Wait() })
 		pids = append(pids, c.Process.Pid)
 	}
-	how := Favour(pids[:1], pids[1:])
+	mode := Prioritize(pids[:1], pids[1:])
 	first, err := unix.SchedGetAttr(pids[0], 0)
 	if err != nil {
 		t.Fatal(err)
@@ -30,10 +30,10 @@ func TestFavour(t *testing.T) {
 		t.Fatal(err)
 	}
 	realtime := first.Policy == unix.SCHED_FIFO && other.Policy == unix.SCHED_NORMAL
-	if realtime != (how == FavouredRealtime) || !realtime && first.Nice >= other.Nice {
-		t.Errorf("%q gave %+v, and the other %+v", how, first, other)
+	if realtime != (mode == PriorityRealtime) || !realtime && first.Nice >= other.Nice {
+		t.Errorf("%q gave %+v, and the other %+v", mode, first, other)
 	}
-	if how != FavouredLowered && first.Flags&unix.SCHED_FLAG_RESET_ON_FORK == 0 {
+	if mode != PriorityOthersLowered && first.Flags&unix.SCHED_FLAG_RESET_ON_FORK == 0 {
 		t.Error("what it forks inherits its priority")
 	}
 }

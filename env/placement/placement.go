@@ -16,24 +16,24 @@ import (
 )
 
 const (
-	// Switch is the environment variable that disables placement if it is
+	// PinEnv is the environment variable that disables placement if it is
 	// "off".
-	Switch = "LOCKCOST_PIN"
-	// marker is the environment variable that carries the division to the
+	PinEnv = "LOCKCOST_PIN"
+	// placementEnv is the environment variable that carries the division to the
 	// second execution: the driver's CPUs, a slash, the servers' CPUs. If it is
 	// set, this is the second execution.
-	marker = "LOCKCOST_PLACED"
+	placementEnv = "LOCKCOST_PLACED"
 )
 
 // Placement says where the driver and the servers should run.
 type Placement struct {
 	Pinned bool // the driver runs only on Driver, and no server does
-	// Preferred tells whether the driver's threads have priority over all
+	// HighPriority tells whether the driver's threads have priority over all
 	// ordinary threads on its CPUs (nice -20). The servers never have it.
-	Preferred bool
-	Driver    []int  // CPUs of the driver, ascending
-	Servers   []int  // CPUs of the servers, ascending; the same as Driver if not Pinned
-	Note      string // what is not pinned, and why; "" if everything is
+	HighPriority bool
+	Driver       []int  // CPUs of the driver, ascending
+	Servers      []int  // CPUs of the servers, ascending; the same as Driver if not Pinned
+	Note         string // what is not pinned, and why; "" if everything is
 }
 
 // Pin returns the CPUs for the servers, or none if the driver is not pinned.
@@ -49,16 +49,16 @@ type Policy int
 
 // The policies (sched(7)).
 const (
-	Ordinary  Policy = iota // SCHED_OTHER
-	Preferred               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
-	Realtime                // SCHED_RR: before all of those, but not for long; needs the same rights
-	Yielding                // SCHED_IDLE: runs only while no other thread wants the CPU
+	Normal       Policy = iota // SCHED_OTHER
+	HighPriority               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
+	Realtime                   // SCHED_RR: before all of those, but not for long; needs the same rights
+	Idle                       // SCHED_IDLE: runs only while no other thread wants the CPU
 )
 
 // Environ returns this process's environment without what Enter added, for
 // processes that run on other CPUs.
 func Environ() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, marker+"=") })
+	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, placementEnv+"=") })
 }
 
 // Split divides cpus: the driver gets a quarter, but at least one, and the
@@ -82,7 +82,7 @@ func Split(cpus []int) (driver, servers []int) {
 // CPU, LOCKCOST_PIN=off, or a system that cannot pin. After an error the
 // process continues unpinned.
 func Enter() error {
-	if off() || os.Getenv(marker) != "" {
+	if disabled() || os.Getenv(placementEnv) != "" {
 		return nil
 	}
 	cpus, err := Allowed()
@@ -90,7 +90,7 @@ func Enter() error {
 		return nil // Current gives the reason
 	}
 	driver, servers := Split(cpus)
-	if err := enter(driver, marker+"="+Format(driver)+"/"+Format(servers)); err != nil {
+	if err := execPinned(driver, placementEnv+"="+Format(driver)+"/"+Format(servers)); err != nil {
 		return fmt.Errorf("confining the driver to CPU %s: %w", Format(driver), err)
 	}
 	return nil
@@ -103,17 +103,17 @@ func Current() Placement {
 		return Placement{Note: fmt.Sprintf("driver and servers are not pinned: %v", err)}
 	}
 	p := Placement{Driver: cpus, Servers: slices.Clone(cpus)}
-	driver, servers, marked := parseMarker(os.Getenv(marker))
+	driver, servers, placed := parsePlacement(os.Getenv(placementEnv))
 	switch {
-	case off():
-		p.Note = "driver and servers are not pinned: " + Switch + "=off"
-	case marked && slices.Equal(driver, cpus):
-		p = Placement{Pinned: true, Driver: driver, Servers: servers, Preferred: preferred()}
-		if !p.Preferred {
+	case disabled():
+		p.Note = "driver and servers are not pinned: " + PinEnv + "=off"
+	case placed && slices.Equal(driver, cpus):
+		p = Placement{Pinned: true, Driver: driver, Servers: servers, HighPriority: hasHighPriority()}
+		if !p.HighPriority {
 			p.Note = "the driver has no priority on its CPUs, which needs root or CAP_SYS_NICE: the kernel's own work may delay it for milliseconds"
 		}
 		return p
-	case marked:
+	case placed:
 		p.Note = fmt.Sprintf("driver and servers are not pinned: the driver was placed on CPU %s and is now on %s",
 			Format(driver), Format(cpus))
 	case len(cpus) < 2:
@@ -124,7 +124,7 @@ func Current() Placement {
 	return p
 }
 
-func off() bool { return os.Getenv(Switch) == "off" }
+func disabled() bool { return os.Getenv(PinEnv) == "off" }
 
 // Format writes CPU numbers for taskset: 0,2,3. No CPUs give "".
 func Format(cpus []int) string {
@@ -151,7 +151,7 @@ func Parse(s string) ([]int, error) {
 	return cpus, nil
 }
 
-func parseMarker(s string) (driver, servers []int, ok bool) {
+func parsePlacement(s string) (driver, servers []int, ok bool) {
 	d, r, found := strings.Cut(s, "/")
 	if !found {
 		return nil, nil, false

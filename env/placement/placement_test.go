@@ -12,11 +12,11 @@ import (
 	"testing"
 )
 
-// helper makes this test binary behave as a program that places itself.
-const helper = "PLACEMENT_TEST_HELPER"
+// helperEnv makes this test binary behave as a program that places itself.
+const helperEnv = "PLACEMENT_TEST_HELPER"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(helper) == "" {
+	if os.Getenv(helperEnv) == "" {
 		os.Exit(m.Run())
 	}
 	if err := Enter(); err != nil {
@@ -40,12 +40,12 @@ func TestSplit(t *testing.T) {
 		{[]int{0, 1, 2, 3, 4, 5, 6, 7}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7}},
 		{[]int{0, 1, 2, 3, 4, 5, 6, 7, 8}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7, 8}},
 	} {
-		given := slices.Clone(c.cpus)
+		original := slices.Clone(c.cpus)
 		driver, servers := Split(c.cpus)
 		if !slices.Equal(driver, c.driver) || !slices.Equal(servers, c.servers) {
 			t.Errorf("Split(%v) = %v, %v; want %v, %v", c.cpus, driver, servers, c.driver, c.servers)
 		}
-		if !slices.Equal(given, c.cpus) {
+		if !slices.Equal(original, c.cpus) {
 			t.Errorf("Split changed its argument to %v", c.cpus)
 		}
 	}
@@ -65,7 +65,7 @@ func mustAllowed(t *testing.T) []int {
 	return cpus
 }
 
-func TestEnterConfinesTheWholeProcess(t *testing.T) {
+func TestEnter_PinsAllThreads(t *testing.T) {
 	cpus := mustAllowed(t)
 	out, err := run(t, "one", "two words")
 	if err != nil {
@@ -81,7 +81,7 @@ func TestEnterConfinesTheWholeProcess(t *testing.T) {
 		}
 		return
 	}
-	if !out.Pinned || (out.Note == "") != out.Preferred || !slices.Equal(out.Driver, driver) || !slices.Equal(out.Servers, servers) {
+	if !out.Pinned || (out.Note == "") != out.HighPriority || !slices.Equal(out.Driver, driver) || !slices.Equal(out.Servers, servers) {
 		t.Errorf("placed as %+v, want driver %v and servers %v", out.Placement, driver, servers)
 	}
 	if out.Procs > len(driver) {
@@ -89,21 +89,21 @@ func TestEnterConfinesTheWholeProcess(t *testing.T) {
 	}
 }
 
-func TestEnterSwitchedOff(t *testing.T) {
+func TestEnter_Disabled(t *testing.T) {
 	mustAllowed(t)
-	t.Setenv(Switch, "off")
+	t.Setenv(PinEnv, "off")
 	out, err := run(t)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.Pinned || len(out.Pin()) != 0 || !strings.Contains(out.Note, Switch) {
+	if out.Pinned || len(out.Pin()) != 0 || !strings.Contains(out.Note, PinEnv) {
 		t.Errorf("switched off: %+v", out.Placement)
 	}
 }
 
-func TestMarkerOfAnotherPlaceIsNotBelieved(t *testing.T) {
+func TestCurrent_StalePlacement(t *testing.T) {
 	cpus := mustAllowed(t)
-	t.Setenv(marker, "9998/9999")
+	t.Setenv(placementEnv, "9998/9999")
 	p := Current()
 	if p.Pinned || !slices.Equal(p.Driver, cpus) || !strings.Contains(p.Note, "9998") {
 		t.Errorf("a foreign marker gave %+v", p)
@@ -125,11 +125,11 @@ func run(t *testing.T, args ...string) (output, error) {
 	cmd := exec.Command(exe, args...)
 	cmd.Stderr = os.Stderr
 	for _, v := range os.Environ() {
-		if !strings.HasPrefix(v, marker+"=") && !strings.HasPrefix(v, "GOMAXPROCS=") {
+		if !strings.HasPrefix(v, placementEnv+"=") && !strings.HasPrefix(v, "GOMAXPROCS=") {
 			cmd.Env = append(cmd.Env, v)
 		}
 	}
-	cmd.Env = append(cmd.Env, helper+"=1")
+	cmd.Env = append(cmd.Env, helperEnv+"=1")
 	raw, err := cmd.Output()
 	if err != nil {
 		return output{}, err

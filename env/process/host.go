@@ -77,7 +77,7 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	} else {
 		cmd.Env = append(os.Environ(), env.ConfigVariable+"="+text, assembly.ProgramVariable+"="+u.program)
 	}
-	exited, err := child.Start(cmd, child.Options{CPUs: u.pin, Grouped: true, As: u.credential})
+	exited, err := child.Start(cmd, child.Options{CPUs: u.pin, NewGroup: true, Credential: u.credential})
 	if err != nil {
 		return nil, err
 	}

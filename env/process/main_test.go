@@ -33,7 +33,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(proxy.Part())
+	reexec.Main(proxy.Worker())
 	dir := os.Getenv(driverDir)
 	if dir == "" {
 		os.Exit(m.Run())

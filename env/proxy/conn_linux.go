@@ -12,33 +12,33 @@ import (
 // because neither Redis nor MySQL closes only one direction.
 type conn struct {
 	relay      *relay
-	door       *door
+	listener   *listener
 	connecting bool // not connected to the server yet, so nothing is read
 	closed     bool
-	ends       [2]end // the client's and the server's
-	ways       [2]way // request and reply
+	endpoints  [2]endpoint // the client's and the server's
+	streams    [2]stream   // request and reply
 }
 
-// end is one side of a connection.
-type end struct {
-	conn    *conn
-	fd      int    // none if the server is not connected
-	watched uint32 // the events that the poller watches
-	gone    bool   // it has closed, but we may not have read all its data
-	out, in *way   // the way that starts here, and the one that ends here
+// endpoint is one side of a connection.
+type endpoint struct {
+	conn       *conn
+	fd         int     // none if the server is not connected
+	watched    uint32  // the events that the poller watches
+	peerClosed bool    // it has closed, but we may not have read all its data
+	out, in    *stream // the way that starts here, and the one that ends here
 }
 
 // forward accepts a client's connection, and forwards it once the server is
 // connected.
-func (d *door) forward(client int) {
-	c := &conn{relay: d.relay, door: d, connecting: true}
+func (d *listener) forward(client int) {
+	c := &conn{relay: d.relay, listener: d, connecting: true}
 	for i, fd := range []int{client, none} {
-		c.ways[i] = way{conn: c, direction: direction(i), from: &c.ends[i], to: &c.ends[1-i], place: none}
-		c.ends[i] = end{conn: c, fd: fd, out: &c.ways[i], in: &c.ways[1-i]}
+		c.streams[i] = stream{conn: c, direction: direction(i), from: &c.endpoints[i], to: &c.endpoints[1-i], heapIndex: none}
+		c.endpoints[i] = endpoint{conn: c, fd: fd, out: &c.streams[i], in: &c.streams[1-i]}
 	}
-	d.relay.enter(client, &c.ends[0])
+	d.relay.register(client, &c.endpoints[0])
 	d.conns[c] = struct{}{}
-	if atOnce(client) != nil {
+	if setNoDelay(client) != nil {
 		c.close()
 		return
 	}
@@ -46,19 +46,19 @@ func (d *door) forward(client int) {
 }
 
 // pending tells whether we have not begun to connect to the server.
-func (c *conn) pending() bool { return c.connecting && c.ends[1].fd == none }
+func (c *conn) pending() bool { return c.connecting && c.endpoints[1].fd == none }
 
 // dial begins to connect to the server, unless requests are held back.
 func (c *conn) dial() {
-	if c.ways[request].held() {
+	if c.streams[request].held() {
 		c.watch()
 		return
 	}
-	fd, err := connect(c.door.target)
+	fd, err := connect(c.listener.target)
 	if err == nil {
-		c.ends[1].fd = fd
-		c.relay.enter(fd, &c.ends[1])
-		err = atOnce(fd)
+		c.endpoints[1].fd = fd
+		c.relay.register(fd, &c.endpoints[1])
+		err = setNoDelay(fd)
 	}
 	if err != nil {
 		c.refused()
@@ -69,10 +69,10 @@ func (c *conn) dial() {
 
 // connected checks whether the connection to the server is ready or has failed.
 func (c *conn) connected() {
-	switch made, err := connected(c.ends[1].fd); {
+	switch established, err := connected(c.endpoints[1].fd); {
 	case err != nil:
 		c.refused()
-	case made:
+	case established:
 		c.connecting = false
 		c.watch()
 	}
@@ -81,16 +81,16 @@ func (c *conn) connected() {
 // refused closes the client's connection because the server cannot be reached.
 // To the client it looks as if the server had closed it.
 func (c *conn) refused() {
-	server := &c.ends[1]
+	server := &c.endpoints[1]
 	server.close()
 	c.connecting = false
-	server.in.lost, server.out.ended = true, true
+	server.in.discarding, server.out.eof = true, true
 	now := c.relay.clock.Now()
-	server.out.chunks.put(chunk{read: now, due: now, last: true})
-	server.out.settle()
+	server.out.chunks.push(chunk{readAt: now, sendAt: now, eof: true})
+	server.out.reschedule()
 }
 
-func (e *end) ready(events uint32, at time.Duration) error {
+func (e *endpoint) ready(events uint32, at time.Duration) error {
 	const broken = unix.EPOLLHUP | unix.EPOLLERR // reading or writing will return the error
 	c := e.conn
 	if c.connecting && !c.pending() {
@@ -99,32 +99,32 @@ func (e *end) ready(events uint32, at time.Duration) error {
 	}
 	if e.in.blocked && events&(unix.EPOLLOUT|broken) != 0 {
 		e.in.blocked = false
-		e.in.settle()
+		e.in.reschedule()
 	}
 	switch {
 	case c.closed:
 	case e.watched&unix.EPOLLIN != 0 && events&(unix.EPOLLIN|broken) != 0:
 		e.out.read(at)
 	case e.watched&unix.EPOLLRDHUP != 0 && hungUp(e.fd):
-		e.gone = true
-		c.abandon()
+		e.peerClosed = true
+		c.closeIfFinished()
 		c.watch()
 	}
 	return nil
 }
 
-// isGone tells whether an end will send nothing more than it has sent already.
-func (e *end) isGone() bool { return e.gone || e.out.ended || e.in.lost }
+// finished tells whether an end will send nothing more than it has sent already.
+func (e *endpoint) finished() bool { return e.peerClosed || e.out.eof || e.in.discarding }
 
-// abandon closes the connection if both its ends are gone and no data on its
+// closeIfFinished closes the connection if both its ends are gone and no data on its
 // way would close it later.
-func (c *conn) abandon() {
-	if c.pending() && c.ends[0].gone {
+func (c *conn) closeIfFinished() {
+	if c.pending() && c.endpoints[0].peerClosed {
 		c.close()
 		return
 	}
-	for i := range c.ends {
-		if w := &c.ways[i]; !c.ends[i].isGone() || !w.held() && (!w.ended || w.chunks.length > 0) {
+	for i := range c.endpoints {
+		if w := &c.streams[i]; !c.endpoints[i].finished() || !w.held() && (!w.eof || w.chunks.length > 0) {
 			return
 		}
 	}
@@ -133,9 +133,9 @@ func (c *conn) abandon() {
 
 // watch tells the poller which events both ends need.
 func (c *conn) watch() {
-	for i := range c.ends {
-		e := &c.ends[i]
-		events := e.needs()
+	for i := range c.endpoints {
+		e := &c.endpoints[i]
+		events := e.wantedEvents()
 		if events == e.watched || c.closed || e.fd == none {
 			continue
 		}
@@ -147,19 +147,19 @@ func (c *conn) watch() {
 	}
 }
 
-// needs returns the events that an end needs now.
-func (e *end) needs() (events uint32) {
+// wantedEvents returns the events that an end needs now.
+func (e *endpoint) wantedEvents() (events uint32) {
 	switch c := e.conn; {
 	case c.pending():
 		return unix.EPOLLRDHUP
-	case c.connecting && e == &c.ends[1]:
+	case c.connecting && e == &c.endpoints[1]:
 		return unix.EPOLLOUT
 	case c.connecting:
 		return 0
 	}
 	switch {
-	case e.out.ended:
-	case e.out.held() && !e.gone: // leave what it sends in the socket's buffer
+	case e.out.eof:
+	case e.out.held() && !e.peerClosed: // leave what it sends in the socket's buffer
 		events |= unix.EPOLLRDHUP
 	case !e.out.held() && !e.out.full:
 		events |= unix.EPOLLIN
@@ -170,34 +170,34 @@ func (e *end) needs() (events uint32) {
 	return events
 }
 
-// unqueue removes both ways from the waiting queue. Call adapt afterwards.
-func (c *conn) unqueue() {
-	for i := range c.ways {
-		if w := &c.ways[i]; w.place != none {
-			heap.Remove(&c.relay.waiting, w.place)
+// unschedule removes both ways from the waiting queue. Call adapt afterwards.
+func (c *conn) unschedule() {
+	for i := range c.streams {
+		if w := &c.streams[i]; w.heapIndex != none {
+			heap.Remove(&c.relay.scheduled, w.heapIndex)
 		}
 	}
 }
 
-// adapt applies the door's new state.
-func (c *conn) adapt() {
-	if c.door.state.HoldFrom == "" {
-		c.ways[request].matched = false
+// applyState applies the door's new state.
+func (c *conn) applyState() {
+	if c.listener.state.HoldFrom == "" {
+		c.streams[request].matched = false
 	}
 	if c.pending() {
 		c.dial()
 	}
-	for i := range c.ways {
-		c.ways[i].free = 0
-		c.ways[i].settle()
+	for i := range c.streams {
+		c.streams[i].notBefore = 0
+		c.streams[i].reschedule()
 	}
-	c.abandon()
+	c.closeIfFinished()
 }
 
 func (c *conn) reset() {
-	for i := range c.ends {
-		if fd := c.ends[i].fd; fd != none {
-			hurry(fd)
+	for i := range c.endpoints {
+		if fd := c.endpoints[i].fd; fd != none {
+			disableLinger(fd)
 		}
 	}
 	c.close()
@@ -210,18 +210,18 @@ func (c *conn) close() {
 		return
 	}
 	c.closed = true
-	c.unqueue()
-	for i := range c.ends {
-		c.ends[i].close()
+	c.unschedule()
+	for i := range c.endpoints {
+		c.endpoints[i].close()
 	}
-	delete(c.door.conns, c)
+	delete(c.listener.conns, c)
 }
 
-func (e *end) close() {
+func (e *endpoint) close() {
 	if e.fd == none {
 		return
 	}
-	e.conn.relay.enter(e.fd, nil)
+	e.conn.relay.register(e.fd, nil)
 	_ = unix.Close(e.fd)
 	e.fd, e.watched = none, 0
 }

@@ -11,8 +11,8 @@ type delay struct {
 	oneWay, jitter time.Duration
 }
 
-// due returns when to forward a chunk that was read at the given time.
-func (d delay) due(read time.Duration) time.Duration {
+// sendAt returns when to forward a chunk that was read at the given time.
+func (d delay) sendAt(read time.Duration) time.Duration {
 	if d.jitter > 0 {
 		d.oneWay += rand.N(d.jitter+1) - d.jitter/2
 	}

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// door accepts the connections of a target's clients.
-type door struct {
+// listener accepts the connections of a target's clients.
+type listener struct {
 	relay  *relay
 	fd     int
 	name   string
@@ -18,13 +18,13 @@ type door struct {
 	conns  map[*conn]struct{} // the open ones
 }
 
-func (d *door) ready(uint32, time.Duration) error {
+func (d *listener) ready(uint32, time.Duration) error {
 	_, err := d.accept()
 	return err
 }
 
 // accept accepts one connection, if there is one.
-func (d *door) accept() (bool, error) {
+func (d *listener) accept() (bool, error) {
 	client, _, err := unix.Accept4(d.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 	switch {
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EINTR), errors.Is(err, unix.ECONNABORTED):
@@ -49,14 +49,14 @@ func (r *relay) SetState(target int, s State) error {
 		return err
 	}
 	var failed error
-	err := r.do(func() { failed = r.doors[target].set(s) })
+	err := r.do(func() { failed = r.listeners[target].set(s) })
 	return errors.Join(err, failed)
 }
 
 // set changes the door's state. Only the loop may call it.
-func (d *door) set(s State) error {
+func (d *listener) set(s State) error {
 	for d.state.Cut && !s.Cut { // connections that were made during the cut must be reset too
-		if some, err := d.accept(); !some || err != nil {
+		if accepted, err := d.accept(); !accepted || err != nil {
 			if err != nil {
 				return err
 			}
@@ -64,14 +64,14 @@ func (d *door) set(s State) error {
 		}
 	}
 	for c := range d.conns { // before the change, because the state decides the order of the queue
-		c.unqueue()
+		c.unschedule()
 	}
 	d.state = s
 	for c := range d.conns {
 		if s.Cut {
 			c.reset()
 		} else {
-			c.adapt()
+			c.applyState()
 		}
 	}
 	return nil

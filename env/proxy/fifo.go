@@ -1,7 +1,7 @@
 package proxy
 
-// firstItems is the first size of a ring. It doubles when it is full.
-const firstItems = 64
+// initialCapacity is the first size of a ring. It doubles when it is full.
+const initialCapacity = 64
 
 // fifo is a ring that grows. When it is empty it starts again from the
 // beginning, so that little traffic uses little memory.
@@ -10,9 +10,9 @@ type fifo[T any] struct {
 	first, length int
 }
 
-func (f *fifo[T]) put(items ...T) {
+func (f *fifo[T]) push(items ...T) {
 	if need := f.length + len(items); need > len(f.ring) {
-		grown := make([]T, max(need, 2*len(f.ring), firstItems))
+		grown := make([]T, max(need, 2*len(f.ring), initialCapacity))
 		n := copy(grown, f.front(f.length))
 		copy(grown[n:], f.ring[:f.length-n])
 		f.ring, f.first = grown, 0

@@ -7,7 +7,7 @@ import (
 )
 
 // A fifo is compared with a slice that does the same.
-func TestFifoKeepsOrder(t *testing.T) {
+func TestFIFO_Order(t *testing.T) {
 	var f fifo[int]
 	var want []int
 	next := 0
@@ -17,7 +17,7 @@ func TestFifoKeepsOrder(t *testing.T) {
 			items[i] = next
 			next++
 		}
-		f.put(items...)
+		f.push(items...)
 		want = append(want, items...)
 		for range rand.N(4) {
 			front := f.front(rand.N(f.length + 1))
@@ -31,7 +31,7 @@ func TestFifoKeepsOrder(t *testing.T) {
 			t.Fatalf("%d items, want %v", f.length, want)
 		}
 	}
-	if len(f.ring) > 16*firstItems*firstItems {
+	if len(f.ring) > 16*initialCapacity*initialCapacity {
 		t.Errorf("the ring has grown to %d items", len(f.ring))
 	}
 }

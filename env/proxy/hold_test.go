@@ -11,74 +11,74 @@ import (
 	"lockcost/env/proxy"
 )
 
-func TestHeldDirectionPassesNothingUntilItIsMended(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
+func TestHold_BlocksOneDirection(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
 		b.set(t, d.hold)
-		says(t, from, "first ")
-		says(t, to, "the other way")
-		hears(t, from, "the other way")
-		hearsNothing(t, to)
-		b.bystander.mustAsk(t, "is the other link whole?")
-		says(t, from, "second")
+		send(t, from, "first ")
+		send(t, to, "the other way")
+		expect(t, from, "the other way")
+		expectSilence(t, to)
+		b.control.mustEcho(t, "is the other link whole?")
+		send(t, from, "second")
 		b.set(t, proxy.State{})
-		hears(t, to, "first second")
-		says(t, from, " third")
-		hears(t, to, " third")
+		expect(t, to, "first second")
+		send(t, from, " third")
+		expect(t, to, " third")
 	})
 }
 
 func TestHoldFrom_DeliversAfterClientCloses(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
+	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
 		b.set(t, proxy.State{HoldFrom: "COMMIT"})
-		says(t, from, "UPDATE")
-		hears(t, to, "UPDATE")
-		says(t, from, "COMMIT")
+		send(t, from, "UPDATE")
+		expect(t, to, "UPDATE")
+		send(t, from, "COMMIT")
 		if d.hold.HoldRequests { // replies are never held
 			from.Close()
-			hearsNothing(t, to)
+			expectSilence(t, to)
 			b.set(t, proxy.State{})
 		}
-		hears(t, to, "COMMIT")
+		expect(t, to, "COMMIT")
 	})
 }
 
-func TestHoldKeepsWhatIsUnderWay(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
-		b.under(t, from, "under way")
+func TestHold_KeepsInFlightData(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
+		b.sendInFlight(t, from, "under way")
 		b.set(t, d.hold)
-		hearsNothing(t, to)
+		expectSilence(t, to)
 		b.set(t, proxy.State{})
-		hears(t, to, "under way")
+		expect(t, to, "under way")
 	})
 }
 
-func TestEndIsHeldToo(t *testing.T) {
-	for _, how := range []struct {
+func TestHold_DelaysEOF(t *testing.T) {
+	for _, tc := range []struct {
 		name string
 		end  func(from *net.TCPConn) error
 	}{
 		{"closed", (*net.TCPConn).Close},
 		{"reset", func(from *net.TCPConn) error { return errors.Join(from.SetLinger(0), from.Close()) }},
 	} {
-		t.Run(how.name, func(t *testing.T) {
-			eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
-				b.under(t, from, "under way, ")
+		t.Run(tc.name, func(t *testing.T) {
+			eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
+				b.sendInFlight(t, from, "under way, ")
 				b.set(t, d.hold)
-				says(t, from, "held, ")
-				if how.name == "reset" {
-					b.settled(t) // it has arrived in the relay's socket
+				send(t, from, "held, ")
+				if tc.name == "reset" {
+					b.sync(t) // it has arrived in the relay's socket
 				}
-				if err := how.end(from); err != nil {
+				if err := tc.end(from); err != nil {
 					t.Fatal(err)
 				}
-				b.settled(t)
-				hearsNothing(t, to)
-				says(t, to, "to nobody") // the answer is a reset
-				b.settled(t)
-				says(t, to, "to nobody")
-				hearsNothing(t, to)
+				b.sync(t)
+				expectSilence(t, to)
+				send(t, to, "to nobody") // the answer is a reset
+				b.sync(t)
+				send(t, to, "to nobody")
+				expectSilence(t, to)
 				b.set(t, proxy.State{})
-				hears(t, to, "under way, held, ")
+				expect(t, to, "under way, held, ")
 				if n, err := to.Read(make([]byte, 1)); n > 0 || err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 					t.Errorf("after the end: %d bytes, %v", n, err)
 				}
@@ -88,40 +88,40 @@ func TestEndIsHeldToo(t *testing.T) {
 }
 
 // The end of a direction that is not held arrives, after the last data.
-func TestEndPassesTheOtherWay(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
+func TestHold_EOFInOppositeDirection(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
 		b.set(t, d.hold)
-		says(t, from, "lost")
-		says(t, to, "farewell")
+		send(t, from, "lost")
+		send(t, to, "farewell")
 		to.Close()
-		hears(t, from, "farewell")
+		expect(t, from, "farewell")
 		if n, err := from.Read(make([]byte, 1)); err == nil {
 			t.Errorf("after the end: %d bytes, %v", n, err)
 		}
 	})
 }
 
-func TestHeldConnectionWithoutEndsIsFreed(t *testing.T) {
+func TestHold_FreesClosedConnections(t *testing.T) {
 	both := proxy.State{HoldRequests: true, HoldReplies: true}
 	for name, hold := range map[string]proxy.State{"requests": directions[0].hold, "replies": directions[1].hold, "both": both} {
 		for _, first := range []string{"client", "server"} {
 			t.Run(name+" "+first+" first", func(t *testing.T) {
-				b := startBroken(t)
-				b.settled(t)
+				b := newFixture(t)
+				b.sync(t)
 				before := openFiles(t)
 				for range 10 {
 					client, server := b.connect(t)
 					b.set(t, hold)
 					ends := map[string]net.Conn{"client": client, "server": server}
-					says(t, client, "request")
-					says(t, server, "reply")
-					b.settled(t)
+					send(t, client, "request")
+					send(t, server, "reply")
+					b.sync(t)
 					ends[first].Close()
-					b.settled(t)
+					b.sync(t)
 					client.Close()
 					server.Close()
 					b.set(t, hold) // changes nothing
-					closesAll(t, before)
+					awaitOpenFiles(t, before)
 					b.set(t, proxy.State{})
 				}
 			})
@@ -129,19 +129,19 @@ func TestHeldConnectionWithoutEndsIsFreed(t *testing.T) {
 	}
 }
 
-func TestConnectionThatIsMadeInsideAHole(t *testing.T) {
-	b := startBroken(t)
-	b.settled(t)
+func TestHold_NewConnection(t *testing.T) {
+	b := newFixture(t)
+	b.sync(t)
 	before := openFiles(t)
 	b.set(t, directions[0].hold)
-	stays, leaves := dial(t, b.relay.Addrs()[0]).conn, dial(t, b.relay.Addrs()[0]).conn
-	says(t, stays, "request")
-	says(t, leaves, "of one who has left")
-	b.settled(t)
-	leaves.Close()
-	closesAll(t, before+2) // the two of the connection that stays
-	b.notConnected(t)
-	hearsNothing(t, stays)
+	open, closed := dial(t, b.relay.Addrs()[0]).conn, dial(t, b.relay.Addrs()[0]).conn
+	send(t, open, "request")
+	send(t, closed, "of one who has left")
+	b.sync(t)
+	closed.Close()
+	awaitOpenFiles(t, before+2) // the two of the connection that stays
+	b.expectNoConnection(t)
+	expectSilence(t, open)
 	b.set(t, proxy.State{})
 	if err := b.listener.SetDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
@@ -151,20 +151,20 @@ func TestConnectionThatIsMadeInsideAHole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	hears(t, server, "request")
-	says(t, server, "reply")
-	hears(t, stays, "reply")
-	b.notConnected(t)
+	expect(t, server, "request")
+	send(t, server, "reply")
+	expect(t, open, "reply")
+	b.expectNoConnection(t)
 }
 
-func TestRefusalIsHeldAsAReply(t *testing.T) {
-	b := startBroken(t)
+func TestHold_ConnectionRefused(t *testing.T) {
+	b := newFixture(t)
 	b.listener.Close()
 	b.set(t, directions[1].hold)
 	conn := dial(t, b.relay.Addrs()[0]).conn
-	says(t, conn, "request")
-	b.settled(t)
-	hearsNothing(t, conn)
+	send(t, conn, "request")
+	b.sync(t)
+	expectSilence(t, conn)
 	b.set(t, proxy.State{})
 	if err := conn.SetReadDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
@@ -174,8 +174,8 @@ func TestRefusalIsHeldAsAReply(t *testing.T) {
 	}
 }
 
-func TestHoleIsBoundedAndLosesNothing(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, d direction, from, to *net.TCPConn) {
+func TestHold_Backpressure(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
 		b.set(t, d.hold)
 		if err := from.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)

@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(proxy.Part())
+	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())
 }

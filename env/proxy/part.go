@@ -12,26 +12,26 @@ import (
 	"lockcost/env/reexec"
 )
 
-const partName = "link"
+const workerName = "link"
 
 // memoryBytes is the memory at which the links' process collects garbage after
 // all.
 const memoryBytes = 1 << 30
 
-// Part is the part of the program that Start runs.
-func Part() reexec.Part { return reexec.Part{Name: partName, Run: run} }
+// Worker is the part of the program that Start runs.
+func Worker() reexec.Worker { return reexec.Worker{Name: workerName, Run: run} }
 
 // The orders that the part accepts.
 const (
-	doDelay     = "delay"
-	doState     = "state"
-	doCalibrate = "calibrate"
-	doWatch     = "watch"
-	doStop      = "stop"
+	opDelay     = "delay"
+	opState     = "state"
+	opCalibrate = "calibrate"
+	opWatch     = "watch"
+	opStop      = "stop"
 )
 
-type order struct {
-	Do                  string
+type command struct {
+	Op                  string
 	OneWay, Jitter, RTT time.Duration
 	Target              int
 	State               State
@@ -48,7 +48,7 @@ func run(ctx context.Context, c *reexec.Child) error {
 	if err := c.Config(&o); err != nil {
 		return err
 	}
-	h, err := newHub(o)
+	h, err := newController(o)
 	if err != nil {
 		return err
 	}
@@ -57,24 +57,24 @@ func run(ctx context.Context, c *reexec.Child) error {
 	}
 	served := make(chan error, 1)
 	go func() {
-		served <- c.Serve(func(request json.RawMessage) (any, error) { return h.answer(ctx, request) })
+		served <- c.Serve(func(request json.RawMessage) (any, error) { return h.handle(ctx, request) })
 	}()
 	select {
 	case err := <-served:
 		return errors.Join(err, h.close())
-	case <-h.relay.Ended(): // it failed
+	case <-h.relay.Done(): // it failed
 		return h.relay.Close()
 	}
 }
 
-// hub is the relay of a process and its measurements.
-type hub struct {
-	relay *relay
-	pair  askers
-	watch *watch // nil if none is running
+// controller is the relay of a process and its measurements.
+type controller struct {
+	relay   *relay
+	targets probeTargets
+	watch   *watch // nil if none is running
 }
 
-func newHub(o Options) (*hub, error) {
+func newController(o Options) (*controller, error) {
 	if len(o.Targets) == 0 {
 		return nil, errors.New("no target")
 	}
@@ -82,67 +82,67 @@ func newHub(o Options) (*hub, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &hub{relay: r, pair: askers{via: r.Addrs()[0], direct: o.Targets[0], probe: o.Probe}}, nil
+	return &controller{relay: r, targets: probeTargets{proxied: r.Addrs()[0], direct: o.Targets[0], probe: o.Probe}}, nil
 }
 
-func (h *hub) close() error {
+func (h *controller) close() error {
 	if h.watch != nil {
 		h.watch.stop()
 	}
 	return h.relay.Close()
 }
 
-func (h *hub) answer(ctx context.Context, request json.RawMessage) (any, error) {
-	var o order
+func (h *controller) handle(ctx context.Context, request json.RawMessage) (any, error) {
+	var o command
 	if err := json.Unmarshal(request, &o); err != nil {
 		return nil, err
 	}
-	switch o.Do {
-	case doDelay:
+	switch o.Op {
+	case opDelay:
 		h.relay.SetDelay(o.OneWay, o.Jitter)
 		return nil, nil
-	case doState:
+	case opState:
 		return nil, h.relay.SetState(o.Target, o.State)
-	case doCalibrate:
-		if err := h.canAsk(); err != nil {
+	case opCalibrate:
+		if err := h.checkProbe(); err != nil {
 			return nil, err
 		}
 		runtime.GC()
 		return h.calibrate(ctx, o.RTT)
-	case doWatch:
+	case opWatch:
 		return nil, h.startWatch(ctx)
-	case doStop:
+	case opStop:
 		return h.stopWatch()
 	}
 	return nil, fmt.Errorf("no such order: %s", request)
 }
 
-func (h *hub) canAsk() error {
-	if len(h.pair.probe.Question) == 0 {
+func (h *controller) checkProbe() error {
+	if len(h.targets.probe.Request) == 0 {
 		return errors.New("there is no probe to measure round trips with")
 	}
 	return nil
 }
 
-func (h *hub) startWatch(ctx context.Context) error {
-	if err := h.canAsk(); err != nil {
+func (h *controller) startWatch(ctx context.Context) error {
+	if err := h.checkProbe(); err != nil {
 		return err
 	}
 	if h.watch != nil {
 		return errors.New("round trips are being watched already")
 	}
 	runtime.GC()
-	h.relay.ForgetDelays()
-	h.watch = newWatch(ctx, h.pair)
+	h.relay.ResetDelays()
+	h.watch = newWatch(ctx, h.targets)
 	return nil
 }
 
-func (h *hub) stopWatch() (Trips, error) {
+func (h *controller) stopWatch() (RTTStats, error) {
 	if h.watch == nil {
-		return Trips{}, errors.New("round trips are not being watched")
+		return RTTStats{}, errors.New("round trips are not being watched")
 	}
 	t := h.watch.stop()
 	h.watch = nil
-	t.Out, t.Back = h.relay.Delays()
+	t.Upstream, t.Downstream = h.relay.Delays()
 	return t, nil
 }

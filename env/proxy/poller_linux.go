@@ -18,11 +18,11 @@ type poller struct {
 
 const none = -1
 
-// patience is how long the poller waits without telling Go's scheduler. If the
+// maxRawWait is how long the poller waits without telling Go's scheduler. If the
 // scheduler knew about each wait, it would check on it every 20 µs while there
 // is traffic. But a wait that the scheduler does not know about keeps it from
 // stopping the world, so it must be short.
-const patience = 5 * time.Millisecond
+const maxRawWait = 5 * time.Millisecond
 
 // kernelTimespec is struct __kernel_timespec, which is the same on all
 // machines.
@@ -35,7 +35,7 @@ func newPoller() (*poller, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, errno := p.waitFine(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: a filter of system calls forbids it
+	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: a filter of system calls forbids it
 		err = p.addTimer()
 	} else if errno != 0 {
 		err = fmt.Errorf("epoll_pwait2: %w", errno)
@@ -84,19 +84,19 @@ func (p *poller) watch(fd int, before, events uint32) error {
 // wait returns the events. There may be none, after the timeout or earlier. A
 // negative timeout means none.
 func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
-	wait := p.waitFine
+	wait := p.waitPwait2
 	if p.timer != none {
 		wait = p.waitTimer
 	}
-	long := timeout < 0 || timeout > patience
+	long := timeout < 0 || timeout > maxRawWait
 	first := timeout
 	if long {
-		first = patience
+		first = maxRawWait
 	}
 	n, errno := wait(first, true)
 	if long && n == 0 && errno == 0 {
 		if timeout > 0 {
-			timeout -= patience
+			timeout -= maxRawWait
 		}
 		n, errno = wait(timeout, false)
 	}
@@ -109,9 +109,9 @@ func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
 	return nil, fmt.Errorf("waiting for events: %w", errno)
 }
 
-// waitFine waits with epoll_pwait2. With aside, Go's scheduler does not know
+// waitPwait2 waits with epoll_pwait2. With aside, Go's scheduler does not know
 // about the wait.
-func (p *poller) waitFine(timeout time.Duration, aside bool) (int, unix.Errno) {
+func (p *poller) waitPwait2(timeout time.Duration, raw bool) (int, unix.Errno) {
 	var at unsafe.Pointer
 	if timeout >= 0 {
 		p.timeout = kernelTimespec{int64(timeout / time.Second), int64(timeout % time.Second)}
@@ -119,7 +119,7 @@ func (p *poller) waitFine(timeout time.Duration, aside bool) (int, unix.Errno) {
 	}
 	var n uintptr
 	var errno unix.Errno
-	if aside {
+	if raw {
 		n, _, errno = unix.RawSyscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd),
 			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), uintptr(at), 0, 0)
 	} else {
@@ -129,8 +129,8 @@ func (p *poller) waitFine(timeout time.Duration, aside bool) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// waitTimer is waitFine with a timerfd.
-func (p *poller) waitTimer(timeout time.Duration, aside bool) (int, unix.Errno) {
+// waitTimer is waitPwait2 with a timerfd.
+func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
 	var spec unix.ItimerSpec // zero: never
 	if timeout >= 0 {
 		spec.Value = unix.NsecToTimespec(int64(max(timeout, 1)))
@@ -141,7 +141,7 @@ func (p *poller) waitTimer(timeout time.Duration, aside bool) (int, unix.Errno) 
 	}
 	var n uintptr
 	var errno unix.Errno
-	if aside {
+	if raw {
 		n, _, errno = unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.fd),
 			uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), ^uintptr(0), 0, 0)
 	} else {

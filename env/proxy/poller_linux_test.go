@@ -9,7 +9,7 @@ import (
 
 // The poller uses epoll_pwait2, or a timerfd on older kernels. Both must wait in
 // the same way.
-func TestPollerWaitsForEventsAndForTimes(t *testing.T) {
+func TestPoller_EventsAndTimeouts(t *testing.T) {
 	for name, timed := range map[string]bool{"epoll_pwait2": false, "timerfd": true} {
 		t.Run(name, func(t *testing.T) {
 			p, err := openPoller()
@@ -21,7 +21,7 @@ func TestPollerWaitsForEventsAndForTimes(t *testing.T) {
 				if err := p.addTimer(); err != nil {
 					t.Fatal(err)
 				}
-			} else if _, errno := p.waitFine(0, true); errno == unix.ENOSYS || errno == unix.EPERM {
+			} else if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM {
 				t.Skip(errno)
 			}
 			event, err := unix.Eventfd(0, unix.EFD_NONBLOCK)
@@ -34,9 +34,9 @@ func TestPollerWaitsForEventsAndForTimes(t *testing.T) {
 			}
 			for range 3 { // the timer must work more than once
 				const timeout = 20 * time.Millisecond
-				began := time.Now()
-				for seen := false; time.Since(began) < timeout; {
-					events, err := p.wait(timeout - time.Since(began))
+				start := time.Now()
+				for seen := false; time.Since(start) < timeout; {
+					events, err := p.wait(timeout - time.Since(start))
 					for _, e := range events {
 						seen = seen || int(e.Fd) == event
 					}

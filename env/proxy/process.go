@@ -27,8 +27,8 @@ type Options struct {
 
 // Probe is a request that costs a server almost nothing.
 type Probe struct {
-	Greeting []byte // sent once on each connection; nil for none
-	Question []byte // sent again and again
+	Handshake []byte // sent once on each connection; nil for none
+	Request   []byte // sent again and again
 	// The server must answer each of them with one short reply.
 }
 
@@ -51,7 +51,7 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	p := &Process{calibrated: make(map[time.Duration]Calibration)}
 	var err error
 	p.process, err = reexec.Start(ctx, reexec.Options{
-		Part: partName, Config: o, CPUs: o.CPUs, Policy: placement.Realtime,
+		Worker: workerName, Config: o, CPUs: o.CPUs, Policy: placement.Realtime,
 	}, &p.addrs)
 	if err != nil {
 		return nil, err
@@ -65,8 +65,8 @@ func (p *Process) Addr(i int) string { return p.addrs[i] }
 // PID returns the id of the links' process.
 func (p *Process) PID() int { return p.process.PID }
 
-// Ended returns a channel that is closed when the process has ended.
-func (p *Process) Ended() <-chan struct{} { return p.process.Ended() }
+// Done returns a channel that is closed when the process has ended.
+func (p *Process) Done() <-chan struct{} { return p.process.Done() }
 
 // Close ends the process and every connection through its links. It is safe to
 // call more than once.
@@ -78,7 +78,7 @@ func (p *Process) Close() error { return p.process.Close() }
 // but never below 0, and chunks keep their order. Throughput is not limited. 0
 // forwards at once.
 func (p *Process) SetDelay(ctx context.Context, oneWay, jitter time.Duration) error {
-	return p.process.Call(ctx, order{Do: doDelay, OneWay: oneWay, Jitter: jitter}, nil)
+	return p.process.Call(ctx, command{Op: opDelay, OneWay: oneWay, Jitter: jitter}, nil)
 }
 
 // stateTimeout limits SetState.
@@ -96,7 +96,7 @@ func (p *Process) SetState(ctx context.Context, target int, s State) error {
 	// Do not use ctx, because a cancelled call ends the process.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateTimeout)
 	defer cancel()
-	return p.process.Call(ctx, order{Do: doState, Target: target, State: s}, nil)
+	return p.process.Call(ctx, command{Op: opState, Target: target, State: s}, nil)
 }
 
 // Calibration is the one-way delay that gives a certain round trip.
@@ -104,14 +104,14 @@ type Calibration struct {
 	RTT      time.Duration // the round trip that was asked for
 	OneWay   time.Duration
 	Overhead time.Duration // extra time of a round trip through a link without delay
-	Seen     time.Duration // median extra time of a round trip with OneWay
+	Measured time.Duration // median extra time of a round trip with OneWay
 }
 
-// off returns the difference between the measured and the requested round trip.
-func (c Calibration) off() time.Duration { return (c.Seen - c.RTT).Abs() }
+// deviation returns the difference between the measured and the requested round trip.
+func (c Calibration) deviation() time.Duration { return (c.Measured - c.RTT).Abs() }
 
-// lasting is the largest error of a calibration that is remembered.
-const lasting = 50 * time.Microsecond
+// maxCachedDeviation is the largest error of a calibration that is remembered.
+const maxCachedDeviation = 50 * time.Microsecond
 
 // Calibrate sets every link to the delay with which a round trip through the
 // first one takes rtt longer than one around it (medians). It adds jitter as
@@ -124,40 +124,40 @@ const lasting = 50 * time.Microsecond
 func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Calibration, error) {
 	c, known := p.calibrated[rtt]
 	if !known {
-		if err := p.process.Call(ctx, order{Do: doCalibrate, RTT: rtt}, &c); err != nil {
+		if err := p.process.Call(ctx, command{Op: opCalibrate, RTT: rtt}, &c); err != nil {
 			return c, err
 		}
-		if c.off() <= lasting {
+		if c.deviation() <= maxCachedDeviation {
 			p.calibrated[rtt] = c
 		}
 	}
-	if most := 2 * c.OneWay; jitter > most {
+	if limit := 2 * c.OneWay; jitter > limit {
 		return c, fmt.Errorf("a link with a round trip of %v: its delay of %v each way cannot vary within %v: %v is the most",
-			rtt, c.OneWay, jitter, most)
+			rtt, c.OneWay, jitter, limit)
 	}
 	return c, p.SetDelay(ctx, c.OneWay, jitter)
 }
 
-// Trips are the measurements of a Watch.
-type Trips struct {
-	Via, Direct Quantiles // round trips through the first link, and around it
-	Failed      int64     // without a reply, through the link or around it
-	// Out and Back are how long all chunks on all links were held back, to the
+// RTTStats are the measurements of a Watch.
+type RTTStats struct {
+	Proxied, Direct Quantiles // round trips through the first link, and around it
+	Failed          int64     // without a reply, through the link or around it
+	// Upstream and Back are how long all chunks on all links were held back, to the
 	// servers and from them.
-	Out, Back Quantiles
+	Upstream, Downstream Quantiles
 }
 
 // Watch measures round trips until stop is called: about 40 a second through
 // the first link and 13 around it, or fewer if they are long. An extra trip
 // before each one is not counted. Call stop once, and run only one Watch at a
 // time.
-func (p *Process) Watch(ctx context.Context) (stop func(context.Context) (Trips, error), err error) {
-	if err := p.process.Call(ctx, order{Do: doWatch}, nil); err != nil {
+func (p *Process) Watch(ctx context.Context) (stop func(context.Context) (RTTStats, error), err error) {
+	if err := p.process.Call(ctx, command{Op: opWatch}, nil); err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context) (Trips, error) {
-		var t Trips
-		err := p.process.Call(ctx, order{Do: doStop}, &t)
+	return func(ctx context.Context) (RTTStats, error) {
+		var t RTTStats
+		err := p.process.Call(ctx, command{Op: opStop}, &t)
 		return t, err
 	}, nil
 }

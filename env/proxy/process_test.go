@@ -15,8 +15,8 @@ import (
 // servers.
 func startProcess(t *testing.T, targets ...string) *proxy.Process {
 	t.Helper()
-	p, err := proxy.Start(t.Context(), proxy.Options{Targets: targets, Probe: proxy.Probe{Question: []byte("x\n")}})
-	needsLinux(t, err)
+	p, err := proxy.Start(t.Context(), proxy.Options{Targets: targets, Probe: proxy.Probe{Request: []byte("x\n")}})
+	skipIfUnsupported(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,12 +31,12 @@ func startProcess(t *testing.T, targets ...string) *proxy.Process {
 	return p
 }
 
-func TestEachTargetHasItsLink(t *testing.T) {
+func TestProcess_MultipleTargets(t *testing.T) {
 	first, second := startLineServer(t), startLineServer(t)
 	p := startProcess(t, first.listener.Addr().String(), second.listener.Addr().String())
 	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
-	a.mustAsk(t, "one")
-	b.mustAsk(t, "two")
+	a.mustEcho(t, "one")
+	b.mustEcho(t, "two")
 	if got := append(first.lines(), second.lines()...); strings.Join(got, " ") != "one two" {
 		t.Errorf("received %q", got)
 	}
@@ -45,14 +45,14 @@ func TestEachTargetHasItsLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []*client{a, b} {
-		if took := median(t, c); took < 2*oneWay {
-			t.Errorf("a round trip at %v each way took %v", oneWay, took)
+		if elapsed := median(t, c); elapsed < 2*oneWay {
+			t.Errorf("a round trip at %v each way took %v", oneWay, elapsed)
 		}
 	}
 }
 
 // Calibrate and Watch measure with separate probes, and must agree.
-func TestCalibratedRoundTripIsSeen(t *testing.T) {
+func TestCalibrate_MatchesWatch(t *testing.T) {
 	p := startProcess(t, startLineServer(t).listener.Addr().String())
 	seen := map[time.Duration]time.Duration{}
 	for _, rtt := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
@@ -64,13 +64,13 @@ func TestCalibratedRoundTripIsSeen(t *testing.T) {
 			t.Errorf("%v: %+v", rtt, c)
 		}
 		trips := watch(t, p, 10)
-		if trips.Failed != 0 || trips.Out.Count < trips.Via.Count || trips.Back.Count < trips.Via.Count {
+		if trips.Failed != 0 || trips.Upstream.Count < trips.Proxied.Count || trips.Downstream.Count < trips.Proxied.Count {
 			t.Errorf("%v: %+v", rtt, trips)
 		}
-		if trips.Out.P10 < c.OneWay || trips.Back.P10 < c.OneWay {
+		if trips.Upstream.P10 < c.OneWay || trips.Downstream.P10 < c.OneWay {
 			t.Errorf("%v: held back less than %v: %+v", rtt, c.OneWay, trips)
 		}
-		seen[rtt] = trips.Via.P50 - trips.Direct.P50
+		seen[rtt] = trips.Proxied.P50 - trips.Direct.P50
 		t.Logf("%v: %+v, then %v", rtt, c, seen[rtt])
 	}
 	if r := float64(seen[20*time.Millisecond]) / float64(seen[10*time.Millisecond]); r < 1.6 || r > 2.4 {
@@ -79,7 +79,7 @@ func TestCalibratedRoundTripIsSeen(t *testing.T) {
 }
 
 // watch repeats longer and longer watches until one has enough round trips.
-func watch(t *testing.T, p *proxy.Process, trips int64) proxy.Trips {
+func watch(t *testing.T, p *proxy.Process, trips int64) proxy.RTTStats {
 	t.Helper()
 	for pause := 500 * time.Millisecond; ; pause *= 2 {
 		stop, err := p.Watch(t.Context())
@@ -91,13 +91,13 @@ func watch(t *testing.T, p *proxy.Process, trips int64) proxy.Trips {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if min(seen.Via.Count, seen.Direct.Count) >= trips || pause > 10*time.Second {
+		if min(seen.Proxied.Count, seen.Direct.Count) >= trips || pause > 10*time.Second {
 			return seen
 		}
 	}
 }
 
-func TestKnownRoundTripIsSetWithoutMeasuring(t *testing.T) {
+func TestCalibrate_Cached(t *testing.T) {
 	server := startLineServer(t)
 	p := startProcess(t, server.listener.Addr().String())
 	const rtt, jitter = 10 * time.Millisecond, 4 * time.Millisecond
@@ -110,24 +110,24 @@ func TestKnownRoundTripIsSetWithoutMeasuring(t *testing.T) {
 		if err := p.SetDelay(t.Context(), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		asked := len(server.lines())
+		requests := len(server.lines())
 		again, err := p.Calibrate(t.Context(), rtt, jitter)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if known = again == first && len(server.lines()) == asked; known {
+		if known = again == first && len(server.lines()) == requests; known {
 			break
 		}
 	}
 	if !known {
 		t.Error("never remembered")
 	}
-	if took := median(t, dial(t, p.Addr(0))); took < rtt/2 {
-		t.Errorf("a round trip took %v", took)
+	if elapsed := median(t, dial(t, p.Addr(0))); elapsed < rtt/2 {
+		t.Errorf("a round trip took %v", elapsed)
 	}
 }
 
-func TestRoundTripThatNoLinkCanHave(t *testing.T) {
+func TestCalibrate_UnreachableRTT(t *testing.T) {
 	p := startProcess(t, startLineServer(t).listener.Addr().String())
 	_, err := p.Calibrate(t.Context(), time.Nanosecond, 0)
 	if err == nil || !strings.Contains(err.Error(), "1ns is less than the ") {
@@ -139,7 +139,7 @@ func TestRoundTripThatNoLinkCanHave(t *testing.T) {
 	}
 }
 
-func TestWatchOfAServerThatIsNotThere(t *testing.T) {
+func TestWatch_ServerDown(t *testing.T) {
 	server := startLineServer(t)
 	p := startProcess(t, server.listener.Addr().String())
 	server.listener.Close()
@@ -151,7 +151,7 @@ func TestWatchOfAServerThatIsNotThere(t *testing.T) {
 		t.Error("watched twice at once")
 	}
 	time.Sleep(200 * time.Millisecond)
-	if seen, err := stop(t.Context()); err != nil || seen.Failed == 0 || seen.Via.Count+seen.Direct.Count > 0 {
+	if seen, err := stop(t.Context()); err != nil || seen.Failed == 0 || seen.Proxied.Count+seen.Direct.Count > 0 {
 		t.Errorf("%+v, %v", seen, err)
 	}
 	if _, err := stop(t.Context()); err == nil {
@@ -159,8 +159,8 @@ func TestWatchOfAServerThatIsNotThere(t *testing.T) {
 	}
 }
 
-func TestStartNeedsATarget(t *testing.T) {
-	probe := proxy.Probe{Question: []byte("x")}
+func TestStart_InvalidTargets(t *testing.T) {
+	probe := proxy.Probe{Request: []byte("x")}
 	for _, o := range []proxy.Options{{Probe: probe}, {Targets: []string{"nowhere"}, Probe: probe}} {
 		if p, err := proxy.Start(t.Context(), o); err == nil {
 			t.Errorf("%+v: started", o)
@@ -169,32 +169,32 @@ func TestStartNeedsATarget(t *testing.T) {
 	}
 }
 
-func TestLinksOfAProcessAreBrokenOneByOne(t *testing.T) {
+func TestSetState_PerTarget(t *testing.T) {
 	first, second := startLineServer(t), startLineServer(t)
 	p := startProcess(t, first.listener.Addr().String(), second.listener.Addr().String())
 	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
-	a.mustAsk(t, "one")
-	b.mustAsk(t, "two")
+	a.mustEcho(t, "one")
+	b.mustEcho(t, "two")
 	want := proxy.State{Delay: time.Millisecond, HoldRequests: true, HoldReplies: true, BytesPerS: 1}
 	if err := p.SetState(t.Context(), 1, want); err != nil {
 		t.Fatal(err)
 	}
-	a.mustAsk(t, "three")
+	a.mustEcho(t, "three")
 	if _, err := b.conn.Write([]byte("four\n")); err != nil {
 		t.Fatal(err)
 	}
-	hearsNothing(t, b.conn)
+	expectSilence(t, b.conn)
 	if err := p.SetState(t.Context(), 1, proxy.State{}); err != nil {
 		t.Fatal(err)
 	}
-	hears(t, b.conn, "four\n")
+	expect(t, b.conn, "four\n")
 	if err := p.SetState(t.Context(), 2, proxy.State{}); err == nil || !strings.Contains(err.Error(), "no link 2") {
 		t.Errorf("a link that there is not: %v", err)
 	}
-	over, end := context.WithCancel(t.Context())
+	canceled, end := context.WithCancel(t.Context())
 	end()
-	if err := p.SetState(over, 0, proxy.State{Cut: true}); !errors.Is(err, context.Canceled) {
+	if err := p.SetState(canceled, 0, proxy.State{Cut: true}); !errors.Is(err, context.Canceled) {
 		t.Errorf("with a context that is over: %v", err)
 	}
-	a.mustAsk(t, "five")
+	a.mustEcho(t, "five")
 }

@@ -25,21 +25,21 @@ func startLineServer(t *testing.T) *lineServer {
 		t.Fatal(err)
 	}
 	s := &lineServer{listener: listener}
-	var running sync.WaitGroup
-	running.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		for {
 			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			running.Go(func() { s.answer(conn) })
+			wg.Go(func() { s.handle(conn) })
 		}
 	})
-	t.Cleanup(func() { listener.Close(); running.Wait() })
+	t.Cleanup(func() { listener.Close(); wg.Wait() })
 	return s
 }
 
-func (s *lineServer) answer(conn net.Conn) {
+func (s *lineServer) handle(conn net.Conn) {
 	defer conn.Close()
 	lines := bufio.NewScanner(conn)
 	for lines.Scan() {
@@ -72,22 +72,22 @@ func dial(t *testing.T, addr string) *client {
 	return &client{conn: conn, in: bufio.NewReader(conn)}
 }
 
-func (c *client) ask(line string) (string, error) {
+func (c *client) roundTrip(line string) (string, error) {
 	if _, err := fmt.Fprintln(c.conn, line); err != nil {
 		return "", err
 	}
-	answer, err := c.in.ReadString('\n')
-	return answer, err
+	reply, err := c.in.ReadString('\n')
+	return reply, err
 }
 
-func (c *client) mustAsk(t *testing.T, line string) {
+func (c *client) mustEcho(t *testing.T, line string) {
 	t.Helper()
-	if got, err := c.ask(line); err != nil || got != line+"\n" {
+	if got, err := c.roundTrip(line); err != nil || got != line+"\n" {
 		t.Fatalf("asked %q: got %q, %v", line, got, err)
 	}
 }
 
-func startLink(t *testing.T, target string) *proxytest.Link {
+func startProxy(t *testing.T, target string) *proxytest.Proxy {
 	t.Helper()
 	l, err := proxytest.New(target)
 	if err != nil {
@@ -101,102 +101,102 @@ func startLink(t *testing.T, target string) *proxytest.Link {
 	return l
 }
 
-func TestForwards(t *testing.T) {
+func TestProxy_Forwards(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
+	l := startProxy(t, server.listener.Addr().String())
 	a, b := dial(t, l.Addr()), dial(t, l.Addr())
-	a.mustAsk(t, "one")
-	b.mustAsk(t, "two")
-	a.mustAsk(t, "three")
+	a.mustEcho(t, "one")
+	b.mustEcho(t, "two")
+	a.mustEcho(t, "three")
 }
 
-func TestCutReplyLosesTheAnswerOfAnExecutedRequest(t *testing.T) {
+func TestCutReply_RequestExecuted(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
+	l := startProxy(t, server.listener.Addr().String())
 	a, b := dial(t, l.Addr()), dial(t, l.Addr())
-	happened := l.CutReply(3)
-	a.mustAsk(t, "one")
-	b.mustAsk(t, "two")
+	fired := l.CutReply(3)
+	a.mustEcho(t, "one")
+	b.mustEcho(t, "two")
 	select {
-	case <-happened:
+	case <-fired:
 		t.Fatal("cut too early")
 	default:
 	}
-	if got, err := a.ask("three"); err == nil {
+	if got, err := a.roundTrip("three"); err == nil {
 		t.Fatalf("third reply was delivered: %q", got)
 	}
-	<-happened
+	<-fired
 	if want, got := []string{"one", "two", "three"}, server.lines(); !slices.Equal(got, want) {
 		t.Errorf("server received %q, want %q", got, want)
 	}
-	b.mustAsk(t, "four") // the other connection still works
-	dial(t, l.Addr()).mustAsk(t, "five")
+	b.mustEcho(t, "four") // the other connection still works
+	dial(t, l.Addr()).mustEcho(t, "five")
 }
 
-func TestCutRequestNeverReachesTheServer(t *testing.T) {
+func TestCutRequest_NotExecuted(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
+	l := startProxy(t, server.listener.Addr().String())
 	a := dial(t, l.Addr())
-	a.mustAsk(t, "one")
-	happened := l.CutRequest(1)
-	if got, err := a.ask("two"); err == nil {
+	a.mustEcho(t, "one")
+	fired := l.CutRequest(1)
+	if got, err := a.roundTrip("two"); err == nil {
 		t.Fatalf("cut request was answered: %q", got)
 	}
-	<-happened
-	dial(t, l.Addr()).mustAsk(t, "three")
+	<-fired
+	dial(t, l.Addr()).mustEcho(t, "three")
 	if want, got := []string{"one", "three"}, server.lines(); !slices.Equal(got, want) {
 		t.Errorf("server received %q, want %q", got, want)
 	}
 }
 
-func TestTwoCutsAtTheSameReplyHappenOneAfterTheOther(t *testing.T) {
+func TestCutReply_Consecutive(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
+	l := startProxy(t, server.listener.Addr().String())
 	first, second := l.CutReply(1), l.CutReply(1)
-	for i, happened := range []<-chan struct{}{first, second} {
-		if _, err := dial(t, l.Addr()).ask("x"); err == nil {
+	for i, fired := range []<-chan struct{}{first, second} {
+		if _, err := dial(t, l.Addr()).roundTrip("x"); err == nil {
 			t.Fatalf("reply %d was delivered", i+1)
 		}
-		<-happened
+		<-fired
 	}
-	dial(t, l.Addr()).mustAsk(t, "y")
+	dial(t, l.Addr()).mustEcho(t, "y")
 }
 
-func TestMendForgetsCuts(t *testing.T) {
+func TestHeal_CancelsCuts(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
-	happened := l.CutReply(1)
+	l := startProxy(t, server.listener.Addr().String())
+	fired := l.CutReply(1)
 	l.CutRequest(1)
-	l.Mend()
-	dial(t, l.Addr()).mustAsk(t, "one")
+	l.Heal()
+	dial(t, l.Addr()).mustEcho(t, "one")
 	select {
-	case <-happened:
+	case <-fired:
 		t.Error("happened all the same")
 	default:
 	}
 }
 
-func TestServerThatIsNotThere(t *testing.T) {
+func TestProxy_ServerDown(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := startLink(t, listener.Addr().String())
+	l := startProxy(t, listener.Addr().String())
 	listener.Close()
-	if got, err := dial(t, l.Addr()).ask("one"); err == nil {
+	if got, err := dial(t, l.Addr()).roundTrip("one"); err == nil {
 		t.Errorf("answered without a server: %q", got)
 	}
 }
 
-func TestClose(t *testing.T) {
+func TestProxy_Close(t *testing.T) {
 	server := startLineServer(t)
-	l := startLink(t, server.listener.Addr().String())
+	l := startProxy(t, server.listener.Addr().String())
 	a := dial(t, l.Addr())
-	a.mustAsk(t, "one")
+	a.mustEcho(t, "one")
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := a.ask("two"); err == nil {
+	if _, err := a.roundTrip("two"); err == nil {
 		t.Error("connection outlived its link")
 	}
 	if err := l.Close(); err != nil {
@@ -204,7 +204,7 @@ func TestClose(t *testing.T) {
 	}
 }
 
-func TestNewRefusesAnAddressWithoutPort(t *testing.T) {
+func TestNew_MissingPort(t *testing.T) {
 	if _, err := proxytest.New("localhost"); err == nil {
 		t.Error("accepted")
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestReservoirIsAFairSample(t *testing.T) {
+func TestReservoir_Uniform(t *testing.T) {
 	var r reservoir
 	if q := r.quantiles(); q != (Quantiles{}) {
 		t.Errorf("an empty one: %+v", q)

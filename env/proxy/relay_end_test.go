@@ -11,7 +11,7 @@ import (
 	"lockcost/env/proxy"
 )
 
-func TestWhatWasSentBeforeTheEndArrives(t *testing.T) {
+func TestRelay_FlushesBeforeEOF(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestWhatWasSentBeforeTheEndArrives(t *testing.T) {
 }
 
 // Only data in the other direction is lost.
-func TestWhatTheServerSaidLastArrivesThoughItHearsNoMore(t *testing.T) {
+func TestRelay_HalfClose(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestWhatTheServerSaidLastArrivesThoughItHearsNoMore(t *testing.T) {
 	}
 }
 
-func TestReceiverThatPausesGetsAll(t *testing.T) {
+func TestRelay_SlowReceiver(t *testing.T) {
 	r := startRelay(t, startEcho(t))
 	r.SetDelay(time.Millisecond, 0)
 	conn := dial(t, r.Addrs()[0]).conn
@@ -82,15 +82,15 @@ func TestReceiverThatPausesGetsAll(t *testing.T) {
 	sending.Wait()
 }
 
-func TestServerOfARelayThatIsNotThere(t *testing.T) {
+func TestRelay_ServerDown(t *testing.T) {
 	server := startLineServer(t)
 	gone := server.listener.Addr().String()
 	server.listener.Close()
 	r := startRelay(t, gone, startLineServer(t).listener.Addr().String())
-	if got, err := dial(t, r.Addrs()[0]).ask("one"); err == nil {
+	if got, err := dial(t, r.Addrs()[0]).roundTrip("one"); err == nil {
 		t.Errorf("answered without a server: %q", got)
 	}
-	dial(t, r.Addrs()[1]).mustAsk(t, "two")
+	dial(t, r.Addrs()[1]).mustEcho(t, "two")
 }
 
 // openFiles returns how many files and sockets this process has open.
@@ -103,9 +103,9 @@ func openFiles(t *testing.T) int {
 	return len(open)
 }
 
-// closesAll waits until no more files are open than before. The tests' own servers
+// awaitOpenFiles waits until no more files are open than before. The tests' own servers
 // need a moment to close theirs.
-func closesAll(t *testing.T, before int) {
+func awaitOpenFiles(t *testing.T, before int) {
 	t.Helper()
 	for end := time.Now().Add(5 * time.Second); openFiles(t) > before; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -114,7 +114,7 @@ func closesAll(t *testing.T, before int) {
 	}
 }
 
-func TestClosedRelayLeavesNothing(t *testing.T) {
+func TestRelay_CloseReleasesDescriptors(t *testing.T) {
 	startRelay(t) // skips the test if this system has no relays
 	server := startLineServer(t)
 	before := openFiles(t)
@@ -124,13 +124,13 @@ func TestClosedRelayLeavesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := dial(t, r.Addrs()[0])
-		c.mustAsk(t, "one")
+		c.mustEcho(t, "one")
 		for range 2 {
 			if err := r.Close(); err != nil {
 				t.Error(err)
 			}
 		}
-		if got, err := c.ask("two"); err == nil {
+		if got, err := c.roundTrip("two"); err == nil {
 			t.Errorf("a closed relay forwarded %q", got)
 		}
 		c.conn.Close()
@@ -139,25 +139,25 @@ func TestClosedRelayLeavesNothing(t *testing.T) {
 			t.Error("a closed relay listens")
 		}
 	}
-	closesAll(t, before)
+	awaitOpenFiles(t, before)
 }
 
-func TestEndedConnectionsLeaveNothing(t *testing.T) {
+func TestRelay_NoConnectionLeak(t *testing.T) {
 	server := startLineServer(t)
 	r := startRelay(t, server.listener.Addr().String())
 	before := openFiles(t)
 	for range 20 {
 		c := dial(t, r.Addrs()[0])
-		c.mustAsk(t, "x")
+		c.mustEcho(t, "x")
 		c.conn.Close()
 	}
-	closesAll(t, before)
+	awaitOpenFiles(t, before)
 }
 
-func TestCloseDoesNotWaitForWhatIsOnItsWay(t *testing.T) {
+func TestRelay_CloseDropsInFlightData(t *testing.T) {
 	r := startRelay(t, startLineServer(t).listener.Addr().String())
 	a := dial(t, r.Addrs()[0])
-	a.mustAsk(t, "one")
+	a.mustEcho(t, "one")
 	r.SetDelay(time.Hour, 0)
 	if _, err := io.WriteString(a.conn, "two\n"); err != nil {
 		t.Fatal(err)
@@ -170,7 +170,7 @@ func TestCloseDoesNotWaitForWhatIsOnItsWay(t *testing.T) {
 	}
 }
 
-func TestWhatIsOnItsWayIsBounded(t *testing.T) {
+func TestRelay_Backpressure(t *testing.T) {
 	r := startRelay(t, startLineServer(t).listener.Addr().String())
 	r.SetDelay(time.Hour, 0)
 	conn := dial(t, r.Addrs()[0]).conn

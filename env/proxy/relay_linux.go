@@ -18,32 +18,32 @@ import (
 // errors.ErrUnsupported.
 func Supported() error { return nil }
 
-// errEnded means that the relay has stopped.
-var errEnded = errors.New("the links have ended")
+// errClosed means that the relay has stopped.
+var errClosed = errors.New("the links have ended")
 
 // relay forwards connections to its targets and delays the data. It is one loop
 // on one thread, so that each chunk costs a server's CPU as little as possible:
 // two wake-ups, a read and a write.
 type relay struct {
-	addrs []string
-	delay atomic.Pointer[delay]
-	given [2]reservoir // how long chunks were held back, for each direction
+	addrs   []string
+	delay   atomic.Pointer[delay]
+	applied [2]reservoir // how long chunks were held back, for each direction
 
-	waking  sync.Mutex
-	wake    int         // an eventfd that ends the loop's wait; none after closing
-	orders  chan func() // functions to run on the loop's thread
+	wakeMu  sync.Mutex
+	wakeFD  int         // an eventfd that ends the loop's wait; none after closing
+	tasks   chan func() // functions to run on the loop's thread
 	closing atomic.Bool
 	close   sync.Once
-	ended   chan struct{} // closed when the loop has ended
+	done    chan struct{} // closed when the loop has ended
 	err     error         // why it ended; valid once ended is closed
 
 	// Only the loop uses the rest.
-	clock    *timer.Clock
-	poller   *poller
-	watchers []watcher // by their file descriptor
-	doors    []*door
-	waiting  waiting
-	buffer   [readBytes]byte
+	clock     *timer.Clock
+	poller    *poller
+	watchers  []watcher // by their file descriptor
+	listeners []*listener
+	scheduled streamHeap
+	buffer    [readBytes]byte
 }
 
 // watcher handles the events of a file descriptor.
@@ -59,16 +59,16 @@ type watcher interface {
 // only when a client connects. If that fails, it closes the client's
 // connection.
 func newRelay(targets []string) (*relay, error) {
-	r := &relay{ended: make(chan struct{}), orders: make(chan func(), 1), clock: timer.NewClock(), wake: none}
+	r := &relay{done: make(chan struct{}), tasks: make(chan func(), 1), clock: timer.NewClock(), wakeFD: none}
 	r.SetDelay(0, 0)
 	err := r.open(targets)
 	if err != nil {
 		r.release()
-		_ = unix.Close(r.wake)
+		_ = unix.Close(r.wakeFD)
 		return nil, err
 	}
 	go func() {
-		defer close(r.ended)
+		defer close(r.done)
 		defer r.release()
 		r.err = r.loop()
 	}()
@@ -79,14 +79,14 @@ func (r *relay) open(targets []string) (err error) {
 	if r.poller, err = newPoller(); err != nil {
 		return err
 	}
-	if r.wake, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
+	if r.wakeFD, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
 		return fmt.Errorf("eventfd: %w", err)
 	}
-	if err := r.poller.watch(r.wake, 0, unix.EPOLLIN); err != nil {
+	if err := r.poller.watch(r.wakeFD, 0, unix.EPOLLIN); err != nil {
 		return err
 	}
 	for _, target := range targets {
-		d := &door{relay: r, name: target, conns: make(map[*conn]struct{})}
+		d := &listener{relay: r, name: target, conns: make(map[*conn]struct{})}
 		if d.target, err = resolve(target); err != nil {
 			return fmt.Errorf("link to %q: %w", target, err)
 		}
@@ -95,8 +95,8 @@ func (r *relay) open(targets []string) (err error) {
 			return fmt.Errorf("link to %s: %w", target, err)
 		}
 		r.addrs = append(r.addrs, addr)
-		r.doors = append(r.doors, d)
-		r.enter(d.fd, d)
+		r.listeners = append(r.listeners, d)
+		r.register(d.fd, d)
 		if err := r.poller.watch(d.fd, 0, unix.EPOLLIN); err != nil {
 			return err
 		}
@@ -113,21 +113,21 @@ func (r *relay) SetDelay(oneWay, jitter time.Duration) {
 }
 
 // Delays returns how long chunks were held back, to the servers and from them,
-// since the start or the last ForgetDelays.
+// since the start or the last ResetDelays.
 func (r *relay) Delays() (out, back Quantiles) {
-	return r.given[request].quantiles(), r.given[reply].quantiles()
+	return r.applied[request].quantiles(), r.applied[reply].quantiles()
 }
 
-// ForgetDelays starts the statistics of Delays again.
-func (r *relay) ForgetDelays() {
-	for i := range r.given {
-		r.given[i].reset()
+// ResetDelays starts the statistics of Delays again.
+func (r *relay) ResetDelays() {
+	for i := range r.applied {
+		r.applied[i].reset()
 	}
 }
 
-// Ended returns a channel that is closed when the relay stops forwarding: after
+// Done returns a channel that is closed when the relay stops forwarding: after
 // Close, or after an error.
-func (r *relay) Ended() <-chan struct{} { return r.ended }
+func (r *relay) Done() <-chan struct{} { return r.done }
 
 // Close closes every connection, discards the data on its way, and stops
 // listening. It returns when everything has ended, with the error if the relay
@@ -135,51 +135,51 @@ func (r *relay) Ended() <-chan struct{} { return r.ended }
 func (r *relay) Close() error {
 	r.close.Do(func() {
 		r.closing.Store(true)
-		r.rouse()
-		<-r.ended
-		r.waking.Lock()
-		defer r.waking.Unlock()
-		_ = unix.Close(r.wake)
-		r.wake = none
+		r.wakeUp()
+		<-r.done
+		r.wakeMu.Lock()
+		defer r.wakeMu.Unlock()
+		_ = unix.Close(r.wakeFD)
+		r.wakeFD = none
 	})
-	<-r.ended
+	<-r.done
 	return r.err
 }
 
-// rouse ends the loop's wait.
-func (r *relay) rouse() {
-	r.waking.Lock()
-	defer r.waking.Unlock()
-	if r.wake != none {
-		_, _ = unix.Write(r.wake, []byte{7: 1})
+// wakeUp ends the loop's wait.
+func (r *relay) wakeUp() {
+	r.wakeMu.Lock()
+	defer r.wakeMu.Unlock()
+	if r.wakeFD != none {
+		_, _ = unix.Write(r.wakeFD, []byte{7: 1})
 	}
 }
 
 // do runs a function on the loop's thread and returns when it is done.
-func (r *relay) do(what func()) error {
+func (r *relay) do(task func()) error {
 	done := make(chan struct{})
 	select {
-	case r.orders <- func() { what(); close(done) }:
-	case <-r.ended:
-		return errEnded
+	case r.tasks <- func() { task(); close(done) }:
+	case <-r.done:
+		return errClosed
 	}
-	r.rouse()
+	r.wakeUp()
 	select {
 	case <-done:
 		return nil
-	case <-r.ended:
-		return errEnded
+	case <-r.done:
+		return errClosed
 	}
 }
 
-// obey runs the functions that wait for the loop.
-func (r *relay) obey() {
+// runTasks runs the functions that wait for the loop.
+func (r *relay) runTasks() {
 	var count [8]byte
-	_, _ = read(r.wake, count[:]) // otherwise it would wake the loop again
+	_, _ = read(r.wakeFD, count[:]) // otherwise it would wake the loop again
 	for {
 		select {
-		case order := <-r.orders:
-			order()
+		case task := <-r.tasks:
+			task()
 		default:
 			return
 		}
@@ -199,8 +199,8 @@ func (r *relay) loop() error {
 		at := r.clock.Now()
 		r.forward() // first, because these chunks are due
 		for _, e := range events {
-			if int(e.Fd) == r.wake {
-				r.obey()
+			if int(e.Fd) == r.wakeFD {
+				r.runTasks()
 				continue
 			}
 			if int(e.Fd) >= len(r.watchers) || r.watchers[e.Fd] == nil {
@@ -216,18 +216,18 @@ func (r *relay) loop() error {
 // forward forwards the chunks that are due. It returns the time until the next
 // one is due, or a negative time if none is waiting.
 func (r *relay) forward() time.Duration {
-	for len(r.waiting) > 0 {
-		w := r.waiting[0]
-		if left := w.due() - r.clock.Now(); left > 0 {
-			return left
+	for len(r.scheduled) > 0 {
+		w := r.scheduled[0]
+		if remaining := w.sendAt() - r.clock.Now(); remaining > 0 {
+			return remaining
 		}
 		w.forward()
 	}
 	return none
 }
 
-// enter registers w for the events of a file descriptor; nil removes it.
-func (r *relay) enter(fd int, w watcher) {
+// register registers w for the events of a file descriptor; nil removes it.
+func (r *relay) register(fd int, w watcher) {
 	for fd >= len(r.watchers) {
 		r.watchers = append(r.watchers, nil)
 	}
@@ -246,31 +246,31 @@ func (r *relay) release() {
 	}
 }
 
-// waiting is a heap of the ways that have a chunk to forward. The next one due
+// streamHeap is a heap of the ways that have a chunk to forward. The next one due
 // comes first.
-type waiting []*way
+type streamHeap []*stream
 
-var _ heap.Interface = (*waiting)(nil)
+var _ heap.Interface = (*streamHeap)(nil)
 
-func (h waiting) Len() int           { return len(h) }
-func (h waiting) Less(i, j int) bool { return h[i].due() < h[j].due() }
+func (h streamHeap) Len() int           { return len(h) }
+func (h streamHeap) Less(i, j int) bool { return h[i].sendAt() < h[j].sendAt() }
 
-func (h waiting) Swap(i, j int) {
+func (h streamHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].place, h[j].place = i, j
+	h[i].heapIndex, h[j].heapIndex = i, j
 }
 
-func (h *waiting) Push(x any) {
-	w := x.(*way)
-	w.place = len(*h)
+func (h *streamHeap) Push(x any) {
+	w := x.(*stream)
+	w.heapIndex = len(*h)
 	*h = append(*h, w)
 }
 
-func (h *waiting) Pop() any {
+func (h *streamHeap) Pop() any {
 	last := len(*h) - 1
 	w := (*h)[last]
 	(*h)[last] = nil
 	*h = (*h)[:last]
-	w.place = none
+	w.heapIndex = none
 	return w
 }

@@ -21,6 +21,6 @@ func (*relay) Addrs() []string                       { return nil }
 func (*relay) SetDelay(oneWay, jitter time.Duration) {}
 func (*relay) SetState(int, State) error             { return Supported() }
 func (*relay) Delays() (out, back Quantiles)         { return Quantiles{}, Quantiles{} }
-func (*relay) ForgetDelays()                         {}
-func (*relay) Ended() <-chan struct{}                { return nil }
+func (*relay) ResetDelays()                          {}
+func (*relay) Done() <-chan struct{}                 { return nil }
 func (*relay) Close() error                          { return Supported() }

@@ -50,7 +50,7 @@ func resolve(target string) (unix.Sockaddr, error) {
 // is ready or has failed: see connected.
 func connect(to unix.Sockaddr) (fd int, err error) {
 	family := unix.AF_INET
-	if _, six := to.(*unix.SockaddrInet6); six {
+	if _, isIPv6 := to.(*unix.SockaddrInet6); isIPv6 {
 		family = unix.AF_INET6
 	}
 	fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
@@ -81,13 +81,13 @@ func connected(fd int) (bool, error) {
 	return err == nil, nil
 }
 
-// atOnce sends every write at once, however small it is.
-func atOnce(fd int) error { return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) }
+// setNoDelay sends every write at once, however small it is.
+func setNoDelay(fd int) error { return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) }
 
 // read and write never block, so Go's scheduler need not know about them.
 
-func read(fd int, into []byte) (int, unix.Errno) {
-	n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(&into[0])), uintptr(len(into)))
+func read(fd int, buf []byte) (int, unix.Errno) {
+	n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(&buf[0])), uintptr(len(buf)))
 	return int(n), errno
 }
 
@@ -96,14 +96,14 @@ func write(fd int, bytes []byte) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// hurry makes closing a connection reset it.
-func hurry(fd int) {
+// disableLinger makes closing a connection reset it.
+func disableLinger(fd int) {
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 }
 
 // reset closes a connection with a reset.
 func reset(fd int) {
-	hurry(fd)
+	disableLinger(fd)
 	_ = unix.Close(fd)
 }
 

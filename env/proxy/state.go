@@ -19,8 +19,8 @@ const (
 // that SetDelay has set for all links.
 type State env.RouteState
 
-// pieceTime is how much data a limited link passes at once, as a time.
-const pieceTime = 10 * time.Millisecond
+// burstTime is how much data a limited link passes at once, as a time.
+const burstTime = 10 * time.Millisecond
 
 // check returns an error for an impossible state.
 func (s State) check() error {
@@ -38,17 +38,17 @@ func (s State) holds(d direction) bool {
 	return s.HoldReplies
 }
 
-// piece returns how many of n bytes may pass at once.
-func (s State) piece(n int) int {
+// burst returns how many of n bytes may pass at once.
+func (s State) burst(n int) int {
 	if s.BytesPerS == 0 {
 		return n
 	}
-	most := s.BytesPerS / int64(time.Second/pieceTime)
-	return int(min(int64(n), max(most, 1)))
+	limit := s.BytesPerS / int64(time.Second/burstTime)
+	return int(min(int64(n), max(limit, 1)))
 }
 
-// takes returns how long n bytes take.
-func (s State) takes(n int) time.Duration {
+// transferTime returns how long n bytes take.
+func (s State) transferTime(n int) time.Duration {
 	if s.BytesPerS == 0 {
 		return 0
 	}

@@ -12,16 +12,16 @@ import (
 	"lockcost/env/proxy"
 )
 
-// broken is a relay whose first link the test breaks. The second link stays
+// fixture is a relay whose first link the test breaks. The second link stays
 // whole: an answer through it shows that the relay has read everything that was
 // sent before.
-type broken struct {
-	relay     *proxy.Relay
-	listener  *net.TCPListener
-	bystander *client
+type fixture struct {
+	relay    *proxy.Relay
+	listener *net.TCPListener
+	control  *client
 }
 
-func startBroken(t *testing.T) *broken {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -29,26 +29,26 @@ func startBroken(t *testing.T) *broken {
 	}
 	t.Cleanup(func() { listener.Close() })
 	r := startRelay(t, listener.Addr().String(), startLineServer(t).listener.Addr().String())
-	return &broken{r, listener, dial(t, r.Addrs()[1])}
+	return &fixture{r, listener, dial(t, r.Addrs()[1])}
 }
 
-func (b *broken) set(t *testing.T, s proxy.State) {
+func (b *fixture) set(t *testing.T, s proxy.State) {
 	t.Helper()
 	if err := b.relay.SetState(0, s); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// settled returns when the relay has seen everything that happened before.
-func (b *broken) settled(t *testing.T) {
+// sync returns when the relay has seen everything that happened before.
+func (b *fixture) sync(t *testing.T) {
 	t.Helper()
 	for range 2 {
-		b.bystander.mustAsk(t, "?")
+		b.control.mustEcho(t, "?")
 	}
 }
 
 // connect opens a connection through the first link.
-func (b *broken) connect(t *testing.T) (client, server *net.TCPConn) {
+func (b *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
 	t.Helper()
 	client = dial(t, b.relay.Addrs()[0]).conn.(*net.TCPConn)
 	if err := b.listener.SetDeadline(time.Time{}); err != nil {
@@ -62,19 +62,19 @@ func (b *broken) connect(t *testing.T) (client, server *net.TCPConn) {
 	return client, server
 }
 
-// awhile is how long a test waits for data that must not arrive.
-const awhile = 100 * time.Millisecond
+// silenceWindow is how long a test waits for data that must not arrive.
+const silenceWindow = 100 * time.Millisecond
 
-// says writes a text to a connection.
-func says(t *testing.T, conn net.Conn, text string) {
+// send writes a text to a connection.
+func send(t *testing.T, conn net.Conn, text string) {
 	t.Helper()
 	if _, err := io.WriteString(conn, text); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// hears checks the next text from a connection.
-func hears(t *testing.T, conn net.Conn, text string) {
+// expect checks the next text from a connection.
+func expect(t *testing.T, conn net.Conn, text string) {
 	t.Helper()
 	got := make([]byte, len(text))
 	if err := conn.SetReadDeadline(time.Time{}); err != nil {
@@ -85,10 +85,10 @@ func hears(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// hearsNothing checks that neither data arrives nor the end.
-func hearsNothing(t *testing.T, conn net.Conn) {
+// expectSilence checks that neither data arrives nor the end.
+func expectSilence(t *testing.T, conn net.Conn) {
 	t.Helper()
-	if err := conn.SetReadDeadline(time.Now().Add(awhile)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(silenceWindow)); err != nil {
 		t.Fatal(err)
 	}
 	got := make([]byte, 1)
@@ -110,10 +110,10 @@ var directions = []direction{
 }
 
 // eachDirection runs a test for each direction, with a new connection.
-func eachDirection(t *testing.T, test func(t *testing.T, b *broken, d direction, from, to *net.TCPConn)) {
+func eachDirection(t *testing.T, test func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn)) {
 	for _, d := range directions {
 		t.Run(d.name, func(t *testing.T) {
-			b := startBroken(t)
+			b := newFixture(t)
 			client, server := b.connect(t)
 			from, to := d.pick(client, server)
 			test(t, b, d, from, to)
@@ -121,51 +121,51 @@ func eachDirection(t *testing.T, test func(t *testing.T, b *broken, d direction,
 	}
 }
 
-// under writes a text that the relay reads but does not pass on yet.
-func (b *broken) under(t *testing.T, from net.Conn, text string) {
+// sendInFlight writes a text that the relay reads but does not pass on yet.
+func (b *fixture) sendInFlight(t *testing.T, from net.Conn, text string) {
 	t.Helper()
 	b.set(t, proxy.State{Delay: time.Hour})
-	says(t, from, text)
-	b.settled(t)
+	send(t, from, text)
+	b.sync(t)
 }
 
-func TestAnotherDelayIsThatOfWhatIsUnderWay(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, _ direction, from, to *net.TCPConn) {
-		b.under(t, from, "one")
+func TestSetState_DelayAppliesToInFlightData(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
+		b.sendInFlight(t, from, "one")
 		b.set(t, proxy.State{Delay: time.Millisecond})
-		hears(t, to, "one")
+		expect(t, to, "one")
 		const delay = 50 * time.Millisecond
 		b.set(t, proxy.State{Delay: delay})
-		began := time.Now()
-		says(t, from, "two")
-		hears(t, to, "two")
-		if took := time.Since(began); took < delay {
-			t.Errorf("took %v at a delay of %v", took, delay)
+		start := time.Now()
+		send(t, from, "two")
+		expect(t, to, "two")
+		if elapsed := time.Since(start); elapsed < delay {
+			t.Errorf("took %v at a delay of %v", elapsed, delay)
 		}
 	})
 }
 
-func TestCutResetsBothSidesAndDropsWhatIsUnderWay(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, _ direction, from, to *net.TCPConn) {
-		b.settled(t)
+func TestCut_ResetsOpenConnections(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
+		b.sync(t)
 		before := openFiles(t)
-		b.under(t, from, "dropped")
+		b.sendInFlight(t, from, "dropped")
 		b.set(t, proxy.State{Cut: true, HoldRequests: true, HoldReplies: true})
 		for _, conn := range []*net.TCPConn{from, to} {
 			if n, err := conn.Read(make([]byte, 1)); !isReset(err) {
 				t.Errorf("got %d bytes, %v, want a reset", n, err)
 			}
 		}
-		closesAll(t, before-2) // the relay's
+		awaitOpenFiles(t, before-2) // the relay's
 		b.set(t, proxy.State{})
 		client, server := b.connect(t)
-		says(t, client, "anew")
-		hears(t, server, "anew")
+		send(t, client, "anew")
+		expect(t, server, "anew")
 	})
 }
 
-func TestConnectionIsResetWhileCut(t *testing.T) {
-	b := startBroken(t)
+func TestCut_ResetsNewConnections(t *testing.T) {
+	b := newFixture(t)
 	b.set(t, proxy.State{Cut: true})
 	for range 3 {
 		conn, err := net.Dial("tcp", b.relay.Addrs()[0])
@@ -177,17 +177,17 @@ func TestConnectionIsResetWhileCut(t *testing.T) {
 			t.Errorf("got %v, want a reset", err)
 		}
 	}
-	b.notConnected(t)
+	b.expectNoConnection(t)
 	b.set(t, proxy.State{})
 	client, server := b.connect(t)
-	says(t, server, "reply")
-	hears(t, client, "reply")
+	send(t, server, "reply")
+	expect(t, client, "reply")
 }
 
-// notConnected checks that no connection to the server is made.
-func (b *broken) notConnected(t *testing.T) {
+// expectNoConnection checks that no connection to the server is made.
+func (b *fixture) expectNoConnection(t *testing.T) {
 	t.Helper()
-	if err := b.listener.SetDeadline(time.Now().Add(awhile)); err != nil {
+	if err := b.listener.SetDeadline(time.Now().Add(silenceWindow)); err != nil {
 		t.Fatal(err)
 	}
 	if conn, err := b.listener.Accept(); !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -195,10 +195,10 @@ func (b *broken) notConnected(t *testing.T) {
 	}
 }
 
-// sent sends this many bytes and returns how long they take.
-func sent(t *testing.T, from, to net.Conn, size int) time.Duration {
+// timeTransfer sends this many bytes and returns how long they take.
+func timeTransfer(t *testing.T, from, to net.Conn, size int) time.Duration {
 	t.Helper()
-	began := time.Now()
+	start := time.Now()
 	failed := make(chan error, 1)
 	go func() {
 		_, err := from.Write(make([]byte, size))
@@ -208,39 +208,39 @@ func sent(t *testing.T, from, to net.Conn, size int) time.Duration {
 	if err := errors.Join(err, <-failed); err != nil {
 		t.Fatalf("%d of %d bytes came: %v", n, size, err)
 	}
-	return time.Since(began)
+	return time.Since(start)
 }
 
-func TestBoundOfBytes(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *broken, _ direction, from, to *net.TCPConn) {
+func TestSetState_BandwidthLimit(t *testing.T) {
+	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
 		const size, slow, fast = 300_000, 400_000, 1_600_000
-		took := map[int64]time.Duration{}
+		elapsed := map[int64]time.Duration{}
 		for _, rate := range []int64{slow, fast} {
 			b.set(t, proxy.State{BytesPerS: rate})
-			took[rate] = sent(t, from, to, size)
+			elapsed[rate] = timeTransfer(t, from, to, size)
 			// After a pause, two pieces pass at once.
-			least := time.Duration(float64(size)/float64(rate)*float64(time.Second)) - 20*time.Millisecond
-			if took[rate] < least {
-				t.Errorf("%d bytes at %d/s took %v, less than %v", size, rate, took[rate], least)
+			minimum := time.Duration(float64(size)/float64(rate)*float64(time.Second)) - 20*time.Millisecond
+			if elapsed[rate] < minimum {
+				t.Errorf("%d bytes at %d/s took %v, less than %v", size, rate, elapsed[rate], minimum)
 			}
 		}
-		if ratio := float64(took[slow]) / float64(took[fast]); ratio < 2 {
-			t.Errorf("at a quarter of the rate it takes %.2f times as long: %v", ratio, took)
+		if ratio := float64(elapsed[slow]) / float64(elapsed[fast]); ratio < 2 {
+			t.Errorf("at a quarter of the rate it takes %.2f times as long: %v", ratio, elapsed)
 		}
 		b.set(t, proxy.State{BytesPerS: 1})
-		says(t, from, "a sentence of more than ten seconds")
-		b.settled(t)
+		send(t, from, "a sentence of more than ten seconds")
+		b.sync(t)
 		b.set(t, proxy.State{})
-		began := time.Now()
-		hears(t, to, "a sentence of more than ten seconds")
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("a bound that is gone held bytes back for %v", took)
+		start := time.Now()
+		expect(t, to, "a sentence of more than ten seconds")
+		if elapsed := time.Since(start); elapsed > 10*time.Second {
+			t.Errorf("a bound that is gone held bytes back for %v", elapsed)
 		}
 	})
 }
 
-func TestStatesThatCannotBe(t *testing.T) {
-	b := startBroken(t)
+func TestSetState_Invalid(t *testing.T) {
+	b := newFixture(t)
 	for target, s := range map[int]proxy.State{-1: {}, 2: {}, 0: {Delay: -1}, 1: {BytesPerS: -1}} {
 		if err := b.relay.SetState(target, s); err == nil {
 			t.Errorf("link %d was put into %+v", target, s)

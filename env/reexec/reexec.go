@@ -22,11 +22,11 @@ import (
 	"syscall"
 )
 
-// marker is the environment variable with the name of the part to run.
-const marker = "LOCKCOST_PART"
+// workerEnv is the environment variable with the name of the part to run.
+const workerEnv = "LOCKCOST_PART"
 
-// Part is a piece of the program that can run as a separate process.
-type Part struct {
+// Worker is a piece of the program that can run as a separate process.
+type Worker struct {
 	Name string
 	// Run does the part's work until ctx ends, which happens when the input is
 	// closed.
@@ -35,20 +35,20 @@ type Part struct {
 
 // Child is the part's side of the conversation.
 type Child struct {
-	in  *json.Decoder
-	out *json.Encoder
-	end context.CancelFunc
+	in     *json.Decoder
+	out    *json.Encoder
+	cancel context.CancelFunc
 }
 
 // Main runs the part that this process was started for, and exits. In an
 // ordinary process it does nothing.
-func Main(parts ...Part) {
-	name := os.Getenv(marker)
+func Main(workers ...Worker) {
+	name := os.Getenv(workerEnv)
 	if name == "" {
 		return
 	}
-	_ = os.Unsetenv(marker) // processes that the part starts are ordinary again
-	for _, p := range parts {
+	_ = os.Unsetenv(workerEnv) // processes that the part starts are ordinary again
+	for _, p := range workers {
 		if p.Name == name {
 			os.Exit(p.run())
 		}
@@ -57,12 +57,12 @@ func Main(parts ...Part) {
 	os.Exit(2)
 }
 
-func (p Part) run() int {
-	ctx, end := context.WithCancel(context.Background())
-	defer end()
+func (p Worker) run() int {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
 	// The process that started us handles these signals, and may still need us.
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
-	c := &Child{in: json.NewDecoder(os.Stdin), out: json.NewEncoder(os.Stdout), end: end}
+	c := &Child{in: json.NewDecoder(os.Stdin), out: json.NewEncoder(os.Stdout), cancel: cancel}
 	if err := p.Run(ctx, c); err != nil && ctx.Err() == nil {
 		// If the other process does not read any more, stderr is the only way
 		// to report the error.
@@ -94,18 +94,18 @@ func (c *Child) Ready(v any) error { return c.send(v, nil) }
 // Serve calls answer for each request, one at a time, until the input is
 // closed. Then it ends the part's context. The caller receives the errors of
 // answer.
-func (c *Child) Serve(answer func(request json.RawMessage) (any, error)) error {
+func (c *Child) Serve(handle func(request json.RawMessage) (any, error)) error {
 	for {
 		var request json.RawMessage
 		err := c.in.Decode(&request)
 		if errors.Is(err, io.EOF) {
-			c.end()
+			c.cancel()
 			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("reading a request: %w", err)
 		}
-		if err := c.send(answer(request)); err != nil {
+		if err := c.send(handle(request)); err != nil {
 			return err
 		}
 	}

@@ -14,10 +14,10 @@ import (
 
 func TestMain(m *testing.M) {
 	Main(
-		Part{"echo", echo},
-		Part{"broken", func(context.Context, *Child) error { return errors.New("the cellar is flooded") }},
-		Part{"crash", func(context.Context, *Child) error { panic("out of coffee") }},
-		Part{"mute", func(context.Context, *Child) error { time.Sleep(time.Minute); return nil }},
+		Worker{"echo", echo},
+		Worker{"broken", func(context.Context, *Child) error { return errors.New("the cellar is flooded") }},
+		Worker{"crash", func(context.Context, *Child) error { panic("out of coffee") }},
+		Worker{"mute", func(context.Context, *Child) error { time.Sleep(time.Minute); return nil }},
 	)
 	os.Exit(m.Run())
 }
@@ -40,9 +40,9 @@ func echo(_ context.Context, c *Child) error {
 	})
 }
 
-func TestPartConverses(t *testing.T) {
+func TestProcess_Call(t *testing.T) {
 	var greeting string
-	p, err := Start(t.Context(), Options{Part: "echo", Config: "world"}, &greeting)
+	p, err := Start(t.Context(), Options{Worker: "echo", Config: "world"}, &greeting)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,23 +69,23 @@ func TestPartConverses(t *testing.T) {
 	}
 }
 
-func TestStartSaysWhy(t *testing.T) {
-	for part, want := range map[string]string{
+func TestStart_Errors(t *testing.T) {
+	for worker, want := range map[string]string{
 		"broken":  "starting the broken: the cellar is flooded",
 		"crash":   "out of coffee",
 		"unknown": `no part "unknown"`,
 	} {
-		_, err := Start(t.Context(), Options{Part: part}, nil)
+		_, err := Start(t.Context(), Options{Worker: worker}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", part, err, want)
+			t.Errorf("%s: %v, want %q", worker, err, want)
 		}
 	}
 }
 
-func TestStartEndsWithItsContext(t *testing.T) {
+func TestStart_Canceled(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if _, err := Start(ctx, Options{Part: "mute"}, nil); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := Start(ctx, Options{Worker: "mute"}, nil); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -18,12 +18,12 @@ import (
 	"lockcost/env/placement"
 )
 
-// endTimeout is how long a part may take to end when its input is closed.
-const endTimeout = 5 * time.Second
+// exitTimeout is how long a part may take to end when its input is closed.
+const exitTimeout = 5 * time.Second
 
 // Options say which part to start, and how.
 type Options struct {
-	Part   string // its name
+	Worker string // its name
 	Config any    // as JSON
 	CPUs   []int  // pins the process; empty means all CPUs that this process had at first
 	Policy placement.Policy
@@ -33,14 +33,14 @@ type Options struct {
 type Process struct {
 	PID int
 
-	part   string
+	worker string
 	cmd    *exec.Cmd
 	in     io.WriteCloser
 	out    *json.Decoder
 	pipe   io.Closer       // what out reads
 	stderr *bytes.Buffer   // valid once ended is closed
-	ended  <-chan struct{} // closed when the process has ended
-	calls  sync.Mutex      // one request at a time
+	done   <-chan struct{} // closed when the process has ended
+	callMu sync.Mutex      // one request at a time
 	close  sync.Once
 }
 
@@ -50,10 +50,10 @@ type Process struct {
 func Start(ctx context.Context, o Options, ready any) (*Process, error) {
 	p, err := launch(o)
 	if err != nil {
-		return nil, fmt.Errorf("starting the %s: %w", o.Part, err)
+		return nil, fmt.Errorf("starting the %s: %w", o.Worker, err)
 	}
 	if err := p.exchange(ctx, o.Config, ready); err != nil {
-		return nil, errors.Join(fmt.Errorf("starting the %s: %w", o.Part, err), p.Close())
+		return nil, errors.Join(fmt.Errorf("starting the %s: %w", o.Worker, err), p.Close())
 	}
 	return p, nil
 }
@@ -64,9 +64,9 @@ func launch(o Options) (*Process, error) {
 		return nil, err
 	}
 	cmd := exec.Command(path)
-	cmd.Args[0] = "lockcost " + o.Part
-	cmd.Env = append(placement.Environ(), marker+"="+o.Part)
-	p := &Process{part: o.Part, cmd: cmd, stderr: new(bytes.Buffer)}
+	cmd.Args[0] = "lockcost " + o.Worker
+	cmd.Env = append(placement.Environ(), workerEnv+"="+o.Worker)
+	p := &Process{worker: o.Worker, cmd: cmd, stderr: new(bytes.Buffer)}
 	cmd.Stderr = p.stderr
 	if p.in, err = cmd.StdinPipe(); err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func launch(o Options) (*Process, error) {
 	}
 	defer w.Close()
 	cmd.Stdout, p.out, p.pipe = w, json.NewDecoder(out), out
-	p.ended, err = child.Start(cmd, child.Options{CPUs: o.CPUs, Policy: o.Policy, Grouped: true})
+	p.done, err = child.Start(cmd, child.Options{CPUs: o.CPUs, Policy: o.Policy, NewGroup: true})
 	if err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
@@ -90,7 +90,7 @@ func launch(o Options) (*Process, error) {
 // Call sends a request and decodes the answer into reply, which may be nil.
 func (p *Process) Call(ctx context.Context, request, reply any) error {
 	if err := p.exchange(ctx, request, reply); err != nil {
-		return fmt.Errorf("%s: %w", p.part, err)
+		return fmt.Errorf("%s: %w", p.worker, err)
 	}
 	return nil
 }
@@ -98,10 +98,10 @@ func (p *Process) Call(ctx context.Context, request, reply any) error {
 // exchange writes one value and reads the answer. If ctx ends first, it ends
 // the process, because the conversation would be out of step.
 func (p *Process) exchange(ctx context.Context, value, reply any) error {
-	p.calls.Lock()
-	defer p.calls.Unlock()
+	p.callMu.Lock()
+	defer p.callMu.Unlock()
 	done := make(chan error, 1)
-	go func() { done <- p.talk(value, reply) }()
+	go func() { done <- p.roundTrip(value, reply) }()
 	select {
 	case err := <-done:
 		return err
@@ -112,14 +112,14 @@ func (p *Process) exchange(ctx context.Context, value, reply any) error {
 	}
 }
 
-func (p *Process) talk(value, reply any) error {
+func (p *Process) roundTrip(value, reply any) error {
 	// After EPIPE the part has ended, but its message may say why.
 	if err := json.NewEncoder(p.in).Encode(value); err != nil && !errors.Is(err, syscall.EPIPE) {
-		return p.died(err)
+		return p.exitError(err)
 	}
 	var m message
 	if err := p.out.Decode(&m); err != nil {
-		return p.died(err)
+		return p.exitError(err)
 	}
 	if m.Error != "" {
 		return errors.New(m.Error)
@@ -130,22 +130,22 @@ func (p *Process) talk(value, reply any) error {
 	return json.Unmarshal(m.Value, reply)
 }
 
-// died explains why a part does not answer.
-func (p *Process) died(err error) error {
+// exitError explains why a part does not answer.
+func (p *Process) exitError(err error) error {
 	select {
-	case <-p.ended:
+	case <-p.done:
 	case <-time.After(time.Second):
 		return err
 	}
-	last := strings.TrimSpace(p.stderr.String())
-	if last == "" {
-		last = p.cmd.ProcessState.String()
+	detail := strings.TrimSpace(p.stderr.String())
+	if detail == "" {
+		detail = p.cmd.ProcessState.String()
 	}
-	return fmt.Errorf("its process %d has ended: %s", p.PID, last)
+	return fmt.Errorf("its process %d has ended: %s", p.PID, detail)
 }
 
-// Ended returns a channel that is closed when the process has ended.
-func (p *Process) Ended() <-chan struct{} { return p.ended }
+// Done returns a channel that is closed when the process has ended.
+func (p *Process) Done() <-chan struct{} { return p.done }
 
 // Close ends the process and returns when it is gone. It first closes the
 // input, and kills the process if that does not help. It is safe to call more
@@ -154,17 +154,17 @@ func (p *Process) Close() error {
 	p.close.Do(func() {
 		_ = p.in.Close()
 		select {
-		case <-p.ended:
-		case <-time.After(endTimeout):
+		case <-p.done:
+		case <-time.After(exitTimeout):
 			p.kill()
 		}
 	})
 	select {
-	case <-p.ended:
+	case <-p.done:
 		_ = p.pipe.Close()
 		return nil
-	case <-time.After(endTimeout):
-		return fmt.Errorf("the %s, process %d, does not end", p.part, p.PID)
+	case <-time.After(exitTimeout):
+		return fmt.Errorf("the %s, process %d, does not end", p.worker, p.PID)
 	}
 }
 

@@ -19,10 +19,10 @@ type Clock struct {
 // Now returns the time since Base.
 func (c *Clock) Now() time.Duration { return time.Since(c.Base) }
 
-// Later returns a clock whose Base is later by the given time, or earlier if
+// Shift returns a clock whose Base is later by the given time, or earlier if
 // that is negative. Before its Base, a clock's time is negative.
-func (c *Clock) Later(by time.Duration) *Clock {
-	return &Clock{Base: c.Base.Add(by), mono: c.mono + int64(by)}
+func (c *Clock) Shift(offset time.Duration) *Clock {
+	return &Clock{Base: c.Base.Add(offset), mono: c.mono + int64(offset)}
 }
 
 // Timer wakes one goroutine. Only one goroutine may use it, but any may call
@@ -35,15 +35,15 @@ type Timer interface {
 	Close() error
 }
 
-// Exactly returns a timer that never wakes too early, even if t does.
-func Exactly(t Timer, c *Clock) Timer { return exact{t, c} }
+// NeverEarly returns a timer that never wakes too early, even if t does.
+func NeverEarly(t Timer, c *Clock) Timer { return neverEarly{t, c} }
 
-type exact struct {
+type neverEarly struct {
 	Timer
 	clock *Clock
 }
 
-func (e exact) Wait(until time.Duration) error {
+func (e neverEarly) Wait(until time.Duration) error {
 	for {
 		if err := e.Timer.Wait(until); err != nil {
 			return err

@@ -75,5 +75,5 @@ func (t *timerfd) Stop() { _ = t.file.SetReadDeadline(time.Unix(1, 0)) }
 
 func (t *timerfd) Close() error { return t.file.Close() }
 
-// Fine tells whether the timer is more exact than a millisecond.
-const Fine = true
+// HighResolution tells whether the timer is more exact than a millisecond.
+const HighResolution = true

@@ -32,5 +32,5 @@ func (s *sleeper) Stop() { close(s.stopped) }
 
 func (s *sleeper) Close() error { return nil }
 
-// Fine tells whether the timer is more exact than a millisecond.
-const Fine = false
+// HighResolution tells whether the timer is more exact than a millisecond.
+const HighResolution = false

@@ -48,8 +48,8 @@ type Option struct {
 	Help   string
 }
 
-// Catalogue lists the libraries that lockcost has an adapter for.
-func Catalogue() []Client {
+// Catalog lists the libraries that lockcost has an adapter for.
+func Catalog() []Client {
 	java := func(class string) []string { return []string{"java", "-cp", "lib/*:classes", class} }
 	return []Client{
 		{
@@ -83,13 +83,13 @@ func Catalogue() []Client {
 	}
 }
 
-// Own is a user's own program that works like an adapter.
-func Own(name, command string) Client {
+// Custom is a user's own program that works like an adapter.
+func Custom(name, command string) Client {
 	return Client{Name: name, Summary: "your own lock client: " + command, Service: "redis", Command: []string{"sh", "-c", command}}
 }
 
-// At tells an adapter where its servers are, and how to lock.
-type At struct {
+// Target tells an adapter where its servers are, and how to lock.
+type Target struct {
 	Redis   env.Redis
 	Servers []string // of a lock service other than Redis
 	Prefix  string   // start of all keys
@@ -98,24 +98,24 @@ type At struct {
 
 // environment returns the environment variables for an adapter. README.md lists
 // them.
-func (c Client) environment(at At) ([]string, error) {
-	if at.Redis.TLS != nil {
+func (c Client) environment(target Target) ([]string, error) {
+	if target.Redis.TLS != nil {
 		return nil, fmt.Errorf("the lock client %s cannot be reached by TLS yet: leave it out, or give servers without", c.Name)
 	}
 	if c.Config != "" && !c.Configurable {
 		return nil, fmt.Errorf("the lock client %s takes no settings file yet: leave out --client-config", c.Name)
 	}
-	r, via := at.Redis, []string{}
-	for announced, dialled := range r.Via {
-		via = append(via, announced+"="+dialled)
+	r, via := target.Redis, []string{}
+	for announced, dialAddr := range r.Via {
+		via = append(via, announced+"="+dialAddr)
 	}
 	var all []string
 	for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
 		{"VIA", strings.Join(via, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
-		{"SERVERS", strings.Join(at.Servers, ",")}, {"PREFIX", at.Prefix},
-		{"TTL_MS", strconv.FormatInt(at.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
+		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
+		{"TTL_MS", strconv.FormatInt(target.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
 	} {
 		if v[1] != "" {
 			all = append(all, "LOCKCOST_"+v[0]+"="+v[1])
@@ -125,14 +125,14 @@ func (c Client) environment(at At) ([]string, error) {
 }
 
 // Open starts the adapter of the library. arguments are its options, as name=value.
-func (c Client) Open(ctx context.Context, at At, arguments []string, o Options) (*Adapter, error) {
+func (c Client) Open(ctx context.Context, target Target, arguments []string, o Options) (*Adapter, error) {
 	var err error
-	if o.Env, err = c.environment(at); err != nil {
+	if o.Env, err = c.environment(target); err != nil {
 		return nil, err
 	}
 	o.Name, o.Command = c.Name, append(c.Command[:len(c.Command):len(c.Command)], arguments...)
 	if c.Language != "" {
-		if o.Dir, err = c.installed(); err != nil {
+		if o.Dir, err = c.installDir(); err != nil {
 			return nil, err
 		}
 	}
@@ -144,9 +144,9 @@ func (c Client) Open(ctx context.Context, at At, arguments []string, o Options) 
 //go:embed java python node go
 var sources embed.FS
 
-// installed returns the cache folder in which `make clients` has installed the
+// installDir returns the cache folder in which `make clients` has installed the
 // adapter.
-func (c Client) installed() (string, error) {
+func (c Client) installDir() (string, error) {
 	cache, _ := env.CacheDir() // if it is unknown, the files below are not there
 	dir := filepath.Join(cache, "lockcost", "clients", c.Language)
 	files, err := sources.ReadDir(c.Language)
@@ -154,12 +154,12 @@ func (c Client) installed() (string, error) {
 		return "", err
 	}
 	for _, file := range files {
-		ours, err := sources.ReadFile(path.Join(c.Language, file.Name()))
+		embedded, err := sources.ReadFile(path.Join(c.Language, file.Name()))
 		if err != nil {
 			return "", err
 		}
-		there, err := os.ReadFile(filepath.Join(dir, file.Name()))
-		if err != nil || !bytes.Equal(ours, there) {
+		onDisk, err := os.ReadFile(filepath.Join(dir, file.Name()))
+		if err != nil || !bytes.Equal(embedded, onDisk) {
 			return "", fmt.Errorf("the lock client %s %w: run make clients", c.Name, ErrNotInstalled)
 		}
 	}

@@ -17,80 +17,80 @@ var _ lock.Locker = (*Adapter)(nil)
 // because the adapter got one when it started. If the lock is granted after ctx has
 // ended, it is released.
 func (a *Adapter) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	l := &lease{adapter: a, worker: a.hire(), key: key}
-	l.alive, l.lose = context.WithCancelCause(context.Background())
-	granted := a.ask(l, "acquire", strconv.Itoa(l.worker), key)
+	l := &lease{adapter: a, worker: a.acquireWorker(), key: key}
+	l.alive, l.cancel = context.WithCancelCause(context.Background())
+	granted := a.send(l, "acquire", strconv.Itoa(l.worker), key)
 	select {
 	case r := <-granted:
-		if r.what == "granted" {
-			a.samples.into(ctx, r.number(0))
-			l.token, l.lasts = uint64(r.number(1)), time.Duration(r.number(2))*time.Millisecond
+		if r.status == "granted" {
+			a.samples.fillTrace(ctx, r.number(0))
+			l.token, l.ttl = uint64(r.number(1)), time.Duration(r.number(2))*time.Millisecond
 			return l, nil
 		}
-		a.dismiss(l.worker)
-		return nil, a.refused(r, "locking "+key)
+		a.releaseWorker(l.worker)
+		return nil, a.replyError(r, "locking "+key)
 	case <-ctx.Done():
-		go l.undo(granted)
+		go l.releaseLateGrant(granted)
 		return nil, fmt.Errorf("locking %s with %s: %w", key, a.options.Name, context.Cause(ctx))
 	case <-a.failed:
 		return nil, a.Err()
 	}
 }
 
-// undo waits for the reply, and releases the lock if it was granted after all.
-func (l *lease) undo(granted <-chan reply) {
+// releaseLateGrant waits for the reply, and releases the lock if it was granted after all.
+func (l *lease) releaseLateGrant(granted <-chan reply) {
 	select {
 	case r := <-granted:
-		if r.what == "granted" {
+		if r.status == "granted" {
 			_ = l.Unlock(context.Background())
 		} else {
-			l.adapter.dismiss(l.worker)
+			l.adapter.releaseWorker(l.worker)
 		}
 	case <-l.adapter.failed:
 	}
 }
 
-// refused converts a reply that is not a success into an error.
-func (a *Adapter) refused(r reply, doing string) error {
-	switch r.what {
+// replyError converts a reply that is not a success into an error.
+func (a *Adapter) replyError(r reply, op string) error {
+	switch r.status {
 	case "held":
 		return lock.ErrHeld
 	case "lost":
 		return lock.ErrLost
 	case "error":
 	default:
-		err := fmt.Errorf("answered %q to %s", r.what, doing)
+		err := fmt.Errorf("answered %q to %s", r.status, op)
 		a.fail(err)
 		return a.Err()
 	}
 	kind := "error"
-	if len(r.rest) > 0 {
-		kind = r.rest[0]
+	if len(r.args) > 0 {
+		kind = r.args[0]
 	}
 	if strings.Contains(strings.ToLower(kind), "timeout") {
 		kind = "timeout"
 	}
-	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s", doing, a.options.Name, strings.Join(r.rest, " "))}
+	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s", op, a.options.Name, strings.Join(r.args, " "))}
 }
 
-// hire returns a worker without a lock. In many libraries a lock belongs to a
+// acquireWorker returns a worker without a lock. In many libraries a lock belongs to a
 // thread, so each worker has one lock at a time.
-func (a *Adapter) hire() int {
+func (a *Adapter) acquireWorker() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if n := len(a.free); n > 0 {
-		worker := a.free[n-1]
-		a.free = a.free[:n-1]
+	if n := len(a.idle); n > 0 {
+		worker := a.idle[n-1]
+		a.idle = a.idle[:n-1]
 		return worker
 	}
 	a.workers++
 	return a.workers
 }
 
-func (a *Adapter) dismiss(worker int) {
+func (a *Adapter) releaseWorker(worker int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.free = append(a.free, worker)
+	a.idle = append(a.idle, worker)
 }
 
 // lease is a lock that the library holds.
@@ -99,9 +99,9 @@ type lease struct {
 	worker  int
 	key     string
 	token   uint64
-	lasts   time.Duration
+	ttl     time.Duration
 	alive   context.Context
-	lose    context.CancelCauseFunc
+	cancel  context.CancelCauseFunc
 }
 
 func (l *lease) Token() uint64          { return l.token }
@@ -109,7 +109,7 @@ func (l *lease) Alive() context.Context { return l.alive }
 
 // Lasts is how long the library keeps the lock without renewing it; 0 means for
 // ever.
-func (l *lease) Lasts() time.Duration { return l.lasts }
+func (l *lease) Lasts() time.Duration { return l.ttl }
 
 // Unlock asks the worker that took the lock to release it. If ctx ends first, the
 // worker still releases it.
@@ -120,20 +120,20 @@ func (l *lease) Unlock(ctx context.Context) error {
 		delete(a.held, l.key)
 	}
 	a.mu.Unlock()
-	defer l.lose(nil)
-	released := a.ask(nil, "release", strconv.Itoa(l.worker), l.key)
+	defer l.cancel(nil)
+	released := a.send(nil, "release", strconv.Itoa(l.worker), l.key)
 	select {
 	case r := <-released:
-		a.dismiss(l.worker)
-		if r.what == "released" {
+		a.releaseWorker(l.worker)
+		if r.status == "released" {
 			return nil
 		}
-		return a.refused(r, "unlocking "+l.key)
+		return a.replyError(r, "unlocking "+l.key)
 	case <-ctx.Done():
 		go func() {
 			select {
 			case <-released:
-				a.dismiss(l.worker)
+				a.releaseWorker(l.worker)
 			case <-a.failed:
 			}
 		}()
@@ -147,7 +147,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 // 0 if it was not measured at that time.
 type Trace struct {
 	Call  time.Duration // the library's own call, as its caller sees it
-	Way   time.Duration // time to reach the adapter and come back
+	IPC   time.Duration // time to reach the adapter and come back
 	Plain time.Duration // a plain SET NX PX through the same client, without a lock
 }
 
@@ -160,20 +160,20 @@ func WithTrace(ctx context.Context, t *Trace) context.Context {
 
 // samples has the latest measurements that were made between the operations. The
 // next operation takes them and resets them to 0.
-type samples struct{ way, plain atomic.Int64 }
+type samples struct{ ipc, plain atomic.Int64 }
 
-func (s *samples) into(ctx context.Context, call int64) {
+func (s *samples) fillTrace(ctx context.Context, call int64) {
 	if t, ok := ctx.Value(traceKey{}).(*Trace); ok {
-		*t = Trace{Call: time.Duration(call), Way: time.Duration(s.way.Swap(0)), Plain: time.Duration(s.plain.Swap(0))}
+		*t = Trace{Call: time.Duration(call), IPC: time.Duration(s.ipc.Swap(0)), Plain: time.Duration(s.plain.Swap(0))}
 	}
 }
 
 // sample uses a worker of its own to write plain keys, one after the other.
 func (a *Adapter) sample() {
-	worker, prefix := strconv.Itoa(a.hire()), fmt.Sprintf("lockcost:plain:%d:", a.cmd.Process.Pid)
-	for i := 0; a.rest(); i++ {
+	worker, prefix := strconv.Itoa(a.acquireWorker()), fmt.Sprintf("lockcost:plain:%d:", a.cmd.Process.Pid)
+	for i := 0; a.sleep(); i++ {
 		select {
-		case r := <-a.ask(nil, "plain", worker, prefix+strconv.Itoa(i)):
+		case r := <-a.send(nil, "plain", worker, prefix+strconv.Itoa(i)):
 			a.samples.plain.Store(r.number(0))
 		case <-a.failed:
 			return

@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	// patience is how long an adapter may leave the simplest request unanswered.
+	// defaultHangTimeout is how long an adapter may leave the simplest request unanswered.
 	// After that, we treat it as hung. Even a long garbage collection is shorter.
-	patience = 10 * time.Second
-	// startPatience is how many times as long it may take to start, because many
+	defaultHangTimeout = 10 * time.Second
+	// startTimeoutFactor is how many times as long it may take to start, because many
 	// JVMs may start at the same time.
-	startPatience = 6
-	endTimeout    = 5 * time.Second
+	startTimeoutFactor = 6
+	exitTimeout        = 5 * time.Second
 )
 
 // Options say how an adapter runs.
@@ -35,12 +35,12 @@ type Options struct {
 	Command []string
 	Dir     string   // working folder of the adapter; "" for ours
 	Env     []string // added to our environment
-	// Together keeps the adapter in our process group, so that a signal to the
+	// SameGroup keeps the adapter in our process group, so that a signal to the
 	// group stops both.
-	Together bool
+	SameGroup bool
 	// Sampled turns on the measurements for Trace.
-	Sampled  bool
-	Patience time.Duration // 0 for ten seconds
+	Sampled     bool
+	HangTimeout time.Duration // 0 for ten seconds
 }
 
 // Adapter is a running program around a lock library. It takes and releases locks
@@ -49,51 +49,51 @@ type Adapter struct {
 	options Options
 	cmd     *exec.Cmd
 	in      io.WriteCloser
-	writing sync.Mutex
-	words   *lastWords
+	writeMu sync.Mutex
+	stderr  *tailBuffer
 	exited  <-chan struct{} // closed when the process has ended
 	ready   chan struct{}   // closed when it is ready for requests
 
 	mu      sync.Mutex
-	last    uint64 // the latest request id
-	asked   map[uint64]request
-	free    []int // workers without a lock
+	lastID  uint64 // the latest request id
+	pending map[uint64]request
+	idle    []int // workers without a lock
 	workers int
 	held    map[string]*lease // by key
 	failure error
 	closing bool
 
-	failed  chan struct{} // closed when failure is set
-	beats   atomic.Int64  // number of answers to the simplest request
-	samples samples
+	failed     chan struct{} // closed when failure is set
+	heartbeats atomic.Int64  // number of answers to the simplest request
+	samples    samples
 }
 
 // Start starts an adapter, and returns when it is ready for requests.
 func Start(ctx context.Context, o Options) (*Adapter, error) {
-	if o.Patience == 0 {
-		o.Patience = patience
+	if o.HangTimeout == 0 {
+		o.HangTimeout = defaultHangTimeout
 	}
 	a := &Adapter{
-		options: o, words: new(lastWords), ready: make(chan struct{}), failed: make(chan struct{}),
-		asked: map[uint64]request{}, held: map[string]*lease{},
+		options: o, stderr: new(tailBuffer), ready: make(chan struct{}), failed: make(chan struct{}),
+		pending: map[uint64]request{}, held: map[string]*lease{},
 	}
 	if err := a.launch(); err != nil {
 		return nil, fmt.Errorf("starting the lock client %s: %w", o.Name, err)
 	}
-	within := startPatience * o.Patience
+	timeout := startTimeoutFactor * o.HangTimeout
 	select {
 	case <-a.ready:
 	case <-a.failed:
-	case <-time.After(within):
-		a.fail(fmt.Errorf(`did not write "- ready" within %v: check that it reaches its servers, and flushes its output after each line`, within))
+	case <-time.After(timeout):
+		a.fail(fmt.Errorf(`did not write "- ready" within %v: check that it reaches its servers, and flushes its output after each line`, timeout))
 	case <-ctx.Done():
 		a.fail(fmt.Errorf("was stopped before it was ready: %w", context.Cause(ctx)))
 	}
 	if err := a.Err(); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
-	go a.beat()
-	go a.listen()
+	go a.heartbeat()
+	go a.watchdog()
 	if o.Sampled {
 		go a.sample()
 	}
@@ -104,7 +104,7 @@ func (a *Adapter) launch() (err error) {
 	a.cmd = exec.Command(a.options.Command[0], a.options.Command[1:]...)
 	a.cmd.Dir = a.options.Dir
 	a.cmd.Env = append(placement.Environ(), a.options.Env...)
-	a.cmd.Stderr = a.words
+	a.cmd.Stderr = a.stderr
 	a.cmd.WaitDelay = 100 * time.Millisecond // its child processes may keep its standard error open
 	if a.in, err = a.cmd.StdinPipe(); err != nil {
 		return err
@@ -120,11 +120,11 @@ func (a *Adapter) launch() (err error) {
 	// The adapter runs on the driver's CPUs: in production, a lock client is not on
 	// the machine of the servers either. It has the driver's priority there. With
 	// less, it gets no CPU while a driver is busy: a JVM was silent for ten seconds.
-	where := child.Options{Grouped: !a.options.Together}
+	opts := child.Options{NewGroup: !a.options.SameGroup}
 	if place := placement.Current(); place.Pinned {
-		where.CPUs, where.Policy = place.Driver, placement.Preferred
+		opts.CPUs, opts.Policy = place.Driver, placement.HighPriority
 	}
-	a.exited, err = child.Start(a.cmd, where)
+	a.exited, err = child.Start(a.cmd, opts)
 	if err != nil {
 		return errors.Join(err, out.Close())
 	}
@@ -136,76 +136,76 @@ func (a *Adapter) launch() (err error) {
 	return nil
 }
 
-// ask sends a request. The reply arrives on the channel. You do not have to read
+// send sends a request. The reply arrives on the channel. You do not have to read
 // it. l is the lease that an acquire asks for; nil for other requests.
-func (a *Adapter) ask(l *lease, words ...string) <-chan reply {
-	answer := make(chan reply, 1)
+func (a *Adapter) send(l *lease, fields ...string) <-chan reply {
+	replies := make(chan reply, 1)
 	a.mu.Lock()
-	a.last++
-	id := a.last
-	a.asked[id] = request{answer, l}
+	a.lastID++
+	id := a.lastID
+	a.pending[id] = request{replies, l}
 	a.mu.Unlock()
-	line := strconv.FormatUint(id, 10) + " " + strings.Join(words, " ") + "\n"
-	a.writing.Lock()
-	defer a.writing.Unlock()
+	line := strconv.FormatUint(id, 10) + " " + strings.Join(fields, " ") + "\n"
+	a.writeMu.Lock()
+	defer a.writeMu.Unlock()
 	_, _ = io.WriteString(a.in, line) // if the adapter does not read, it has ended or hangs, and we notice both elsewhere
-	return answer
+	return replies
 }
 
-// beat sends the simplest request again and again. This measures the time to the
+// heartbeat sends the simplest request again and again. This measures the time to the
 // adapter and back, and shows that the adapter is alive.
-func (a *Adapter) beat() {
+func (a *Adapter) heartbeat() {
 	for {
-		begun := time.Now()
+		start := time.Now()
 		select {
-		case <-a.ask(nil, "nothing"):
+		case <-a.send(nil, "nothing"):
 		case <-a.failed:
 			return
 		}
-		a.samples.way.Store(int64(time.Since(begun)))
-		a.beats.Add(1)
-		if !a.rest() {
+		a.samples.ipc.Store(int64(time.Since(start)))
+		a.heartbeats.Add(1)
+		if !a.sleep() {
 			return
 		}
 	}
 }
 
-// sampleEvery is the time between two measurements of each part of a lock.
-const sampleEvery = 20 * time.Millisecond
+// sampleInterval is the time between two measurements of each part of a lock.
+const sampleInterval = 20 * time.Millisecond
 
-// rest waits until the next measurement is due. It returns false if the adapter has
+// sleep waits until the next measurement is due. It returns false if the adapter has
 // failed.
-func (a *Adapter) rest() bool {
-	every := sampleEvery
+func (a *Adapter) sleep() bool {
+	interval := sampleInterval
 	if !a.options.Sampled {
-		every = a.options.Patience / 10
+		interval = a.options.HangTimeout / 10
 	}
 	select {
-	case <-time.After(every):
+	case <-time.After(interval):
 		return true
 	case <-a.failed:
 		return false
 	}
 }
 
-// listen kills an adapter that no longer answers. It counts ticks instead of
+// watchdog kills an adapter that no longer answers. It counts ticks instead of
 // measuring time, because a signal may have stopped both of us for a while.
-func (a *Adapter) listen() {
+func (a *Adapter) watchdog() {
 	const ticks = 10
-	tick := time.NewTicker(a.options.Patience / ticks)
+	tick := time.NewTicker(a.options.HangTimeout / ticks)
 	defer tick.Stop()
-	for silent, heard := 0, int64(-1); ; {
+	for missed, last := 0, int64(-1); ; {
 		select {
 		case <-a.failed:
 			return
 		case <-tick.C:
 		}
-		beats := a.beats.Load()
-		if silent++; beats != heard {
-			silent, heard = 0, beats
+		heartbeats := a.heartbeats.Load()
+		if missed++; heartbeats != last {
+			missed, last = 0, heartbeats
 		}
-		if silent > ticks {
-			a.fail(fmt.Errorf("has not answered for %v", a.options.Patience))
+		if missed > ticks {
+			a.fail(fmt.Errorf("has not answered for %v", a.options.HangTimeout))
 			return
 		}
 	}
@@ -222,10 +222,10 @@ func (a *Adapter) fail(reason error) {
 	a.kill()
 	select {
 	case <-a.exited: // so that we have all that it wrote to its standard error
-	case <-time.After(endTimeout):
+	case <-time.After(exitTimeout):
 	}
 	a.failure = &lock.Error{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
-		a.options.Name, strings.Join(a.options.Command, " "), reason, a.words)}
+		a.options.Name, strings.Join(a.options.Command, " "), reason, a.stderr)}
 	if a.closing {
 		a.failure = lock.ErrClosed
 	}
@@ -243,7 +243,7 @@ func (a *Adapter) Err() error {
 // kill kills the adapter. If it has its own process group, its child processes die
 // too.
 func (a *Adapter) kill() {
-	if !a.options.Together {
+	if !a.options.SameGroup {
 		_ = syscall.Kill(-a.cmd.Process.Pid, syscall.SIGKILL)
 	}
 	_ = a.cmd.Process.Kill()
@@ -258,35 +258,35 @@ func (a *Adapter) Close() error {
 	_ = a.in.Close()
 	select {
 	case <-a.exited:
-	case <-time.After(endTimeout):
+	case <-time.After(exitTimeout):
 	}
 	a.kill() // also kills child processes that it left behind
 	select {
 	case <-a.exited:
 		return nil
-	case <-time.After(endTimeout):
+	case <-time.After(exitTimeout):
 		return fmt.Errorf("the lock client %s, process %d, does not end", a.options.Name, a.cmd.Process.Pid)
 	}
 }
 
-// lastWords keeps the end of an adapter's standard error.
-type lastWords struct {
+// tailBuffer keeps the end of an adapter's standard error.
+type tailBuffer struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-const mostWords = 2000 // bytes
+const maxTailBytes = 2000 // bytes
 
-func (w *lastWords) Write(p []byte) (int, error) {
+func (w *tailBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.text = append(w.text, p...)
-	w.text = w.text[max(0, len(w.text)-mostWords):]
+	w.text = w.text[max(0, len(w.text)-maxTailBytes):]
 	return len(p), nil
 }
 
 // String returns the text to append to an error.
-func (w *lastWords) String() string {
+func (w *tailBuffer) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if text := strings.TrimSpace(string(w.text)); text != "" {

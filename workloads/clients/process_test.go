@@ -19,7 +19,7 @@ import (
 func start(t *testing.T, script string) (*clients.Adapter, error) {
 	t.Helper()
 	a, err := clients.Start(t.Context(), clients.Options{
-		Name: "odd", Command: []string{"sh", "-c", script}, Patience: 500 * time.Millisecond,
+		Name: "odd", Command: []string{"sh", "-c", script}, HangTimeout: 500 * time.Millisecond,
 	})
 	if a != nil {
 		t.Cleanup(func() { _ = a.Close() })
@@ -29,8 +29,8 @@ func start(t *testing.T, script string) (*clients.Adapter, error) {
 
 // An adapter that does not do what it should ends with an error that says so and
 // quotes it, and takes along what it has started.
-func TestOddAdapters(t *testing.T) {
-	for _, c := range []struct{ name, script, says string }{
+func TestAdapter_ProtocolViolations(t *testing.T) {
+	for _, c := range []struct{ name, script, want string }{
 		{"ends at once", `exit 2`, "has ended: exit status 2"},
 		{"never ready", `sleep 1000`, `did not write "- ready" within 3s`},
 		{"dies", `echo "- ready"; read -r line; exit 3`, "has ended: exit status 3"},
@@ -46,11 +46,11 @@ func TestOddAdapters(t *testing.T) {
 			t.Parallel()
 			pids := filepath.Join(t.TempDir(), "pids")
 			a, err := start(t, fmt.Sprintf(`sleep 1000 & echo $$ $! >%s; echo "these are my last words" >&2; %s`, pids, c.script))
-			for over := time.Now().Add(20 * time.Second); (err == nil || errors.Is(err, lock.ErrHeld)) && time.Now().Before(over); {
+			for deadline := time.Now().Add(20 * time.Second); (err == nil || errors.Is(err, lock.ErrHeld)) && time.Now().Before(deadline); {
 				_, err = a.TryLock(t.Context(), "key", time.Second)
 			}
-			if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "these are my last words") {
-				t.Errorf("the error is %q: it is to say %q, and to quote the adapter", err, c.says)
+			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "these are my last words") {
+				t.Errorf("the error is %q: it is to say %q, and to quote the adapter", err, c.want)
 			}
 			text, err := os.ReadFile(pids)
 			if err != nil {
@@ -61,7 +61,7 @@ func TestOddAdapters(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, pid := range []int{shell, child} {
-				if !gone(pid) {
+				if !exited(pid) {
 					t.Errorf("process %d was left behind", pid)
 				}
 			}
@@ -69,9 +69,9 @@ func TestOddAdapters(t *testing.T) {
 	}
 }
 
-// gone tells whether a process has ended, within some seconds.
-func gone(pid int) bool {
-	for over := time.Now().Add(5 * time.Second); time.Now().Before(over); time.Sleep(10 * time.Millisecond) {
+// exited tells whether a process has ended, within some seconds.
+func exited(pid int) bool {
+	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		if errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) || isZombie(pid) {
 			return true
 		}
@@ -87,7 +87,7 @@ func isZombie(pid int) bool {
 }
 
 // The news that a lock is gone can come together with its grant.
-func TestLostWithTheGrant(t *testing.T) {
+func TestAdapter_LostRightAfterGrant(t *testing.T) {
 	a, err := start(t, `echo "- ready"
 		while read -r id what rest; do
 			case $what in
@@ -110,13 +110,13 @@ func TestLostWithTheGrant(t *testing.T) {
 }
 
 // A lock that is granted when nobody waits for it any more is released.
-func TestLateGrantIsReleased(t *testing.T) {
-	told := filepath.Join(t.TempDir(), "told")
+func TestAdapter_ReleasesLateGrant(t *testing.T) {
+	logFile := filepath.Join(t.TempDir(), "told")
 	a, err := start(t, `echo "- ready"
 		while read -r id what rest; do
 			case $what in
 			acquire) sleep 0.2; echo "$id granted 200000000 7 30000" ;;
-			release) echo "$rest" >`+told+`; echo "$id released 1" ;;
+			release) echo "$rest" >`+logFile+`; echo "$id released 1" ;;
 			*) echo "$id done" ;;
 			esac
 		done`)
@@ -128,11 +128,11 @@ func TestLateGrantIsReleased(t *testing.T) {
 	if _, err := a.TryLock(ctx, "late", time.Second); lock.Kind(err) != "timeout" {
 		t.Errorf("the attempt ended with %v, not as timed out", err)
 	}
-	for over := time.Now().Add(5 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		if text, _ := os.ReadFile(told); strings.HasSuffix(strings.TrimSpace(string(text)), "late") {
+	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		if text, _ := os.ReadFile(logFile); strings.HasSuffix(strings.TrimSpace(string(text)), "late") {
 			return
 		}
-		if time.Now().After(over) {
+		if time.Now().After(deadline) {
 			t.Fatal("the lock was never released")
 		}
 	}

@@ -14,22 +14,22 @@ import (
 
 // request is a request without a reply.
 type request struct {
-	answer chan reply
-	lease  *lease
+	replies chan reply
+	lease   *lease
 }
 
 // reply is an adapter's reply to a request, without the id.
 type reply struct {
-	what string
-	rest []string
+	status string
+	args   []string
 }
 
 // number returns the number at this position of the reply, or 0 if there is none.
-func (r reply) number(at int) int64 {
-	if at >= len(r.rest) {
+func (r reply) number(i int) int64 {
+	if i >= len(r.args) {
 		return 0
 	}
-	n, _ := strconv.ParseInt(r.rest[at], 10, 64) // hear has checked that it is a number
+	n, _ := strconv.ParseInt(r.args[i], 10, 64) // hear has checked that it is a number
 	return n
 }
 
@@ -38,7 +38,7 @@ func (a *Adapter) read(out io.ReadCloser) {
 	defer out.Close()
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
-		if err := a.hear(lines.Text()); err != nil {
+		if err := a.handleLine(lines.Text()); err != nil {
 			a.fail(err)
 			return
 		}
@@ -50,54 +50,54 @@ func (a *Adapter) read(out io.ReadCloser) {
 	select {
 	case <-a.exited:
 		a.fail(fmt.Errorf("has ended: %v", a.cmd.ProcessState))
-	case <-time.After(endTimeout):
+	case <-time.After(exitTimeout):
 		a.fail(errors.New("has closed its standard output"))
 	}
 }
 
-// numbers says how many numbers may follow each reply. An error is followed by
+// maxArgs says how many numbers may follow each reply. An error is followed by
 // text.
-var numbers = map[string]int{"granted": 3, "held": 1, "released": 1, "lost": 1, "done": 1, "error": 0}
+var maxArgs = map[string]int{"granted": 3, "held": 1, "released": 1, "lost": 1, "done": 1, "error": 0}
 
-// hear handles a line from the adapter: a reply, or news about a lock.
-func (a *Adapter) hear(line string) error {
-	words := strings.Fields(line)
-	if len(words) < 2 {
+// handleLine handles a line from the adapter: a reply, or news about a lock.
+func (a *Adapter) handleLine(line string) error {
+	fields := strings.Fields(line)
+	if len(fields) < 2 {
 		return fmt.Errorf("wrote %q, which is no reply", line)
 	}
-	if words[0] == "-" {
-		return a.hearNews(line, words[1:])
+	if fields[0] == "-" {
+		return a.handleEvent(line, fields[1:])
 	}
-	id, err := strconv.ParseUint(words[0], 10, 64)
-	r := reply{words[1], words[2:]}
-	most, known := numbers[r.what]
-	if err != nil || !known || len(r.rest) > most && r.what != "error" {
+	id, err := strconv.ParseUint(fields[0], 10, 64)
+	r := reply{fields[1], fields[2:]}
+	limit, known := maxArgs[r.status]
+	if err != nil || !known || len(r.args) > limit && r.status != "error" {
 		return fmt.Errorf("wrote %q, which is no reply", line)
 	}
-	for _, word := range r.rest[:min(len(r.rest), most)] {
-		if n, err := strconv.ParseInt(word, 10, 64); err != nil || n < 0 {
-			return fmt.Errorf("wrote %q, where %q is to be a number", line, word)
+	for _, field := range r.args[:min(len(r.args), limit)] {
+		if n, err := strconv.ParseInt(field, 10, 64); err != nil || n < 0 {
+			return fmt.Errorf("wrote %q, where %q is to be a number", line, field)
 		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	asked, there := a.asked[id]
+	pending, ok := a.pending[id]
 	switch {
-	case there:
-		delete(a.asked, id)
-		if asked.lease != nil && r.what == "granted" {
-			a.held[asked.lease.key] = asked.lease // now, because the next line may say that it is lost
+	case ok:
+		delete(a.pending, id)
+		if pending.lease != nil && r.status == "granted" {
+			a.held[pending.lease.key] = pending.lease // now, because the next line may say that it is lost
 		}
-		asked.answer <- r
+		pending.replies <- r
 		return nil
-	case id <= a.last && id > 0:
+	case id <= a.lastID && id > 0:
 		return fmt.Errorf("answered request %d twice, the second time with %q", id, line)
 	}
 	return fmt.Errorf("answered request %d, which it was never sent, with %q", id, line)
 }
 
-func (a *Adapter) hearNews(line string, words []string) error {
-	switch words[0] {
+func (a *Adapter) handleEvent(line string, fields []string) error {
+	switch fields[0] {
 	case "ready":
 		select {
 		case <-a.ready:
@@ -109,8 +109,8 @@ func (a *Adapter) hearNews(line string, words []string) error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		for key, held := range a.held {
-			if len(words) == 1 || words[1] == key {
-				held.lose(lock.ErrLost)
+			if len(fields) == 1 || fields[1] == key {
+				held.cancel(lock.ErrLost)
 			}
 		}
 	case "unsure": // the lock may still exist

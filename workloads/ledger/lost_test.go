@@ -12,7 +12,7 @@ import (
 )
 
 // openProxied puts a link between a new session and the ledger.
-func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Link) {
+func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Proxy) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {
@@ -109,7 +109,7 @@ func TestResolve_ConnectionLost(t *testing.T) {
 
 // openKillable is a session whose ledger goes away for good: once it is dead no
 // new connection is made.
-func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Link, dead *atomic.Bool) {
+func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Proxy, dead *atomic.Bool) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
 	if err != nil {

@@ -39,7 +39,7 @@ func (f *clientFlags) paths(list string) (paths []workloads.Path, lenient bool, 
 		if _, err := workloads.Find(name); err == nil {
 			return nil, false, fmt.Errorf("--client %s: there is a path of that name", name)
 		}
-		custom = append(custom, clients.Own(name, command))
+		custom = append(custom, clients.Custom(name, command))
 		if !slices.Contains(strings.Split(list, ","), name) {
 			list += "," + name
 		}

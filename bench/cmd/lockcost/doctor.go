@@ -79,9 +79,9 @@ func (f *doctorFlags) examine(ctx context.Context, p *progress) (found results.D
 		return found, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	return doctor.Examine(ctx, doctor.Options{
+	return doctor.Run(ctx, doctor.Options{
 		Redis: stack.Redis, CPUs: cpus, Full: !f.quick,
-		Watch: func(done, total int) {
+		Progress: func(done, total int) {
 			p.show(bench.Progress{Step: fmt.Sprintf("measuring the instrument: %d %% done", 100*done/total/10*10), Done: done, Total: total})
 		},
 	})

@@ -79,7 +79,7 @@ func TestManifests_RunAndMerge(t *testing.T) {
 			args := arguments(loadJob, "$(REDIS)", stack.Redis.Primary, "START_AT", at, "$(JOB_COMPLETION_INDEX)", fmt.Sprint(index), "/results", volume)
 			c := exec.CommandContext(t.Context(), program, append(args, extra...)...)
 			// Drivers that were pinned to the same CPU would keep each other waiting.
-			c.Env = append(os.Environ(), fmt.Sprint(jobIndex, "=", index), placement.Switch+"=off")
+			c.Env = append(os.Environ(), fmt.Sprint(jobIndex, "=", index), placement.PinEnv+"=off")
 			drivers.Go(func() {
 				if out, err := c.CombinedOutput(); err != nil {
 					t.Errorf("driver %d: %v\n%s", index, err, out)

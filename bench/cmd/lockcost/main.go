@@ -57,6 +57,6 @@ func main() {
 }
 
 // parts returns all parts of the command that run as separate processes.
-func parts() []reexec.Part {
+func parts() []reexec.Worker {
 	return append(bench.Parts(), failover.Parts()...)
 }

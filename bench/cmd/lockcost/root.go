@@ -120,7 +120,7 @@ idempotent inserts, on real servers.`,
 		SilenceUsage:  true,
 		Args:          noArguments,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
-			for _, name := range []string{placement.Switch, load.PollEnv} {
+			for _, name := range []string{placement.PinEnv, load.PollEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or absent", name, v))
 				}

@@ -216,7 +216,7 @@ func startUntil(t *testing.T, temp string, ready func() bool, command ...string)
 	}
 	c := exec.Command(command[0], command[1:]...)
 	// Its numbers are not judged, so it needs no CPU for itself.
-	c.Env = append(os.Environ(), "TMPDIR="+temp, placement.Switch+"=off", load.PollEnv+"=off")
+	c.Env = append(os.Environ(), "TMPDIR="+temp, placement.PinEnv+"=off", load.PollEnv+"=off")
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var stderr bytes.Buffer
 	c.Stderr = &stderr

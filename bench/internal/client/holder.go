@@ -20,8 +20,8 @@ type Holder struct{ *reexec.Process }
 const holderName = "holder"
 
 // Parts returns the parts of fault experiments that run as separate processes.
-func Parts() []reexec.Part {
-	return []reexec.Part{{Name: holderName, Run: runHolder}}
+func Parts() []reexec.Worker {
+	return []reexec.Worker{{Name: holderName, Run: runHolder}}
 }
 
 // Point is where in its job a holder is stopped.
@@ -62,7 +62,7 @@ func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opt
 	if c := path.Client(); c != nil {
 		h.Clients = []clients.Client{*c}
 	}
-	p, err := reexec.Start(ctx, reexec.Options{Part: holderName, Config: h}, nil)
+	p, err := reexec.Start(ctx, reexec.Options{Worker: holderName, Config: h}, nil)
 	if err != nil {
 		return nil, err
 	}

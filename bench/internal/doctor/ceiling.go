@@ -42,13 +42,13 @@ func (t throughput) perS() *float64 {
 }
 
 func (t throughput) cpuPerOp() *float64 {
-	each := float64(t.cpu) / float64(t.operations)
-	return &each
+	perOp := float64(t.cpu) / float64(t.operations)
+	return &perOp
 }
 
 // ceiling lets the driver and redis-benchmark run at full speed, one after the
 // other.
-func (e *examination) ceiling(ctx context.Context) error {
+func (e *suite) ceiling(ctx context.Context) error {
 	driver, err := e.driverCeiling(ctx)
 	if err != nil {
 		return err
@@ -68,15 +68,15 @@ func (e *examination) ceiling(ctx context.Context) error {
 // driverCeiling offers far more load than possible, with one worker per
 // connection. So each worker starts its next operation as soon as the last one
 // is done. That measures the whole driver.
-func (e *examination) driverCeiling(ctx context.Context) (throughput, error) {
+func (e *suite) driverCeiling(ctx context.Context) (throughput, error) {
 	plan := e.plan
 	plan.Rate, plan.Warmup = load.MaxRate, 0
 	plan.Duration, plan.Timeout = time.Minute, time.Minute // the context ends it earlier
 	ping := redis.NewPing(e.client)
-	within, cancel := context.WithTimeout(ctx, ceilingTime)
+	runCtx, cancel := context.WithTimeout(ctx, ceilingTime)
 	defer cancel()
 	before := cpuTime(syscall.RUSAGE_SELF)
-	recording, err := load.Run(within, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
+	recording, err := load.Run(runCtx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
 		_, err := ping.TryLock(ctx, "", 0)
 		o.End(0)
 		return err
@@ -94,14 +94,14 @@ func (e *examination) driverCeiling(ctx context.Context) (throughput, error) {
 
 // redisBenchmark runs Redis's own load generator on the driver's CPUs, with the
 // driver's priority. As a child process it inherits both.
-func (e *examination) redisBenchmark(ctx context.Context) (throughput, error) {
+func (e *suite) redisBenchmark(ctx context.Context) (throughput, error) {
 	host, port, err := net.SplitHostPort(e.Redis.Primary)
 	if err != nil {
 		return throughput{}, err
 	}
 	cmd := exec.CommandContext(ctx, "redis-benchmark", "-h", host, "-p", port, "-q",
 		"-c", strconv.Itoa(connections), "-P", "1", "-n", strconv.Itoa(benchmarkCalls), "PING")
-	began := time.Now()
+	start := time.Now()
 	out, err := cmd.CombinedOutput()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
@@ -111,7 +111,7 @@ func (e *examination) redisBenchmark(ctx context.Context) (throughput, error) {
 	case err != nil:
 		return throughput{}, fmt.Errorf("redis-benchmark: %w: %s", err, out)
 	}
-	return throughput{benchmarkCalls, time.Since(began), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}, nil
+	return throughput{benchmarkCalls, time.Since(start), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}, nil
 }
 
 // cpuTime returns the CPU time used so far, by this process or by its children

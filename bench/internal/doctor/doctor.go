@@ -17,8 +17,8 @@ import (
 	"lockcost/results"
 )
 
-// pace is the rate of everything except the throughput, per second.
-const pace = 1000
+// baseRate is the rate of everything except the throughput, per second.
+const baseRate = 1000
 
 // Options say what to examine.
 type Options struct {
@@ -30,35 +30,35 @@ type Options struct {
 	// Full takes more samples, tests more delays, and measures the throughput.
 	// It takes some 80 seconds instead of 15, and drives Redis at full speed.
 	Full bool
-	// Watch is called with the progress.
-	Watch func(done, total int)
+	// Progress is called with the progress.
+	Progress func(done, total int)
 }
 
-// extent says how much to measure.
-type extent struct {
-	rounds int
-	lag    int           // timers in each round, and also slots
-	trips  int           // round trips of each kind in each round
-	linear time.Duration // time at each delay in each round
-	delays []time.Duration
+// profile says how much to measure.
+type profile struct {
+	rounds       int
+	lagSamples   int           // timers in each round, and also slots
+	roundTrips   int           // round trips of each kind in each round
+	timePerDelay time.Duration // time at each delay in each round
+	delays       []time.Duration
 }
 
 var (
-	short = extent{
-		rounds: 4, lag: 1000, trips: 200, linear: 120 * time.Millisecond,
+	shortProfile = profile{
+		rounds: 4, lagSamples: 1000, roundTrips: 200, timePerDelay: 120 * time.Millisecond,
 		delays: []time.Duration{0, 100 * us, 300 * us, 500 * us, 800 * us, 1500 * us, 3000 * us},
 	}
-	full = extent{
-		rounds: 8, lag: 1000, trips: 500, linear: 250 * time.Millisecond,
+	fullProfile = profile{
+		rounds: 8, lagSamples: 1000, roundTrips: 500, timePerDelay: 250 * time.Millisecond,
 		delays: []time.Duration{0, 50 * us, 100 * us, 150 * us, 200 * us, 300 * us, 500 * us, 800 * us, 1200 * us, 1600 * us, 2000 * us, 2500 * us, 3000 * us},
 	}
 )
 
 const us = time.Microsecond
 
-// Examine tests the driver. Call it before runs, not during them.
-func Examine(ctx context.Context, o Options) (results.Doctor, error) {
-	e, err := newExamination(ctx, o)
+// Run tests the driver. Call it before runs, not during them.
+func Run(ctx context.Context, o Options) (results.Doctor, error) {
+	e, err := newSuite(ctx, o)
 	if err != nil {
 		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
 	}
@@ -66,32 +66,32 @@ func Examine(ctx context.Context, o Options) (results.Doctor, error) {
 	if err := e.run(ctx); err != nil {
 		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
 	}
-	if err := e.exact.stop(ctx); err != nil {
+	if err := e.delayServer.stop(ctx); err != nil {
 		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
 	}
-	return e.findings(), nil
+	return e.report(), nil
 }
 
 // run makes the rounds, each in random order.
-func (e *examination) run(ctx context.Context) error {
-	turns := e.turns()
-	total := e.rounds * len(turns)
+func (e *suite) run(ctx context.Context) error {
+	probes := e.probes()
+	total := e.rounds * len(probes)
 	if e.Full {
 		total += ceilingRounds
 	}
 	done := 0
 	for range e.rounds {
-		for _, i := range rand.Perm(len(turns)) {
+		for _, i := range rand.Perm(len(probes)) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			e.Watch(done, total)
-			err := turns[i].run(ctx)
+			e.Progress(done, total)
+			err := probes[i].run(ctx)
 			if err != nil && ctx.Err() == nil { // try again, since a machine may stand still for a second
-				err = turns[i].run(ctx)
+				err = probes[i].run(ctx)
 			}
 			if err != nil {
-				return fmt.Errorf("%s: %w", turns[i].name, err)
+				return fmt.Errorf("%s: %w", probes[i].name, err)
 			}
 			done++
 		}
@@ -100,7 +100,7 @@ func (e *examination) run(ctx context.Context) error {
 		return nil
 	}
 	for range ceilingRounds {
-		e.Watch(done, total)
+		e.Progress(done, total)
 		if err := e.ceiling(ctx); err != nil {
 			return fmt.Errorf("throughput: %w", err)
 		}

@@ -13,17 +13,17 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// pace measures how late the driver starts operations that do nothing.
-func (e *examination) pace(ctx context.Context) error {
-	recording, err := e.drive(ctx, int64(e.lag), func(context.Context, *load.Op) error { return nil })
+// pacerLag measures how late the driver starts operations that do nothing.
+func (e *suite) pacerLag(ctx context.Context) error {
+	recording, err := e.drive(ctx, int64(e.lagSamples), func(context.Context, *load.Op) error { return nil })
 	if err == nil {
 		e.pacer.Merge(recording.Spans[results.SpanLag])
 	}
 	return err
 }
 
-// driven measures n acquisitions that the driver makes.
-func (e *examination) driven(into *hlog.Histogram, locker lock.Locker, n int) func(context.Context) error {
+// viaDriver measures n acquisitions that the driver makes.
+func (e *suite) viaDriver(dst *hlog.Histogram, locker lock.Locker, n int) func(context.Context) error {
 	return func(ctx context.Context) error {
 		first := e.keys
 		recording, err := e.drive(ctx, int64(n), func(ctx context.Context, o *load.Op) error {
@@ -35,16 +35,16 @@ func (e *examination) driven(into *hlog.Histogram, locker lock.Locker, n int) fu
 			return err
 		}
 		e.keys += recording.Offered + load.WarmupSlots(e.plan)
-		into.Merge(recording.Spans[results.SpanAcquire])
+		dst.Merge(recording.Spans[results.SpanAcquire])
 		return nil
 	}
 }
 
 // drive runs n operations at the usual rate. It returns an error if most of
 // them fail. A few timeouts are accepted.
-func (e *examination) drive(ctx context.Context, n int64, operation load.Operation) (*load.Recording, error) {
+func (e *suite) drive(ctx context.Context, n int64, operation load.Operation) (*load.Recording, error) {
 	plan := e.plan
-	plan.Duration = time.Duration(n) * time.Second / pace
+	plan.Duration = time.Duration(n) * time.Second / baseRate
 	recording, err := load.Run(ctx, plan, operation.Job)
 	switch {
 	case err != nil:

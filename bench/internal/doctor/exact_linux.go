@@ -17,69 +17,69 @@ import (
 	"lockcost/results/hlog"
 )
 
-const exactOffered = true
+const delayServerSupported = true
 
 // pollingTime is how long the server goes on polling after the last request.
 // That is much longer than the time between two requests.
 const pollingTime = 10 * time.Millisecond
 
 var (
-	exactRequest = []byte("ping\r\n") // this is how the lock client encodes a PING
-	exactReply   = []byte("+PONG\r\n")
-	exactRefusal = []byte("-ERR this server takes PING only\r\n") // the answer to the client's first command, HELLO
+	pingRequest = []byte("ping\r\n") // this is how the lock client encodes a PING
+	pongReply   = []byte("+PONG\r\n")
+	errorReply  = []byte("-ERR this server takes PING only\r\n") // the answer to the client's first command, HELLO
 )
 
-// exact is the server inside the process. All of serve runs on one thread,
+// delayLoop is the server inside the process. All of serve runs on one thread,
 // which never waits for the kernel while there is something to do.
-type exact struct {
+type delayLoop struct {
 	clock     *timer.Clock
 	poll      int
 	listeners []net.Listener
 	ports     map[int32]int  // index of the delay, by the descriptor of a listener or connection
 	listening map[int32]bool // the descriptors of listeners
 	delays    []time.Duration
-	queues    [][]answer // by delay, in the order in which they are due
+	queues    [][]pendingReply // by delay, in the order in which they are due
 
-	mu   sync.Mutex
-	logs []*hlog.Histogram // by delay
+	mu            sync.Mutex
+	lagHistograms []*hlog.Histogram // by delay
 }
 
-// answer is an answer that is still to be sent.
-type answer struct {
-	fd  int
-	due time.Duration
+// pendingReply is an answer that is still to be sent.
+type pendingReply struct {
+	fd       int
+	deadline time.Duration
 }
 
-func listenExact(delays []time.Duration) (*exact, error) {
+func newDelayLoop(delays []time.Duration) (*delayLoop, error) {
 	debug.SetGCPercent(-1)
 	poll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("epoll_create: %w", err)
 	}
-	s := &exact{clock: timer.NewClock(), poll: poll, delays: delays, ports: map[int32]int{}, listening: map[int32]bool{}, queues: make([][]answer, len(delays))}
+	s := &delayLoop{clock: timer.NewClock(), poll: poll, delays: delays, ports: map[int32]int{}, listening: map[int32]bool{}, queues: make([][]pendingReply, len(delays))}
 	for i := range delays {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return nil, err
 		}
 		s.listeners = append(s.listeners, l)
-		s.logs = append(s.logs, hlog.NewHistogram())
+		s.lagHistograms = append(s.lagHistograms, hlog.NewHistogram())
 		raw, err := l.(*net.TCPListener).SyscallConn()
 		if err != nil {
 			return nil, err
 		}
-		var watched error
+		var watchErr error
 		if err := raw.Control(func(fd uintptr) {
 			s.listening[int32(fd)] = true
-			watched = s.watch(int(fd), i)
-		}); err != nil || watched != nil {
-			return nil, errors.Join(err, watched)
+			watchErr = s.watch(int(fd), i)
+		}); err != nil || watchErr != nil {
+			return nil, errors.Join(err, watchErr)
 		}
 	}
 	return s, nil
 }
 
-func (s *exact) addrs() []string {
+func (s *delayLoop) addrs() []string {
 	var addrs []string
 	for _, l := range s.listeners {
 		addrs = append(addrs, l.Addr().String())
@@ -87,24 +87,24 @@ func (s *exact) addrs() []string {
 	return addrs
 }
 
-func (s *exact) watch(fd, delay int) error {
+func (s *delayLoop) watch(fd, delay int) error {
 	s.ports[int32(fd)] = delay
 	return unix.EpollCtl(s.poll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
 }
 
-// late returns how late the answers were, by delay.
-func (s *exact) late() []exactLate {
+// lags returns how late the answers were, by delay.
+func (s *delayLoop) lags() []replyLag {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var late []exactLate
-	for _, h := range s.logs {
-		late = append(late, exactLate{h.Quantile(0.5), h.Quantile(0.9)})
+	var late []replyLag
+	for _, h := range s.lagHistograms {
+		late = append(late, replyLag{h.Quantile(0.5), h.Quantile(0.9)})
 	}
 	return late
 }
 
 // serve answers until the process ends.
-func (s *exact) serve() {
+func (s *delayLoop) serve() {
 	runtime.LockOSThread()
 	events := make([]unix.EpollEvent, 64)
 	last := s.clock.Now()
@@ -113,30 +113,30 @@ func (s *exact) serve() {
 		if s.clock.Now()-last > pollingTime {
 			n, _ = unix.EpollWait(s.poll, events, -1) // an error only means that a signal came
 		} else {
-			n = look(s.poll, events)
+			n = pollEvents(s.poll, events)
 		}
 		for _, e := range events[:max(n, 0)] {
 			last = s.clock.Now()
 			s.handle(e.Fd, last)
 		}
-		if s.answer() {
+		if s.flushReplies() {
 			last = s.clock.Now()
 		}
 	}
 }
 
-// look is epoll_wait without waiting. It hides the call from Go's runtime,
+// pollEvents is epoll_wait without waiting. It hides the call from Go's runtime,
 // which would otherwise use CPU time to watch a thread that seems to block.
-func look(poll int, events []unix.EpollEvent) int {
-	n, _, failed := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(poll), uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
-	if failed != 0 {
+func pollEvents(poll int, events []unix.EpollEvent) int {
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(poll), uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
+	if errno != 0 {
 		return 0
 	}
 	return int(n)
 }
 
 // handle accepts a connection or reads a request.
-func (s *exact) handle(fd int32, now time.Duration) {
+func (s *delayLoop) handle(fd int32, now time.Duration) {
 	delay := s.ports[fd]
 	if s.listening[fd] {
 		conn, _, err := unix.Accept4(int(fd), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
@@ -156,35 +156,35 @@ func (s *exact) handle(fd int32, now time.Duration) {
 		_ = unix.Close(int(fd))
 		return
 	}
-	if !bytes.HasSuffix(buffer[:n], exactRequest) {
-		_, _ = unix.Write(int(fd), exactRefusal)
+	if !bytes.HasSuffix(buffer[:n], pingRequest) {
+		_, _ = unix.Write(int(fd), errorReply)
 		return
 	}
-	s.queues[delay] = append(s.queues[delay], answer{int(fd), now + s.delays[delay]})
+	s.queues[delay] = append(s.queues[delay], pendingReply{int(fd), now + s.delays[delay]})
 }
 
-// answer sends the answers that are due. It tells whether others are still to
+// flushReplies sends the answers that are due. It tells whether others are still to
 // be sent.
-func (s *exact) answer() (owed bool) {
+func (s *delayLoop) flushReplies() (pending bool) {
 	for i, queue := range s.queues {
 		for len(queue) > 0 {
 			now := s.clock.Now()
-			if now < queue[0].due {
+			if now < queue[0].deadline {
 				break
 			}
 			// Ignore errors: the client may have hung up.
-			_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(queue[0].fd), uintptr(unsafe.Pointer(&exactReply[0])), uintptr(len(exactReply)))
-			s.log(i, now-queue[0].due)
+			_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(queue[0].fd), uintptr(unsafe.Pointer(&pongReply[0])), uintptr(len(pongReply)))
+			s.recordLag(i, now-queue[0].deadline)
 			queue = queue[:copy(queue, queue[1:])]
 		}
 		s.queues[i] = queue
-		owed = owed || len(queue) > 0
+		pending = pending || len(queue) > 0
 	}
-	return owed
+	return pending
 }
 
-func (s *exact) log(delay int, late time.Duration) {
+func (s *delayLoop) recordLag(delay int, late time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.logs[delay].Record(int64(late))
+	s.lagHistograms[delay].Record(int64(late))
 }

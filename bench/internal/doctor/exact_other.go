@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// exactOffered is false here: the exact-delay server needs a thread that polls
+// delayServerSupported is false here: the exact-delay server needs a thread that polls
 // all the time, which this system does not support.
-const exactOffered = false
+const delayServerSupported = false
 
-type exact struct{}
+type delayLoop struct{}
 
-func listenExact([]time.Duration) (*exact, error) {
-	return nil, fmt.Errorf("no %s on %s: %w", exactName, runtime.GOOS, errors.ErrUnsupported)
+func newDelayLoop([]time.Duration) (*delayLoop, error) {
+	return nil, fmt.Errorf("no %s on %s: %w", delayServerName, runtime.GOOS, errors.ErrUnsupported)
 }
 
-func (*exact) addrs() []string   { return nil }
-func (*exact) late() []exactLate { return nil }
-func (*exact) serve()            {}
+func (*delayLoop) addrs() []string  { return nil }
+func (*delayLoop) lags() []replyLag { return nil }
+func (*delayLoop) serve()           {}

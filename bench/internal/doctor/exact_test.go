@@ -15,17 +15,17 @@ import (
 
 // A server that takes 100 µs longer than another must be found to, in nine short
 // rounds, as a path that costs so much more than setnx would be.
-func TestADelayOf100MicrosecondsIsFound(t *testing.T) {
-	placementtest.OwnCPU(t)
+func TestDelayServer_Resolves100Microseconds(t *testing.T) {
+	placementtest.RequireDedicatedCPU(t)
 	record := results.Record{Paths: []results.Path{{Path: results.Baseline}, {Path: "slower"}}}
 	for i, after := range []time.Duration{200 * us, 300 * us} {
-		server, err := StartExact(t.Context(), placement.Current().Pin(), []time.Duration{after})
+		server, err := StartDelayServer(t.Context(), placement.Current().Pin(), []time.Duration{after})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer server.Close()
 		for round := range 9 {
-			record.Paths[i].Runs = append(record.Paths[i].Runs, askKnown(t, server, round))
+			record.Paths[i].Runs = append(record.Paths[i].Runs, measureDelayServer(t, server, round))
 		}
 	}
 	if err := analysis.Summarize(record.Paths); err != nil {
@@ -40,11 +40,11 @@ func TestADelayOf100MicrosecondsIsFound(t *testing.T) {
 	}
 }
 
-func askKnown(t *testing.T, server *Exact, round int) results.Run {
+func measureDelayServer(t *testing.T, server *DelayServer, round int) results.Run {
 	t.Helper()
 	locker := server.Locker(0)
 	plan := load.Plan{
-		Rate: pace, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Workers: connections, Timeout: time.Second,
+		Rate: baseRate, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Workers: connections, Timeout: time.Second,
 		Stages: []results.SpanName{results.SpanAcquireService},
 	}
 	recording, err := load.Run(t.Context(), plan, load.Operation(func(ctx context.Context, o *load.Op) error {

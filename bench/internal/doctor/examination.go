@@ -19,58 +19,58 @@ const connections = 50
 // In each round a thread keeps a CPU busy for busyTime. If it loses the CPU for
 // longer than interruption, that counts as one.
 const (
-	busyTime     = 200 * time.Millisecond
-	interruption = 10 * time.Microsecond
+	busyTime        = 200 * time.Millisecond
+	minInterruption = 10 * time.Microsecond
 )
 
 // setTTL is the TTL of the keys that are set.
 const setTTL = time.Second
 
-// examination has everything that was measured so far.
-type examination struct {
+// suite has everything that was measured so far.
+type suite struct {
 	Options
-	extent
-	plan   load.Plan // for the driver's turns; each has its own length
-	client *redis.Client
-	set    *redis.Locker
-	keys   int64  // how many were used
-	exact  *Exact // nil if this system does not support it
+	profile
+	plan        load.Plan // for the driver's turns; each has its own length
+	client      *redis.Client
+	set         *redis.Locker
+	keys        int64        // how many were used
+	delayServer *DelayServer // nil if this system does not support it
 
 	timer, pacer         *hlog.Histogram
 	interrupted          *hlog.Histogram // how long the CPU was taken away
 	busy                 time.Duration   // how long the thread kept the CPU busy in all
-	rawPing, drivenPing  *hlog.Histogram
-	rawSet, drivenSet    *hlog.Histogram
+	rawPing, driverPing  *hlog.Histogram
+	rawSet, driverSet    *hlog.Histogram
 	linearity            []*hlog.Histogram  // by delay
 	instrument           results.Instrument // the worst values of all the driver's turns
 	ceilings, benchmarks []throughput
 }
 
-func newExamination(ctx context.Context, o Options) (_ *examination, err error) {
-	e := &examination{
-		Options: o, extent: short,
+func newSuite(ctx context.Context, o Options) (_ *suite, err error) {
+	e := &suite{
+		Options: o, profile: shortProfile,
 		plan: load.Plan{
-			Rate: pace, Warmup: 20 * time.Millisecond, Workers: connections, Timeout: time.Second,
+			Rate: baseRate, Warmup: 20 * time.Millisecond, Workers: connections, Timeout: time.Second,
 			Stages:   []results.SpanName{results.SpanAcquireService},
 			Classify: func(err error) (load.Outcome, string) { return load.Failed, lock.Kind(err) },
 		},
 		timer: hlog.NewHistogram(), pacer: hlog.NewHistogram(), interrupted: hlog.NewHistogram(),
-		rawPing: hlog.NewHistogram(), drivenPing: hlog.NewHistogram(),
-		rawSet: hlog.NewHistogram(), drivenSet: hlog.NewHistogram(),
+		rawPing: hlog.NewHistogram(), driverPing: hlog.NewHistogram(),
+		rawSet: hlog.NewHistogram(), driverSet: hlog.NewHistogram(),
 	}
 	if o.Full {
-		e.extent = full
+		e.profile = fullProfile
 	}
 	defer func() {
 		if err != nil {
 			e.close()
 		}
 	}()
-	e.exact, err = StartExact(ctx, o.CPUs, e.delays)
+	e.delayServer, err = StartDelayServer(ctx, o.CPUs, e.delays)
 	if err != nil {
 		return nil, err
 	}
-	if e.exact != nil {
+	if e.delayServer != nil {
 		for range e.delays {
 			e.linearity = append(e.linearity, hlog.NewHistogram())
 		}
@@ -82,7 +82,7 @@ func newExamination(ctx context.Context, o Options) (_ *examination, err error) 
 }
 
 // connect opens the driver's connections to Redis.
-func (e *examination) connect(ctx context.Context) (err error) {
+func (e *suite) connect(ctx context.Context) (err error) {
 	if e.Redis.Primary == "" {
 		return nil
 	}
@@ -96,23 +96,23 @@ func (e *examination) connect(ctx context.Context) (err error) {
 	return err
 }
 
-func (e *examination) close() {
+func (e *suite) close() {
 	if e.client != nil {
 		_ = e.client.Close()
 	}
-	e.exact.Close()
+	e.delayServer.Close()
 }
 
-// turn measures one thing for a short time.
-type turn struct {
+// probe measures one thing for a short time.
+type probe struct {
 	name string
 	run  func(context.Context) error
 }
 
-func (e *examination) turns() []turn {
-	all := []turn{
-		{"the kernel's timer", func(ctx context.Context) error { return timerLag(ctx, e.timer, e.lag) }},
-		{"the driver's pacer", e.pace},
+func (e *suite) probes() []probe {
+	all := []probe{
+		{"the kernel's timer", func(ctx context.Context) error { return timerLag(ctx, e.timer, e.lagSamples) }},
+		{"the driver's pacer", e.pacerLag},
 		{"interruptions", func(ctx context.Context) error {
 			e.busy += busyTime
 			return interruptions(ctx, e.interrupted, busyTime)
@@ -121,21 +121,21 @@ func (e *examination) turns() []turn {
 	if e.client != nil {
 		ping := redis.NewPing(e.client)
 		all = append(all,
-			turn{"PING by raw calls", e.raw(e.rawPing, func() [][]byte { return [][]byte{[]byte("PING")} })},
-			turn{"PING through the driver", e.driven(e.drivenPing, ping, e.trips)},
-			turn{"SET by raw calls", e.raw(e.rawSet, e.setCommand)},
-			turn{"SET through the driver", e.driven(e.drivenSet, e.set, e.trips)})
+			probe{"PING by raw calls", e.raw(e.rawPing, func() [][]byte { return [][]byte{[]byte("PING")} })},
+			probe{"PING through the driver", e.viaDriver(e.driverPing, ping, e.roundTrips)},
+			probe{"SET by raw calls", e.raw(e.rawSet, e.setCommand)},
+			probe{"SET through the driver", e.viaDriver(e.driverSet, e.set, e.roundTrips)})
 	}
 	for i, histogram := range e.linearity {
 		name := "linearity at " + e.delays[i].String()
-		all = append(all, turn{name, e.driven(histogram, e.exact.Locker(i), int(e.linear.Seconds()*pace))})
+		all = append(all, probe{name, e.viaDriver(histogram, e.delayServer.Locker(i), int(e.timePerDelay.Seconds()*baseRate))})
 	}
 	return all
 }
 
 // setCommand returns SET NX PX on a new key, exactly as the lock client sends
 // it.
-func (e *examination) setCommand() [][]byte {
+func (e *suite) setCommand() [][]byte {
 	e.keys++
 	return [][]byte{
 		[]byte("SET"), []byte(key(e.keys)), []byte("0123456789abcdef-0"),

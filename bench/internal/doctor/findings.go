@@ -7,8 +7,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// findings sums up what was measured.
-func (e *examination) findings() results.Doctor {
+// report sums up what was measured.
+func (e *suite) report() results.Doctor {
 	d := results.Doctor{
 		TimerLagP50NS: e.timer.Quantile(0.5), TimerLagP90NS: e.timer.Quantile(0.9),
 		TimerLagP99NS: e.timer.Quantile(0.99), TimerLagP999NS: e.timer.Quantile(0.999),
@@ -20,35 +20,35 @@ func (e *examination) findings() results.Doctor {
 		SchedLatencyP99NS: e.instrument.SchedP99NS,
 		Linearity:         []results.Linearity{},
 	}
-	d.RawPingP50NS, d.DriverPingP50NS, d.PingOverheadRatio = compared(e.rawPing, e.drivenPing)
-	d.RawSetP50NS, d.DriverSetP50NS, d.SetOverheadRatio = compared(e.rawSet, e.drivenSet)
+	d.RawPingP50NS, d.DriverPingP50NS, d.PingOverheadRatio = compareMedians(e.rawPing, e.driverPing)
+	d.RawSetP50NS, d.DriverSetP50NS, d.SetOverheadRatio = compareMedians(e.rawSet, e.driverSet)
 	if e.interrupted.Count() > 0 {
 		perS := float64(e.interrupted.Count()) / e.busy.Seconds()
 		share := perS * e.interrupted.Mean() / 1e9
 		length := e.interrupted.Quantile(0.5)
 		d.InterruptionsPerS, d.InterruptionP50NS, d.InterruptedRatio = &perS, &length, &share
 	}
-	e.findLinearity(&d)
-	e.findThroughput(&d)
+	e.reportLinearity(&d)
+	e.reportThroughput(&d)
 	return d
 }
 
-// compared returns the medians of two histograms and their ratio, or nil if one
+// compareMedians returns the medians of two histograms and their ratio, or nil if one
 // is empty.
-func compared(raw, driven *hlog.Histogram) (rawNS, drivenNS *int64, ratio *float64) {
-	if raw.Count() == 0 || driven.Count() == 0 {
+func compareMedians(raw, driver *hlog.Histogram) (rawNS, driverNS *int64, ratio *float64) {
+	if raw.Count() == 0 || driver.Count() == 0 {
 		return nil, nil, nil
 	}
-	a, b := raw.Quantile(0.5), driven.Quantile(0.5)
+	a, b := raw.Quantile(0.5), driver.Quantile(0.5)
 	r := float64(b) / float64(a)
 	return &a, &b, &r
 }
 
-func (e *examination) findLinearity(d *results.Doctor) {
+func (e *suite) reportLinearity(d *results.Doctor) {
 	if len(e.linearity) == 0 {
 		return
 	}
-	late := e.exact.log
+	late := e.delayServer.lags
 	var excess []int64
 	for i, measured := range e.linearity {
 		injected := int64(e.delays[i])
@@ -64,7 +64,7 @@ func (e *examination) findLinearity(d *results.Doctor) {
 	d.LinearitySpreadNS = &spread
 }
 
-func (e *examination) findThroughput(d *results.Doctor) {
+func (e *suite) reportThroughput(d *results.Doctor) {
 	driver, ok := total(e.ceilings)
 	if !ok {
 		return

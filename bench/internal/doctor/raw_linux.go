@@ -27,13 +27,13 @@ func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
 // interruptions runs a thread that only reads the clock, for the time busy. It
 // records each time that the thread lost its CPU: to the kernel's ticks, to
 // other threads, or to the host of a virtual machine.
-func interruptions(ctx context.Context, into *hlog.Histogram, busy time.Duration) error {
+func interruptions(ctx context.Context, dst *hlog.Histogram, busy time.Duration) error {
 	return onThread(func() error {
 		clock := timer.NewClock()
 		for last := clock.Now(); last < busy; {
 			now := clock.Now()
-			if gap := now - last; gap > interruption {
-				into.Record(int64(gap))
+			if gap := now - last; gap > minInterruption {
+				dst.Record(int64(gap))
 			}
 			last = now
 		}
@@ -59,32 +59,32 @@ func onThread(f func() error) error {
 // paced calls f n times, at exact times that are 1/pace apart. It tells f how
 // many nanoseconds late each call is.
 func paced(ctx context.Context, n int, f func(late int64) error) error {
-	const gap = time.Second / pace
+	const gap = time.Second / baseRate
 	// This clock needs no system call. For each system call, Go's watchdog
 	// would check every 20 µs whether it blocks.
 	clock := timer.NewClock()
-	due := clock.Now()
+	deadline := clock.Now()
 	for range n {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		due += gap
-		if err := sleepUntil(clock.Kernel(due)); err != nil {
+		deadline += gap
+		if err := sleepUntil(clock.Kernel(deadline)); err != nil {
 			return err
 		}
-		late := clock.Now() - due
+		late := clock.Now() - deadline
 		if err := f(int64(late)); err != nil {
 			return err
 		}
 		if late > gap {
-			due = clock.Now() // several missed ticks count as one late tick
+			deadline = clock.Now() // several missed ticks count as one late tick
 		}
 	}
 	return nil
 }
 
-func sleepUntil(due int64) error {
-	until := unix.NsecToTimespec(due)
+func sleepUntil(deadline int64) error {
+	until := unix.NsecToTimespec(deadline)
 	for {
 		err := unix.ClockNanosleep(unix.CLOCK_MONOTONIC, unix.TIMER_ABSTIME, &until, nil)
 		if err == nil {
@@ -97,7 +97,7 @@ func sleepUntil(due int64) error {
 }
 
 // raw measures round trips with blocking write(2) and read(2).
-func (e *examination) raw(into *hlog.Histogram, command func() [][]byte) func(context.Context) error {
+func (e *suite) raw(dst *hlog.Histogram, command func() [][]byte) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return onThread(func() error {
 			c, err := dialRaw(e.Redis.Primary)
@@ -105,11 +105,11 @@ func (e *examination) raw(into *hlog.Histogram, command func() [][]byte) func(co
 				return err
 			}
 			defer c.file.Close()
-			return paced(ctx, e.trips, func(int64) error {
+			return paced(ctx, e.roundTrips, func(int64) error {
 				c.prepare(command()...)
-				began := time.Now()
-				err := c.exchange()
-				into.Record(int64(time.Since(began)))
+				start := time.Now()
+				err := c.roundTrip()
+				dst.Record(int64(time.Since(start)))
 				return err
 			})
 		})

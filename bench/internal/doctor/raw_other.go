@@ -11,18 +11,18 @@ import (
 
 // timerLag measures Go's own timer, because the kernel's is not available here.
 func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
-	const gap = time.Second / pace
-	due := time.Now()
+	const gap = time.Second / baseRate
+	deadline := time.Now()
 	for range n {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		due = due.Add(gap)
-		time.Sleep(time.Until(due))
-		late := time.Since(due)
+		deadline = deadline.Add(gap)
+		time.Sleep(time.Until(deadline))
+		late := time.Since(deadline)
 		lag.Record(int64(late))
 		if late > gap {
-			due = time.Now()
+			deadline = time.Now()
 		}
 	}
 	return nil
@@ -32,6 +32,6 @@ func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
 func interruptions(context.Context, *hlog.Histogram, time.Duration) error { return nil }
 
 // raw measures nothing on this system.
-func (e *examination) raw(*hlog.Histogram, func() [][]byte) func(context.Context) error {
+func (e *suite) raw(*hlog.Histogram, func() [][]byte) func(context.Context) error {
 	return func(context.Context) error { return nil }
 }

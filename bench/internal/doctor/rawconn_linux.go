@@ -44,16 +44,16 @@ func dialRaw(addr string) (*rawConn, error) {
 }
 
 // prepare encodes a command in advance, so that only the calls are timed.
-func (c *rawConn) prepare(words ...[]byte) {
-	c.request = fmt.Appendf(c.request[:0], "*%d\r\n", len(words))
-	for _, word := range words {
-		c.request = fmt.Appendf(c.request, "$%d\r\n%s\r\n", len(word), word)
+func (c *rawConn) prepare(args ...[]byte) {
+	c.request = fmt.Appendf(c.request[:0], "*%d\r\n", len(args))
+	for _, arg := range args {
+		c.request = fmt.Appendf(c.request, "$%d\r\n%s\r\n", len(arg), arg)
 	}
 }
 
-// exchange sends the command and reads a reply of one line. An error reply is
+// roundTrip sends the command and reads a reply of one line. An error reply is
 // an error.
-func (c *rawConn) exchange() error {
+func (c *rawConn) roundTrip() error {
 	if _, err := unix.Write(c.fd, c.request); err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
@@ -70,7 +70,7 @@ func (c *rawConn) exchange() error {
 			return errors.New("the server closed the connection")
 		}
 		n += more
-		if line, _, whole := bytes.Cut(c.reply[:n], []byte("\r\n")); whole {
+		if line, _, complete := bytes.Cut(c.reply[:n], []byte("\r\n")); complete {
 			if line[0] == '-' {
 				return fmt.Errorf("the server says %q", line)
 			}

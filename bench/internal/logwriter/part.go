@@ -14,7 +14,7 @@ import (
 const partName = "scribe"
 
 // Part returns the part of the program that New starts as a process.
-func Part() reexec.Part { return reexec.Part{Name: partName, Run: run} }
+func Part() reexec.Worker { return reexec.Worker{Name: partName, Run: run} }
 
 // request asks the process to write a second, or to finish the run. The process
 // answers with the new end of the log.
@@ -49,19 +49,19 @@ func run(_ context.Context, c *reexec.Child) error {
 		return err
 	}
 	runtime.LockOSThread() // the priority is set for this thread
-	policy := placement.Yielding
+	policy := placement.Idle
 	return c.Serve(func(message json.RawMessage) (any, error) {
 		var req request
 		if err := json.Unmarshal(message, &req); err != nil {
 			return nil, err
 		}
-		want := placement.Yielding
+		want := placement.Idle
 		if req.Backlog >= maxIdleBacklog {
-			want = placement.Ordinary
+			want = placement.Normal
 		}
 		if want != policy {
 			policy = want
-			_ = placement.ThreadAs(nil, policy) // on systems without priorities the thread stays as it is
+			_ = placement.ConfigureThread(nil, policy) // on systems without priorities the thread stays as it is
 		}
 		return req.do()
 	})

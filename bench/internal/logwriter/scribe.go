@@ -42,7 +42,7 @@ func New(ctx context.Context) (*Writer, error) {
 
 func (w *Writer) start(ctx context.Context) (err error) {
 	w.process, err = reexec.Start(ctx, reexec.Options{
-		Part: partName, Config: struct{}{}, CPUs: placement.Current().Pin(), Policy: placement.Yielding,
+		Worker: partName, Config: struct{}{}, CPUs: placement.Current().Pin(), Policy: placement.Idle,
 	}, nil)
 	return err
 }

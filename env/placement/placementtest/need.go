@@ -10,16 +10,16 @@ import (
 	"lockcost/env/placement"
 )
 
-// OwnCPU requires a CPU that only this process uses, after placement.Enter.
-func OwnCPU(t testing.TB) {
+// RequireDedicatedCPU requires a CPU that only this process uses, after placement.Enter.
+func RequireDedicatedCPU(t testing.TB) {
 	t.Helper()
 	if p := placement.Current(); !p.Pinned {
 		envtest.Missing(t, p.Note)
 	}
 }
 
-// TwoCPUs requires at least two CPUs, and returns all of them.
-func TwoCPUs(t testing.TB) []int {
+// RequireTwoCPUs requires at least two CPUs, and returns all of them.
+func RequireTwoCPUs(t testing.TB) []int {
 	t.Helper()
 	cpus, err := placement.Allowed()
 	switch {

@@ -14,7 +14,7 @@ const (
 type cut struct {
 	direction direction
 	remaining int // chunks until the fault; the last one is lost
-	happened  chan struct{}
+	fired     chan struct{}
 }
 
 // CutReply loses the n-th reply from now, counted over all connections, and
@@ -27,45 +27,45 @@ type cut struct {
 // such as those of a pipeline, count as one. On a busy machine, so may replies
 // that it writes shortly after each other. The cut waits until n replies have
 // come, or until Mend.
-func (l *Link) CutReply(n int) <-chan struct{} { return l.arm(reply, n) }
+func (p *Proxy) CutReply(n int) <-chan struct{} { return p.arm(reply, n) }
 
 // CutRequest is like CutReply, but loses the n-th request before it reaches the
 // server. The command is never executed, and the client cannot tell the
 // difference.
-func (l *Link) CutRequest(n int) <-chan struct{} { return l.arm(request, n) }
+func (p *Proxy) CutRequest(n int) <-chan struct{} { return p.arm(request, n) }
 
-// Mend cancels the cuts that have not happened. Their channels stay open.
-func (l *Link) Mend() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.cuts = nil
+// Heal cancels the cuts that have not happened. Their channels stay open.
+func (p *Proxy) Heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cuts = nil
 }
 
-func (l *Link) arm(d direction, n int) <-chan struct{} {
-	c := &cut{direction: d, remaining: max(n, 1), happened: make(chan struct{})}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.cuts = append(l.cuts, c)
-	return c.happened
+func (p *Proxy) arm(d direction, n int) <-chan struct{} {
+	c := &cut{direction: d, remaining: max(n, 1), fired: make(chan struct{})}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cuts = append(p.cuts, c)
+	return c.fired
 }
 
 // count counts a chunk for every waiting cut of its direction. If a cut is due,
 // count removes it and returns its channel. If two are due at once, the second
 // waits for the next chunk.
-func (l *Link) count(d direction) chan struct{} {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var happened chan struct{}
-	l.cuts = slices.DeleteFunc(l.cuts, func(c *cut) bool {
+func (p *Proxy) count(d direction) chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var fired chan struct{}
+	p.cuts = slices.DeleteFunc(p.cuts, func(c *cut) bool {
 		if c.direction != d {
 			return false
 		}
 		c.remaining--
-		if c.remaining > 0 || happened != nil {
+		if c.remaining > 0 || fired != nil {
 			return false
 		}
-		happened = c.happened
+		fired = c.fired
 		return true
 	})
-	return happened
+	return fired
 }

@@ -37,8 +37,8 @@ func connection() rueidis.ClientOption {
 	}
 	via := map[string]string{}
 	for pair := range strings.SplitSeq(os.Getenv("LOCKCOST_VIA"), ",") {
-		announced, dialled, _ := strings.Cut(pair, "=")
-		via[announced] = dialled
+		announced, dialAddr, _ := strings.Cut(pair, "=")
+		via[announced] = dialAddr
 	}
 	option.DialCtxFn = func(ctx context.Context, addr string, dialer *net.Dialer, _ *tls.Config) (net.Conn, error) {
 		return dialer.DialContext(ctx, "tcp", cmp.Or(via[addr], addr))
@@ -63,20 +63,20 @@ type held struct {
 
 // acquire makes one attempt, and returns the reply.
 func (a *adapter) acquire(worker, key string) string {
-	begun := time.Now()
+	start := time.Now()
 	alive, release, err := a.locker.TryWithContext(context.Background(), strings.TrimPrefix(key, a.prefix))
-	took := time.Since(begun).Nanoseconds()
+	elapsed := time.Since(start).Nanoseconds()
 	switch {
 	case errors.Is(err, rueidislock.ErrNotLocked):
-		return fmt.Sprint("held ", took)
+		return fmt.Sprint("held ", elapsed)
 	case err != nil:
-		return failed(err)
+		return errorReply(err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.held[worker] = held{alive, release}
 	context.AfterFunc(alive, func() { a.lost(worker, key, alive) })
-	return fmt.Sprint("granted ", took, " 0 ", a.ttlMS)
+	return fmt.Sprint("granted ", elapsed, " 0 ", a.ttlMS)
 }
 
 // lost tells lockcost that a lock is gone, unless we are releasing it.
@@ -99,23 +99,23 @@ func (a *adapter) release(worker string) string {
 	if lock.alive.Err() != nil {
 		result = "lost "
 	}
-	begun := time.Now()
+	start := time.Now()
 	lock.release()
-	return fmt.Sprint(result, time.Since(begun).Nanoseconds())
+	return fmt.Sprint(result, time.Since(start).Nanoseconds())
 }
 
 // plain writes a key by the same client, without a lock.
 func (a *adapter) plain(key string) string {
-	c, begun := a.locker.Client(), time.Now()
+	c, start := a.locker.Client(), time.Now()
 	err := c.Do(context.Background(), c.B().Set().Key(key).Value("1").Nx().PxMilliseconds(1000).Build()).Error()
 	if err != nil && !rueidis.IsRedisNil(err) {
-		return failed(err)
+		return errorReply(err)
 	}
-	return fmt.Sprint("done ", time.Since(begun).Nanoseconds())
+	return fmt.Sprint("done ", time.Since(start).Nanoseconds())
 }
 
-// failed returns the reply for an error, with its type as the kind.
-func failed(err error) string {
+// errorReply returns the reply for an error, with its type as the kind.
+func errorReply(err error) string {
 	kind := strings.TrimPrefix(fmt.Sprintf("%T", err), "*")
 	if errors.Is(err, context.DeadlineExceeded) {
 		kind = "timeout"

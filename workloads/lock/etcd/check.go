@@ -24,11 +24,11 @@ func (c *Client) Minter() lock.Minter { return minter{c} }
 // Mint writes the counter's key. If a reply is lost, nobody gets that token.
 func (m minter) Mint(ctx context.Context) (uint64, error) {
 	c := m.client
-	ctx, cancel := c.Bounded(ctx)
+	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	reply, err := c.etcd.Put(ctx, c.counter(), "")
 	if err != nil {
-		return 0, fmt.Errorf("writing %s on etcd at %s: %w", c.counter(), c.name, failure(err))
+		return 0, fmt.Errorf("writing %s on etcd at %s: %w", c.counter(), c.name, classify(err))
 	}
 	return uint64(reply.Header.Revision), nil
 }
@@ -36,21 +36,21 @@ func (m minter) Mint(ctx context.Context) (uint64, error) {
 // Check tells whether the cluster has a quorum, and whether the user has the
 // rights that the locker and the minter need. It leaves no key behind.
 func (c *Client) Check(ctx context.Context) error {
-	ctx, cancel := c.Bounded(ctx)
+	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	key := c.prefix + "/check"
 	if _, err := c.etcd.Get(ctx, c.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly()); err != nil {
-		return c.cannot("read", err)
+		return c.explain("read", err)
 	}
 	s, err := c.Session(ctx)
 	if err != nil {
 		return err
 	}
 	if _, err := c.etcd.Put(ctx, key, "", clientv3.WithLease(s.(*lease).id)); err != nil {
-		return c.cannot("write", err)
+		return c.explain("write", err)
 	}
 	if _, err := c.etcd.Delete(ctx, key); err != nil {
-		return c.cannot("write", err)
+		return c.explain("write", err)
 	}
 	held, err := c.TryLock(ctx, "/check", time.Second)
 	if errors.Is(err, lock.ErrHeld) { // another client is checking at the same time
@@ -62,26 +62,26 @@ func (c *Client) Check(ctx context.Context) error {
 	return held.Unlock(ctx)
 }
 
-// cannot explains why a request of Check failed.
-func (c *Client) cannot(right string, err error) error {
+// explain explains why a request of Check failed.
+func (c *Client) explain(op string, err error) error {
 	switch kind := kindOf(err); {
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		return fmt.Errorf("user %s lacks the right to %s keys %s* on etcd at %s; try etcdctl role grant-permission ROLE readwrite --prefix %s: %w",
-			c.user, right, c.prefix, c.name, c.prefix, failure(err))
+			c.user, op, c.prefix, c.name, c.prefix, classify(err))
 	case errors.Is(err, rpctypes.ErrUserEmpty):
-		return fmt.Errorf("etcd at %s asks for a user and a password: %w", c.name, failure(err))
+		return fmt.Errorf("etcd at %s asks for a user and a password: %w", c.name, classify(err))
 	case kind == "etcd-timeout" || kind == "etcd-no-leader" || kind == "etcd-unavailable":
 		return fmt.Errorf("etcd at %s did not %s within %v: have most of its members started, and have they found each other? %w",
-			c.name, right, session.DialTimeout, failure(err))
+			c.name, op, session.DialTimeout, classify(err))
 	default:
-		return fmt.Errorf("etcd at %s does not %s keys %s*: %w", c.name, right, c.prefix, failure(err))
+		return fmt.Errorf("etcd at %s does not %s keys %s*: %w", c.name, op, c.prefix, classify(err))
 	}
 }
 
 // RemoveAll deletes every key below the prefix, including locks that are held.
 func (c *Client) RemoveAll(ctx context.Context) error {
 	if _, err := c.etcd.Delete(ctx, c.prefix, clientv3.WithPrefix()); err != nil {
-		return fmt.Errorf("removing keys %s* from etcd at %s: %w", c.prefix, c.name, failure(err))
+		return fmt.Errorf("removing keys %s* from etcd at %s: %w", c.prefix, c.name, classify(err))
 	}
 	return nil
 }

@@ -50,20 +50,20 @@ type Client struct {
 	prefix  string
 	ttl     int64           // seconds
 	closing context.Context // ends the library's goroutines
-	end     context.CancelFunc
+	cancel  context.CancelFunc
 }
 
 // The library sends pings to notice a member that is silent but not gone. gRPC
 // does not allow shorter intervals.
 const (
-	pingEvery   = 10 * time.Second
-	pingTimeout = 3 * time.Second
+	pingInterval = 10 * time.Second
+	pingTimeout  = 3 * time.Second
 )
 
-// reconnects sets gRPC's pauses between two attempts to connect to a member.
+// reconnectBackoff sets gRPC's pauses between two attempts to connect to a member.
 // The default pauses grow to two minutes. We would notice a restarted member
 // that much later, and count the time as part of the failover.
-var reconnects = backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
+var reconnectBackoff = backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 
 // Open connects, logs in if there is a user, and opens a session. All of it
 // takes at most session.DialTimeout.
@@ -78,7 +78,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		name: strings.Join(config.Endpoints, ", "), user: config.Username, prefix: config.Prefix,
 		ttl: int64((cmp.Or(config.TTL, session.DefaultTTL) + time.Second - 1) / time.Second),
 	}
-	c.closing, c.end = context.WithCancel(context.Background())
+	c.closing, c.cancel = context.WithCancel(context.Background())
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()
 	err := c.connect(ctx, config)
@@ -87,7 +87,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		first, err = c.openSession(ctx)
 	}
 	if err != nil {
-		c.end()
+		c.cancel()
 		if c.etcd != nil {
 			c.etcd.Close()
 		}
@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 			return c.openSession(ctx)
 		},
 		Undo: c.undo, Batch: undoBatch,
-		MayHaveWritten: mayHaveWritten, Failure: failure, SessionGone: leaseGone,
+		MayHaveWritten: mayHaveWritten, Classify: classify, SessionGone: leaseGone,
 	})
 	return c, nil
 }
@@ -111,10 +111,10 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 // reports only that the time is over. It is "" if all accept.
 func unreachable(endpoints []string) string {
 	reasons := make([]string, len(endpoints))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, endpoint := range endpoints {
-		all.Go(func() {
-			conn, err := net.DialTimeout("tcp", endpoint, unreachableAfter)
+		wg.Go(func() {
+			conn, err := net.DialTimeout("tcp", endpoint, probeTimeout)
 			if err != nil {
 				reasons[i] = "; " + err.Error()
 				return
@@ -122,11 +122,11 @@ func unreachable(endpoints []string) string {
 			conn.Close()
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	return strings.Join(reasons, "")
 }
 
-const unreachableAfter = 500 * time.Millisecond
+const probeTimeout = 500 * time.Millisecond
 
 // connect creates the library's client. It connects only to log in. The scheme
 // of each endpoint tells the library whether to use TLS.
@@ -140,33 +140,33 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 		endpoints[i] = scheme + endpoint
 	}
 	var err error
-	made := make(chan struct{})
+	done := make(chan struct{})
 	go func() { // logging in does not accept our context
-		defer close(made)
+		defer close(done)
 		c.etcd, err = clientv3.New(clientv3.Config{
 			Endpoints:            endpoints,
 			Username:             config.Username,
 			Password:             config.Password,
 			TLS:                  config.TLS,
 			DialTimeout:          session.DialTimeout,
-			DialKeepAliveTime:    pingEvery,
+			DialKeepAliveTime:    pingInterval,
 			DialKeepAliveTimeout: pingTimeout,
 			PermitWithoutStream:  true,
 			Context:              c.closing,
 			Logger:               zap.NewNop(),
 			DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: reconnects, MinConnectTimeout: session.DialTimeout,
+				Backoff: reconnectBackoff, MinConnectTimeout: session.DialTimeout,
 			})},
 		})
 	}()
 	select {
-	case <-made:
+	case <-done:
 	case <-ctx.Done():
-		c.end() // ends the login
-		<-made
+		c.cancel() // ends the login
+		<-done
 	}
 	if err != nil {
-		return failure(err)
+		return classify(err)
 	}
 	return nil
 }
@@ -176,21 +176,21 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 // stays until its TTL is over.
 func (c *Client) Close() error {
 	last, alive := c.Stop()
-	defer c.end()
-	var revoked error
+	defer c.cancel()
+	var revokeErr error
 	if alive {
 		ctx, cancel := context.WithTimeout(context.Background(), session.ResolveTimeout)
 		defer cancel()
 		if _, err := c.etcd.Revoke(ctx, last.(*lease).id); err != nil && !leaseGone(err) {
-			revoked = fmt.Errorf("giving up the lease on etcd at %s, which stays until its TTL: %w", c.name, failure(err))
+			revokeErr = fmt.Errorf("giving up the lease on etcd at %s, which stays until its TTL: %w", c.name, classify(err))
 		}
 	}
 	// The library reports the end of its own context, but that may be our
 	// doing.
 	if err := c.etcd.Close(); err != nil && !errors.Is(err, context.Canceled) {
-		return errors.Join(revoked, fmt.Errorf("closing connections to etcd at %s: %w", c.name, err))
+		return errors.Join(revokeErr, fmt.Errorf("closing connections to etcd at %s: %w", c.name, err))
 	}
-	return revoked
+	return revokeErr
 }
 
 var _ lock.Client = (*Client)(nil)

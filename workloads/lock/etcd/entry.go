@@ -15,11 +15,11 @@ import (
 // entry is a key in a lock's queue.
 type entry struct {
 	*lease
-	dir       string // prefix of the keys of all holders and waiters
-	name      string // our key
-	tombstone string // if this key exists, ours cannot be written
-	revision  int64  // at which our key was created; 0 if unknown
-	seen      int64  // the cluster's revision when Before was answered
+	dir          string // prefix of the keys of all holders and waiters
+	name         string // our key
+	tombstone    string // if this key exists, ours cannot be written
+	revision     int64  // at which our key was created; 0 if unknown
+	readRevision int64  // the cluster's revision when Before was answered
 }
 
 // Entry chooses the keys for an attempt. It escapes the lock's key, so that no
@@ -38,13 +38,13 @@ func (c *Client) counter() string    { return c.prefix + "/counter" }
 // writes.
 func (e *entry) Token() uint64 { return uint64(e.revision) }
 
-// Enter makes one round trip. Its transaction writes our key, unless the
+// Enqueue makes one round trip. Its transaction writes our key, unless the
 // attempt has been abandoned. With alone, it writes the key only if the lock
 // has no holder and no waiter. A quorum has the key on disk before etcd
 // answers.
-func (e *entry) Enter(ctx context.Context, alone bool) (first bool, err error) {
+func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err error) {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(e.tombstone), "=", 0)}
-	if alone {
+	if ifEmpty {
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(e.dir), "=", 0).WithPrefix())
 	}
 	reply, err := e.client.etcd.Txn(ctx).If(conditions...).
@@ -62,26 +62,26 @@ func (e *entry) Enter(ctx context.Context, alone bool) (first bool, err error) {
 	// sent. Then our key may exist although the condition is no longer true.
 	if kvs := reply.Responses[0].GetResponseRange().Kvs; len(kvs) > 0 {
 		e.revision = kvs[0].CreateRevision
-		return alone, nil
+		return ifEmpty, nil
 	}
-	if alone {
+	if ifEmpty {
 		return false, lock.ErrHeld
 	}
-	return false, session.ErrThrownOut
+	return false, session.ErrEntryGone
 }
 
-// Before makes one round trip.
-func (e *entry) Before(ctx context.Context) (string, error) {
+// Predecessor makes one round trip.
+func (e *entry) Predecessor(ctx context.Context) (string, error) {
 	earlier := append(clientv3.WithLastCreate(), clientv3.WithMaxCreateRev(e.revision-1))
 	reply, err := e.client.etcd.Txn(ctx).Then(clientv3.OpGet(e.name), clientv3.OpGet(e.dir, earlier...)).Commit()
 	if err != nil {
 		return "", err
 	}
-	e.seen = reply.Header.Revision
+	e.readRevision = reply.Header.Revision
 	own, others := reply.Responses[0].GetResponseRange().Kvs, reply.Responses[1].GetResponseRange().Kvs
 	switch {
 	case len(own) == 0 || own[0].CreateRevision != e.revision:
-		return "", session.ErrThrownOut
+		return "", session.ErrEntryGone
 	case len(others) == 0:
 		return "", nil
 	}
@@ -93,21 +93,21 @@ func (e *entry) Before(ctx context.Context) (string, error) {
 func (e *entry) Watch(ctx context.Context, name string) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
-	for reply := range e.client.etcd.Watch(ctx, name, clientv3.WithRev(e.seen+1), clientv3.WithFilterPut()) {
+	for reply := range e.client.etcd.Watch(ctx, name, clientv3.WithRev(e.readRevision+1), clientv3.WithFilterPut()) {
 		if len(reply.Events) > 0 || reply.Err() != nil {
 			return
 		}
 	}
 }
 
-// Leave makes one round trip.
-func (e *entry) Leave(ctx context.Context) error {
+// Dequeue makes one round trip.
+func (e *entry) Dequeue(ctx context.Context) error {
 	reply, err := e.client.etcd.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(e.name), "=", e.revision)).
 		Then(clientv3.OpDelete(e.name)).
 		Commit()
 	if err == nil && !reply.Succeeded {
-		err = session.ErrThrownOut
+		err = session.ErrEntryGone
 	}
 	return err
 }
@@ -120,25 +120,25 @@ const undoBatch = 60
 // a delayed request could create the key again, for example in a member that
 // was stopped and continues later. Nobody would release that lock while the
 // session lives. The tombstones disappear with the session.
-func (c *Client) undo(ctx context.Context, some []session.Entry) []error {
+func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
 	ctx, cancel := context.WithTimeout(ctx, session.ResolveTimeout)
 	defer cancel()
 	var ops []clientv3.Op
-	for _, item := range some {
+	for _, item := range entries {
 		e := item.(*entry)
 		ops = append(ops, clientv3.OpDelete(e.name), clientv3.OpPut(e.tombstone, "", clientv3.WithLease(e.id)))
 	}
 	_, err := c.etcd.Txn(ctx).Then(ops...).Commit()
-	errs := make([]error, len(some))
-	for i, item := range some {
+	errs := make([]error, len(entries))
+	for i, item := range entries {
 		errs[i] = err
-		if !leaseGone(err) || item.Over() {
+		if !leaseGone(err) || item.Expired() {
 			continue
 		}
 		// If one of the leases is gone, the whole transaction fails, so try
 		// each entry alone.
 		if _, errs[i] = c.etcd.Txn(ctx).Then(ops[2*i], ops[2*i+1]).Commit(); leaseGone(errs[i]) {
-			item.Lose(errors.New("etcd says that the lease is gone"))
+			item.Expire(errors.New("etcd says that the lease is gone"))
 			errs[i] = nil
 		}
 	}

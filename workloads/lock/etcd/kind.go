@@ -12,8 +12,8 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// failure adds the kind to an error of the library.
-func failure(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
+// classify adds the kind to an error of the library.
+func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
 // kindOf returns the kind of an error of the library. A timeout on the server
 // arrives as Unavailable.
@@ -57,9 +57,9 @@ func leaseGone(err error) bool { return errors.Is(err, rpctypes.ErrLeaseNotFound
 
 // codeOf returns the gRPC code of an error of the library.
 func codeOf(err error) codes.Code {
-	var own rpctypes.EtcdError
-	if errors.As(err, &own) {
-		return own.Code()
+	var etcdErr rpctypes.EtcdError
+	if errors.As(err, &etcdErr) {
+		return etcdErr.Code()
 	}
 	return status.Code(err)
 }

@@ -14,7 +14,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-func TestKinds(t *testing.T) {
+func TestClassify(t *testing.T) {
 	for err, want := range map[error]string{
 		context.DeadlineExceeded:           "etcd-timeout",
 		rpctypes.ErrTimeout:                "etcd-timeout",
@@ -27,7 +27,7 @@ func TestKinds(t *testing.T) {
 		rpctypes.ErrLeaseNotFound:          "session-lost",
 		context.Canceled:                   "canceled",
 	} {
-		err = lock.WithCleanupError(failure(err), errors.New("it could not be undone"))
+		err = lock.WithCleanupError(classify(err), errors.New("it could not be undone"))
 		if got := lock.Kind(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}
@@ -35,7 +35,7 @@ func TestKinds(t *testing.T) {
 }
 
 // In containers and as processes it is the same etcd.
-func TestImageIsOfTheModulesVersion(t *testing.T) {
+func TestImage_MatchesModuleVersion(t *testing.T) {
 	module, err := os.ReadFile("../../../go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestImageIsOfTheModulesVersion(t *testing.T) {
 	}
 }
 
-func TestTheEtcdThatWasBuiltLastIsFound(t *testing.T) {
+func TestProgram_NewestBuild(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	cache := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)

@@ -26,7 +26,7 @@ var Servers = &env.Service{
 	Program: program, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in go.mod
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
-	Config: config, Ready: ready, Status: look, Health: serves, Inspect: inspect, Usage: usage,
+	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Usage: usage,
 	Hints: map[string]string{
 		"user name is empty":                             "wants a user: give its address as http://user:password@host:port",
 		"authentication failed":                          "refuses the user or the password that was given",
@@ -61,13 +61,13 @@ func program() (string, error) {
 	return path, err
 }
 
-// times returns the heartbeat interval and the election timeout that allow
+// raftTimeouts returns the heartbeat interval and the election timeout that allow
 // sessions of this length. etcd extends each lease to at least one and a half
 // election timeouts, rounded up to whole seconds. So for sessions below 2 s we
 // use shorter times, which allow leases of one second, the shortest possible.
 // Otherwise we use etcd's defaults.
-func times(leastSession time.Duration) (heartbeat, election time.Duration) {
-	if leastSession > 0 && leastSession < 2*time.Second {
+func raftTimeouts(minSession time.Duration) (heartbeat, election time.Duration) {
+	if minSession > 0 && minSession < 2*time.Second {
 		return 50 * time.Millisecond, 500 * time.Millisecond
 	}
 	return 100 * time.Millisecond, time.Second
@@ -80,7 +80,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	for _, m := range c.Servers {
 		members = append(members, m.Name+"=http://"+m.Via)
 	}
-	heartbeat, election := times(c.MinSession)
+	heartbeat, election := raftTimeouts(c.MinSession)
 	f := strings.Builder{}
 	set := func(key string, value any) { fmt.Fprintf(&f, "%s: %v\n", key, value) }
 	set("data-dir", strconv.Quote(filepath.Join(v.Dir, "data")))
@@ -111,7 +111,7 @@ func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 		Members []struct{ PeerURLs []string }
 	}
 	// This request works without a quorum too.
-	if err := Ask(ctx, env.Access{}, v.Addr, "/v3/cluster/member/list", struct{}{}, &list); err != nil {
+	if err := Call(ctx, env.Access{}, v.Addr, "/v3/cluster/member/list", struct{}{}, &list); err != nil {
 		return fmt.Errorf("it has joined no cluster yet: %w", err)
 	}
 	if !slices.ContainsFunc(list.Members, func(m struct{ PeerURLs []string }) bool {
@@ -119,19 +119,19 @@ func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 	}) {
 		return fmt.Errorf("%s is answered by a member of another cluster", v.Addr)
 	}
-	if _, err := look(ctx, env.Access{}, v.Addr); err != nil {
+	if _, err := memberStatus(ctx, env.Access{}, v.Addr); err != nil {
 		return err
 	}
-	return serves(ctx, env.Access{}, v.Addr)
+	return checkHealth(ctx, env.Access{}, v.Addr)
 }
 
-func look(ctx context.Context, at env.Access, addr string) (m env.Member, err error) {
+func memberStatus(ctx context.Context, access env.Access, addr string) (m env.Member, err error) {
 	var status struct {
 		Header   struct{ Member_ID, Cluster_ID string }
 		Leader   string
 		RaftTerm string
 	}
-	if err := Ask(ctx, at, addr, "/v3/maintenance/status", struct{}{}, &status); err != nil {
+	if err := Call(ctx, access, addr, "/v3/maintenance/status", struct{}{}, &status); err != nil {
 		return m, err
 	}
 	if status.Leader == "" || status.Leader == "0" {
@@ -144,9 +144,9 @@ func look(ctx context.Context, at env.Access, addr string) (m env.Member, err er
 	return m, nil
 }
 
-func serves(ctx context.Context, at env.Access, addr string) error {
+func checkHealth(ctx context.Context, access env.Access, addr string) error {
 	var health struct{ Health, Reason string }
-	if err := Ask(ctx, at, addr, "/health", nil, &health); err != nil {
+	if err := Call(ctx, access, addr, "/health", nil, &health); err != nil {
 		return err
 	}
 	if health.Health != "true" {
@@ -158,17 +158,17 @@ func serves(ctx context.Context, at env.Access, addr string) error {
 // inspect asks a member for its version. A member does not report its
 // configuration, so we know that only if we started it.
 func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, settings map[string]string, err error) {
-	var told struct{ EtcdServer string }
-	if err := Ask(ctx, s.Services[n.Service.Name], n.Addr, "/version", nil, &told); err != nil {
+	var reply struct{ EtcdServer string }
+	if err := Call(ctx, s.Services[n.Service.Name], n.Addr, "/version", nil, &reply); err != nil {
 		return "", nil, err
 	}
 	settings = map[string]string{"datadir_filesystem": n.Filesystem(n.OpenFileDir("/member/snap/db"))}
 	if s.Owned {
-		heartbeat, election := times(s.MinSession)
+		heartbeat, election := raftTimeouts(s.MinSession)
 		settings["heartbeat-interval"] = strconv.FormatInt(heartbeat.Milliseconds(), 10)
 		settings["election-timeout"] = strconv.FormatInt(election.Milliseconds(), 10)
 	}
-	return told.EtcdServer, settings, nil
+	return reply.EtcdServer, settings, nil
 }
 
 // counters maps each of our counters to a member's metrics, which are added up.
@@ -182,8 +182,8 @@ var counters = map[env.Counter][]string{
 }
 
 // usage reads a member's metrics, which needs no login.
-func usage(ctx context.Context, at env.Access, addr string) (env.Reading, error) {
-	text, err := get(ctx, at, addr, "/metrics", "", nil)
+func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
+	text, err := get(ctx, access, addr, "/metrics", "", nil)
 	if err != nil {
 		return env.Reading{}, err
 	}
@@ -215,33 +215,33 @@ func usage(ctx context.Context, at env.Access, addr string) (env.Reading, error)
 }
 
 const (
-	askTimeout = 3 * time.Second
-	replyBytes = 8 << 20 // maximum size of a reply
+	callTimeout   = 3 * time.Second
+	maxReplyBytes = 8 << 20 // maximum size of a reply
 )
 
-// Ask sends a request to the member at addr, through its JSON gateway. path is
+// Call sends a request to the member at addr, through its JSON gateway. path is
 // a call such as /v3/maintenance/status, and the answer is decoded into reply.
 // A nil request means GET, which /version and /health need. It takes at most 3
 // s. Do not use it for measurements.
 //
 // Source: etcd's documentation, "gRPC gateway".
-func Ask(ctx context.Context, at env.Access, addr, path string, request, reply any) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+func Call(ctx context.Context, access env.Access, addr, path string, request, reply any) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	token := ""
-	if at.Username != "" && request != nil {
+	if access.Username != "" && request != nil {
 		var granted struct{ Token string }
-		login := map[string]string{"name": at.Username, "password": at.Password}
-		if err := exchange(ctx, at, addr, "/v3/auth/authenticate", "", login, &granted); err != nil {
-			return fmt.Errorf("logging in as %s: %w", at.Username, err)
+		login := map[string]string{"name": access.Username, "password": access.Password}
+		if err := exchange(ctx, access, addr, "/v3/auth/authenticate", "", login, &granted); err != nil {
+			return fmt.Errorf("logging in as %s: %w", access.Username, err)
 		}
 		token = granted.Token
 	}
-	return exchange(ctx, at, addr, path, token, request, reply)
+	return exchange(ctx, access, addr, path, token, request, reply)
 }
 
-func exchange(ctx context.Context, at env.Access, addr, path, token string, request, reply any) error {
-	text, err := get(ctx, at, addr, path, token, request)
+func exchange(ctx context.Context, access env.Access, addr, path, token string, request, reply any) error {
+	text, err := get(ctx, access, addr, path, token, request)
 	if err != nil {
 		return err
 	}
@@ -251,8 +251,8 @@ func exchange(ctx context.Context, at env.Access, addr, path, token string, requ
 	return nil
 }
 
-func get(ctx context.Context, at env.Access, addr, path, token string, request any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+func get(ctx context.Context, access env.Access, addr, path, token string, request any) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	method, body, scheme := http.MethodGet, []byte(nil), "http://"
 	if request != nil {
@@ -262,25 +262,25 @@ func get(ctx context.Context, at env.Access, addr, path, token string, request a
 			return nil, err
 		}
 	}
-	if at.TLS != nil {
+	if access.TLS != nil {
 		scheme = "https://"
 	}
-	q, err := http.NewRequestWithContext(ctx, method, scheme+addr+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, scheme+addr+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	if token != "" {
-		q.Header.Set("Authorization", token)
+		req.Header.Set("Authorization", token)
 	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: at.TLS.Clone(), DisableKeepAlives: true}}
-	answer, err := client.Do(q)
+	client := http.Client{Transport: &http.Transport{TLSClientConfig: access.TLS.Clone(), DisableKeepAlives: true}}
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, replyBytes))
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", answer.Status, strings.TrimSpace(string(text)))
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxReplyBytes))
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(string(text)))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -15,18 +15,18 @@ var Service = &lock.Service{
 	Service: Servers, Nodes: 3, Weight: 2. / 3,
 	Path: "etcd", Summary: "a key with a lease in etcd, which a session keeps alive",
 	Sessions: true, Tokens: true,
-	Open: func(ctx context.Context, at env.Access, o lock.Options) (lock.Client, error) {
+	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, Config{
-			Endpoints: at.Addrs, Username: at.Username, Password: at.Password, TLS: at.TLS, Prefix: o.Prefix, TTL: o.TTL,
+			Endpoints: access.Addrs, Username: access.Username, Password: access.Password, TLS: access.TLS, Prefix: o.Prefix, TTL: o.TTL,
 		})
 	},
-	Write: func(ctx context.Context, at env.Access, addr, prefix string) error {
+	Write: func(ctx context.Context, access env.Access, addr, prefix string) error {
 		put := struct {
 			Key []byte `json:"key"`
 		}{[]byte(prefix + "probe")}
-		return Ask(ctx, at, addr, "/v3/kv/put", put, &struct{}{})
+		return Call(ctx, access, addr, "/v3/kv/put", put, &struct{}{})
 	},
-	Observe: func(at env.Access, addr, prefix string) (lock.Observer, error) {
+	Observe: func(access env.Access, addr, prefix string) (lock.Observer, error) {
 		client, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, Logger: zap.NewNop()})
 		return observer{client, prefix}, err
 	},

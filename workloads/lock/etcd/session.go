@@ -11,9 +11,9 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// firstPause is the pause between two requests to a cluster that does not
+// minBackoff is the pause between two requests to a cluster that does not
 // answer.
-const firstPause = 20 * time.Millisecond
+const minBackoff = 20 * time.Millisecond
 
 // lease is a session: a lease that we renew three times in each TTL.
 //
@@ -25,26 +25,26 @@ const firstPause = 20 * time.Millisecond
 // is stopped, the library notices only by its pings, after 13 s, although other
 // members would answer.
 type lease struct {
-	*session.Life
+	*session.Lifetime
 	client *Client
 	id     clientv3.LeaseID
 }
 
 // openSession gets a lease in one round trip.
 func (c *Client) openSession(ctx context.Context) (session.Session, error) {
-	asked := time.Now()
+	sentAt := time.Now()
 	granted, err := c.etcd.Grant(ctx, c.ttl)
 	if err != nil {
-		return nil, failure(err)
+		return nil, classify(err)
 	}
 	ttl := time.Duration(granted.TTL) * time.Second // may be more than we asked for
-	s := &lease{Life: session.NewLife(asked, ttl), client: c, id: granted.ID}
-	go c.keep(s, ttl)
+	s := &lease{Lifetime: session.NewLifetime(sentAt, ttl), client: c, id: granted.ID}
+	go c.keepAlive(s, ttl)
 	return s, nil
 }
 
-// keep renews the lease until the session ends.
-func (c *Client) keep(s *lease, ttl time.Duration) {
+// keepAlive renews the lease until the session ends.
+func (c *Client) keepAlive(s *lease, ttl time.Duration) {
 	defer c.revoke(s, ttl)
 	ticker := time.NewTicker(ttl / 3)
 	defer ticker.Stop()
@@ -54,8 +54,8 @@ func (c *Client) keep(s *lease, ttl time.Duration) {
 			return
 		case <-ticker.C:
 		}
-		for !c.ask(s, ttl) && !s.Over() {
-			session.Pause(s.Alive(), firstPause)
+		for !c.renew(s, ttl) && !s.Expired() {
+			session.Sleep(s.Alive(), minBackoff)
 		}
 	}
 }
@@ -69,30 +69,30 @@ func (c *Client) revoke(s *lease, ttl time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(c.closing, ttl)
 	defer cancel()
-	for wait := firstPause; ctx.Err() == nil; wait = min(2*wait, time.Second) {
-		try, cancel := context.WithTimeout(ctx, time.Second)
-		_, err := c.etcd.Revoke(try, s.id)
+	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, time.Second) {
+		reqCtx, cancel := context.WithTimeout(ctx, time.Second)
+		_, err := c.etcd.Revoke(reqCtx, s.id)
 		cancel()
 		if err == nil || leaseGone(err) {
 			return
 		}
-		session.Pause(ctx, wait)
+		session.Sleep(ctx, wait)
 	}
 }
 
-// ask renews the lease and tells whether that worked. The answer comes from the
+// renew renews the lease and tells whether that worked. The answer comes from the
 // leader, which first makes sure that it still is the leader. ask waits only a
 // sixth of the TTL, because the next request goes to another member.
-func (c *Client) ask(s *lease, ttl time.Duration) bool {
+func (c *Client) renew(s *lease, ttl time.Duration) bool {
 	ctx, cancel := context.WithTimeout(s.Alive(), ttl/6)
 	defer cancel()
-	asked := time.Now()
+	sentAt := time.Now()
 	_, err := c.etcd.KeepAliveOnce(ctx, s.id)
 	switch {
 	case err == nil:
-		s.Confirmed(asked)
+		s.Renew(sentAt)
 	case leaseGone(err):
-		s.Lose(errors.New("etcd says that the lease is gone"))
+		s.Expire(errors.New("etcd says that the lease is gone"))
 	}
 	return err == nil
 }

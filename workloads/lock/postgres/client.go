@@ -34,7 +34,7 @@ var statements = map[string]string{
 }
 
 const (
-	mostConnections = 128
+	maxConnections = 128
 	// resolveTimeout is the extra time for cleaning up when an operation's time
 	// is over.
 	resolveTimeout = time.Second
@@ -54,14 +54,14 @@ var (
 )
 
 // Open opens one connection for each worker, but at most 128.
-func Open(ctx context.Context, at env.Access, workers int) (*Client, error) {
-	addr := at.Addrs[0]
+func Open(ctx context.Context, access env.Access, workers int) (*Client, error) {
+	addr := access.Addrs[0]
 	config, err := pgxpool.ParseConfig(dsn(addr))
 	if err != nil {
 		return nil, err
 	}
-	enter(config.ConnConfig, at, addr)
-	size := min(max(workers, 1), mostConnections)
+	setCredentials(config.ConnConfig, access, addr)
+	size := min(max(workers, 1), maxConnections)
 	config.MaxConns = int32(size)
 	config.AfterConnect = func(ctx context.Context, c *pgx.Conn) error {
 		for name, text := range statements {
@@ -78,7 +78,7 @@ func Open(ctx context.Context, at env.Access, workers int) (*Client, error) {
 	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr}
 	if err := pool.Fill(ctx, size, c.open); err != nil {
 		p.Close()
-		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, failure(err))
+		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, classify(err))
 	}
 	return c, nil
 }
@@ -89,11 +89,11 @@ func dsn(addr string) string {
 	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
 }
 
-// enter sets user, password and TLS of a connection.
-func enter(c *pgx.ConnConfig, at env.Access, addr string) {
-	c.User, c.Password = at.Username, at.Password
-	if at.TLS != nil {
-		c.TLSConfig = at.TLS.Clone()
+// setCredentials sets user, password and TLS of a connection.
+func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
+	c.User, c.Password = access.Username, access.Password
+	if access.TLS != nil {
+		c.TLSConfig = access.TLS.Clone()
 		if c.TLSConfig.ServerName == "" {
 			c.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
 		}
@@ -101,7 +101,7 @@ func enter(c *pgx.ConnConfig, at env.Access, addr string) {
 	}
 }
 
-func (c *Client) open(ctx context.Context) (giveBack func(), err error) {
+func (c *Client) open(ctx context.Context) (release func(), err error) {
 	conn, err := c.pool.Acquire(ctx)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (c *Client) open(ctx context.Context) (giveBack func(), err error) {
 // If it fails, the connection is closed, and the server releases the lock if it
 // had granted it.
 func (c *Client) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
-	return c.take(ctx, key, func(conn *pgxpool.Conn) error {
+	return c.acquire(ctx, key, func(conn *pgxpool.Conn) error {
 		var set *string
 		err := conn.QueryRow(ctx, "try", key, milliseconds(ttl)).Scan(&set)
 		if err == nil && set == nil {
@@ -126,7 +126,7 @@ func (c *Client) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 
 // Lock waits in the server's queue. It uses a connection while it waits.
 func (c *Client) Lock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
-	return c.take(ctx, key, func(conn *pgxpool.Conn) error {
+	return c.acquire(ctx, key, func(conn *pgxpool.Conn) error {
 		wait := time.Duration(0) // for ever
 		if deadline, ok := ctx.Deadline(); ok {
 			wait = max(time.Until(deadline), time.Millisecond)
@@ -135,7 +135,7 @@ func (c *Client) Lock(ctx context.Context, key string, ttl time.Duration) (lock.
 			defer cancel()
 		}
 		_, err := conn.Exec(ctx, "wait", key, milliseconds(ttl), milliseconds(wait))
-		if refusal := (*pgconn.PgError)(nil); errors.As(err, &refusal) && refusal.Code == lockNotAvailable {
+		if pgErr := (*pgconn.PgError)(nil); errors.As(err, &pgErr) && pgErr.Code == lockNotAvailable {
 			return lock.HeldUntil(context.DeadlineExceeded)
 		}
 		return err
@@ -144,14 +144,14 @@ func (c *Client) Lock(ctx context.Context, key string, ttl time.Duration) (lock.
 
 func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
-// take asks for a lock on a free connection.
-func (c *Client) take(ctx context.Context, key string, ask func(*pgxpool.Conn) error) (lock.Lease, error) {
+// acquire asks for a lock on a free connection.
+func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Conn) error) (lock.Lease, error) {
 	if err := c.gate.Acquire(ctx); err != nil {
 		return nil, err
 	}
 	conn, err := c.pool.Acquire(ctx)
 	if err == nil {
-		if err = ask(conn); err == nil {
+		if err = query(conn); err == nil {
 			return &lease{c, conn, key}, nil
 		}
 		if !errors.Is(err, lock.ErrHeld) {
@@ -163,7 +163,7 @@ func (c *Client) take(ctx context.Context, key string, ask func(*pgxpool.Conn) e
 	if errors.Is(err, lock.ErrHeld) {
 		return nil, err
 	}
-	return nil, fmt.Errorf("locking %s on PostgreSQL at %s: %w", key, c.name, failure(err))
+	return nil, fmt.Errorf("locking %s on PostgreSQL at %s: %w", key, c.name, classify(err))
 }
 
 // lease is a lock with the connection that it belongs to.
@@ -190,10 +190,10 @@ func (l *lease) Unlock(ctx context.Context) error {
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), resolveTimeout)
 		defer cancel()
 	}
-	ours := false
-	err := l.conn.QueryRow(ctx, "unlock", l.key).Scan(&ours)
+	held := false
+	err := l.conn.QueryRow(ctx, "unlock", l.key).Scan(&held)
 	switch {
-	case err == nil && ours:
+	case err == nil && held:
 		return nil
 	case err == nil:
 		return lock.ErrLost
@@ -202,7 +202,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", lock.ErrLost, err)
 	}
 	_ = l.conn.Conn().Close(ctx) // this releases the lock
-	return fmt.Errorf("unlocking %s on PostgreSQL at %s: %w", l.key, l.client.name, failure(err))
+	return fmt.Errorf("unlocking %s on PostgreSQL at %s: %w", l.key, l.client.name, classify(err))
 }
 
 // Error codes of PostgreSQL. Source: its documentation, appendix A.
@@ -211,8 +211,8 @@ const (
 	undefinedObject  = "42704"
 )
 
-// failure adds the kind to an error.
-func failure(err error) error {
+// classify adds the kind to an error.
+func classify(err error) error {
 	kind := "postgres-connection"
 	if reply := (*pgconn.PgError)(nil); errors.As(err, &reply) {
 		kind = "postgres-error"
@@ -229,7 +229,7 @@ func (c *Client) Minter() lock.Minter { return nil }
 // Check takes a lock and releases it.
 func (c *Client) Check(ctx context.Context) error {
 	lease, err := c.TryLock(ctx, "lockcost check "+c.name, resolveTimeout)
-	if refusal := (*pgconn.PgError)(nil); errors.As(err, &refusal) && refusal.Code == undefinedObject {
+	if pgErr := (*pgconn.PgError)(nil); errors.As(err, &pgErr) && pgErr.Code == undefinedObject {
 		return fmt.Errorf("PostgreSQL at %s has no idle_session_timeout: it takes version 14 or later: %w", c.name, err)
 	}
 	if errors.Is(err, lock.ErrHeld) { // another client is checking at the same time

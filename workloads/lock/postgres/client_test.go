@@ -13,7 +13,7 @@ import (
 
 // A lock ends when the server has heard nothing from its holder for the TTL, and
 // a failed attempt leaves none behind.
-func TestNoLockWithoutAHolder(t *testing.T) {
+func TestLock_NoOrphans(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{Servers: 1}})
 	var clients [2]*Client
 	for i := range clients {

@@ -33,7 +33,7 @@ var Servers = &env.Service{
 	Handshake: message("", "\x00\x03\x00\x00user\x00probe\x00database\x00postgres\x00\x00"),
 	Ping:      message("Q", "\x00"),
 	User:      user,
-	Config:    config, Ready: ready, Status: look,
+	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
 	Inspect: inspect, Usage: usage,
 	Hints: map[string]string{
@@ -52,8 +52,8 @@ func message(kind, text string) []byte {
 
 // program returns the server. Debian installs it in a folder for each version.
 func program() (string, error) {
-	folders, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
-	return env.FindProgram("postgres", "postgresql", folders...)
+	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
+	return env.FindProgram("postgres", "postgresql", dirs...)
 }
 
 // config returns a server's configuration. The script reads the password from
@@ -70,54 +70,54 @@ func config(v env.Instance, c env.Ensemble) string {
 	}, "\n") + "\n"
 }
 
-// ask reads one row from the server at addr.
-func ask(ctx context.Context, at env.Access, addr, question string, answers ...any) error {
+// queryRow reads one row from the server at addr.
+func queryRow(ctx context.Context, access env.Access, addr, query string, dest ...any) error {
 	config, err := pgx.ParseConfig(dsn(addr))
 	if err != nil {
 		return err
 	}
-	enter(config, at, addr)
+	setCredentials(config, access, addr)
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	return conn.QueryRow(ctx, question).Scan(answers...)
+	return conn.QueryRow(ctx, query).Scan(dest...)
 }
 
 // ready checks that the server is the one we started, by its folder.
 func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
-	folder := ""
-	at := env.Access{Username: user, Password: c.Secret}
-	if err := ask(ctx, at, v.Addr, "SHOW data_directory", &folder); err != nil {
+	dir := ""
+	access := env.Access{Username: user, Password: c.Secret}
+	if err := queryRow(ctx, access, v.Addr, "SHOW data_directory", &dir); err != nil {
 		return err
 	}
-	if filepath.Dir(folder) != v.Dir {
-		return fmt.Errorf("%s is answered by a server of the folder %s, not of one in %s", v.Addr, folder, v.Dir)
+	if filepath.Dir(dir) != v.Dir {
+		return fmt.Errorf("%s is answered by a server of the folder %s, not of one in %s", v.Addr, dir, v.Dir)
 	}
 	return nil
 }
 
-// look treats each start of the server as a new leader, because no lock
+// memberStatus treats each start of the server as a new leader, because no lock
 // survives a restart.
-func look(ctx context.Context, at env.Access, addr string) (env.Member, error) {
+func memberStatus(ctx context.Context, access env.Access, addr string) (env.Member, error) {
 	var started int64
-	err := ask(ctx, at, addr, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint", &started)
+	err := queryRow(ctx, access, addr, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint", &started)
 	return env.Member{Standalone: true, Leader: true, Epoch: uint64(started)}, err
 }
 
 func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, settings map[string]string, err error) {
 	connections := 0
-	err = ask(ctx, s.Services[n.Service.Name], n.Addr,
+	err = queryRow(ctx, s.Services[n.Service.Name], n.Addr,
 		"SELECT current_setting('server_version'), current_setting('max_connections')::int", &version, &connections)
 	version, _, _ = strings.Cut(version, " ") // 15.14 (Debian 15.14-0+deb12u1)
 	return version, map[string]string{"max_connections": strconv.Itoa(connections)}, err
 }
 
-func usage(ctx context.Context, at env.Access, addr string) (env.Reading, error) {
+func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
 	r := env.NewReading()
 	var transactions float64
-	if err := ask(ctx, at, addr, "SELECT sum(xact_commit + xact_rollback)::float8 FROM pg_stat_database", &transactions); err != nil {
+	if err := queryRow(ctx, access, addr, "SELECT sum(xact_commit + xact_rollback)::float8 FROM pg_stat_database", &transactions); err != nil {
 		return r, err
 	}
 	r.Values[env.Commands] = transactions

@@ -12,20 +12,20 @@ var Service = &lock.Service{
 	Service: Servers, Nodes: 1, Weight: 1. / 3,
 	Path: "postgres-advisory", Summary: "an advisory lock in PostgreSQL, which ends with its holder's connection",
 	InMemory: true,
-	Open: func(ctx context.Context, at env.Access, o lock.Options) (lock.Client, error) {
-		return Open(ctx, at, o.Workers)
+	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
+		return Open(ctx, access, o.Workers)
 	},
-	Write: func(ctx context.Context, at env.Access, addr, _ string) error {
+	Write: func(ctx context.Context, access env.Access, addr, _ string) error {
 		one := 0
-		return ask(ctx, at, addr, "SELECT 1", &one)
+		return queryRow(ctx, access, addr, "SELECT 1", &one)
 	},
-	Observe: func(at env.Access, addr, prefix string) (lock.Observer, error) {
-		return observer{at, addr, prefix}, nil
+	Observe: func(access env.Access, addr, prefix string) (lock.Observer, error) {
+		return observer{access, addr, prefix}, nil
 	},
 }
 
 type observer struct {
-	at           env.Access
+	access       env.Access
 	addr, prefix string
 }
 
@@ -33,7 +33,7 @@ func (observer) Close() {}
 
 // Locks returns the application names of connections that have locks.
 func (o observer) Locks(ctx context.Context) (names []string, err error) {
-	const question = `SELECT coalesce(array_agg(application_name), '{}') FROM pg_stat_activity
+	const query = `SELECT coalesce(array_agg(application_name), '{}') FROM pg_stat_activity
 		WHERE pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')`
-	return names, ask(ctx, o.at, o.addr, question, &names)
+	return names, queryRow(ctx, o.access, o.addr, query, &names)
 }

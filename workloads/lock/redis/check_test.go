@@ -92,7 +92,7 @@ func TestCheck_NoPersistentKeysAfterDisconnect(t *testing.T) {
 		client := s.open(t, redis.Config{PoolSize: 1})
 		s.proxy.CutReply(n + 1)
 		err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix})
-		s.proxy.Mend()
+		s.proxy.Heal()
 		t.Logf("reply %d lost: %v", n+1, err)
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 {

@@ -25,7 +25,7 @@ const testTimeout = 30 * time.Second
 type server struct {
 	*env.Stack
 	raw   *goredis.Client // past the link
-	proxy *proxytest.Link
+	proxy *proxytest.Proxy
 }
 
 func start(t *testing.T, spec env.Spec) *server {
@@ -161,7 +161,7 @@ func (s *server) lockDroppingReplies(t *testing.T, locker lock.Locker, key strin
 		case <-fired:
 			return lease, err
 		default:
-			s.proxy.Mend()
+			s.proxy.Heal()
 		}
 		if err == nil {
 			if err := lease.Unlock(t.Context()); err != nil {

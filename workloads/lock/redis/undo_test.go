@@ -172,7 +172,7 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 			s.proxy.CutReply(n + 1)
 		}
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		s.proxy.Mend()
+		s.proxy.Heal()
 		if kind := lock.Kind(err); kind != "redis-connection" {
 			t.Errorf("got %v (%s), want redis-connection", err, kind)
 		}

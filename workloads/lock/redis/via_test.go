@@ -15,9 +15,9 @@ import (
 )
 
 // startProxies puts a link in front of every Redis of the stack.
-func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies map[string]*proxytest.Link) {
+func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies map[string]*proxytest.Proxy) {
 	t.Helper()
-	via, proxies = map[string]string{}, map[string]*proxytest.Link{}
+	via, proxies = map[string]string{}, map[string]*proxytest.Proxy{}
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
 		l, err := proxytest.New(addr)
 		if err != nil {

@@ -27,7 +27,7 @@ func (c *Client) counter() string { return c.config.Root + "/%counter" }
 // Mint writes the counter's node. If a reply is lost, nobody gets that token.
 func (m minter) Mint(ctx context.Context) (uint64, error) {
 	c := m.client
-	ctx, cancel := c.Bounded(ctx)
+	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	s, err := c.connection(ctx)
 	if err != nil {
@@ -40,7 +40,7 @@ func (m minter) Mint(ctx context.Context) (uint64, error) {
 		}
 	}
 	if err != nil {
-		return 0, fmt.Errorf("writing %s on ZooKeeper at %s: %w", c.counter(), c.name, failure(err))
+		return 0, fmt.Errorf("writing %s on ZooKeeper at %s: %w", c.counter(), c.name, classify(err))
 	}
 	return token, nil
 }
@@ -60,9 +60,9 @@ func (c *Client) makeCounter(ctx context.Context, s *connection) error {
 		return err
 	}
 	_, err := await(ctx, s, func() (string, error) {
-		return s.conn.Create(c.counter(), nil, zk.FlagPersistent, anybody)
+		return s.conn.Create(c.counter(), nil, zk.FlagPersistent, openACL)
 	})
-	return unless(err, zk.ErrNodeExists)
+	return ignore(err, zk.ErrNodeExists)
 }
 
 // connection returns the connection of the current session.
@@ -78,7 +78,7 @@ func (c *Client) connection(ctx context.Context) (*connection, error) {
 // that the locker and the minter need. It creates the root and the counter, and
 // leaves nothing else.
 func (c *Client) Check(ctx context.Context) error {
-	ctx, cancel := c.Bounded(ctx)
+	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	if _, err := c.Minter().Mint(ctx); err != nil {
 		return c.explain(err)
@@ -111,33 +111,33 @@ func (c *Client) RemoveAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.removeBelow(ctx, s, c.config.Root); err != nil {
-		return fmt.Errorf("removing %s from ZooKeeper at %s: %w", c.config.Root, c.name, failure(err))
+	if err := c.removeTree(ctx, s, c.config.Root); err != nil {
+		return fmt.Errorf("removing %s from ZooKeeper at %s: %w", c.config.Root, c.name, classify(err))
 	}
 	return nil
 }
 
-// removeAtOnce is how many of a node's children are deleted at the same time.
-const removeAtOnce = 32
+// removeConcurrency is how many of a node's children are deleted at the same time.
+const removeConcurrency = 32
 
-// removeBelow deletes path and everything below it. Others may add or delete
+// removeTree deletes path and everything below it. Others may add or delete
 // nodes at the same time.
-func (c *Client) removeBelow(ctx context.Context, s *connection, path string) error {
+func (c *Client) removeTree(ctx context.Context, s *connection, path string) error {
 	children, err := await(ctx, s, func() ([]string, error) {
 		children, _, err := s.conn.Children(path)
 		return children, err
 	})
 	if err != nil {
-		return unless(err, zk.ErrNoNode)
+		return ignore(err, zk.ErrNoNode)
 	}
-	below, belowCtx := errgroup.WithContext(ctx)
-	below.SetLimit(removeAtOnce)
+	g, groupCtx := errgroup.WithContext(ctx)
+	g.SetLimit(removeConcurrency)
 	for _, child := range children {
-		below.Go(func() error { return c.removeBelow(belowCtx, s, path+"/"+child) })
+		g.Go(func() error { return c.removeTree(groupCtx, s, path+"/"+child) })
 	}
-	if err := below.Wait(); err != nil {
+	if err := g.Wait(); err != nil {
 		return err
 	}
 	_, err = await(ctx, s, func() (struct{}, error) { return struct{}{}, s.conn.Delete(path, -1) })
-	return unless(err, zk.ErrNoNode)
+	return ignore(err, zk.ErrNoNode)
 }

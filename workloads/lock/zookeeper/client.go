@@ -43,8 +43,8 @@ type Client struct {
 
 var _ lock.Client = (*Client)(nil)
 
-// anybody may access our nodes.
-var anybody = zk.WorldACL(zk.PermAll)
+// openACL may access our nodes.
+var openACL = zk.WorldACL(zk.PermAll)
 
 // Open opens a session. It takes at most session.DialTimeout.
 func Open(ctx context.Context, config Config) (*Client, error) {
@@ -66,7 +66,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	}
 	c.Client = session.New(first, session.Service{
 		Name: "ZooKeeper at " + c.name, Open: c.openSession, Undo: c.undo, Batch: undoBatch,
-		MayHaveWritten: mayHaveWritten, Failure: failure,
+		MayHaveWritten: mayHaveWritten, Classify: classify,
 		SessionGone: func(err error) bool { return errors.Is(err, zk.ErrSessionExpired) },
 	})
 	return c, nil

@@ -17,15 +17,15 @@ import (
 // entry is a node in a lock's queue.
 type entry struct {
 	*connection
-	dir     string                 // the lock's node, above those of holders and waiters
-	prefix  string                 // first part of our node's name, with a GUID; the server adds a number
-	node    string                 // our node's name; "" if unknown
-	czxid   uint64                 // zxid of the write that created our node; 0 if unknown
-	created <-chan outcome[string] // receives the result of the creation if we stopped waiting for it
+	dir     string                // the lock's node, above those of holders and waiters
+	prefix  string                // first part of our node's name, with a GUID; the server adds a number
+	node    string                // our node's name; "" if unknown
+	czxid   uint64                // zxid of the write that created our node; 0 if unknown
+	created <-chan result[string] // receives the result of the creation if we stopped waiting for it
 }
 
-// nodeMark is the text before a node's number, as in Curator.
-const nodeMark = "-lock-"
+// lockInfix is the text before a node's number, as in Curator.
+const lockInfix = "-lock-"
 
 // Entry chooses the node's name for an attempt. It escapes the lock's key, so
 // that no lock's node is below another's.
@@ -35,27 +35,27 @@ func (s *connection) Entry(key string, number uint64) session.Entry {
 		name = "%2E" + name[1:]
 	}
 	guid := s.client.seed + strconv.FormatUint(number, 36)
-	return &entry{connection: s, dir: s.client.config.Root + "/" + name, prefix: "_c_" + guid + nodeMark}
+	return &entry{connection: s, dir: s.client.config.Root + "/" + name, prefix: "_c_" + guid + lockInfix}
 }
 
 // Token returns the czxid of our node, because ZooKeeper numbers its writes.
 func (e *entry) Token() uint64 { return e.czxid }
 
-// createTries limits how often we create our node again because its parent has
+// maxCreateAttempts limits how often we create our node again because its parent has
 // disappeared. ZooKeeper removes a container some time after its last child.
-const createTries = 5
+const maxCreateAttempts = 5
 
-// Enter makes one round trip, which creates our node. If the lock's own node
+// Enqueue makes one round trip, which creates our node. If the lock's own node
 // does not exist yet, there are two more: the first creation fails, and then we
 // create the lock's node. A quorum has each write on disk before ZooKeeper
 // answers.
-func (e *entry) Enter(ctx context.Context, _ bool) (first bool, err error) {
-	for range createTries {
-		if err := e.wait(ctx); err != nil {
+func (e *entry) Enqueue(ctx context.Context, _ bool) (first bool, err error) {
+	for range maxCreateAttempts {
+		if err := e.awaitConnected(ctx); err != nil {
 			return false, err
 		}
-		created := begin(func() (string, error) {
-			return e.conn.Create(e.dir+"/"+e.prefix, nil, zk.FlagEphemeralSequential, anybody)
+		created := async(func() (string, error) {
+			return e.conn.Create(e.dir+"/"+e.prefix, nil, zk.FlagEphemeralSequential, openACL)
 		})
 		select {
 		case <-ctx.Done():
@@ -71,30 +71,30 @@ func (e *entry) Enter(ctx context.Context, _ bool) (first bool, err error) {
 			return false, err
 		}
 	}
-	return false, fmt.Errorf("%s went %d times before a node could be created below it: %w", e.dir, createTries, zk.ErrNoNode)
+	return false, fmt.Errorf("%s went %d times before a node could be created below it: %w", e.dir, maxCreateAttempts, zk.ErrNoNode)
 }
 
-// Before makes one round trip, which reads the names of all the lock's nodes.
+// Predecessor makes one round trip, which reads the names of all the lock's nodes.
 // The first time, it asks for our node's czxid at the same time, because the
 // library's create does not return it.
-func (e *entry) Before(ctx context.Context) (before string, err error) {
-	var asking sync.WaitGroup
-	var unknown error
+func (e *entry) Predecessor(ctx context.Context) (before string, err error) {
+	var wg sync.WaitGroup
+	var czxidErr error
 	if e.czxid == 0 {
-		asking.Go(func() { e.czxid, unknown = e.readCzxid(ctx) })
+		wg.Go(func() { e.czxid, czxidErr = e.readCzxid(ctx) })
 	}
 	children, err := await(ctx, e.connection, func() ([]string, error) {
 		children, _, err := e.conn.Children(e.dir)
 		return children, err
 	})
-	asking.Wait()
+	wg.Wait()
 	switch {
 	case errors.Is(err, zk.ErrNoNode):
-		return "", session.ErrThrownOut
+		return "", session.ErrEntryGone
 	case err != nil:
 		return "", err
-	case unknown != nil:
-		return "", unknown
+	case czxidErr != nil:
+		return "", czxidErr
 	}
 	return nodeBefore(children, e.node)
 }
@@ -106,7 +106,7 @@ func (e *entry) readCzxid(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		if !exists {
-			return 0, session.ErrThrownOut
+			return 0, session.ErrEntryGone
 		}
 		return uint64(stat.Czxid), nil
 	})
@@ -130,13 +130,13 @@ func (e *entry) Watch(ctx context.Context, name string) {
 	}
 }
 
-// Leave makes one round trip, which deletes our node.
-func (e *entry) Leave(ctx context.Context) error {
+// Dequeue makes one round trip, which deletes our node.
+func (e *entry) Dequeue(ctx context.Context) error {
 	_, err := await(ctx, e.connection, func() (struct{}, error) {
 		return struct{}{}, e.conn.Delete(e.dir+"/"+e.node, -1)
 	})
 	if errors.Is(err, zk.ErrNoNode) {
-		return session.ErrThrownOut
+		return session.ErrEntryGone
 	}
 	return err
 }
@@ -146,15 +146,15 @@ const undoBatch = 32
 
 // undo deletes the nodes of attempts. All of it takes at most the
 // ResolveTimeout.
-func (c *Client) undo(ctx context.Context, some []session.Entry) []error {
+func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
 	ctx, cancel := context.WithTimeout(ctx, session.ResolveTimeout)
 	defer cancel()
-	errs := make([]error, len(some))
-	var undoing sync.WaitGroup
-	for i, item := range some {
-		undoing.Go(func() { errs[i] = item.(*entry).undo(ctx) })
+	errs := make([]error, len(entries))
+	var wg sync.WaitGroup
+	for i, item := range entries {
+		wg.Go(func() { errs[i] = item.(*entry).undo(ctx) })
 	}
-	undoing.Wait()
+	wg.Wait()
 	return errs
 }
 
@@ -181,7 +181,7 @@ func (e *entry) undo(ctx context.Context) error {
 			return err
 		}
 	}
-	return unless(e.Leave(ctx), session.ErrThrownOut)
+	return ignore(e.Dequeue(ctx), session.ErrEntryGone)
 }
 
 // find returns the name of our node by its GUID; "" if it does not exist. It
@@ -199,7 +199,7 @@ func (e *entry) find(ctx context.Context) (string, error) {
 			return child, nil
 		}
 	}
-	return "", unless(err, zk.ErrNoNode)
+	return "", ignore(err, zk.ErrNoNode)
 }
 
 // makeParents creates a lock's node and the nodes above it. The lock's node is
@@ -208,9 +208,9 @@ func (e *entry) find(ctx context.Context) (string, error) {
 func (c *Client) makeParents(ctx context.Context, s *connection, dir string) error {
 	container := func() error {
 		_, err := await(ctx, s, func() (string, error) {
-			return s.conn.CreateContainer(dir, nil, zk.FlagContainer, anybody)
+			return s.conn.CreateContainer(dir, nil, zk.FlagContainer, openACL)
 		})
-		return unless(err, zk.ErrNodeExists)
+		return ignore(err, zk.ErrNodeExists)
 	}
 	err := container()
 	if !errors.Is(err, zk.ErrNoNode) {
@@ -231,7 +231,7 @@ func (c *Client) makeRoot(ctx context.Context, s *connection) error {
 			continue
 		}
 		_, err := await(ctx, s, func() (string, error) {
-			_, err := s.conn.Create(root[:i], nil, zk.FlagPersistent, anybody)
+			_, err := s.conn.Create(root[:i], nil, zk.FlagPersistent, openACL)
 			if errors.Is(err, zk.ErrNoAuth) {
 				if exists, _, _ := s.conn.Exists(root[:i]); exists {
 					err = nil
@@ -239,16 +239,16 @@ func (c *Client) makeRoot(ctx context.Context, s *connection) error {
 			}
 			return "", err
 		})
-		if err := unless(err, zk.ErrNodeExists); err != nil {
+		if err := ignore(err, zk.ErrNodeExists); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// unless returns err, or nil if it is the harmless one.
-func unless(err, harmless error) error {
-	if errors.Is(err, harmless) {
+// ignore returns err, or nil if it is the harmless one.
+func ignore(err, target error) error {
+	if errors.Is(err, target) {
 		return nil
 	}
 	return err
@@ -263,9 +263,9 @@ func nodeBefore(children []string, own string) (string, error) {
 	}
 	var before string
 	var nearest int32 // distance to ours, negative
-	there := false
+	found := false
 	for _, child := range children {
-		there = there || child == own
+		found = found || child == own
 		other, ok := nodeNumber(child)
 		if !ok {
 			continue
@@ -274,8 +274,8 @@ func nodeBefore(children []string, own string) (string, error) {
 			before, nearest = child, distance
 		}
 	}
-	if !there {
-		return "", session.ErrThrownOut
+	if !found {
+		return "", session.ErrEntryGone
 	}
 	return before, nil
 }
@@ -285,10 +285,10 @@ func nodeBefore(children []string, own string) (string, error) {
 // with its smallest. So we compare numbers by their difference, which works
 // unless two existing nodes are 2^31 apart.
 func nodeNumber(name string) (int32, bool) {
-	at := strings.LastIndex(name, nodeMark)
+	at := strings.LastIndex(name, lockInfix)
 	if at < 0 {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(name[at+len(nodeMark):], 10, 32)
+	n, err := strconv.ParseInt(name[at+len(lockInfix):], 10, 32)
 	return int32(n), err == nil
 }

@@ -30,22 +30,22 @@ func TestNodeBefore(t *testing.T) {
 			t.Errorf("before %s of %v: %q, %v, want %q", c.own, c.children, got, err, c.want)
 		}
 	}
-	if _, err := nodeBefore([]string{"_c_x-lock-0000000001"}, own+"0000000002"); !errors.Is(err, session.ErrThrownOut) {
+	if _, err := nodeBefore([]string{"_c_x-lock-0000000001"}, own+"0000000002"); !errors.Is(err, session.ErrEntryGone) {
 		t.Errorf("our node is gone: %v", err)
 	}
 }
 
-func TestKinds(t *testing.T) {
+func TestClassify(t *testing.T) {
 	for err, want := range map[error]string{
-		zk.ErrSessionExpired:                         "session-lost",
-		context.Canceled:                             "canceled",
-		context.DeadlineExceeded:                     "zookeeper-timeout",
-		&notConnected{end: context.DeadlineExceeded}: "zookeeper-unavailable",
-		zk.ErrConnectionClosed:                       "zookeeper-connection",
-		zk.ErrNoAuth:                                 "zookeeper-noperm",
-		zk.ErrNotEmpty:                               "zookeeper-error",
+		zk.ErrSessionExpired:     "session-lost",
+		context.Canceled:         "canceled",
+		context.DeadlineExceeded: "zookeeper-timeout",
+		&notConnectedError{cause: context.DeadlineExceeded}: "zookeeper-unavailable",
+		zk.ErrConnectionClosed:                              "zookeeper-connection",
+		zk.ErrNoAuth:                                        "zookeeper-noperm",
+		zk.ErrNotEmpty:                                      "zookeeper-error",
 	} {
-		err = lock.WithCleanupError(failure(err), errors.New("it could not be undone"))
+		err = lock.WithCleanupError(classify(err), errors.New("it could not be undone"))
 		if got := lock.Kind(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}

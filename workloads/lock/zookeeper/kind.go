@@ -9,14 +9,14 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// failure adds the kind to an error of the library.
-func failure(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
+// classify adds the kind to an error of the library.
+func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
 // kindOf returns the kind of an error of the library. An unknown error is a
 // failure of the connection, because the library returns those unchanged,
 // unless the server sent it.
 func kindOf(err error) string {
-	var unsent *notConnected
+	var unsent *notConnectedError
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "canceled"
@@ -30,14 +30,14 @@ func kindOf(err error) string {
 		return "zookeeper-noperm"
 	case errors.Is(err, zk.ErrAuthFailed):
 		return "zookeeper-noauth"
-	case refused(err):
+	case isServerError(err):
 		return "zookeeper-error"
 	}
 	return "zookeeper-connection"
 }
 
-// refused tells whether the server answered that it refuses the request.
-func refused(err error) bool {
+// isServerError tells whether the server answered that it refuses the request.
+func isServerError(err error) bool {
 	for _, reply := range []error{
 		zk.ErrAPIError, zk.ErrNoNode, zk.ErrNoAuth, zk.ErrBadVersion, zk.ErrNoChildrenForEphemerals,
 		zk.ErrNodeExists, zk.ErrNotEmpty, zk.ErrSessionExpired, zk.ErrInvalidACL, zk.ErrAuthFailed,
@@ -53,6 +53,6 @@ func refused(err error) bool {
 // mayHaveWritten tells whether a failed request may have been executed, or may
 // still be executed later.
 func mayHaveWritten(err error) bool {
-	var unsent *notConnected
-	return !refused(err) && !errors.Is(err, zk.ErrNoServer) && !errors.As(err, &unsent)
+	var unsent *notConnectedError
+	return !isServerError(err) && !errors.Is(err, zk.ErrNoServer) && !errors.As(err, &unsent)
 }

@@ -31,7 +31,7 @@ var Servers = &env.Service{
 	// question is a ping in this session: its length, xid -2, type 11.
 	Handshake: slices.Concat([]byte{0, 0, 0, 44, 0, 0, 0, 0}, make([]byte, 8), []byte{0, 0, 0x75, 0x30}, make([]byte, 8), []byte{0, 0, 0, 16}, make([]byte, 16)),
 	Ping:      []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
-	Config:    config, Ready: ready, Status: look,
+	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
 	Inspect: inspect, Usage: usage,
 }
@@ -59,23 +59,23 @@ const (
 	// defaultTick is the tick of ZooKeeper's sample configuration. The shortest
 	// session is two ticks.
 	defaultTick = 2 * time.Second
-	// joinTime is how long a follower may take to join. It is also from the
+	// initTimeout is how long a follower may take to join. It is also from the
 	// sample, and does not depend on our tick.
-	joinTime = 20 * time.Second
+	initTimeout = 20 * time.Second
 	// syncTicks is how many ticks a follower may be behind the leader, as in
 	// the sample. If a leader does not hear from a majority for so long, it
 	// gives up. So does a follower that does not hear from a leader.
 	syncTicks = 5
-	// longestSession is ZooKeeper's default: 20 ticks of 2 s. We use it with
+	// maxSession is ZooKeeper's default: 20 ticks of 2 s. We use it with
 	// shorter ticks too.
-	longestSession = 40 * time.Second
+	maxSession = 40 * time.Second
 )
 
 // config returns a server's configuration.
 func config(v env.Instance, c env.Ensemble) string {
 	tick := defaultTick
-	if least := c.MinSession; least > 0 {
-		tick = min(tick, least/2)
+	if minSession := c.MinSession; minSession > 0 {
+		tick = min(tick, minSession/2)
 	}
 	_, port, _ := net.SplitHostPort(v.Addr)
 	f := strings.Builder{}
@@ -84,9 +84,9 @@ func config(v env.Instance, c env.Ensemble) string {
 	set("clientPort", port)
 	set("clientPortAddress", "127.0.0.1")
 	set("tickTime", tick.Milliseconds())
-	set("initLimit", int(joinTime/tick))
+	set("initLimit", int(initTimeout/tick))
 	set("syncLimit", syncTicks)
-	set("maxSessionTimeout", longestSession.Milliseconds())
+	set("maxSessionTimeout", maxSession.Milliseconds())
 	set("admin.enableServer", false) // its port would be the same for all servers
 	set("4lw.commands.whitelist", "srvr,conf,mntr")
 	set("maxClientCnxns", 0) // no limit, because all sessions of a driver come from one address
@@ -118,7 +118,7 @@ func members(c env.Ensemble) map[string]string {
 func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	// Do not just test whether the port is open: the server logs a stack trace
 	// for each connection without a request.
-	if _, err := look(ctx, env.Access{}, v.Addr); err != nil {
+	if _, err := memberStatus(ctx, env.Access{}, v.Addr); err != nil {
 		return err
 	}
 	conf, err := settings(ctx, v.Addr)
@@ -136,9 +136,9 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	return nil
 }
 
-// look asks a server for its role. The first half of its last zxid is the
+// memberStatus asks a server for its role. The first half of its last zxid is the
 // leader's epoch; a follower may still have an older one.
-func look(ctx context.Context, _ env.Access, addr string) (m env.Member, err error) {
+func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member, err error) {
 	fields, err := status(ctx, addr)
 	if err != nil {
 		return m, err
@@ -170,7 +170,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 		return "", nil, errors.New("it tells no version: " + fields[""])
 	}
 	conf, err := settings(ctx, n.Addr)
-	if errors.Is(err, errNotListed) {
+	if errors.Is(err, errNotWhitelisted) {
 		return version, nil, nil
 	}
 	known = map[string]string{"datadir_filesystem": n.Filesystem(conf["dataLogDir"])}
@@ -182,7 +182,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 
 // usage sends mntr, which the server's 4lw.commands.whitelist must contain.
 func usage(ctx context.Context, _ env.Access, addr string) (env.Reading, error) {
-	text, err := Ask(ctx, addr, "mntr")
+	text, err := FourLetterWord(ctx, addr, "mntr")
 	if err != nil {
 		return env.Reading{}, err
 	}
@@ -199,13 +199,13 @@ func usage(ctx context.Context, _ env.Access, addr string) (env.Reading, error) 
 
 // status returns the fields of a server's reply to srvr.
 func status(ctx context.Context, addr string) (map[string]string, error) {
-	text, err := Ask(ctx, addr, "srvr")
+	text, err := FourLetterWord(ctx, addr, "srvr")
 	return parse(text, ": "), err
 }
 
 // settings returns the settings of the server at addr.
 func settings(ctx context.Context, addr string) (map[string]string, error) {
-	text, err := Ask(ctx, addr, "conf")
+	text, err := FourLetterWord(ctx, addr, "conf")
 	return parse(text, "="), err
 }
 
@@ -224,21 +224,21 @@ func parse(text, separator string) map[string]string {
 	return fields
 }
 
-// errNotListed is why a server does not answer a four-letter word.
-var errNotListed = errors.New("it is not in the server's 4lw.commands.whitelist")
+// errNotWhitelisted is why a server does not answer a four-letter word.
+var errNotWhitelisted = errors.New("it is not in the server's 4lw.commands.whitelist")
 
 const (
-	askTimeout = 3 * time.Second
-	replyBytes = 8 << 20 // maximum size of a reply
+	commandTimeout = 3 * time.Second
+	maxReplyBytes  = 8 << 20 // maximum size of a reply
 )
 
-// Ask sends one of ZooKeeper's four-letter words, such as srvr, to the server
+// FourLetterWord sends one of ZooKeeper's four-letter words, such as srvr, to the server
 // at addr and returns the reply. It fails if the word is not in the server's
 // 4lw.commands.whitelist, which contains srvr by default. It takes at most 3 s.
 //
 // Source: ZooKeeper's administrator's guide, "The Four Letter Words".
-func Ask(ctx context.Context, addr, word string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -249,12 +249,12 @@ func Ask(ctx context.Context, addr, word string) (string, error) {
 	if _, err := io.WriteString(c, word); err != nil {
 		return "", fmt.Errorf("%s: %w", word, err)
 	}
-	text, err := io.ReadAll(io.LimitReader(c, replyBytes))
+	text, err := io.ReadAll(io.LimitReader(c, maxReplyBytes))
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", word, err)
 	}
 	if strings.Contains(string(text), "not in the whitelist") {
-		return "", fmt.Errorf("%s: %w", word, errNotListed)
+		return "", fmt.Errorf("%s: %w", word, errNotWhitelisted)
 	}
 	return string(text), nil
 }

@@ -39,15 +39,15 @@ const observerSession = 30 * time.Second
 // connect starts to connect to a server and does not wait.
 func connect(addr string) *zk.Conn {
 	// This fails only without an address.
-	conn, _, _ := zk.Connect([]string{addr}, observerSession, zk.WithLogInfo(false), zk.WithLogger(quiet{}))
+	conn, _, _ := zk.Connect([]string{addr}, observerSession, zk.WithLogInfo(false), zk.WithLogger(nopLogger{}))
 	return conn
 }
 
-// within waits for a function that accepts no context. If ctx ends first, the
+// runContext waits for a function that accepts no context. If ctx ends first, the
 // function continues in the background.
-func within(ctx context.Context, do func() error) error {
+func runContext(ctx context.Context, do func() error) error {
 	select {
-	case o := <-begin(func() (struct{}, error) { return struct{}{}, do() }):
+	case o := <-async(func() (struct{}, error) { return struct{}{}, do() }):
 		return o.err
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -59,8 +59,8 @@ func within(ctx context.Context, do func() error) error {
 func write(ctx context.Context, _ env.Access, addr, _ string) error {
 	conn := connect(addr)
 	defer func() { go conn.Close() }()
-	return within(ctx, func() error {
-		_, err := conn.Create("/lockcost-probe-", nil, zk.FlagEphemeralSequential, anybody)
+	return runContext(ctx, func() error {
+		_, err := conn.Create("/lockcost-probe-", nil, zk.FlagEphemeralSequential, openACL)
 		return err
 	})
 }
@@ -74,14 +74,14 @@ type observer struct {
 // Close does not wait, because that takes a second if the server is silent.
 func (o *observer) Close() { go o.conn.Close() }
 
-// readAtOnce is how many nodes are read at the same time.
-const readAtOnce = 32
+// readConcurrency is how many nodes are read at the same time.
+const readConcurrency = 32
 
 // Locks returns the locks that have nodes of holders or waiters. The lock's own
 // node stays for a while after the last of them is gone.
 func (o *observer) Locks(ctx context.Context) (held []string, err error) {
 	var names []string
-	err = within(ctx, func() (err error) {
+	err = runContext(ctx, func() (err error) {
 		if _, err = o.conn.Sync(o.root); err != nil { // otherwise a follower may return old data
 			return err
 		}
@@ -96,17 +96,17 @@ func (o *observer) Locks(ctx context.Context) (held []string, err error) {
 	}
 	var mu sync.Mutex
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(readAtOnce)
+	g.SetLimit(readConcurrency)
 	for _, name := range names {
 		g.Go(func() error {
-			return within(ctx, func() error {
+			return runContext(ctx, func() error {
 				children, _, err := o.conn.Children(o.root + "/" + name)
 				mu.Lock()
 				defer mu.Unlock()
 				if len(children) > 0 {
 					held = append(held, name)
 				}
-				return unless(err, zk.ErrNoNode)
+				return ignore(err, zk.ErrNoNode)
 			})
 		})
 	}

@@ -23,14 +23,14 @@ import (
 // our own clock. And we close the zk.Conn when its session has ended, so that
 // no request can reach another session.
 type connection struct {
-	*session.Life
+	*session.Lifetime
 	client *Client
 	conn   *zk.Conn
 	closed chan struct{} // closed when conn is
 
-	link      sync.Mutex    // protects the fields below
+	mu        sync.Mutex    // protects the fields below
 	connected chan struct{} // closed while there is a connection
-	failure   error         // why there is no connection
+	dialErr   error         // why there is no connection
 }
 
 // openSession opens a session. It takes at most session.DialTimeout.
@@ -39,47 +39,47 @@ func (c *Client) openSession(ctx context.Context) (session.Session, error) {
 	defer cancel()
 	s := &connection{
 		// Until the session exists, nothing can expire.
-		Life:      session.NewLife(time.Now(), session.DialTimeout+c.config.SessionTimeout),
+		Lifetime:  session.NewLifetime(time.Now(), session.DialTimeout+c.config.SessionTimeout),
 		client:    c,
 		closed:    make(chan struct{}),
 		connected: make(chan struct{}),
 	}
-	servers := newServers(s, c.config)
+	servers := newHostProvider(s, c.config)
 	conn, _, err := zk.Connect(c.config.Servers, c.config.SessionTimeout,
-		zk.WithLogger(quiet{}), zk.WithLogInfo(false),
-		zk.WithHostProvider(servers), zk.WithDialer(servers.dial), zk.WithEventCallback(s.notice))
+		zk.WithLogger(nopLogger{}), zk.WithLogInfo(false),
+		zk.WithHostProvider(servers), zk.WithDialer(servers.dial), zk.WithEventCallback(s.handleEvent))
 	if err != nil {
 		return nil, fmt.Errorf("ZooKeeper at %s: %w", c.name, err)
 	}
 	s.conn = conn
-	go s.attend()
-	if err := s.wait(ctx); err != nil {
-		s.Lose(lock.ErrClosed)
-		return nil, fmt.Errorf("cannot use ZooKeeper at %s: %w", c.name, failure(err))
+	go s.closeOnExpiry()
+	if err := s.awaitConnected(ctx); err != nil {
+		s.Expire(lock.ErrClosed)
+		return nil, fmt.Errorf("cannot use ZooKeeper at %s: %w", c.name, classify(err))
 	}
-	go s.confirm(c.config.SessionTimeout / 6)
+	go s.keepAlive(c.config.SessionTimeout / 6)
 	return s, nil
 }
 
-// quiet drops the library's log, because its errors say the same.
-type quiet struct{}
+// nopLogger drops the library's log, because its errors say the same.
+type nopLogger struct{}
 
-func (quiet) Printf(string, ...any) {}
+func (nopLogger) Printf(string, ...any) {}
 
-// notice handles the library's events. The library waits until it returns.
-func (s *connection) notice(event zk.Event) {
+// handleEvent handles the library's events. The library waits until it returns.
+func (s *connection) handleEvent(event zk.Event) {
 	if event.Type != zk.EventSession {
 		return
 	}
-	s.link.Lock()
-	defer s.link.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	switch event.State {
 	case zk.StateHasSession:
 		if !isClosed(s.connected) {
 			close(s.connected)
 		}
 	case zk.StateExpired:
-		s.Lose(errors.New("ZooKeeper says that the session has expired"))
+		s.Expire(errors.New("ZooKeeper says that the session has expired"))
 	default:
 		if isClosed(s.connected) {
 			s.connected = make(chan struct{})
@@ -96,13 +96,13 @@ func isClosed(c chan struct{}) bool {
 	}
 }
 
-// wait waits until there is a connection. Without this the library would store
+// awaitConnected waits until there is a connection. Without this the library would store
 // requests and send them after it has connected, long after the caller has
 // given up.
-func (s *connection) wait(ctx context.Context) error {
-	s.link.Lock()
+func (s *connection) awaitConnected(ctx context.Context) error {
+	s.mu.Lock()
 	connected := s.connected
-	s.link.Unlock()
+	s.mu.Unlock()
 	select {
 	case <-connected:
 		return nil
@@ -114,40 +114,40 @@ func (s *connection) wait(ctx context.Context) error {
 	case <-s.Alive().Done():
 		return zk.ErrSessionExpired
 	case <-ctx.Done():
-		s.link.Lock()
-		defer s.link.Unlock()
-		return &notConnected{end: context.Cause(ctx), failure: s.failure}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return &notConnectedError{cause: context.Cause(ctx), dialErr: s.dialErr}
 	}
 }
 
-// notConnected means that there was no connection until a context ended, so
+// notConnectedError means that there was no connection until a context ended, so
 // nothing was sent.
-type notConnected struct{ end, failure error }
+type notConnectedError struct{ cause, dialErr error }
 
-func (e *notConnected) Error() string {
-	if e.failure == nil {
-		return "no connection: " + e.end.Error()
+func (e *notConnectedError) Error() string {
+	if e.dialErr == nil {
+		return "no connection: " + e.cause.Error()
 	}
-	return fmt.Sprintf("no connection: %v (%v)", e.end, e.failure)
+	return fmt.Sprintf("no connection: %v (%v)", e.cause, e.dialErr)
 }
-func (e *notConnected) Unwrap() error { return e.end }
+func (e *notConnectedError) Unwrap() error { return e.cause }
 
-// failed stores why there is no connection.
-func (s *connection) failed(err error) {
-	s.link.Lock()
-	defer s.link.Unlock()
-	s.failure = err
+// setDialError stores why there is no connection.
+func (s *connection) setDialError(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dialErr = err
 }
 
-// attend closes the connection when the session has ended. This also tells the
+// closeOnExpiry closes the connection when the session has ended. This also tells the
 // servers to end the session, if they still have it.
-func (s *connection) attend() {
+func (s *connection) closeOnExpiry() {
 	<-s.Alive().Done()
 	s.conn.Close()
 	close(s.closed)
 }
 
-// confirm makes a majority confirm the session again and again. The library's
+// keepAlive makes a majority confirm the session again and again. The library's
 // pings do not do that. A server answers pings itself, even if it is cut off
 // from the leader, which will soon expire the session. And a leader that has
 // lost its majority still answers a sync for some ticks, while the others elect
@@ -155,19 +155,19 @@ func (s *connection) attend() {
 // even for a write that fails, like this one, which deletes a node that does
 // not exist. A small error remains: the leader may hear of a client half a tick
 // late, and rounds the timeout up to a whole tick.
-func (s *connection) confirm(every time.Duration) {
-	ticker := time.NewTicker(every)
+func (s *connection) keepAlive(interval time.Duration) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
-		asked, err := await(s.Alive(), s, func() (time.Time, error) {
-			asked := time.Now()
-			return asked, s.conn.Delete("/lockcost%nothing", -1)
+		sentAt, err := await(s.Alive(), s, func() (time.Time, error) {
+			sentAt := time.Now()
+			return sentAt, s.conn.Delete("/lockcost%nothing", -1)
 		})
 		switch {
 		case errors.Is(err, zk.ErrNoNode), errors.Is(err, zk.ErrNoAuth):
-			s.Confirmed(asked)
+			s.Renew(sentAt)
 		case errors.Is(err, zk.ErrSessionExpired):
-			s.Lose(errors.New("ZooKeeper says that the session has expired"))
+			s.Expire(errors.New("ZooKeeper says that the session has expired"))
 		}
 		select {
 		case <-s.Alive().Done():
@@ -179,10 +179,10 @@ func (s *connection) confirm(every time.Duration) {
 
 // await calls f, which accepts no context, and returns early if ctx ends.
 func await[T any](ctx context.Context, s *connection, f func() (T, error)) (value T, err error) {
-	if err := s.wait(ctx); err != nil {
+	if err := s.awaitConnected(ctx); err != nil {
 		return value, err
 	}
-	done := begin(f)
+	done := async(f)
 	select {
 	case o := <-done:
 		return o.value, o.err
@@ -191,18 +191,18 @@ func await[T any](ctx context.Context, s *connection, f func() (T, error)) (valu
 	}
 }
 
-// outcome is the result of a request.
-type outcome[T any] struct {
+// result is the result of a request.
+type result[T any] struct {
 	value T
 	err   error
 }
 
-// begin calls f in the background.
-func begin[T any](f func() (T, error)) <-chan outcome[T] {
-	done := make(chan outcome[T], 1)
+// async calls f in the background.
+func async[T any](f func() (T, error)) <-chan result[T] {
+	done := make(chan result[T], 1)
 	go func() {
 		value, err := f()
-		done <- outcome[T]{value, err}
+		done <- result[T]{value, err}
 	}()
 	return done
 }

@@ -19,26 +19,26 @@ import (
 
 // The library's Mutex grants one lock twice to two callers of one session,
 // which is why ours names its keys in another way.
-func TestEtcdMutexIsNoLockWithinOneSession(t *testing.T) {
+func TestEtcd_ExclusionWithinSession(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
 	session := must(concurrency.NewSession(rawEtcd(t, s.servers, "", "")))(t)
 	for range 2 {
-		if err := concurrency.NewMutex(session, prefix+"mutex").TryLock(within(t)); err != nil {
+		if err := concurrency.NewMutex(session, prefix+"mutex").TryLock(testContext(t)); err != nil {
 			t.Fatalf("the library's Mutex excludes within one session now, and ours needs no names of its own: %v", err)
 		}
 	}
 	locker := s.open(t, longSession)
-	lease := must(locker.TryLock(within(t), t.Name(), 0))(t)
-	if _, err := locker.TryLock(within(t), t.Name(), 0); err != lock.ErrHeld {
+	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
+	if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
 		t.Errorf("second lock on one session: %v, want ErrHeld", err)
 	}
-	if err := lease.Unlock(within(t)); err != nil {
+	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
 // What a lock costs is one transaction, and one more to release it.
-func TestEtcdRequestsSent(t *testing.T) {
+func TestEtcd_RequestCount(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	locker := s.open(t, longSession)
 	count := func() (txns, others int) {
@@ -50,27 +50,27 @@ func TestEtcdRequestsSent(t *testing.T) {
 	}
 	var lease lock.Lease
 	for _, c := range []struct {
-		what string
+		name string
 		txns int
 		do   func() error
 	}{
-		{"a lock", 1, func() (err error) { lease, err = locker.TryLock(within(t), t.Name(), 0); return err }},
+		{"a lock", 1, func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }},
 		{"a lock that is held", 1, func() error {
-			if _, err := locker.TryLock(within(t), t.Name(), 0); err != lock.ErrHeld {
+			if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
 				return err
 			}
 			return nil
 		}},
-		{"a release", 1, func() error { return lease.Unlock(within(t)) }},
-		{"a lock by the queue", 1, func() (err error) { lease, err = locker.Lock(within(t), t.Name(), 0); return err }},
+		{"a release", 1, func() error { return lease.Unlock(testContext(t)) }},
+		{"a lock by the queue", 1, func() (err error) { lease, err = locker.Lock(testContext(t), t.Name(), 0); return err }},
 	} {
 		txns, others := count()
 		if err := c.do(); err != nil {
-			t.Fatalf("%s: %v", c.what, err)
+			t.Fatalf("%s: %v", c.name, err)
 		}
 		txnsAfter, othersAfter := count()
 		if txnsAfter-txns != c.txns || othersAfter != others {
-			t.Errorf("%s: %d transactions and %d other requests, want %d and none", c.what, txnsAfter-txns, othersAfter-others, c.txns)
+			t.Errorf("%s: %d transactions and %d other requests, want %d and none", c.name, txnsAfter-txns, othersAfter-others, c.txns)
 		}
 	}
 }
@@ -97,10 +97,10 @@ func etcdRequests(t *testing.T, addr string) (txns, others int) {
 }
 
 // A user who lacks a right is told which one, and a wrong password is told.
-func TestEtcdRights(t *testing.T) {
+func TestEtcd_Permissions(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
 	raw := rawEtcd(t, s.servers, "", "")
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, do := range []func() error{
 		func() error { _, err := raw.UserAdd(ctx, "root", "r00t"); return err },
 		func() error { _, err := raw.UserGrantRole(ctx, "root", "root"); return err },
@@ -113,7 +113,7 @@ func TestEtcdRights(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for user, c := range map[string]struct{ kind, says string }{
+	for user, c := range map[string]struct{ kind, want string }{
 		"reader": {"etcd-noperm", "lacks the right to write"},
 		"nobody": {"etcd-noperm", "lacks the right to read"},
 		"locker": {},
@@ -124,8 +124,8 @@ func TestEtcdRights(t *testing.T) {
 			continue
 		}
 		err = client.Check(ctx)
-		if lock.Kind(err) != c.kind || err != nil && !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v (%s), want %q (%s)", user, err, lock.Kind(err), c.says, c.kind)
+		if lock.Kind(err) != c.kind || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v (%s), want %q (%s)", user, err, lock.Kind(err), c.want, c.kind)
 		}
 		if user == "reader" {
 			if _, err := client.TryLock(ctx, "key", 0); lock.Kind(err) != "etcd-noperm" {
@@ -151,12 +151,12 @@ func TestEtcdRights(t *testing.T) {
 }
 
 // addEtcdUser adds a user with one right to the tests' keys, or none.
-func addEtcdUser(ctx context.Context, raw *clientv3.Client, name string, right clientv3.PermissionType) error {
+func addEtcdUser(ctx context.Context, raw *clientv3.Client, name string, permission clientv3.PermissionType) error {
 	_, err := raw.UserAdd(ctx, name, "secret")
 	_, err2 := raw.RoleAdd(ctx, name)
 	_, err3 := raw.UserGrantRole(ctx, name, name)
-	if right >= 0 {
-		_, err4 := raw.RoleGrantPermission(ctx, name, prefix, clientv3.GetPrefixRangeEnd(prefix), right)
+	if permission >= 0 {
+		_, err4 := raw.RoleGrantPermission(ctx, name, prefix, clientv3.GetPrefixRangeEnd(prefix), permission)
 		err = errors.Join(err, err4)
 	}
 	return errors.Join(err, err2, err3)

@@ -11,10 +11,10 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// keeper has one session at a time. When a session has ended, keeper opens
+// manager has one session at a time. When a session has ended, keeper opens
 // another one in the background. Only attempts that arrive meanwhile have to
 // wait.
-type keeper struct {
+type manager struct {
 	open func(context.Context) (Session, error)
 	lost atomic.Int64 // sessions that have ended
 
@@ -27,55 +27,55 @@ type keeper struct {
 
 // The pauses of a keeper after a session could not be opened.
 const (
-	firstReopenPause   = 20 * time.Millisecond
-	longestReopenPause = time.Second
+	minReopenBackoff = 20 * time.Millisecond
+	maxReopenBackoff = time.Second
 )
 
-// keep starts with first, and opens further sessions with open until ctx ends.
-func keep(ctx context.Context, first Session, open func(context.Context) (Session, error)) *keeper {
-	k := &keeper{open: open, current: first, changed: make(chan struct{}), done: make(chan struct{})}
-	go k.run(ctx)
-	return k
+// startManager starts with first, and opens further sessions with open until ctx ends.
+func startManager(ctx context.Context, first Session, open func(context.Context) (Session, error)) *manager {
+	m := &manager{open: open, current: first, changed: make(chan struct{}), done: make(chan struct{})}
+	go m.run(ctx)
+	return m
 }
 
-func (k *keeper) run(ctx context.Context) {
-	defer close(k.done)
+func (m *manager) run(ctx context.Context) {
+	defer close(m.done)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.current.Alive().Done(): // only this goroutine replaces current
-			k.lost.Add(1)
+		case <-m.current.Alive().Done(): // only this goroutine replaces current
+			m.lost.Add(1)
 		}
-		for pause := firstReopenPause; !k.replace(ctx); pause = min(2*pause, longestReopenPause) {
+		for backoff := minReopenBackoff; !m.replace(ctx); backoff = min(2*backoff, maxReopenBackoff) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(pause):
+			case <-time.After(backoff):
 			}
 		}
 	}
 }
 
 // replace tries to open a session and tells whether it succeeded.
-func (k *keeper) replace(ctx context.Context) bool {
-	next, err := k.open(ctx)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.failure = err; err != nil {
+func (m *manager) replace(ctx context.Context) bool {
+	next, err := m.open(ctx)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.failure = err; err != nil {
 		return false
 	}
-	k.current = next
-	close(k.changed)
-	k.changed = make(chan struct{})
+	m.current = next
+	close(m.changed)
+	m.changed = make(chan struct{})
 	return true
 }
 
 // get returns the session. If it is just being replaced, get waits for the new
 // one, for at most the DialTimeout.
-func (k *keeper) get(ctx context.Context) (Session, error) {
-	current, changed, _ := k.state()
-	if !current.Over() {
+func (m *manager) get(ctx context.Context) (Session, error) {
+	current, changed, _ := m.state()
+	if !current.Expired() {
 		return current, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
@@ -83,33 +83,33 @@ func (k *keeper) get(ctx context.Context) (Session, error) {
 	for {
 		select {
 		case <-changed:
-		case <-k.done:
+		case <-m.done:
 			return nil, lock.ErrClosed
 		case <-ctx.Done():
-			_, _, failure := k.state()
-			return nil, noSession(ctx, failure)
+			_, _, failure := m.state()
+			return nil, noSessionError(ctx, failure)
 		}
-		if current, changed, _ = k.state(); !current.Over() {
+		if current, changed, _ = m.state(); !current.Expired() {
 			return current, nil
 		}
 	}
 }
 
-func (k *keeper) state() (current Session, changed <-chan struct{}, failure error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.current, k.changed, k.failure
+func (m *manager) state() (current Session, changed <-chan struct{}, failure error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.current, m.changed, m.failure
 }
 
-// noSession returns the error for an attempt that found no session and did not
+// noSessionError returns the error for an attempt that found no session and did not
 // get a new one in time.
-func noSession(ctx context.Context, failure error) error {
+func noSessionError(ctx context.Context, failure error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return context.Cause(ctx)
 	}
-	why := "its session ended, and no other could be opened yet"
+	reason := "its session ended, and no other could be opened yet"
 	if failure == nil {
-		return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, ctx.Err())}
+		return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", reason, ctx.Err())}
 	}
-	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", why, failure)}
+	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", reason, failure)}
 }

@@ -14,16 +14,16 @@ import (
 )
 
 // What happens to locks in etcd and ZooKeeper when servers fail.
-func TestSessionLocksWhenServersFail(t *testing.T) {
-	forEachSessionService(t, env.Spec{}, func(t *testing.T, s *sessions) {
-		t.Run("leader killed", func(t *testing.T) { leaderFails(t, s, s.Faults.Kill, s.restart) })
-		t.Run("leader paused", func(t *testing.T) { leaderFails(t, s, s.Faults.Pause, s.Faults.Resume) })
-		t.Run("no majority", func(t *testing.T) { noMajority(t, s) })
+func TestLock_ServerFaults(t *testing.T) {
+	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
+		t.Run("leader killed", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Kill, s.restart) })
+		t.Run("leader paused", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Pause, s.Faults.Resume) })
+		t.Run("no majority", func(t *testing.T) { testQuorumLoss(t, s) })
 	})
 }
 
-func (s *sessions) restart(node string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (s *fixture) restart(node string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	_, err := s.Faults.Restart(ctx, node)
 	return err
@@ -31,18 +31,18 @@ func (s *sessions) restart(node string) error {
 
 // A lock outlives the leader, and is nobody else's as long as its holder is
 // not told that it is lost.
-func leaderFails(t *testing.T, s *sessions, fail, repair func(node string) error) {
+func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) error) {
 	holder := s.open(t, longSession)
 	other := s.open(t, longSession)
-	lease := must(holder.TryLock(within(t), t.Name(), 0))(t)
-	waiting := lockAside(within(t), other, t.Name())
-	eventually(t, "another waits", func() bool { return s.left(t, t.Name()) == 2 })
+	lease := must(holder.TryLock(testContext(t), t.Name(), 0))(t)
+	waiting := lockAsync(testContext(t), other, t.Name())
+	eventually(t, "another waits", func() bool { return s.queueLen(t, t.Name()) == 2 })
 	var leader string
 	eventually(t, "there is a leader", func() bool { leader = s.leader(t); return leader != "" })
 	if err := fail(leader); err != nil {
 		t.Fatal(err)
 	}
-	began, attempt := time.Now(), 0
+	start, attempt := time.Now(), 0
 	eventually(t, "locks are granted again", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -53,7 +53,7 @@ func leaderFails(t *testing.T, s *sessions, fail, repair func(node string) error
 		}
 		return err == nil
 	})
-	t.Logf("locks are granted again after %v", time.Since(began))
+	t.Logf("locks are granted again after %v", time.Since(start))
 	select {
 	case g := <-waiting:
 		if g.err == nil && lease.Alive().Err() == nil {
@@ -73,40 +73,40 @@ func leaderFails(t *testing.T, s *sessions, fail, repair func(node string) error
 		if err == nil || errors.Is(err, lock.ErrLost) { // by an earlier one that went on
 			break
 		}
-		if time.Since(began) > patience {
+		if time.Since(start) > testTimeout {
 			t.Fatal(err)
 		}
 	}
-	if g := got(t, waiting); g.err != nil {
+	if g := awaitGrant(t, waiting); g.err != nil {
 		t.Errorf("the waiter: %v", g.err)
-	} else if err := g.lease.Unlock(within(t)); err != nil {
+	} else if err := g.lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	t.Logf("the lock was passed on after %v", time.Since(began))
+	t.Logf("the lock was passed on after %v", time.Since(start))
 	if err := repair(leader); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "all agree on a leader", func() bool { return s.leader(t) != "" })
-	eventually(t, "nothing is left", func() bool { return s.left(t, t.Name()) == 0 })
+	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
 }
 
 // Without a majority attempts fail, in bounded time and with the reason, and
 // holders are told by their own clock; a new client is refused. With one, all
 // goes on.
-func noMajority(t *testing.T, s *sessions) {
+func testQuorumLoss(t *testing.T, s *fixture) {
 	client := s.open(t, shortSession)
 	locker := client
-	lease := must(locker.TryLock(within(t), t.Name(), 0))(t)
+	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
 	for _, node := range s.nodes()[:2] {
 		if err := s.Faults.Pause(node); err != nil {
 			t.Fatal(err)
 		}
 	}
-	began := time.Now()
+	start := time.Now()
 	select {
 	case <-lease.Alive().Done():
-		t.Logf("the holder learns it after %v: %v", time.Since(began), context.Cause(lease.Alive()))
-	case <-time.After(patience):
+		t.Logf("the holder learns it after %v: %v", time.Since(start), context.Cause(lease.Alive()))
+	case <-time.After(testTimeout):
 		t.Error("the holder is not told")
 	}
 	for range 3 {
@@ -137,11 +137,11 @@ func noMajority(t *testing.T, s *sessions) {
 			t.Fatal(err)
 		}
 	}
-	again := must(locker.Lock(within(t), t.Name(), 0))(t)
-	if err := again.Unlock(within(t)); err != nil {
+	again := must(locker.Lock(testContext(t), t.Name(), 0))(t)
+	if err := again.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "nothing is left", func() bool { return s.left(t, t.Name()+"/another") == 0 })
+	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()+"/another") == 0 })
 }
 
 // silentServer accepts connections and never answers.

@@ -11,56 +11,56 @@ import (
 
 // A session ends by the clock of when the last confirmed request was sent, and
 // not of when it was answered.
-func TestSessionEndsByItsClock(t *testing.T) {
+func TestLifetime_LocalExpiry(t *testing.T) {
 	now := time.Now()
-	if s := NewLife(now.Add(-time.Minute), 30*time.Second); !s.Over() || !errors.Is(context.Cause(s.Alive()), lock.ErrLost) {
+	if s := NewLifetime(now.Add(-time.Minute), 30*time.Second); !s.Expired() || !errors.Is(context.Cause(s.Alive()), lock.ErrLost) {
 		t.Errorf("a session that was confirmed too long ago: %v", context.Cause(s.Alive()))
 	}
-	s := NewLife(now.Add(-time.Minute), time.Hour)
-	s.Confirmed(now)
-	s.Confirmed(now.Add(-time.Second)) // answers may overtake each other
-	if s.Over() || !s.since.Equal(now) {
-		t.Errorf("over: %v; confirmed at %v, want %v", s.Over(), s.since, now)
+	s := NewLifetime(now.Add(-time.Minute), time.Hour)
+	s.Renew(now)
+	s.Renew(now.Add(-time.Second)) // answers may overtake each other
+	if s.Expired() || !s.renewedAt.Equal(now) {
+		t.Errorf("over: %v; confirmed at %v, want %v", s.Expired(), s.renewedAt, now)
 	}
-	s.Lasts(time.Nanosecond)
+	s.SetTTL(time.Nanosecond)
 	select {
 	case <-s.Alive().Done():
 	case <-time.After(30 * time.Second):
 		t.Error("a session whose time is over does not end")
 	}
-	s.Confirmed(time.Now().Add(time.Hour))
-	if !s.Over() {
+	s.Renew(time.Now().Add(time.Hour))
+	if !s.Expired() {
 		t.Error("a session that has ended began again")
 	}
-	other := NewLife(now, time.Hour)
-	other.Lose(lock.ErrClosed)
+	other := NewLifetime(now, time.Hour)
+	other.Expire(lock.ErrClosed)
 	if cause := context.Cause(other.Alive()); !errors.Is(cause, lock.ErrLost) || !errors.Is(cause, lock.ErrClosed) {
 		t.Errorf("cause %v", cause)
 	}
-	if err := other.Ended(); lock.Kind(err) != lock.KindSessionLost || errors.Is(err, lock.ErrLost) {
+	if err := other.AttemptError(); lock.Kind(err) != lock.KindSessionLost || errors.Is(err, lock.ErrLost) {
 		t.Errorf("%v (%s): an attempt loses no lock", err, lock.Kind(err))
 	}
 }
 
-// undoable is an entry that has nothing but what undoing takes.
-type undoable struct {
+// stubEntry is an entry that has nothing but what undoing takes.
+type stubEntry struct {
 	unused
-	n    int
-	gone bool
+	n       int
+	expired bool
 }
 
 type unused = Entry
 
-func (i undoable) Over() bool { return i.gone }
+func (i stubEntry) Expired() bool { return i.expired }
 
 // What cannot be undone does not keep the others from being undone, and is
 // tried again until its session is over.
-func TestUndoer(t *testing.T) {
+func TestUndoer_Retries(t *testing.T) {
 	tries := map[int]int{}
-	s := startUndoer(t.Context(), 4, func(_ context.Context, some []Entry) []error {
-		errs := make([]error, len(some))
-		for i, item := range some {
-			n := item.(undoable).n
+	s := startUndoer(t.Context(), 4, func(_ context.Context, entries []Entry) []error {
+		errs := make([]error, len(entries))
+		for i, item := range entries {
+			n := item.(stubEntry).n
 			tries[n]++
 			if n == 0 && tries[0] < 3 {
 				errs[i] = errors.New("not yet")
@@ -70,7 +70,7 @@ func TestUndoer(t *testing.T) {
 	})
 	var undone []<-chan struct{}
 	for n := range 20 {
-		undone = append(undone, s.add(undoable{n: n, gone: n == 7}))
+		undone = append(undone, s.add(stubEntry{n: n, expired: n == 7}))
 	}
 	for n, done := range undone {
 		select {

@@ -13,9 +13,9 @@ import (
 // Session is one session with a service.
 type Session interface {
 	Alive() context.Context // ends with the session
-	Over() bool
-	Ended() error // the error for an attempt whose session ended before the lock was granted
-	Lose(why error)
+	Expired() bool
+	AttemptError() error // the error for an attempt whose session ended before the lock was granted
+	Expire(reason error)
 	// Entry prepares a new entry in a lock's queue. It sends nothing. number is
 	// different for each entry of this client.
 	Entry(key string, number uint64) Entry
@@ -25,27 +25,27 @@ type Session interface {
 // session.
 type Entry interface {
 	Session
-	// Enter creates the entry. first tells that our entry is known to be the
+	// Enqueue creates the entry. first tells that our entry is known to be the
 	// first, so that we hold the lock; otherwise Before must be asked. With
 	// alone, Enter may return ErrHeld without creating an entry if there are
 	// others.
-	Enter(ctx context.Context, alone bool) (first bool, err error)
-	// Before returns the entry just before ours, or "" if ours is the first. It
-	// returns ErrThrownOut if ours is gone.
-	Before(ctx context.Context) (string, error)
+	Enqueue(ctx context.Context, ifEmpty bool) (first bool, err error)
+	// Predecessor returns the entry just before ours, or "" if ours is the first. It
+	// returns ErrEntryGone if ours is gone.
+	Predecessor(ctx context.Context) (string, error)
 	// Watch returns when that entry is gone, or when there is another reason to
 	// call Before again.
 	Watch(ctx context.Context, before string)
-	// Leave deletes the entry. It returns ErrThrownOut if the entry is gone.
-	Leave(ctx context.Context) error
+	// Dequeue deletes the entry. It returns ErrEntryGone if the entry is gone.
+	Dequeue(ctx context.Context) error
 	// Token returns a number that is greater for each later entry. It is known
 	// when the entry is the first.
 	Token() uint64
 }
 
-// ErrThrownOut: our entry is gone. Either the session has ended and we do not
+// ErrEntryGone: our entry is gone. Either the session has ended and we do not
 // know it yet, or somebody deleted the entry.
-var ErrThrownOut error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("our entry in the queue is gone, so the session has ended")}
+var ErrEntryGone error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("our entry in the queue is gone, so the session has ended")}
 
 const (
 	DefaultTTL = 10 * time.Second // of a session
@@ -65,13 +65,13 @@ type Service struct {
 	// Undo deletes entries, at most Batch at once. It also makes sure that a
 	// delayed request cannot create them later. It returns an error for each
 	// entry; those with an error are tried again.
-	Undo  func(ctx context.Context, some []Entry) []error
+	Undo  func(ctx context.Context, entries []Entry) []error
 	Batch int
 	// MayHaveWritten tells whether a failed request may have been executed, or
 	// may still be executed later.
 	MayHaveWritten func(err error) bool
-	// Failure adds the kind to an error of the service.
-	Failure func(err error) error
+	// Classify adds the kind to an error of the service.
+	Classify func(err error) error
 	// SessionGone tells whether an error says that the session has ended.
 	SessionGone func(err error) bool
 }
@@ -81,7 +81,7 @@ type Service struct {
 type Client struct {
 	Service
 	entries atomic.Uint64
-	keeper  *keeper
+	manager *manager
 	undoer  *undoer
 	closing context.Context
 	close   context.CancelFunc
@@ -93,7 +93,7 @@ var _ lock.Queuer = (*Client)(nil)
 func New(first Session, s Service) *Client {
 	c := &Client{Service: s}
 	c.closing, c.close = context.WithCancel(context.Background())
-	c.keeper = keep(c.closing, first, s.Open)
+	c.manager = startManager(c.closing, first, s.Open)
 	c.undoer = startUndoer(c.closing, s.Batch, s.Undo)
 	return c
 }
@@ -101,32 +101,32 @@ func New(first Session, s Service) *Client {
 // Session returns the current session. If it is being replaced, Session waits
 // for the new one.
 func (c *Client) Session(ctx context.Context) (Session, error) {
-	return c.keeper.get(ctx)
+	return c.manager.get(ctx)
 }
 
 // SessionsLost returns how many sessions have ended. Each one ends with all
 // locks that it held.
-func (c *Client) SessionsLost() int64 { return c.keeper.lost.Load() }
+func (c *Client) SessionsLost() int64 { return c.manager.lost.Load() }
 
 // Stop ends the current session and returns it. alive tells whether it was
 // still alive.
 func (c *Client) Stop() (last Session, alive bool) {
 	c.close()
-	<-c.keeper.done // so that it opens no other session
+	<-c.manager.done // so that it opens no other session
 	<-c.undoer.done
-	last, _, _ = c.keeper.state()
-	alive = !last.Over()
-	last.Lose(lock.ErrClosed)
+	last, _, _ = c.manager.state()
+	alive = !last.Expired()
+	last.Expire(lock.ErrClosed)
 	return last, alive
 }
 
-// Bounded returns ctx with the limit for one request.
-func (c *Client) Bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+// RequestContext returns ctx with the limit for one request.
+func (c *Client) RequestContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, DialTimeout)
 }
 
-// later returns a context for cleaning up after ctx.
-func (c *Client) later(ctx context.Context) (context.Context, context.CancelFunc) {
+// cleanupContext returns a context for cleaning up after ctx.
+func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), ResolveTimeout)
 }
 
@@ -137,7 +137,7 @@ func (c *Client) later(ctx context.Context) (context.Context, context.CancelFunc
 // returns. If ctx ends or the ResolveTimeout is over first, it returns earlier,
 // and the undoing continues in the background for as long as the session lives.
 func (c *Client) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	e, err := c.enter(ctx, key, true)
+	e, err := c.acquire(ctx, key, true)
 	if err != nil {
 		return nil, err
 	}
@@ -147,15 +147,15 @@ func (c *Client) TryLock(ctx context.Context, key string, _ time.Duration) (lock
 // Lock waits in the lock's queue. If the service stops answering, we keep our
 // place for as long as the session lives.
 func (c *Client) Lock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	e, err := c.enter(ctx, key, false)
+	e, err := c.acquire(ctx, key, false)
 	if err != nil {
 		return nil, err
 	}
 	return c.granted(ctx, key, e)
 }
 
-// enter returns an entry that is the first in its queue.
-func (c *Client) enter(ctx context.Context, key string, alone bool) (Entry, error) {
+// acquire returns an entry that is the first in its queue.
+func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -164,12 +164,12 @@ func (c *Client) enter(ctx context.Context, key string, alone bool) (Entry, erro
 	}
 	s, err := c.Session(ctx)
 	if err != nil {
-		return nil, c.failed(key, err)
+		return nil, c.wrapError(key, err)
 	}
 	e := s.Entry(key, c.entries.Add(1))
-	bounded, cancel := c.Bounded(ctx)
+	reqCtx, cancel := c.RequestContext(ctx)
 	defer cancel()
-	first, err := e.Enter(bounded, alone)
+	first, err := e.Enqueue(reqCtx, ifEmpty)
 	switch {
 	case err == lock.ErrHeld:
 		return nil, err
@@ -177,35 +177,35 @@ func (c *Client) enter(ctx context.Context, key string, alone bool) (Entry, erro
 		return nil, c.abandon(ctx, key, e, err, c.MayHaveWritten(err))
 	case first:
 		return e, nil
-	case !alone:
+	case !ifEmpty:
 		return e, c.wait(ctx, key, e)
 	}
-	before, err := e.Before(bounded)
+	before, err := e.Predecessor(reqCtx)
 	switch {
 	case err != nil:
 		return nil, c.abandon(ctx, key, e, err, true)
 	case before == "":
 		return e, nil
 	}
-	if err := e.Leave(bounded); err != nil && !errors.Is(err, ErrThrownOut) {
+	if err := e.Dequeue(reqCtx); err != nil && !errors.Is(err, ErrEntryGone) {
 		c.undoer.add(e)
 	}
 	return nil, lock.ErrHeld
 }
 
-// requeuePause is the pause between two requests to a service that does not
+// retryInterval is the pause between two requests to a service that does not
 // answer.
-const requeuePause = 100 * time.Millisecond
+const retryInterval = 100 * time.Millisecond
 
 // wait returns when our entry is the first. If it returns an error, our entry
 // has left the queue.
 func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 	for {
-		bounded, cancel := c.Bounded(ctx)
-		before, err := e.Before(bounded)
+		reqCtx, cancel := c.RequestContext(ctx)
+		before, err := e.Predecessor(reqCtx)
 		cancel()
 		switch {
-		case e.Over(), errors.Is(err, ErrThrownOut), ctx.Err() != nil:
+		case e.Expired(), errors.Is(err, ErrEntryGone), ctx.Err() != nil:
 			if ctx.Err() != nil {
 				err = lock.HeldUntil(context.Cause(ctx))
 			}
@@ -213,15 +213,15 @@ func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 		case err == nil && before == "":
 			return nil
 		case err == nil:
-			watching, cancel := context.WithTimeout(ctx, DialTimeout) // a stopped server never reports anything
+			watchCtx, cancel := context.WithTimeout(ctx, DialTimeout) // a stopped server never reports anything
 			stop := context.AfterFunc(e.Alive(), cancel)
-			e.Watch(watching, before)
+			e.Watch(watchCtx, before)
 			stop()
 			cancel()
 		case !c.MayHaveWritten(err): // refused, and would be refused again
 			return c.abandon(ctx, key, e, err, true)
 		default:
-			Pause(ctx, requeuePause)
+			Sleep(ctx, retryInterval)
 		}
 	}
 }
@@ -229,7 +229,7 @@ func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 // granted returns the lease, unless the session has ended or the caller has
 // given up meanwhile.
 func (c *Client) granted(ctx context.Context, key string, e Entry) (lock.Lease, error) {
-	if e.Over() || ctx.Err() != nil {
+	if e.Expired() || ctx.Err() != nil {
 		return nil, c.abandon(ctx, key, e, context.Cause(ctx), true)
 	}
 	return &lease{Entry: e, client: c, key: key}, nil
@@ -238,21 +238,21 @@ func (c *Client) granted(ctx context.Context, key string, e Entry) (lock.Lease, 
 // abandon undoes an attempt that failed with cause, and returns the error to
 // report. made tells whether there may be an entry. If the session has ended,
 // there is nothing to undo.
-func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, made bool) error {
+func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, mayExist bool) error {
 	if c.SessionGone(cause) {
-		e.Lose(errors.New("the service says so"))
+		e.Expire(errors.New("the service says so"))
 	}
-	if e.Over() {
-		return c.failed(key, e.Ended())
+	if e.Expired() {
+		return c.wrapError(key, e.AttemptError())
 	}
-	own := (*lock.Error)(nil)
-	if named := errors.As(cause, &own) || errors.Is(cause, lock.ErrHeld); !named {
-		cause = c.Failure(cause)
+	failure := (*lock.Error)(nil)
+	if classified := errors.As(cause, &failure) || errors.Is(cause, lock.ErrHeld); !classified {
+		cause = c.Classify(cause)
 	}
-	if made && !c.undo(ctx, e) && !lock.Expired(ctx) {
+	if mayExist && !c.undo(ctx, e) && !lock.Expired(ctx) {
 		cause = lock.WithCleanupError(cause, fmt.Errorf("it could not be undone within %v, and is tried again as long as its session lasts", ResolveTimeout))
 	}
-	return c.failed(key, cause)
+	return c.wrapError(key, cause)
 }
 
 // undo undoes an entry. It tells whether that was done within the
@@ -268,8 +268,8 @@ func (c *Client) undo(ctx context.Context, e Entry) bool {
 	}
 }
 
-// failed adds the lock and the service to the error of a failed attempt.
-func (c *Client) failed(key string, err error) error {
+// wrapError adds the lock and the service to the error of a failed attempt.
+func (c *Client) wrapError(key string, err error) error {
 	return fmt.Errorf("locking %s on %s: %w", key, c.Name, err)
 }
 
@@ -287,33 +287,33 @@ type lease struct {
 // background.
 func (l *lease) Unlock(ctx context.Context) error {
 	c := l.client
-	if l.Over() {
+	if l.Expired() {
 		return lock.ErrLost
 	}
-	bound := c.Bounded
+	newContext := c.RequestContext
 	if lock.Expired(ctx) {
-		bound = c.later
+		newContext = c.cleanupContext
 	}
-	leaving, cancel := bound(ctx)
-	err := l.Leave(leaving)
+	reqCtx, cancel := newContext(ctx)
+	err := l.Dequeue(reqCtx)
 	cancel()
-	resolving, cancel := c.later(ctx)
+	undoCtx, cancel := c.cleanupContext(ctx)
 	defer cancel()
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, ErrThrownOut), c.SessionGone(err):
+	case errors.Is(err, ErrEntryGone), c.SessionGone(err):
 		return lock.ErrLost
-	case c.undo(resolving, l.Entry) && !l.Over():
+	case c.undo(undoCtx, l.Entry) && !l.Expired():
 		return nil
-	case l.Over():
+	case l.Expired():
 		return lock.ErrLost
 	}
-	return fmt.Errorf("unlocking %s on %s, which is tried again as long as its session lasts: %w", l.key, c.Name, c.Failure(err))
+	return fmt.Errorf("unlocking %s on %s, which is tried again as long as its session lasts: %w", l.key, c.Name, c.Classify(err))
 }
 
-// Pause waits for d, or until ctx ends.
-func Pause(ctx context.Context, d time.Duration) {
+// Sleep waits for d, or until ctx ends.
+func Sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):

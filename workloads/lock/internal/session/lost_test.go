@@ -13,15 +13,15 @@ import (
 )
 
 // What happens to locks in etcd and ZooKeeper whose client is cut off.
-func TestSessionsThatAreLost(t *testing.T) {
-	forEachSessionService(t, env.Spec{Network: true}, func(t *testing.T, s *sessions) {
-		for name, test := range map[string]func(*testing.T, *sessions){
-			"while its holder sleeps":   lostWhileHolding,
-			"while waiting":             lostWhileWaiting,
-			"cut off for a moment":      cutOffForAMoment,
-			"requests that come late":   lateRequests,
-			"replies that are lost":     lostReplies,
-			"no servers at the address": noServers,
+func TestLock_NetworkFaults(t *testing.T) {
+	forEachService(t, env.Spec{Network: true}, func(t *testing.T, s *fixture) {
+		for name, test := range map[string]func(*testing.T, *fixture){
+			"while its holder sleeps":   testExpiryWhileHolding,
+			"while waiting":             testExpiryWhileWaiting,
+			"cut off for a moment":      testShortPartition,
+			"requests that come late":   testDelayedRequests,
+			"replies that are lost":     testLostReplies,
+			"no servers at the address": testUnreachable,
 		} {
 			t.Run(name, func(t *testing.T) { test(t, s) })
 		}
@@ -31,16 +31,16 @@ func TestSessionsThatAreLost(t *testing.T) {
 // A holder that is cut off for longer than its session learns by its own
 // clock that it has lost the lock, before another gets it, and cannot release
 // what that one has. Its client goes on with another session.
-func lostWhileHolding(t *testing.T, s *sessions) {
-	away := s.openAway(t, shortSession)
+func testExpiryWhileHolding(t *testing.T, s *fixture) {
+	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
-	lease := must(away.TryLock(within(t), t.Name(), 0))(t)
+	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
 	held, done := lock.Hold(t.Context(), lease)
 	defer done()
-	mend := s.cutOff(t)
-	began := time.Now()
-	g := got(t, lockAside(within(t), locker, t.Name()))
-	t.Logf("%v after the cut another has it", time.Since(began))
+	heal := s.partition(t)
+	start := time.Now()
+	g := awaitGrant(t, lockAsync(testContext(t), locker, t.Name()))
+	t.Logf("%v after the cut another has it", time.Since(start))
 	if g.err != nil {
 		t.Fatal(g.err)
 	}
@@ -50,72 +50,72 @@ func lostWhileHolding(t *testing.T, s *sessions) {
 	if g.lease.Token() <= lease.Token() {
 		t.Errorf("token %d after %d", g.lease.Token(), lease.Token())
 	}
-	mend()
-	if err := lease.Unlock(within(t)); !errors.Is(err, lock.ErrLost) {
+	heal()
+	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("unlock: %v, want ErrLost", err)
 	}
-	again := must(away.TryLock(within(t), t.Name()+"/another", 0))(t) // in a new session
+	again := must(proxied.TryLock(testContext(t), t.Name()+"/another", 0))(t) // in a new session
 	if again.Alive().Err() != nil {
 		t.Error("the new session has ended")
 	}
-	if _, err := away.TryLock(within(t), t.Name(), 0); err != lock.ErrHeld {
+	if _, err := proxied.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
 		t.Errorf("the other's lock: %v, want ErrHeld", err)
 	}
-	if n := s.left(t, t.Name()); n != 1 {
+	if n := s.queueLen(t, t.Name()); n != 1 {
 		t.Errorf("%d are there, want the other's only", n)
 	}
 	for _, lease := range []lock.Lease{again, g.lease} {
-		if err := lease.Unlock(within(t)); err != nil {
+		if err := lease.Unlock(testContext(t)); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
 // One whose session ends while it waits in the queue is not granted the lock.
-func lostWhileWaiting(t *testing.T, s *sessions) {
-	away := s.openAway(t, shortSession)
+func testExpiryWhileWaiting(t *testing.T, s *fixture) {
+	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
-	lease := must(locker.TryLock(within(t), t.Name(), 0))(t)
-	waiting := lockAside(within(t), away, t.Name())
-	eventually(t, "it waits", func() bool { return s.left(t, t.Name()) == 2 })
-	mend := s.cutOff(t)
-	eventually(t, "its session has ended", func() bool { return s.left(t, t.Name()) == 1 })
-	if err := lease.Unlock(within(t)); err != nil {
+	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
+	waiting := lockAsync(testContext(t), proxied, t.Name())
+	eventually(t, "it waits", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	heal := s.partition(t)
+	eventually(t, "its session has ended", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	mend()
-	g := got(t, waiting)
+	heal()
+	g := awaitGrant(t, waiting)
 	if g.err == nil || lock.Kind(g.err) != "session-lost" || errors.Is(g.err, lock.ErrLost) {
 		t.Errorf("got %v (%s), want session-lost", g.err, lock.Kind(g.err))
 	}
-	again := must(away.Lock(within(t), t.Name(), 0))(t)
-	if err := again.Unlock(within(t)); err != nil {
+	again := must(proxied.Lock(testContext(t), t.Name(), 0))(t)
+	if err := again.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	if n := s.left(t, t.Name()); n != 0 {
+	if n := s.queueLen(t, t.Name()); n != 0 {
 		t.Errorf("%d are left", n)
 	}
 }
 
 // One that is cut off for less than its session keeps lock and place.
-func cutOffForAMoment(t *testing.T, s *sessions) {
-	away := s.openAway(t, longSession)
+func testShortPartition(t *testing.T, s *fixture) {
+	proxied := s.openProxied(t, longSession)
 	locker := s.open(t, longSession)
-	mine := must(away.TryLock(within(t), t.Name()+"/1", 0))(t)
-	other := must(locker.TryLock(within(t), t.Name()+"/2", 0))(t)
-	waiting := lockAside(within(t), away, t.Name()+"/2")
-	eventually(t, "it waits", func() bool { return s.left(t, t.Name()+"/2") == 2 })
-	mend := s.cutOff(t)
+	mine := must(proxied.TryLock(testContext(t), t.Name()+"/1", 0))(t)
+	other := must(locker.TryLock(testContext(t), t.Name()+"/2", 0))(t)
+	waiting := lockAsync(testContext(t), proxied, t.Name()+"/2")
+	eventually(t, "it waits", func() bool { return s.queueLen(t, t.Name()+"/2") == 2 })
+	heal := s.partition(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := away.TryLock(ctx, t.Name()+"/3", 0); err == nil || lock.Kind(err) != s.node+"-timeout" {
+	if _, err := proxied.TryLock(ctx, t.Name()+"/3", 0); err == nil || lock.Kind(err) != s.node+"-timeout" {
 		t.Errorf("cut off: %v (%s), want a timeout", err, lock.Kind(err))
 	}
-	if err := other.Unlock(within(t)); err != nil {
+	if err := other.Unlock(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	mend()
-	g := got(t, waiting)
+	heal()
+	g := awaitGrant(t, waiting)
 	if g.err != nil {
 		t.Fatal(g.err)
 	}
@@ -123,42 +123,42 @@ func cutOffForAMoment(t *testing.T, s *sessions) {
 		t.Error(context.Cause(mine.Alive()))
 	}
 	for _, lease := range []lock.Lease{mine, g.lease} {
-		if err := lease.Unlock(within(t)); err != nil {
+		if err := lease.Unlock(testContext(t)); err != nil {
 			t.Error(err)
 		}
 	}
-	eventually(t, "nothing is left of the attempt that was given up", func() bool { return s.left(t, t.Name()+"/3") == 0 })
+	eventually(t, "nothing is left of the attempt that was given up", func() bool { return s.queueLen(t, t.Name()+"/3") == 0 })
 }
 
 // A request that reaches the servers after its sender has given up, and has
 // undone it, locks nothing.
-func lateRequests(t *testing.T, s *sessions) {
-	away := s.openAway(t, longSession)
-	warm := must(away.TryLock(within(t), t.Name()+"/warm", 0))(t)
-	if err := warm.Unlock(within(t)); err != nil {
+func testDelayedRequests(t *testing.T, s *fixture) {
+	proxied := s.openProxied(t, longSession)
+	warm := must(proxied.TryLock(testContext(t), t.Name()+"/warm", 0))(t)
+	if err := warm.Unlock(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	mend := s.cutOff(t)
+	heal := s.partition(t)
 	for range 5 {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-		if _, err := away.TryLock(ctx, t.Name(), 0); err == nil {
+		if _, err := proxied.TryLock(ctx, t.Name(), 0); err == nil {
 			t.Error("locked while cut off")
 		}
 		cancel()
 	}
-	mend()
+	heal()
 	// What was held back is delivered before any new request is.
-	must(away.TryLock(within(t), t.Name()+"/after", 0))(t)
-	eventually(t, "nothing is left", func() bool { return s.left(t, t.Name()) == 0 })
-	lease := must(away.TryLock(within(t), t.Name(), 0))(t)
-	if err := lease.Unlock(within(t)); err != nil {
+	must(proxied.TryLock(testContext(t), t.Name()+"/after", 0))(t)
+	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
+	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
+	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
 // Attempts and releases whose replies are lost, at whatever message that is,
 // leave nothing that nobody knows of, while their session lives on.
-func lostReplies(t *testing.T, s *sessions) {
+func testLostReplies(t *testing.T, s *fixture) {
 	l, err := proxytest.New(s.servers[0])
 	if err != nil {
 		t.Fatal(err)
@@ -168,13 +168,13 @@ func lostReplies(t *testing.T, s *sessions) {
 	var granted, lost int
 	for i := range 12 {
 		l.CutReply(1 + i%3)
-		lease, err := locker.TryLock(within(t), t.Name(), 0)
+		lease, err := locker.TryLock(testContext(t), t.Name(), 0)
 		if err == nil {
 			granted++
 			if lease.Token() == 0 {
 				t.Error("no token")
 			}
-			err = lease.Unlock(within(t))
+			err = lease.Unlock(testContext(t))
 		}
 		if err != nil {
 			lost++
@@ -182,16 +182,16 @@ func lostReplies(t *testing.T, s *sessions) {
 				t.Errorf("%v (%s), want a failure of %s", err, kind, s.node)
 			}
 		}
-		l.Mend()
-		eventually(t, "nothing is left", func() bool { return s.left(t, t.Name()) == 0 })
+		l.Heal()
+		eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
 	}
 	t.Logf("%d granted, %d lost", granted, lost)
 }
 
-func noServers(t *testing.T, s *sessions) {
+func testUnreachable(t *testing.T, s *fixture) {
 	for name, addr := range map[string]string{"closed": "127.0.0.1:1", "silent": silentServer(t)} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		began := time.Now()
+		start := time.Now()
 		client, err := s.connect(ctx, []string{addr}, longSession)
 		cancel()
 		if err == nil {
@@ -201,9 +201,9 @@ func noServers(t *testing.T, s *sessions) {
 		if !strings.Contains(err.Error(), addr) {
 			t.Errorf("%s: %v does not name %s", name, err, addr)
 		}
-		if took := time.Since(began); took > patience {
-			t.Errorf("%s: %v", name, took)
+		if elapsed := time.Since(start); elapsed > testTimeout {
+			t.Errorf("%s: %v", name, elapsed)
 		}
-		t.Logf("%s: after %v: %v (%s)", name, time.Since(began), err, lock.Kind(err))
+		t.Logf("%s: after %v: %v (%s)", name, time.Since(start), err, lock.Kind(err))
 	}
 }

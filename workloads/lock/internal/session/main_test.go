@@ -10,6 +10,6 @@ import (
 
 // The links of a stack's network run in a process of their own.
 func TestMain(m *testing.M) {
-	reexec.Main(proxy.Part())
+	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())
 }

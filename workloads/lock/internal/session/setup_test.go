@@ -26,8 +26,8 @@ const (
 	root   = "/lockcost:test"
 )
 
-// patience bounds what a test waits for; nothing depends on how long it took.
-const patience = 30 * time.Second
+// testTimeout bounds what a test waits for; nothing depends on how long it took.
+const testTimeout = 30 * time.Second
 
 // must is for calls that return a value and an error.
 func must[T any](value T, err error) func(*testing.T) T {
@@ -41,11 +41,11 @@ func must[T any](value T, err error) func(*testing.T) T {
 }
 
 // eventually waits for a state of the servers that nothing tells of.
-func eventually(t *testing.T, what string, holds func() bool) {
+func eventually(t *testing.T, name string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(2 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !holds(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", testTimeout, name)
 		}
 	}
 }
@@ -56,27 +56,27 @@ type client interface {
 	lock.Queuer
 }
 
-// sessions is one of the services, in a running stack.
-type sessions struct {
+// fixture is one of the services, in a running stack.
+type fixture struct {
 	*env.Stack
 	service *lock.Service
 	node    string // what its nodes' names begin with
 	servers []string
-	// left counts what is there of a lock: its holder's, and those of waiters.
-	left func(t *testing.T, key string) int
+	// queueLen counts what is there of a lock: its holder's, and those of waiters.
+	queueLen func(t *testing.T, key string) int
 }
 
 // Sessions of clients in tests: one that lasts, and the shortest that
-// startSessions admits.
+// startService admits.
 const (
 	longSession  = 20 * time.Second
 	shortSession = time.Second
 )
 
-// forEachSessionService runs test with each service, of three servers each.
-func forEachSessionService(t *testing.T, spec env.Spec, test func(t *testing.T, s *sessions)) {
+// forEachService runs test with each service, of three servers each.
+func forEachService(t *testing.T, spec env.Spec, test func(t *testing.T, s *fixture)) {
 	spec.NoRedis, spec.Durability, spec.MinSession = true, env.Relaxed, shortSession
-	for name, start := range map[string]func(*testing.T, env.Spec) *sessions{"etcd": startEtcd, "zookeeper": startZooKeeper} {
+	for name, start := range map[string]func(*testing.T, env.Spec) *fixture{"etcd": startEtcd, "zookeeper": startZooKeeper} {
 		t.Run(name, func(t *testing.T) { test(t, start(t, spec)) })
 	}
 }
@@ -84,30 +84,30 @@ func forEachSessionService(t *testing.T, spec env.Spec, test func(t *testing.T, 
 // escaped is a key as it is in the services' names.
 func escaped(key string) string { return url.PathEscape(key) }
 
-func startEtcd(t *testing.T, spec env.Spec) *sessions {
-	s := startSessions(t, spec, etcd.Service)
+func startEtcd(t *testing.T, spec env.Spec) *fixture {
+	s := startService(t, spec, etcd.Service)
 	raw := rawEtcd(t, s.servers, "", "")
-	s.left = func(t *testing.T, key string) int {
+	s.queueLen = func(t *testing.T, key string) int {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		defer cancel()
 		return int(must(raw.Get(ctx, prefix+escaped(key)+"/", clientv3.WithPrefix(), clientv3.WithCountOnly()))(t).Count)
 	}
 	return s
 }
 
-// startSessions starts a service, with three servers unless spec asks for fewer.
-func startSessions(t *testing.T, spec env.Spec, service *lock.Service) *sessions {
+// startService starts a service, with three servers unless spec asks for fewer.
+func startService(t *testing.T, spec env.Spec, service *lock.Service) *fixture {
 	t.Helper()
 	if spec.Services == nil {
 		spec.Services = env.Services{service.Service: 3}
 	}
 	stack := processtest.Start(t, spec)
-	return &sessions{Stack: stack, service: service, node: service.Name, servers: stack.Services[service.Name].Addrs}
+	return &fixture{Stack: stack, service: service, node: service.Name, servers: stack.Services[service.Name].Addrs}
 }
 
 // connect opens a client of servers.
-func (s *sessions) connect(ctx context.Context, servers []string, session time.Duration) (client, error) {
+func (s *fixture) connect(ctx context.Context, servers []string, session time.Duration) (client, error) {
 	c, err := s.service.Open(ctx, env.Access{Addrs: servers}, lock.Options{Prefix: prefix, TTL: session})
 	if err != nil {
 		return nil, err
@@ -117,25 +117,25 @@ func (s *sessions) connect(ctx context.Context, servers []string, session time.D
 
 // leader is the name of the leader as those servers see it that are not in
 // without; "" where they do not agree.
-func (s *sessions) leader(t *testing.T, without ...string) string {
+func (s *fixture) leader(t *testing.T, without ...string) string {
 	return envtest.Leader(t, s.Stack, s.service.Service, without...)
 }
 
 func rawEtcd(t *testing.T, endpoints []string, user, password string) *clientv3.Client {
 	t.Helper()
 	raw := must(clientv3.New(clientv3.Config{
-		Endpoints: endpoints, Username: user, Password: password, Logger: zap.NewNop(), DialTimeout: patience,
+		Endpoints: endpoints, Username: user, Password: password, Logger: zap.NewNop(), DialTimeout: testTimeout,
 	}))(t)
 	t.Cleanup(func() { raw.Close() })
 	return raw
 }
 
-func startZooKeeper(t *testing.T, spec env.Spec) *sessions {
-	s := startSessions(t, spec, zookeeper.Service)
+func startZooKeeper(t *testing.T, spec env.Spec) *fixture {
+	s := startService(t, spec, zookeeper.Service)
 	raw := rawZooKeeper(t, s.servers)
-	s.left = func(t *testing.T, key string) int {
+	s.queueLen = func(t *testing.T, key string) int {
 		t.Helper()
-		for deadline := time.Now().Add(patience); ; {
+		for deadline := time.Now().Add(testTimeout); ; {
 			_, err := raw.Sync("/")
 			children, _, got := raw.Children(root + "/" + escaped(key))
 			if got == zk.ErrNoNode {
@@ -152,13 +152,13 @@ func startZooKeeper(t *testing.T, spec env.Spec) *sessions {
 	return s
 }
 
-type silent struct{}
+type nopLogger struct{}
 
-func (silent) Printf(string, ...any) {}
+func (nopLogger) Printf(string, ...any) {}
 
 func rawZooKeeper(t *testing.T, servers []string) *zk.Conn {
 	t.Helper()
-	conn, _, err := zk.Connect(servers, longSession, zk.WithLogger(silent{}))
+	conn, _, err := zk.Connect(servers, longSession, zk.WithLogger(nopLogger{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,12 +167,12 @@ func rawZooKeeper(t *testing.T, servers []string) *zk.Conn {
 }
 
 // open returns a client of the service's servers.
-func (s *sessions) open(t *testing.T, session time.Duration) client {
+func (s *fixture) open(t *testing.T, session time.Duration) client {
 	t.Helper()
 	return s.openAt(t, s.servers, session)
 }
 
-func (s *sessions) openAt(t *testing.T, servers []string, session time.Duration) client {
+func (s *fixture) openAt(t *testing.T, servers []string, session time.Duration) client {
 	t.Helper()
 	c, err := s.connect(t.Context(), servers, session)
 	if err != nil {
@@ -182,8 +182,8 @@ func (s *sessions) openAt(t *testing.T, servers []string, session time.Duration)
 	return c
 }
 
-// openAway returns a client that reaches the servers by links of its own.
-func (s *sessions) openAway(t *testing.T, session time.Duration) client {
+// openProxied returns a client that reaches the servers by links of its own.
+func (s *fixture) openProxied(t *testing.T, session time.Duration) client {
 	t.Helper()
 	var servers []string
 	for _, node := range s.nodes() {
@@ -193,7 +193,7 @@ func (s *sessions) openAway(t *testing.T, session time.Duration) client {
 }
 
 // nodes are the names of the service's servers.
-func (s *sessions) nodes() []string {
+func (s *fixture) nodes() []string {
 	var names []string
 	for _, n := range s.Nodes {
 		if strings.HasPrefix(n.Name, s.node) {
@@ -203,9 +203,9 @@ func (s *sessions) nodes() []string {
 	return names
 }
 
-// cutOff has nothing pass any more between the client of openAway and the
+// partition has nothing pass any more between the client of openProxied and the
 // servers; connections stay open. mend has what was held back pass.
-func (s *sessions) cutOff(t *testing.T) (mend func()) {
+func (s *fixture) partition(t *testing.T) (heal func()) {
 	t.Helper()
 	for _, node := range s.nodes() {
 		way := env.Route{From: env.Clients[0], To: node}
@@ -221,16 +221,16 @@ func (s *sessions) cutOff(t *testing.T) (mend func()) {
 	}
 }
 
-// within is a context for what must come to an end.
-func within(t *testing.T) context.Context {
+// testContext is a context for what must come to an end.
+func testContext(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// lockAside starts Lock in a goroutine.
-func lockAside(ctx context.Context, queuer lock.Queuer, key string) <-chan grant {
+// lockAsync starts Lock in a goroutine.
+func lockAsync(ctx context.Context, queuer lock.Queuer, key string) <-chan grant {
 	granted := make(chan grant, 1)
 	go func() {
 		lease, err := queuer.Lock(ctx, key, 0)
@@ -244,13 +244,13 @@ type grant struct {
 	err   error
 }
 
-// got waits for the outcome of lockAside.
-func got(t *testing.T, granted <-chan grant) grant {
+// awaitGrant waits for the outcome of lockAsync.
+func awaitGrant(t *testing.T, granted <-chan grant) grant {
 	t.Helper()
 	select {
 	case g := <-granted:
 		return g
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("Lock does not return")
 		return grant{}
 	}

@@ -13,7 +13,7 @@ import (
 type undoer struct {
 	// undo undoes at most batch entries and returns an error for each. Those
 	// with an error are tried again.
-	undo  func(ctx context.Context, some []Entry) []error
+	undo  func(ctx context.Context, entries []Entry) []error
 	batch int
 
 	mu      sync.Mutex
@@ -29,8 +29,8 @@ type abandoned struct {
 
 // The pauses of an undoer between two failures.
 const (
-	firstUndoPause   = 5 * time.Millisecond
-	longestUndoPause = 250 * time.Millisecond
+	minUndoBackoff = 5 * time.Millisecond
+	maxUndoBackoff = 250 * time.Millisecond
 )
 
 // startUndoer returns an undoer that works until ctx ends.
@@ -55,10 +55,10 @@ func (s *undoer) add(item Entry) <-chan struct{} {
 
 func (s *undoer) run(ctx context.Context) {
 	defer close(s.done)
-	pause := firstUndoPause
+	backoff := minUndoBackoff
 	for {
-		some := s.take()
-		if len(some) == 0 {
+		entries := s.take()
+		if len(entries) == 0 {
 			select {
 			case <-ctx.Done():
 				return
@@ -66,30 +66,30 @@ func (s *undoer) run(ctx context.Context) {
 			}
 			continue
 		}
-		items := make([]Entry, len(some))
-		for i := range some {
-			items[i] = some[i].item
+		items := make([]Entry, len(entries))
+		for i := range entries {
+			items[i] = entries[i].item
 		}
-		var left []abandoned
+		var failed []abandoned
 		for i, err := range s.undo(ctx, items) {
 			if err == nil {
-				close(some[i].undone)
+				close(entries[i].undone)
 			} else {
-				left = append(left, some[i])
+				failed = append(failed, entries[i])
 			}
 		}
-		if len(left) < len(some) {
-			pause = firstUndoPause
+		if len(failed) < len(entries) {
+			backoff = minUndoBackoff
 		}
-		if s.putBack(left); len(left) == 0 {
+		if s.requeue(failed); len(failed) == 0 {
 			continue
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(pause):
+		case <-time.After(backoff):
 		}
-		pause = min(2*pause, longestUndoPause)
+		backoff = min(2*backoff, maxUndoBackoff)
 	}
 }
 
@@ -98,23 +98,23 @@ func (s *undoer) run(ctx context.Context) {
 func (s *undoer) take() []abandoned {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var some []abandoned
-	for len(s.waiting) > 0 && len(some) < s.batch {
-		one := s.waiting[0]
+	var entries []abandoned
+	for len(s.waiting) > 0 && len(entries) < s.batch {
+		next := s.waiting[0]
 		s.waiting = s.waiting[1:]
-		if one.item.Over() {
-			close(one.undone)
+		if next.item.Expired() {
+			close(next.undone)
 			continue
 		}
-		some = append(some, one)
+		entries = append(entries, next)
 	}
-	return some
+	return entries
 }
 
-// putBack puts entries at the end of the queue, so that they do not block the
+// requeue puts entries at the end of the queue, so that they do not block the
 // others.
-func (s *undoer) putBack(some []abandoned) {
+func (s *undoer) requeue(entries []abandoned) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.waiting = append(s.waiting, some...)
+	s.waiting = append(s.waiting, entries...)
 }

@@ -14,24 +14,24 @@ import (
 
 // What a lock costs is two round trips, of which the second has two requests,
 // and two more where the key is new; one to release it.
-func TestZooKeeperRequestsSent(t *testing.T) {
+func TestZooKeeper_RequestCount(t *testing.T) {
 	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	client := s.open(t, longSession)
 	locker := client
-	if err := client.Check(within(t)); err != nil { // which makes the root
+	if err := client.Check(testContext(t)); err != nil { // which makes the root
 		t.Fatal(err)
 	}
 	var lease lock.Lease
-	take := func() (err error) { lease, err = locker.TryLock(within(t), t.Name(), 0); return err }
-	release := func() error { return lease.Unlock(within(t)) }
+	take := func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }
+	release := func() error { return lease.Unlock(testContext(t)) }
 	refused := func() error {
-		if _, err := locker.TryLock(within(t), t.Name(), 0); err != lock.ErrHeld {
+		if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
 		return nil
 	}
 	for _, c := range []struct {
-		what string
+		name string
 		want int
 		do   func() error
 	}{
@@ -47,19 +47,19 @@ func TestZooKeeperRequestsSent(t *testing.T) {
 		idle = s.received(t) - idle
 		before := s.received(t)
 		if err := c.do(); err != nil {
-			t.Fatalf("%s: %v", c.what, err)
+			t.Fatalf("%s: %v", c.name, err)
 		}
 		if sent := s.received(t) - before - idle; sent < c.want || sent > c.want+2 {
-			t.Errorf("%s: %d requests, want %d", c.what, sent, c.want)
+			t.Errorf("%s: %d requests, want %d", c.name, sent, c.want)
 		}
 	}
 }
 
 // received is how many packets the servers have had.
-func (s *sessions) received(t *testing.T) (n int) {
+func (s *fixture) received(t *testing.T) (n int) {
 	t.Helper()
 	for _, at := range s.servers {
-		for line := range strings.Lines(must(zookeeper.Ask(within(t), at, "srvr"))(t)) {
+		for line := range strings.Lines(must(zookeeper.FourLetterWord(testContext(t), at, "srvr"))(t)) {
 			if value, ok := strings.CutPrefix(line, "Received: "); ok {
 				n += must(strconv.Atoi(strings.TrimSpace(value)))(t)
 			}
@@ -69,20 +69,20 @@ func (s *sessions) received(t *testing.T) (n int) {
 }
 
 // Who may not write below the root is told so.
-func TestZooKeeperRights(t *testing.T) {
+func TestZooKeeper_Permissions(t *testing.T) {
 	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	raw := rawZooKeeper(t, s.servers)
 	if err := raw.AddAuth("digest", []byte("owner:secret")); err != nil {
 		t.Fatal(err)
 	}
 	must(raw.Create("/owned", nil, zk.FlagPersistent, zk.AuthACL(zk.PermAll)))(t)
-	client := must(zookeeper.Open(within(t), zookeeper.Config{Servers: s.servers, Root: "/owned/locks", SessionTimeout: longSession}))(t)
+	client := must(zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: "/owned/locks", SessionTimeout: longSession}))(t)
 	defer client.Close()
-	if err := client.Check(within(t)); lock.Kind(err) != "zookeeper-noperm" || !strings.Contains(err.Error(), "/owned/locks") {
+	if err := client.Check(testContext(t)); lock.Kind(err) != "zookeeper-noperm" || !strings.Contains(err.Error(), "/owned/locks") {
 		t.Errorf("%v (%s), want zookeeper-noperm", err, lock.Kind(err))
 	}
 	for _, root := range []string{"/", "locks", "/locks/"} {
-		if _, err := zookeeper.Open(within(t), zookeeper.Config{Servers: s.servers, Root: root}); err == nil {
+		if _, err := zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: root}); err == nil {
 			t.Errorf("root %q was accepted", root)
 		}
 	}
