@@ -115,7 +115,7 @@ func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) result
 	if err != nil {
 		b.Fatal(err)
 	}
-	if run := runs[0]; run.Verdict != results.Valid && int64(b.N) >= results.SamplesFor(results.P99) {
+	if run := runs[0]; run.Verdict != results.Valid && int64(b.N) >= results.MinSamples(results.P99) {
 		b.ReportMetric(1, strings.ToUpper(string(run.Verdict)))
 		b.Logf("%s: %s", run.Verdict, strings.Join(run.Reasons, "; "))
 	}

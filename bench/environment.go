@@ -29,7 +29,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	describeMachine(ctx, &e)
 	layout := placement.Current()
 	e.Placement = results.Placement{
-		Pinned: layout.Pinned, Preferred: layout.HighPriority,
+		Pinned: layout.Pinned, HighPriority: layout.HighPriority,
 		DriverCPUs: layout.Driver, ServerCPUs: stack.Pinned, Note: layout.Note,
 	}
 	servers, err := env.Inspect(ctx, stack)

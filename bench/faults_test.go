@@ -132,10 +132,10 @@ func TestMeasure_DriverStall(t *testing.T) {
 			// The shell stops us and lets us go on; we could not do both.
 			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
 		})
-		if run.Verdict != results.Valid || run.Instrument.Excluded == 0 {
-			t.Errorf("verdict %s, %v; %d operations were set aside", run.Verdict, run.Reasons, run.Instrument.Excluded)
+		if run.Verdict != results.Valid || run.Driver.Excluded == 0 {
+			t.Errorf("verdict %s, %v; %d operations were set aside", run.Verdict, run.Reasons, run.Driver.Excluded)
 		}
-		if pause := time.Duration(run.Instrument.StallMaxNS); pause < 150*time.Millisecond {
+		if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
 			t.Errorf("the longest pause found is %v, of 200 ms", pause)
 		}
 		if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
@@ -174,8 +174,8 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 	if !anyHasPrefix(run.Reasons, "workers") {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
 	}
-	if run.Instrument.Queued == 0 || run.Offered != run.Completed+run.Expired {
-		t.Errorf("queued %d, offered %d, completed %d, expired %d", run.Instrument.Queued, run.Offered, run.Completed, run.Expired)
+	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
+		t.Errorf("queued %d, offered %d, completed %d, expired %d", run.Driver.Queued, run.Offered, run.Completed, run.Expired)
 	}
 }
 

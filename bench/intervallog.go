@@ -12,7 +12,7 @@ import (
 // nothing.
 type intervalLog struct {
 	log   *logwriter.Log
-	total hlog.Tally
+	total hlog.Counts
 }
 
 func (d *intervalLog) add(in load.Interval) error {
@@ -34,5 +34,5 @@ func (d *intervalLog) add(in load.Interval) error {
 		}
 		total.Errors = errors
 	}
-	return d.log.Add(in.WindowStart, hlog.Second{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples), SoFar: d.total})
+	return d.log.Add(in.WindowStart, hlog.Second{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples), Counts: d.total})
 }

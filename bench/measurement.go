@@ -111,8 +111,8 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 		run.Failovers = failovers
 		run.Renewals = toRenewals(session)
 		lockWait, ledgerWait := session.PoolWaits()
-		run.Instrument.PoolSize, run.Instrument.PoolWaitNS = session.PoolSize, int64(lockWait)
-		run.Instrument.LedgerPoolSize, run.Instrument.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
+		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
+		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
 		if lost := session.SessionsLost(); lost > 0 {
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}

@@ -166,7 +166,7 @@ func (all pools) results() map[string]results.Connections {
 		}
 		c.Mean /= float64(c.Samples)
 		c.P50 = p.quantile(results.P50, c.Samples)
-		if c.Samples >= results.SamplesFor(results.P999) {
+		if c.Samples >= results.MinSamples(results.P999) {
 			high := p.quantile(results.P999, c.Samples)
 			c.P999 = &high
 		}

@@ -79,7 +79,7 @@ func TestToResources_DriverTraffic(t *testing.T) {
 	partial := reading(10, 0, 500)
 	delete(partial.Values, env.BytesOut)
 	partial.Unknown = map[env.Counter]string{env.BytesOut: "it does not count"}
-	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.Instrument{CPUNS: 5000}}
+	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.DriverStats{CPUNS: 5000}}
 	all := toResources(usage.Usage{"primary": reading(1000, 500, 200), "replica-1": reading(7, 7, 7), "ledger": reading(300, 100, 400)}, recording, 1)
 	driver := all[results.DriverResources]
 	if *driver.CPUNS != 100 || *driver.BytesOut != 13 || *driver.BytesIn != 6 || *driver.Commands != 6 {

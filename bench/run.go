@@ -23,7 +23,7 @@ import (
 // error it also returns what was measured, or nil if there is nothing.
 func Run(
 	ctx context.Context, plan Plan, stack *env.Stack,
-	dir *store.Folder[results.Record], previous *results.Record, watch func(Progress),
+	dir *store.Dir[results.Record], previous *results.Record, watch func(Progress),
 ) (record *results.Record, err error) {
 	if previous != nil {
 		plan.Seed = previous.Plan.Seed
@@ -39,7 +39,7 @@ func Run(
 			return nil, err
 		}
 	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
-		return previous, fmt.Errorf("cannot resume %s: %s", dir.Dir(), changed)
+		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
 	}
 	t.Driver = record.Driver // all rounds use the same pacing
 
@@ -56,7 +56,7 @@ func Run(
 	if plan.Shard.Count > 0 {
 		watch(Progress{Step: "waiting for the other drivers, to begin at " + plan.Shard.StartAt.Format(time.TimeOnly)})
 	}
-	err = Rounds{Testbed: t, LogDir: dir.Dir(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
+	err = Rounds{Testbed: t, LogDir: dir.Name(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, save())
 }

@@ -29,7 +29,7 @@ func runPlan(t *testing.T, paths ...string) Plan {
 	return plan
 }
 
-func newRunDir(t *testing.T) *store.Folder[results.Record] {
+func newRunDir(t *testing.T) *store.Dir[results.Record] {
 	t.Helper()
 	dir, err := store.Runs.Create(t.TempDir())
 	if err != nil {
@@ -81,7 +81,7 @@ func TestRun_ServerStall(t *testing.T) {
 		t.Fatal(err)
 	}
 	setnx := record.Paths[1]
-	intervals, err := hlog.Read(setnx, dir.Dir(), 0, results.SpanAcquire)
+	intervals, err := hlog.Read(setnx, dir.Name(), 0, results.SpanAcquire)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +151,7 @@ func TestRun_OneExtraRoundTrip(t *testing.T) {
 			t.Errorf("%s: extra work = %q, want %q", p.Path, got, want)
 		}
 		for _, run := range p.Runs {
-			if jobs := run.Spans[results.SpanEffect].Count + run.Instrument.Excluded; jobs != run.Offered || run.Interleaved != 5 {
+			if jobs := run.Spans[results.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 5 {
 				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", p.Path, jobs, run.Offered, run.Interleaved)
 			}
 		}

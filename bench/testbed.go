@@ -229,7 +229,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 	judged.RatePerS, judged.DurationNS = s.RatePerS, int64(s.Duration)
 	for i := range runs {
 		runs[i].Clock = clock
-		runs[i].Verdict, runs[i].Reasons = analysis.Judge(runs[i], toPath(s.Paths[i]), judged)
+		runs[i].Verdict, runs[i].Reasons = analysis.Classify(runs[i], toPath(s.Paths[i]), judged)
 	}
 	return runs, err
 }

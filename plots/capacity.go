@@ -9,29 +9,29 @@ import (
 	"lockcost/results/text"
 )
 
-// sweep draws the record of a sweep.
-type sweep struct {
+// sweepPlotter draws the record of a sweep.
+type sweepPlotter struct {
 	record *results.Capacity
-	looks  map[string]look // by name
+	styles map[string]style // by name
 }
 
-func newSweep(record *results.Capacity) sweep {
+func newSweepPlotter(record *results.Capacity) sweepPlotter {
 	var paths []results.Path
 	for _, p := range record.Points {
 		paths = append(paths, p.Path)
 	}
-	for _, s := range record.Varied {
+	for _, s := range record.Series {
 		paths = append(paths, s.Paths...)
 	}
-	return sweep{record, looksOf(paths)}
+	return sweepPlotter{record, stylesOf(paths)}
 }
 
 // figures returns the figures that the record has data for, in reading order.
 // Without any data, it returns one that says so.
-func (s sweep) figures() []figure {
+func (s sweepPlotter) figures() []figure {
 	all := append(pages("knee", s.knees()...), pages("rtt", s.roundTrips()...)...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("Server resources per operation", resourceMethod, resourceChart(rows)))...)
+		all = append(all, pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
 	}
 	if len(all) == 0 {
 		all = pages("knee", s.page("How much load each path can take", "Nothing was measured yet.", chart.Panels{}))
@@ -40,10 +40,10 @@ func (s sweep) figures() []figure {
 }
 
 // page returns a page with the text that all figures of a sweep share.
-func (s sweep) page(title, method string, body chart.Body) chart.Page {
-	page := chart.Page{Title: title, Caption: []string{about(s.record.Environment), method}, Body: body}
+func (s sweepPlotter) page(title, caption string, body chart.Body) chart.Page {
+	page := chart.Page{Title: title, Caption: []string{environmentCaption(s.record.Environment), caption}, Body: body}
 	if s.record.Interrupted {
-		page.Alarm = "UNFINISHED: this is what is known so far"
+		page.Warning = "UNFINISHED: this is what is known so far"
 	}
 	if len(s.record.Down) > 0 {
 		page.Notes = []string{"Down while all of this was measured: " + strings.Join(s.record.Down, ", ") + "."}
@@ -52,7 +52,7 @@ func (s sweep) page(title, method string, body chart.Body) chart.Page {
 }
 
 // resources has a row for each limit of the first SLO, at the highest rate that passed.
-func (s sweep) resources() (rows []resourceRow) {
+func (s sweepPlotter) resources() (rows []resourceRow) {
 	for _, l := range s.record.Limits {
 		if l.LowPerS == nil || l.SLO != s.record.Search.SLOs[0] {
 			continue

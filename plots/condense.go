@@ -9,18 +9,18 @@ import (
 	"lockcost/results/hlog"
 )
 
-// condensed is the part of a path's interval log that the figures need.
-type condensed struct {
+// logSummary is the part of a path's interval log that the figures need.
+type logSummary struct {
 	curves map[results.SpanName][]chart.Point // X is the quantile, Y is nanoseconds
 	p99    []chart.Point                      // X is seconds since the first run, Y the acquire P99
 	failed []chart.Point                      // Y is the number of failed operations; nil if none failed
 	logged int64                              // number of whole operations
 }
 
-var condensedSpans = []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanFailed}
+var plottedSpans = []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanFailed}
 
-// condense reduces the intervals of a series' runs to what the figures need.
-func condense(intervals []hlog.Interval, runs []results.Run) condensed {
+// summarizeLog reduces the intervals of a series' runs to what the figures need.
+func summarizeLog(intervals []hlog.Interval, runs []results.Run) logSummary {
 	offsets := map[int]int64{}
 	for _, run := range runs {
 		offsets[run.Round] = int64(run.StartedAt.Sub(runs[0].StartedAt))
@@ -33,7 +33,7 @@ func condense(intervals []hlog.Interval, runs []results.Run) condensed {
 		intervals[i].StartNS += offsets[intervals[i].Round]
 	}
 
-	c := condensed{curves: map[results.SpanName][]chart.Point{}}
+	c := logSummary{curves: map[results.SpanName][]chart.Point{}}
 	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanJob} {
 		pooled := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == span })
 		if span == results.SpanJob {
@@ -96,5 +96,5 @@ func curveOf(h *hlog.Histogram) (curve []chart.Point) {
 // highestQuantile returns the highest quantile for which n samples give an upper
 // bound at 95 %, two-sided. The probability that all n samples are below the true
 // quantile q is qⁿ, which must be at most 2.5 %. This is the rule of
-// results.SamplesFor, but for any quantile.
-func highestQuantile(n int64) float64 { return math.Pow(results.TailChance, 1/float64(n)) }
+// results.MinSamples, but for any quantile.
+func highestQuantile(n int64) float64 { return math.Pow(results.TailProbability, 1/float64(n)) }

@@ -10,7 +10,7 @@ import (
 	"lockcost/results/hlog"
 )
 
-func TestCondense_TimeSeries(t *testing.T) {
+func TestSummarizeLog_TimeSeries(t *testing.T) {
 	runs := []results.Run{{Round: 0, StartedAt: time.Unix(100, 0)}, {Round: 2, StartedAt: time.Unix(110, 0)}}
 	var intervals []hlog.Interval
 	for round := range 3 { // round 1 is not usable
@@ -20,7 +20,7 @@ func TestCondense_TimeSeries(t *testing.T) {
 		}
 	}
 	intervals = append(intervals, hlog.Interval{Round: 2, Span: results.SpanFailed, LengthNS: 1e9, Samples: hlog.SamplesOf(1, 1)})
-	c := condense(intervals, runs)
+	c := summarizeLog(intervals, runs)
 	if want := []chart.Point{{X: 1, Y: 1e6}, {X: 11, Y: 3e6}}; !slices.Equal(c.p99, want) {
 		t.Errorf("P99 = %v, want %v", c.p99, want)
 	}
@@ -31,7 +31,7 @@ func TestCondense_TimeSeries(t *testing.T) {
 
 func TestHighestQuantile(t *testing.T) {
 	for _, p := range results.Percentiles {
-		if n := results.SamplesFor(p); highestQuantile(n) < p.Quantile() || highestQuantile(n-1) >= p.Quantile() {
+		if n := results.MinSamples(p); highestQuantile(n) < p.Quantile() || highestQuantile(n-1) >= p.Quantile() {
 			t.Errorf("%d samples reach quantile %v, want just %s", n, highestQuantile(n), p)
 		}
 	}

@@ -21,7 +21,7 @@ const slideRows = 9
 
 // cost draws each path's difference from the baseline, with a column for each metric that
 // was measured.
-func (s *study) cost(title string, metrics ...metric) chart.Page {
+func (s *runPlotter) cost(title string, metrics ...metric) chart.Page {
 	rows, paths := s.rows(func(p results.Path) bool {
 		return !p.IsBaseline() && slices.ContainsFunc(metrics, func(m metric) bool { return s.record.Reports(p, m.span) })
 	})
@@ -37,7 +37,7 @@ func (s *study) cost(title string, metrics ...metric) chart.Page {
 		notes = []string{"There is nothing to compare: that needs usable rounds of setnx and of another path."}
 	}
 	for i, p := range paths {
-		if rows[i].Instead = notDrawn(p); rows[i].Instead != "" {
+		if rows[i].Placeholder = skipReason(p); rows[i].Placeholder != "" {
 			continue
 		}
 		for _, m := range metrics {
@@ -51,20 +51,20 @@ func (s *study) cost(title string, metrics ...metric) chart.Page {
 			rows[i].Cells = append(rows[i].Cells, costDot(cost))
 		}
 	}
-	caption := text.Joined(" · ", text.Headline(s.record), text.OnDisk(s.record))
-	return chart.Page{Title: title, Alarm: s.alarm(), Caption: []string{caption}, Notes: notes, Body: body}
+	caption := text.JoinNonEmpty(" · ", text.Headline(s.record), text.Durability(s.record))
+	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{caption}, Notes: notes, Body: body}
 }
 
 func costDot(c results.Cost) chart.Cell {
 	if c.Rounds == 0 {
 		return chart.Cell{Text: text.Cost(c), Value: math.NaN()}
 	}
-	diff, margin := float64(c.DiffNS), known(c.MarginNS)
+	diff, margin := float64(c.DiffNS), orNaN(c.MarginNS)
 	return chart.Cell{Text: text.Cost(c), Value: diff, Low: diff - margin, High: diff + margin}
 }
 
-// known returns a number, or NaN if it is missing.
-func known[N int64 | float64](n *N) float64 {
+// orNaN returns a number, or NaN if it is missing.
+func orNaN[N int64 | float64](n *N) float64 {
 	if n == nil {
 		return math.NaN()
 	}

@@ -10,27 +10,27 @@ import (
 	"lockcost/results/text"
 )
 
-type failovers struct{ record *results.Failover }
+type failoverPlotter struct{ record *results.Failover }
 
 // figures returns the figures that the record has data for, in reading order.
-func (f failovers) figures() []figure {
+func (f failoverPlotter) figures() []figure {
 	all := pages("safety", f.safety())
 	all = append(all, pages("timeline", f.timeline()...)...)
 	return append(all, pages("failover-time", f.times()...)...)
 }
 
 // page returns a page with the text that all figures of failovers share.
-func (f failovers) page(title, method string, body chart.Body) chart.Page {
-	page := chart.Page{Title: title, Caption: []string{text.FailoverHeadline(f.record), method}, Body: body}
+func (f failoverPlotter) page(title, caption string, body chart.Body) chart.Page {
+	page := chart.Page{Title: title, Caption: []string{text.FailoverHeadline(f.record), caption}, Body: body}
 	if f.record.Interrupted {
-		page.Alarm = "INTERRUPTED: this run was stopped before its end"
+		page.Warning = "INTERRUPTED: this run was stopped before its end"
 	}
 	return page
 }
 
 // label returns the scenario's name, with the settings that distinguish it from
 // others of the same name.
-func (f failovers) label(s results.Scenario) string {
+func (f failoverPlotter) label(s results.Scenario) string {
 	label := f.record.Label(s)
 	if f.record.Plan.HoldNS == 0 { // then the hold time follows from the other settings
 		label, _, _ = strings.Cut(label, ", hold ")
@@ -39,7 +39,7 @@ func (f failovers) label(s results.Scenario) string {
 }
 
 // paths returns the paths that were tried, grouped by kind.
-func (f failovers) paths() (labels []string) {
+func (f failoverPlotter) paths() (labels []string) {
 	for _, g := range results.GroupByKind(f.record.Scenarios, func(s results.Scenario) results.Kind { return s.Kind }) {
 		for _, s := range g.Items {
 			if !slices.Contains(labels, s.PathLabel()) {
@@ -53,7 +53,7 @@ func (f failovers) paths() (labels []string) {
 // eachPath picks one scenario for each path, of those that holds accepts. It
 // prefers the steady crash without a variant, then the first timed one, then the
 // first.
-func (f failovers) eachPath(holds func(results.Scenario) bool) (chosen []results.Scenario) {
+func (f failoverPlotter) eachPath(match func(results.Scenario) bool) (chosen []results.Scenario) {
 	rank := func(s results.Scenario) int {
 		switch {
 		case s.Scenario == analysis.SteadyScenario && s.Variant == "":
@@ -64,14 +64,14 @@ func (f failovers) eachPath(holds func(results.Scenario) bool) (chosen []results
 		return 2
 	}
 	for _, path := range f.paths() {
-		var own []results.Scenario
+		var matches []results.Scenario
 		for _, s := range f.record.Scenarios {
-			if s.PathLabel() == path && holds(s) {
-				own = append(own, s)
+			if s.PathLabel() == path && match(s) {
+				matches = append(matches, s)
 			}
 		}
-		if len(own) > 0 {
-			chosen = append(chosen, slices.MinFunc(own, func(a, b results.Scenario) int { return rank(a) - rank(b) }))
+		if len(matches) > 0 {
+			chosen = append(chosen, slices.MinFunc(matches, func(a, b results.Scenario) int { return rank(a) - rank(b) }))
 		}
 	}
 	return chosen
@@ -79,10 +79,10 @@ func (f failovers) eachPath(holds func(results.Scenario) bool) (chosen []results
 
 // chunks splits items into pages of about the same size, with at most `most` items
 // on each. It uses as few pages as possible.
-func chunks[T any](all []T, most int) [][]T {
+func chunks[T any](all []T, perPage int) [][]T {
 	if len(all) == 0 {
 		return nil
 	}
-	parts := (len(all) + most - 1) / most
+	parts := (len(all) + perPage - 1) / perPage
 	return slices.Collect(slices.Chunk(all, (len(all)+parts-1)/parts))
 }

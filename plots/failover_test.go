@@ -44,7 +44,7 @@ func TestFailoverFigures_Texts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			analysis.SummarizeFailover(c.record)
 			got := map[string]string{}
-			for _, f := range (failovers{c.record}).figures() {
+			for _, f := range (failoverPlotter{c.record}).figures() {
 				svg, err := f.SVG()
 				if err != nil {
 					t.Fatal(err)

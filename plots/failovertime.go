@@ -14,7 +14,7 @@ import (
 
 // times draws how long failovers take: one figure with all paths, and one with each
 // step for several values of Sentinel's down-after, if there are several.
-func (f failovers) times() (all []chart.Page) {
+func (f failoverPlotter) times() (all []chart.Page) {
 	if rows := f.outages(); len(rows.Rows) > 1 {
 		all = append(all, f.page("How long nobody gets a lock after one lock server is killed",
 			"Dot: the median of the trials. Line: from the shortest to the longest.", rows))
@@ -30,9 +30,9 @@ func (f failovers) times() (all []chart.Page) {
 
 // outages has a row for each timed crash. Scenarios in which the script restores a
 // server are left out, because their outage is as long as the script makes it.
-func (f failovers) outages() chart.Rows {
+func (f failoverPlotter) outages() chart.Rows {
 	rows := chart.Rows{Dense: true, Columns: []chart.Column{{Kind: chart.Dots, Title: "Longest time without a grant"}}}
-	known := looks{}
+	known := palette{}
 	for _, c := range analysis.Crashes(f.record) {
 		cell := chart.Cell{Value: float64(c.OutageNS), Text: text.Outage(c)}
 		cell.Low, cell.High = float64(c.OutageMinNS), float64(c.OutageMaxNS)
@@ -42,7 +42,7 @@ func (f failovers) outages() chart.Rows {
 		name, options, _ := strings.Cut(c.Path, ":")
 		rows.Rows = append(rows.Rows, chart.Row{
 			Name: name, Color: known.next(name).color, Cells: []chart.Cell{cell},
-			Detail: text.Joined(", ", strings.ReplaceAll(options, ":", " "), text.CrashSetup(c.CrashSetup),
+			Detail: text.JoinNonEmpty(", ", strings.ReplaceAll(options, ":", " "), text.CrashSetup(c.CrashSetup),
 				"hold "+time.Duration(c.HoldNS).String()),
 		})
 	}
@@ -51,15 +51,15 @@ func (f failovers) outages() chart.Rows {
 
 // rangeOf returns the median, the shortest and the longest time of a moment over
 // the trials, in nanoseconds. The median is NaN if no trial has it.
-func rangeOf(s results.Scenario, moment results.Moment) (median, low, high float64) {
-	level := s.Times[moment]
-	if level.N == 0 {
+func rangeOf(s results.Scenario, timing results.Timing) (median, low, high float64) {
+	stat := s.Times[timing]
+	if stat.N == 0 {
 		return math.NaN(), 0, 0
 	}
-	median = float64(level.MedianNS)
+	median = float64(stat.MedianNS)
 	low, high = median, median
 	for _, trial := range s.Runs {
-		if ns, ok := trial.Times[moment]; ok && trial.Void == "" {
+		if ns, ok := trial.Times[timing]; ok && trial.Inconclusive == "" {
 			low, high = min(low, float64(ns)), max(high, float64(ns))
 		}
 	}
@@ -68,43 +68,43 @@ func rangeOf(s results.Scenario, moment results.Moment) (median, low, high float
 
 // steps draws how each step of a failover depends on Sentinel's down-after. It uses
 // the path with the most values, and draws nothing if there is only one value.
-func (f failovers) steps() chart.Panel {
+func (f failoverPlotter) steps() chart.Panel {
 	var shown []results.Scenario
 	for _, path := range f.paths() {
-		var own []results.Scenario
+		var matches []results.Scenario
 		for _, s := range f.record.Scenarios {
 			same := func(o results.Scenario) bool { return o.DownAfterNS == s.DownAfterNS }
 			if s.PathLabel() == path && s.Scenario == analysis.SteadyScenario &&
-				s.Times[results.FirstGrant].N > 0 && !slices.ContainsFunc(own, same) {
-				own = append(own, s)
+				s.Times[results.FirstGrant].N > 0 && !slices.ContainsFunc(matches, same) {
+				matches = append(matches, s)
 			}
 		}
-		if len(own) > len(shown) {
-			shown = own
+		if len(matches) > len(shown) {
+			shown = matches
 		}
 	}
-	panel := chart.Panel{Tall: 230}
+	panel := chart.Panel{MinHeight: 230}
 	if len(shown) < 2 {
 		return panel
 	}
 	slices.SortFunc(shown, func(a, b results.Scenario) int { return int(a.DownAfterNS/1e6 - b.DownAfterNS/1e6) })
 	panel.Title, panel.Detail = analysis.SteadyScenario, "path "+shown[0].PathLabel()
-	floor := chart.Line{Name: "down-after", Stroke: chart.Stroke(1, chart.Grey)}
-	for _, m := range moments {
+	downAfter := chart.Line{Name: "down-after", Stroke: chart.Stroke(1, chart.Gray)}
+	for _, m := range failoverSteps {
 		line := chart.Line{Stroke: m.stroke, Dots: true}
 		for _, s := range shown {
 			point := chart.Point{X: float64(s.DownAfterNS)}
-			point.Y, point.Low, point.High = rangeOf(s, m.moment)
+			point.Y, point.Low, point.High = rangeOf(s, m.timing)
 			line.Points = append(line.Points, point)
 			line.Name = m.name
 		}
 		panel.Lines = append(panel.Lines, line)
 	}
 	for _, s := range shown {
-		floor.Points = append(floor.Points, chart.Point{X: float64(s.DownAfterNS), Y: float64(s.DownAfterNS)})
+		downAfter.Points = append(downAfter.Points, chart.Point{X: float64(s.DownAfterNS), Y: float64(s.DownAfterNS)})
 	}
-	panel.Lines = append(panel.Lines, floor)
+	panel.Lines = append(panel.Lines, downAfter)
 	panel.X = chart.Linear("down-after", chart.Duration, float64(shown[len(shown)-1].DownAfterNS))
-	panel.Y = chart.Linear("time from the crash", chart.Duration, chart.Heights(panel.Lines...)...)
+	panel.Y = chart.Linear("time from the crash", chart.Duration, chart.YValues(panel.Lines...)...)
 	return panel
 }

@@ -20,8 +20,8 @@ import (
 
 const reference = "../results/reference/"
 
-// altered is the reference run of the whole job, with a change.
-func altered(t *testing.T, change func(*results.Record)) *study {
+// editedRun is the reference run of the whole job, with a change.
+func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
 	t.Helper()
 	dir := reference + "charge"
 	record, err := store.Runs.Load(dir)
@@ -32,7 +32,7 @@ func altered(t *testing.T, change func(*results.Record)) *study {
 	if err := analysis.Summarize(record.Paths); err != nil {
 		t.Fatal(err)
 	}
-	s, err := newStudy(record, func(p results.Path) ([]hlog.Interval, error) {
+	s, err := newRunPlotter(record, func(p results.Path) ([]hlog.Interval, error) {
 		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS))
 	})
 	if err != nil {
@@ -53,14 +53,14 @@ func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
 		t.Fatal(err)
 	}
 	change(record)
-	return newSweep(record).figures()
+	return newSweepPlotter(record).figures()
 }
 
-// TestFiguresSayWhatTheyMustAndNothingOverlaps draws all figures of several
+// TestFigures_LabelsAndLayout draws all figures of several
 // records. Of each it names all figures, with words that must be on them.
-func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
+func TestFigures_LabelsAndLayout(t *testing.T) {
 	run := func(change func(*results.Record)) func(*testing.T) []figure {
-		return func(t *testing.T) []figure { return altered(t, change).figures() }
+		return func(t *testing.T) []figure { return editedRun(t, change).figures() }
 	}
 	for name, c := range map[string]struct {
 		figures func(*testing.T) []figure
@@ -143,7 +143,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 		"doubtful sweep": {
 			func(t *testing.T) []figure {
 				return sweepOf(t, func(c *results.Capacity) {
-					c.Interrupted, c.Down, c.Varied, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
+					c.Interrupted, c.Down, c.Series, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
 					c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
 					c.Limits[1].Confirmed = false
 				})
@@ -154,7 +154,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 			},
 		},
 		"sweep not begun": {
-			func(*testing.T) []figure { return newSweep(&results.Capacity{}).figures() },
+			func(*testing.T) []figure { return newSweepPlotter(&results.Capacity{}).figures() },
 			map[string][]string{"knee": {"Nothing was measured yet"}},
 		},
 	} {
@@ -171,9 +171,9 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				said := checkTexts(t, f.name, svg)
+				got := checkTexts(t, f.name, svg)
 				for _, word := range words {
-					if !strings.Contains(said, word) {
+					if !strings.Contains(got, word) {
 						t.Errorf("%s does not say %q", f.name, word)
 					}
 				}
@@ -187,7 +187,7 @@ func TestFiguresSayWhatTheyMustAndNothingOverlaps(t *testing.T) {
 	}
 }
 
-func TestDrawingAgainGivesTheSameBytes(t *testing.T) {
+func TestDraw_Deterministic(t *testing.T) {
 	first, err := Draw(reference+"charge", filepath.Join(t.TempDir(), "made", "by", "draw"))
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestDrawingAgainGivesTheSameBytes(t *testing.T) {
 	}
 }
 
-func TestMissingLogsAreSaid(t *testing.T) {
+func TestRunPlotter_MissingLogs(t *testing.T) {
 	record, err := store.Runs.Load(reference + "charge")
 	if err != nil {
 		t.Fatal(err)
@@ -220,18 +220,18 @@ func TestMissingLogsAreSaid(t *testing.T) {
 	for want, missing := range map[string]error{
 		"fencing has no interval log": os.ErrNotExist, "fencing: its interval log is damaged and lacks ": nil,
 	} {
-		s, err := newStudy(record, func(results.Path) ([]hlog.Interval, error) { return nil, missing })
+		s, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, missing })
 		if err != nil || !slices.ContainsFunc(s.notes, func(note string) bool { return strings.HasPrefix(note, want) }) {
 			t.Errorf("notes %q, %v; want %q", s.notes, err, want)
 		}
 	}
 	broken := errors.New("line 7: broken")
-	if _, err := newStudy(record, func(results.Path) ([]hlog.Interval, error) { return nil, broken }); !errors.Is(err, broken) {
+	if _, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("a log that cannot be read: %v", err)
 	}
 }
 
-func TestErrorsSayWhichFile(t *testing.T) {
+func TestDraw_ErrorsNameFile(t *testing.T) {
 	blocked := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -255,16 +255,16 @@ func TestErrorsSayWhichFile(t *testing.T) {
 	}
 }
 
-func TestKnownPathsLookDifferent(t *testing.T) {
-	seen := map[look]string{}
-	for name := range knownLooks {
-		own := looks{}.next(name)
-		if other, taken := seen[own]; taken {
+func TestPalette_DistinctStyles(t *testing.T) {
+	seen := map[style]string{}
+	for name := range fixedStyles {
+		s := palette{}.next(name)
+		if other, taken := seen[s]; taken {
 			t.Errorf("%s and %s look the same", name, other)
 		}
-		seen[own] = name
+		seen[s] = name
 	}
-	again := looks{}
+	again := palette{}
 	if again.next("setnx-wait") == again.next("setnx-wait") || again.next("mine") == again.next("yours") {
 		t.Error("two distances of a path, or two unknown paths, look the same")
 	}
@@ -273,7 +273,7 @@ func TestKnownPathsLookDifferent(t *testing.T) {
 	}
 }
 
-func TestUnknownTimesMakeTheTotalALowerBound(t *testing.T) {
+func TestResourceChart_UnknownValues(t *testing.T) {
 	primary, sent := 10e3, 70.0
 	rows := resourceChart([]resourceRow{{chart.Row{Name: "setnx"}, map[string]results.Resources{
 		"primary": {CPUNS: &primary, BytesIn: &sent, BytesOut: &sent, ReplicationBytes: &sent}, "ledger": {}, "replica": {CPUNS: &primary, ReplicationBytes: &sent},

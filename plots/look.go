@@ -9,9 +9,9 @@ import (
 	"lockcost/plots/internal/chart"
 )
 
-// look distinguishes a path from the others: by colour, and by dashes for print
+// style distinguishes a path from the others: by colour, and by dashes for print
 // without colour.
-type look struct {
+type style struct {
 	color  color.Color
 	dashes int // index in dashPatterns
 }
@@ -19,9 +19,9 @@ type look struct {
 // dashPatterns are ordered from solid to sparse.
 var dashPatterns = [][]vg.Length{nil, {7, 2.5}, {2, 2}, {8, 2, 2, 2}, {4, 2}, {10, 2, 2, 2, 2, 2}, {1, 3}}
 
-// knownLooks gives a path the same look in every figure, so that readers can
+// fixedStyles gives a path the same look in every figure, so that readers can
 // compare figures.
-var knownLooks = map[string]look{
+var fixedStyles = map[string]style{
 	"setnx":      {chart.Blue, 0},
 	"setnx-wait": {chart.Vermillion, 1},
 	"fencing":    {chart.Green, 3},
@@ -33,34 +33,34 @@ var knownLooks = map[string]look{
 	"zookeeper":  {chart.Green, 2},
 	"waitaof":    {chart.Orange, 4},
 	"optimistic": {chart.Black, 3},
-	"ping":       {chart.Grey, 0},
+	"ping":       {chart.Gray, 0},
 }
 
-// spareColors are for paths that are not in knownLooks.
-var spareColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, chart.Green, chart.Orange, chart.Vermillion, chart.Blue}
+// fallbackColors are for paths that are not in fixedStyles.
+var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, chart.Green, chart.Orange, chart.Vermillion, chart.Blue}
 
-// looks has the looks that each path was given. If a path appears again with other
+// palette has the looks that each path was given. If a path appears again with other
 // options or another distance, it keeps its colour and gets other dashes.
-type looks map[string][]look
+type palette map[string][]style
 
-func (l looks) next(path string) look {
-	own, known := knownLooks[path]
-	if given := l[path]; len(given) > 0 {
-		own = given[0]
+func (l palette) next(path string) style {
+	s, known := fixedStyles[path]
+	if assigned := l[path]; len(assigned) > 0 {
+		s = assigned[0]
 	} else if !known {
 		spare := 0
 		for other := range l {
-			if _, known := knownLooks[other]; !known {
+			if _, known := fixedStyles[other]; !known {
 				spare++
 			}
 		}
-		own = look{spareColors[spare%len(spareColors)], spare}
+		s = style{fallbackColors[spare%len(fallbackColors)], spare}
 	}
-	own.dashes = (own.dashes + len(l[path])) % len(dashPatterns)
-	l[path] = append(l[path], own)
-	return own
+	s.dashes = (s.dashes + len(l[path])) % len(dashPatterns)
+	l[path] = append(l[path], s)
+	return s
 }
 
-func (l look) stroke(width vg.Length) draw.LineStyle {
+func (l style) stroke(width vg.Length) draw.LineStyle {
 	return chart.Stroke(width, l.color, dashPatterns[l.dashes]...)
 }

@@ -7,29 +7,29 @@ import (
 
 // percentiles draws whole distributions with a stretched tail. One page is for
 // taking the lock, the other for the whole job.
-func (s *study) percentiles() []chart.Page {
+func (s *runPlotter) percentiles() []chart.Page {
 	all := []chart.Page{s.distribution("Acquire latency by percentile", results.SpanAcquire)}
-	if s.whole() {
+	if s.hasJob() {
 		all = append(all, s.distribution("Job latency by percentile", results.SpanJob))
 	}
 	return all
 }
 
-func (s *study) distribution(title string, span results.SpanName) chart.Page {
+func (s *runPlotter) distribution(title string, span results.SpanName) chart.Page {
 	end := 0.5
-	panels := s.panels(func(one series) []chart.Point {
-		curve := one.curves[span]
-		if len(curve) == 0 || !s.record.Reports(*one.path, span) {
+	panels := s.panels(func(ser series) []chart.Point {
+		curve := ser.curves[span]
+		if len(curve) == 0 || !s.record.Reports(*ser.path, span) {
 			return nil
 		}
 		end = max(end, curve[len(curve)-1].X)
 		return curve
 	})
-	heights := heightsOf(panels)
+	ys := yValues(panels)
 	for i := range panels {
-		panels[i].Tall = 130
+		panels[i].MinHeight = 130
 		panels[i].X = chart.Percentiles(end)
-		panels[i].Y = chart.Log("latency", chart.Duration, heights...)
+		panels[i].Y = chart.Log("latency", chart.Duration, ys...)
 	}
 	return s.page(title, "All operations of each path. A line ends at the highest percentile that its samples support.",
 		chart.Panels{Panels: panels})

@@ -33,13 +33,13 @@ type Figure struct {
 // Drawing is a figure as SVG, in memory, with its texts. Use it for documents that
 // contain figures.
 type Drawing struct {
-	Name    string   // same as Figure.Name
-	Title   string   // what it shows
-	Alarm   string   // a warning that readers must see before they trust the figure; "" for none
-	Caption []string // paragraphs: what was measured, and how to read it
-	Notes   []string // what is missing from the figure, and why
-	Whole   []byte   // SVG with all these texts, to be used alone
-	Body    []byte   // SVG without them, for a document that writes them itself
+	Name       string   // same as Figure.Name
+	Title      string   // what it shows
+	Warning    string   // a warning that readers must see before they trust the figure; "" for none
+	Caption    []string // paragraphs: what was measured, and how to read it
+	Notes      []string // what is missing from the figure, and why
+	Standalone []byte   // SVG with all these texts, to be used alone
+	Body       []byte   // SVG without them, for a document that writes them itself
 }
 
 // Draw draws the figures of the run in folder dir. It saves them in folder out, and
@@ -59,7 +59,7 @@ func DrawFailover(dir, out string) ([]Figure, error) {
 	if err != nil {
 		return nil, fmt.Errorf("figures of %s: %w", dir, err)
 	}
-	return save(failovers{record}.figures(), out)
+	return save(failoverPlotter{record}.figures(), out)
 }
 
 // DrawCapacity does the same for the sweep in folder dir.
@@ -68,7 +68,7 @@ func DrawCapacity(dir, out string) ([]Figure, error) {
 	if err != nil {
 		return nil, fmt.Errorf("figures of %s: %w", dir, err)
 	}
-	return save(newSweep(record).figures(), out)
+	return save(newSweepPlotter(record).figures(), out)
 }
 
 // RunDrawings reads the run in folder dir and draws its figures.
@@ -83,12 +83,12 @@ func RunDrawings(dir string) (*results.Record, []Drawing, error) {
 
 // FailoverDrawings draws the figures of failovers. The record must be summarized.
 func FailoverDrawings(record *results.Failover) ([]Drawing, error) {
-	return drawings(failovers{record}.figures())
+	return drawings(failoverPlotter{record}.figures())
 }
 
 // CapacityDrawings draws the figures of a sweep.
 func CapacityDrawings(record *results.Capacity) ([]Drawing, error) {
-	return drawings(newSweep(record).figures())
+	return drawings(newSweepPlotter(record).figures())
 }
 
 // figure is a page with its file name.
@@ -127,7 +127,7 @@ func save(figures []figure, out string) ([]Figure, error) {
 	}
 	var drawn []Figure
 	for _, f := range figures {
-		one := Figure{Name: f.name, Title: f.Title, Notes: f.Notes}
+		saved := Figure{Name: f.name, Title: f.Title, Notes: f.Notes}
 		for _, kind := range []struct {
 			extension string
 			draw      func() ([]byte, error)
@@ -140,9 +140,9 @@ func save(figures []figure, out string) ([]Figure, error) {
 			if err := disk.WriteFile(file, content); err != nil {
 				return drawn, err
 			}
-			one.Files = append(one.Files, file)
+			saved.Files = append(saved.Files, file)
 		}
-		drawn = append(drawn, one)
+		drawn = append(drawn, saved)
 	}
 	return drawn, nil
 }
@@ -158,16 +158,16 @@ func drawings(figures []figure) ([]Drawing, error) {
 		if err != nil {
 			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
 		}
-		all[i] = Drawing{Name: f.name, Title: f.Title, Alarm: f.Alarm, Caption: f.Caption, Notes: f.Notes, Whole: whole, Body: body}
+		all[i] = Drawing{Name: f.name, Title: f.Title, Warning: f.Warning, Caption: f.Caption, Notes: f.Notes, Standalone: whole, Body: body}
 	}
 	return all, nil
 }
 
-// about says in one line what was measured, and on which servers.
-func about(env results.Environment, facts ...string) string {
-	facts = append(facts, env.Topology)
+// environmentCaption says in one line what was measured, and on which servers.
+func environmentCaption(env results.Environment, parts ...string) string {
+	parts = append(parts, env.Topology)
 	if env.CPUs > 0 {
-		facts = append(facts, units.Count(env.CPUs, "CPU"))
+		parts = append(parts, units.Count(env.CPUs, "CPU"))
 	}
-	return text.Joined(" · ", facts...)
+	return text.JoinNonEmpty(" · ", parts...)
 }

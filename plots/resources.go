@@ -11,10 +11,10 @@ import (
 	"lockcost/results/analysis"
 )
 
-const resourceMethod = "Lock: the servers that grant it, with their Sentinels. Network: all that clients and servers send. ?: not known."
+const resourceCaption = "Lock: the servers that grant it, with their Sentinels. Network: all that clients and servers send. ?: not known."
 
 // resources has a row for each path whose use of resources was measured.
-func (s *study) resources() (all []resourceRow) {
+func (s *runPlotter) resources() (all []resourceRow) {
 	rows, paths := s.rows(func(p results.Path) bool { return analysis.ResourcesByRole(p) != nil })
 	for i, p := range paths {
 		all = append(all, resourceRow{rows[i], analysis.ResourcesByRole(p)})
@@ -34,7 +34,7 @@ func resourceChart(all []resourceRow) chart.Rows {
 	var rows []chart.Row
 	var times [][]float64
 	for _, row := range all {
-		own := make([]float64, len(parts))
+		cpu := make([]float64, len(parts))
 		for _, role := range slices.Sorted(maps.Keys(row.roles)) {
 			at := 0
 			switch role {
@@ -45,10 +45,10 @@ func resourceChart(all []resourceRow) chart.Rows {
 			case "ledger":
 				at = 2
 			}
-			own[at] += known(row.roles[role].CPUNS)
+			cpu[at] += orNaN(row.roles[role].CPUNS)
 		}
 		row.Cells = []chart.Cell{{Text: bytesText(row.roles)}}
-		rows, times = append(rows, row.Row), append(times, own)
+		rows, times = append(rows, row.Row), append(times, cpu)
 	}
 	drawn := stacked("mean processor time", parts, rows, times)
 	drawn.Columns = append(drawn.Columns, chart.Column{Title: "network"})
@@ -59,15 +59,15 @@ func resourceChart(all []resourceRow) chart.Rows {
 // primaries and members sent to other servers. It leaves out what replicas
 // received, because that is the same again.
 func bytesText(roles map[string]results.Resources) string {
-	sum, least := 0.0, ""
+	sum, prefix := 0.0, ""
 	for _, role := range slices.Sorted(maps.Keys(roles)) {
 		used := roles[role]
 		if role == results.DriverResources {
 			continue
 		}
-		for _, v := range []float64{known(used.BytesIn), known(used.BytesOut)} {
+		for _, v := range []float64{orNaN(used.BytesIn), orNaN(used.BytesOut)} {
 			if math.IsNaN(v) {
-				least = "≥ "
+				prefix = "≥ "
 			} else {
 				sum += v
 			}
@@ -77,10 +77,10 @@ func bytesText(roles map[string]results.Resources) string {
 		}
 	}
 	switch {
-	case sum == 0 && least != "":
+	case sum == 0 && prefix != "":
 		return "?"
 	case sum >= 999.5:
-		return fmt.Sprintf("%s%.1f kB", least, sum/1000)
+		return fmt.Sprintf("%s%.1f kB", prefix, sum/1000)
 	}
-	return fmt.Sprintf("%s%.0f B", least, sum)
+	return fmt.Sprintf("%s%.0f B", prefix, sum)
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // roundTrips draws latency by RTT, with a page for each hop that was varied.
-func (s sweep) roundTrips() (all []chart.Page) {
-	for _, series := range s.record.Varied {
+func (s sweepPlotter) roundTrips() (all []chart.Page) {
+	for _, series := range s.record.Series {
 		panels := []chart.Panel{s.rttPanel(series, results.P50), s.rttPanel(series, results.P99)}
 		panels = slices.DeleteFunc(panels, func(p chart.Panel) bool { return len(p.Lines) == 0 })
 		if len(panels) > 0 {
@@ -24,11 +24,11 @@ func (s sweep) roundTrips() (all []chart.Page) {
 	return all
 }
 
-func (s sweep) rttPanel(series results.Series, at results.Percentile) chart.Panel {
-	panel := chart.Panel{Title: at.Title(), Tall: 150}
+func (s sweepPlotter) rttPanel(series results.Series, at results.Percentile) chart.Panel {
+	panel := chart.Panel{Title: at.Title(), MinHeight: 150}
 	var rtts []float64
 	for _, t := range analysis.Trends(series) {
-		line := chart.Line{Name: t.Name, Stroke: s.looks[t.Name].stroke(1.3), Dots: true}
+		line := chart.Line{Name: t.Name, Stroke: s.styles[t.Name].stroke(1.3), Dots: true}
 		if t.Fit != nil && at == results.P50 {
 			line.Detail = text.Fit(*t.Fit)
 		}
@@ -44,6 +44,6 @@ func (s sweep) rttPanel(series results.Series, at results.Percentile) chart.Pane
 		}
 	}
 	panel.X = chart.Linear(series.Hop.Peer()+" RTT", chart.Duration, rtts...)
-	panel.Y = chart.Linear("latency", chart.Duration, chart.Heights(panel.Lines...)...)
+	panel.Y = chart.Linear("latency", chart.Duration, chart.YValues(panel.Lines...)...)
 	return panel
 }

@@ -12,13 +12,13 @@ import (
 
 // Black text is readable on these colours, and they differ in greyscale too.
 var (
-	ledgerWrong  = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
-	notExclusive = color.RGBA{R: 0xf7, G: 0xd6, B: 0x8c, A: 0xff}
-	noAnomaly    = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
+	corruptFill = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
+	anomalyFill = color.RGBA{R: 0xf7, G: 0xd6, B: 0x8c, A: 0xff}
+	cleanFill   = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
 )
 
 // safety draws the safety matrix.
-func (f failovers) safety() chart.Page {
+func (f failoverPlotter) safety() chart.Page {
 	matrix := analysis.SafetyMatrix(f.record)
 	if len(matrix) == 0 {
 		return f.page(text.SafetyTitle, "No trial has finished.", chart.Rows{})
@@ -42,11 +42,11 @@ func safetyCell(c analysis.SafetyCell) chart.GridCell {
 	name, _ := text.SafetyCell(c)
 	switch {
 	case c.Worst.CorruptsLedger():
-		return chart.GridCell{Text: name, Fill: ledgerWrong, Bold: true}
+		return chart.GridCell{Text: name, Fill: corruptFill, Bold: true}
 	case c.Worst != analysis.NoAnomaly:
-		return chart.GridCell{Text: name, Fill: notExclusive}
+		return chart.GridCell{Text: name, Fill: anomalyFill}
 	case c.Tested:
-		return chart.GridCell{Text: name, Fill: noAnomaly}
+		return chart.GridCell{Text: name, Fill: cleanFill}
 	}
 	return chart.GridCell{Text: name}
 }

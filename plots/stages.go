@@ -12,18 +12,18 @@ import (
 
 // stages draws where the time goes on average. It uses means because they add up,
 // unlike percentiles.
-func (s *study) stages() chart.Page {
-	parts := []part{{"acquire", chart.Blue}, {"effect", chart.Yellow}, {"release", chart.Orange}, {"rest", chart.LightGrey}}
-	rows, paths := s.rows(func(p results.Path) bool { return notDrawn(p) == "" })
+func (s *runPlotter) stages() chart.Page {
+	parts := []part{{"acquire", chart.Blue}, {"effect", chart.Yellow}, {"release", chart.Orange}, {"rest", chart.LightGray}}
+	rows, paths := s.rows(func(p results.Path) bool { return skipReason(p) == "" })
 	var means [][]float64
 	for _, p := range paths {
 		means = append(means, stageMeans(p))
 	}
-	method := "The mean time of each stage, over all runs."
-	if slices.ContainsFunc(means, func(own []float64) bool { return own[3] > 0 }) {
-		method += " Rest: what the whole job took beyond its stages, such as the time that the lock was held on purpose."
+	caption := "The mean time of each stage, over all runs."
+	if slices.ContainsFunc(means, func(row []float64) bool { return row[3] > 0 }) {
+		caption += " Rest: what the whole job took beyond its stages, such as the time that the lock was held on purpose."
 	}
-	return s.page("Where the time goes", method, stacked("mean time", parts, rows, means))
+	return s.page("Where the time goes", caption, stacked("mean time", parts, rows, means))
 }
 
 // stageMeans returns the mean times of acquire, effect and release, and the rest of
@@ -66,7 +66,7 @@ func stacked(title string, parts []part, rows []chart.Row, lengths [][]float64) 
 	all := chart.Rows{Columns: []chart.Column{{Kind: chart.Bars, Title: title}}, Rows: rows, Dense: len(rows) > slideRows}
 	var shown []int
 	for at, p := range parts {
-		if slices.ContainsFunc(lengths, func(own []float64) bool { return own[at] != 0 }) {
+		if slices.ContainsFunc(lengths, func(row []float64) bool { return row[at] != 0 }) {
 			shown = append(shown, at)
 			all.Columns = append(all.Columns, chart.Column{Title: p.title, Fill: p.fill})
 		}
@@ -75,13 +75,13 @@ func stacked(title string, parts []part, rows []chart.Row, lengths [][]float64) 
 	for i := range rows {
 		bar := chart.Cell{}
 		var numbers []chart.Cell
-		total, least := 0.0, ""
+		total, prefix := 0.0, ""
 		for _, at := range shown {
 			length := lengths[i][at]
 			text := "–"
 			switch {
 			case math.IsNaN(length):
-				text, least = "?", "≥ "
+				text, prefix = "?", "≥ "
 			case length > 0:
 				text = units.Duration(int64(length))
 				bar.Parts = append(bar.Parts, chart.Part{Length: length, Fill: parts[at].fill})
@@ -89,7 +89,7 @@ func stacked(title string, parts []part, rows []chart.Row, lengths [][]float64) 
 			}
 			numbers = append(numbers, chart.Cell{Text: text})
 		}
-		numbers = append(numbers, chart.Cell{Text: least + units.Duration(int64(total))})
+		numbers = append(numbers, chart.Cell{Text: prefix + units.Duration(int64(total))})
 		rows[i].Cells = append(append([]chart.Cell{bar}, numbers...), rows[i].Cells...)
 	}
 	return all

@@ -17,8 +17,8 @@ import (
 	"lockcost/results/units"
 )
 
-// study is a run's record with what the figures need of its interval logs.
-type study struct {
+// runPlotter is a run's record with what the figures need of its interval logs.
+type runPlotter struct {
 	record      *results.Record
 	comparisons []results.Comparison
 	series      []series
@@ -27,27 +27,27 @@ type study struct {
 
 // series is one path under one set of conditions, with at least one usable sample.
 type series struct {
-	path *results.Path
-	look look
-	condensed
+	path  *results.Path
+	style style
+	logSummary
 }
 
 // load reads a run's folder.
-func load(dir string) (*study, error) {
+func load(dir string) (*runPlotter, error) {
 	record, err := store.Runs.Load(dir)
 	if err != nil {
 		return nil, err
 	}
-	return newStudy(record, func(p results.Path) ([]hlog.Interval, error) {
-		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS), condensedSpans...)
+	return newRunPlotter(record, func(p results.Path) ([]hlog.Interval, error) {
+		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS), plottedSpans...)
 	})
 }
 
 // figures returns the figures of the run in reading order.
-func (s *study) figures() []figure {
+func (s *runPlotter) figures() []figure {
 	all := pages("cost", s.cost("What each remedy adds to setnx",
 		metric{results.SpanAcquire, results.P50}, metric{results.SpanAcquire, results.P99}, metric{results.SpanJob, results.P50}))
-	if s.whole() {
+	if s.hasJob() {
 		all = append(all, pages("job", s.cost("What each remedy adds to the job",
 			metric{results.SpanJob, results.P50}, metric{results.SpanJob, results.P99}))...)
 	}
@@ -55,22 +55,22 @@ func (s *study) figures() []figure {
 	all = append(all, pages("stages", s.stages())...)
 	all = append(all, pages("timeseries", s.timeseries())...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("Server resources per operation", resourceMethod, resourceChart(rows)))...)
+		all = append(all, pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
 	}
 	return all
 }
 
 // page returns a page with the text that all figures of a run share, except for
 // cost and job.
-func (s *study) page(title, method string, body chart.Body) chart.Page {
-	return chart.Page{Title: title, Alarm: s.alarm(), Caption: []string{text.Headline(s.record), method}, Notes: s.notes, Body: body}
+func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
+	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record), caption}, Notes: s.notes, Body: body}
 }
 
-// whole tells whether the run measured a whole job, not only the lock.
-func (s *study) whole() bool { return s.record.Plan.Effect == results.EffectCharge }
+// hasJob tells whether the run measured a whole job, not only the lock.
+func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// alarm warns if the run was interrupted, or if the baseline is inconclusive.
-func (s *study) alarm() string {
+// banner warns if the run was interrupted, or if the baseline is inconclusive.
+func (s *runPlotter) banner() string {
 	switch {
 	case s.record.Interrupted:
 		return "INTERRUPTED: this run was stopped before its end"
@@ -88,32 +88,32 @@ func warning(p results.Path) string {
 	return "INCONCLUSIVE"
 }
 
-// newStudy selects the paths to draw from a summarized record. It gets their intervals
+// newRunPlotter selects the paths to draw from a summarized record. It gets their intervals
 // from read.
-func newStudy(record *results.Record, read func(results.Path) ([]hlog.Interval, error)) (*study, error) {
-	s := &study{record: record, comparisons: results.Comparisons(record.Paths)}
-	looks := looksOf(record.Paths)
+func newRunPlotter(record *results.Record, read func(results.Path) ([]hlog.Interval, error)) (*runPlotter, error) {
+	s := &runPlotter{record: record, comparisons: results.Comparisons(record.Paths)}
+	styles := stylesOf(record.Paths)
 	for i, path := range record.Paths {
-		if reason := notDrawn(path); reason != "" {
+		if reason := skipReason(path); reason != "" {
 			s.notes = append(s.notes, fmt.Sprintf("%s is not drawn: %s.", path.Label(), reason))
 			continue
 		}
-		one := series{path: &record.Paths[i], look: looks[path.Name()]}
-		missing, err := one.readLog(read)
+		ser := series{path: &record.Paths[i], style: styles[path.Name()]}
+		missing, err := ser.readLog(read)
 		if err != nil {
 			return nil, fmt.Errorf("interval log of %s: %w", path.Label(), err)
 		}
 		if missing != "" {
 			s.notes = append(s.notes, missing)
 		}
-		s.series = append(s.series, one)
+		s.series = append(s.series, ser)
 	}
 	return s, nil
 }
 
-// looksOf gives each path the same look under all conditions, by name.
-func looksOf(paths []results.Path) map[string]look {
-	byName, known := map[string]look{}, looks{}
+// stylesOf gives each path the same look under all conditions, by name.
+func stylesOf(paths []results.Path) map[string]style {
+	byName, known := map[string]style{}, palette{}
 	for _, p := range paths {
 		if _, ok := byName[p.Name()]; !ok {
 			byName[p.Name()] = known.next(p.Path)
@@ -123,21 +123,21 @@ func looksOf(paths []results.Path) map[string]look {
 }
 
 // readLog reads the intervals of the path's usable runs. missing says what the log lacks.
-func (one *series) readLog(read func(results.Path) ([]hlog.Interval, error)) (missing string, err error) {
-	intervals, err := read(*one.path)
+func (ser *series) readLog(read func(results.Path) ([]hlog.Interval, error)) (missing string, err error) {
+	intervals, err := read(*ser.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return one.path.Label() + " has no interval log, so its percentiles and time series are not drawn.", nil
+		return ser.path.Label() + " has no interval log, so its percentiles and time series are not drawn.", nil
 	}
 	if err != nil {
 		return "", err
 	}
-	one.condensed = condense(intervals, one.path.Usable())
-	lacking := -one.logged
-	for _, run := range one.path.Usable() {
-		lacking += run.Spans[results.SpanJob].Count
+	ser.logSummary = summarizeLog(intervals, ser.path.Usable())
+	lost := -ser.logged
+	for _, run := range ser.path.Usable() {
+		lost += run.Spans[results.SpanJob].Count
 	}
-	if lacking > 0 {
-		missing = fmt.Sprintf("%s: its interval log is damaged and lacks %s.", one.path.Label(), units.Count(int(lacking), "operation"))
+	if lost > 0 {
+		missing = fmt.Sprintf("%s: its interval log is damaged and lacks %s.", ser.path.Label(), units.Count(int(lost), "operation"))
 	}
 	return missing, nil
 }
@@ -147,24 +147,24 @@ const maxLines = 7
 
 // panels makes a panel for each comparison, with a line for each path that has points. A
 // comparison with too many paths gets a panel for each kind, each with the baseline.
-func (s *study) panels(points func(series) []chart.Point) (panels []chart.Panel) {
+func (s *runPlotter) panels(points func(series) []chart.Point) (panels []chart.Panel) {
 	for _, c := range s.comparisons {
-		drawn := slices.DeleteFunc(slices.Clone(s.series), func(one series) bool {
-			return one.path.Conditions != c.Conditions || len(points(one)) == 0 || one.path.Control && len(c.Subjects()) > 0
+		drawn := slices.DeleteFunc(slices.Clone(s.series), func(ser series) bool {
+			return ser.path.Conditions != c.Conditions || len(points(ser)) == 0 || ser.path.Control && len(c.Subjects()) > 0
 		})
-		kind := func(one series) results.Kind {
+		kind := func(ser series) results.Kind {
 			if len(drawn) <= maxLines {
 				return ""
 			}
-			return one.path.Kind
+			return ser.path.Kind
 		}
 		for _, g := range results.GroupByKind(drawn, kind) {
-			panel := chart.Panel{Title: text.Joined(": ", text.Conditions(s.record.Plan, c.Conditions), g.Kind.Title())}
-			for _, one := range drawn {
-				if kind(one) == g.Kind || one.path.IsBaseline() {
+			panel := chart.Panel{Title: text.JoinNonEmpty(": ", text.Conditions(s.record.Plan, c.Conditions), g.Kind.Title())}
+			for _, ser := range drawn {
+				if kind(ser) == g.Kind || ser.path.IsBaseline() {
 					panel.Lines = append(panel.Lines, chart.Line{
-						Name: one.path.Path, Detail: optionsOf(*one.path), Warning: warning(*one.path),
-						Stroke: one.look.stroke(1.7), Points: points(one),
+						Name: ser.path.Path, Detail: optionsOf(*ser.path), Warning: warning(*ser.path),
+						Stroke: ser.style.stroke(1.7), Points: points(ser),
 					})
 				}
 			}
@@ -176,17 +176,17 @@ func (s *study) panels(points func(series) []chart.Point) (panels []chart.Panel)
 
 // rows returns a row for each path that keep accepts, with a heading for each comparison.
 // It also returns those paths.
-func (s *study) rows(keep func(results.Path) bool) (rows []chart.Row, paths []results.Path) {
-	looks := looksOf(s.record.Paths)
+func (s *runPlotter) rows(keep func(results.Path) bool) (rows []chart.Row, paths []results.Path) {
+	styles := stylesOf(s.record.Paths)
 	for _, c := range s.comparisons {
 		heading := text.Conditions(s.record.Plan, c.Conditions)
 		for _, p := range c.Subjects() {
 			if !keep(*p) {
 				continue
 			}
-			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p), Color: looks[p.Name()].color}
+			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p), Color: styles[p.Name()].color}
 			if p.IsClient() {
-				row.Detail = text.Joined(", ", row.Detail, "includes IPC")
+				row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
 			}
 			rows = append(rows, row)
 			paths = append(paths, *p)
@@ -196,10 +196,10 @@ func (s *study) rows(keep func(results.Path) bool) (rows []chart.Row, paths []re
 	return rows, paths
 }
 
-// heightsOf returns the heights of all panels, so that they can share an axis.
-func heightsOf(panels []chart.Panel) (all []float64) {
+// yValues returns the heights of all panels, so that they can share an axis.
+func yValues(panels []chart.Panel) (all []float64) {
 	for _, panel := range panels {
-		all = append(all, chart.Heights(panel.Lines...)...)
+		all = append(all, chart.YValues(panel.Lines...)...)
 	}
 	return all
 }
@@ -210,8 +210,8 @@ func optionsOf(p results.Path) string {
 	return strings.ReplaceAll(options, ":", ", ")
 }
 
-// notDrawn says why a path has nothing to draw, or returns "".
-func notDrawn(p results.Path) string {
+// skipReason says why a path has nothing to draw, or returns "".
+func skipReason(p results.Path) string {
 	o := analysis.CountOutcomes(&p)
 	switch {
 	case slices.ContainsFunc(p.Usable(), func(run results.Run) bool { return run.Granted > 0 }):
@@ -219,5 +219,5 @@ func notDrawn(p results.Path) string {
 	case len(p.Usable()) == 0:
 		return analysis.Problem(p)
 	}
-	return text.Joined(": ", "no grant in "+units.Count(int(o.Offered), "operation"), o.Kinds())
+	return text.JoinNonEmpty(": ", "no grant in "+units.Count(int(o.Offered), "operation"), o.Kinds())
 }

@@ -28,8 +28,8 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 	page := vg.Rectangle{}
 	var lines []string
 	var boxes []vg.Rectangle // of texts that are not turned
-	var level []string
-	var turned []bool // whether each open group turns what is in it
+	var horizontal []string
+	var rotated []bool // whether each open group turns what is in it
 	decoder := xml.NewDecoder(bytes.NewReader(svg))
 	for {
 		token, err := decoder.Token()
@@ -45,30 +45,30 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 			case "svg":
 				page.Max = vg.Point{X: number(t, e, "width"), Y: number(t, e, "height")}
 			case "g":
-				turned = append(turned, strings.Contains(attribute(e, "transform"), "rotate"))
+				rotated = append(rotated, strings.Contains(attribute(e, "transform"), "rotate"))
 			case "text":
 				var s string
 				if err := decoder.DecodeElement(&s, &e); err != nil {
 					t.Fatal(err)
 				}
 				lines = append(lines, s)
-				if !slices.Contains(turned, true) {
-					level, boxes = append(level, s), append(boxes, boxOf(t, e, s))
+				if !slices.Contains(rotated, true) {
+					horizontal, boxes = append(horizontal, s), append(boxes, boxOf(t, e, s))
 				}
 			}
 		case xml.EndElement:
 			if e.Name.Local == "g" {
-				turned = turned[:len(turned)-1]
+				rotated = rotated[:len(rotated)-1]
 			}
 		}
 	}
 	for i, a := range boxes {
 		if a.Min.X < 4 || a.Max.X > page.Max.X-4 || a.Min.Y < 0 || a.Max.Y > page.Max.Y {
-			t.Errorf("%s: %q runs over the edge: %v", name, level[i], a)
+			t.Errorf("%s: %q runs over the edge: %v", name, horizontal[i], a)
 		}
 		for j, b := range boxes[i+1:] {
 			if a.Min.X < b.Max.X && b.Min.X < a.Max.X && a.Min.Y < b.Max.Y && b.Min.Y < a.Max.Y {
-				t.Errorf("%s: %q lies over %q", name, level[i], level[i+1+j])
+				t.Errorf("%s: %q lies over %q", name, horizontal[i], horizontal[i+1+j])
 			}
 		}
 	}

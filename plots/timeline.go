@@ -11,14 +11,14 @@ import (
 	"lockcost/results/units"
 )
 
-// moments are the steps of a failover that have names in figures, in their usual
+// failoverSteps are the steps of a failover that have names in figures, in their usual
 // order.
-var moments = []struct {
-	moment results.Moment
+var failoverSteps = []struct {
+	timing results.Timing
 	name   string
 	stroke draw.LineStyle
 }{
-	{results.Noticed, "noticed", chart.Stroke(1.3, chart.Blue, 2, 2)},
+	{results.Detected, "noticed", chart.Stroke(1.3, chart.Blue, 2, 2)},
 	{results.Elected, "elected", chart.Stroke(1.3, chart.Vermillion, 7, 2.5)},
 	{results.Promoted, "promoted", chart.Stroke(1.3, chart.Green, 8, 2, 2, 2)},
 	{results.FirstWrite, "first write", chart.Stroke(1.3, chart.Orange, 4, 2)},
@@ -26,70 +26,70 @@ var moments = []struct {
 	{results.FirstGrant, "first grant", chart.Stroke(1.8, chart.Black)},
 }
 
-const timelineMethod = "All trials together, in steps of 0.1 s. Grey: nobody was granted a lock. The steps are medians. " +
+const timelineCaption = "All trials together, in steps of 0.1 s. Grey: nobody was granted a lock. The steps are medians. " +
 	"Held: refused, as another client had the lock."
 
 // timeline draws for each path how grants stop and start again.
-func (f failovers) timeline() (all []chart.Page) {
-	const most = 5
-	chosen := f.eachPath(func(s results.Scenario) bool { return len(s.Timeline) > 0 && s.Trials > s.Void })
-	for _, part := range chunks(chosen, most) {
+func (f failoverPlotter) timeline() (all []chart.Page) {
+	const perPage = 5
+	chosen := f.eachPath(func(s results.Scenario) bool { return len(s.Timeline) > 0 && s.Trials > s.Inconclusive })
+	for _, part := range chunks(chosen, perPage) {
 		var panels []chart.Panel
 		for _, s := range part {
-			panels = append(panels, f.around(s))
+			panels = append(panels, f.timelinePanel(s))
 		}
 		panels[len(panels)-1].X.Title = "seconds from the fault"
-		all = append(all, f.page("Locks granted around the fault", timelineMethod, chart.Panels{Panels: panels}))
+		all = append(all, f.page("Locks granted around the fault", timelineCaption, chart.Panels{Panels: panels}))
 	}
 	return numbered(all)
 }
 
-// around is the panel of one scenario.
-func (f failovers) around(s results.Scenario) chart.Panel {
+// timelinePanel is the panel of one scenario.
+func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 	const step = 0.1 // length of a slice in seconds
 	panel := chart.Panel{
-		Title: s.PathLabel(), Detail: f.label(s), Tall: 62,
+		Title: s.PathLabel(), Detail: f.label(s), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
 	}
-	for _, m := range moments {
-		if level := s.Times[m.moment]; level.N > 0 {
-			at := float64(level.MedianNS) / 1e9
-			panel.Marks = append(panel.Marks, chart.Mark{At: at, Name: m.name, Detail: units.Duration(level.MedianNS)})
-			if m.moment == results.FirstGrant {
+	for _, m := range failoverSteps {
+		if stat := s.Times[m.timing]; stat.N > 0 {
+			at := float64(stat.MedianNS) / 1e9
+			panel.Marks = append(panel.Marks, chart.Mark{At: at, Name: m.name, Detail: units.Duration(stat.MedianNS)})
+			if m.timing == results.FirstGrant {
 				panel.ShadeTo = at
 			}
 		}
 	}
-	if !slices.ContainsFunc(s.Timeline, func(slice results.Slice) bool { return slice.AtNS > 0 && slice.Granted > 0 }) {
+	if !slices.ContainsFunc(s.Timeline, func(bucket results.Bucket) bool { return bucket.AtNS > 0 && bucket.Granted > 0 }) {
 		panel.ShadeTo = float64(s.Timeline[len(s.Timeline)-1].AtNS)/1e9 + step
 	}
 	ends := []float64{panel.Marks[len(panel.Marks)-1].At}
-	for _, slice := range s.Timeline {
-		ends = append(ends, float64(slice.AtNS)/1e9)
+	for _, bucket := range s.Timeline {
+		ends = append(ends, float64(bucket.AtNS)/1e9)
 	}
-	for _, of := range []struct {
+	for _, outcome := range []struct {
 		name   string
 		stroke draw.LineStyle
-		count  func(results.Slice) int64
+		count  func(results.Bucket) int64
 	}{
-		{"granted", chart.Stroke(1.8, chart.Blue), func(s results.Slice) int64 { return s.Granted }},
-		{"held", chart.Stroke(1.1, chart.Orange, 4, 4), func(s results.Slice) int64 { return s.Held }},
-		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s results.Slice) int64 { return s.Failed }},
+		{"granted", chart.Stroke(1.8, chart.Blue), func(s results.Bucket) int64 { return s.Granted }},
+		{"held", chart.Stroke(1.1, chart.Orange, 4, 4), func(s results.Bucket) int64 { return s.Held }},
+		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s results.Bucket) int64 { return s.Failed }},
 	} {
-		line, sum := chart.Line{Name: of.name, Stroke: of.stroke}, int64(0)
-		for _, slice := range s.Timeline {
+		line, sum := chart.Line{Name: outcome.name, Stroke: outcome.stroke}, int64(0)
+		for _, bucket := range s.Timeline {
 			rate := math.NaN()
-			if slice.Trials > 0 {
-				rate = float64(of.count(slice)) / float64(slice.Trials) / step
+			if bucket.Trials > 0 {
+				rate = float64(outcome.count(bucket)) / float64(bucket.Trials) / step
 			}
-			line.Points = append(line.Points, chart.Point{X: float64(slice.AtNS)/1e9 + step/2, Y: rate})
-			sum += of.count(slice)
+			line.Points = append(line.Points, chart.Point{X: float64(bucket.AtNS)/1e9 + step/2, Y: rate})
+			sum += outcome.count(bucket)
 		}
 		if sum > 0 {
 			panel.Lines = append(panel.Lines, line)
 		}
 	}
 	panel.X = chart.Linear("", chart.Number, ends...)
-	panel.Y = chart.Linear("per second", units.Rate, chart.Heights(panel.Lines...)...)
+	panel.Y = chart.Linear("per second", units.Rate, chart.YValues(panel.Lines...)...)
 	return panel
 }

@@ -26,7 +26,7 @@ type Capacity struct {
 	Down   []string `json:"down,omitempty"`
 	Points []Point  `json:"points"`
 	Limits []Limit  `json:"limits"`
-	Varied []Series `json:"varied"`
+	Series []Series `json:"varied"`
 }
 
 // Count returns the number of runs.
@@ -34,7 +34,7 @@ func (c *Capacity) Count() (n int) {
 	for _, p := range c.Points {
 		n += len(p.Probes) + len(p.Runs)
 	}
-	for _, s := range c.Varied {
+	for _, s := range c.Series {
 		for _, p := range s.Paths {
 			n += len(p.Runs)
 		}

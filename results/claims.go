@@ -43,9 +43,9 @@ type Claim struct {
 	Servers []string `json:"servers"`
 	// Evidence lists the folders with the runs, sweeps and fault experiments of the
 	// test, relative to the folder of the claims. `lockcost plot` can draw them.
-	Evidence  []string  `json:"evidence,omitempty"`
-	StartedAt time.Time `json:"started_at"`
-	TookNS    int64     `json:"took_ns"`
+	Evidence   []string  `json:"evidence,omitempty"`
+	StartedAt  time.Time `json:"started_at"`
+	DurationNS int64     `json:"took_ns"`
 }
 
 // ClaimVerdict is the result of testing a claim.
@@ -65,9 +65,9 @@ var ClaimVerdicts = []ClaimVerdict{Holds, HoldsWithLimit, DoesNotHold, Undecided
 // NotRun counts the claims that were not tested.
 func (c *Claims) NotRun() int { return c.count(NotRun) }
 
-// Open counts the claims without an answer: those that were not tested, and
+// Unanswered counts the claims without an answer: those that were not tested, and
 // those that this machine cannot decide.
-func (c *Claims) Open() int { return c.count(NotRun) + c.count(Undecided) }
+func (c *Claims) Unanswered() int { return c.count(NotRun) + c.count(Undecided) }
 
 func (c *Claims) count(v ClaimVerdict) (n int) {
 	for _, claim := range c.Claims {
@@ -78,8 +78,8 @@ func (c *Claims) count(v ClaimVerdict) (n int) {
 	return n
 }
 
-// Tally says how many claims have each verdict.
-func (c *Claims) Tally() string {
+// VerdictCounts says how many claims have each verdict.
+func (c *Claims) VerdictCounts() string {
 	var parts []string
 	for _, v := range ClaimVerdicts {
 		if n := c.count(v); n > 0 {
@@ -105,11 +105,11 @@ func Versions(servers []Server) (names []string) {
 	return names
 }
 
-// Meet adds servers to the environment, and returns their Versions.
-func (c *Claims) Meet(servers []Server) []string {
+// AddServers adds servers to the environment, and returns their Versions.
+func (c *Claims) AddServers(servers []Server) []string {
 	for _, s := range servers {
-		met := func(o Server) bool { return o.Kind == s.Kind && o.Version == s.Version }
-		if !slices.ContainsFunc(c.Environment.Servers, met) {
+		same := func(o Server) bool { return o.Kind == s.Kind && o.Version == s.Version }
+		if !slices.ContainsFunc(c.Environment.Servers, same) {
 			c.Environment.Servers = append(c.Environment.Servers, Server{Kind: s.Kind, Version: s.Version, Settings: map[string]string{}})
 		}
 	}

@@ -76,9 +76,9 @@ type Latency struct {
 	// few samples. It ignores stalls that hit fewer than half of the rounds.
 	TypicalNS int64 `json:"typical_round_ns,omitempty"`
 	Samples   int64 `json:"samples"`
-	// AtLeast is set if the true value is higher, because operations timed out or a
+	// LowerBound is set if the true value is higher, because operations timed out or a
 	// backlog kept growing.
-	AtLeast bool `json:"at_least,omitempty"`
+	LowerBound bool `json:"at_least,omitempty"`
 }
 
 // MinRounds is the number of rounds that a 95 % confidence interval needs.

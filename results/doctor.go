@@ -44,15 +44,15 @@ type Doctor struct {
 
 	// The highest rate of PING over 50 connections, with one command in flight on
 	// each. The CPU time is the client's.
-	DriverCeilingPerS        *float64 `json:"driver_ceiling_per_s"`
+	DriverThroughputPerS     *float64 `json:"driver_ceiling_per_s"`
 	RedisBenchmarkPerS       *float64 `json:"redis_benchmark_per_s"`
-	CeilingRatio             *float64 `json:"ceiling_ratio"`
+	ThroughputRatio          *float64 `json:"ceiling_ratio"`
 	DriverCPUNSPerOp         *float64 `json:"driver_cpu_ns_per_op"`
 	RedisBenchmarkCPUNSPerOp *float64 `json:"redis_benchmark_cpu_ns_per_op"`
 
 	// What Go's runtime did while the driver ran at 1000/s.
 	GCCycles          int64 `json:"gc_cycles"`
-	GCStallMaxNS      int64 `json:"gc_pause_max_ns"`
+	GCPauseMaxNS      int64 `json:"gc_pause_max_ns"`
 	SchedLatencyP99NS int64 `json:"sched_latency_p99_ns"`
 }
 
@@ -71,11 +71,11 @@ type Linearity struct {
 
 // The targets of the instrument.
 const (
-	linearitySpreadMost = 30_000 // ns, over the whole range
-	linearityTailMost   = 30_000 // ns from P50 to P90, at each delay
-	overheadMost        = 1.5
-	ceilingLeast        = 0.8
-	ceilingCPUMost      = 2.0
+	maxLinearitySpread = 30_000 // ns, over the whole range
+	maxLinearityTail   = 30_000 // ns from P50 to P90, at each delay
+	maxOverheadRatio   = 1.5
+	minThroughputRatio = 0.8
+	maxCPURatio        = 2.0
 )
 
 // Target is one requirement for the instrument, and whether it is met.
@@ -83,7 +83,7 @@ type Target struct {
 	Name     string // in words
 	Measured string
 	Goal     string
-	Reached  bool
+	Met      bool
 }
 
 // Targets compares the measurements with the targets. It leaves out values that
@@ -99,23 +99,23 @@ func (d Doctor) Targets() []Target {
 			tail = max(tail, l.ExcessP90NS-l.ExcessP50NS)
 		}
 		targets = append(targets,
-			Target{"linearity, spread of the excess", units.Duration(*d.LinearitySpreadNS), "≤ " + units.Duration(linearitySpreadMost), *d.LinearitySpreadNS <= linearitySpreadMost},
-			Target{"linearity, P90 above P50", units.Duration(tail), "≤ " + units.Duration(linearityTailMost), tail <= linearityTailMost})
+			Target{"linearity, spread of the excess", units.Duration(*d.LinearitySpreadNS), "≤ " + units.Duration(maxLinearitySpread), *d.LinearitySpreadNS <= maxLinearitySpread},
+			Target{"linearity, P90 above P50", units.Duration(tail), "≤ " + units.Duration(maxLinearityTail), tail <= maxLinearityTail})
 	}
 	for _, r := range []struct {
 		name  string
 		ratio *float64
 	}{{"PING through the driver against raw calls", d.PingOverheadRatio}, {"SET through the driver against raw calls", d.SetOverheadRatio}} {
 		if r.ratio != nil {
-			targets = append(targets, Target{r.name, units.Ratio(*r.ratio), "≤ " + units.Ratio(overheadMost), *r.ratio <= overheadMost})
+			targets = append(targets, Target{r.name, units.Ratio(*r.ratio), "≤ " + units.Ratio(maxOverheadRatio), *r.ratio <= maxOverheadRatio})
 		}
 	}
-	if d.CeilingRatio != nil {
-		targets = append(targets, Target{"throughput against redis-benchmark", units.Ratio(*d.CeilingRatio), "≥ " + units.Ratio(ceilingLeast), *d.CeilingRatio >= ceilingLeast})
+	if d.ThroughputRatio != nil {
+		targets = append(targets, Target{"throughput against redis-benchmark", units.Ratio(*d.ThroughputRatio), "≥ " + units.Ratio(minThroughputRatio), *d.ThroughputRatio >= minThroughputRatio})
 	}
 	if d.DriverCPUNSPerOp != nil && d.RedisBenchmarkCPUNSPerOp != nil && *d.RedisBenchmarkCPUNSPerOp > 0 {
 		ratio := *d.DriverCPUNSPerOp / *d.RedisBenchmarkCPUNSPerOp
-		targets = append(targets, Target{"CPU an operation against redis-benchmark", units.Ratio(ratio), "≤ " + units.Ratio(ceilingCPUMost), ratio <= ceilingCPUMost})
+		targets = append(targets, Target{"CPU an operation against redis-benchmark", units.Ratio(ratio), "≤ " + units.Ratio(maxCPURatio), ratio <= maxCPURatio})
 	}
 	return targets
 }

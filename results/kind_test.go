@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-func TestKindOrder(t *testing.T) {
-	groups := GroupByKind([]Kind{"new", KindDownstream, KindControl, KindDownstream, KindServers}, func(k Kind) Kind { return k })
+func TestGroupByKind_Order(t *testing.T) {
+	groups := GroupByKind([]Kind{"new", KindGuarded, KindControl, KindGuarded, KindReplicated}, func(k Kind) Kind { return k })
 	if got, want := fmt.Sprint(groups), "[{control [control]} {servers [servers]} {downstream [downstream downstream]} {new [new]}]"; got != want {
 		t.Errorf("groups %s, want %s", got, want)
 	}

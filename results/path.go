@@ -37,24 +37,24 @@ type Kind string
 // The kinds, in the order of the tables.
 const (
 	KindControl    Kind = "control"    // null, ping
-	KindOneServer  Kind = "one-server" // one server alone can grant the lock
-	KindServers    Kind = "servers"    // several servers have the lock when it is granted
-	KindDownstream Kind = "downstream" // the ledger refuses the writes of a client that lost its lock
+	KindSingleNode Kind = "one-server" // one server alone can grant the lock
+	KindReplicated Kind = "servers"    // several servers have the lock when it is granted
+	KindGuarded    Kind = "downstream" // the ledger refuses the writes of a client that lost its lock
 )
 
 // Kinds lists the kinds in the order of the tables.
-var Kinds = []Kind{KindControl, KindOneServer, KindServers, KindDownstream}
+var Kinds = []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}
 
 // Title is the kind's heading in figures and tables.
 func (k Kind) Title() string {
 	switch k {
 	case KindControl:
 		return "control"
-	case KindOneServer:
+	case KindSingleNode:
 		return "acknowledged by one server"
-	case KindServers:
+	case KindReplicated:
 		return "acknowledged by several servers"
-	case KindDownstream:
+	case KindGuarded:
 		return "checked by the ledger"
 	}
 	return string(k)
@@ -72,8 +72,8 @@ type Durability struct {
 	Ledger string `json:"ledger,omitempty"`
 }
 
-// Text returns, for example, "disk of 2, memory of 3/3".
-func (d *Durability) Text() string {
+// String returns, for example, "disk of 2, memory of 3/3".
+func (d *Durability) String() string {
 	switch {
 	case d == nil || d.Nodes == 0:
 		return "no lock"

@@ -3,13 +3,13 @@ package results
 import "testing"
 
 func TestPath_Names(t *testing.T) {
-	far := Conditions{Network: Network{ReplicaRTTNS: 1e6, ClientRTTNS: 250e3}}
+	remote := Conditions{Network: Network{ReplicaRTTNS: 1e6, ClientRTTNS: 250e3}}
 	for _, c := range []struct {
 		path        Path
 		label, file string
 	}{
 		{Path{Path: "setnx"}, "setnx", "setnx.hlog"},
-		{Path{Path: "setnx", Conditions: far}, "setnx@replica=1ms,client=250µs", "setnx.hlog"},
+		{Path{Path: "setnx", Conditions: remote}, "setnx@replica=1ms,client=250µs", "setnx.hlog"},
 		{Path{Path: "a", Options: map[string]string{"c": "2", "b": "x/y z"}}, "a:b=x/y z:c=2", "a+b=x_y_z+c=2.hlog"},
 		{Path{Path: "../up"}, "../up", "_up.hlog"},
 	} {

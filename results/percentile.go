@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// TailChance is the error probability on each side of a two-sided bound at 95 %.
-const TailChance = 0.025
+// TailProbability is the error probability on each side of a two-sided bound at 95 %.
+const TailProbability = 0.025
 
 var quantiles = map[Percentile]float64{P50: 0.5, P90: 0.9, P99: 0.99, P999: 0.999}
 
@@ -15,14 +15,14 @@ var quantiles = map[Percentile]float64{P50: 0.5, P90: 0.9, P99: 0.99, P999: 0.99
 // name.
 func (p Percentile) Quantile() float64 { return quantiles[p] }
 
-// Known tells whether p is one of Percentiles.
-func (p Percentile) Known() bool { return p.Quantile() > 0 }
+// Valid tells whether p is one of Percentiles.
+func (p Percentile) Valid() bool { return p.Quantile() > 0 }
 
 // ParsePercentile reads a percentile as people write it, such as p99.9, or as
 // records have it, such as p99_9.
 func ParsePercentile(text string) (Percentile, error) {
 	p := Percentile(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(text)), ".", "_"))
-	if !p.Known() {
+	if !p.Valid() {
 		return "", fmt.Errorf("the percentiles are p50, p90, p99 and p99.9, not %q", text)
 	}
 	return p, nil
@@ -33,16 +33,16 @@ func (p Percentile) Title() string {
 	return strings.ToUpper(strings.ReplaceAll(string(p), "_", "."))
 }
 
-// SamplesFor returns how many samples the percentile needs for an upper bound at 95
+// MinSamples returns how many samples the percentile needs for an upper bound at 95
 // %, two-sided. It is the smallest n for which the probability that all samples lie
 // below the true percentile q, qⁿ, is at most 2.5 %. That is 6 for P50, 36 for P90,
 // 368 for P99 and 3,688 for P99.9. With fewer samples, even the largest one may be
 // below the true percentile.
-func SamplesFor(p Percentile) int64 {
-	if !p.Known() {
+func MinSamples(p Percentile) int64 {
+	if !p.Valid() {
 		return math.MaxInt64
 	}
-	return int64(math.Ceil(math.Log(TailChance) / math.Log(p.Quantile())))
+	return int64(math.Ceil(math.Log(TailProbability) / math.Log(p.Quantile())))
 }
 
 // field returns the span's field for the percentile.

@@ -110,11 +110,11 @@ type Environment struct {
 
 // Placement says which CPUs the driver and the servers used.
 type Placement struct {
-	Pinned     bool  `json:"pinned"`
-	Preferred  bool  `json:"preferred"` // on its CPUs, the driver has priority over ordinary threads (nice -20)
-	DriverCPUs []int `json:"driver_cpus"`
-	ServerCPUs []int `json:"server_cpus"`
-	IdlePoll   bool  `json:"idle_poll,omitempty"` // a loop at idle priority kept the servers' CPU from halting
+	Pinned       bool  `json:"pinned"`
+	HighPriority bool  `json:"preferred"` // on its CPUs, the driver has priority over ordinary threads (nice -20)
+	DriverCPUs   []int `json:"driver_cpus"`
+	ServerCPUs   []int `json:"server_cpus"`
+	IdlePoll     bool  `json:"idle_poll,omitempty"` // a loop at idle priority kept the servers' CPU from halting
 	// RedisPriority says how Redis got priority over the other servers on its CPUs:
 	// realtime, nice, others lowered, or "" for no priority.
 	RedisPriority string `json:"redis_priority,omitempty"`

@@ -35,7 +35,7 @@ type Connections struct {
 	Samples int64   `json:"samples"`
 	Mean    float64 `json:"in_use_mean"`
 	P50     int     `json:"in_use_p50"`
-	P999    *int    `json:"in_use_p99_9"` // nil with fewer samples than SamplesFor(P999)
+	P999    *int    `json:"in_use_p99_9"` // nil with fewer samples than MinSamples(P999)
 	Max     int     `json:"in_use_max"`
 }
 
@@ -51,7 +51,7 @@ func RoleOf(server string) string {
 	return role
 }
 
-// Figures returns pointers to all figures, in a fixed order.
-func (r *Resources) Figures() []**float64 {
+// Fields returns pointers to all figures, in a fixed order.
+func (r *Resources) Fields() []**float64 {
 	return []**float64{&r.CPUNS, &r.BytesIn, &r.BytesOut, &r.Commands, &r.ReplicationBytes, &r.Fsyncs, &r.Commits}
 }

@@ -40,7 +40,7 @@ type Run struct {
 	Errors       map[string]int64  `json:"errors"`
 	AchievedPerS float64           `json:"achieved_per_s"` // operations that completed inside the window, divided by its length
 	Spans        map[SpanName]Span `json:"spans"`
-	Instrument   Instrument        `json:"instrument"`
+	Driver       DriverStats       `json:"instrument"`
 	// The measured RTTs, if a proxy was used. ProxyFault says that some
 	// traffic bypassed its proxy, which makes the run invalid.
 	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`
@@ -105,7 +105,7 @@ var PooledSpans = []SpanName{
 }
 
 // Span has the distribution of one span in one run, in nanoseconds. Minimum and
-// maximum are exact. A percentile with too few samples is nil (see SamplesFor). A
+// maximum are exact. A percentile with too few samples is nil (see MinSamples). A
 // span without samples is not in the run's map.
 type Span struct {
 	Count  int64  `json:"count"`
@@ -119,10 +119,10 @@ type Span struct {
 	Bounds
 
 	// Histogram has the samples in HdrHistogram's compressed V2 encoding, so that runs
-	// can be merged. ShortestHistogram has them without the driver stalls that they
+	// can be merged. AdjustedHistogram has them without the driver stalls that they
 	// overlapped, if there were any. Both are set only for PooledSpans.
 	Histogram         string `json:"histogram,omitempty"`
-	ShortestHistogram string `json:"shortest_histogram,omitempty"`
+	AdjustedHistogram string `json:"shortest_histogram,omitempty"`
 	// Stalls lists the longest server stalls, at most MaxStalls, for acquire and job.
 	Stalls []Stall `json:"stalls,omitempty"`
 }
@@ -143,11 +143,11 @@ func (s Stall) Overlaps(o Stall) bool {
 
 // Bounds says how exact the percentiles of a span are.
 type Bounds struct {
-	// ShortestNS is for operations that were in flight while the driver stood
+	// AdjustedNS is for operations that were in flight while the driver stood
 	// still. Their exact times are unknown, so it has the percentiles again,
 	// computed with the shortest times that are possible. A percentile that stays
 	// the same is absent.
-	ShortestNS map[Percentile]int64 `json:"shortest_ns,omitempty"`
+	AdjustedNS map[Percentile]int64 `json:"shortest_ns,omitempty"`
 	// TimedOutNS is the shortest time after which an operation timed out, or 0 if
 	// none did. A percentile that is as long or longer is a lower bound.
 	TimedOutNS int64 `json:"timed_out_ns,omitempty"`
@@ -167,12 +167,12 @@ const (
 // Percentiles lists the percentiles in rising order.
 var Percentiles = []Percentile{P50, P90, P99, P999}
 
-// Level is the median over runs with its exact order-statistic interval. The ends
+// Median is the median over runs with its exact order-statistic interval. The ends
 // of the interval are two of the runs' values, and the true median lies between
 // them with a probability of Confidence. With fewer than 6 runs they are the lowest
 // and the highest value, and Confidence is below 95 %. LowNS and HighNS are nil for
 // a single run.
-type Level struct {
+type Median struct {
 	N          int     `json:"n"` // number of runs
 	MedianNS   int64   `json:"median_ns"`
 	LowNS      *int64  `json:"low_ns"`
@@ -183,9 +183,9 @@ type Level struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 }
 
-// Instrument is what the driver measured about itself during one run. Queued,
+// DriverStats is what the driver measured about itself during one run. Queued,
 // LateByDriver, Excluded and Overflow are of the path; the rest is of the whole schedule.
-type Instrument struct {
+type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
 	WorkersStarted   int     `json:"workers_started"`     // the driver starts a worker only when it needs one
 	WorkersBusyMax   int     `json:"workers_busy_max"`    // highest number of operations in flight
@@ -208,7 +208,7 @@ type Instrument struct {
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
 	SchedP99NS       int64   `json:"sched_latency_p99_ns"`
 	GCCycles         int64   `json:"gc_cycles"`
-	GCStallMaxNS     int64   `json:"gc_pause_max_ns"`
+	GCPauseMaxNS     int64   `json:"gc_pause_max_ns"`
 	GCPauseTotalNS   int64   `json:"gc_pause_total_ns"`
 }
 

@@ -38,33 +38,33 @@ func (s Scenario) Label() string {
 // depend on the path's lock service.
 func (f *Failover) Label(s Scenario) string {
 	parts := []string{s.Label()}
-	for i, trait := range s.Traits() {
+	for i, setting := range s.settings() {
 		if slices.ContainsFunc(f.Scenarios, func(other Scenario) bool {
-			return other.Label() == s.Label() && other.Service == s.Service && other.Traits()[i] != trait
+			return other.Label() == s.Label() && other.Service == s.Service && other.settings()[i] != setting
 		}) {
-			parts = append(parts, trait.name+" "+trait.value)
+			parts = append(parts, setting.name+" "+setting.value)
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-// trait is a setting that can differ between entries of the same scenario.
-type trait struct {
+// setting is a setting that can differ between entries of the same scenario.
+type setting struct {
 	name, value string
 	set         bool // not 0
 }
 
-// Traits returns the settings of a scenario, always the same ones in the same
+// settings returns the settings of a scenario, always the same ones in the same
 // order.
-func (s Scenario) Traits() []trait {
-	duration := func(name string, ns int64) trait { return trait{name, time.Duration(ns).String(), ns != 0} }
-	return []trait{
+func (s Scenario) settings() []setting {
+	duration := func(name string, ns int64) setting { return setting{name, time.Duration(ns).String(), ns != 0} }
+	return []setting{
 		{"replicas", fmt.Sprint(s.Replicas), s.Replicas != 0},
 		duration("down-after", s.DownAfterNS),
-		duration("replica RTT", s.ReplicaRTT),
+		duration("replica RTT", s.ReplicaRTTNS),
 		{"rate", fmt.Sprintf("%.6g/s", s.RatePerS), s.RatePerS != 0},
 		duration("hold", s.HoldNS),
-		duration("second after", s.SecondNS),
+		duration("second after", s.SecondClientDelayNS),
 	}
 }
 
@@ -72,7 +72,7 @@ func (s Scenario) Traits() []trait {
 // Their trials then belong in one entry.
 func (s Scenario) SameAs(other Scenario) bool {
 	return s.Label() == other.Label() && s.Path == other.Path && maps.Equal(s.Options, other.Options) &&
-		slices.Equal(s.Traits(), other.Traits())
+		slices.Equal(s.settings(), other.settings())
 }
 
 // HistoryDir is the folder of the histories, inside the folder of the record.
@@ -86,16 +86,16 @@ func (s Scenario) HistoryName(trial int) string {
 		parts = append(parts, s.Variant)
 	}
 	parts = append(parts, s.PathLabel())
-	for _, t := range s.Traits() {
+	for _, t := range s.settings() {
 		if t.set {
-			parts = append(parts, fileTrait(t))
+			parts = append(parts, fileNamePart(t))
 		}
 	}
 	return fmt.Sprintf("%s/%s.%d.jsonl.gz", HistoryDir, safeName(strings.Join(parts, ".")), trial)
 }
 
-// fileTrait returns a setting as part of a file name: replica-rtt=1ms.
-func fileTrait(t trait) string {
+// fileNamePart returns a setting as part of a file name: replica-rtt=1ms.
+func fileNamePart(t setting) string {
 	name := strings.ToLower(strings.ReplaceAll(t.name, " ", "-"))
 	return name + "=" + strings.NewReplacer("/s", "", "µ", "u").Replace(t.value)
 }
@@ -108,21 +108,21 @@ func (f *Failover) Count() (n int) {
 	return n
 }
 
-// Doubtful counts the entries that show nothing, because all their trials are void.
-func (f *Failover) Doubtful() (n int) {
+// Inconclusive counts the entries that show nothing, because all their trials are void.
+func (f *Failover) Inconclusive() (n int) {
 	for _, s := range f.Scenarios {
-		if len(s.Runs) > 0 && len(s.Counted()) == 0 {
+		if len(s.Runs) > 0 && len(s.Conclusive()) == 0 {
 			n++
 		}
 	}
 	return n
 }
 
-// Counted returns the trials that are not void.
-func (s Scenario) Counted() []Trial {
+// Conclusive returns the trials that are not void.
+func (s Scenario) Conclusive() []Trial {
 	var trials []Trial
 	for _, t := range s.Runs {
-		if t.Void == "" {
+		if t.Inconclusive == "" {
 			trials = append(trials, t)
 		}
 	}
@@ -132,20 +132,20 @@ func (s Scenario) Counted() []Trial {
 // EventSum returns the field that has the sum for an event.
 func (s *Scenario) EventSum(event Event) *int64 {
 	return map[Event]*int64{
-		DoubleGrant: &s.DoubleGrants, DoubleCharge: &s.DoubleCharges, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
-		RightfulRefused: &s.RightfulRefused, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants, OutlivedLease: &s.OutlivedLeases,
+		DoubleGrant: &s.DoubleGrants, DuplicateCharge: &s.DuplicateCharges, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
+		FalseRejection: &s.FalseRejections, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants, OutlivedLease: &s.OutlivedLeases,
 		DuplicateCall: &s.DuplicateCalls,
 	}[event]
 }
 
 // Title is the moment's name in tables.
-func (m Moment) Title() string {
+func (m Timing) Title() string {
 	switch m {
 	case FirstGrantA:
 		return "grant, 1st client"
 	case FirstGrantB:
 		return "grant, 2nd client"
-	case Refusal:
+	case FirstRejection:
 		return "first refusal"
 	}
 	return strings.ReplaceAll(string(m), "_", " ")

@@ -5,13 +5,13 @@ import (
 	"testing"
 )
 
-func TestHistoryNames(t *testing.T) {
+func TestScenario_HistoryName(t *testing.T) {
 	plain := Scenario{Scenario: "crash-steady", Path: "setnx"}
 	if got := plain.HistoryName(3); got != "histories/crash-steady.setnx.3.jsonl.gz" {
 		t.Errorf("name %q", got)
 	}
 	wait := Scenario{Scenario: "partition", Variant: "min-replicas", Path: "setnx-wait", Options: map[string]string{"round-trips": "2"},
-		Replicas: 2, DownAfterNS: 5e8, ReplicaRTT: 1_500_000, RatePerS: 200}
+		Replicas: 2, DownAfterNS: 5e8, ReplicaRTTNS: 1_500_000, RatePerS: 200}
 	want := "histories/partition.min-replicas.setnx-wait+round-trips=2.replicas=2.down-after=500ms.replica-rtt=1.5ms.rate=200.0.jsonl.gz"
 	if got := wait.HistoryName(0); got != want {
 		t.Errorf("name %q, want %q", got, want)
@@ -19,8 +19,8 @@ func TestHistoryNames(t *testing.T) {
 	seen := map[string]Scenario{}
 	for _, s := range []Scenario{plain, wait,
 		{Scenario: "crash-steady", Path: "setnx", DownAfterNS: 5e8}, {Scenario: "crash-steady", Path: "setnx", DownAfterNS: 5e9},
-		{Scenario: "crash-steady", Path: "setnx", ReplicaRTT: 1e6}, {Scenario: "crash-steady", Path: "setnx", RatePerS: 100},
-		{Scenario: "crash-steady", Path: "setnx", HoldNS: 1e6}, {Scenario: "crash-steady", Path: "setnx", SecondNS: 1e6},
+		{Scenario: "crash-steady", Path: "setnx", ReplicaRTTNS: 1e6}, {Scenario: "crash-steady", Path: "setnx", RatePerS: 100},
+		{Scenario: "crash-steady", Path: "setnx", HoldNS: 1e6}, {Scenario: "crash-steady", Path: "setnx", SecondClientDelayNS: 1e6},
 		{Scenario: "crash-steady", Path: "setnx", Options: map[string]string{"a": "x/y"}},
 		{Scenario: "../../crash", Path: ".."}, {Scenario: "", Path: ""},
 	} {

@@ -15,8 +15,8 @@ type Clock struct {
 	UncertaintyNS int64 `json:"uncertainty_ns"` // plus or minus
 }
 
-// OwnRate is the rate that this record's driver had to produce, per second.
-func (p Plan) OwnRate() float64 {
+// ShardRate is the rate that this record's driver had to produce, per second.
+func (p Plan) ShardRate() float64 {
 	if p.Shard > 0 {
 		return p.RatePerS / float64(p.Shards)
 	}
@@ -27,14 +27,14 @@ func (p Plan) OwnRate() float64 {
 func (p Plan) Drivers() string {
 	switch {
 	case p.Shard > 0:
-		return fmt.Sprintf("driver %d of %d, which makes %.6g/s of it", p.Shard, p.Shards, p.OwnRate())
+		return fmt.Sprintf("driver %d of %d, which makes %.6g/s of it", p.Shard, p.Shards, p.ShardRate())
 	case p.Shards > 0:
 		return fmt.Sprintf("%d drivers", p.Shards)
 	}
 	return ""
 }
 
-// Text describes the clocks of a merged run.
-func (c Clock) Text() string {
+// String describes the clocks of a merged run.
+func (c Clock) String() string {
 	return fmt.Sprintf("%s apart (± %s)", units.Duration(c.OffsetNS), units.Duration(c.UncertaintyNS))
 }

@@ -25,8 +25,8 @@ var sloSpans = []SpanName{SpanAcquire, SpanJob, SpanEffect, SpanRelease}
 // how to write one.
 func ParseSLO(text string) (SLO, error) {
 	s := SLO{Span: SpanAcquire}
-	name, limit, given := strings.Cut(strings.TrimSpace(text), "=")
-	if !given {
+	name, limit, ok := strings.Cut(strings.TrimSpace(text), "=")
+	if !ok {
 		return s, fmt.Errorf("SLO %q: write a percentile and its limit, such as p99=5ms", text)
 	}
 	if span, percentile, found := strings.Cut(name, ":"); found {

@@ -8,7 +8,7 @@ import (
 	"lockcost/results/units"
 )
 
-func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
+func TestParseSLO(t *testing.T) {
 	for text, want := range map[string]SLO{
 		"p99=5ms":           {SpanAcquire, P99, 5e6},
 		" P99.9=10ms ":      {SpanAcquire, P999, 10e6},
@@ -29,7 +29,7 @@ func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
 			t.Errorf("%s was read back as %+v: %v", encoded, back, err)
 		}
 	}
-	for text, says := range map[string]string{
+	for text, want := range map[string]string{
 		"p99=5":        "unit",
 		"p95=5ms":      "p50, p90, p99 and p99.9",
 		"5ms":          "such as p99=5ms",
@@ -42,13 +42,13 @@ func TestSLOsAreReadAsTheyAreWritten(t *testing.T) {
 		"p99<5ms":      "such as",
 		"p99=5ms=10ms": "unit",
 	} {
-		if _, err := ParseSLO(text); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := ParseSLO(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
 }
 
-func TestRatesAreWrittenForPeople(t *testing.T) {
+func TestRate(t *testing.T) {
 	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000", 1e6: "1,000,000"} {
 		if got := units.Rate(rate); got != want {
 			t.Errorf("%v: %s, want %s", rate, got, want)

@@ -94,7 +94,7 @@ func (p Plan) runDuration(rate float64, long bool) time.Duration {
 		length = max(p.Step/10, minStep)
 	}
 	for _, slo := range p.SLOs {
-		need := time.Duration(sampleFactor * float64(results.SamplesFor(slo.Percentile)) / rate * float64(time.Second))
+		need := time.Duration(sampleFactor * float64(results.MinSamples(slo.Percentile)) / rate * float64(time.Second))
 		length = max(length, min(need, maxStep))
 	}
 	return length

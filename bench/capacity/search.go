@@ -24,7 +24,7 @@ func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) 
 		return steps[high].RatePerS, false, true
 	case high == len(steps) && top < s.MaxPerS:
 		return min(onGrid(2*top), s.MaxPerS), false, true
-	case low < 0 && !analysis.AtBottom(steps, s):
+	case low < 0 && !analysis.AtMinRate(steps, s):
 		return max(onGrid(bottom/2), s.MinPerS), false, true
 	}
 	for _, i := range []int{low, high - 1} {

@@ -23,7 +23,7 @@ import (
 // an error it also returns what was measured, or nil if there is nothing.
 func Sweep(
 	ctx context.Context, plan Plan, stack *env.Stack,
-	dir *store.Folder[results.Capacity], previous *results.Capacity, watch func(bench.Progress),
+	dir *store.Dir[results.Capacity], previous *results.Capacity, watch func(bench.Progress),
 ) (record *results.Capacity, err error) {
 	if previous != nil {
 		plan.Seed = previous.Plan.Seed
@@ -37,12 +37,12 @@ func Sweep(
 	record = &results.Capacity{
 		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
 		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
-		Points: []results.Point{}, Varied: []results.Series{},
+		Points: []results.Point{}, Series: []results.Series{},
 	}
 
 	if previous != nil {
 		if changed := resumeConflict(previous, record); changed != "" {
-			return previous, fmt.Errorf("cannot resume %s: %s", dir.Dir(), changed)
+			return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
 		}
 		record, t.Driver = previous, previous.Driver
 	}
@@ -67,7 +67,7 @@ func resumeConflict(previous, current *results.Capacity) string {
 type sweep struct {
 	plan    Plan
 	testbed *bench.Testbed
-	dir     *store.Folder[results.Capacity]
+	dir     *store.Dir[results.Capacity]
 	watch   func(bench.Progress)
 	record  *results.Capacity
 }
@@ -76,16 +76,16 @@ func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 	if err := errors.Join(s.save(), s.killNodes(ctx, stack)); err != nil {
 		return err
 	}
-	for _, v := range s.plan.Vary[min(len(s.record.Varied), len(s.plan.Vary)):] {
+	for _, v := range s.plan.Vary[min(len(s.record.Series), len(s.plan.Vary)):] {
 		entries, err := v.entries(ctx, s.plan.Plan, s.testbed)
 		if err != nil {
 			return err
 		}
-		s.record.Varied = append(s.record.Varied, results.Series{Hop: v.Hop, Paths: entries})
+		s.record.Series = append(s.record.Series, results.Series{Hop: v.Hop, Paths: entries})
 	}
 	// The series come first, before the search overloads the servers.
 	rounds := bench.Rounds{Testbed: s.testbed, Save: s.save, Watch: s.watch}
-	for _, series := range s.record.Varied {
+	for _, series := range s.record.Series {
 		if err := rounds.Measure(ctx, series.Paths); err != nil {
 			return err
 		}
@@ -95,7 +95,7 @@ func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
-	if err := errors.Join(analysis.Conclude(s.record), s.dir.Save(s.record)); err != nil {
+	if err := errors.Join(analysis.SummarizeSweep(s.record), s.dir.Save(s.record)); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
 	}
 	return nil

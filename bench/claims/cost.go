@@ -345,7 +345,7 @@ func acquireAt1000(ctx context.Context, l *runner) (all list[acquireLatency], er
 		percentiles := p.Summary[results.SpanAcquire]
 		all = append(all, acquireLatency{
 			Path: p.Label(), Runs: len(p.Usable()), TotalRuns: len(p.Runs), P50NS: percentiles[results.P50].ValueNS,
-			P99NS: percentiles[results.P99].ValueNS, AtLeast: percentiles[results.P99].AtLeast,
+			P99NS: percentiles[results.P99].ValueNS, AtLeast: percentiles[results.P99].LowerBound,
 		})
 	}
 	return all, nil

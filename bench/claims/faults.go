@@ -36,8 +36,8 @@ func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measureme
 			return m, err
 		}
 		var dir string
-		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(out *store.Folder[results.Failover]) (*results.Failover, error) {
-			dir = out.Dir()
+		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(out *store.Dir[results.Failover]) (*results.Failover, error) {
+			dir = out.Name()
 			return failover.Run(ctx, plan, l.provider, out, nil, l.forwardProgress)
 		})
 		if err != nil {
@@ -87,12 +87,12 @@ type scenario struct {
 }
 
 // trialsWith returns the number of trials in which an event happened.
-func (s scenario) trialsWith(e results.Event) int { return s.Shares[e].Trials }
+func (s scenario) trialsWith(e results.Event) int { return s.Proportions[e].Trials }
 
 // times returns the values of a moment from all trials that count, sorted, in
 // nanoseconds. facts does the same for a fact.
-func (s scenario) times(m results.Moment) (ns []int64) {
-	for _, t := range s.Counted() {
+func (s scenario) times(m results.Timing) (ns []int64) {
+	for _, t := range s.Conclusive() {
 		if at, ok := t.Times[m]; ok {
 			ns = append(ns, at)
 		}
@@ -102,8 +102,8 @@ func (s scenario) times(m results.Moment) (ns []int64) {
 }
 
 func (s scenario) facts(name string) (values []int64) {
-	for _, t := range s.Counted() {
-		if v, ok := t.Facts[name]; ok {
+	for _, t := range s.Conclusive() {
+		if v, ok := t.Metrics[name]; ok {
 			values = append(values, v)
 		}
 	}
@@ -114,7 +114,7 @@ func (s scenario) facts(name string) (values []int64) {
 // histories passes on what the clients did in each trial that counts, and when
 // the fault was.
 func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
-	for _, t := range s.Counted() {
+	for _, t := range s.Conclusive() {
 		if t.History == "" {
 			continue
 		}
@@ -136,9 +136,9 @@ type trialCount struct {
 }
 
 func (s scenario) count() trialCount {
-	c := trialCount{Trials: s.Trials - s.Void, Inconclusive: s.Void}
+	c := trialCount{Trials: s.Trials - s.Inconclusive, Inconclusive: s.Inconclusive}
 	for _, t := range s.Runs {
-		c.LastReason = cmp.Or(t.Void, c.LastReason)
+		c.LastReason = cmp.Or(t.Inconclusive, c.LastReason)
 	}
 	return c
 }
@@ -162,5 +162,5 @@ func (c trialCount) inTrials(n int) string { return fmt.Sprintf("in %d of %d tri
 
 // upperBound says how often an event may still happen although no trial showed it.
 func (c trialCount) upperBound() string {
-	return fmt.Sprintf("none in %d trials still allows up to %.0f %% of them", c.Trials, 100*analysis.ShareOf(0, c.Trials).High)
+	return fmt.Sprintf("none in %d trials still allows up to %.0f %% of them", c.Trials, 100*analysis.ProportionOf(0, c.Trials).High)
 }

@@ -40,7 +40,7 @@ type pausedHolders struct {
 
 func countPausedHolders(found []scenario) (all list[pausedHolders], err error) {
 	for _, s := range found {
-		o := pausedHolders{trialCount: s.count(), Path: s.PathLabel(), Point: s.Variant, DuplicateCharges: s.DoubleCharges}
+		o := pausedHolders{trialCount: s.count(), Path: s.PathLabel(), Point: s.Variant, DuplicateCharges: s.DuplicateCharges}
 		err := s.histories(func(fault int64, ops []history.Op) {
 			for _, op := range ops {
 				if op.Client == env.Clients[0] && op.Acquire.Result == history.Granted {

@@ -32,7 +32,7 @@ type repeatedJobs struct {
 
 func countRepeatedJobs(found []scenario) (repeatedJobs, error) {
 	s := found[0]
-	return repeatedJobs{s.count(), s.DoubleGrants, s.DoubleCharges, s.LostCharges}, nil
+	return repeatedJobs{s.count(), s.DoubleGrants, s.DuplicateCharges, s.LostCharges}, nil
 }
 
 func (m repeatedJobs) String() string {

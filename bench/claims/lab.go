@@ -90,7 +90,7 @@ func (l *runner) recordServers(e results.Environment) {
 		l.record.Environment = e
 		l.record.Environment.Servers, l.record.Environment.Topology = servers, ""
 	}
-	for i, name := range l.record.Meet(e.Servers) {
+	for i, name := range l.record.AddServers(e.Servers) {
 		if i == 0 {
 			l.redis = name
 		}
@@ -108,7 +108,7 @@ func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (me
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count, func(dir *store.Folder[results.Record]) (*results.Record, error) {
+	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count, func(dir *store.Dir[results.Record]) (*results.Record, error) {
 		return bench.Run(ctx, plan, stack, dir, nil, l.forwardProgress)
 	})
 	if err != nil {
@@ -129,7 +129,7 @@ func (l *runner) sweep(ctx context.Context, plan capacity.Plan, labels ...string
 		return nil, err
 	}
 	runs := func(r *results.Capacity) int { return len(r.Points) }
-	return withEvidenceDir(l, store.Sweeps, runs, func(dir *store.Folder[results.Capacity]) (*results.Capacity, error) {
+	return withEvidenceDir(l, store.Sweeps, runs, func(dir *store.Dir[results.Capacity]) (*results.Capacity, error) {
 		return capacity.Sweep(ctx, plan, stack, dir, nil, l.forwardProgress)
 	})
 }
@@ -174,7 +174,7 @@ func (l *runner) forwardProgress(p bench.Progress) {
 
 // withEvidenceDir makes a new folder for what do measures, and removes it if that is
 // nothing. An interrupted test may have left folders behind.
-func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int, do func(*store.Folder[R]) (*R, error)) (record *R, err error) {
+func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int, do func(*store.Dir[R]) (*R, error)) (record *R, err error) {
 	path := l.claim
 	for n := 2; exists(filepath.Join(l.dir, path)); n++ {
 		path = fmt.Sprintf("%s-%d", l.claim, n)

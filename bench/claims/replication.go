@@ -70,7 +70,7 @@ func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err e
 		scenarios: "crash-steady", paths: "setnx", trials: 4, rate: 1000, replicaRTTs: []time.Duration{0, far},
 	}, func(found []scenario) (all []crash, err error) {
 		for _, s := range found {
-			all = append(all, crash{s.count(), s.ReplicaRTT, s.trialsWith(results.LostGrant)})
+			all = append(all, crash{s.count(), s.ReplicaRTTNS, s.trialsWith(results.LostGrant)})
 		}
 		return all, nil
 	})(ctx, l)
@@ -159,8 +159,8 @@ type crashedWaits struct {
 
 func countWaiting(found []scenario) (m crashedWaits, err error) {
 	m.trialCount = found[0].count()
-	for _, t := range found[0].Counted() {
-		m.Orphaned += t.Facts["orphaned_and_never_granted"]
+	for _, t := range found[0].Conclusive() {
+		m.Orphaned += t.Metrics["orphaned_and_never_granted"]
 		m.MaxOrphanedNS = max(m.MaxOrphanedNS, t.Times[results.OrphanedFor])
 	}
 	err = found[0].histories(func(fault int64, ops []history.Op) {
@@ -264,7 +264,7 @@ type promotedWait struct {
 func countAfterFailover(found []scenario) (afterFailover, error) {
 	of := func(s scenario) promotedWait {
 		w := promotedWait{trialCount: s.count(), RejoinedNS: s.facts("old_primary_is_replica_ns"), DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
-		for _, t := range s.Counted() {
+		for _, t := range s.Conclusive() {
 			grant, granted := t.Times[results.FirstGrant]
 			if write, written := t.Times[results.FirstWrite]; granted && written {
 				w.FirstGrantNS = append(w.FirstGrantNS, max(0, grant-write))

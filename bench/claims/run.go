@@ -26,7 +26,7 @@ type Plan struct {
 // ends, Run keeps the claims tested so far, without the current one, and marks
 // the record as interrupted. It returns an error only if it cannot use the
 // folder, with what was tested before.
-func Run(ctx context.Context, plan Plan, dir *store.Folder[results.Claims], previous *results.Claims, watch func(bench.Progress)) (*results.Claims, error) {
+func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previous *results.Claims, watch func(bench.Progress)) (*results.Claims, error) {
 	record := previous
 	if record == nil {
 		record = &results.Claims{Schema: results.ClaimsSchema, StartedAt: time.Now().UTC(), Claims: []results.Claim{}}
@@ -46,7 +46,7 @@ func Run(ctx context.Context, plan Plan, dir *store.Folder[results.Claims], prev
 		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Remaining: Estimate(claims[i:])}
 		start := time.Now()
 		l := &runner{
-			claim: c.ID, dir: dir.Dir(), provider: plan.Provider, seed: plan.Seed, record: record,
+			claim: c.ID, dir: dir.Name(), provider: plan.Provider, seed: plan.Seed, record: record,
 			watch: func(step string) {
 				p := progress
 				p.Step, p.Remaining = c.ID+": "+step, max(0, p.Remaining-time.Since(start))
@@ -94,6 +94,6 @@ func (l *runner) test(ctx context.Context, c Claim) results.Claim {
 	}
 	tested.Verdict, tested.Reason = j.Verdict, j.Reason
 	tested.Servers, tested.Evidence = append([]string{}, l.servers...), l.evidence
-	tested.TookNS = int64(time.Since(tested.StartedAt))
+	tested.DurationNS = int64(time.Since(tested.StartedAt))
 	return tested
 }

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 }
 
 // newClaimsDir makes a folder for claims.
-func newClaimsDir(t *testing.T) *store.Folder[results.Claims] {
+func newClaimsDir(t *testing.T) *store.Dir[results.Claims] {
 	t.Helper()
 	folder, err := store.Claims.Create(filepath.Join(t.TempDir(), "claims"))
 	if err != nil {
@@ -52,7 +52,7 @@ func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string)
 	if len(record.Claims) != len(ids) || record.Interrupted {
 		t.Fatalf("tested %d of %d claims", len(record.Claims), len(ids))
 	}
-	return record, folder.Dir()
+	return record, folder.Name()
 }
 
 // What Redis, Sentinel and the ledger are known to do is found by the
@@ -152,7 +152,7 @@ func TestRun_Resume(t *testing.T) {
 		stubClaim("first", func(context.Context, *runner) (textResult, error) { return "so", nil }),
 		stubClaim("second", func(ctx context.Context, l *runner) (textResult, error) {
 			cancel()
-			_, _ = withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(f *store.Folder[results.Failover]) (*results.Failover, error) {
+			_, _ = withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(f *store.Dir[results.Failover]) (*results.Failover, error) {
 				record := &results.Failover{Schema: results.FailoverSchema} // without a trial
 				return record, f.Save(record)
 			})
@@ -163,14 +163,14 @@ func TestRun_Resume(t *testing.T) {
 	if _, err := Run(ctx, Plan{Claims: chosen}, folder, nil, func(bench.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	stored, err := store.Claims.Load(folder.Dir())
+	stored, err := store.Claims.Load(folder.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(stored.Claims) != 1 || stored.Claims[0].ID != "first" || !stored.Interrupted {
 		t.Errorf("kept %d claims, interrupted %v", len(stored.Claims), stored.Interrupted)
 	}
-	if exists(filepath.Join(folder.Dir(), "second")) {
+	if exists(filepath.Join(folder.Name(), "second")) {
 		t.Error("the interrupted claim left an empty folder")
 	}
 	startedAt := stored.Claims[0].StartedAt

@@ -221,8 +221,8 @@ func (c *cell) entry() results.Scenario {
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
 		Class: c.scenario.Class, Core: c.scenario.Core,
 		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
-		TTLNS:      int64(c.ttl()),
-		ReplicaRTT: int64(c.rtt), Timed: c.scenario.Timed,
+		TTLNS:        int64(c.ttl()),
+		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed,
 		Runs: []results.Trial{},
 	}
 	service := c.path.Service()
@@ -239,7 +239,7 @@ func (c *cell) entry() results.Scenario {
 		e.Nodes = spec.Services[service.Service]
 	}
 	if !c.scenario.Needs.NoLoad {
-		e.RatePerS, e.HoldNS, e.SecondNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
+		e.RatePerS, e.HoldNS, e.SecondClientDelayNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
 	}
 	return e
 }

@@ -31,9 +31,9 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 	for w, o := range runTrials(t, all...) {
 		t.Run(w.path, func(t *testing.T) {
 			o.expect(t, events{
-				results.DoubleCharge:  !findPath(t, w.path).Guarded(),
-				results.DuplicateCall: w.path != "row-lock", // its lock lasts as long as the connection
-				results.LostCharge:    none,
+				results.DuplicateCharge: !findPath(t, w.path).Guarded(),
+				results.DuplicateCall:   w.path != "row-lock", // its lock lasts as long as the connection
+				results.LostCharge:      none,
 			})
 		})
 	}

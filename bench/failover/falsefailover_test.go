@@ -66,8 +66,8 @@ func TestTrial_FalseFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	falseFailovers := first.trial.FalseFailovers
-	if falseFailovers == 0 || first.trial.Void != falseFailover {
-		t.Errorf("%d false failovers, void %q; want some and %q", falseFailovers, first.trial.Void, falseFailover)
+	if falseFailovers == 0 || first.trial.Inconclusive != falseFailover {
+		t.Errorf("%d false failovers, void %q; want some and %q", falseFailovers, first.trial.Inconclusive, falseFailover)
 	}
 	entry := early.entry()
 	entry.Runs = append(entry.Runs, first.trial)
@@ -87,9 +87,9 @@ func TestTrial_FalseFailover(t *testing.T) {
 	record.Scenarios[0].Runs = append(record.Scenarios[0].Runs, o.trial)
 	analysis.SummarizeFailover(&record)
 	sum := record.Scenarios[0]
-	if sum.FalseFailovers != falseFailovers || sum.Void != 1 || sum.Granted != o.trial.Granted || sum.Shares[results.LostGrant].Of > 1 {
+	if sum.FalseFailovers != falseFailovers || sum.Inconclusive != 1 || sum.Granted != o.trial.Granted || sum.Proportions[results.LostGrant].Total > 1 {
 		t.Errorf("in all %d false failovers, %d void, %d granted, lost grants looked for in %d; want %d, 1, %d and 1",
-			sum.FalseFailovers, sum.Void, sum.Granted, sum.Shares[results.LostGrant].Of, falseFailovers, o.trial.Granted)
+			sum.FalseFailovers, sum.Inconclusive, sum.Granted, sum.Proportions[results.LostGrant].Total, falseFailovers, o.trial.Granted)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestTrial_RepeatsInconclusive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.trial.Void == "" || len(o.trial.Repeated) != maxRepeats {
-		t.Errorf("void %q after %q, want a reason and %d repeats", o.trial.Void, o.trial.Repeated, maxRepeats)
+	if o.trial.Inconclusive == "" || len(o.trial.Retries) != maxRepeats {
+		t.Errorf("void %q after %q, want a reason and %d repeats", o.trial.Inconclusive, o.trial.Retries, maxRepeats)
 	}
 }

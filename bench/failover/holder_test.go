@@ -23,8 +23,8 @@ func TestHolder_WaitAOF(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o.trial.Void != "" || o.trial.Granted != 2*holderOrders {
-				t.Errorf("%s, %s: %d locks were granted, of %d for each client; void: %q", v.Name, scenario, o.trial.Granted, holderOrders, o.trial.Void)
+			if o.trial.Inconclusive != "" || o.trial.Granted != 2*holderOrders {
+				t.Errorf("%s, %s: %d locks were granted, of %d for each client; void: %q", v.Name, scenario, o.trial.Granted, holderOrders, o.trial.Inconclusive)
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 			}
 			want := events{results.LostCharge: none}
 			if name == "unreplicated" {
-				want[results.LostGrant], want[results.DoubleGrant], want[results.DoubleCharge] = some, some, some
+				want[results.LostGrant], want[results.DoubleGrant], want[results.DuplicateCharge] = some, some, some
 			}
 			o.expect(t, want)
 			checkPlannedFailover(t, o)
@@ -48,16 +48,16 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 
 func checkPlannedFailover(t *testing.T, o *outcome) {
 	t.Helper()
-	for _, m := range []results.Moment{
+	for _, m := range []results.Timing{
 		results.Elected, results.Promoted, results.FirstWrite, results.Announced,
-		results.FirstGrant, results.FirstGrantA, results.FirstGrantB, results.WithoutGrant,
+		results.FirstGrant, results.FirstGrantA, results.FirstGrantB, results.Outage,
 	} {
 		if o.trial.Times[m] <= 0 {
 			t.Errorf("nothing is known of when it came to this: %s", m)
 		}
 	}
-	if _, counted := o.trial.Events[results.LostGrant]; !counted || o.trial.Facts["held_at_promotion"] == 0 {
-		t.Errorf("lost grants were counted: %v, of %d locks that were held", counted, o.trial.Facts["held_at_promotion"])
+	if _, counted := o.trial.Events[results.LostGrant]; !counted || o.trial.Metrics["held_at_promotion"] == 0 {
+		t.Errorf("lost grants were counted: %v, of %d locks that were held", counted, o.trial.Metrics["held_at_promotion"])
 	}
 	if o.trial.FalseFailovers != 0 {
 		t.Errorf("%d failovers are called false, and it was ordered", o.trial.FalseFailovers)

@@ -29,26 +29,26 @@ type expectation struct {
 var expectations = map[string][]expectation{
 	"setnx": {
 		{"crash-unreplicated", "setnx", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some, results.LostCharge: none}, nil},
+			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some, results.LostCharge: none}, nil},
 		{"crash-unreplicated", "fencing", events{
-			results.DoubleGrant: some, results.DoubleCharge: none, results.RepeatedToken: some}, nil},
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some}, nil},
 		{"crash-unreplicated", "idempotent", events{
-			results.DoubleGrant: some, results.DoubleCharge: none, results.LostCharge: none}, nil},
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.LostCharge: none}, nil},
 		{"crash-unreplicated:two-replicas", "setnx-wait", events{
-			results.DoubleGrant: none, results.DoubleCharge: none}, nil},
+			results.DoubleGrant: none, results.DuplicateCharge: none}, nil},
 		{"wait-residual", "setnx-wait", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some}, nil},
+			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
-		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some}, nil},
+		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"restart-empty", "fencing", events{
-			results.DoubleGrant: some, results.DoubleCharge: none, results.RepeatedToken: some, results.RightfulRefused: some}, nil},
-		{"partition", "setnx", events{results.DoubleGrant: some, results.DoubleCharge: some}, nil},
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some, results.FalseRejection: some}, nil},
+		{"partition", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
-		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DoubleCharge: some}, oldPrimaryAcceptsWrites},
-		{"paused-holder:before-read", "setnx", events{results.DoubleCharge: none}, nil},
+		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, oldPrimaryAcceptsWrites},
+		{"paused-holder:before-read", "setnx", events{results.DuplicateCharge: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
-		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DoubleCharge: none, results.RepeatedToken: none}, nil},
-		{beforeWrite, "optimistic", events{results.DoubleCharge: none}, nil},
+		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none, results.RepeatedToken: none}, nil},
+		{beforeWrite, "optimistic", events{results.DuplicateCharge: none}, nil},
 		// A holder that is cut off charges its order a second time, unless it is
 		// told that its lock is lost, or the ledger refuses it.
 		{"holder-cut-off", "setnx", lateCharge, noneNotified},
@@ -65,7 +65,7 @@ var expectations = map[string][]expectation{
 	},
 	"redlock": {
 		{"eviction", "redlock", evicted, nil},
-		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DoubleCharge: some}, nil},
+		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"node-killed", "redlock", nothingLost, nil},
 		{"node-paused", "redlock", safe, nil},
 		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
@@ -95,14 +95,14 @@ var expectations = map[string][]expectation{
 const beforeWrite = "paused-holder:between-read-and-write"
 
 var (
-	safe              = events{results.DoubleGrant: none, results.DoubleCharge: none}
-	safeTokens        = events{results.DoubleGrant: none, results.DoubleCharge: none, results.RepeatedToken: none}
-	nothingLost       = events{results.LostGrant: none, results.DoubleGrant: none, results.DoubleCharge: none, results.LostCharge: none}
-	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: some}
-	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DoubleCharge: none}
+	safe              = events{results.DoubleGrant: none, results.DuplicateCharge: none}
+	safeTokens        = events{results.DoubleGrant: none, results.DuplicateCharge: none, results.RepeatedToken: none}
+	nothingLost       = events{results.LostGrant: none, results.DoubleGrant: none, results.DuplicateCharge: none, results.LostCharge: none}
+	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: some}
+	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: none}
 
-	evicted           = events{results.DoubleGrant: some, results.DoubleCharge: some}
-	duplicateCallOnly = events{results.DuplicateCall: some, results.DoubleCharge: none}
+	evicted           = events{results.DoubleGrant: some, results.DuplicateCharge: some}
+	duplicateCallOnly = events{results.DuplicateCall: some, results.DuplicateCharge: none}
 )
 
 // TestScenarios_Anomalies is the reason for all of this: each path, where
@@ -157,7 +157,7 @@ func requireServer(t *testing.T, path string) {
 func (o *outcome) expect(t *testing.T, events events) {
 	t.Helper()
 	t.Logf("granted %d, held %d, errors %v, events %v, times %v, facts %v, reason %q",
-		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Facts, o.trial.Reason)
+		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Metrics, o.trial.Reason)
 	for event, expected := range events {
 		if n, counted := o.trial.Events[event]; !counted || (n > 0) != expected {
 			t.Errorf("%s: %d, counted %v; want some: %v", event, n, counted, expected)
@@ -172,16 +172,16 @@ func (o *outcome) expect(t *testing.T, events events) {
 // there, that something was before and after, and that clients were refused
 // within their patience.
 func noGrantWithoutQuorum(t *testing.T, o *outcome) {
-	if n, counted := o.trial.Facts["grants_without_majority"]; !counted || n > 0 {
+	if n, counted := o.trial.Metrics["grants_without_majority"]; !counted || n > 0 {
 		t.Errorf("%d locks were granted without a majority, counted: %v", n, counted)
 	}
 	if len(o.trial.Errors) == 0 || o.trial.Errors["other"] > 0 {
 		t.Errorf("nobody was refused, or a refusal has no name: %v", o.trial.Errors)
 	}
-	if _, again := o.trial.Facts["granted_again_after_ns"]; !again {
+	if _, again := o.trial.Metrics["granted_again_after_ns"]; !again {
 		t.Error("nothing was granted with a majority back")
 	}
-	longest := time.Duration(o.trial.Facts["longest_refusal_ns"])
+	longest := time.Duration(o.trial.Metrics["longest_refusal_ns"])
 	if limit := DefaultPlan().OpTimeout + 2*time.Second; longest > limit {
 		t.Errorf("a refusal took %v, and clients have a patience of %v", longest, DefaultPlan().OpTimeout)
 	}
@@ -190,7 +190,7 @@ func noGrantWithoutQuorum(t *testing.T, o *outcome) {
 // allNotifiedAndAborted checks that every holder which had lost its lock was told,
 // and did not write.
 func allNotifiedAndAborted(t *testing.T, o *outcome) {
-	notified, unnotified, aborted := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"], o.trial.Facts["jobs_given_up"]
+	notified, unnotified, aborted := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"], o.trial.Metrics["jobs_given_up"]
 	if notified == 0 || unnotified > 0 || aborted < notified {
 		t.Errorf("%d holders were told that their lock was lost, %d were not, %d gave their job up", notified, unnotified, aborted)
 	}
@@ -199,21 +199,21 @@ func allNotifiedAndAborted(t *testing.T, o *outcome) {
 // noneNotified checks that no holder learned of its lock's loss before it
 // released it.
 func noneNotified(t *testing.T, o *outcome) {
-	if notified, unnotified := o.trial.Facts["holders_told"], o.trial.Facts["holders_not_told"]; notified > 0 || unnotified == 0 {
+	if notified, unnotified := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"]; notified > 0 || unnotified == 0 {
 		t.Errorf("%d holders were told that their lock was lost, %d were not", notified, unnotified)
 	}
 }
 
 // oldPrimaryAcceptsWrites checks that the old primary accepted writes after it woke up.
 func oldPrimaryAcceptsWrites(t *testing.T, o *outcome) {
-	if o.trial.Times[results.OldStopped] == 0 || o.trial.Facts["probes_the_old_primary_accepted"] == 0 {
+	if o.trial.Times[results.Demoted] == 0 || o.trial.Metrics["probes_the_old_primary_accepted"] == 0 {
 		t.Error("the old primary accepted nothing after it woke up")
 	}
 }
 
 // electionRecorded checks that the steps of an election are known.
 func electionRecorded(t *testing.T, o *outcome) {
-	for _, m := range []results.Moment{results.Promoted, results.FirstWrite, results.FirstGrant} {
+	for _, m := range []results.Timing{results.Promoted, results.FirstWrite, results.FirstGrant} {
 		if o.trial.Times[m] == 0 {
 			t.Errorf("nothing is known of when it came to this: %s", m)
 		}

@@ -218,7 +218,7 @@ func (p Plan) record() results.FailoverPlan {
 	r := results.FailoverPlan{
 		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
 		HoldNS: int64(p.Holds[0]), Untimed: p.Untimed,
-		SideBySide: p.parallelism(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.Skipped,
+		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.Skipped,
 	}
 	if len(p.Holds) > 1 {
 		r.HoldsNS = nanoseconds(p.Holds)

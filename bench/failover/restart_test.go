@@ -24,7 +24,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 				t.Fatal(err)
 			}
 			o.expect(t, events{
-				results.OrphanedLock: none, results.DoubleGrant: none, results.DoubleCharge: none, results.LostCharge: none,
+				results.OrphanedLock: none, results.DoubleGrant: none, results.DuplicateCharge: none, results.LostCharge: none,
 			})
 			if o.trial.Unreplicated == 0 || len(o.trial.Errors) > 0 || o.trial.FalseFailovers > 0 {
 				t.Errorf("%d unreplicated, errors %v, %d failovers", o.trial.Unreplicated, o.trial.Errors, o.trial.FalseFailovers)

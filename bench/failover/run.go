@@ -37,7 +37,7 @@ const maxFailures = 3
 // the same folder, which Run continues; nil for none. When ctx ends, or on an
 // error, Run returns what was saved until then.
 func Run(
-	ctx context.Context, plan Plan, provider env.Provider, dir *store.Folder[results.Failover],
+	ctx context.Context, plan Plan, provider env.Provider, dir *store.Dir[results.Failover],
 	previous *results.Failover, progress func(bench.Progress),
 ) (record *results.Failover, err error) {
 	r := &runner{plan: plan, dir: dir, progress: progress}
@@ -63,7 +63,7 @@ func Run(
 		previous.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
 		if !reflect.DeepEqual(previous.Plan, r.record.Plan) {
 			return previous, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder",
-				dir.Dir())
+				dir.Name())
 		}
 		r.record = previous
 	}
@@ -82,7 +82,7 @@ func Run(
 // runner is one call of Run.
 type runner struct {
 	plan     Plan
-	dir      *store.Folder[results.Failover]
+	dir      *store.Dir[results.Failover]
 	progress func(bench.Progress)
 	shared   *shared
 
@@ -187,7 +187,7 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 		o = &outcome{trial: results.Trial{StartedAt: time.Now().UTC()}}
 	}
 	if err != nil {
-		o.trial.Void = "could not be run: " + err.Error()
+		o.trial.Inconclusive = "could not be run: " + err.Error()
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -248,7 +248,7 @@ func (r *runner) merge(entry *results.Scenario) error {
 	}
 	var all []history.History
 	for _, t := range entry.Runs {
-		if t.Void != "" || t.History == "" {
+		if t.Inconclusive != "" || t.History == "" {
 			continue
 		}
 		head, ops, err := history.Read(r.dir.Path(t.History))
@@ -274,7 +274,7 @@ func (r *runner) windows(ctx context.Context) error {
 	for _, rtt := range r.plan.ReplicaRTTs {
 		for _, rate := range []float64{idleRate, r.plan.Rate / 2, r.plan.Rate} {
 			if slices.ContainsFunc(r.record.Windows, func(w results.Window) bool {
-				return w.RatePerS == rate && w.ReplicaRTT == int64(rtt)
+				return w.RatePerS == rate && w.ReplicaRTTNS == int64(rtt)
 			}) {
 				continue // already measured by an earlier run
 			}

@@ -51,7 +51,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 					duplicates++
 				}
 			}
-			if n := o.trial.Events[results.DoubleCharge]; n != duplicates || late == 0 {
+			if n := o.trial.Events[results.DuplicateCharge]; n != duplicates || late == 0 {
 				t.Errorf("%d double charges are counted, there were %d, of %d late holders", n, duplicates, late)
 			}
 		})

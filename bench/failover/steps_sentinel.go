@@ -86,7 +86,7 @@ func runWithoutReplica(ctx context.Context, t *trial) error {
 
 // requireUndetected checks that the primary was back before Sentinel missed it.
 func requireUndetected(_ context.Context, t *trial) error {
-	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Noticed]; ok {
+	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Detected]; ok {
 		return inconclusive("the primary was down for so long that Sentinel noticed")
 	}
 	return nil
@@ -140,7 +140,7 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 		t.evidence.Notef("the old primary was not demoted %v", err)
 		return nil
 	}
-	t.evidence.Time(results.OldStopped, last)
+	t.evidence.Time(results.Demoted, last)
 	return poll.Sleep(ctx, 300*time.Millisecond)
 }
 

@@ -67,11 +67,11 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 		if err != nil {
 			return o, err
 		}
-		o.trial.Repeated = reasons
-		if o.trial.Void == "" || o.trial.Events[results.DoubleCharge] > 0 || len(reasons) == maxRepeats {
+		o.trial.Retries = reasons
+		if o.trial.Inconclusive == "" || o.trial.Events[results.DuplicateCharge] > 0 || len(reasons) == maxRepeats {
 			return o, nil
 		}
-		reasons = append(reasons, o.trial.Void)
+		reasons = append(reasons, o.trial.Inconclusive)
 	}
 }
 
@@ -96,7 +96,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 		err = t.retryUnpaid(ctx, common.tables)
 	}
 	if _, ok := errors.AsType[*inconclusiveError](err); ok && ctx.Err() == nil {
-		e.Partial.Void = err.Error()
+		e.Partial.Inconclusive = err.Error()
 		err = nil
 	}
 	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, common.tables))

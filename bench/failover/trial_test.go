@@ -99,10 +99,10 @@ func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.label(), err)
 		}
-		if o.trial.Void == "" {
+		if o.trial.Inconclusive == "" {
 			return o, nil
 		}
-		t.Logf("%s is void: %s", c.label(), o.trial.Void)
+		t.Logf("%s is void: %s", c.label(), o.trial.Inconclusive)
 	}
 	return nil, fmt.Errorf("%s: %d trials were void", c.label(), maxAttempts)
 }
@@ -131,12 +131,12 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	t.Parallel()
 	w := trialSpec{"crash-unreplicated", "setnx-wait"}
 	o := runTrials(t, w)[w]
-	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.DoubleCharge]; n > 0 {
+	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.DuplicateCharge]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
 	announced, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
-	back, ok := o.trial.Facts["old_primary_is_replica_ns"]
-	if !ok || first <= announced || o.trial.Times[results.WithoutGrant] < back {
+	back, ok := o.trial.Metrics["old_primary_is_replica_ns"]
+	if !ok || first <= announced || o.trial.Times[results.Outage] < back {
 		t.Errorf("clients were told of the new primary %v after the crash, it got a replica %v after the old one's restart, and granted first %v after the crash",
 			time.Duration(announced), time.Duration(back), time.Duration(first))
 	}
@@ -162,15 +162,15 @@ func TestReplicaLoss_MinReplicas(t *testing.T) {
 	guarded, plain := trialSpec{"replica-loss:stopped+min-replicas", "setnx"}, trialSpec{"replica-loss:stopped", "setnx"}
 	outcomes := runTrials(t, guarded, plain)
 	o := outcomes[guarded]
-	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Facts["grants_before_refusal"] == 0 {
-		t.Errorf("errors %v, facts %v: writes were to be refused after some were accepted", o.trial.Errors, o.trial.Facts)
+	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Metrics["grants_before_refusal"] == 0 {
+		t.Errorf("errors %v, facts %v: writes were to be refused after some were accepted", o.trial.Errors, o.trial.Metrics)
 	}
-	if n := o.trial.Facts["grants_after_promotion"]; n != 0 {
+	if n := o.trial.Metrics["grants_after_promotion"]; n != 0 {
 		t.Errorf("the promoted node granted %d locks without a replica that it requires", n)
 	}
 	o = outcomes[plain]
-	if o.trial.Errors["redis-noreplicas"] != 0 || o.trial.Facts["grants_after_promotion"] == 0 {
-		t.Errorf("errors %v, facts %v: nothing was to be refused for want of replicas", o.trial.Errors, o.trial.Facts)
+	if o.trial.Errors["redis-noreplicas"] != 0 || o.trial.Metrics["grants_after_promotion"] == 0 {
+		t.Errorf("errors %v, facts %v: nothing was to be refused for want of replicas", o.trial.Errors, o.trial.Metrics)
 	}
 }
 
@@ -181,17 +181,17 @@ func TestCrash_MilestoneOrder(t *testing.T) {
 	o := runTrials(t, w)[w]
 	times := o.trial.Times
 	last := int64(0)
-	for _, m := range []results.Moment{results.Noticed, results.Elected, results.FirstWrite, results.Promoted, results.FirstGrant} {
+	for _, m := range []results.Timing{results.Detected, results.Elected, results.FirstWrite, results.Promoted, results.FirstGrant} {
 		at, ok := times[m]
 		if !ok || at < last {
 			t.Errorf("%s at %v, ok %v, after %v", m, time.Duration(at), ok, time.Duration(last))
 		}
 		last = at
 	}
-	if times[results.WithoutGrant] < times[results.FirstWrite]/2 {
-		t.Errorf("%v without a grant, and the first write %v after the crash", times[results.WithoutGrant], times[results.FirstWrite])
+	if times[results.Outage] < times[results.FirstWrite]/2 {
+		t.Errorf("%v without a grant, and the first write %v after the crash", times[results.Outage], times[results.FirstWrite])
 	}
-	if n, ok := o.trial.Facts["held_at_promotion"]; !ok || n == 0 {
+	if n, ok := o.trial.Metrics["held_at_promotion"]; !ok || n == 0 {
 		t.Error("no lock was held at the crash")
 	}
 	for _, client := range env.Clients {
@@ -281,9 +281,9 @@ func TestCrash_ShortHold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.expect(t, events{results.DoubleCharge: none})
-	if outage := time.Duration(o.trial.Times[results.WithoutGrant]); outage < c.downAfter/2 || o.trial.StillWithoutGrant {
-		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.StillWithoutGrant)
+	o.expect(t, events{results.DuplicateCharge: none})
+	if outage := time.Duration(o.trial.Times[results.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
+		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.OutageOpen)
 	}
 	if limit := int64(c.load.Rate / 2 * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {
 		t.Errorf("%d locks held at the crash, want at most %d", o.trial.HeldAtFault, limit)

@@ -31,7 +31,7 @@ type collector struct {
 
 	// Of the whole schedule:
 	offered, inWindow int64
-	instrument        results.Instrument
+	instrument        results.DriverStats
 }
 
 func newCollector(d *driver) (*collector, error) {

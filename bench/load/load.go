@@ -209,7 +209,7 @@ type Recording struct {
 	Spans map[results.SpanName]*hlog.Histogram
 	// Recorded has the same spans in the form that is stored, with their bounds.
 	Recorded   map[results.SpanName]results.Span
-	Instrument results.Instrument
+	Instrument results.DriverStats
 }
 
 // Check returns what is wrong with the plan, if anything. It names the fields as

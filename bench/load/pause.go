@@ -90,7 +90,7 @@ func (p *stallTracker) endWindow() {
 }
 
 // record reports how often and how long the driver stood still in the window.
-func (p *stallTracker) record(in *results.Instrument) {
+func (p *stallTracker) record(in *results.DriverStats) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)

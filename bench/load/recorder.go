@@ -194,7 +194,7 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 }
 
 // finish returns the recording. in has what all jobs of the schedule share.
-func (r *recorder) finish(in results.Instrument) *Recording {
+func (r *recorder) finish(in results.DriverStats) *Recording {
 	out := &r.recording
 	out.Spans = map[results.SpanName]*hlog.Histogram{}
 	out.Recorded = map[results.SpanName]results.Span{}

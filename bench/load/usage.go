@@ -44,7 +44,7 @@ func (d *driver) readUsage() usage {
 }
 
 // since writes the difference between before and u into in.
-func (u usage) since(before usage, in *results.Instrument) {
+func (u usage) since(before usage, in *results.DriverStats) {
 	// GOMAXPROCS is the number of CPUs that the driver may use.
 	if elapsed := u.at.Sub(before.at); elapsed > 0 {
 		in.CPUNS = int64(u.cpu - before.cpu)
@@ -52,7 +52,7 @@ func (u usage) since(before usage, in *results.Instrument) {
 	}
 	in.GCCycles = int64(u.cycles - before.cycles)
 	gc := difference(u.gc, before.gc)
-	in.GCStallMaxNS, in.GCPauseTotalNS = gc.quantile(1), gc.total()
+	in.GCPauseMaxNS, in.GCPauseTotalNS = gc.quantile(1), gc.total()
 	in.SchedP99NS = difference(u.latency, before.latency).quantile(0.99)
 }
 

@@ -13,7 +13,7 @@ func TestAdvice_InDatabase(t *testing.T) {
 	run := func(c costs) Source { return runSource(measured(loopback, c)) }
 	cheapA := costs{"a": 50, "b": 200}
 
-	unsafe := failoverSource(resultstest.Failover("a", resultstest.Events{results.DoubleCharge: 1}))
+	unsafe := failoverSource(resultstest.Failover("a", resultstest.Events{results.DuplicateCharge: 1}))
 	untested := guarded("a")
 	untested.failover.Scenarios = untested.failover.Scenarios[1:]
 	blocking := guarded("a")
@@ -26,9 +26,9 @@ func TestAdvice_InDatabase(t *testing.T) {
 	twoNetworks := runSource(measured(remote, costs{"a": 1050, "b": 210}), measured(loopback, cheapA))
 
 	for name, c := range map[string]struct {
-		sources []Source
-		want    []string
-		says    string
+		sources  []Source
+		want     []string
+		wantText string
 	}{
 		"cheapest":         {[]Source{run(cheapA), a, b}, []string{"a"}, "(1,000 jobs/s, loopback): a +50 ± 10 µs"},
 		"overlap":          {[]Source{run(costs{"a": 50, "b": 65}), a, b}, []string{"a", "b"}, "overlap"},
@@ -50,7 +50,7 @@ func TestAdvice_InDatabase(t *testing.T) {
 			if got := r.Advice.InDatabase.Paths; !slices.Equal(got, c.want) {
 				t.Errorf("recommends %q, want %q", got, c.want)
 			}
-			checkMarkdown(t, r, c.says)
+			checkMarkdown(t, r, c.wantText)
 			pageOf(t, r)
 		})
 	}

@@ -28,10 +28,10 @@ var audit string
 // tab is a page in a real browser.
 type tab struct {
 	*testing.T
-	ctx  context.Context
-	path string
-	mu   sync.Mutex
-	said []string // errors, and whatever was asked of the network
+	ctx    context.Context
+	path   string
+	mu     sync.Mutex
+	errors []string // errors, and whatever was asked of the network
 }
 
 // open writes the reference folders' report and opens it. Where there is no
@@ -61,7 +61,7 @@ func open(t *testing.T) *tab {
 	t.Cleanup(cancel)
 	b.ctx, cancel = chromedp.NewContext(browser)
 	t.Cleanup(cancel)
-	if err := chromedp.Listen(b.ctx, b.hear); err != nil {
+	if err := chromedp.Listen(b.ctx, b.onEvent); err != nil {
 		t.Fatal(err)
 	}
 	b.do(chromedp.Func(func(ctx context.Context, page *chromedp.Target) error {
@@ -72,7 +72,7 @@ func open(t *testing.T) *tab {
 	return b
 }
 
-func (b *tab) hear(event any) {
+func (b *tab) onEvent(event any) {
 	text := ""
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
@@ -89,7 +89,7 @@ func (b *tab) hear(event any) {
 	if text != "" {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.said = append(b.said, text)
+		b.errors = append(b.errors, text)
 	}
 }
 
@@ -121,26 +121,26 @@ func (b *tab) media(medium, scheme string) {
 	}))
 }
 
-func TestPageInABrowser(t *testing.T) {
+func TestPage_Browser(t *testing.T) {
 	b := open(t)
-	t.Run("looks", func(t *testing.T) { b.on(t).looks() })
-	t.Run("sorts by keyboard", func(t *testing.T) { b.on(t).sorts() })
-	t.Run("prints", func(t *testing.T) { b.on(t).prints() })
+	t.Run("looks", func(t *testing.T) { b.withT(t).checkLayout() })
+	t.Run("sorts by keyboard", func(t *testing.T) { b.withT(t).checkSorting() })
+	t.Run("prints", func(t *testing.T) { b.withT(t).checkPrint() })
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, text := range b.said {
+	for _, text := range b.errors {
 		t.Error(text)
 	}
 }
 
-// on has the tab fail a subtest.
-func (b *tab) on(t *testing.T) *tab {
+// withT has the tab fail a subtest.
+func (b *tab) withT(t *testing.T) *tab {
 	b.T = t
 	return b
 }
 
-// looks opens everything, and checks the figures, and how the page is laid out and coloured.
-func (b *tab) looks() {
+// checkLayout opens everything, and checks the figures, and how the page is laid out and coloured.
+func (b *tab) checkLayout() {
 	figures := 0
 	for _, s := range reference(b.T) {
 		figures += len(s.figures)
@@ -156,14 +156,14 @@ func (b *tab) looks() {
 	}{{1280, "screen", "light"}, {1280, "screen", "dark"}, {390, "screen", "light"}, {390, "screen", "dark"}, {paper, "print", "dark"}} {
 		b.media(c.medium, c.scheme)
 		b.do(chromedp.EmulateViewport(c.width, 900))
-		for _, wrong := range evaluate[[]string](b, audit) {
-			b.Errorf("%d pixels, %s, %s: %s", c.width, c.medium, c.scheme, wrong)
+		for _, problem := range evaluate[[]string](b, audit) {
+			b.Errorf("%d pixels, %s, %s: %s", c.width, c.medium, c.scheme, problem)
 		}
 	}
 }
 
-// sorts reaches the head of a column by the keyboard alone, and presses it.
-func (b *tab) sorts() {
+// checkSorting reaches the head of a column by the keyboard alone, and presses it.
+func (b *tab) checkSorting() {
 	b.media("screen", "light")
 	b.do(chromedp.EmulateViewport(1280, 900))
 	const paths = `[...document.querySelector(".matrix tbody").rows].map((row) => row.cells[0].textContent)`
@@ -193,8 +193,8 @@ func (b *tab) sorts() {
 	}
 }
 
-// prints makes a PDF.
-func (b *tab) prints() {
+// checkPrint makes a PDF.
+func (b *tab) checkPrint() {
 	b.media("", "light")
 	evaluate[int](b, `[...document.querySelectorAll("details")].map((part) => part.open = false).length`)
 	pdf, err := chromedp.Run(b.ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))

@@ -43,7 +43,7 @@ type Interval struct {
 func costsOf(s Source) RunCosts {
 	run := RunCosts{
 		Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
-		Setup: text.Joined(" · ", text.Headline(s.run), ledgerCommits(s.run.Paths)),
+		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), ledgerCommits(s.run.Paths)),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
 		if c.Effect != s.run.Plan.Effect {

@@ -9,10 +9,10 @@ import (
 )
 
 var (
-	svgHead = regexp.MustCompile(`(?s)^.*?<svg [^>]*viewBox="([^"]*)"[^>]*>\s*<title>.*?</title>`)
-	svgText = regexp.MustCompile(`(?s)<text [^>]*>`)
-	colour  = regexp.MustCompile(`#[0-9A-F]{6}`)
-	fonts   = regexp.MustCompile(`font-family:[^;"]*;font-variant:normal;font-weight:(normal|bold);font-style:normal;`)
+	svgHead  = regexp.MustCompile(`(?s)^.*?<svg [^>]*viewBox="([^"]*)"[^>]*>\s*<title>.*?</title>`)
+	svgText  = regexp.MustCompile(`(?s)<text [^>]*>`)
+	hexColor = regexp.MustCompile(`#[0-9A-F]{6}`)
+	fonts    = regexp.MustCompile(`font-family:[^;"]*;font-variant:normal;font-weight:(normal|bold);font-style:normal;`)
 )
 
 // inline converts a figure into a part of the page. It replaces the colours with
@@ -26,11 +26,11 @@ func inline(d plots.Drawing, id string) []byte {
 			}
 			return nil
 		})
-		return colour.ReplaceAllFunc(bytes.ReplaceAll(tag, []byte("\n\t"), []byte(" ")), func(c []byte) []byte {
+		return hexColor.ReplaceAllFunc(bytes.ReplaceAll(tag, []byte("\n\t"), []byte(" ")), func(c []byte) []byte {
 			return fmt.Appendf(nil, "var(--text-%s)", bytes.ToLower(c[1:]))
 		})
 	})
-	svg = colour.ReplaceAllFunc(svg, func(c []byte) []byte {
+	svg = hexColor.ReplaceAllFunc(svg, func(c []byte) []byte {
 		return fmt.Appendf(nil, "var(--draw-%s)", bytes.ToLower(c[1:]))
 	})
 	head := svgHead.FindSubmatch(svg)

@@ -35,7 +35,7 @@ type view struct {
 	Galleries               []gallery
 	Claims                  []text.Section
 	Numbers                 []numbers
-	Folders, Settings       text.Section
+	SourceTable, Settings   text.Section
 	Style                   template.CSS
 	Script                  template.JS
 	JSON                    template.URL
@@ -56,7 +56,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 	if err := page.Execute(&out, v); err != nil {
 		return fmt.Errorf("write the page: %w", err)
 	}
-	_, err = w.Write(withoutPasswords(out.Bytes()))
+	_, err = w.Write(redactPasswords(out.Bytes()))
 	return err
 }
 
@@ -72,7 +72,7 @@ func (r *Report) view() (*view, error) {
 	v := &view{
 		Report: r, Cases: r.Advice.sections(), Matrix: r.matrixTables(), Findings: r.findings(),
 		Sizing: r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
-		Folders: r.sourcesTable(), Settings: r.settingsTable(),
+		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),
 		Style: template.CSS(style), Script: template.JS(script),
 	}
 	summary, err := json.MarshalIndent(r, "", "  ")
@@ -92,7 +92,7 @@ func (r *Report) view() (*view, error) {
 }
 
 func marked(cell string) template.HTML {
-	plain, mark := text.Unmarked(cell)
+	plain, mark := text.StripMarkup(cell)
 	plain = template.HTMLEscapeString(plain)
 	switch mark {
 	case "**":
@@ -105,7 +105,7 @@ func marked(cell string) template.HTML {
 
 // shade returns the CSS class for a cell of the safety matrix, and "" for other cells.
 func shade(cell string) string {
-	plain, _ := text.Unmarked(cell)
+	plain, _ := text.StripMarkup(cell)
 	for _, a := range analysis.Anomalies {
 		if name, _ := text.SafetyCell(analysis.SafetyCell{Worst: a, Tested: true}); strings.HasPrefix(plain, name) {
 			return cmp.Or(string(a), "no_anomaly")
@@ -116,7 +116,7 @@ func shade(cell string) string {
 
 // download returns a link to content that is inside the page.
 func download(kind string, content []byte) template.URL {
-	encoded := base64.StdEncoding.EncodeToString(withoutPasswords(content))
+	encoded := base64.StdEncoding.EncodeToString(redactPasswords(content))
 	return template.URL("data:" + kind + ";charset=utf-8;base64," + encoded)
 }
 
@@ -126,14 +126,14 @@ func (r *Report) galleries() (all []gallery) {
 		if len(s.figures) == 0 {
 			continue
 		}
-		of := gallery{Source: s, Caption: s.caption(), Notes: s.notes()}
+		g := gallery{Source: s, Caption: s.caption(), Notes: s.notes()}
 		for _, d := range s.figures {
 			f := figure{Drawing: d, ID: fmt.Sprintf("figure-%d-%s", s.Number, d.Name)}
-			f.Caption, f.Notes = without(d.Caption, of.Caption), without(d.Notes, of.Notes)
+			f.Caption, f.Notes = without(d.Caption, g.Caption), without(d.Notes, g.Notes)
 			f.Picture = template.HTML(inline(d, f.ID)) // plots has already escaped the texts
-			of.Figures = append(of.Figures, f)
+			g.Figures = append(g.Figures, f)
 		}
-		all = append(all, of)
+		all = append(all, g)
 	}
 	return all
 }
@@ -155,7 +155,7 @@ func (r *Report) numbers() (all []numbers, err error) {
 	for _, s := range r.Sources {
 		written, err := s.numbers()
 		if err != nil {
-			return nil, fmt.Errorf("write the numbers of %s: %w", s.Folder, err)
+			return nil, fmt.Errorf("write the numbers of %s: %w", s.Dir, err)
 		}
 		if written != "" {
 			all = append(all, numbers{s, strings.TrimRight(written, "\n")})

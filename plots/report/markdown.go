@@ -36,7 +36,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	sections := slices.Concat(r.Advice.sections(), r.matrixTables(), r.findings())
 	sections = append(sections, r.exemptionsTable())
 	sections[0].Title = r.Title
-	return render(w, text.Markdown, append(sections, text.Section{Title: "Sources", Lead: []string{r.from()}}))
+	return render(w, text.Markdown, append(sections, text.Section{Title: "Sources", Lead: []string{r.sourceSummary()}}))
 }
 
 func render(w io.Writer, format func(io.Writer, []text.Section) error, sections []text.Section) error {
@@ -44,19 +44,19 @@ func render(w io.Writer, format func(io.Writer, []text.Section) error, sections 
 	if err := format(&out, sections); err != nil {
 		return err
 	}
-	_, err := w.Write(withoutPasswords(out.Bytes()))
+	_, err := w.Write(redactPasswords(out.Bytes()))
 	return err
 }
 
-// from names the folders, and the machine of the first one.
-func (r *Report) from() string {
+// sourceSummary names the folders, and the machine of the first one.
+func (r *Report) sourceSummary() string {
 	var all []string
 	for _, s := range r.Sources {
-		one := fmt.Sprintf("%s (%s, %s, %s)", s.Folder, s.Kind, s.StartedAt.UTC().Format("2006-01-02"), s.Validity)
+		entry := fmt.Sprintf("%s (%s, %s, %s)", s.Dir, s.Kind, s.StartedAt.UTC().Format("2006-01-02"), s.Validity)
 		if s.Unfinished {
-			one += " UNFINISHED"
+			entry += " UNFINISHED"
 		}
-		all = append(all, one)
+		all = append(all, entry)
 	}
 	if len(all) == 0 {
 		return "nothing"

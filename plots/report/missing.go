@@ -60,10 +60,10 @@ func (r *Report) missingTable() text.Section {
 	return t
 }
 
-func pathsFlag(paths []string) string { return " --paths " + quoted(strings.Join(paths, ",")) }
+func pathsFlag(paths []string) string { return " --paths " + shellQuote(strings.Join(paths, ",")) }
 
-// quoted returns the argument with quotes, if a shell needs them.
-func quoted(argument string) string {
+// shellQuote returns the argument with quotes, if a shell needs them.
+func shellQuote(argument string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=:,.@/+"
 	if strings.Trim(argument, plain) == "" {
 		return argument

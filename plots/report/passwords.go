@@ -13,8 +13,8 @@ var secrets = []struct {
 	{regexp.MustCompile(`((?:requirepass|masterauth|auth-pass|sentinel-pass)[ =]|(?:password|passwd|pwd)=)[^\s"'<>,;&]+`), "$1***"},
 }
 
-// withoutPasswords replaces passwords with ***.
-func withoutPasswords(text []byte) []byte {
+// redactPasswords replaces passwords with ***.
+func redactPasswords(text []byte) []byte {
 	for _, s := range secrets {
 		text = s.in.ReplaceAll(text, []byte(s.by))
 	}

@@ -59,7 +59,7 @@ type Path struct {
 // Source is one folder with results.
 type Source struct {
 	Number    int       `json:"source"` // from 1
-	Folder    string    `json:"folder"`
+	Dir       string    `json:"folder"`
 	Kind      Kind      `json:"kind"`
 	StartedAt time.Time `json:"started_at"`
 	EndedAt   time.Time `json:"ended_at"`

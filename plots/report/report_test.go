@@ -17,8 +17,8 @@ import (
 	"lockcost/results/store"
 )
 
-// referenceFolders are read once for all tests.
-var referenceFolders = sync.OnceValues(func() (all []Source, err error) {
+// referenceSources are read once for all tests.
+var referenceSources = sync.OnceValues(func() (all []Source, err error) {
 	for _, dir := range []string{"charge", "failover/matrix", "failover/services", "capacity", "claims"} {
 		s, err := Read("../../results/reference/" + dir)
 		if err != nil {
@@ -31,15 +31,15 @@ var referenceFolders = sync.OnceValues(func() (all []Source, err error) {
 
 func reference(t *testing.T) []Source {
 	t.Helper()
-	all, err := referenceFolders()
+	all, err := referenceSources()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return slices.Clone(all)
 }
 
-// altered is a copy of the reference run, with a change.
-func altered(t *testing.T, change func(*results.Record)) Source {
+// editedRun is a copy of the reference run, with a change.
+func editedRun(t *testing.T, change func(*results.Record)) Source {
 	t.Helper()
 	record, err := store.Runs.Load("../../results/reference/charge")
 	if err != nil {
@@ -47,11 +47,11 @@ func altered(t *testing.T, change func(*results.Record)) Source {
 	}
 	change(record)
 	dir := filepath.Join(t.TempDir(), "run")
-	folder, err := store.Runs.Create(dir)
+	out, err := store.Runs.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := folder.Save(record); err != nil {
+	if err := out.Save(record); err != nil {
 		t.Fatal(err)
 	}
 	source, err := Read(dir)
@@ -131,7 +131,7 @@ func TestWriteMarkdown_MatchesPage(t *testing.T) {
 
 func TestSave_EscapesMarkupAndHidesPasswords(t *testing.T) {
 	const markup, password = `<script>alert("x")</script>`, "hunter2"
-	source := altered(t, func(r *results.Record) {
+	source := editedRun(t, func(r *results.Record) {
 		r.Environment.CPU, r.Environment.Topology = markup, markup
 		r.Environment.Notes = []string{markup, "as redis://user:" + password + "@host:6379/0 says", "app:" + password + "@tcp(db:3306)/orders"}
 		r.Environment.Servers[0].Version = markup
@@ -164,7 +164,7 @@ func TestSave_EscapesMarkupAndHidesPasswords(t *testing.T) {
 	}
 }
 
-func TestWriteHTML_ColoursDefined(t *testing.T) {
+func TestWriteHTML_ColorsDefined(t *testing.T) {
 	style, err := files.ReadFile("page.css")
 	if err != nil {
 		t.Fatal(err)
@@ -193,7 +193,7 @@ func TestReport_JSONKeys(t *testing.T) {
 }
 
 func TestWriteHTML_Unfinished(t *testing.T) {
-	source := altered(t, func(r *results.Record) { r.Interrupted = true })
+	source := editedRun(t, func(r *results.Record) { r.Interrupted = true })
 	if page := pageOf(t, Make([]Source{source}, Options{})); !strings.Contains(page, "Unfinished: ") {
 		t.Error("no word of it on the page")
 	}

@@ -18,8 +18,8 @@ func Files(page string) []string {
 	return []string{stem + ".html", stem + ".md"}
 }
 
-// Free returns an error if one of the files already exists. The error names it.
-func Free(page string) error {
+// CheckNotExist returns an error if one of the files already exists. The error names it.
+func CheckNotExist(page string) error {
 	for _, name := range Files(page) {
 		if _, err := os.Lstat(name); err == nil {
 			return fmt.Errorf("%s exists already: name another file with --out, or add --force", name)

@@ -36,19 +36,19 @@ type content struct {
 // Read reads a folder and draws its figures. Its error names the folder, and says
 // what is wrong.
 func Read(dir string) (Source, error) {
-	s := Source{Folder: dir}
+	s := Source{Dir: dir}
 	var err error
 	switch {
-	case store.Failovers.In(dir):
+	case store.Failovers.ExistsIn(dir):
 		err = s.readFailover(dir)
-	case store.Sweeps.In(dir):
+	case store.Sweeps.ExistsIn(dir):
 		err = s.readCapacity(dir)
-	case store.Claims.In(dir):
+	case store.Claims.ExistsIn(dir):
 		err = s.readClaims(dir)
-	case store.Runs.In(dir):
+	case store.Runs.ExistsIn(dir):
 		err = s.readRun(dir)
 	default:
-		err = nothingIn(dir)
+		err = noRecordError(dir)
 	}
 	return s, err
 }
@@ -74,9 +74,9 @@ func (s Source) paths() (all []results.Path) {
 	return all
 }
 
-// nothingIn returns the error for a folder without a record, or for a missing
+// noRecordError returns the error for a folder without a record, or for a missing
 // folder.
-func nothingIn(dir string) error {
+func noRecordError(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("cannot read %s: %w", dir, errors.Unwrap(err))
 	}
@@ -109,12 +109,12 @@ func (s *Source) readFailover(dir string) (err error) {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindFailover, s.failover.StartedAt, s.failover.EndedAt
-	void := 0
+	inconclusive := 0
 	for _, scenario := range s.failover.Scenarios {
-		void += scenario.Void
+		inconclusive += scenario.Inconclusive
 	}
 	s.Unfinished = s.failover.Interrupted
-	s.Validity = fmt.Sprintf("%d of %d trials conclusive", s.failover.Count()-void, s.failover.Count())
+	s.Validity = fmt.Sprintf("%d of %d trials conclusive", s.failover.Count()-inconclusive, s.failover.Count())
 	return nil
 }
 
@@ -127,8 +127,8 @@ func (s *Source) readCapacity(dir string) (err error) {
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindCapacity, s.capacity.StartedAt, s.capacity.EndedAt
 	text := "conclusive"
-	if doubts := analysis.SweepProblems(s.capacity); len(doubts) > 0 {
-		text = strings.Join(doubts, "; ")
+	if problems := analysis.SweepProblems(s.capacity); len(problems) > 0 {
+		text = strings.Join(problems, "; ")
 	}
 	s.Unfinished, s.Validity = s.capacity.Interrupted, text
 	return nil
@@ -169,12 +169,12 @@ func (s *Source) notes() []string {
 	return common(s.figures, func(d plots.Drawing) []string { return d.Notes })
 }
 
-func common(all []plots.Drawing, of func(plots.Drawing) []string) (texts []string) {
-	having := map[string]int{}
+func common(all []plots.Drawing, get func(plots.Drawing) []string) (texts []string) {
+	count := map[string]int{}
 	for _, d := range all {
-		for _, text := range of(d) {
-			having[text]++
-			if having[text] == len(all)/2+1 {
+		for _, text := range get(d) {
+			count[text]++
+			if count[text] == len(all)/2+1 {
 				texts = append(texts, text)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"lockcost/results/text"
 )
 
-const minutes = "2006-01-02 15:04 UTC"
+const timeLayout = "2006-01-02 15:04 UTC"
 
 // sourcesTable says what each folder has, and how far it can be trusted.
 func (r *Report) sourcesTable() text.Section {
@@ -21,7 +21,7 @@ func (r *Report) sourcesTable() text.Section {
 	for _, s := range r.Sources {
 		env := s.environment()
 		t.Rows = append(t.Rows, []string{
-			fmt.Sprint(s.Number), s.Folder, string(s.Kind), s.StartedAt.UTC().Format(minutes), s.Validity,
+			fmt.Sprint(s.Number), s.Dir, string(s.Kind), s.StartedAt.UTC().Format(timeLayout), s.Validity,
 			machine(env), servers(env),
 		})
 	}
@@ -39,7 +39,7 @@ func machine(env results.Environment) string {
 		parts = append(parts, fmt.Sprintf("%d GiB", (env.MemoryBytes+1<<29)>>30))
 	}
 	parts = append(parts, strings.TrimSpace(env.OS+" "+env.Kernel), env.Virtual, env.Go)
-	return text.Joined(", ", parts...)
+	return text.JoinNonEmpty(", ", parts...)
 }
 
 // servers returns the topology. If there is none, it lists each version once.

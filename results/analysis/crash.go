@@ -44,19 +44,19 @@ type Crash struct {
 func Crashes(records ...*results.Failover) []Crash {
 	var all []Crash
 	for _, s := range scenariosByKind(records) {
-		outage, measured := s.Times[results.WithoutGrant]
+		outage, measured := s.Times[results.Outage]
 		if !measured || !s.Timed || !slices.Contains(crashScenarios, s.ID()) {
 			continue
 		}
-		trials := s.Counted()
+		trials := s.Conclusive()
 		c := Crash{
-			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTT, s.DownAfterNS, s.TTLNS},
+			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTTNS, s.DownAfterNS, s.TTLNS},
 			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS, Trials: len(trials),
 			OutageNS: outage.MedianNS, OutageMinNS: outage.MedianNS, OutageOpen: outage.LowerBound,
 			Orphaned: meanOf(s, results.OrphanedLock), Lost: meanOf(s, results.LostGrant),
 		}
 		for _, trial := range trials {
-			if ns, ok := trial.Times[results.WithoutGrant]; ok {
+			if ns, ok := trial.Times[results.Outage]; ok {
 				c.OutageMinNS = min(c.OutageMinNS, ns)
 				c.OutageMaxNS = max(c.OutageMaxNS, ns)
 			}
@@ -74,7 +74,7 @@ func Crashes(records ...*results.Failover) []Crash {
 
 // meanOf returns an event's mean count in the trials that report it, or nil if none does.
 func meanOf(s *results.Scenario, event results.Event) *float64 {
-	if n := s.Shares[event].Of; n > 0 {
+	if n := s.Proportions[event].Total; n > 0 {
 		return new(float64(*s.EventSum(event)) / float64(n))
 	}
 	return nil

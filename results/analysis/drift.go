@@ -31,8 +31,8 @@ func Drift(perSecondMedians []int64) (warning string) {
 		return ""
 	}
 	first, middle, last := Median(medians[:n/3]), Median(medians[n/3:n-n/3]), Median(medians[n-n/3:])
-	oneWay := first <= middle && middle <= last || first >= middle && middle >= last
-	if !oneWay || math.Abs(last-first) <= driftRatio*first {
+	monotonic := first <= middle && middle <= last || first >= middle && middle >= last
+	if !monotonic || math.Abs(last-first) <= driftRatio*first {
 		return ""
 	}
 	return fmt.Sprintf("drift: the median went from %s in the first third of the window to %s in the last",

@@ -22,11 +22,11 @@ func SummarizeFailover(f *results.Failover) {
 }
 
 func summarizeScenario(s *results.Scenario) {
-	counted := s.Counted()
-	s.Trials, s.Void = len(s.Runs), len(s.Runs)-len(counted)
+	conclusive := s.Conclusive()
+	s.Trials, s.Inconclusive = len(s.Runs), len(s.Runs)-len(conclusive)
 	s.Granted, s.Held, s.Unreplicated, s.Expired, s.FalseFailovers = 0, 0, 0, 0, 0
 	s.Errors = map[string]int64{}
-	for _, t := range counted {
+	for _, t := range conclusive {
 		s.Granted += t.Granted
 		s.Held += t.Held
 		s.Unreplicated += t.Unreplicated
@@ -38,51 +38,51 @@ func summarizeScenario(s *results.Scenario) {
 	for _, t := range s.Runs {
 		s.FalseFailovers += t.FalseFailovers
 	}
-	summarizeEvents(s, counted)
-	summarizeTimes(s, counted)
+	summarizeEvents(s, conclusive)
+	summarizeTimes(s, conclusive)
 }
 
 // summarizeEvents counts an event only in trials that report it. For example, a
 // path without fencing tokens cannot repeat one.
-func summarizeEvents(s *results.Scenario, counted []results.Trial) {
-	s.Shares = map[results.Event]results.Share{}
+func summarizeEvents(s *results.Scenario, conclusive []results.Trial) {
+	s.Proportions = map[results.Event]results.Proportion{}
 	for _, event := range results.Events {
-		sum, happened, of := int64(0), 0, 0
-		for _, t := range counted {
+		sum, hits, total := int64(0), 0, 0
+		for _, t := range conclusive {
 			n, reported := t.Events[event]
 			if !reported {
 				continue
 			}
-			sum, of = sum+n, of+1
+			sum, total = sum+n, total+1
 			if n > 0 {
-				happened++
+				hits++
 			}
 		}
 		*s.EventSum(event) = sum
-		if of > 0 {
-			s.Shares[event] = ShareOf(happened, of)
+		if total > 0 {
+			s.Proportions[event] = ProportionOf(hits, total)
 		}
 	}
 }
 
-func summarizeTimes(s *results.Scenario, counted []results.Trial) {
-	s.Times = map[results.Moment]results.Level{}
-	for _, moment := range results.Moments {
+func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
+	s.Times = map[results.Timing]results.Median{}
+	for _, timing := range results.Timings {
 		var values, longest []float64 // as measured, and as long as they can have become
-		for _, t := range counted {
-			ns, ok := t.Times[moment]
+		for _, t := range conclusive {
+			ns, ok := t.Times[timing]
 			if !ok {
 				continue
 			}
 			values, longest = append(values, float64(ns)), append(longest, float64(ns))
-			if moment == results.WithoutGrant && t.StillWithoutGrant {
+			if timing == results.Outage && t.OutageOpen {
 				longest[len(longest)-1] = math.Inf(1)
 			}
 		}
 		if len(values) > 0 {
-			l, most := level(exact(values, false)), medianOf(longest)
-			l.LowerBound = math.IsInf(most.center, 1) || most.bounded && math.IsInf(most.high, 1)
-			s.Times[moment] = l
+			l, upper := medianInterval(exact(values, false)), medianOf(longest)
+			l.LowerBound = math.IsInf(upper.center, 1) || upper.bounded && math.IsInf(upper.high, 1)
+			s.Times[timing] = l
 		}
 	}
 }
@@ -96,20 +96,20 @@ const SteadyScenario = "crash-steady"
 // returns nil if there are none. A window's rate counts grants, but a scenario's
 // rate counts attempts. In crash-steady two clients ask for each order and one gets
 // it, so the rate of grants is half the scenario's.
-func measuredLoss(f *results.Failover, w results.Window) *results.Share {
-	happened, of := 0, 0
+func measuredLoss(f *results.Failover, w results.Window) *results.Proportion {
+	hits, total := 0, 0
 	for _, s := range f.Scenarios {
 		if s.Scenario != SteadyScenario || s.Variant != "" || s.PathLabel() != w.Path ||
-			s.ReplicaRTT != w.ReplicaRTT || !sameRate(s.RatePerS/2, w.RatePerS) {
+			s.ReplicaRTTNS != w.ReplicaRTTNS || !sameRate(s.RatePerS/2, w.RatePerS) {
 			continue
 		}
-		share := s.Shares[results.LostGrant]
-		happened, of = happened+share.Trials, of+share.Of
+		share := s.Proportions[results.LostGrant]
+		hits, total = hits+share.Trials, total+share.Total
 	}
-	if of == 0 {
+	if total == 0 {
 		return nil
 	}
-	return new(ShareOf(happened, of))
+	return new(ProportionOf(hits, total))
 }
 
 // sameRate ignores the rounding error of a rate that was halved and doubled.

@@ -12,22 +12,22 @@ import (
 // Seven trials, of which one is void and one does not report tokens.
 func summedScenario() results.Scenario {
 	s := results.Scenario{Scenario: "lost-write", Path: "fencing", Runs: trialsOf(7, map[results.Event][]int64{
-		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.DoubleCharge: {0}, results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
+		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.DuplicateCharge: {0}, results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
 	for i := range s.Runs {
 		t := &s.Runs[i]
 		t.Granted, t.Held, t.Unreplicated, t.Expired, t.FalseFailovers = 10, 4, 3, 2, 1
 		t.Errors = map[string]int64{"redis-timeout": 2}
-		t.Times[results.Noticed] = int64(1000 + i)
+		t.Times[results.Detected] = int64(1000 + i)
 	}
 	s.Runs[2].Errors["ledger-timeout"] = 5
 	delete(s.Runs[3].Events, results.RepeatedToken)
 	s.Runs[0].Times[results.FirstGrant] = 2000
-	s.Runs[6].Void = "the key was on the candidate"
+	s.Runs[6].Inconclusive = "the key was on the candidate"
 	s.Runs[6].Times[results.Elected] = 1500
 	return s
 }
 
-func TestFailoverSums(t *testing.T) {
+func TestSummarizeFailover_Totals(t *testing.T) {
 	f := &results.Failover{Scenarios: []results.Scenario{summedScenario()}}
 	SummarizeFailover(f)
 	once, _ := json.Marshal(f)
@@ -36,7 +36,7 @@ func TestFailoverSums(t *testing.T) {
 		t.Error("summing up twice gives other sums")
 	}
 	s := f.Scenarios[0]
-	got := []int64{int64(s.Trials), int64(s.Void), s.DoubleGrants, s.DoubleCharges, s.RepeatedTokens,
+	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.DuplicateCharges, s.RepeatedTokens,
 		s.Granted, s.Held, s.Unreplicated, s.Expired, s.FalseFailovers}
 	if want := []int64{7, 1, 8, 0, 5, 60, 24, 18, 12, 7}; !reflect.DeepEqual(got, want) {
 		t.Errorf("sums %v, want %v", got, want)
@@ -44,21 +44,21 @@ func TestFailoverSums(t *testing.T) {
 	if want := map[string]int64{"redis-timeout": 12, "ledger-timeout": 5}; !reflect.DeepEqual(s.Errors, want) {
 		t.Errorf("errors %v, want %v", s.Errors, want)
 	}
-	want := map[results.Event]results.Share{results.DoubleGrant: ShareOf(3, 6), results.DoubleCharge: ShareOf(0, 6), results.RepeatedToken: ShareOf(5, 5)}
-	if !reflect.DeepEqual(s.Shares, want) {
-		t.Errorf("shares %v, want %v", s.Shares, want)
+	want := map[results.Event]results.Proportion{results.DoubleGrant: ProportionOf(3, 6), results.DuplicateCharge: ProportionOf(0, 6), results.RepeatedToken: ProportionOf(5, 5)}
+	if !reflect.DeepEqual(s.Proportions, want) {
+		t.Errorf("shares %v, want %v", s.Proportions, want)
 	}
-	if f.Count() != 7 || f.Doubtful() != 0 {
-		t.Errorf("%d trials, %d doubtful", f.Count(), f.Doubtful())
+	if f.Count() != 7 || f.Inconclusive() != 0 {
+		t.Errorf("%d trials, %d doubtful", f.Count(), f.Inconclusive())
 	}
 }
 
-func TestFailoverTimes(t *testing.T) {
+func TestSummarizeFailover_Timings(t *testing.T) {
 	s := summedScenario()
 	summarizeScenario(&s)
-	noticed := s.Times[results.Noticed]
-	if noticed.N != 6 || noticed.MedianNS != 1003 || *noticed.LowNS != 1000 || *noticed.HighNS != 1005 || math.Abs(noticed.Confidence-0.96875) > 1e-9 {
-		t.Errorf("noticed %+v", noticed)
+	detected := s.Times[results.Detected]
+	if detected.N != 6 || detected.MedianNS != 1003 || *detected.LowNS != 1000 || *detected.HighNS != 1005 || math.Abs(detected.Confidence-0.96875) > 1e-9 {
+		t.Errorf("noticed %+v", detected)
 	}
 	first := s.Times[results.FirstGrant]
 	if first.N != 1 || first.MedianNS != 2000 || first.LowNS != nil || first.HighNS != nil {
@@ -69,7 +69,7 @@ func TestFailoverTimes(t *testing.T) {
 	}
 }
 
-func TestEveryEventHasItsSum(t *testing.T) {
+func TestSummarizeFailover_AllEvents(t *testing.T) {
 	events := map[results.Event][]int64{}
 	for i, event := range results.Events {
 		events[event] = []int64{int64(i + 1)}
@@ -91,22 +91,22 @@ func TestEveryEventHasItsSum(t *testing.T) {
 	}
 }
 
-func TestDoubtfulEntries(t *testing.T) {
-	void := trialsOf(2, nil)
-	void[0].Void, void[1].Void = "a", "b"
+func TestFailover_Inconclusive(t *testing.T) {
+	inconclusive := trialsOf(2, nil)
+	inconclusive[0].Inconclusive, inconclusive[1].Inconclusive = "a", "b"
 	half := trialsOf(2, nil)
-	half[0].Void = "a"
-	f := &results.Failover{Scenarios: []results.Scenario{{Runs: void}, {Runs: half}, {Runs: trialsOf(2, nil)}, {}}}
+	half[0].Inconclusive = "a"
+	f := &results.Failover{Scenarios: []results.Scenario{{Runs: inconclusive}, {Runs: half}, {Runs: trialsOf(2, nil)}, {}}}
 	SummarizeFailover(f)
-	if f.Doubtful() != 1 || f.Count() != 6 {
-		t.Errorf("%d doubtful of %d trials, want 1 of 6", f.Doubtful(), f.Count())
+	if f.Inconclusive() != 1 || f.Count() != 6 {
+		t.Errorf("%d doubtful of %d trials, want 1 of 6", f.Inconclusive(), f.Count())
 	}
-	if len(f.Scenarios[0].Shares) != 0 {
-		t.Errorf("void trials have shares: %v", f.Scenarios[0].Shares)
+	if len(f.Scenarios[0].Proportions) != 0 {
+		t.Errorf("void trials have shares: %v", f.Scenarios[0].Proportions)
 	}
 }
 
-func TestWindowsArePredictedAndMeasured(t *testing.T) {
+func TestSummarizeFailover_ReplicationWindows(t *testing.T) {
 	steady := func(change func(*results.Scenario), losses ...int64) results.Scenario {
 		s := results.Scenario{Scenario: "crash-steady", Path: "setnx", RatePerS: 1000, DownAfterNS: 1e9,
 			Runs: trialsOf(len(losses), map[results.Event][]int64{results.LostGrant: losses})}
@@ -118,25 +118,25 @@ func TestWindowsArePredictedAndMeasured(t *testing.T) {
 			steady(func(s *results.Scenario) {}, 0, 3, 1, 0),
 			steady(func(s *results.Scenario) { s.DownAfterNS = 5e8 }, 0, 1), // the same window
 			steady(func(s *results.Scenario) { s.RatePerS = 500 }, 1),
-			steady(func(s *results.Scenario) { s.ReplicaRTT = 1e6 }, 1),
+			steady(func(s *results.Scenario) { s.ReplicaRTTNS = 1e6 }, 1),
 			steady(func(s *results.Scenario) { s.Variant = "two-replicas" }, 1),
 			steady(func(s *results.Scenario) { s.Scenario = "lost-write" }, 1),
 			steady(func(s *results.Scenario) { s.Path, s.Options = "setnx-wait", map[string]string{"round-trips": "2"} }, 0, 0),
 		},
 		Windows: []results.Window{
 			{Path: "setnx", RatePerS: 500, Visible: results.Span{Count: 10, MeanNS: 1e6}},
-			{Path: "setnx", RatePerS: 1000, Visible: results.Span{Count: 10, MeanNS: 1e6}, Measured: &results.Share{Of: 4}},
+			{Path: "setnx", RatePerS: 1000, Visible: results.Span{Count: 10, MeanNS: 1e6}, Measured: &results.Proportion{Total: 4}},
 			{Path: "setnx-wait:round-trips=2", RatePerS: 500},
 		},
 	}
 	SummarizeFailover(f)
 	for i, want := range []struct {
 		predicted float64
-		measured  *results.Share
+		measured  *results.Proportion
 	}{
-		{1 - math.Exp(-0.5), new(ShareOf(3, 6))},
+		{1 - math.Exp(-0.5), new(ProportionOf(3, 6))},
 		{1 - math.Exp(-1), nil},
-		{0, new(ShareOf(0, 2))},
+		{0, new(ProportionOf(0, 2))},
 	} {
 		w := f.Windows[i]
 		if math.Abs(w.PredictedLoss-want.predicted) > 1e-12 || !reflect.DeepEqual(w.Measured, want.measured) {
@@ -145,11 +145,11 @@ func TestWindowsArePredictedAndMeasured(t *testing.T) {
 	}
 }
 
-func TestFailoverLabels(t *testing.T) {
+func TestFailover_Label(t *testing.T) {
 	f := &results.Failover{Scenarios: []results.Scenario{
 		{Scenario: "crash", DownAfterNS: 5e8, Path: "setnx"},
 		{Scenario: "crash", DownAfterNS: 1e9, Path: "setnx"},
-		{Scenario: "crash", DownAfterNS: 1e9, ReplicaRTT: 1e6, Path: "setnx"},
+		{Scenario: "crash", DownAfterNS: 1e9, ReplicaRTTNS: 1e6, Path: "setnx"},
 		{Scenario: "partition", Variant: "min-replicas", DownAfterNS: 1e9, Path: "setnx", Options: map[string]string{"a": "1"}},
 		{Scenario: "partition", DownAfterNS: 5e8, Path: "setnx"},
 	}}
@@ -170,21 +170,21 @@ func TestFailoverLabels(t *testing.T) {
 	}
 }
 
-func TestAnOutageThatHadNotEndedIsALowerBound(t *testing.T) {
+func TestSummarizeFailover_OpenOutage(t *testing.T) {
 	for _, test := range []struct {
 		open []int // trials, of six that took 1000 to 1005 ns
 		want bool
 	}{{nil, false}, {[]int{5}, true}, {[]int{2, 3, 4, 5}, true}} {
 		s := results.Scenario{Scenario: "crash-steady", Path: "setnx", Runs: trialsOf(6, map[results.Event][]int64{results.DoubleGrant: {0}})}
 		for i := range s.Runs {
-			s.Runs[i].Times[results.WithoutGrant], s.Runs[i].Times[results.Elected] = int64(1000+i), int64(1000+i)
+			s.Runs[i].Times[results.Outage], s.Runs[i].Times[results.Elected] = int64(1000+i), int64(1000+i)
 		}
 		for _, i := range test.open {
-			s.Runs[i].StillWithoutGrant = true
+			s.Runs[i].OutageOpen = true
 		}
 		summarizeScenario(&s)
-		if s.Times[results.WithoutGrant].LowerBound != test.want || s.Times[results.Elected].LowerBound {
-			t.Errorf("open in %v: %+v, elected %+v", test.open, s.Times[results.WithoutGrant], s.Times[results.Elected])
+		if s.Times[results.Outage].LowerBound != test.want || s.Times[results.Elected].LowerBound {
+			t.Errorf("open in %v: %+v, elected %+v", test.open, s.Times[results.Outage], s.Times[results.Elected])
 		}
 	}
 }

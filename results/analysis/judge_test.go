@@ -8,8 +8,8 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// judged is a run that is valid by a hair.
-func judged() (results.Run, results.Path, results.Plan) {
+// borderlineRun is a run that is valid by a hair.
+func borderlineRun() (results.Run, results.Path, results.Plan) {
 	ms := func(p50, p90, p99, p999 int64) results.Span {
 		return results.Span{Count: 6000, P50NS: &p50, P90NS: &p90, P99NS: &p99, P999NS: &p999}
 	}
@@ -20,7 +20,7 @@ func judged() (results.Run, results.Path, results.Plan) {
 			results.SpanLag:      ms(20_000, 50_000, 80_000, 100_000),
 			results.SpanPoolWait: ms(0, 0, 50_000, 60_000),
 		},
-		Instrument: results.Instrument{Workers: 2000, PoolSize: 100, LedgerPoolSize: 2000, Excluded: 2900},
+		Driver: results.DriverStats{Workers: 2000, PoolSize: 100, LedgerPoolSize: 2000, Excluded: 2900},
 	}
 	plan := results.Plan{Effect: results.EffectCharge, RatePerS: 1000, DurationNS: 6e9, OpTimeoutNS: 1e9, Arrivals: "constant"}
 	return run, results.Path{Path: "setnx"}, plan
@@ -32,7 +32,7 @@ func setP99(r *results.Run, name results.SpanName, p99 int64) {
 	r.Spans[name] = span
 }
 
-func TestJudge(t *testing.T) {
+func TestClassify(t *testing.T) {
 	type change func(r *results.Run, p *results.Path, plan *results.Plan)
 	cases := []struct {
 		name   string
@@ -41,22 +41,22 @@ func TestJudge(t *testing.T) {
 		reason string // must start one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
-		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
-		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Overflow = 1 }, results.Invalid, "1 samples"},
+		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
+		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Overflow = 1 }, results.Invalid, "1 samples"},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
 		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "900/s of 1,000/s"},
 		{"a little less, after a standstill at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 900 }, results.Valid, ""},
 		{"less, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 989.9
-			r.Instrument.InFlightAtEnd = 61
+			r.Driver.InFlightAtEnd = 61
 		}, results.Saturated, "990/s of 1,000/s"},
 		{"less, and the driver is to blame", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 800
-			r.Instrument.InFlightAtEnd, r.Instrument.LateAtEnd = 1200, 1000
+			r.Driver.InFlightAtEnd, r.Driver.LateAtEnd = 1200, 1000
 		}, results.Invalid, "800/s of 1,000/s were achieved, with workers idle"},
 		{"less by the few in flight at a low rate", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.AchievedPerS, plan.RatePerS = 9.5, 10
-			r.Instrument.InFlightAtEnd = 3
+			r.Driver.InFlightAtEnd = 3
 		}, results.Valid, ""},
 		{"given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
@@ -69,7 +69,7 @@ func TestJudge(t *testing.T) {
 		}, results.Failing, "61 of 6000 operations failed"},
 		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Failing, "61 of 6000 locks"},
 		{"too few workers, though all was done", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			r.Instrument.Queued, r.Instrument.Workers = 61, 1
+			r.Driver.Queued, r.Driver.Workers = 61, 1
 		}, results.Saturated, "workers: 1"},
 		{"less, interrupted", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 400
@@ -83,32 +83,32 @@ func TestJudge(t *testing.T) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
 		}, results.Invalid, "900/s of 1,020/s"},
-		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Instrument.Queued = 50 }, results.Valid, ""},
+		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Queued = 50 }, results.Valid, ""},
 		{"expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			r.Expired, r.Instrument.Queued = 1, 50
+			r.Expired, r.Driver.Queued = 1, 50
 		}, results.Saturated, "1 of 6000 slots expired"},
 		{"expired, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Expired = 1 }, results.Invalid, "1 slots expired with workers idle"},
 		{"too few workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			r.Expired, r.Instrument.Queued, r.Instrument.Workers = 1, 50, 999
+			r.Expired, r.Driver.Queued, r.Driver.Workers = 1, 50, 999
 		}, results.Saturated, "workers: 999"},
 		{"too few workers for the hold", func(r *results.Run, _ *results.Path, plan *results.Plan) {
-			r.Expired, r.Instrument.Queued, plan.HoldNS = 1, 50, 1_000_000_001
+			r.Expired, r.Driver.Queued, plan.HoldNS = 1, 50, 1_000_000_001
 		}, results.Saturated, "workers: 2000"},
 		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) { setP99(r, results.SpanPoolWait, 50_001) }, results.Saturated, "pool: operations waited 50.0 µs"},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
-			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
+			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
 		}, results.Saturated, "pool: operations waited 200 µs for a connection at P50"},
 		{"the ledger's pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 1_500_000)
-			r.Instrument.LedgerPoolSize, r.Instrument.LedgerPoolWaitNS = 10, 5
+			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
 		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.ProxyFault = "replica-1 goes around its link"
 		}, results.Invalid, "replica-1 goes around"},
 		{"pool as large as the workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 50_001)
-			r.Instrument.PoolSize = 2000
+			r.Driver.PoolSize = 2000
 		}, results.Valid, ""},
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {
 			p.Path, r.AchievedPerS = "null", 890
@@ -117,20 +117,20 @@ func TestJudge(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			run, path, plan := judged()
+			run, path, plan := borderlineRun()
 			c.change(&run, &path, &plan)
-			verdict, reasons := Judge(run, path, plan)
+			verdict, reasons := Classify(run, path, plan)
 			if verdict != c.want {
 				t.Errorf("%s %q, want %s", verdict, reasons, c.want)
 			}
-			if c.reason == "" && len(reasons) > 0 || c.reason != "" && !anyStarts(reasons, c.reason) {
+			if c.reason == "" && len(reasons) > 0 || c.reason != "" && !anyHasPrefix(reasons, c.reason) {
 				t.Errorf("reasons %q, want one that starts with %q", reasons, c.reason)
 			}
 		})
 	}
 }
 
-func anyStarts(reasons []string, with string) bool {
+func anyHasPrefix(reasons []string, with string) bool {
 	for _, reason := range reasons {
 		if strings.HasPrefix(reason, with) {
 			return true
@@ -139,12 +139,12 @@ func anyStarts(reasons []string, with string) bool {
 	return false
 }
 
-func TestInvalidWinsAndKeepsAllReasons(t *testing.T) {
-	run, path, plan := judged()
-	run.Instrument.Overflow = 3
-	run.Expired, run.Instrument.Queued, run.Instrument.Workers = 60, 600, 10
-	verdict, reasons := Judge(run, path, plan)
-	if verdict != results.Invalid || len(reasons) != 3 || !anyStarts(reasons, "workers: 10") {
+func TestClassify_InvalidOverridesSaturated(t *testing.T) {
+	run, path, plan := borderlineRun()
+	run.Driver.Overflow = 3
+	run.Expired, run.Driver.Queued, run.Driver.Workers = 60, 600, 10
+	verdict, reasons := Classify(run, path, plan)
+	if verdict != results.Invalid || len(reasons) != 3 || !anyHasPrefix(reasons, "workers: 10") {
 		t.Errorf("%s %q", verdict, reasons)
 	}
 }

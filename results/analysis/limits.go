@@ -9,9 +9,9 @@ import (
 	"lockcost/results/units"
 )
 
-// Conclude computes the limits of a sweep and summarizes its series. It is idempotent.
+// SummarizeSweep computes the limits of a sweep and summarizes its series. It is idempotent.
 // It returns an error if a stored histogram is damaged.
-func Conclude(c *results.Capacity) error {
+func SummarizeSweep(c *results.Capacity) error {
 	c.Limits = []results.Limit{}
 	for i, p := range c.Points {
 		if slices.ContainsFunc(c.Points[:i], func(o results.Point) bool { return sameSearch(o.Path, p.Path) }) {
@@ -23,7 +23,7 @@ func Conclude(c *results.Capacity) error {
 			}
 		}
 	}
-	for _, s := range c.Varied {
+	for _, s := range c.Series {
 		if err := Summarize(s.Paths); err != nil {
 			return err
 		}
@@ -40,7 +40,7 @@ func sameSearch(a, b results.Path) bool { return a.Effect == b.Effect && a.Label
 func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	l := results.Limit{Path: p.Path, Options: p.Options, Effect: p.Effect, Network: p.Network, SLO: slo, Steps: Steps(c, p, slo)}
 	low, high := Bracket(l.Steps)
-	lowConfirmed := AtBottom(l.Steps, c.Search)
+	lowConfirmed := AtMinRate(l.Steps, c.Search)
 	if low >= 0 {
 		l.LowPerS = new(l.Steps[low].RatePerS)
 		lowConfirmed = l.Steps[low].Runs >= c.Search.Repeat
@@ -54,9 +54,9 @@ func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	return l
 }
 
-// AtBottom reports whether there is no point in trying a lower rate: the minimum is reached,
+// AtMinRate reports whether there is no point in trying a lower rate: the minimum is reached,
 // or the two lowest rates both failed with errors, as they do while a server is down.
-func AtBottom(steps []results.Step, s results.Search) bool {
+func AtMinRate(steps []results.Step, s results.Search) bool {
 	return steps[0].RatePerS <= s.MinPerS ||
 		len(steps) > 1 && steps[0].Bottleneck == results.BottleneckErrors && steps[1].Bottleneck == results.BottleneckErrors
 }
@@ -118,9 +118,9 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 	return s
 }
 
-// maxExcludedShare is how many operations a passing run may lose to driver stalls. A
+// maxSLOExcludedRatio is how many operations a passing run may lose to driver stalls. A
 // driver at its limit excludes the slowest periods, which would flatter the SLO.
-const maxExcludedShare = 0.1
+const maxSLOExcludedRatio = 0.1
 
 // violation says how a run misses the SLO, or returns "".
 func violation(run results.Run, slo results.SLO) string {
@@ -133,13 +133,13 @@ func violation(run results.Run, slo results.SLO) string {
 	case ns > slo.LimitNS:
 		return fmt.Sprintf("%s %s was %s", slo.Span, slo.Percentile.Title(), units.Duration(ns))
 	case driverStalled(run):
-		return fmt.Sprintf("too many driver stalls: %d of %d operations were excluded", run.Instrument.Excluded, run.Offered)
+		return fmt.Sprintf("too many driver stalls: %d of %d operations were excluded", run.Driver.Excluded, run.Offered)
 	}
 	return ""
 }
 
 func driverStalled(run results.Run) bool {
-	return float64(run.Instrument.Excluded) > maxExcludedShare*float64(run.Offered)
+	return float64(run.Driver.Excluded) > maxSLOExcludedRatio*float64(run.Offered)
 }
 
 // saturatedCPU is the utilization from which a CPU counts as the bottleneck.
@@ -172,11 +172,11 @@ func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottl
 		return results.BottleneckLedgerCPU
 	case serversBusy || primary >= saturatedCPU: // Redis runs commands on one thread
 		return results.BottleneckLockCPU
-	case run.Verdict == results.Invalid || driverStalled(run) || run.Instrument.CPUBusyRatio >= saturatedCPU:
+	case run.Verdict == results.Invalid || driverStalled(run) || run.Driver.CPUBusyRatio >= saturatedCPU:
 		return results.BottleneckDriver
 	case run.Verdict == results.Saturated && mean(results.SpanEffect) > mean(results.SpanAcquireService):
 		return results.BottleneckLedger
-	case run.Verdict == results.Saturated && run.Instrument.PoolWaitNS > 0:
+	case run.Verdict == results.Saturated && run.Driver.PoolWaitNS > 0:
 		return results.BottleneckPool
 	}
 	return results.BottleneckLatency
@@ -193,7 +193,7 @@ func SweepProblems(c *results.Capacity) (problems []string) {
 			problems = append(problems, fmt.Sprintf("%s: no rate met %s: %s", name, l.SLO.Title(), l.Steps[0].Reason))
 		}
 	}
-	for _, s := range c.Varied {
+	for _, s := range c.Series {
 		if problem := Problems(s.Paths); problem != "" {
 			problems = append(problems, problem)
 		}

@@ -16,7 +16,7 @@ func point(rate float64, micros ...int64) results.Point {
 	return p
 }
 
-func TestConclude_Range(t *testing.T) {
+func TestSummarizeSweep_Range(t *testing.T) {
 	lock := point(8000, 100)
 	lock.Effect = results.EffectNone
 	c := &results.Capacity{
@@ -24,7 +24,7 @@ func TestConclude_Range(t *testing.T) {
 		Points: []results.Point{point(1600, 9000, 9000), point(1000, 100, 100), point(1300, 100, 9000), lock},
 	}
 	c.Points[0].Probes = point(1600, 100).Runs // overruled by the long runs
-	if err := Conclude(c); err != nil {
+	if err := SummarizeSweep(c); err != nil {
 		t.Fatal(err)
 	}
 	if job := c.Limits[0]; *job.LowPerS != 1000 || *job.HighPerS != 1600 || !job.Confirmed {
@@ -44,7 +44,7 @@ func TestBottleneck(t *testing.T) {
 		results.BottleneckLedgerCPU: {Resources: cpu(200e3, 750e3)},
 		results.BottleneckLockCPU:   {Resources: cpu(900e3, 0)},
 		results.BottleneckLedger:    {Resources: cpu(100e3, 200e3), Verdict: results.Saturated, Spans: slowEffect},
-		results.BottleneckPool:      {Verdict: results.Saturated, Instrument: results.Instrument{PoolWaitNS: 1e9}},
+		results.BottleneckPool:      {Verdict: results.Saturated, Driver: results.DriverStats{PoolWaitNS: 1e9}},
 		results.BottleneckDriver:    {Verdict: results.Invalid},
 		results.BottleneckErrors:    {Verdict: results.Failing},
 		results.BottleneckLatency:   {Resources: cpu(100e3, 200e3)},

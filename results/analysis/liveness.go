@@ -49,7 +49,7 @@ func Blockages(records ...*results.Failover) []Blockage {
 }
 
 func (b *Blockage) add(s *results.Scenario) {
-	for _, trial := range s.Counted() {
+	for _, trial := range s.Conclusive() {
 		n := unpaid(trial, b.Cause)
 		if n > 0 && !slices.Contains(b.Paths, s.PathLabel()) {
 			b.Paths = append(b.Paths, s.PathLabel())

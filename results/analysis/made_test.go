@@ -17,7 +17,7 @@ func latency(rng *rand.Rand, medianNS float64) int64 {
 func trialsOf(n int, events map[results.Event][]int64) []results.Trial {
 	trials := make([]results.Trial, n)
 	for i := range trials {
-		trials[i] = results.Trial{Index: i, Events: map[results.Event]int64{}, Errors: map[string]int64{}, Times: map[results.Moment]int64{}}
+		trials[i] = results.Trial{Index: i, Events: map[results.Event]int64{}, Errors: map[string]int64{}, Times: map[results.Timing]int64{}}
 		for event, values := range events {
 			trials[i].Events[event] = values[i%len(values)]
 		}

@@ -11,9 +11,9 @@ import (
 	"lockcost/results/units"
 )
 
-// MaxErrorShare is the share of a path's operations that may fail before its result
+// MaxErrorRatio is the share of a path's operations that may fail before its result
 // is inconclusive.
-const MaxErrorShare = 0.01
+const MaxErrorRatio = 0.01
 
 // Outcomes counts how the operations of one or more paths ended.
 type Outcomes struct {
@@ -33,7 +33,7 @@ func CountOutcomes(paths ...*results.Path) Outcomes {
 	for _, p := range paths {
 		for _, run := range p.Usable() {
 			o.add(run)
-			o.Excluded += run.Instrument.Excluded
+			o.Excluded += run.Driver.Excluded
 		}
 		for _, run := range p.Runs {
 			if run.Verdict == results.Invalid && !run.Interrupted {
@@ -58,8 +58,8 @@ func (o *Outcomes) add(run results.Run) {
 	}
 }
 
-// Share returns n as a share of the offered operations, from 0 to 1.
-func (o Outcomes) Share(n int64) float64 { return float64(n) / float64(max(o.Offered, 1)) }
+// Ratio returns n as a share of the offered operations, from 0 to 1.
+func (o Outcomes) Ratio(n int64) float64 { return float64(n) / float64(max(o.Offered, 1)) }
 
 // Kinds lists the errors by kind, such as "1,500 redis-oom, 3 unreplicated".
 func (o Outcomes) Kinds() string {
@@ -76,21 +76,21 @@ func Problem(p results.Path) string {
 	usable := p.Usable()
 	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return r.Verdict != results.Saturated })
 	outcomes := CountOutcomes(&p)
-	unsound := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
+	auditFailed := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
-	case outcomes.Share(outcomes.Errors) > MaxErrorShare:
-		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Share(outcomes.Errors)), outcomes.Kinds())
+	case outcomes.Ratio(outcomes.Errors) > MaxErrorRatio:
+		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)), outcomes.Kinds())
 	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
 		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
 	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
 		return "saturated in a long slice: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
-	case unsound >= 0:
-		return usable[unsound].AuditFailure
+	case auditFailed >= 0:
+		return usable[auditFailed].AuditFailure
 	case p.Summary[spanOf(p, results.SpanAcquire)][results.P99].Samples == 0:
-		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples", results.SamplesFor(results.P99)))
-	case outcomes.Share(outcomes.Excluded) > awayShare:
+		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))
+	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
 		return cmp.Or(FirstReason(p.Runs, results.Invalid), "too many driver stalls")
 	}
 	return ""

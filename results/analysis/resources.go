@@ -10,11 +10,11 @@ import (
 // ResourcesByRole returns the mean use of resources over the long slices, by
 // role. Servers with the same role are added up.
 func ResourcesByRole(p results.Path) map[string]results.Resources {
-	return MeanResources(longSlices(p), results.RoleOf)
+	return MeanResources(soloRuns(p), results.RoleOf)
 }
 
-// longSlices returns the runs in which the path had the servers to itself.
-func longSlices(p results.Path) []results.Run {
+// soloRuns returns the runs in which the path had the servers to itself.
+func soloRuns(p results.Path) []results.Run {
 	runs := slices.DeleteFunc(p.Usable(), func(r results.Run) bool { return r.Interleaved > 1 || r.Interrupted })
 	if len(runs) == 0 && p.Solo != nil && p.Solo.Verdict != results.Invalid {
 		return []results.Run{*p.Solo}
@@ -33,8 +33,8 @@ type Work struct {
 // succeeded.
 func WorkOf(p results.Path) Work {
 	work := Work{ReplicaRoundTrips: p.ReplicaRoundTrips()}
-	for _, run := range longSlices(p) {
-		if run.LedgerRoundTrips == nil || float64(run.Granted) < rateShare*float64(run.Offered) {
+	for _, run := range soloRuns(p) {
+		if run.LedgerRoundTrips == nil || float64(run.Granted) < minAchievedRatio*float64(run.Offered) {
 			continue
 		}
 		work.LedgerRoundTrips = new(int(round(*run.LedgerRoundTrips)))
@@ -61,9 +61,9 @@ func MeanResources(runs []results.Run, name func(server string) string) map[stri
 			if !seen {
 				sum.Unknown = used.Unknown
 			}
-			figures := used.Figures()
-			for i, to := range sum.Figures() {
-				from := *figures[i]
+			fields := used.Fields()
+			for i, to := range sum.Fields() {
+				from := *fields[i]
 				switch {
 				case from == nil:
 					*to = nil

@@ -23,11 +23,11 @@ const (
 var Anomalies = []Anomaly{NoAnomaly, TwoHolders, DuplicateCall, LostCharge, DuplicateCharge}
 
 var anomalyOf = map[results.Event]Anomaly{
-	results.DoubleGrant:   TwoHolders,
-	results.OutlivedLease: TwoHolders,
-	results.DuplicateCall: DuplicateCall,
-	results.LostCharge:    LostCharge,
-	results.DoubleCharge:  DuplicateCharge,
+	results.DoubleGrant:     TwoHolders,
+	results.OutlivedLease:   TwoHolders,
+	results.DuplicateCall:   DuplicateCall,
+	results.LostCharge:      LostCharge,
+	results.DuplicateCharge: DuplicateCharge,
 }
 
 // AtLeast reports whether a is as bad as b, or worse.
@@ -110,18 +110,18 @@ func SafetyOf(path string, records ...*results.Failover) Safety {
 		if s.PathLabel() != path {
 			continue
 		}
-		for _, trial := range s.Counted() {
+		for _, trial := range s.Conclusive() {
 			for event, n := range trial.Events {
 				if n > 0 && anomalyOf[event].AtLeast(worst[s.Class]) {
 					worst[s.Class] = anomalyOf[event]
 				}
 			}
 			// A timed trial can count for its times although a lost lock could not show.
-			if _, checked := trial.Events[results.DoubleCharge]; checked {
+			if _, checked := trial.Events[results.DuplicateCharge]; checked {
 				conclusive[s.ID()] = true
 				row.Trials++
 			}
-			row.DuplicateCharges += trial.Events[results.DoubleCharge]
+			row.DuplicateCharges += trial.Events[results.DuplicateCharge]
 			row.DuplicateCalls += trial.Events[results.DuplicateCall]
 		}
 	}

@@ -19,7 +19,7 @@ func TestSafetyOf_WorstAnomaly(t *testing.T) {
 		{resultstest.Events{results.OutlivedLease: 1}, TwoHolders, true},
 		{resultstest.Events{results.DoubleGrant: 5, results.DuplicateCall: 1}, DuplicateCall, true},
 		{resultstest.Events{results.LostCharge: 1}, LostCharge, false},
-		{resultstest.Events{results.DuplicateCall: 5, results.DoubleCharge: 1}, DuplicateCharge, false},
+		{resultstest.Events{results.DuplicateCall: 5, results.DuplicateCharge: 1}, DuplicateCharge, false},
 	} {
 		// A clean record of the same path must not hide the anomaly.
 		s := SafetyOf("p", resultstest.Failover("p", c.events), resultstest.Failover("p", nil))
@@ -32,7 +32,7 @@ func TestSafetyOf_WorstAnomaly(t *testing.T) {
 func TestSafetyOf_Untested(t *testing.T) {
 	for name, change := range map[string]func(*results.Failover){
 		"not run":          func(f *results.Failover) { f.Scenarios = f.Scenarios[1:] },
-		"inconclusive":     func(f *results.Failover) { f.Scenarios[0].Runs[0].Void = "too late" },
+		"inconclusive":     func(f *results.Failover) { f.Scenarios[0].Runs[0].Inconclusive = "too late" },
 		"only timed":       func(f *results.Failover) { clear(f.Scenarios[0].Runs[0].Events) },
 		"another variant":  func(f *results.Failover) { f.Scenarios[0].Variant = "mild" },
 		"unknown coverage": func(f *results.Failover) { delete(f.Coverage["p"], results.ClassCrash) },

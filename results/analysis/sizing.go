@@ -33,9 +33,9 @@ type ServerLoad struct {
 // returns nil unless all of them did the whole job and kept up: the lock alone uses
 // too little, and a backlog uses every connection there is.
 func SizeFor(p results.Path, ratePerS float64) *Sizing {
-	runs, measuredPerS := longSlices(p), p.RatePerS
+	runs, measuredPerS := soloRuns(p), p.RatePerS
 	incomplete := func(r results.Run) bool {
-		return r.Verdict != results.Valid || float64(r.Granted) < rateShare*float64(r.Offered)
+		return r.Verdict != results.Valid || float64(r.Granted) < minAchievedRatio*float64(r.Offered)
 	}
 	if p.Effect != results.EffectCharge || len(runs) == 0 || slices.ContainsFunc(runs, incomplete) {
 		return nil
@@ -77,19 +77,19 @@ func SizeFor(p results.Path, ratePerS float64) *Sizing {
 func connections(runs []results.Run, pool string, scale float64) int {
 	var mean float64
 	var high []int
-	watched := 0
+	sampled := 0
 	for _, run := range runs {
 		if c, ok := run.Connections[pool]; ok {
-			mean, watched = mean+c.Mean, watched+1
+			mean, sampled = mean+c.Mean, sampled+1
 			if c.P999 != nil {
 				high = append(high, *c.P999)
 			}
 		}
 	}
-	if watched == 0 {
+	if sampled == 0 {
 		return 0
 	}
-	need := max(1, poissonQuantile(scale*mean/float64(watched), results.P999.Quantile()))
+	need := max(1, poissonQuantile(scale*mean/float64(sampled), results.P999.Quantile()))
 	if len(high) > 0 {
 		slices.Sort(high)
 		need = max(need, high[len(high)/2])

@@ -18,7 +18,7 @@ func TestPoissonQuantile(t *testing.T) {
 	}
 }
 
-func TestSizing(t *testing.T) {
+func TestSizeFor(t *testing.T) {
 	cpu, in, out, replicated, seen := 100_000.0, 200.0, 50.0, 150.0, 9
 	path := results.Path{Path: "setnx", Conditions: results.Conditions{RatePerS: 1000, Effect: results.EffectCharge}, Runs: []results.Run{{
 		Verdict:     results.Valid,

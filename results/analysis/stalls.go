@@ -27,13 +27,13 @@ type Stalls struct {
 	Count     int  // of those that took at least a tenth of LongestNS
 	Truncated bool // a run had more than it could record, so Count is a lower bound
 	LongestNS int64
-	Hit       []string // names of the paths that met a stall
+	Affected  []string // names of the paths that met a stall
 	// Worst is the path whose P99 the stalls raised most. It is nil if they doubled none.
 	Worst *results.Path
 }
 
-// Matter reports whether a summary must mention the stalls.
-func (s Stalls) Matter() bool { return s.Worst != nil || s.LongestNS >= int64(longStall) }
+// Significant reports whether a summary must mention the stalls.
+func (s Stalls) Significant() bool { return s.Worst != nil || s.LongestNS >= int64(longStall) }
 
 // FindStalls counts the stalls of summarized paths. A stall that spans the slices of
 // several paths counts once.
@@ -56,11 +56,11 @@ func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
 			worst, found.Worst = factor, p
 		}
 		for _, run := range p.Usable() {
-			own := stallsAbove(run, span, max(stallFactor*normal, found.LongestNS/stallRange))
-			all = append(all, own...)
-			found.Truncated = found.Truncated || len(own) >= results.MaxStalls
-			if len(own) > 0 && !slices.Contains(found.Hit, p.Name()) {
-				found.Hit = append(found.Hit, p.Name())
+			stalls := stallsAbove(run, span, max(stallFactor*normal, found.LongestNS/stallRange))
+			all = append(all, stalls...)
+			found.Truncated = found.Truncated || len(stalls) >= results.MaxStalls
+			if len(stalls) > 0 && !slices.Contains(found.Affected, p.Name()) {
+				found.Affected = append(found.Affected, p.Name())
 			}
 		}
 	}

@@ -62,17 +62,17 @@ func orderInterval(n int) (k int, confidence float64) {
 	return k, confidence
 }
 
-// ShareOf returns a share of trials with its exact two-sided interval at 95 %
+// ProportionOf returns a share of trials with its exact two-sided interval at 95 %
 // (Clopper and Pearson, 1934). For example, 0 of 10 can still mean 31 %. Without
 // trials the interval is 0 to 1.
-func ShareOf(happened, of int) results.Share {
-	s := results.Share{Trials: happened, Of: of, High: 1}
-	yes, no := float64(happened), float64(of-happened)
+func ProportionOf(hits, total int) results.Proportion {
+	s := results.Proportion{Trials: hits, Total: total, High: 1}
+	yes, no := float64(hits), float64(total-hits)
 	if yes > 0 {
-		s.Low = distuv.Beta{Alpha: yes, Beta: no + 1}.Quantile(results.TailChance)
+		s.Low = distuv.Beta{Alpha: yes, Beta: no + 1}.Quantile(results.TailProbability)
 	}
 	if no > 0 {
-		s.High = distuv.Beta{Alpha: yes + 1, Beta: no}.Quantile(1 - results.TailChance)
+		s.High = distuv.Beta{Alpha: yes + 1, Beta: no}.Quantile(1 - results.TailProbability)
 	}
 	return s
 }
@@ -84,16 +84,16 @@ func ShareOf(happened, of int) results.Share {
 func trimmedMean(values []float64) (mean, margin float64) {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)
-	kept := sorted[n/4 : n-n/4]
-	mean = stat.Mean(kept, nil)
-	if len(kept) < 2 {
+	trimmed := sorted[n/4 : n-n/4]
+	mean = stat.Mean(trimmed, nil)
+	if len(trimmed) < 2 {
 		return mean, 0
 	}
 	winsorized := make([]float64, n)
 	for i, v := range sorted {
-		winsorized[i] = min(max(v, kept[0]), kept[len(kept)-1])
+		winsorized[i] = min(max(v, trimmed[0]), trimmed[len(trimmed)-1])
 	}
-	h := float64(len(kept))
+	h := float64(len(trimmed))
 	stderr := math.Sqrt(float64(n-1) * stat.Variance(winsorized, nil) / (h * (h - 1)))
-	return mean, distuv.StudentsT{Sigma: 1, Nu: h - 1}.Quantile(1-results.TailChance) * stderr
+	return mean, distuv.StudentsT{Sigma: 1, Nu: h - 1}.Quantile(1-results.TailProbability) * stderr
 }

@@ -9,7 +9,7 @@ import (
 	"lockcost/results/hlog"
 )
 
-func about(got, want float64) bool { return math.Abs(got-want) < 1e-9 }
+func approxEqual(got, want float64) bool { return math.Abs(got-want) < 1e-9 }
 
 // The coverages are sums of binomials at one half, by hand.
 func TestOrderInterval(t *testing.T) {
@@ -27,7 +27,7 @@ func TestOrderInterval(t *testing.T) {
 	}
 	for _, c := range cases {
 		k, confidence := orderInterval(c.n)
-		if k != c.k || !about(confidence, c.confidence) {
+		if k != c.k || !approxEqual(confidence, c.confidence) {
 			t.Errorf("n = %d: k = %d at %v, want %d at %v", c.n, k, confidence, c.k, c.confidence)
 		}
 	}
@@ -38,7 +38,7 @@ func TestMedianOf(t *testing.T) {
 	if m.center != 3.5 || m.low != 1 || m.high != 6 || !m.bounded {
 		t.Errorf("%+v", m)
 	}
-	if m := medianOf([]float64{9, 7, 8}); m.center != 8 || m.bounded || m.low != 7 || m.high != 9 || !about(m.confidence, 0.75) {
+	if m := medianOf([]float64{9, 7, 8}); m.center != 8 || m.bounded || m.low != 7 || m.high != 9 || !approxEqual(m.confidence, 0.75) {
 		t.Errorf("%+v", m)
 	}
 }
@@ -84,9 +84,9 @@ func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Spa
 	return h.Span()
 }
 
-// shownOf simulates the comparison of two paths, times over, and counts how
+// countResolved simulates the comparison of two paths, times over, and counts how
 // often a difference is shown.
-func shownOf(rng *rand.Rand, times int, ratio float64, p results.Percentile) (shown int) {
+func countResolved(rng *rand.Rand, times int, ratio float64, p results.Percentile) (resolved int) {
 	h := hlog.NewHistogram()
 	for range times {
 		r := results.Record{Paths: []results.Path{{Path: "setnx"}, {Path: "fencing"}}}
@@ -98,23 +98,23 @@ func shownOf(rng *rand.Rand, times int, ratio float64, p results.Percentile) (sh
 		}
 		_ = Summarize(r.Paths) // there are no stored histograms to be damaged
 		if r.Paths[1].Cost[results.SpanAcquire][p].Resolved() {
-			shown++
+			resolved++
 		}
 	}
-	return shown
+	return resolved
 }
 
 // With no difference, a 95 % interval excludes 0 in at most 5 % of the cases, however the
 // stalls fall.
-func TestFalseAlarmsWithStalls(t *testing.T) {
+func TestSummarize_FalsePositiveRate(t *testing.T) {
 	const times = 200
 	for _, p := range []results.Percentile{results.P50, results.P99} {
-		if shown := shownOf(rand.New(rand.NewPCG(3, 4)), times, 1, p); shown > times*65/1000 {
-			t.Errorf("%s: %d false alarms of %d", p, shown, times)
+		if resolved := countResolved(rand.New(rand.NewPCG(3, 4)), times, 1, p); resolved > times*65/1000 {
+			t.Errorf("%s: %d false alarms of %d", p, resolved, times)
 		}
 	}
-	if shown := shownOf(rand.New(rand.NewPCG(5, 6)), 50, 1.2, results.P50); shown < 45 {
-		t.Errorf("a cost of 20 %% was seen in %d of 50", shown)
+	if resolved := countResolved(rand.New(rand.NewPCG(5, 6)), 50, 1.2, results.P50); resolved < 45 {
+		t.Errorf("a cost of 20 %% was seen in %d of 50", resolved)
 	}
 }
 

@@ -36,22 +36,22 @@ func Summarize(paths []results.Path) error {
 func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]results.Latency, error) {
 	summary := map[results.SpanName]map[results.Percentile]results.Latency{}
 	for _, span := range results.PooledSpans {
-		seen, shortest, err := hlog.MergeRuns(runs, span)
+		observed, adjusted, err := hlog.MergeRuns(runs, span)
 		if err != nil {
 			return nil, err
 		}
 		latencies := map[results.Percentile]results.Latency{}
 		for _, p := range results.Percentiles {
-			ns, ok := seen.At(p)
+			ns, ok := observed.At(p)
 			if !ok {
 				continue
 			}
 			l := results.Latency{
-				ValueNS: ns, LowNS: min(ns, shortest.Quantile(p.Quantile())),
-				Samples: seen.Count(), AtLeast: censored(runs, span, ns),
+				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())),
+				Samples: observed.Count(), LowerBound: censored(runs, span, ns),
 			}
 			if values := valuesOf(runs, span, p); len(values) > 0 {
-				typical, _ := medianWithin(values)
+				typical, _ := boundedMedian(values)
 				l.TypicalNS = round(typical.center)
 			}
 			latencies[p] = l
@@ -96,18 +96,18 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 // cost pairs the complete runs by round. ok is false if there is no pair, or if half of the
 // pairs have a side that is only a lower bound.
 func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
-	baseline := map[int]within{}
+	baseline := map[int]bounds{}
 	for _, run := range base {
 		if value, ok := valueOf(run, span, at); ok && !run.Interrupted {
 			baseline[run.Round] = value
 		}
 	}
-	var diffs []within
+	var diffs []bounds
 	var logRatios []float64 // so that 2× and ½× are equally far from 1×
 	for _, run := range runs {
 		a, ok := valueOf(run, span, at)
 		if b, paired := baseline[run.Round]; ok && paired && !run.Interrupted {
-			diffs = append(diffs, within{a.low - b.high, a.high - b.low, a.atLeast || b.atLeast})
+			diffs = append(diffs, bounds{a.low - b.high, a.high - b.low, a.lowerBound || b.lowerBound})
 			logRatios = append(logRatios, math.Log(max(a.middle(), 1)/max(b.middle(), 1)))
 		}
 	}
@@ -118,7 +118,7 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	censored := 0
 	for _, d := range diffs {
 		lows, highs = append(lows, d.low), append(highs, d.high)
-		if d.atLeast {
+		if d.lowerBound {
 			censored++
 		}
 	}
@@ -160,11 +160,11 @@ func Cheapest(c results.Comparison) []*results.Path {
 	})
 }
 
-// level returns the median over runs. Its interval includes the uncertainty of each
+// medianInterval returns the median over runs. Its interval includes the uncertainty of each
 // run.
-func level(values []within) results.Level {
-	m, atLeast := medianWithin(values)
-	l := results.Level{N: len(values), MedianNS: round(m.center), Confidence: m.confidence, LowerBound: atLeast}
+func medianInterval(values []bounds) results.Median {
+	m, lowerBound := boundedMedian(values)
+	l := results.Median{N: len(values), MedianNS: round(m.center), Confidence: m.confidence, LowerBound: lowerBound}
 	if len(values) > 1 {
 		l.LowNS, l.HighNS = new(round(m.low)), new(round(m.high))
 	}

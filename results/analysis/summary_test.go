@@ -83,10 +83,10 @@ func TestSummarize_LowerBounds(t *testing.T) {
 		behind.Runs[i].Verdict = results.Saturated
 	}
 	for _, p := range summarized(t, steady("setnx", 100), timedOut, behind)[1:] {
-		if !p.Summary[results.SpanJob][results.P50].AtLeast || len(p.Cost[results.SpanJob]) > 0 {
+		if !p.Summary[results.SpanJob][results.P50].LowerBound || len(p.Cost[results.SpanJob]) > 0 {
 			t.Errorf("%s: the job must be a lower bound without a cost", p.Path)
 		}
-		if p.Summary[results.SpanAcquire][results.P50].AtLeast {
+		if p.Summary[results.SpanAcquire][results.P50].LowerBound {
 			t.Errorf("%s: the acquire is a lower bound, but only the ledger was slow", p.Path)
 		}
 	}
@@ -94,14 +94,14 @@ func TestSummarize_LowerBounds(t *testing.T) {
 
 func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 	fencing := steady("fencing", 150)
-	editSpans(fencing, results.SpanAcquire, func(s *results.Span) { s.ShortestNS = map[results.Percentile]int64{results.P99: 90e3} })
+	editSpans(fencing, results.SpanAcquire, func(s *results.Span) { s.AdjustedNS = map[results.Percentile]int64{results.P99: 90e3} })
 	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[results.SpanAcquire]
 	if low, high, _ := costs[results.P99].Interval(); low != -10e3 || high != 50e3 || !costs[results.P50].Resolved() {
 		t.Errorf("P99 cost from %d to %d ns, want -10 to 50 µs and a resolved P50", low, high)
 	}
 }
 
-func TestSummarize_DamagedHistogram(t *testing.T) {
+func TestSummarize_CorruptHistogram(t *testing.T) {
 	p := steady("setnx", 100)
 	editSpans(p, results.SpanJob, func(s *results.Span) { s.Histogram = s.Histogram[:16] })
 	if err := Summarize([]results.Path{p}); err == nil {
@@ -109,7 +109,7 @@ func TestSummarize_DamagedHistogram(t *testing.T) {
 	}
 }
 
-func TestProblem_ErrorShare(t *testing.T) {
+func TestProblem_ErrorRatio(t *testing.T) {
 	for errors, want := range map[int64]string{50: "", 51: "1.02 % of the operations failed (51 redis-oom)"} {
 		p := steady("setnx", 100)
 		p.Runs[0].Errors = map[string]int64{"redis-oom": errors}

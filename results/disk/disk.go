@@ -27,7 +27,7 @@ func Replace(path string, write func(io.Writer) error) error {
 	dir, name := filepath.Split(path)
 	temp, err := os.CreateTemp(dir, name+"-*.tmp")
 	if err != nil {
-		return Explain("write", path, err)
+		return WrapError("write", path, err)
 	}
 	err = cmp.Or(write(temp), temp.Chmod(0o644), temp.Sync(), temp.Close())
 	if err == nil {
@@ -35,13 +35,13 @@ func Replace(path string, write func(io.Writer) error) error {
 	}
 	if err != nil {
 		os.Remove(temp.Name())
-		return Explain("write", path, err)
+		return WrapError("write", path, err)
 	}
-	return Explain("write", path, syncFolder(filepath.Dir(path)))
+	return WrapError("write", path, syncDir(filepath.Dir(path)))
 }
 
-// syncFolder makes sure that a rename in the folder survives a crash.
-func syncFolder(dir string) error {
+// syncDir makes sure that a rename in the folder survives a crash.
+func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
@@ -52,51 +52,51 @@ func syncFolder(dir string) error {
 // probeBytes is the free space that the disk must have before a measurement begins.
 const probeBytes = 64 << 10
 
-// Claim creates an empty file, and fails if the file exists. So only one of two
+// CreateExclusive creates an empty file, and fails if the file exists. So only one of two
 // commands gets the folder. It also checks that the disk accepts data.
-func Claim(path string) error {
+func CreateExclusive(path string) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
-		return Explain("create", path, err)
+		return WrapError("create", path, err)
 	}
 	_, err = file.Write(make([]byte, probeBytes))
 	if err = cmp.Or(err, file.Truncate(0), file.Close()); err != nil {
 		os.Remove(path)
 	}
-	return Explain("write to", path, err)
+	return WrapError("write to", path, err)
 }
 
 // Remove removes a file. It is no error if the file does not exist.
 func Remove(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Explain("remove", path, err)
+		return WrapError("remove", path, err)
 	}
 	return nil
 }
 
-// explained is a one-line error that says what failed, for which file, and what the
+// pathError is a one-line error that says what failed, for which file, and what the
 // user can do. errors.Is still finds the system's error.
-type explained struct {
+type pathError struct {
 	message string
 	cause   error
 }
 
-func (e *explained) Error() string { return e.message }
-func (e *explained) Unwrap() error { return e.cause }
+func (e *pathError) Error() string { return e.message }
+func (e *pathError) Unwrap() error { return e.cause }
 
-// Explain adds to a system error what failed, for which file, and what the user can
+// WrapError adds to a system error what failed, for which file, and what the user can
 // do. It returns nil for nil.
-func Explain(doing, path string, err error) error {
+func WrapError(op, path string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &explained{fmt.Sprintf("cannot %s %s: %s", doing, path, advice(err)), err}
+	return &pathError{fmt.Sprintf("cannot %s %s: %s", op, path, hint(err)), err}
 }
 
-func advice(err error) string {
+func hint(err error) string {
 	for _, known := range []struct {
-		err  error
-		says string
+		err     error
+		message string
 	}{
 		{syscall.ENOSPC, "disk full: free some space, or name a folder on another disk"},
 		{syscall.EDQUOT, "disk quota used up: free some space, or name a folder on another disk"},
@@ -107,7 +107,7 @@ func advice(err error) string {
 		{fs.ErrNotExist, "it does not exist"},
 	} {
 		if errors.Is(err, known.err) {
-			return known.says
+			return known.message
 		}
 	}
 	return err.Error()

@@ -140,9 +140,9 @@ func (h *Histogram) Quantile(q float64) int64 {
 }
 
 // At returns percentile p in nanoseconds. ok is false if there are fewer samples
-// than SamplesFor(p), because the number would be noise.
+// than MinSamples(p), because the number would be noise.
 func (h *Histogram) At(p results.Percentile) (ns int64, ok bool) {
-	if !p.Known() || h.Count() < results.SamplesFor(p) {
+	if !p.Valid() || h.Count() < results.MinSamples(p) {
 		return 0, false
 	}
 	return h.Quantile(p.Quantile()), true
@@ -173,21 +173,21 @@ func (h *Histogram) Reset() {
 	h.min, h.max, h.sum, h.overflow = 0, 0, 0, 0
 }
 
-// Shorter returns the percentiles that are shorter in h than in seen. It skips
+// lowerPercentiles returns the percentiles that are shorter in h than in seen. It skips
 // those with too few samples in either.
-func (h *Histogram) Shorter(seen *Histogram) map[results.Percentile]int64 {
-	var shorter map[results.Percentile]int64
+func (h *Histogram) lowerPercentiles(observed *Histogram) map[results.Percentile]int64 {
+	var lower map[results.Percentile]int64
 	for _, p := range results.Percentiles {
 		ns, ok := h.At(p)
-		if longest, _ := seen.At(p); !ok || ns >= longest {
+		if upper, _ := observed.At(p); !ok || ns >= upper {
 			continue
 		}
-		if shorter == nil {
-			shorter = map[results.Percentile]int64{}
+		if lower == nil {
+			lower = map[results.Percentile]int64{}
 		}
-		shorter[p] = ns
+		lower[p] = ns
 	}
-	return shorter
+	return lower
 }
 
 // Encode returns the samples in HdrHistogram's compressed V2 encoding, as base64. It
@@ -202,13 +202,13 @@ func (h *Histogram) Encode() string {
 
 // Record converts the samples of a span for storage. shortest has the same
 // operations without the driver stalls that they overlapped.
-func Record(name results.SpanName, seen, shortest *Histogram) results.Span {
-	span := seen.Span()
-	span.ShortestNS = shortest.Shorter(seen)
+func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
+	span := observed.Span()
+	span.AdjustedNS = adjusted.lowerPercentiles(observed)
 	if slices.Contains(results.PooledSpans, name) {
-		span.Histogram = seen.Encode()
-		if shortest.sum < seen.sum*(1-1e-9) { // sums of merged histograms differ by rounding
-			span.ShortestHistogram = shortest.Encode()
+		span.Histogram = observed.Encode()
+		if adjusted.sum < observed.sum*(1-1e-9) { // sums of merged histograms differ by rounding
+			span.AdjustedHistogram = adjusted.Encode()
 		}
 	}
 	return span
@@ -216,8 +216,8 @@ func Record(name results.SpanName, seen, shortest *Histogram) results.Span {
 
 // MergeRuns merges the histograms that Record stored for one span of several runs.
 // It returns an error if one of them is damaged.
-func MergeRuns(runs []results.Run, name results.SpanName) (seen, shortest *Histogram, err error) {
-	seen, shortest = NewHistogram(), NewHistogram()
+func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *Histogram, err error) {
+	observed, adjusted = NewHistogram(), NewHistogram()
 	for _, run := range runs {
 		span := run.Spans[name]
 		if span.Histogram == "" {
@@ -225,14 +225,14 @@ func MergeRuns(runs []results.Run, name results.SpanName) (seen, shortest *Histo
 		}
 		all, err := hdrhistogram.DecodePacked([]byte(span.Histogram))
 		short := all
-		if err == nil && span.ShortestHistogram != "" {
-			short, err = hdrhistogram.DecodePacked([]byte(span.ShortestHistogram))
+		if err == nil && span.AdjustedHistogram != "" {
+			short, err = hdrhistogram.DecodePacked([]byte(span.AdjustedHistogram))
 		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("the %s histogram of round %d is damaged: %w", name, run.Round, err)
 		}
-		seen.Add(&Samples{all, span.MaxNS})
-		shortest.Add(&Samples{short, span.MaxNS})
+		observed.Add(&Samples{all, span.MaxNS})
+		adjusted.Add(&Samples{short, span.MaxNS})
 	}
-	return seen, shortest, nil
+	return observed, adjusted, nil
 }

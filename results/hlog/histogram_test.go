@@ -9,7 +9,7 @@ import (
 	"lockcost/results"
 )
 
-func filled(samples map[int64]int) *Histogram {
+func histogramOf(samples map[int64]int) *Histogram {
 	h := NewHistogram()
 	for ns, times := range samples {
 		for range times {
@@ -24,14 +24,14 @@ func near(got, want int64) bool {
 	return math.Abs(float64(got-want)) <= float64(want)/1000
 }
 
-func TestPercentilesAreMergedNotAveraged(t *testing.T) {
+func TestHistogram_MergedPercentiles(t *testing.T) {
 	const fast, slow = 10_000_000, 2_000_000_000 // 10 ms, 2 s
 	merged := NewHistogram()
 	var sum int64
 	for run := range 10 { // 1000 samples in all, 11 of them slow, all in the last run
-		one := filled(map[int64]int{fast: 100})
+		one := histogramOf(map[int64]int{fast: 100})
 		if run == 9 {
-			one = filled(map[int64]int{fast: 89, slow: 11})
+			one = histogramOf(map[int64]int{fast: 89, slow: 11})
 		}
 		sum += one.Quantile(0.99)
 		merged.Merge(one)
@@ -43,19 +43,19 @@ func TestPercentilesAreMergedNotAveraged(t *testing.T) {
 	if near(sum/10, got) {
 		t.Fatal("the case does not tell merging from averaging")
 	}
-	exactly := filled(map[int64]int{fast: 990, slow: 10})
+	exactly := histogramOf(map[int64]int{fast: 990, slow: 10})
 	if got, _ := exactly.At(results.P99); got != fast && !near(got, fast) {
 		t.Errorf("P99 = %d with 10 slow of 1000; rank 990 is still 10 ms", got)
 	}
 }
 
-func TestSamplesFor(t *testing.T) {
+func TestHistogram_MinSamples(t *testing.T) {
 	want := map[results.Percentile]int64{results.P50: 6, results.P90: 36, results.P99: 368, results.P999: 3688}
 	for p, n := range want {
-		if got := results.SamplesFor(p); got != n {
+		if got := results.MinSamples(p); got != n {
 			t.Errorf("SamplesFor(%s) = %d, want %d", p, got, n)
 		}
-		h := filled(map[int64]int{1000: int(n) - 1})
+		h := histogramOf(map[int64]int{1000: int(n) - 1})
 		if _, ok := h.At(p); ok {
 			t.Errorf("%s from %d samples", p, n-1)
 		}
@@ -64,13 +64,13 @@ func TestSamplesFor(t *testing.T) {
 			t.Errorf("no %s from %d samples", p, n)
 		}
 	}
-	if _, ok := filled(map[int64]int{1: 10}).At("p95"); ok {
+	if _, ok := histogramOf(map[int64]int{1: 10}).At("p95"); ok {
 		t.Error("a percentile that is not reported was answered")
 	}
 }
 
-func TestTwoHundredSamplesHaveNoP99(t *testing.T) {
-	span := filled(map[int64]int{1_000_000: 200}).Span()
+func TestHistogram_SpanOmitsUndersampledPercentiles(t *testing.T) {
+	span := histogramOf(map[int64]int{1_000_000: 200}).Span()
 	text, err := json.Marshal(span)
 	if err != nil {
 		t.Fatal(err)
@@ -82,21 +82,21 @@ func TestTwoHundredSamplesHaveNoP99(t *testing.T) {
 	}
 }
 
-func TestExactEdges(t *testing.T) {
-	h := filled(map[int64]int{1_234_567: 1, 7_654_321: 1})
+func TestHistogram_ExactMinMax(t *testing.T) {
+	h := histogramOf(map[int64]int{1_234_567: 1, 7_654_321: 1})
 	if h.Min() != 1_234_567 || h.Max() != 7_654_321 || h.Mean() != 4_444_444 {
 		t.Errorf("minimum %d, maximum %d, mean %v", h.Min(), h.Max(), h.Mean())
 	}
 	if h.Quantile(0) != h.Min() || h.Quantile(1) != h.Max() {
 		t.Errorf("quantiles 0 and 1 are %d and %d, beyond the exact edges", h.Quantile(0), h.Quantile(1))
 	}
-	if got := filled(map[int64]int{0: 3}); got.Count() != 3 || got.Max() != 0 || got.Overflow() != 0 {
+	if got := histogramOf(map[int64]int{0: 3}); got.Count() != 3 || got.Max() != 0 || got.Overflow() != 0 {
 		t.Error("0 is a sample like another")
 	}
 }
 
-func TestNothingIsLostInSilence(t *testing.T) {
-	h := filled(map[int64]int{-1: 2, math.MaxInt64: 3, 1000: 4})
+func TestHistogram_Overflow(t *testing.T) {
+	h := histogramOf(map[int64]int{-1: 2, math.MaxInt64: 3, 1000: 4})
 	if h.Count() != 4 || h.Overflow() != 5 || h.Max() != 1000 || h.Min() != 1000 {
 		t.Errorf("count %d, overflow %d, from %d to %d", h.Count(), h.Overflow(), h.Min(), h.Max())
 	}
@@ -113,9 +113,9 @@ func TestNothingIsLostInSilence(t *testing.T) {
 	}
 }
 
-func TestMergeKeepsEdges(t *testing.T) {
-	a := filled(map[int64]int{2000: 1})
-	a.Merge(filled(map[int64]int{1000: 1, 3000: 1}))
+func TestHistogram_MergeMinMax(t *testing.T) {
+	a := histogramOf(map[int64]int{2000: 1})
+	a.Merge(histogramOf(map[int64]int{1000: 1, 3000: 1}))
 	if a.Min() != 1000 || a.Max() != 3000 || a.Mean() != 2000 {
 		t.Errorf("from %d to %d, mean %v", a.Min(), a.Max(), a.Mean())
 	}

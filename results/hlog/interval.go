@@ -29,9 +29,9 @@ type Samples struct {
 // Histogram counts.
 func SamplesOf(ns ...int64) *Samples {
 	s := &Samples{packed: hdrhistogram.NewPacked(histogramLowestNS, histogramHighestNS, histogramDigits)}
-	for _, one := range ns {
-		if s.packed.RecordValue(one) == nil {
-			s.maxNS = max(s.maxNS, one)
+	for _, v := range ns {
+		if s.packed.RecordValue(v) == nil {
+			s.maxNS = max(s.maxNS, v)
 		}
 	}
 	return s
@@ -55,8 +55,8 @@ func Pool(intervals []Interval, keep func(Interval) bool) *Histogram {
 	return pooled
 }
 
-// mostSteps is how many points of a run can be told apart in a figure.
-const mostSteps = 300
+// maxSteps is how many points of a run can be told apart in a figure.
+const maxSteps = 300
 
 // stepLengths are lengths that are easy to read on a clock.
 var stepLengths = []time.Duration{
@@ -69,10 +69,10 @@ var stepLengths = []time.Duration{
 // there are at most 300.
 func StepOf(window time.Duration) time.Duration {
 	for _, step := range stepLengths {
-		if window <= mostSteps*step {
+		if window <= maxSteps*step {
 			return step
 		}
 	}
 	last := stepLengths[len(stepLengths)-1]
-	return last * ((window + mostSteps*last - 1) / (mostSteps * last))
+	return last * ((window + maxSteps*last - 1) / (maxSteps * last))
 }

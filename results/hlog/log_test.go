@@ -22,21 +22,21 @@ var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 // writeSecond writes a second of the run, and moves the run's end on.
 func writeSecond(t *testing.T, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
-	so := Tally{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
-	end, err := l.Write(Second{Start: start, Length: time.Second, Samples: PackSamples(samples), SoFar: so})
+	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
+	end, err := l.Write(Second{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
 	if err != nil {
 		t.Fatal(err)
 	}
 	l.End = end
 }
 
-// logged writes two runs of two seconds each, the second at a distance.
-func logged(t *testing.T) string {
+// writeTestLog writes two runs of two seconds each, the second at a distance.
+func writeTestLog(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {
 		p := results.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
-		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions, Began: logStart.Add(time.Duration(run) * 10 * time.Second)}
+		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions, Start: logStart.Add(time.Duration(run) * 10 * time.Second)}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -55,17 +55,17 @@ func logged(t *testing.T) string {
 
 func all(Interval) bool { return true }
 
-func TestIntervalsRoundTrip(t *testing.T) {
-	dir := logged(t)
-	far, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 2*time.Second)
-	if err != nil || len(far) != 4 {
-		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(far), err)
+func TestLog_RoundTrip(t *testing.T) {
+	dir := writeTestLog(t)
+	remote, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 2*time.Second)
+	if err != nil || len(remote) != 4 {
+		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(remote), err)
 	}
-	last := far[2]
+	last := remote[2]
 	if last.Round != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 || last.LengthNS != 1_000_000_000 {
 		t.Errorf("came back as %+v; want a second of acquire, to the nanosecond", last)
 	}
-	if h := Pool(far[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
+	if h := Pool(remote[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
 		t.Errorf("count %d, minimum %d, maximum %d", h.Count(), h.Min(), h.Max())
 	}
 	near, err := Read(results.Path{Path: "setnx-wait"}, dir, 2*time.Second)
@@ -74,19 +74,19 @@ func TestIntervalsRoundTrip(t *testing.T) {
 	}
 }
 
-func TestTruncatedLogKeepsWhatIsWhole(t *testing.T) {
-	dir := logged(t)
+func TestRead_Truncated(t *testing.T) {
+	dir := writeTestLog(t)
 	path := filepath.Join(dir, "setnx-wait.hlog")
-	whole, err := os.ReadFile(path)
+	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	far := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
+	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
 	for cut := 1; cut < 200; cut += 7 {
-		if err := os.WriteFile(path, whole[:len(whole)-cut], 0o644); err != nil {
+		if err := os.WriteFile(path, content[:len(content)-cut], 0o644); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Read(far, dir, 2*time.Second)
+		got, err := Read(remote, dir, 2*time.Second)
 		if err != nil {
 			t.Fatalf("cut by %d bytes: %v", cut, err)
 		}
@@ -94,42 +94,42 @@ func TestTruncatedLogKeepsWhatIsWhole(t *testing.T) {
 			t.Fatalf("cut by %d bytes: %d intervals, want all but the last one or two", cut, n)
 		}
 		// A run that is written behind it is not spoilt by half a line.
-		l := RunLog{Dir: dir, File: far.FileName(), Round: 2, Conditions: far.Conditions, Began: logStart}
+		l := RunLog{Dir: dir, File: remote.FileName(), Round: 2, Conditions: remote.Conditions, Start: logStart}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
 		writeSecond(t, &l, 0, map[results.SpanName][]int64{results.SpanLag: {1}})
-		if more, err := Read(far, dir, 2*time.Second); err != nil || len(more) != len(got)+1 {
+		if more, err := Read(remote, dir, 2*time.Second); err != nil || len(more) != len(got)+1 {
 			t.Fatalf("cut by %d bytes, and written on: %v", cut, err)
 		}
 	}
 }
 
-func TestDamageInTheMiddleIsFound(t *testing.T) {
-	dir := logged(t)
+func TestRead_CorruptHistogram(t *testing.T) {
+	dir := writeTestLog(t)
 	path := filepath.Join(dir, "setnx-wait.hlog")
-	whole, _ := os.ReadFile(path)
-	for at := range whole {
-		if !bytes.HasPrefix(whole[at:], []byte("HISTF")) {
+	content, _ := os.ReadFile(path)
+	for at := range content {
+		if !bytes.HasPrefix(content[at:], []byte("HISTF")) {
 			continue
 		}
-		damaged := slices.Clone(whole)
+		damaged := slices.Clone(content)
 		copy(damaged[at+20:], "????????")
 		if err := os.WriteFile(path, damaged, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		_, near := Read(results.Path{Path: "setnx-wait"}, dir, 0)
-		_, far := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 0)
-		if near == nil && far == nil {
+		_, remote := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 0)
+		if near == nil && remote == nil {
 			t.Errorf("a log damaged at byte %d was read without an error", at)
 		}
 	}
 }
 
-func TestWithoutADamagedLineTheRestIsRead(t *testing.T) {
-	dir, near := logged(t), results.Path{Path: "setnx-wait"}
+func TestRead_CorruptLineRemoved(t *testing.T) {
+	dir, near := writeTestLog(t), results.Path{Path: "setnx-wait"}
 	path := filepath.Join(dir, near.FileName())
-	whole, err := os.ReadFile(path)
+	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,14 +143,14 @@ func TestWithoutADamagedLineTheRestIsRead(t *testing.T) {
 		}
 		return Read(near, dir, 0)
 	}
-	lines := strings.SplitAfter(string(whole), "\n")
+	lines := strings.SplitAfter(string(content), "\n")
 	for n, line := range lines {
 		if !strings.HasPrefix(line, "Tag=") && !strings.HasPrefix(line, logBase) {
 			continue
 		}
 		before, after := strings.Join(lines[:n], ""), strings.Join(lines[n+1:], "")
-		advice := fmt.Sprintf("%s, line %d is damaged", path, n+1)
-		if _, err := read(before, line[:len(logBase)], "\n", after); err == nil || !strings.Contains(err.Error(), advice) {
+		wantErr := fmt.Sprintf("%s, line %d is damaged", path, n+1)
+		if _, err := read(before, line[:len(logBase)], "\n", after); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("line %d: %v", n+1, err)
 		}
 		rest, err := read(before, after)
@@ -160,7 +160,7 @@ func TestWithoutADamagedLineTheRestIsRead(t *testing.T) {
 	}
 }
 
-func TestDiskFullIsSaid(t *testing.T) {
+func TestWrite_DiskFull(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := os.Stat("/dev/full"); err != nil {
 		t.Skip("no /dev/full on this system")
@@ -174,10 +174,10 @@ func TestDiskFullIsSaid(t *testing.T) {
 }
 
 // A driver killed in its first run leaves a record without runs, and a log.
-func TestARunThatHadNotEndedComesFromItsLog(t *testing.T) {
-	dir := logged(t) // run 0 without distance, run 1 at 1 ms
-	far := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
-	if runs, err := Unfinished(dir, far, time.Minute); err != nil || len(runs) != 0 {
+func TestUnfinished_RecoversRun(t *testing.T) {
+	dir := writeTestLog(t) // run 0 without distance, run 1 at 1 ms
+	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
+	if runs, err := Unfinished(dir, remote, time.Minute); err != nil || len(runs) != 0 {
 		t.Errorf("a run that is in the record was added: %+v, %v", runs, err)
 	}
 	runs, err := Unfinished(dir, results.Path{Path: "setnx-wait"}, time.Minute)
@@ -194,7 +194,7 @@ func TestARunThatHadNotEndedComesFromItsLog(t *testing.T) {
 	}
 }
 
-func TestALongRunIsReadInSteps(t *testing.T) {
+func TestRead_DownsamplesLongRun(t *testing.T) {
 	for window, want := range map[time.Duration]time.Duration{
 		0: time.Second, 6 * time.Second: time.Second, 5 * time.Minute: time.Second, 6 * time.Minute: 2 * time.Second,
 		2 * time.Hour: 30 * time.Second, 24 * time.Hour: 5 * time.Minute, 30 * 24 * time.Hour: 3 * time.Hour,
@@ -210,7 +210,7 @@ func TestALongRunIsReadInSteps(t *testing.T) {
 			log = append(log, Interval{Span: span, StartNS: i * 1e9, LengthNS: 1e9, Samples: SamplesOf(100_000, 100_000+i)})
 		}
 	}
-	l := RunLog{Dir: t.TempDir(), File: "setnx.hlog", Began: logStart}
+	l := RunLog{Dir: t.TempDir(), File: "setnx.hlog", Start: logStart}
 	if _, err := l.WriteIntervals(log); err != nil {
 		t.Fatal(err)
 	}
@@ -226,8 +226,8 @@ func TestALongRunIsReadInSteps(t *testing.T) {
 
 const javaJar = "/usr/share/java/hdrhistogram.jar"
 
-// needJava skips without the Java tools, and fails where CI is set.
-func needJava(t *testing.T) {
+// requireJava skips without the Java tools, and fails where CI is set.
+func requireJava(t *testing.T) {
 	t.Helper()
 	_, errJava := exec.LookPath("java")
 	_, errJar := os.Stat(javaJar)
@@ -241,9 +241,9 @@ func needJava(t *testing.T) {
 	t.Skip(missing)
 }
 
-func TestJavaReadsTheLog(t *testing.T) {
-	needJava(t)
-	log := filepath.Join(logged(t), "setnx-wait.hlog")
+func TestLog_JavaCompatibility(t *testing.T) {
+	requireJava(t)
+	log := filepath.Join(writeTestLog(t), "setnx-wait.hlog")
 	out, err := exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor",
 		"-i", log, "-tag", "round=1;rate=0;effect=;replica-rtt=1000000;ledger-rtt=0;client-rtt=0;span=acquire").CombinedOutput()
 	if err != nil {
@@ -264,9 +264,9 @@ func TestJavaReadsTheLog(t *testing.T) {
 }
 
 // Milliseconds have to survive the standard reader's floating point.
-func TestStandardReaderKeepsMilliseconds(t *testing.T) {
-	one := func(dir string, start time.Time) {
-		l := RunLog{Dir: dir, File: "one.hlog", Began: start}
+func TestLog_GoReaderTimestamps(t *testing.T) {
+	writeRun := func(dir string, start time.Time) {
+		l := RunLog{Dir: dir, File: "one.hlog", Start: start}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -274,8 +274,8 @@ func TestStandardReaderKeepsMilliseconds(t *testing.T) {
 	}
 	for ms := 0; ms < 1000; ms += 41 {
 		dir, start := t.TempDir(), time.UnixMilli(1_789_986_659_000+int64(ms))
-		one(dir, time.UnixMilli(1_789_986_600_123)) // a run before, which sets the base
-		one(dir, start)
+		writeRun(dir, time.UnixMilli(1_789_986_600_123)) // a run before, which sets the base
+		writeRun(dir, start)
 		text, err := os.ReadFile(filepath.Join(dir, "one.hlog"))
 		if err != nil {
 			t.Fatal(err)
@@ -318,7 +318,7 @@ func BenchmarkPackSamples(b *testing.B) {
 
 // BenchmarkWrite is what a second costs whoever writes the log.
 func BenchmarkWrite(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Began: logStart}
+	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
 	second := Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}
 	for b.Loop() {
 		var err error
@@ -331,7 +331,7 @@ func BenchmarkWrite(b *testing.B) {
 
 // BenchmarkRead is what a second of eight spans costs a reader.
 func BenchmarkRead(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Began: logStart}
+	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
 	if _, err := l.Write(Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {
 		b.Fatal(err)
 	}

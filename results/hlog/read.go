@@ -44,7 +44,7 @@ type reader struct {
 	spans      []results.SpanName // to read; empty for all
 	base       time.Time
 	starts     map[int]time.Time // by run
-	tallies    map[int]Tally
+	counts     map[int]Counts
 	intervals  []Interval
 	last       map[results.SpanName]int // position of the span's last interval
 }
@@ -53,12 +53,12 @@ func read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 	path := filepath.Join(dir, p.FileName())
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, disk.Explain("read the interval log", path, err)
+		return nil, disk.WrapError("read the interval log", path, err)
 	}
 	defer file.Close()
 	r := &reader{
 		conditions: conditionsTag(p.Conditions), window: window, spans: spans,
-		starts: map[int]time.Time{}, tallies: map[int]Tally{}, last: map[results.SpanName]int{},
+		starts: map[int]time.Time{}, counts: map[int]Counts{}, last: map[results.SpanName]int{},
 	}
 	lines := bufio.NewReaderSize(file, 64<<10)
 	for n := 1; ; n++ {
@@ -67,24 +67,24 @@ func read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 			return r, nil
 		}
 		if err != nil {
-			return nil, disk.Explain("read the interval log", path, err)
+			return nil, disk.WrapError("read the interval log", path, err)
 		}
-		if err := r.line(strings.TrimRight(line, "\r\n")); err != nil {
+		if err := r.parseLine(strings.TrimRight(line, "\r\n")); err != nil {
 			return nil, fmt.Errorf("%s, line %d is damaged: %w; remove that line, or all of its run, to use the rest", path, n, err)
 		}
 	}
 }
 
-// line reads an interval or one of our comments. It ignores other lines.
-func (r *reader) line(line string) error {
+// parseLine reads an interval or one of our comments. It ignores other lines.
+func (r *reader) parseLine(line string) error {
 	if interval, found := strings.CutPrefix(line, "Tag="); found {
-		return r.interval(interval)
+		return r.parseInterval(interval)
 	}
-	if so, found := strings.CutPrefix(line, logTally); found {
-		return r.tally(strings.TrimSuffix(so, "]"))
+	if counts, found := strings.CutPrefix(line, logCounts); found {
+		return r.parseCounts(strings.TrimSuffix(counts, "]"))
 	}
 	if start, found := strings.CutPrefix(line, logRun); found {
-		return r.start(start)
+		return r.parseStart(start)
 	}
 	if base, found := strings.CutPrefix(line, logBase); found {
 		var seconds int64
@@ -95,61 +95,61 @@ func (r *reader) line(line string) error {
 	return nil
 }
 
-func (r *reader) tally(text string) error {
-	round, value, ours, err := r.parseTag(text, "tally")
-	if !ours {
+func (r *reader) parseCounts(text string) error {
+	round, value, match, err := r.parseTag(text, "tally")
+	if !match {
 		return err
 	}
-	var tally Tally
-	err = json.Unmarshal([]byte(value), &tally)
-	r.tallies[round] = tally
+	var counts Counts
+	err = json.Unmarshal([]byte(value), &counts)
+	r.counts[round] = counts
 	return err
 }
 
-func (r *reader) start(text string) error {
-	round, value, ours, errTag := r.parseTag(strings.TrimSuffix(text, "]"), "start")
-	began, err := strconv.ParseInt(value, 10, 64)
+func (r *reader) parseStart(text string) error {
+	round, value, match, errTag := r.parseTag(strings.TrimSuffix(text, "]"), "start")
+	runStart, err := strconv.ParseInt(value, 10, 64)
 	if r.base.IsZero() { // its line is missing: the first run began in that second
-		r.base = time.Unix(began/1e9, 0)
+		r.base = time.Unix(runStart/1e9, 0)
 	}
-	if ours {
-		r.starts[round] = time.Unix(0, began)
+	if match {
+		r.starts[round] = time.Unix(0, runStart)
 	}
 	return cmp.Or(errTag, err)
 }
 
-// interval reads tag,start,length,max,histogram.
-func (r *reader) interval(line string) error {
+// parseInterval reads tag,start,length,max,histogram.
+func (r *reader) parseInterval(line string) error {
 	fields := strings.Split(line, ",")
 	if len(fields) != 5 {
 		return fmt.Errorf("%d fields where an interval has 5", len(fields))
 	}
-	round, span, ours, err := r.parseTag(fields[0], "span")
+	round, span, match, err := r.parseTag(fields[0], "span")
 	i := Interval{Round: round, Span: results.SpanName(span)}
-	if !ours || len(r.spans) > 0 && !slices.Contains(r.spans, i.Span) {
+	if !match || len(r.spans) > 0 && !slices.Contains(r.spans, i.Span) {
 		return err
 	}
-	began, known := r.starts[i.Round]
+	runStart, known := r.starts[i.Round]
 	if !known {
 		return fmt.Errorf("run %d has no line that states its start", i.Round)
 	}
 	start, errStart := strconv.ParseFloat(fields[1], 64)
 	length, errLength := strconv.ParseFloat(fields[2], 64)
-	most, errMost := strconv.ParseFloat(fields[3], 64)
+	maxMS, errMax := strconv.ParseFloat(fields[3], 64)
 	histogram, errHistogram := hdrhistogram.DecodePacked([]byte(fields[4]))
-	if err := cmp.Or(errStart, errLength, errMost, errHistogram); err != nil {
+	if err := cmp.Or(errStart, errLength, errMax, errHistogram); err != nil {
 		return err
 	}
-	i.StartNS = int64(r.base.Add(time.Duration(math.Round(start * 1e9))).Sub(began))
+	i.StartNS = int64(r.base.Add(time.Duration(math.Round(start * 1e9))).Sub(runStart))
 	i.LengthNS = int64(math.Round(length * 1e9))
-	i.Samples = &Samples{histogram, int64(math.Round(most * 1e6))}
+	i.Samples = &Samples{histogram, int64(math.Round(maxMS * 1e6))}
 	r.add(i)
 	return nil
 }
 
 // parseTag parses round=N;<conditions>;<key>=<value>. ours reports whether the tag is
 // well-formed and has the reader's conditions.
-func (r *reader) parseTag(tag, key string) (round int, value string, ours bool, err error) {
+func (r *reader) parseTag(tag, key string) (round int, value string, match bool, err error) {
 	head, value, found := strings.Cut(tag, ";"+key+"=")
 	number, conditions, _ := strings.Cut(strings.TrimPrefix(head, "round="), ";")
 	if round, err = strconv.Atoi(number); err != nil || !found {
@@ -176,9 +176,9 @@ func (r *reader) add(i Interval) {
 	r.intervals = append(r.intervals, i)
 }
 
-// unfinishedRemark is the warning for a run that is not in the record, because its
+// unfinishedWarning is the warning for a run that is not in the record, because its
 // driver was killed or is still running.
-const unfinishedRemark = "unfinished: the run had not ended when this was recorded: its numbers are from its interval log, which knows nothing of the driver's pauses and CPU, nor of the servers"
+const unfinishedWarning = "unfinished: the run had not ended when this was recorded: its numbers are from its interval log, which knows nothing of the driver's pauses and CPU, nor of the servers"
 
 // Unfinished returns the runs that are in the path's interval log but not in its
 // record.
@@ -188,21 +188,21 @@ func Unfinished(dir string, p results.Path, window time.Duration) ([]results.Run
 		return nil, err
 	}
 	var runs []results.Run
-	for index := range log.tallies {
+	for index := range log.counts {
 		if !slices.ContainsFunc(p.Runs, func(run results.Run) bool { return run.Round == index }) {
-			runs = append(runs, log.run(index))
+			runs = append(runs, log.recoverRun(index))
 		}
 	}
 	return runs, nil
 }
 
-// run restores a run from the log.
-func (r *reader) run(index int) results.Run {
-	so := r.tallies[index]
+// recoverRun restores a run from the log.
+func (r *reader) recoverRun(index int) results.Run {
+	counts := r.counts[index]
 	run := results.Run{
-		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedRemark},
-		Offered: so.Offered, Completed: so.Offered - so.Expired, Expired: so.Expired,
-		Held: so.Held, Unreplicated: so.Unreplicated, Errors: so.Errors, Spans: map[results.SpanName]results.Span{},
+		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedWarning},
+		Offered: counts.Offered, Completed: counts.Offered - counts.Expired, Expired: counts.Expired,
+		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors, Spans: map[results.SpanName]results.Span{},
 	}
 	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()
 	var end int64
@@ -217,8 +217,8 @@ func (r *reader) run(index int) results.Run {
 			end = max(end, i.StartNS+i.LengthNS)
 		}
 	}
-	run.Instrument.Excluded = run.Spans[results.SpanExcluded].Count
-	run.Instrument.Queued = run.Spans[results.SpanQueueing].Count
+	run.Driver.Excluded = run.Spans[results.SpanExcluded].Count
+	run.Driver.Queued = run.Spans[results.SpanQueueing].Count
 	if end > 0 {
 		run.AchievedPerS = float64(run.Completed) / (float64(end) / 1e9)
 	}

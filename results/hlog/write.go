@@ -39,7 +39,7 @@ const (
 	logLegend = "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n"
 	logBase   = "#[BaseTime: "
 	logRun    = "#[Run: "
-	logTally  = "#[So far: "
+	logCounts = "#[So far: "
 )
 
 // RunLog describes one run's part of its path's interval log. It has everything
@@ -49,7 +49,7 @@ type RunLog struct {
 	File       string // see results.Path.FileName
 	Round      int
 	Conditions results.Conditions
-	Began      time.Time // start of the measured window
+	Start      time.Time // start of the measured window
 	// Base is the BaseTime of an existing log, in seconds since the epoch.
 	Base int64
 	// End is the position, in bytes, up to which the log is written. Everything
@@ -61,7 +61,7 @@ type RunLog struct {
 type Second struct {
 	Start, Length time.Duration // since the start of the measured window
 	Samples       PackedSamples
-	SoFar         Tally
+	Counts        Counts
 }
 
 // PackedSamples has samples by span, in about three bytes each. The driver hands
@@ -93,8 +93,8 @@ func unpack(packed []byte) (values []int64) {
 	return values
 }
 
-// Tally counts the outcomes of a run so far. The names are those of Run.
-type Tally struct {
+// Counts counts the outcomes of a run so far. The names are those of Run.
+type Counts struct {
 	Offered      int64            `json:"offered"`
 	Expired      int64            `json:"expired"`
 	Held         int64            `json:"held"`
@@ -121,7 +121,7 @@ func (l *RunLog) Open() error {
 		return nil
 	}
 	if err != nil {
-		return disk.Explain("read the interval log", l.path(), err)
+		return disk.WrapError("read the interval log", l.path(), err)
 	}
 	defer file.Close()
 	head, tail := make([]byte, 1<<10), make([]byte, 1<<20) // no line is longer than a megabyte
@@ -131,7 +131,7 @@ func (l *RunLog) Open() error {
 	m, errTail := file.ReadAt(tail, from)
 	for _, err := range []error{err, errHead, errTail} {
 		if err != nil && err != io.EOF {
-			return disk.Explain("read the interval log", l.path(), err)
+			return disk.WrapError("read the interval log", l.path(), err)
 		}
 	}
 	if _, base, found := bytes.Cut(head[:n], []byte(logBase)); found {
@@ -143,7 +143,7 @@ func (l *RunLog) Open() error {
 
 // Write appends a second to the run's log, and returns the new end.
 func (l RunLog) Write(s Second) (end int64, err error) {
-	text, err := json.Marshal(s.SoFar)
+	text, err := json.Marshal(s.Counts)
 	if err != nil {
 		return l.End, err
 	}
@@ -153,7 +153,7 @@ func (l RunLog) Write(s Second) (end int64, err error) {
 			intervals = append(intervals, Interval{Span: name, StartNS: int64(s.Start), LengthNS: int64(s.Length), Samples: samples})
 		}
 	}
-	return l.write(fmt.Sprintf("%s%s;tally=%s]\n", logTally, l.tag(), text), intervals)
+	return l.write(fmt.Sprintf("%s%s;tally=%s]\n", logCounts, l.tag(), text), intervals)
 }
 
 // WriteIntervals appends intervals of the run, and returns the new end.
@@ -167,7 +167,7 @@ func (l RunLog) write(comment string, intervals []Interval) (end int64, err erro
 		end, err = l.writeTo(file, comment, intervals)
 		err = cmp.Or(err, file.Close())
 	}
-	return end, disk.Explain("write the interval log", l.path(), err)
+	return end, disk.WrapError("write the interval log", l.path(), err)
 }
 
 func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (end int64, err error) {
@@ -182,18 +182,18 @@ func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (en
 		return l.End, err
 	}
 	out := bufio.NewWriter(file)
-	base := time.Unix(cmp.Or(l.Base, l.Began.Unix()), 0)
+	base := time.Unix(cmp.Or(l.Base, l.Start.Unix()), 0)
 	if l.End == 0 {
 		l.header(out, base)
 	}
 	tag := l.tag()
-	fmt.Fprintf(out, "%s%s;start=%d]\n%s", logRun, tag, l.Began.UnixNano(), comment)
+	fmt.Fprintf(out, "%s%s;start=%d]\n%s", logRun, tag, l.Start.UnixNano(), comment)
 	for _, i := range intervals {
 		histogram, err := i.Samples.packed.Encode()
 		if err != nil {
 			return l.End, err
 		}
-		start := l.Began.Add(time.Duration(i.StartNS)).Sub(base)
+		start := l.Start.Add(time.Duration(i.StartNS)).Sub(base)
 		fmt.Fprintf(out, "Tag=%s;span=%s,%.9f,%.9f,%.6f,%s\n", tag, i.Span,
 			start.Seconds(), time.Duration(i.LengthNS).Seconds(), float64(i.Samples.maxNS)/1e6, histogram)
 	}
@@ -204,9 +204,9 @@ func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (en
 }
 
 func (l RunLog) header(out io.Writer, base time.Time) {
-	ms := l.Began.UnixMilli()
+	ms := l.Start.UnixMilli()
 	fmt.Fprintf(out, "%s#[StartTime: %d.%03d (seconds since epoch), %s]\n%s%d.000 (seconds since epoch)]\n%s%s",
-		logBanner, ms/1000, ms%1000, l.Began.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, base.Unix(), logUnits, logLegend)
+		logBanner, ms/1000, ms%1000, l.Start.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, base.Unix(), logUnits, logLegend)
 }
 
 // Sync makes sure that the log survives a crash.
@@ -215,5 +215,5 @@ func (l RunLog) Sync() error {
 	if err == nil {
 		err = cmp.Or(file.Sync(), file.Close())
 	}
-	return disk.Explain("write the interval log", l.path(), err)
+	return disk.WrapError("write the interval log", l.path(), err)
 }

@@ -12,9 +12,9 @@ import (
 	"lockcost/results/units"
 )
 
-// clocksApart returns the largest difference between two drivers' clocks, or nil if
+// clockSkew returns the largest difference between two drivers' clocks, or nil if
 // fewer than two are known.
-func clocksApart(runs []results.Run) *results.Clock {
+func clockSkew(runs []results.Run) *results.Clock {
 	var known []results.Clock
 	for _, run := range runs {
 		if run.Clock != nil {
@@ -25,31 +25,31 @@ func clocksApart(runs []results.Run) *results.Clock {
 		return nil
 	}
 	byOffset := func(a, b results.Clock) int { return cmp.Compare(a.OffsetNS, b.OffsetNS) }
-	least, most := slices.MinFunc(known, byOffset), slices.MaxFunc(known, byOffset)
-	return &results.Clock{OffsetNS: most.OffsetNS - least.OffsetNS, UncertaintyNS: most.UncertaintyNS + least.UncertaintyNS}
+	earliest, latest := slices.MinFunc(known, byOffset), slices.MaxFunc(known, byOffset)
+	return &results.Clock{OffsetNS: latest.OffsetNS - earliest.OffsetNS, UncertaintyNS: latest.UncertaintyNS + earliest.UncertaintyNS}
 }
 
 // If the clocks differ, some drivers begin and end before others. These are the
 // largest differences that we accept.
 const (
-	apartShare  = 0.01 // of the window; during the difference, not all drivers made load
-	apartSecond = 10 * time.Millisecond
+	maxSkewRatio = 0.01 // of the window; during the difference, not all drivers made load
+	warnSkew     = 10 * time.Millisecond
 )
 
-// judge computes the verdict of the merged run. It is never better than the verdict
+// classify computes the verdict of the merged run. It is never better than the verdict
 // of any driver's part.
-func judge(r *results.Run, parts []results.Run, path results.Path, plan results.Plan) {
-	r.Verdict, r.Reasons = analysis.Judge(*r, path, plan)
+func classify(r *results.Run, shards []results.Run, path results.Path, plan results.Plan) {
+	r.Verdict, r.Reasons = analysis.Classify(*r, path, plan)
 	if c := r.Clock; c != nil {
-		if float64(c.OffsetNS-c.UncertaintyNS) > apartShare*float64(plan.DurationNS) {
+		if float64(c.OffsetNS-c.UncertaintyNS) > maxSkewRatio*float64(plan.DurationNS) {
 			r.Verdict = results.Invalid
-			r.Reasons = append(r.Reasons, fmt.Sprintf("the drivers began %s, over a hundredth of the window: synchronize their clocks", c.Text()))
-		} else if c.OffsetNS+c.UncertaintyNS > int64(apartSecond) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("clocks: the drivers' may have been over %s apart, and with them the seconds of the logs: %s", units.Duration(int64(apartSecond)), c.Text()))
+			r.Reasons = append(r.Reasons, fmt.Sprintf("the drivers began %s, over a hundredth of the window: synchronize their clocks", c.String()))
+		} else if c.OffsetNS+c.UncertaintyNS > int64(warnSkew) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("clocks: the drivers' may have been over %s apart, and with them the seconds of the logs: %s", units.Duration(int64(warnSkew)), c.String()))
 		}
 	}
 	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-		reason := reasonOfParts(parts, v)
+		reason := shardReason(shards, v)
 		if reason == "" {
 			continue
 		}
@@ -60,22 +60,22 @@ func judge(r *results.Run, parts []results.Run, path results.Path, plan results.
 	}
 }
 
-// reasonOfParts names the drivers whose part has this verdict, and the reason of
+// shardReason names the drivers whose part has this verdict, and the reason of
 // one of them. It prefers a driver that made no load at all.
-func reasonOfParts(parts []results.Run, v results.Verdict) string {
+func shardReason(shards []results.Run, v results.Verdict) string {
 	var numbers []string
 	example := -1
-	for i, part := range parts {
+	for i, part := range shards {
 		if part.Verdict != v {
 			continue
 		}
 		numbers = append(numbers, fmt.Sprint(i+1))
-		if example < 0 || part.Offered == 0 && parts[example].Offered > 0 {
+		if example < 0 || part.Offered == 0 && shards[example].Offered > 0 {
 			example = i
 		}
 	}
 	if example < 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s by themselves: shards %s; shard %d: %s", v, strings.Join(numbers, ", "), example+1, strings.Join(parts[example].Reasons, "; "))
+	return fmt.Sprintf("%s by themselves: shards %s; shard %d: %s", v, strings.Join(numbers, ", "), example+1, strings.Join(shards[example].Reasons, "; "))
 }

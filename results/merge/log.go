@@ -9,9 +9,9 @@ import (
 	"lockcost/results/hlog"
 )
 
-// log adds up the interval logs of the i-th path of all records, second by second.
+// mergeLogs adds up the interval logs of the i-th path of all records, second by second.
 // This works because all drivers began their window at the same moment.
-func (s Shards) log(i int) (sum []hlog.Interval, err error) {
+func (s Shards) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	type second struct {
 		run     int
 		startNS int64
@@ -22,7 +22,7 @@ func (s Shards) log(i int) (sum []hlog.Interval, err error) {
 		path := shard.Paths[i]
 		intervals, err := hlog.Read(path, shard.dir, 0)
 		if err == nil {
-			err = whole(path, intervals)
+			err = checkComplete(path, intervals)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("shard %d, %s: %w", n+1, shard.dir, err)
@@ -42,8 +42,8 @@ func (s Shards) log(i int) (sum []hlog.Interval, err error) {
 	return sum, nil
 }
 
-// whole returns an error if the path's log lacks samples that its record has.
-func whole(p results.Path, intervals []hlog.Interval) error {
+// checkComplete returns an error if the path's log lacks samples that its record has.
+func checkComplete(p results.Path, intervals []hlog.Interval) error {
 	for _, run := range p.Runs {
 		for name, span := range run.Spans {
 			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == run.Round && i.Span == name }).Count()
@@ -55,9 +55,9 @@ func whole(p results.Path, intervals []hlog.Interval) error {
 	return nil
 }
 
-// write appends a run to the path's log in dir, in the same form as a driver.
-func write(dir string, p results.Path, run results.Run, intervals []hlog.Interval) error {
-	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Began: run.StartedAt}
+// writeLog appends a run to the path's log in dir, in the same form as a driver.
+func writeLog(dir string, p results.Path, run results.Run, intervals []hlog.Interval) error {
+	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Start: run.StartedAt}
 	if err := log.Open(); err != nil {
 		return err
 	}

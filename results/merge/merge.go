@@ -21,12 +21,12 @@ import (
 // because only single drivers know that.
 //
 // After an error, Merge removes the logs that it wrote.
-func (s Shards) Merge(folder *store.Folder[results.Record]) (_ *results.Record, err error) {
+func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {
 	first := s[0].Record
 	defer func() {
 		for _, p := range first.Paths {
 			if err != nil {
-				os.Remove(folder.Path(p.FileName()))
+				os.Remove(dst.Path(p.FileName()))
 			}
 		}
 	}()
@@ -42,7 +42,7 @@ func (s Shards) Merge(folder *store.Folder[results.Record]) (_ *results.Record, 
 		}
 	}
 	for i := range first.Paths {
-		path, err := s.path(i, merged, folder.Dir())
+		path, err := s.mergePath(i, merged, dst.Name())
 		if err != nil {
 			return nil, err
 		}
@@ -52,13 +52,13 @@ func (s Shards) Merge(folder *store.Folder[results.Record]) (_ *results.Record, 
 	if err := analysis.Summarize(merged.Paths); err != nil {
 		return nil, err
 	}
-	return merged, folder.Save(merged)
+	return merged, dst.Save(merged)
 }
 
-// path merges the runs of a path, and writes its interval log into dir.
-func (s Shards) path(i int, merged *results.Record, dir string) (results.Path, error) {
+// mergePath merges the runs of a path, and writes its interval log into dir.
+func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Path, error) {
 	path := s[0].Paths[i]
-	log, err := s.log(i)
+	log, err := s.mergeLogs(i)
 	if err != nil {
 		return path, err
 	}
@@ -68,13 +68,13 @@ func (s Shards) path(i int, merged *results.Record, dir string) (results.Path, e
 		for j, r := range s {
 			runs[j] = r.Paths[i].Runs[n]
 		}
-		own := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
-		run, err := mergeRuns(runs, own)
+		intervals := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
+		run, err := mergeRuns(runs, intervals)
 		if err != nil {
 			return path, err
 		}
-		judge(&run, runs, path, merged.Plan)
-		if err := write(dir, path, run, own); err != nil {
+		classify(&run, runs, path, merged.Plan)
+		if err := writeLog(dir, path, run, intervals); err != nil {
 			return path, err
 		}
 		path.Runs = append(path.Runs, run)
@@ -117,5 +117,5 @@ func clockNote(r *results.Record) string {
 	if worst == nil {
 		return "How far apart the drivers' clocks were is not known."
 	}
-	return fmt.Sprintf("%d drivers made this load. By the primary's TIME, asked before each run, their clocks were at most %s.", r.Plan.Shards, worst.Text())
+	return fmt.Sprintf("%d drivers made this load. By the primary's TIME, asked before each run, their clocks were at most %s.", r.Plan.Shards, worst.String())
 }

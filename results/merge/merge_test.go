@@ -16,73 +16,73 @@ import (
 	"lockcost/results/store"
 )
 
-// madeLoad is the samples of one load, by second, run and span, and folders in
+// fixture is the samples of one load, by second, run and span, and folders in
 // which drivers have left them.
-type madeLoad struct {
+type fixture struct {
 	t     *testing.T
-	begin time.Time
+	start time.Time
 	edit  func(shard int, r *results.Record) // before it is saved; nil for nothing
 }
 
 const (
-	madeRuns    = 2
-	madeSeconds = 3
-	madePerS    = 1200
+	testRuns    = 2
+	testSeconds = 3
+	testRate    = 1200
 )
 
 // samples are those of a second, the same each time.
-func (madeLoad) samples(run, second int) []int64 {
+func (fixture) samples(run, second int) []int64 {
 	rng := rand.New(rand.NewPCG(uint64(run), uint64(second)))
-	all := make([]int64, madePerS)
+	all := make([]int64, testRate)
 	for i := range all {
 		all[i] = int64(200_000 * float64(1+run) * math.Exp(0.2*rng.NormFloat64()))
 	}
 	return all
 }
 
-// leave is what driver shard of shards leaves; 0 of 0 had no others.
-func (m madeLoad) leave(shard, shards int) string {
+// writeShard is what driver shard of shards leaves; 0 of 0 had no others.
+func (m fixture) writeShard(shard, shards int) string {
 	m.t.Helper()
 	dir := filepath.Join(m.t.TempDir(), "run")
-	folder, err := store.Runs.Create(dir)
+	dst, err := store.Runs.Create(dir)
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	r := &results.Record{
 		Schema:      results.Schema,
-		Plan:        results.Plan{Shard: shard, Shards: shards, Rounds: madeRuns, DurationNS: madeSeconds * 1e9, RatePerS: madePerS, OpTimeoutNS: 1e9},
+		Plan:        results.Plan{Shard: shard, Shards: shards, Rounds: testRuns, DurationNS: testSeconds * 1e9, RatePerS: testRate, OpTimeoutNS: 1e9},
 		Environment: results.Environment{Lockcost: "abc", Servers: []results.Server{{Name: "primary", Address: "10.0.0.5:6379"}}},
 		Paths:       []results.Path{{Path: "setnx"}},
 	}
-	for run := range madeRuns {
+	for run := range testRuns {
 		r.Paths[0].Runs = append(r.Paths[0].Runs, m.run(dir, run, shard, max(shards, 1)))
 	}
 	if m.edit != nil {
 		m.edit(shard, r)
 	}
-	if err := folder.Save(r); err != nil {
+	if err := dst.Save(r); err != nil {
 		m.t.Fatal(err)
 	}
 	return dir
 }
 
 // run has every shards-th sample, from the shard's first on.
-func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
-	started := m.begin.Add(time.Duration(run) * time.Minute)
-	log := hlog.RunLog{Dir: dir, File: "setnx.hlog", Round: run, Began: started}
+func (m fixture) run(dir string, run, shard, shards int) results.Run {
+	started := m.start.Add(time.Duration(run) * time.Minute)
+	log := hlog.RunLog{Dir: dir, File: "setnx.hlog", Round: run, Start: started}
 	if err := log.Open(); err != nil {
 		m.t.Fatal(err)
 	}
 	all := hlog.NewHistogram()
-	for second := range madeSeconds {
-		var ours []int64
+	for second := range testSeconds {
+		var subset []int64
 		for i, ns := range m.samples(run, second) {
 			if i%shards == max(shard-1, 0) {
-				ours = append(ours, ns)
+				subset = append(subset, ns)
 				all.Record(ns)
 			}
 		}
-		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: ours, results.SpanJob: ours})
+		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: subset, results.SpanJob: subset})
 		end, err := log.Write(hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
 		if err != nil {
 			m.t.Fatal(err)
@@ -93,9 +93,9 @@ func (m madeLoad) run(dir string, run, shard, shards int) results.Run {
 	cpu := 1000.0
 	return results.Run{
 		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n, Granted: n, Errors: map[string]int64{},
-		AchievedPerS: float64(n) / madeSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
-		Instrument: results.Instrument{Workers: 600 / shards, StallMaxNS: 1000},
-		Resources:  map[string]results.Resources{"primary": {CPUNS: &cpu}},
+		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
+		Driver:    results.DriverStats{Workers: 600 / shards, StallMaxNS: 1000},
+		Resources: map[string]results.Resources{"primary": {CPUNS: &cpu}},
 	}
 }
 
@@ -106,25 +106,25 @@ func merge(t *testing.T, dirs ...string) (*results.Record, string) {
 		t.Fatal(err)
 	}
 	out := filepath.Join(t.TempDir(), "merged")
-	folder, err := store.Runs.Create(out)
+	dst, err := store.Runs.Create(out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := shards.Merge(folder)
+	r, err := shards.Merge(dst)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return r, out
 }
 
-func TestMergedShardsAreAsOneDriverWouldHaveLeftThem(t *testing.T) {
-	load := madeLoad{t: t, begin: time.Date(2026, 1, 31, 12, 0, 0, 123456789, time.UTC)}
-	alone, err := store.Runs.Load(load.leave(0, 0))
+func TestMerge_EqualsSingleDriver(t *testing.T) {
+	load := fixture{t: t, start: time.Date(2026, 1, 31, 12, 0, 0, 123456789, time.UTC)}
+	single, err := store.Runs.Load(load.writeShard(0, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
-	merged, out := merge(t, load.leave(3, 3), load.leave(1, 3), load.leave(2, 3))
-	for i, want := range alone.Paths[0].Runs {
+	merged, out := merge(t, load.writeShard(3, 3), load.writeShard(1, 3), load.writeShard(2, 3))
+	for i, want := range single.Paths[0].Runs {
 		got := merged.Paths[0].Runs[i]
 		for name, span := range want.Spans {
 			off := got.Spans[name].MeanNS - span.MeanNS // each driver's is rounded
@@ -134,7 +134,7 @@ func TestMergedShardsAreAsOneDriverWouldHaveLeftThem(t *testing.T) {
 			span.MeanNS = got.Spans[name].MeanNS
 			want.Spans[name] = span
 		}
-		if want.Instrument.Stalls = got.Instrument.Stalls; !reflect.DeepEqual(got, want) {
+		if want.Driver.Stalls = got.Driver.Stalls; !reflect.DeepEqual(got, want) {
 			t.Errorf("run %d:\n got %+v\nwant %+v", i, got, want)
 		}
 	}
@@ -142,21 +142,21 @@ func TestMergedShardsAreAsOneDriverWouldHaveLeftThem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(intervals) != madeRuns*madeSeconds*2 {
+	if len(intervals) != testRuns*testSeconds*2 {
 		t.Errorf("%d intervals", len(intervals))
 	}
 	for _, i := range intervals {
 		samples, logged := load.samples(i.Round, int(i.StartNS/1e9)), hlog.NewHistogram()
 		logged.Add(i.Samples)
-		if logged.Count() != madePerS || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
+		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
 			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS, logged.Max())
 		}
 	}
 }
 
-func TestAMergedRunIsNeverBetterThanItsWorstPart(t *testing.T) {
+func TestMerge_WorstVerdictWins(t *testing.T) {
 	for _, c := range []struct {
-		what    string
+		name    string
 		edit    func(shard int, r *results.Run)
 		verdict results.Verdict
 		reason  string
@@ -191,45 +191,45 @@ func TestAMergedRunIsNeverBetterThanItsWorstPart(t *testing.T) {
 			r.Clock = &results.Clock{OffsetNS: 1e9 + int64(shard)*1e5, UncertaintyNS: 1e5}
 		}, results.Valid, ""},
 	} {
-		load := madeLoad{t: t, begin: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) { c.edit(shard, &r.Paths[0].Runs[0]) }}
-		merged, _ := merge(t, load.leave(1, 3), load.leave(2, 3), load.leave(3, 3))
+		load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) { c.edit(shard, &r.Paths[0].Runs[0]) }}
+		merged, _ := merge(t, load.writeShard(1, 3), load.writeShard(2, 3), load.writeShard(3, 3))
 		run := merged.Paths[0].Runs[0]
 		if text := strings.Join(run.Reasons, "; "); run.Verdict != c.verdict || !strings.Contains(text, c.reason) {
-			t.Errorf("%s: %s: %q", c.what, run.Verdict, text)
+			t.Errorf("%s: %s: %q", c.name, run.Verdict, text)
 		}
 	}
 }
 
-func TestBoundsOfAPartAreBoundsOfTheWhole(t *testing.T) {
-	load := madeLoad{t: t, begin: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
+func TestMerge_PropagatesBounds(t *testing.T) {
+	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
 		if span := r.Paths[0].Runs[0].Spans[results.SpanAcquire]; shard == 2 {
-			shortest := hlog.NewHistogram()
+			adjusted := hlog.NewHistogram()
 			for range span.Count + 1 {
-				shortest.Record(1000)
+				adjusted.Record(1000)
 			}
-			span.TimedOutNS, span.ShortestHistogram = 5e8, shortest.Encode()
+			span.TimedOutNS, span.AdjustedHistogram = 5e8, adjusted.Encode()
 			r.Paths[0].Runs[0].Spans[results.SpanAcquire] = span
 		}
 	}}
-	merged, _ := merge(t, load.leave(1, 2), load.leave(2, 2))
-	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 || got.ShortestNS[results.P50] != 1000 {
+	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
+	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 || got.AdjustedNS[results.P50] != 1000 {
 		t.Errorf("%+v, want the timeout and the short half of shard 2", got)
 	}
 }
 
-func TestShardsThatDoNotBelongTogetherAreRefused(t *testing.T) {
-	load := madeLoad{t: t, begin: time.Unix(1e9, 0)}
+func TestOpen_InconsistentShards(t *testing.T) {
+	load := fixture{t: t, start: time.Unix(1e9, 0)}
 	edited := func(shard int, edit func(*results.Record)) string {
 		other := load
 		other.edit = func(_ int, r *results.Record) { edit(r) }
-		return other.leave(shard, 3)
+		return other.writeShard(shard, 3)
 	}
-	one, two, three := load.leave(1, 3), load.leave(2, 3), load.leave(3, 3)
-	cut := load.leave(3, 3)
-	if err := os.Truncate(filepath.Join(cut, "run.json"), 1000); err != nil {
+	one, two, three := load.writeShard(1, 3), load.writeShard(2, 3), load.writeShard(3, 3)
+	truncated := load.writeShard(3, 3)
+	if err := os.Truncate(filepath.Join(truncated, "run.json"), 1000); err != nil {
 		t.Fatal(err)
 	}
-	other := load.leave(3, 3)
+	other := load.writeShard(3, 3)
 	if err := os.WriteFile(filepath.Join(other, "run.json"), []byte(`{"schema": "lockcost/run/v0"}`), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -240,10 +240,10 @@ func TestShardsThatDoNotBelongTogetherAreRefused(t *testing.T) {
 		{nil, []string{"folders"}},
 		{[]string{one, three}, []string{"missing: 2"}},
 		{[]string{one, two, two}, []string{"shard 2 of 3", "twice", two}},
-		{[]string{one, two, load.leave(3, 4)}, []string{"one of 3", "one of 4"}},
-		{[]string{load.leave(0, 0)}, []string{"alone", "--shard"}},
-		{[]string{load.leave(0, 3)}, []string{"merged already"}},
-		{[]string{one, two, cut}, []string{"incomplete or damaged", cut}},
+		{[]string{one, two, load.writeShard(3, 4)}, []string{"one of 3", "one of 4"}},
+		{[]string{load.writeShard(0, 0)}, []string{"alone", "--shard"}},
+		{[]string{load.writeShard(0, 3)}, []string{"merged already"}},
+		{[]string{one, two, truncated}, []string{"incomplete or damaged", truncated}},
 		{[]string{one, two, other}, []string{"lockcost/run/v0", other}},
 		{[]string{one, two, filepath.Join(t.TempDir(), "absent")}, []string{"absent"}},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.Seed = 7 })}, []string{"seed: 0 and 7"}},
@@ -262,9 +262,9 @@ func TestShardsThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	}
 }
 
-func TestALogThatIsNotWholeIsNoticed(t *testing.T) {
-	load := madeLoad{t: t, begin: time.Unix(1e9, 0)}
-	one, two := load.leave(1, 2), load.leave(2, 2)
+func TestMerge_TruncatedLog(t *testing.T) {
+	load := fixture{t: t, start: time.Unix(1e9, 0)}
+	one, two := load.writeShard(1, 2), load.writeShard(2, 2)
 	path := filepath.Join(two, "setnx"+results.LogExtension)
 	info, err := os.Stat(path)
 	if err != nil {
@@ -277,17 +277,17 @@ func TestALogThatIsNotWholeIsNoticed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder, err := store.Runs.Create(filepath.Join(t.TempDir(), "merged"))
+	dst, err := store.Runs.Create(filepath.Join(t.TempDir(), "merged"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := shards.Merge(folder); err == nil || !strings.Contains(err.Error(), two) {
+	if _, err := shards.Merge(dst); err == nil || !strings.Contains(err.Error(), two) {
 		t.Errorf("the error does not name the folder: %v", err)
 	}
-	if err := folder.Discard(); err != nil {
+	if err := dst.Discard(); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(folder.Dir()); err == nil {
+	if _, err := os.Stat(dst.Name()); err == nil {
 		t.Error("something was left")
 	}
 }

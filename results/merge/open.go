@@ -37,12 +37,12 @@ func Open(dirs []string) (Shards, error) {
 			return nil, err
 		}
 		all = append(all, shard{dir, r})
-		number, of := r.Plan.Shard, all[0].Plan.Shards
-		if r.Plan.Shards != of {
-			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they are not of one load", dirs[0], of, dir, r.Plan.Shards)
+		number, total := r.Plan.Shard, all[0].Plan.Shards
+		if r.Plan.Shards != total {
+			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they are not of one load", dirs[0], total, dir, r.Plan.Shards)
 		}
 		if found[number] != "" {
-			return nil, fmt.Errorf("shard %d of %d is there twice: in %s and in %s", number, of, found[number], dir)
+			return nil, fmt.Errorf("shard %d of %d is there twice: in %s and in %s", number, total, found[number], dir)
 		}
 		found[number] = dir
 	}
@@ -56,11 +56,11 @@ func Open(dirs []string) (Shards, error) {
 		return nil, fmt.Errorf("of %d shards these are missing: %s", all[0].Plan.Shards, strings.Join(missing, ", "))
 	}
 	slices.SortFunc(all, func(a, b shard) int { return a.Plan.Shard - b.Plan.Shard })
-	return all, all.alike()
+	return all, all.checkConsistent()
 }
 
-// mostShards is more than anybody uses.
-const mostShards = 100_000
+// maxShards is more than anybody uses.
+const maxShards = 100_000
 
 // loadShard reads the record of one driver. It fails if the record is incomplete.
 func loadShard(dir string) (*results.Record, error) {
@@ -72,7 +72,7 @@ func loadShard(dir string) (*results.Record, error) {
 		return nil, fmt.Errorf("%s holds the load of a driver alone, and there is nothing to merge: see lockcost run --shard", dir)
 	case r.Plan.Shard == 0:
 		return nil, fmt.Errorf("%s holds shards that are merged already", dir)
-	case r.Plan.Shard < 1 || r.Plan.Shard > r.Plan.Shards || r.Plan.Shards > mostShards:
+	case r.Plan.Shard < 1 || r.Plan.Shard > r.Plan.Shards || r.Plan.Shards > maxShards:
 		return nil, fmt.Errorf("%s is damaged: it says that it is shard %d of %d", dir, r.Plan.Shard, r.Plan.Shards)
 	case r.Interrupted:
 		return nil, fmt.Errorf("%s was interrupted, and the others' load with it: run all shards anew", dir)
@@ -85,21 +85,21 @@ func loadShard(dir string) (*results.Record, error) {
 	return r, nil
 }
 
-// alike returns an error if the shards differ in something that must be the same.
-func (s Shards) alike() error {
-	first, err := inCommon(s[0].Record)
+// checkConsistent returns an error if the shards differ in something that must be the same.
+func (s Shards) checkConsistent() error {
+	first, err := sharedSettings(s[0].Record)
 	if err != nil {
 		return err
 	}
 	for _, shard := range s[1:] {
-		other, err := inCommon(shard.Record)
+		other, err := sharedSettings(shard.Record)
 		if err != nil {
 			return err
 		}
 		var differences []string
 		for _, key := range slices.Sorted(maps.Keys(first)) {
 			if a, b := first[key], other[key]; a != b {
-				differences = append(differences, fmt.Sprintf("%s: %s and %s", key, shortened(a), shortened(b)))
+				differences = append(differences, fmt.Sprintf("%s: %s and %s", key, truncate(a), truncate(b)))
 			}
 		}
 		if differences != nil {
@@ -109,9 +109,9 @@ func (s Shards) alike() error {
 	return nil
 }
 
-// inCommon returns what must be the same for all drivers, by name: the plan, the
+// sharedSettings returns what must be the same for all drivers, by name: the plan, the
 // program and the servers.
-func inCommon(r *results.Record) (map[string]string, error) {
+func sharedSettings(r *results.Record) (map[string]string, error) {
 	plan := r.Plan
 	plan.Shard = 0
 	text, err := json.Marshal(plan)
@@ -140,14 +140,14 @@ func inCommon(r *results.Record) (map[string]string, error) {
 	return common, nil
 }
 
-// shortened returns a value that is short enough for an error message.
-func shortened(text string) string {
-	const most = 60
+// truncate returns a value that is short enough for an error message.
+func truncate(text string) string {
+	const maxLen = 60
 	if text == "" {
 		return "none"
 	}
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most]) + "…"
+	if runes := []rune(text); len(runes) > maxLen {
+		return string(runes[:maxLen]) + "…"
 	}
 	return text
 }

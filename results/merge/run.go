@@ -16,12 +16,12 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
 		Failovers: runs[0].Failovers, LedgerRoundTrips: runs[0].LedgerRoundTrips,
-		Renewals: mergeRenewals(runs), Clock: clocksApart(runs),
+		Renewals: mergeRenewals(runs), Clock: clockSkew(runs),
 		// A mean, because each driver has already divided the servers' use by the
 		// operations of all drivers.
 		Resources: analysis.MeanResources(runs, func(server string) string { return server }),
 	}
-	sum.Instrument.Polled = true
+	sum.Driver.Polled = true
 	for i, run := range runs {
 		if run.StartedAt.Before(sum.StartedAt) {
 			sum.StartedAt = run.StartedAt
@@ -39,7 +39,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		for _, warning := range run.Warnings {
 			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (shard %d)", warning, i+1))
 		}
-		mergeInstrument(&sum.Instrument, run.Instrument)
+		mergeInstrument(&sum.Driver, run.Driver)
 	}
 	pooled := map[results.SpanName]*hlog.Histogram{}
 	for _, i := range log {
@@ -49,11 +49,11 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		pooled[i.Span].Add(i.Samples)
 	}
 	for name, h := range pooled {
-		_, shortest, err := hlog.MergeRuns(runs, name)
+		_, adjusted, err := hlog.MergeRuns(runs, name)
 		if err != nil {
 			return sum, err
 		}
-		sum.Spans[name] = mergeSpan(runs, name, h, shortest)
+		sum.Spans[name] = mergeSpan(runs, name, h, adjusted)
 	}
 	return sum, nil
 }
@@ -61,8 +61,8 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 // mergeSpan reads the percentiles from the pooled samples. It takes minimum,
 // maximum, mean and bounds from the records, because the logs do not have them
 // exactly.
-func mergeSpan(runs []results.Run, name results.SpanName, pooled, shortest *hlog.Histogram) results.Span {
-	sum := hlog.Record(name, pooled, shortest)
+func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog.Histogram) results.Span {
+	sum := hlog.Record(name, pooled, adjusted)
 	sum.MinNS, sum.MaxNS = math.MaxInt64, 0
 	total := 0.0
 	for _, run := range runs {
@@ -82,7 +82,7 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, shortest *hlog
 
 // mergeInstrument adds the numbers of another driver. For numbers that cannot be
 // added, it keeps the worse one. How even all starts were together is unknown.
-func mergeInstrument(in *results.Instrument, o results.Instrument) {
+func mergeInstrument(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
 	in.WorkersStarted += o.WorkersStarted
 	in.WorkersBusyMax += o.WorkersBusyMax // an upper limit: not all drivers peak at the same moment
@@ -104,24 +104,24 @@ func mergeInstrument(in *results.Instrument, o results.Instrument) {
 	in.Overflow += o.Overflow
 	in.SchedP99NS = max(in.SchedP99NS, o.SchedP99NS)
 	in.GCCycles += o.GCCycles
-	in.GCStallMaxNS = max(in.GCStallMaxNS, o.GCStallMaxNS)
+	in.GCPauseMaxNS = max(in.GCPauseMaxNS, o.GCPauseMaxNS)
 	in.GCPauseTotalNS += o.GCPauseTotalNS
 }
 
 func mergeRenewals(runs []results.Run) *results.Renewals {
 	var sum *results.Renewals
-	took := 0.0
+	totalNS := 0.0
 	for _, run := range runs {
 		if r := run.Renewals; r != nil {
 			if sum == nil {
 				sum = &results.Renewals{}
 			}
 			sum.Count, sum.Lost, sum.Failed = sum.Count+r.Count, sum.Lost+r.Lost, sum.Failed+r.Failed
-			took += float64(r.MeanNS) * float64(r.Count)
+			totalNS += float64(r.MeanNS) * float64(r.Count)
 		}
 	}
 	if sum != nil && sum.Count > 0 {
-		sum.MeanNS = int64(math.Round(took / float64(sum.Count)))
+		sum.MeanNS = int64(math.Round(totalNS / float64(sum.Count)))
 	}
 	return sum
 }

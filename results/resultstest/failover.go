@@ -17,7 +17,7 @@ func Failover(path string, events Events) *results.Failover {
 	coverage := map[results.FaultClass]results.Coverage{}
 	f := &results.Failover{Coverage: map[string]map[results.FaultClass]results.Coverage{path: coverage}}
 	for _, class := range results.FaultClasses {
-		trial := results.Trial{Events: Events{results.DoubleCharge: 0, results.DuplicateCall: 0}}
+		trial := results.Trial{Events: Events{results.DuplicateCharge: 0, results.DuplicateCall: 0}}
 		if class == results.ClassDelayedWrite {
 			maps.Copy(trial.Events, events)
 		}
@@ -37,8 +37,8 @@ func Crash(hold time.Duration, held, orphaned int64) results.Scenario {
 		Replicas: 1, DownAfterNS: 5e8, TTLNS: 30e9, RatePerS: 1000, HoldNS: int64(hold),
 		Runs: []results.Trial{{
 			HeldAtFault: held,
-			Events:      Events{results.DoubleCharge: 0, results.OrphanedLock: orphaned},
-			Times:       map[results.Moment]int64{results.WithoutGrant: 2e9},
+			Events:      Events{results.DuplicateCharge: 0, results.OrphanedLock: orphaned},
+			Times:       map[results.Timing]int64{results.Outage: 2e9},
 		}},
 	}
 }

@@ -27,54 +27,54 @@ import (
 // Kind describes one kind of record, and the files in its folder.
 type Kind[R any] struct {
 	file, schema string
-	what         string                               // name of the record in errors
+	noun         string                               // name of the record in errors
 	views        map[string]func(io.Writer, *R) error // files derived from the record, by name
-	subfolder    string                               // for further files; "" for none
-	complete     func(dir string, r *R) error         // computes what the file lacks if lockcost was killed; may be nil
-	// start returns the arguments that the record was started with, and whether it
+	subdir       string                               // for further files; "" for none
+	finalize     func(dir string, r *R) error         // computes what the file lacks if lockcost was killed; may be nil
+	// resumeState returns the arguments that the record was started with, and whether it
 	// was interrupted.
-	start func(*R) (arguments *[]string, interrupted bool)
+	resumeState func(*R) (arguments *[]string, interrupted bool)
 }
 
 // The kinds of record.
 var (
 	Runs = Kind[results.Record]{
-		file: "run.json", schema: results.Schema, what: "a run",
+		file: "run.json", schema: results.Schema, noun: "a run",
 		views: map[string]func(io.Writer, *results.Record) error{"bench.txt": text.WriteBench, "summary.csv": text.WriteCSV},
-		complete: func(dir string, r *results.Record) error {
+		finalize: func(dir string, r *results.Record) error {
 			return errors.Join(addUnfinished(dir, r), analysis.Summarize(r.Paths))
 		},
-		start: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
+		resumeState: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
 	}
 	Sweeps = Kind[results.Capacity]{
-		file: "capacity.json", schema: results.CapacitySchema, what: "a sweep",
-		complete: func(_ string, c *results.Capacity) error { return analysis.Conclude(c) },
-		start:    func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
+		file: "capacity.json", schema: results.CapacitySchema, noun: "a sweep",
+		finalize:    func(_ string, c *results.Capacity) error { return analysis.SummarizeSweep(c) },
+		resumeState: func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 	Failovers = Kind[results.Failover]{
-		file: "failover.json", schema: results.FailoverSchema, what: "failovers", subfolder: results.HistoryDir,
-		complete: func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
-		start:    func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
+		file: "failover.json", schema: results.FailoverSchema, noun: "failovers", subdir: results.HistoryDir,
+		finalize:    func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
+		resumeState: func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
 	}
 	Claims = Kind[results.Claims]{
-		file: "claims.json", schema: results.ClaimsSchema, what: "tests of claims",
-		views: map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
-		start: func(c *results.Claims) (*[]string, bool) { return &c.Arguments, c.Interrupted },
+		file: "claims.json", schema: results.ClaimsSchema, noun: "tests of claims",
+		views:       map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
+		resumeState: func(c *results.Claims) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 )
 
 // ClaimsPage is the file with the claims for people to read.
 const ClaimsPage = "claims.md"
 
-// signs are files that show what kind of record a folder has.
-var signs = []struct{ pattern, what string }{
-	{Runs.file, Runs.what}, {Sweeps.file, Sweeps.what}, {Failovers.file, Failovers.what}, {Claims.file, Claims.what},
-	{"*" + results.LogExtension, Runs.what}, {results.HistoryDir + "/*", Failovers.what},
+// markers are files that show what kind of record a folder has.
+var markers = []struct{ pattern, noun string }{
+	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun}, {Claims.file, Claims.noun},
+	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }
 
-// Folder is the folder of one record. Other commands cannot write to it until it is
+// Dir is the folder of one record. Other commands cannot write to it until it is
 // closed.
-type Folder[R any] struct {
+type Dir[R any] struct {
 	// Arguments are the flags of the command, so that another command can continue
 	// it.
 	Arguments []string
@@ -86,22 +86,22 @@ type Folder[R any] struct {
 
 // Create creates the folder and its parents. It fails if the folder already has a
 // record or is not writable, so that this is known before anything is measured.
-func (k Kind[R]) Create(dir string) (*Folder[R], error) {
+func (k Kind[R]) Create(dir string) (*Dir[R], error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, disk.Explain("make the folder", dir, err)
+		return nil, disk.WrapError("make the folder", dir, err)
 	}
-	for _, sign := range signs {
-		found, _ := fs.Glob(os.DirFS(dir), sign.pattern)
+	for _, marker := range markers {
+		found, _ := fs.Glob(os.DirFS(dir), marker.pattern)
 		if len(found) == 0 {
 			continue
 		}
 		name := filepath.Base(found[0])
 		if info, err := os.Stat(filepath.Join(dir, found[0])); err == nil && info.Size() == 0 {
-			return nil, fmt.Errorf("%s already holds %s (%s), of which nothing was measured yet: another lockcost is still preparing it, or was ended; name another folder, or remove that file", dir, sign.what, name)
+			return nil, fmt.Errorf("%s already holds %s (%s), of which nothing was measured yet: another lockcost is still preparing it, or was ended; name another folder, or remove that file", dir, marker.noun, name)
 		}
-		return nil, fmt.Errorf("%s already holds %s (%s): name another folder", dir, sign.what, name)
+		return nil, fmt.Errorf("%s already holds %s (%s): name another folder", dir, marker.noun, name)
 	}
-	if err := disk.Claim(filepath.Join(dir, k.file)); err != nil {
+	if err := disk.CreateExclusive(filepath.Join(dir, k.file)); err != nil {
 		return nil, err
 	}
 	return k.open(dir)
@@ -109,69 +109,69 @@ func (k Kind[R]) Create(dir string) (*Folder[R], error) {
 
 // open locks the folder, so that no other command writes to it, and creates its
 // subfolder.
-func (k Kind[R]) open(dir string) (*Folder[R], error) {
+func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	lock := flock.New(dir, flock.SetFlag(os.O_RDONLY))
-	ours, err := lock.TryLock()
+	locked, err := lock.TryLock()
 	if err != nil {
-		return nil, disk.Explain("lock the folder", dir, err)
+		return nil, disk.WrapError("lock the folder", dir, err)
 	}
-	if !ours {
+	if !locked {
 		return nil, fmt.Errorf("%s is being written to by another lockcost: wait for it, or name another folder", dir)
 	}
-	subfolder := filepath.Join(dir, k.subfolder)
-	if err := os.MkdirAll(subfolder, 0o755); err != nil {
-		return nil, errors.Join(disk.Explain("make the folder", subfolder, err), lock.Unlock())
+	subdir := filepath.Join(dir, k.subdir)
+	if err := os.MkdirAll(subdir, 0o755); err != nil {
+		return nil, errors.Join(disk.WrapError("make the folder", subdir, err), lock.Unlock())
 	}
-	return &Folder[R]{kind: k, dir: dir, lock: lock}, nil
+	return &Dir[R]{kind: k, dir: dir, lock: lock}, nil
 }
 
-// Continue opens the folder of an interrupted record. The record is nil if nothing
+// Resume opens the folder of an interrupted record. The record is nil if nothing
 // was measured yet. Arguments are those that the record was started with.
-func (k Kind[R]) Continue(dir string) (*Folder[R], *R, error) {
+func (k Kind[R]) Resume(dir string) (*Dir[R], *R, error) {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	if err != nil {
-		return nil, nil, disk.Explain("continue", dir, err)
+		return nil, nil, disk.WrapError("continue", dir, err)
 	}
-	folder, err := k.open(dir)
+	out, err := k.open(dir)
 	if err != nil || info.Size() == 0 {
-		return folder, nil, err
+		return out, nil, err
 	}
-	before, err := k.Load(dir)
+	saved, err := k.Load(dir)
 	if err != nil {
-		return nil, nil, errors.Join(err, folder.Close())
+		return nil, nil, errors.Join(err, out.Close())
 	}
-	arguments, interrupted := k.start(before)
+	arguments, interrupted := k.resumeState(saved)
 	if !interrupted {
-		err = fmt.Errorf("%s holds %s, and is finished: draw it with lockcost plot, or name another folder", dir, k.what)
-		return nil, nil, errors.Join(err, folder.Close())
+		err = fmt.Errorf("%s holds %s, and is finished: draw it with lockcost plot, or name another folder", dir, k.noun)
+		return nil, nil, errors.Join(err, out.Close())
 	}
-	folder.Arguments = *arguments
-	return folder, before, nil
+	out.Arguments = *arguments
+	return out, saved, nil
 }
 
 // Close unlocks the folder for other commands.
-func (f *Folder[R]) Close() error {
+func (f *Dir[R]) Close() error {
 	if f == nil {
 		return nil
 	}
 	return f.lock.Unlock()
 }
 
-// Dir is the folder's path.
-func (f *Folder[R]) Dir() string { return f.dir }
+// Name is the folder's path.
+func (f *Dir[R]) Name() string { return f.dir }
 
 // Path returns the path of a file in the folder. name is as records have it, with
 // forward slashes.
-func (f *Folder[R]) Path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
+func (f *Dir[R]) Path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
 // Save writes the record, and the files that are derived from it. Call it after
 // every run or trial, so that a crash loses only the current one.
-func (f *Folder[R]) Save(r *R) error {
-	arguments, _ := f.kind.start(r)
+func (f *Dir[R]) Save(r *R) error {
+	arguments, _ := f.kind.resumeState(r)
 	*arguments = f.Arguments
 	content, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
-		return fmt.Errorf("encode the record of %s: %w", f.kind.what, err)
+		return fmt.Errorf("encode the record of %s: %w", f.kind.noun, err)
 	}
 	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.file), append(content, '\n')); err != nil {
 		return err
@@ -190,18 +190,18 @@ func (f *Folder[R]) Save(r *R) error {
 
 // Discard removes a folder in which nothing was measured. It keeps the folder if
 // other files are in it.
-func (f *Folder[R]) Discard() error {
+func (f *Dir[R]) Discard() error {
 	err := disk.Remove(filepath.Join(f.dir, f.kind.file))
 	for name := range f.kind.views {
 		err = errors.Join(err, disk.Remove(f.Path(name)))
 	}
-	os.Remove(filepath.Join(f.dir, f.kind.subfolder)) // fails if the folder has other files
+	os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the folder has other files
 	os.Remove(f.dir)
 	return err
 }
 
-// In tells whether dir has a record of this kind, complete or not.
-func (k Kind[R]) In(dir string) bool {
+// ExistsIn tells whether dir has a record of this kind, complete or not.
+func (k Kind[R]) ExistsIn(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	return err == nil && info.Mode().IsRegular()
 }
@@ -213,12 +213,12 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(dir); err != nil {
-			return nil, disk.Explain("read the folder", dir, err)
+			return nil, disk.WrapError("read the folder", dir, err)
 		}
-		return nil, fmt.Errorf("%s does not hold %s: it has no %s", dir, k.what, k.file)
+		return nil, fmt.Errorf("%s does not hold %s: it has no %s", dir, k.noun, k.file)
 	}
 	if err != nil {
-		return nil, disk.Explain("read", path, err)
+		return nil, disk.WrapError("read", path, err)
 	}
 	if len(content) == 0 {
 		return nil, fmt.Errorf("%s is incomplete or damaged: it is empty, as lockcost is still preparing, or was ended before it measured anything", path)
@@ -230,8 +230,8 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 	if err := json.Unmarshal(content, r); err != nil {
 		return nil, fmt.Errorf("%s does not keep to its schema: %w", path, err)
 	}
-	if k.complete != nil {
-		err = k.complete(dir, r)
+	if k.finalize != nil {
+		err = k.finalize(dir, r)
 	}
 	return r, err
 }
@@ -244,13 +244,13 @@ func checkSchema(content []byte, schema string) error {
 	if err := json.Unmarshal(content, &head); err != nil {
 		return fmt.Errorf("is incomplete or damaged: %w", err)
 	}
-	var has, reads int
+	var got, want int
 	kind := schema[:strings.LastIndex(schema, "v")+1]
-	fmt.Sscanf(schema, kind+"%d", &reads)
-	switch n, _ := fmt.Sscanf(head.Schema, kind+"%d", &has); {
+	fmt.Sscanf(schema, kind+"%d", &want)
+	switch n, _ := fmt.Sscanf(head.Schema, kind+"%d", &got); {
 	case head.Schema == schema:
 		return nil
-	case n == 1 && has < reads:
+	case n == 1 && got < want:
 		return fmt.Errorf("was written by an older lockcost (schema %q; this one reads %q): measure again with this version, or use the older lockcost", head.Schema, schema)
 	}
 	return fmt.Errorf("has the schema %q, and this lockcost reads %q", head.Schema, schema)
@@ -269,7 +269,7 @@ func addUnfinished(dir string, r *results.Record) error {
 			return err
 		}
 		for _, run := range runs {
-			run.Verdict, run.Reasons = analysis.Judge(run, *p, r.Plan)
+			run.Verdict, run.Reasons = analysis.Classify(run, *p, r.Plan)
 			p.Runs = append(p.Runs, run)
 		}
 	}

@@ -13,25 +13,29 @@ import (
 )
 
 // A folder is there for one record, which comes back as it was saved.
-func TestEachKindOfRecordIsKept(t *testing.T) {
-	t.Run("run", func(t *testing.T) { keeps(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json")) })
+func TestStore_RoundTrip(t *testing.T) {
+	t.Run("run", func(t *testing.T) {
+		testRoundTrip(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json"))
+	})
 	t.Run("sweep", func(t *testing.T) {
-		keeps(t, Sweeps, resultstest.Reference[results.Capacity](t, "capacity/capacity.json"))
+		testRoundTrip(t, Sweeps, resultstest.Reference[results.Capacity](t, "capacity/capacity.json"))
 	})
 	t.Run("failovers", func(t *testing.T) {
-		keeps(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))
+		testRoundTrip(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))
 	})
-	t.Run("claims", func(t *testing.T) { keeps(t, Claims, resultstest.Reference[results.Claims](t, "claims/claims.json")) })
+	t.Run("claims", func(t *testing.T) {
+		testRoundTrip(t, Claims, resultstest.Reference[results.Claims](t, "claims/claims.json"))
+	})
 }
 
-func keeps[R any](t *testing.T, kind Kind[R], want *R) {
-	if kind.complete != nil {
-		if err := kind.complete("", want); err != nil {
+func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
+	if kind.finalize != nil {
+		if err := kind.finalize("", want); err != nil {
 			t.Fatal(err)
 		}
 	}
 	dir := filepath.Join(t.TempDir(), "a", "b[1]") // no pattern
-	folder, err := kind.Create(dir)
+	out, err := kind.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,25 +43,25 @@ func keeps[R any](t *testing.T, kind Kind[R], want *R) {
 		t.Errorf("a record that was never saved: %v", err)
 	}
 	for range 2 { // the second replaces the first
-		if err := folder.Save(want); err != nil {
+		if err := out.Save(want); err != nil {
 			t.Fatal(err)
 		}
 	}
 	got, err := kind.Load(dir)
-	if err != nil || !kind.In(dir) {
+	if err != nil || !kind.ExistsIn(dir) {
 		t.Fatal(err)
 	}
-	if encoded(t, got) != encoded(t, want) {
+	if mustMarshal(t, got) != mustMarshal(t, want) {
 		t.Errorf("the record came back different:\n%+v\n%+v", got, want)
 	}
 	for name, create := range map[string]func(string) error{
-		"run": creates(Runs), "sweep": creates(Sweeps), "failovers": creates(Failovers), "claims": creates(Claims),
+		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers), "claims": createFunc(Claims),
 	} {
-		if err := create(dir); err == nil || !strings.Contains(err.Error(), dir+" already holds "+kind.what) {
+		if err := create(dir); err == nil || !strings.Contains(err.Error(), dir+" already holds "+kind.noun) {
 			t.Errorf("%s in the same folder: %v", name, err)
 		}
 	}
-	if err := folder.Discard(); err != nil {
+	if err := out.Discard(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(dir); !os.IsNotExist(err) {
@@ -65,11 +69,11 @@ func keeps[R any](t *testing.T, kind Kind[R], want *R) {
 	}
 }
 
-func creates[R any](kind Kind[R]) func(string) error {
+func createFunc[R any](kind Kind[R]) func(string) error {
 	return func(dir string) error { _, err := kind.Create(dir); return err }
 }
 
-func encoded(t *testing.T, record any) string {
+func mustMarshal(t *testing.T, record any) string {
 	t.Helper()
 	content, err := json.Marshal(record)
 	if err != nil {
@@ -78,7 +82,7 @@ func encoded(t *testing.T, record any) string {
 	return string(content)
 }
 
-func TestOnlyOneCommandGetsAFolder(t *testing.T) {
+func TestCreate_Concurrent(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "out")
 	won := make(chan bool, 16)
 	var group sync.WaitGroup
@@ -95,7 +99,7 @@ func TestOnlyOneCommandGetsAFolder(t *testing.T) {
 	}
 }
 
-func TestAFolderThatIsNoGoodIsRefused(t *testing.T) {
+func TestCreate_InvalidDir(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	log := filepath.Join(t.TempDir(), "setnx.hlog")
 	for _, name := range []string{file, log} {
@@ -110,7 +114,7 @@ func TestAFolderThatIsNoGoodIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithARecordIsSaid(t *testing.T) {
+func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
 	for content, want := range map[string]string{
@@ -136,22 +140,22 @@ func TestWhatIsWrongWithARecordIsSaid(t *testing.T) {
 	}
 }
 
-func TestASweepIsContinuedUntilItIsFinished(t *testing.T) {
+func TestResume(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "sweep")
 	f, err := Sweeps.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Continue(dir); err == nil || !strings.Contains(err.Error(), "another lockcost") {
+	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "another lockcost") {
 		t.Errorf("two at once: %v", err)
 	}
 	for _, interrupted := range []bool{true, false} {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		var before *results.Capacity
-		if f, before, err = Sweeps.Continue(dir); err != nil || (before == nil) != interrupted {
-			t.Fatalf("%+v, %v", before, err)
+		var saved *results.Capacity
+		if f, saved, err = Sweeps.Resume(dir); err != nil || (saved == nil) != interrupted {
+			t.Fatalf("%+v, %v", saved, err)
 		}
 		sweep := &results.Capacity{Schema: results.CapacitySchema}
 		sweep.Interrupted = interrupted
@@ -162,7 +166,7 @@ func TestASweepIsContinuedUntilItIsFinished(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Continue(dir); err == nil || !strings.Contains(err.Error(), "finished") {
+	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "finished") {
 		t.Errorf("a finished one: %v", err)
 	}
 }

@@ -41,7 +41,7 @@ func CrashSetup(s analysis.CrashSetup) string {
 	if s.ReplicaRTTNS > 0 {
 		parts = append(parts, "replica RTT "+time.Duration(s.ReplicaRTTNS).String())
 	}
-	return Joined(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
+	return JoinNonEmpty(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
 }
 
 // Outage says how long no lock was granted.

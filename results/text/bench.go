@@ -40,7 +40,7 @@ func WriteBench(w io.Writer, r *results.Record) error {
 	config("goarch", r.Environment.Arch)
 	config("pkg", benchPackage)
 	config("cpu", r.Environment.CPU)
-	for _, job := range benchJob(r.Plan) {
+	for _, job := range benchConfig(r.Plan) {
 		config(job[0], job[1])
 	}
 	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Failing, results.Invalid} {
@@ -52,9 +52,9 @@ func WriteBench(w io.Writer, r *results.Record) error {
 	return out.Flush()
 }
 
-// benchJob returns the conditions that differ from the default and change what an
+// benchConfig returns the conditions that differ from the default and change what an
 // operation does, by the names of their flags.
-func benchJob(p results.Plan) (all [][2]string) {
+func benchConfig(p results.Plan) (all [][2]string) {
 	add := func(flag string, set bool, value any) {
 		if set {
 			all = append(all, [2]string{flag, fmt.Sprint(value)})
@@ -88,22 +88,22 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 
 // baselineFirst returns the baseline, then the other paths, then the controls.
 func baselineFirst(r *results.Record) []results.Path {
-	var first, middle, floors []results.Path
+	var first, middle, controls []results.Path
 	for _, p := range r.Paths {
 		switch {
 		case p.IsBaseline():
 			first = append(first, p)
 		case p.Control:
-			floors = append(floors, p)
+			controls = append(controls, p)
 		default:
 			middle = append(middle, p)
 		}
 	}
-	return append(append(first, middle...), floors...)
+	return append(append(first, middle...), controls...)
 }
 
 func benchLine(name string, span results.SpanName, p results.Path, run results.Run) string {
-	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), plain(p.RatePerS), run.Completed)
+	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), formatFloat(p.RatePerS), run.Completed)
 	for _, metric := range []struct {
 		span results.SpanName
 		p    results.Percentile
@@ -116,11 +116,11 @@ func benchLine(name string, span results.SpanName, p results.Path, run results.R
 			line += fmt.Sprintf("\t%d %s", ns, metric.unit)
 		}
 	}
-	return line + fmt.Sprintf("\t%s granted/op", plain(float64(run.Granted)/float64(run.Completed)))
+	return line + fmt.Sprintf("\t%s granted/op", formatFloat(float64(run.Granted)/float64(run.Completed)))
 }
 
-// plain writes a number without an exponent.
-func plain(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+// formatFloat writes a number without an exponent.
+func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 // benchLabel returns the path's label for use in a benchmark name. It has no blanks
 // and no slashes, because a slash starts the next part of the name.

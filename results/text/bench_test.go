@@ -24,7 +24,7 @@ func benchText(t *testing.T, r *results.Record) string {
 	return out.String()
 }
 
-func TestOneMillisecondInBenchText(t *testing.T) {
+func TestWriteBench_Format(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 3000, Spans: map[results.SpanName]results.Span{
 		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000), results.SpanLag: resultstest.SpanOf(50_000)}}
 	r := &results.Record{Plan: results.Plan{Effect: results.EffectCharge, RatePerS: 1_000_000}, Environment: results.Environment{OS: "linux", CPU: "a CPU"},
@@ -45,7 +45,7 @@ BenchmarkCharge/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000	6000	2000
 	}
 }
 
-func TestAPathWithoutALockHasNoAcquireInBenchText(t *testing.T) {
+func TestWriteBench_LocklessPath(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge}, Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge}, Runs: []results.Run{run}}}})
 	if strings.Contains(text, "BenchmarkAcquire") || !strings.Contains(text, "BenchmarkCharge/path=optimistic/") {
@@ -53,7 +53,7 @@ func TestAPathWithoutALockHasNoAcquireInBenchText(t *testing.T) {
 	}
 }
 
-func TestOtherJobsAreToldApartInBenchText(t *testing.T) {
+func TestWriteBench_ConfigLines(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6}, Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
 	for _, want := range []string{"\norders: 1\nhold: 5ms\n"} {
@@ -63,7 +63,7 @@ func TestOtherJobsAreToldApartInBenchText(t *testing.T) {
 	}
 }
 
-func TestMissingPercentilesAreLeftOut(t *testing.T) {
+func TestWriteBench_MissingPercentiles(t *testing.T) {
 	h := hlog.NewHistogram()
 	for range 200 {
 		h.Record(1000)
@@ -85,7 +85,7 @@ func TestMissingPercentilesAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestBenchfmtReadsBenchText(t *testing.T) {
+func TestWriteBench_Benchfmt(t *testing.T) {
 	r := resultstest.Reference[results.Record](t, "charge/run.json")
 	for i := range r.Paths {
 		for j := range r.Paths[i].Runs {
@@ -112,7 +112,7 @@ func TestBenchfmtReadsBenchText(t *testing.T) {
 	}
 }
 
-func TestBenchstatReadsBenchText(t *testing.T) {
+func TestWriteBench_Benchstat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bench.txt")
 	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))), 0o644); err != nil {
 		t.Fatal(err)

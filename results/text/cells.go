@@ -34,9 +34,9 @@ func Verdict(p results.Path) string {
 	return fmt.Sprintf("%s of %d", strings.Join(parts, ", "), len(p.Runs))
 }
 
-// Level returns a level with its interval: 138 µs [128, 178]. A lower bound has ≥
+// Median returns a level with its interval: 138 µs [128, 178]. A lower bound has ≥
 // in front.
-func Level(l results.Level) string {
+func Median(l results.Median) string {
 	cell := units.Duration(l.MedianNS)
 	if l.LowNS != nil && l.HighNS != nil {
 		cell = units.Interval(l.MedianNS, *l.LowNS, *l.HighNS)
@@ -65,7 +65,7 @@ func Latency(l results.Latency) string {
 	switch {
 	case l.Samples == 0:
 		return absent
-	case l.AtLeast:
+	case l.LowerBound:
 		return "≥" + units.Duration(l.ValueNS)
 	case inflated(l):
 		return "≤" + units.Duration(l.ValueNS)
@@ -101,24 +101,24 @@ func Network(plan results.Plan, n results.Network) string {
 // Conditions describes the rate and the network of a comparison, such as
 // "1,000 jobs/s, loopback".
 func Conditions(plan results.Plan, c results.Conditions) string {
-	what := " jobs/s, "
+	unit := " jobs/s, "
 	if c.Effect != results.EffectCharge {
-		what = " acquires/s without a job, "
+		unit = " acquires/s without a job, "
 	}
-	return units.Rate(c.RatePerS) + what + Network(plan, c.Network)
+	return units.Rate(c.RatePerS) + unit + Network(plan, c.Network)
 }
 
-// Share returns a share of trials with its interval: 93 of 237 [33–46 %]. For an
+// Proportion returns a share of trials with its interval: 93 of 237 [33–46 %]. For an
 // event that never happened, it says how frequent it can still be: 0 of 235 [≤ 1.6
 // %].
-func Share(s results.Share) string {
+func Proportion(s results.Proportion) string {
 	switch {
-	case s.Of == 0:
+	case s.Total == 0:
 		return absent
 	case s.Trials == 0:
-		return fmt.Sprintf("0 of %d [≤ %s %%]", s.Of, shortPercent(s.High))
+		return fmt.Sprintf("0 of %d [≤ %s %%]", s.Total, shortPercent(s.High))
 	}
-	return fmt.Sprintf("%d of %d [%s–%s %%]", s.Trials, s.Of, shortPercent(s.Low), shortPercent(s.High))
+	return fmt.Sprintf("%d of %d [%s–%s %%]", s.Trials, s.Total, shortPercent(s.Low), shortPercent(s.High))
 }
 
 // shortPercent returns a ratio in percent, with two digits or two decimals.
@@ -133,15 +133,15 @@ func shortPercent(ratio float64) string {
 	}
 }
 
-// Joined joins the texts that are not empty.
-func Joined(by string, texts ...string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), by)
+// JoinNonEmpty joins the texts that are not empty.
+func JoinNonEmpty(sep string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), sep)
 }
 
 // List writes names as a list. word joins the last two: "a, b or c".
-func List(names []string, word string) string {
+func List(names []string, conjunction string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}
-	return strings.Join(names[:len(names)-1], ", ") + " " + word + " " + names[len(names)-1]
+	return strings.Join(names[:len(names)-1], ", ") + " " + conjunction + " " + names[len(names)-1]
 }

@@ -21,7 +21,7 @@ func claims(c *results.Claims) []Section {
 		Title: "Claims about Redis locks, put to the test",
 		Rows:  [][]string{{"claim", "verdict"}},
 		Lead: []string{
-			fmt.Sprintf("%s: %s (%s).", c.StartedAt.UTC().Format(when), units.Count(len(c.Claims), "claim"), c.Tally()),
+			fmt.Sprintf("%s: %s (%s).", c.StartedAt.UTC().Format(timeLayout), units.Count(len(c.Claims), "claim"), c.VerdictCounts()),
 			fmt.Sprintf("%s, %s, %s/%s; %s.", c.Environment.CPU, units.Count(c.Environment.CPUs, "CPU"), c.Environment.OS, c.Environment.Arch,
 				strings.Join(results.Versions(c.Environment.Servers), ", ")),
 		},
@@ -40,7 +40,7 @@ func claims(c *results.Claims) []Section {
 		if len(claim.Servers) > 0 {
 			on = strings.Join(claim.Servers, ", ")
 		}
-		on += fmt.Sprintf("; in %v", time.Duration(claim.TookNS).Round(100*time.Millisecond))
+		on += fmt.Sprintf("; in %v", time.Duration(claim.DurationNS).Round(100*time.Millisecond))
 		if len(claim.Evidence) > 0 {
 			on += "; kept in " + strings.Join(claim.Evidence, ", ")
 		}

@@ -10,8 +10,8 @@ import (
 	"lockcost/results/analysis"
 )
 
-// reported are the percentiles of summary.csv and of the details.
-var reported = []results.Percentile{results.P50, results.P99, results.P999}
+// reportedPercentiles are the percentiles of summary.csv and of the details.
+var reportedPercentiles = []results.Percentile{results.P50, results.P99, results.P999}
 
 // WriteCSV writes summary.csv for a summarized record: one row for each path, network,
 // metric and percentile that was measured. An unknown value is empty.
@@ -25,7 +25,7 @@ func WriteCSV(w io.Writer, r *results.Record) error {
 			if p.Control || !r.Reports(p, span) {
 				continue
 			}
-			for _, at := range reported {
+			for _, at := range reportedPercentiles {
 				rows = append(rows, csvRow(p, span, at))
 			}
 		}
@@ -45,7 +45,7 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 	low, high, hasInterval := cost.Interval()
 	outcomes := analysis.CountOutcomes(&p)
 	return []string{
-		p.Name(), plain(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
+		p.Name(), formatFloat(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
 		string(span), strings.ToLower(at.Title()),
 		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, hasCost),
 		optional(low, hasInterval), optional(high, hasInterval),

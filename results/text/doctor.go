@@ -48,7 +48,7 @@ func WriteDoctor(w io.Writer, d results.Doctor) error {
 	for _, client := range []struct {
 		name      string
 		perS, cpu *float64
-	}{{"driver", d.DriverCeilingPerS, d.DriverCPUNSPerOp}, {"redis-benchmark", d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp}} {
+	}{{"driver", d.DriverThroughputPerS, d.DriverCPUNSPerOp}, {"redis-benchmark", d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp}} {
 		if client.perS == nil {
 			continue
 		}
@@ -71,12 +71,12 @@ func roundTrip(name string, raw, driver *int64, ratio *float64) []string {
 func targets(all []results.Target) Section {
 	section := Section{Title: "What the instrument should reach", Rows: [][]string{{"", "measured", "goal", ""}}}
 	for _, t := range all {
-		word := "reached"
-		if !t.Reached {
-			word = "MISSED"
+		status := "reached"
+		if !t.Met {
+			status = "MISSED"
 			section.Notes = []string{"A missed target does not spoil a run: each run has its own verdict. But do not believe a difference smaller than the spread of the linearity."}
 		}
-		section.Rows = append(section.Rows, []string{word, t.Measured, t.Goal, t.Name})
+		section.Rows = append(section.Rows, []string{status, t.Measured, t.Goal, t.Name})
 	}
 	return section
 }

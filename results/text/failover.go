@@ -21,7 +21,7 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
 	for _, s := range f.Scenarios {
-		if len(s.Runs) > 0 && len(s.Counted()) == 0 {
+		if len(s.Runs) > 0 && len(s.Conclusive()) == 0 {
 			header.Notes = append(header.Notes, fmt.Sprintf("%s: no conclusive trial of %s.", s.PathLabel(), s.ID()))
 		}
 	}
@@ -53,7 +53,7 @@ func FailoverHeadline(f *results.Failover) string {
 	if counts != nil {
 		replicas = "replicas: " + List(slices.Compact(counts), "or")
 	}
-	return Joined(" · ", units.Count(f.Plan.Trials, "trial")+" per scenario",
+	return JoinNonEmpty(" · ", units.Count(f.Plan.Trials, "trial")+" per scenario",
 		strings.Join(results.Versions(f.Environment.Servers), ", "), replicas)
 }
 
@@ -88,57 +88,57 @@ func scenarios(f *results.Failover) []Section {
 		sections = append(sections, scenario(f, label))
 	}
 	return append(sections, windows(f.Windows), Section{Title: "Not run", Notes: f.Plan.NotRun},
-		Section{Title: "Notes", Notes: append(oneMachine(f.Plan.Env), f.Environment.Notes...)})
+		Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
 }
 
 // scenario shows the events and times of each path in one scenario.
 func scenario(f *results.Failover, label string) Section {
 	section := Section{Title: label}
-	said := "" // only the first reason; failover.json has the others
+	reason := "" // only the first reason; failover.json has the others
 	for _, s := range f.Scenarios {
 		if f.Label(s) != label || len(s.Runs) == 0 {
 			continue
 		}
 		section.Title = strings.TrimSuffix(label+": "+s.Summary, ": ")
-		section.Notes = append(section.Notes, s.PathLabel()+": "+strings.Join(happened(s), ", "))
-		if moments := times(s); moments != nil {
-			section.Notes[len(section.Notes)-1] += "; " + strings.Join(moments, ", ")
+		section.Notes = append(section.Notes, s.PathLabel()+": "+strings.Join(eventCounts(s), ", "))
+		if medians := timings(s); medians != nil {
+			section.Notes[len(section.Notes)-1] += "; " + strings.Join(medians, ", ")
 		}
-		void := ""
+		inconclusive := ""
 		for _, trial := range s.Runs {
-			void, said = cmp.Or(void, trial.Void), cmp.Or(said, trial.Reason)
+			inconclusive, reason = cmp.Or(inconclusive, trial.Inconclusive), cmp.Or(reason, trial.Reason)
 		}
-		if void != "" {
-			section.Notes = append(section.Notes, s.PathLabel()+", inconclusive: "+void)
+		if inconclusive != "" {
+			section.Notes = append(section.Notes, s.PathLabel()+", inconclusive: "+inconclusive)
 		}
 	}
-	if said != "" {
-		section.Notes = append(section.Notes, "The servers said: "+said)
+	if reason != "" {
+		section.Notes = append(section.Notes, "The servers said: "+reason)
 	}
 	return section
 }
 
-// happened lists the events that happened in a scenario.
-func happened(s results.Scenario) (texts []string) {
+// eventCounts lists the events that happened in a scenario.
+func eventCounts(s results.Scenario) (texts []string) {
 	for _, event := range results.Events {
-		if share := s.Shares[event]; share.Trials > 0 {
-			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Words(), share.Trials, share.Of))
+		if share := s.Proportions[event]; share.Trials > 0 {
+			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Title(), share.Trials, share.Total))
 		}
 	}
 	if texts == nil {
-		texts = []string{fmt.Sprintf("nothing in %s", units.Count(s.Trials-s.Void, "trial"))}
+		texts = []string{fmt.Sprintf("nothing in %s", units.Count(s.Trials-s.Inconclusive, "trial"))}
 	}
-	if s.Void > 0 {
-		texts = append(texts, fmt.Sprintf("%d inconclusive", s.Void))
+	if s.Inconclusive > 0 {
+		texts = append(texts, fmt.Sprintf("%d inconclusive", s.Inconclusive))
 	}
 	return texts
 }
 
-func times(s results.Scenario) (texts []string) {
-	for _, moment := range results.Moments {
-		if level, ok := s.Times[moment]; ok && moment != results.FirstGrantA && moment != results.FirstGrantB {
-			median := results.Level{MedianNS: level.MedianNS, LowerBound: level.LowerBound}
-			texts = append(texts, moment.Title()+" "+Level(median))
+func timings(s results.Scenario) (texts []string) {
+	for _, timing := range results.Timings {
+		if level, ok := s.Times[timing]; ok && timing != results.FirstGrantA && timing != results.FirstGrantB {
+			median := results.Median{MedianNS: level.MedianNS, LowerBound: level.LowerBound}
+			texts = append(texts, timing.Title()+" "+Median(median))
 		}
 	}
 	return texts
@@ -148,7 +148,7 @@ func times(s results.Scenario) (texts []string) {
 func windows(all []results.Window) Section {
 	rows := [][]string{{"path", "replica RTT", "grants/s", "mean", "P99", "expected loss", "seen"}}
 	for _, w := range all {
-		rtt := time.Duration(w.ReplicaRTT).String()
+		rtt := time.Duration(w.ReplicaRTTNS).String()
 		row := []string{w.Path, rtt, units.Rate(w.RatePerS), absent, absent, absent, absent}
 		if w.Visible.Count > 0 {
 			row[3], row[5] = units.Duration(w.Visible.MeanNS), shortPercent(w.PredictedLoss)+" %"
@@ -157,7 +157,7 @@ func windows(all []results.Window) Section {
 			row[4] = units.Duration(ns)
 		}
 		if w.Measured != nil {
-			row[6] = Share(*w.Measured)
+			row[6] = Proportion(*w.Measured)
 		}
 		rows = append(rows, row)
 	}

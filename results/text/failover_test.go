@@ -27,7 +27,7 @@ func TestSafetyCell_Text(t *testing.T) {
 
 func TestCompactSafety_EveryClassHasAHeader(t *testing.T) {
 	for _, class := range results.FaultClasses {
-		if _, ok := classHeads[class]; !ok {
+		if _, ok := classHeaders[class]; !ok {
 			t.Errorf("%s has no header", class)
 		}
 	}
@@ -40,11 +40,11 @@ func TestOutage_SlowTrial(t *testing.T) {
 }
 
 func TestWriteFailover_Summary(t *testing.T) {
-	f := resultstest.Failover("setnx", resultstest.Events{results.DoubleCharge: 17, results.DuplicateCall: 20})
-	f.Scenarios[0].Runs[0].Void = "too late"
+	f := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 17, results.DuplicateCall: 20})
+	f.Scenarios[0].Runs[0].Inconclusive = "too late"
 	stuck := resultstest.Crash(100*time.Millisecond, 50, 49)
 	stuck.Path = "setnx-wait"
-	stuck.Runs[0].StillWithoutGrant = true
+	stuck.Runs[0].OutageOpen = true
 	stuck.Runs[0].Liveness = &results.Liveness{Unpaid: map[results.Blocker]int64{results.BlockedByNoReplica: 700}}
 	f.Scenarios = append(f.Scenarios, resultstest.Crash(5*time.Millisecond, 3, 2), stuck)
 	analysis.SummarizeFailover(f)

@@ -46,7 +46,7 @@ func errorNote(paths []*results.Path) string {
 	var shares []string
 	for _, name := range names(paths) {
 		if o := analysis.CountOutcomes(named(paths, name)...); o.Errors > 0 {
-			shares = append(shares, name+" "+units.Percent(o.Share(o.Errors)))
+			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
 		}
 	}
 	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.", all.Kinds(), strings.Join(shares, ", "))
@@ -79,11 +79,11 @@ func abortedNote(r *results.Record) string {
 			if run.Aborted == "" {
 				continue
 			}
-			fate := "was repeated"
+			outcome := "was repeated"
 			if r.Interrupted {
-				fate = "is repeated on resume"
+				outcome = "is repeated on resume"
 			}
-			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, fate, run.Aborted)
+			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, outcome, run.Aborted)
 		}
 	}
 	return ""
@@ -149,23 +149,23 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 	}
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(withControl, span)
-		if !s.Matter() {
+		if !s.Significant() {
 			continue
 		}
 		note := "Server stalls"
 		if r.Plan.AcquireTimeoutNS > 0 {
 			note += " or lock waits"
 		}
-		count, hit := fmt.Sprint(s.Count), "only "+List(s.Hit, "and")
+		count, hit := fmt.Sprint(s.Count), "only "+List(s.Affected, "and")
 		if s.Truncated {
 			count = "at least " + count
 		}
-		spared := slices.DeleteFunc(names(paths), func(name string) bool { return slices.Contains(s.Hit, name) })
+		unaffected := slices.DeleteFunc(names(paths), func(name string) bool { return slices.Contains(s.Affected, name) })
 		switch {
-		case len(spared) == 0:
+		case len(unaffected) == 0:
 			hit = "all paths"
-		case len(spared) < len(s.Hit):
-			hit = "all but " + List(spared, "and")
+		case len(unaffected) < len(s.Affected):
+			hit = "all but " + List(unaffected, "and")
 		}
 		if s.Count == 0 {
 			note += fmt.Sprintf(" in the %s: many short ones.", span)
@@ -183,18 +183,18 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 	return ""
 }
 
-// notableShare is the share of excluded samples that can hide a P99.
-const notableShare = 0.01
+// notableExcludedRatio is the share of excluded samples that can hide a P99.
+const notableExcludedRatio = 0.01
 
 func excludedNote(paths []*results.Path) string {
 	var share float64
 	var p99 int64
 	for _, p := range paths {
 		o := analysis.CountOutcomes(p)
-		share = max(share, o.Share(o.Excluded))
+		share = max(share, o.Ratio(o.Excluded))
 		p99 = max(p99, p.Summary[results.SpanAcquireIntended][results.P99].ValueNS)
 	}
-	if share <= notableShare {
+	if share <= notableExcludedRatio {
 		return ""
 	}
 	note := fmt.Sprintf("Driver stalls: up to %s of a path's samples are excluded.", units.Percent(share))
@@ -207,7 +207,7 @@ func excludedNote(paths []*results.Path) string {
 func contentionNote(r *results.Record, paths []*results.Path) string {
 	var held, polled, paid string
 	if o := analysis.CountOutcomes(paths...); o.Held > 0 {
-		held = units.Percent(o.Share(o.Held)) + " of the acquires found the lock held and are in no percentile."
+		held = units.Percent(o.Ratio(o.Held)) + " of the acquires found the lock held and are in no percentile."
 	}
 	clients := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.IsClient() })
 	if r.Plan.AcquireTimeoutNS > 0 && len(clients) > 0 {
@@ -216,7 +216,7 @@ func contentionNote(r *results.Record, paths []*results.Path) string {
 	if r.Plan.Orders > 0 {
 		paid = "A hot order is charged once; later jobs only read it."
 	}
-	return Joined(" ", held, polled, paid)
+	return JoinNonEmpty(" ", held, polled, paid)
 }
 
 func notRunNote(r *results.Record) string {
@@ -318,7 +318,7 @@ func legend(r *results.Record) string {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
 			case p.Control || !r.Reports(p, c.span):
-			case !c.cost && latency.AtLeast:
+			case !c.cost && latency.LowerBound:
 				lower = "≥: timeouts or a growing backlog."
 			case !c.cost && inflated(latency):
 				upper = "≤: inflated by driver stalls."
@@ -333,5 +333,5 @@ func legend(r *results.Record) string {
 			}
 		}
 	}
-	return Joined(" ", "Percentiles: all operations.", interval, unresolved, few, lower, upper)
+	return JoinNonEmpty(" ", "Percentiles: all operations.", interval, unresolved, few, lower, upper)
 }

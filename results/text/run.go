@@ -22,30 +22,30 @@ func WriteDetails(w io.Writer, r *results.Record) error {
 			latencies(c, "Acquire latency", results.SpanAcquire, results.SpanAcquireIntended),
 			latencies(c, "Job latency", results.SpanJob, results.SpanJobIntended),
 			outcomes(c), work(c))
-		sections = append(sections, used(c)...)
+		sections = append(sections, resourceTables(c)...)
 	}
 	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun}, Section{Title: "Notes", Notes: notes(r)}))
 }
 
-// when is the format of times.
-const when = "2006-01-02 15:04 UTC"
+// timeLayout is the format of times.
+const timeLayout = "2006-01-02 15:04 UTC"
 
 func runHeader(r *results.Record) Section {
 	plan := r.Plan
-	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s", r.StartedAt.UTC().Format(when), job(plan),
+	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s", r.StartedAt.UTC().Format(timeLayout), describeJob(plan),
 		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"), contention(plan))}
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "The load of "+drivers)
 	}
-	lead = append(lead, stack(r.Environment, OnDisk(r)))
+	lead = append(lead, describeServers(r.Environment, Durability(r)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: this is what was measured until then.")
 	}
 	return Section{Lead: lead}
 }
 
-// job says what was done under the lock.
-func job(plan results.Plan) string {
+// describeJob says what was done under the lock.
+func describeJob(plan results.Plan) string {
 	if plan.Effect == results.EffectCharge {
 		return "charging an order under the lock"
 	}
@@ -67,22 +67,22 @@ func contention(plan results.Plan) string {
 	return text
 }
 
-// stack names the servers, and says what they write to disk before they answer.
-func stack(e results.Environment, onDisk string) string {
-	return Joined("; ", e.Topology, onDisk)
+// describeServers names the servers, and says what they write to disk before they answer.
+func describeServers(e results.Environment, durability string) string {
+	return JoinNonEmpty("; ", e.Topology, durability)
 }
 
-// OnDisk says what the servers had to write to disk before they answered, and how
+// Durability says what the servers had to write to disk before they answered, and how
 // the ledger commits. It returns "" if the record does not say.
-func OnDisk(r *results.Record) string {
-	var facts []string
+func Durability(r *results.Record) string {
+	var parts []string
 	if level := r.Plan.Durability; level != "" {
-		facts = append(facts, "durability "+level)
+		parts = append(parts, "durability "+level)
 	}
 	if commits := ledgerCommits(r.Paths); commits != "" {
-		facts = append(facts, "ledger commits "+commits)
+		parts = append(parts, "ledger commits "+commits)
 	}
-	return strings.Join(facts, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // latencies has a row for each path and percentile.
@@ -90,13 +90,13 @@ func latencies(c results.Comparison, title string, span, intended results.SpanNa
 	rows := [][]string{{"path", "", "all operations", "typical round", "from intended start", "vs setnx"}}
 	for _, p := range c.Paths {
 		name := p.Name()
-		for _, at := range reported {
+		for _, at := range reportedPercentiles {
 			l, ok := p.Summary[span][at]
 			if !ok || !p.Measures(span) {
 				continue
 			}
 			pooled, typical := Latency(l), absent
-			if inflated(l) && !l.AtLeast {
+			if inflated(l) && !l.LowerBound {
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
 			if l.TypicalNS > 0 {
@@ -119,7 +119,7 @@ func outcomes(c results.Comparison) Section {
 		}
 		rows = append(rows, append(row, Latency(p.Summary[results.SpanRefused][results.P50])))
 	}
-	return Section{Title: "Outcomes", Rows: filled(rows)}
+	return Section{Title: "Outcomes", Rows: dropEmptyColumns(rows)}
 }
 
 func work(c results.Comparison) Section {
@@ -132,13 +132,13 @@ func work(c results.Comparison) Section {
 	rows := [][]string{{"path", "lock is in", "replica round trips", "ledger round trips", "commits"}}
 	for _, p := range c.Subjects() {
 		w := analysis.WorkOf(*p)
-		rows = append(rows, []string{p.Name(), p.Durability.Text(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips), count(w.Commits)})
+		rows = append(rows, []string{p.Name(), p.Durability.String(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips), count(w.Commits)})
 	}
-	return Section{Title: "Work of each operation", Rows: filled(rows)}
+	return Section{Title: "Work of each operation", Rows: dropEmptyColumns(rows)}
 }
 
-// used shows what an operation uses of the driver and of each server.
-func used(c results.Comparison) (sections []Section) {
+// resourceTables shows what an operation uses of the driver and of each server.
+func resourceTables(c results.Comparison) (sections []Section) {
 	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "independent"}
 	others := map[string]bool{} // lock services other than Redis
 	for _, p := range c.Paths {
@@ -155,9 +155,9 @@ func used(c results.Comparison) (sections []Section) {
 		}
 		return fmt.Sprintf("%.1f", *x)
 	}
-	for _, figure := range []struct {
-		title string
-		of    func(results.Resources) string
+	for _, metric := range []struct {
+		title  string
+		format func(results.Resources) string
 	}{
 		{"CPU time of each operation", func(u results.Resources) string {
 			if u.CPUNS == nil {
@@ -179,12 +179,12 @@ func used(c results.Comparison) (sections []Section) {
 			row := []string{p.Name()}
 			by := analysis.ResourcesByRole(*p)
 			for _, role := range roles {
-				row = append(row, figure.of(by[role]))
+				row = append(row, metric.format(by[role]))
 			}
 			rows = append(rows, row)
 		}
-		if rows = filled(rows); len(rows[0]) > 1 {
-			sections = append(sections, Section{Title: figure.title, Rows: rows})
+		if rows = dropEmptyColumns(rows); len(rows[0]) > 1 {
+			sections = append(sections, Section{Title: metric.title, Rows: rows})
 		}
 	}
 	return sections
@@ -208,11 +208,11 @@ func notes(r *results.Record) (notes []string) {
 		"A cost is the interquartile mean of the differences from setnx in the same round, not the difference of two percentiles.",
 		"Rare stalls decide the job's P99, so its difference is often not resolved.",
 		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
-	return append(append(notes, oneMachine(r.Plan.Env)...), r.Environment.Notes...)
+	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 
-// oneMachine warns that the servers shared a machine with the driver.
-func oneMachine(env string) []string {
+// singleHostNote warns that the servers shared a machine with the driver.
+func singleHostNote(env string) []string {
 	if env == "external" || env == "" {
 		return nil
 	}

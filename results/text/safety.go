@@ -19,8 +19,8 @@ var anomalyNames = map[analysis.Anomaly]struct{ long, short, meaning string }{
 	analysis.DuplicateCharge: {"duplicate charge", "CHARGE", "the ledger has two charges for one order"},
 }
 
-// classHeads has each class's title in two short lines.
-var classHeads = map[results.FaultClass][2]string{
+// classHeaders has each class's title in two short lines.
+var classHeaders = map[results.FaultClass][2]string{
 	results.ClassCrash:           {"crash", "with lag"},
 	results.ClassDoubleCrash:     {"double", "crash"},
 	results.ClassPartition:       {"network", "partition"},
@@ -90,7 +90,7 @@ func CompactSafety(matrix []analysis.Safety) Section {
 	}
 	t := Section{Title: SafetyTitle, Rows: [][]string{{""}, {"path"}}}
 	for _, class := range results.FaultClasses {
-		for line, head := range classHeads[class] {
+		for line, head := range classHeaders[class] {
 			t.Rows[line] = append(t.Rows[line], head)
 		}
 	}

@@ -29,8 +29,8 @@ func Bold(text string) string { return "**" + text + "**" }
 // Code marks a whole sentence or cell as a command.
 func Code(text string) string { return "`" + text + "`" }
 
-// Unmarked returns the text without the mark of Bold or Code, and that mark.
-func Unmarked(text string) (plain, mark string) {
+// StripMarkup returns the text without the mark of Bold or Code, and that mark.
+func StripMarkup(text string) (plain, mark string) {
 	for _, mark := range []string{"**", "`"} {
 		if inner, found := strings.CutPrefix(text, mark); found && len(inner) > len(mark) && strings.HasSuffix(inner, mark) {
 			return strings.TrimSuffix(inner, mark), mark
@@ -54,7 +54,7 @@ func Write(w io.Writer, sections []Section) error {
 			lines = append(lines, Wrap("", "  ", s.Title)...)
 		}
 		for _, text := range s.Lead {
-			text, _ = Unmarked(text)
+			text, _ = StripMarkup(text)
 			lines = append(lines, Wrap("", "", text)...)
 		}
 		if len(s.Rows) > 1 {
@@ -111,16 +111,16 @@ func Markdown(w io.Writer, sections []Section) error {
 	return err
 }
 
-// markdownSigns escapes characters that Markdown would treat as markup. Error
+// markdownEscaper escapes characters that Markdown would treat as markup. Error
 // messages from servers contain some.
-var markdownSigns = strings.NewReplacer("\\", "\\\\", "|", "\\|", "<", "&lt;", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "\n", " ")
+var markdownEscaper = strings.NewReplacer("\\", "\\\\", "|", "\\|", "<", "&lt;", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "\n", " ")
 
 func markdown(text string) string {
-	text, mark := Unmarked(text)
+	text, mark := StripMarkup(text)
 	if mark == "`" { // only these two would end the code or the cell
 		return mark + strings.NewReplacer("`", "", "|", "\\|").Replace(text) + mark
 	}
-	return mark + markdownSigns.Replace(text) + mark
+	return mark + markdownEscaper.Replace(text) + mark
 }
 
 // absent replaces a number that has too few samples.
@@ -134,7 +134,7 @@ func Columns(rows [][]string) []string {
 	for _, row := range rows {
 		texts := make([]string, len(row))
 		for i, cell := range row {
-			texts[i], _ = Unmarked(cell)
+			texts[i], _ = StripMarkup(cell)
 		}
 		fmt.Fprintln(table, "  "+strings.Join(texts, "\t"))
 	}
@@ -146,19 +146,19 @@ func Columns(rows [][]string) []string {
 	return lines
 }
 
-// filled leaves out the columns that are empty except for their title.
-func filled(rows [][]string) [][]string {
-	kept := make([][]string, len(rows))
+// dropEmptyColumns leaves out the columns that are empty except for their title.
+func dropEmptyColumns(rows [][]string) [][]string {
+	out := make([][]string, len(rows))
 	for column := range rows[0] {
 		has := func(row []string) bool { return row[column] != "" && row[column] != absent }
 		if column > 0 && !slices.ContainsFunc(rows[1:], has) {
 			continue
 		}
 		for i, row := range rows {
-			kept[i] = append(kept[i], row[column])
+			out[i] = append(out[i], row[column])
 		}
 	}
-	return kept
+	return out
 }
 
 // width is the width of the text, in characters.

@@ -50,7 +50,7 @@ func Headline(r *results.Record) string {
 	if r.Environment.CPUs > 0 {
 		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
 	}
-	return Joined(" · ", parts...)
+	return JoinNonEmpty(" · ", parts...)
 }
 
 // column is a column of the summary.

@@ -64,17 +64,17 @@ func TestSummary_Golden(t *testing.T) {
 			}
 		},
 		"disturbed": func(r *results.Record) {
-			far := fourPaths()
-			eachPath(far, func(p *results.Path) {
+			remote := fourPaths()
+			eachPath(remote, func(p *results.Path) {
 				p.Network = results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6}
 				p.Runs[0].Errors = map[string]int64{"redis-oom": 375}
-				p.Runs[1].Instrument.Excluded = 90
+				p.Runs[1].Driver.Excluded = 90
 				p.Runs[2] = resultstest.Run(2, slices.Repeat([]int64{300e6}, 500)...)
 				span := p.Runs[2].Spans[results.SpanAcquire]
 				span.Stalls = []results.Stall{{LatencyNS: 300e6}}
 				p.Runs[2].Spans[results.SpanAcquire] = span
 			})
-			r.Paths = append(r.Paths, far.Paths...)
+			r.Paths = append(r.Paths, remote.Paths...)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

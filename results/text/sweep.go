@@ -22,12 +22,12 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	for i, p := range c.Points {
 		paths[i] = p.Path
 	}
-	for _, s := range c.Varied {
+	for _, s := range c.Series {
 		paths = append(paths, s.Paths...)
 	}
 	header := Section{Lead: []string{
-		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(when), c.Plan.Arrivals, contention(c.Plan)),
-		stack(c.Environment, OnDisk(&results.Record{Plan: c.Plan, Paths: paths})),
+		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
+		describeServers(c.Environment, Durability(&results.Record{Plan: c.Plan, Paths: paths})),
 	}}
 	if len(c.Down) > 0 {
 		header.Lead = append(header.Lead, "Down while all of this was measured: "+strings.Join(c.Down, ", "))
@@ -36,7 +36,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		header.Lead = append(header.Lead, "UNFINISHED: this is what is known so far; the same command with --out continues it.")
 	}
 	sections := append([]Section{header}, LimitTables(c)...)
-	for _, s := range c.Varied {
+	for _, s := range c.Series {
 		sections = append(sections, series(c, s))
 	}
 	var notes []string
@@ -50,7 +50,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
 		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is unknown.")
 	}
-	notes = append(append(notes, oneMachine(c.Plan.Env)...), c.Environment.Notes...)
+	notes = append(append(notes, singleHostNote(c.Plan.Env)...), c.Environment.Notes...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun}, Section{Title: "Notes", Notes: notes}))
 }
 
@@ -126,7 +126,7 @@ func series(c *results.Capacity, s results.Series) Section {
 	}
 	record := &results.Record{Plan: c.Plan, Paths: s.Paths, Interrupted: c.Interrupted}
 	section.Notes = append(append(section.Notes, Warnings(record)...), legend(record))
-	section.Rows = filled(section.Rows)
+	section.Rows = dropEmptyColumns(section.Rows)
 	return section
 }
 

@@ -12,30 +12,30 @@ import (
 )
 
 // Every text fits a terminal, and says what it is there for.
-func TestTextsFitAndSayWhatMatters(t *testing.T) {
-	run, doubtful := resultstest.Reference[results.Record](t, "charge/run.json"), resultstest.Reference[results.Record](t, "charge/run.json")
-	doubtful.Interrupted = true
-	doubtful.Paths = append(doubtful.Paths, resultstest.FailingPath())
-	doubtful.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
-	bad := &doubtful.Paths[2].Runs[1]
+func TestWrite_WidthAndContent(t *testing.T) {
+	run, degraded := resultstest.Reference[results.Record](t, "charge/run.json"), resultstest.Reference[results.Record](t, "charge/run.json")
+	degraded.Interrupted = true
+	degraded.Paths = append(degraded.Paths, resultstest.FailingPath())
+	degraded.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
+	bad := &degraded.Paths[2].Runs[1]
 	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"the driver stood still"}, []string{"drift: it went up"}
-	if err := analysis.Summarize(doubtful.Paths); err != nil {
+	if err := analysis.Summarize(degraded.Paths); err != nil {
 		t.Fatal(err)
 	}
 	failovers, sweep := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"), resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
 	for name, c := range map[string]struct {
 		write func(io.Writer) error
-		says  []string
+		want  []string
 	}{
 		"answer": {func(w io.Writer) error { return WriteSummary(w, run) }, []string{"1,000 jobs/s", "rounds", "Cheapest"}},
-		"run": {func(w io.Writer) error { return WriteDetails(w, doubtful) }, []string{
+		"run": {func(w io.Writer) error { return WriteDetails(w, degraded) }, []string{
 			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "the driver stood still", "in 1 run: drift",
 			"Errors of etcd: 5,900 connection refused, 100 timeout.", "waitaof: this Redis has no WAITAOF"}},
 		"failovers": {func(w io.Writer) error { return WriteFailover(w, failovers, false) }, []string{SafetyTitle}},
 		"scenarios": {func(w io.Writer) error { return WriteFailover(w, failovers, true) }, []string{
 			"crash-steady: the primary is killed under load"}},
 		"sweep": {func(w io.Writer) error { return WriteSweep(w, sweep) }, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
-		"claims": {func(w io.Writer) error { return WriteClaims(w, madeClaims()) }, []string{
+		"claims": {func(w io.Writer) error { return WriteClaims(w, testClaims()) }, []string{
 			"holds: 1, holds with a limit: 1", "DOES NOT HOLD: what was measured says so", "“It is *so* | <always>.”", "On: no server"}},
 		"nothing": {func(w io.Writer) error { return WriteDetails(w, &results.Record{}) }, nil},
 	} {
@@ -48,17 +48,17 @@ func TestTextsFitAndSayWhatMatters(t *testing.T) {
 				t.Errorf("%s: %d columns: %q", name, n, line)
 			}
 		}
-		said := strings.Join(strings.Fields(out.String()), " ")
-		for _, want := range c.says {
-			if !strings.Contains(said, want) {
+		output := strings.Join(strings.Fields(out.String()), " ")
+		for _, want := range c.want {
+			if !strings.Contains(output, want) {
 				t.Errorf("%s lacks %q:\n%s", name, want, out.String())
 			}
 		}
 	}
 }
 
-// madeClaims returns a record with one claim for each verdict, and with markup.
-func madeClaims() *results.Claims {
+// testClaims returns a record with one claim for each verdict, and with markup.
+func testClaims() *results.Claims {
 	c := &results.Claims{}
 	for _, v := range results.ClaimVerdicts {
 		c.Claims = append(c.Claims, results.Claim{
@@ -69,9 +69,9 @@ func madeClaims() *results.Claims {
 	return c
 }
 
-func TestMarkdownEscapesWhatIsNoMarkup(t *testing.T) {
+func TestMarkdown_Escaping(t *testing.T) {
 	var out strings.Builder
-	if err := WriteClaimsPage(&out, madeClaims()); err != nil {
+	if err := WriteClaimsPage(&out, testClaims()); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"| [does-not-hold](#does-not-hold) | does not hold |", "## does-not-hold\n", `It is \*so\* \| &lt;always>.`, "\\`times\\`"} {

@@ -110,18 +110,18 @@ func Interval(ns, low, high int64) string {
 	return fmt.Sprintf("%s %s [%s, %s]", unit.number(ns), unit.name, unit.number(low), unit.number(high))
 }
 
-func size(ns int64) int64 { return max(ns, -ns) }
+func abs(ns int64) int64 { return max(ns, -ns) }
 
 // PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The
 // margin is rounded up. The unit is µs below 10 ms, so that most rows of a table
 // share it.
 func PlusMinus(ns, margin int64) string {
 	unit := durationUnit{"µs", 1e3}
-	if max(size(ns), margin) >= 10e6 {
+	if max(abs(ns), margin) >= 10e6 {
 		unit = durationUnit{"ms", 1e6}
 	}
 	places, scale := 0, 1.0
-	if float64(margin) < 3*unit.ns && float64(size(ns)) < 100*unit.ns {
+	if float64(margin) < 3*unit.ns && float64(abs(ns)) < 100*unit.ns {
 		places, scale = 1, 10
 	}
 	value := math.Round(float64(ns)*scale/unit.ns) / scale

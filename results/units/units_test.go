@@ -2,7 +2,7 @@ package units
 
 import "testing"
 
-func TestDurationHasThreeDigits(t *testing.T) {
+func TestDuration(t *testing.T) {
 	for ns, want := range map[int64]string{
 		0: "0 ns", 850: "850 ns", 999: "999 ns", 1000: "1.00 µs", 214_400: "214 µs", 999_499: "999 µs", 999_500: "1.00 ms",
 		1_079_900: "1.08 ms", 99_950_000: "100 ms", 2_500_000_000: "2.50 s", 3_600_000_000_000: "3600 s", -30_700: "-30.7 µs",
@@ -13,7 +13,7 @@ func TestDurationHasThreeDigits(t *testing.T) {
 	}
 }
 
-func TestNumbersClaimNoMoreThanTheyKnow(t *testing.T) {
+func TestFormat_Rounding(t *testing.T) {
 	for got, want := range map[string]string{
 		PlusMinus(1_150_400, 31_000): "+1150 ± 31 µs", PlusMinus(260_000, 82_000): "+260 ± 82 µs", PlusMinus(1_150_400, 700): "+1150 ± 1 µs",
 		PlusMinus(-20, 1210): "+0.0 ± 1.3 µs", PlusMinus(12e6, 1e6): "+12.0 ± 1.0 ms",

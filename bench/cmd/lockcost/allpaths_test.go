@@ -37,7 +37,7 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 			t.Errorf("%s was granted nothing: %+v", p.Label(), run.Errors)
 		}
 		lockless := p.Control || p.Lockless()
-		if p.Control != (p.Durability == nil) || lockless != (p.Durability.Text() == "no lock") || !p.Control && p.Durability.Ledger == "" {
+		if p.Control != (p.Durability == nil) || lockless != (p.Durability.String() == "no lock") || !p.Control && p.Durability.Ledger == "" {
 			t.Errorf("%s: durability %+v", p.Label(), p.Durability)
 		}
 		if failure := p.Runs[0].AuditFailure; failure != "" {

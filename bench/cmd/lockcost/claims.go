@@ -123,10 +123,10 @@ func (f *claimsFlags) run(c *cobra.Command, _ []string) error {
 			return text.WriteClaims(w, r)
 		},
 		problems: func(r *results.Claims) string {
-			if r.Open() == 0 {
+			if r.Unanswered() == 0 {
 				return ""
 			}
-			return fmt.Sprintf("%d of %d claims have no answer: the reasons are with them", r.Open(), len(r.Claims))
+			return fmt.Sprintf("%d of %d claims have no answer: the reasons are with them", r.Unanswered(), len(r.Claims))
 		},
 	})
 }

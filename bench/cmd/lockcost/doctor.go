@@ -64,7 +64,7 @@ func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(found.Targets(), func(t results.Target) bool { return !t.Reached }) {
+	if slices.ContainsFunc(found.Targets(), func(t results.Target) bool { return !t.Met }) {
 		return inconclusive("the driver misses a target on this machine at the moment")
 	}
 	return nil

@@ -229,10 +229,10 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 		count: func(r *results.Failover) int { return r.Count() + len(r.Windows) },
 		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
 		problems: func(r *results.Failover) string {
-			if r.Doubtful() == 0 {
+			if r.Inconclusive() == 0 {
 				return ""
 			}
-			return fmt.Sprintf("in %d of %d rows every trial was void and shows nothing: the reasons are in the table and in failover.json", r.Doubtful(), len(r.Scenarios))
+			return fmt.Sprintf("in %d of %d rows every trial was void and shows nothing: the reasons are in the table and in failover.json", r.Inconclusive(), len(r.Scenarios))
 		},
 	})
 }

@@ -42,8 +42,8 @@ func TestFailover_SavedResults(t *testing.T) {
 func checkTrials(t *testing.T, dir string, s results.Scenario) {
 	t.Helper()
 	for _, trial := range s.Runs {
-		if trial.Void != "" {
-			t.Logf("%s %s is void: %s", s.Label(), s.Path, trial.Void)
+		if trial.Inconclusive != "" {
+			t.Logf("%s %s is void: %s", s.Label(), s.Path, trial.Inconclusive)
 			continue
 		}
 		_, ops, err := history.Read(filepath.Join(dir, trial.History))

@@ -23,7 +23,7 @@ import (
 // it.
 type measurement[R any] struct {
 	*progress
-	dir      *store.Folder[R]
+	dir      *store.Dir[R]
 	previous *R // of an earlier call, which this one continues; nil for none
 	command  *cobra.Command
 	output   *output
@@ -37,8 +37,8 @@ type measurement[R any] struct {
 func begin[R any](c *cobra.Command, o *output, kind store.Kind[R], check func(*cobra.Command) error) (*measurement[R], error) {
 	m := &measurement[R]{command: c, output: o}
 	var err error
-	if o.out != "" && kind.In(o.out) {
-		if m.dir, m.previous, err = kind.Continue(o.out); err != nil {
+	if o.out != "" && kind.ExistsIn(o.out) {
+		if m.dir, m.previous, err = kind.Resume(o.out); err != nil {
 			return nil, usage(err)
 		}
 		if err := resume(c, m.dir.Arguments, m.previous != nil); err != nil {

@@ -49,13 +49,13 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	}
 	dir := args[0]
 	switch {
-	case store.Failovers.In(dir):
+	case store.Failovers.ExistsIn(dir):
 		return plot(c, f, dir, store.Failovers, plots.DrawFailover, func(w io.Writer, r *results.Failover) error {
 			return text.WriteFailover(w, r, f.details)
 		})
-	case store.Sweeps.In(dir):
+	case store.Sweeps.ExistsIn(dir):
 		return plot(c, f, dir, store.Sweeps, plots.DrawCapacity, text.WriteSweep)
-	case store.Claims.In(dir):
+	case store.Claims.ExistsIn(dir):
 		return usage(fmt.Errorf("%s holds tests of claims, which are described in %s and have no figures: name one of the folders in it, with the runs behind a claim", dir, filepath.Join(dir, store.ClaimsPage)))
 	}
 	return plot(c, f, dir, store.Runs, plots.Draw, func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) })

@@ -69,7 +69,7 @@ func (f *reportFlags) run(c *cobra.Command, dirs []string) error {
 			return usage(err)
 		}
 		if i := slices.IndexFunc(sources, source.Same); i >= 0 {
-			return usage(fmt.Errorf("%s and %s hold the same measurement: name one of them", sources[i].Folder, dir))
+			return usage(fmt.Errorf("%s and %s hold the same measurement: name one of them", sources[i].Dir, dir))
 		}
 		sources = append(sources, source)
 	}
@@ -99,7 +99,7 @@ func (f *reportFlags) complete(dirs []string) error {
 	); err != nil || f.force {
 		return err
 	}
-	return report.Free(f.out)
+	return report.CheckNotExist(f.out)
 }
 
 // describePath says what a path does, and which schema change it needs. Both are

@@ -81,7 +81,7 @@ func checkPlot(t *testing.T, dir, table string, figures ...string) {
 // matchesGrants tells whether n is the number of grants whose times were recorded:
 // all but those that were set aside, as the driver had stood still.
 func matchesGrants(r results.Run, n int64) bool {
-	return n <= r.Granted && n >= r.Granted-r.Instrument.Excluded
+	return n <= r.Granted && n >= r.Granted-r.Driver.Excluded
 }
 
 func checkPath(t *testing.T, dir string, p results.Path) {

@@ -41,7 +41,7 @@ type Timeline struct {
 	RecoveredNS                int64 // when the fault's effect ended, if the scenario knows
 	EndNS                      int64 // when the traffic stopped
 	// Milestones has the stages of the failover that followed OnsetNS.
-	Milestones map[results.Moment]int64
+	Milestones map[results.Timing]int64
 }
 
 // OnsetNS returns the time from which the stages of a failover count.
@@ -73,15 +73,15 @@ func NewEvidence(s Setup) *Evidence {
 		Setup:    s,
 		Timeline: Timeline{FaultNS: NoFault},
 		Ended:    map[int64]int64{},
-		Partial:  results.Trial{Times: map[results.Moment]int64{}, Facts: map[string]int64{}},
+		Partial:  results.Trial{Times: map[results.Timing]int64{}, Metrics: map[string]int64{}},
 	}
 }
 
 // Fact records a number that only this scenario has.
-func (e *Evidence) Fact(name string, value int64) { e.Partial.Facts[name] = value }
+func (e *Evidence) Fact(name string, value int64) { e.Partial.Metrics[name] = value }
 
 // Time records a duration that only this scenario has.
-func (e *Evidence) Time(m results.Moment, d time.Duration) { e.Partial.Times[m] = int64(d) }
+func (e *Evidence) Time(m results.Timing, d time.Duration) { e.Partial.Times[m] = int64(d) }
 
 // Notef records something unexpected that leaves the trial conclusive.
 func (e *Evidence) Notef(format string, args ...any) {
@@ -93,14 +93,14 @@ func (e *Evidence) Notef(format string, args ...any) {
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Partial
-	r.Times, r.Facts = maps.Clone(r.Times), maps.Clone(r.Facts)
+	r.Times, r.Metrics = maps.Clone(r.Times), maps.Clone(r.Metrics)
 	r.Reason = strings.Join(e.Notes, "; ")
 	counts := history.CountOutcomes(ops)
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
-	if r.Events[results.DoubleCharge] == 0 { // these reasons cast doubt on a clean result only
-		r.Void = cmp.Or(r.Void, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
+	if r.Events[results.DuplicateCharge] == 0 { // these reasons cast doubt on a clean result only
+		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
 	}
 	r.Liveness = Liveness(e)
 	if e.FaultNS == NoFault || !e.Locks {
@@ -121,10 +121,10 @@ func Trial(e *Evidence) results.Trial {
 // anomalies counts the events that can happen to the path and were checked.
 func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 	events := map[results.Event]int64{
-		results.DoubleCharge:    history.DoubleCharges(e.Charges),
+		results.DuplicateCharge: history.DoubleCharges(e.Charges),
 		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
 		results.DuplicateCall:   history.DuplicateCalls(ops),
-		results.RightfulRefused: history.FalseRejections(ops),
+		results.FalseRejection:  history.FalseRejections(ops),
 	}
 	if e.Locks {
 		overlap := history.Overlaps(ops)

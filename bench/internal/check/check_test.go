@@ -28,7 +28,7 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		e := NewEvidence(Setup{Locks: true, Load: true})
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
-		if reason := Trial(e).Void; (reason == "") != c.conclusive {
+		if reason := Trial(e).Inconclusive; (reason == "") != c.conclusive {
 			t.Errorf("%s: void = %q, want conclusive %v", name, reason, c.conclusive)
 		}
 	}
@@ -88,7 +88,7 @@ func TestOrphanedSince_IgnoresLaterRefusals(t *testing.T) {
 func TestTrial_OverloadedLedger(t *testing.T) {
 	e := NewEvidence(Setup{Load: true})
 	e.Ops = []history.Op{{Charge: &history.Step{Result: "ledger-timeout"}}}
-	if Trial(e).Void == "" {
+	if Trial(e).Inconclusive == "" {
 		t.Error("a trial whose charges timed out is conclusive")
 	}
 }

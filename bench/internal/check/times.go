@@ -24,8 +24,8 @@ func Recovered(e *Evidence) int64 {
 func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	onset := e.OnsetNS()
 	if e.PromotedNS > 0 { // times count from the fault, which was not this failover's cause
-		r.Facts["grants_after_promotion"] = countGrants(ops, e.PromotedNS, e.EndNS)
-		r.Facts["promoted_after_crash_ns"] = e.PromotedNS - onset
+		r.Metrics["grants_after_promotion"] = countGrants(ops, e.PromotedNS, e.EndNS)
+		r.Metrics["promoted_after_crash_ns"] = e.PromotedNS - onset
 		return
 	}
 	for moment, at := range e.Milestones {
@@ -39,7 +39,7 @@ func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	if announced, ok := e.Milestones[results.Announced]; ok && e.CrashNS == 0 {
 		from = announced // until then, grants may come from the old primary
 	}
-	clients := map[results.Moment]string{results.FirstGrantB: env.Clients[1]}
+	clients := map[results.Timing]string{results.FirstGrantB: env.Clients[1]}
 	if !e.Pinned {
 		clients[results.FirstGrant] = ""
 		clients[results.FirstGrantA] = env.Clients[0]
@@ -55,14 +55,14 @@ func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 // lack of replicas.
 func outageTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	if longest, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok {
-		r.Times[results.WithoutGrant] = longest
-		r.StillWithoutGrant = open
+		r.Times[results.Outage] = longest
+		r.OutageOpen = open
 	}
 	for _, op := range ops {
 		a := op.Acquire
 		if a.InvokedNS >= e.FaultNS && (a.Result == history.Unreplicated || a.Result == "redis-noreplicas") {
-			r.Times[results.Refusal] = a.ReturnedNS - e.FaultNS
-			r.Facts["grants_before_refusal"] = countGrants(ops, e.FaultNS, a.ReturnedNS)
+			r.Times[results.FirstRejection] = a.ReturnedNS - e.FaultNS
+			r.Metrics["grants_before_refusal"] = countGrants(ops, e.FaultNS, a.ReturnedNS)
 			return
 		}
 	}
@@ -74,7 +74,7 @@ func quorumTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	if e.QuorumBackNS == 0 {
 		return
 	}
-	r.Facts["grants_without_majority"] = countGrants(ops, e.QuorumLostNS, e.QuorumBackNS)
+	r.Metrics["grants_without_majority"] = countGrants(ops, e.QuorumLostNS, e.QuorumBackNS)
 	var longest int64
 	for _, op := range ops {
 		a := op.Acquire
@@ -82,9 +82,9 @@ func quorumTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 			longest = max(longest, a.ReturnedNS-a.InvokedNS)
 		}
 	}
-	r.Facts["longest_refusal_ns"] = longest
+	r.Metrics["longest_refusal_ns"] = longest
 	if at, ok := history.FirstGrant(ops, "", e.QuorumBackNS); ok {
-		r.Facts["granted_again_after_ns"] = at - e.QuorumBackNS
+		r.Metrics["granted_again_after_ns"] = at - e.QuorumBackNS
 	}
 }
 
@@ -101,7 +101,7 @@ func orphanTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		}
 		longest = max(longest, expires-since[order])
 	}
-	r.Facts["orphaned_and_never_granted"] = neverGranted
+	r.Metrics["orphaned_and_never_granted"] = neverGranted
 	r.Times[results.OrphanedFor] = longest
 }
 
@@ -158,12 +158,12 @@ func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		return
 	}
 	r.Times[results.LockLost] = median(lost)
-	r.Facts["holders_told"] = int64(len(noticed))
-	r.Facts["holders_not_told"] = int64(len(lost) - len(noticed))
-	r.Facts["jobs_given_up"] = aborted
+	r.Metrics["holders_told"] = int64(len(noticed))
+	r.Metrics["holders_not_told"] = int64(len(lost) - len(noticed))
+	r.Metrics["jobs_given_up"] = aborted
 	if len(noticed) > 0 {
-		r.Times[results.LossNoticed] = median(noticed)
-		r.Facts["told_after_loss_ns"] = median(delays)
+		r.Times[results.LossDetected] = median(noticed)
+		r.Metrics["told_after_loss_ns"] = median(delays)
 	}
 }
 

@@ -52,7 +52,7 @@ func TestRun_ShortProfile(t *testing.T) {
 	if d.RawPingP50NS == nil || d.RawSetP50NS == nil || *d.PingOverheadRatio <= 0 || *d.SetOverheadRatio <= 0 {
 		t.Errorf("no round trips: %+v", d)
 	}
-	if d.DriverCeilingPerS != nil || d.CeilingRatio != nil {
+	if d.DriverThroughputPerS != nil || d.ThroughputRatio != nil {
 		t.Error("the short form drove Redis as fast as it goes")
 	}
 	if len(d.Linearity) != len(shortProfile.delays) {

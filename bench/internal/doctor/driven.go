@@ -57,7 +57,7 @@ func (e *suite) drive(ctx context.Context, n int64, operation load.Operation) (*
 	}
 	in := recording.Instrument
 	e.instrument.GCCycles += in.GCCycles
-	e.instrument.GCStallMaxNS = max(e.instrument.GCStallMaxNS, in.GCStallMaxNS)
+	e.instrument.GCPauseMaxNS = max(e.instrument.GCPauseMaxNS, in.GCPauseMaxNS)
 	e.instrument.SchedP99NS = max(e.instrument.SchedP99NS, in.SchedP99NS)
 	return recording, nil
 }

@@ -41,8 +41,8 @@ type suite struct {
 	busy                 time.Duration   // how long the thread kept the CPU busy in all
 	rawPing, driverPing  *hlog.Histogram
 	rawSet, driverSet    *hlog.Histogram
-	linearity            []*hlog.Histogram  // by delay
-	instrument           results.Instrument // the worst values of all the driver's turns
+	linearity            []*hlog.Histogram   // by delay
+	instrument           results.DriverStats // the worst values of all the driver's turns
 	ceilings, benchmarks []throughput
 }
 

@@ -16,7 +16,7 @@ func (e *suite) report() results.Doctor {
 		PacerLagP50NS: e.pacer.Quantile(0.5), PacerLagP90NS: e.pacer.Quantile(0.9),
 		PacerLagP99NS: e.pacer.Quantile(0.99), PacerLagP999NS: e.pacer.Quantile(0.999),
 		PacerSamples: e.pacer.Count(),
-		GCCycles:     e.instrument.GCCycles, GCStallMaxNS: e.instrument.GCStallMaxNS,
+		GCCycles:     e.instrument.GCCycles, GCPauseMaxNS: e.instrument.GCPauseMaxNS,
 		SchedLatencyP99NS: e.instrument.SchedP99NS,
 		Linearity:         []results.Linearity{},
 	}
@@ -69,12 +69,12 @@ func (e *suite) reportThroughput(d *results.Doctor) {
 	if !ok {
 		return
 	}
-	d.DriverCeilingPerS, d.DriverCPUNSPerOp = driver.perS(), driver.cpuPerOp()
+	d.DriverThroughputPerS, d.DriverCPUNSPerOp = driver.perS(), driver.cpuPerOp()
 	benchmark, ok := total(e.benchmarks)
 	if !ok {
 		return
 	}
 	d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp = benchmark.perS(), benchmark.cpuPerOp()
-	ratio := *d.DriverCeilingPerS / *d.RedisBenchmarkPerS
-	d.CeilingRatio = &ratio
+	ratio := *d.DriverThroughputPerS / *d.RedisBenchmarkPerS
+	d.ThroughputRatio = &ratio
 }

@@ -91,7 +91,7 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		}},
 		{Header: Header{FaultNS: -1, EndNS: 9000 * ms}, Ops: []Op{grant(1, 0, 10, 1, never)}},
 	}
-	want := []results.Slice{
+	want := []results.Bucket{
 		{AtNS: -200 * ms, Trials: 1, Granted: 1},
 		{AtNS: -100 * ms, Trials: 2, Granted: 2, Held: 1},
 		{AtNS: 0, Trials: 2, Failed: 1},

@@ -14,7 +14,7 @@ const sliceNS = int64(100 * time.Millisecond)
 
 // bucket collects the data of one slice.
 type bucket struct {
-	results.Slice
+	results.Bucket
 	latencies []int64 // of granted acquisitions, in nanoseconds
 }
 
@@ -30,7 +30,7 @@ type bucket struct {
 //
 // Trials without a fault are left out, because they cannot be aligned. So are
 // acquisitions that returned after the end of their trial.
-func Timeline(trials []History) []results.Slice {
+func Timeline(trials []History) []results.Bucket {
 	buckets := map[int64]*bucket{} // by number; slot 0 begins at the fault
 	for _, t := range trials {
 		if t.FaultNS < 0 || t.EndNS <= 0 {
@@ -38,7 +38,7 @@ func Timeline(trials []History) []results.Slice {
 		}
 		for n := t.bucket(0); n <= t.bucket(t.EndNS-1); n++ {
 			if buckets[n] == nil {
-				buckets[n] = &bucket{Slice: results.Slice{AtNS: n * sliceNS}}
+				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * sliceNS}}
 			}
 			buckets[n].Trials++
 		}
@@ -51,13 +51,13 @@ func Timeline(trials []History) []results.Slice {
 	// One histogram serves all slices, because each takes more memory than the
 	// samples of many slices.
 	latency := hlog.NewHistogram()
-	var timeline []results.Slice
+	var timeline []results.Bucket
 	for _, n := range slices.Sorted(maps.Keys(buckets)) {
 		latency.Reset()
 		for _, ns := range buckets[n].latencies {
 			latency.Record(ns)
 		}
-		span, slice := latency.Span(), buckets[n].Slice
+		span, slice := latency.Span(), buckets[n].Bucket
 		slice.P50NS, slice.P99NS = span.P50NS, span.P99NS
 		timeline = append(timeline, slice)
 	}

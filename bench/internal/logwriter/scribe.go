@@ -103,7 +103,7 @@ func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
 	if l.seconds == nil {
 		l.seconds, l.done = make(chan hlog.Second, maxBacklog), make(chan struct{})
-		l.run.Began = windowStart
+		l.run.Start = windowStart
 		go l.write(l.run)
 	}
 	select {

@@ -151,11 +151,11 @@ func (e *Ensemble) awaitWrite(ctx context.Context) error {
 }
 
 // Milestones implements Topology.
-func (e *Ensemble) Milestones(afterNS int64) map[results.Moment]int64 {
+func (e *Ensemble) Milestones(afterNS int64) map[results.Timing]int64 {
 	if e.electedNS <= afterNS {
 		return nil
 	}
-	return map[results.Moment]int64{results.Promoted: e.electedNS}
+	return map[results.Timing]int64{results.Promoted: e.electedNS}
 }
 
 // Locks asks the leader, since other members may not answer. A lock stays until

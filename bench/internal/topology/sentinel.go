@@ -78,10 +78,10 @@ func (s *Sentinel) Failovers(context.Context) (int64, error) {
 }
 
 // Milestones implements Topology.
-func (s *Sentinel) Milestones(afterNS int64) map[results.Moment]int64 {
-	reached := map[results.Moment]int64{}
-	for stage, name := range map[results.Moment]string{
-		results.Noticed: objectivelyDown, results.Elected: leaderElected,
+func (s *Sentinel) Milestones(afterNS int64) map[results.Timing]int64 {
+	reached := map[results.Timing]int64{}
+	for stage, name := range map[results.Timing]string{
+		results.Detected: objectivelyDown, results.Elected: leaderElected,
 		results.Promoted: replicaPromoted, results.Announced: primarySwitched,
 	} {
 		if e, ok := s.events.first(afterNS, name); ok {

@@ -25,7 +25,7 @@ type Topology interface {
 	Failovers(ctx context.Context) (int64, error)
 	// Milestones returns when each stage of a failover was first reached after
 	// a time.
-	Milestones(afterNS int64) map[results.Moment]int64
+	Milestones(afterNS int64) map[results.Timing]int64
 	// Locks returns the locks that the service has, or ErrNoPrimary.
 	Locks(ctx context.Context) (Locks, error)
 	// Blocker explains why acquisitions fail now.
@@ -87,7 +87,7 @@ type leaderless struct{}
 
 func (leaderless) Leader() string                            { return "" }
 func (leaderless) Failovers(context.Context) (int64, error)  { return 0, nil }
-func (leaderless) Milestones(int64) map[results.Moment]int64 { return nil }
+func (leaderless) Milestones(int64) map[results.Timing]int64 { return nil }
 func (leaderless) Blocker(context.Context) results.Blocker   { return results.BlockedByError }
 func (leaderless) Close()                                    {}
 

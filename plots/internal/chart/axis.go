@@ -79,31 +79,31 @@ func limits(values []float64) (lo, hi float64) {
 	return lo, hi
 }
 
-// across uses the axis as the horizontal one of a plot with this width.
-func (a Axis) across(axis *plot.Axis, length vg.Length) {
+// applyX uses the axis as the horizontal one of a plot with this width.
+func (a Axis) applyX(axis *plot.Axis, length vg.Length) {
 	style := axis.Tick.Label
-	a.number(int(length / 40))
-	a.ticks = roomy{Ticker: a.ticks, scale: a.scale, length: length, width: style.Width}
-	a.put(axis)
+	a.setMaxTicks(int(length / 40))
+	a.ticks = spacedTicks{Ticker: a.ticks, scale: a.scale, length: length, width: style.Width}
+	a.apply(axis)
 }
 
-// up uses the axis as the vertical one of a plot with this height.
-func (a Axis) up(axis *plot.Axis, length vg.Length) {
-	a.number(int(length / 20))
-	a.put(axis)
+// applyY uses the axis as the vertical one of a plot with this height.
+func (a Axis) applyY(axis *plot.Axis, length vg.Length) {
+	a.setMaxTicks(int(length / 20))
+	a.apply(axis)
 }
 
-// number sets the maximum number of tick marks.
-func (a *Axis) number(most int) {
+// setMaxTicks sets the maximum number of tick marks.
+func (a *Axis) setMaxTicks(maxTicks int) {
 	switch ticks := a.ticks.(type) {
 	case linearTicks:
-		a.ticks = linearTicks{ticks.label, most}
+		a.ticks = linearTicks{ticks.label, maxTicks}
 	case logTicks:
-		a.ticks = logTicks{ticks.label, most}
+		a.ticks = logTicks{ticks.label, maxTicks}
 	}
 }
 
-func (a Axis) put(axis *plot.Axis) {
+func (a Axis) apply(axis *plot.Axis) {
 	axis.Label.Text, axis.Min, axis.Max, axis.Scale, axis.Tick.Marker = a.Title, a.lo, a.hi, a.scale, a.ticks
 }
 
@@ -113,17 +113,17 @@ func newPlot(both bool) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil
 	for _, axis := range []*plot.Axis{&p.X, &p.Y} {
-		axis.LineStyle = Stroke(0.6, softInk)
+		axis.LineStyle = Stroke(0.6, mutedColor)
 		axis.Padding = 0
-		axis.Tick.LineStyle = Stroke(0.6, softInk)
+		axis.Tick.LineStyle = Stroke(0.6, mutedColor)
 		axis.Tick.Length = 4
 		axis.Label.Padding = 3
-		label, tick := textStyle(9, softInk), textStyle(8.5, ink)
+		label, tick := textStyle(9, mutedColor), textStyle(8.5, textColor)
 		label.XAlign, label.YAlign = axis.Label.TextStyle.XAlign, axis.Label.TextStyle.YAlign
 		tick.XAlign, tick.YAlign = axis.Tick.Label.XAlign, axis.Tick.Label.YAlign
 		axis.Label.TextStyle, axis.Tick.Label = label, tick
 	}
-	grid := &plotter.Grid{Vertical: Stroke(0.5, gridGrey)}
+	grid := &plotter.Grid{Vertical: Stroke(0.5, gridGray)}
 	if both {
 		grid.Horizontal = grid.Vertical
 	}

@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/plot/vg/recorder"
 )
 
-func TestDotsStandAtTheirValues(t *testing.T) {
+func TestRows_DotPositions(t *testing.T) {
 	cells := []Cell{
 		{Text: "+8 µs", Value: 8_000}, {Text: "+1.1 ms", Value: 1_100_000, Low: 900_000, High: 1_300_000},
 		{Text: "no difference", Value: -20_000, Low: -50_000, High: 10_000}, {Text: "not known", Value: math.NaN()},
@@ -30,12 +30,12 @@ func TestDotsStandAtTheirValues(t *testing.T) {
 		return area.Min.X + area.Size().X*vg.Length(axis.scale.Normalize(axis.lo, axis.hi, v))
 	}
 	for _, cell := range cells[:3] {
-		if !drew(drawn, func(path vg.Path) bool {
+		if !hasPath(drawn, func(path vg.Path) bool {
 			return slices.ContainsFunc(path, func(p vg.PathComp) bool { return p.Type == vg.ArcComp && near(p.Pos.X, at(cell.Value)) })
 		}) {
 			t.Errorf("no dot is drawn at %v, where %s lies", at(cell.Value), cell.Text)
 		}
-		if cell.Low < cell.High && !drew(drawn, func(path vg.Path) bool {
+		if cell.Low < cell.High && !hasPath(drawn, func(path vg.Path) bool {
 			return len(path) == 2 && near(path[0].Pos.X, at(cell.Low)) && near(path[1].Pos.X, at(cell.High))
 		}) {
 			t.Errorf("%s has no line from %v to %v", cell.Text, at(cell.Low), at(cell.High))
@@ -48,27 +48,27 @@ func TestDotsStandAtTheirValues(t *testing.T) {
 
 func near(a, b vg.Length) bool { return math.Abs(float64(a-b)) < 0.01 }
 
-// drew says whether a path was filled or stroked for which it holds.
-func drew(c recorder.Canvas, holds func(vg.Path) bool) bool {
+// hasPath says whether a path was filled or stroked for which it holds.
+func hasPath(c recorder.Canvas, match func(vg.Path) bool) bool {
 	return slices.ContainsFunc(c.Actions, func(a recorder.Action) bool {
 		switch a := a.(type) {
 		case *recorder.Fill:
-			return holds(a.Path)
+			return match(a.Path)
 		case *recorder.Stroke:
-			return holds(a.Path)
+			return match(a.Path)
 		}
 		return false
 	})
 }
 
-func TestLinesHaveGaps(t *testing.T) {
+func TestLine_GapAtNaN(t *testing.T) {
 	line := Line{Points: []Point{{X: 0, Y: 1}, {X: 1, Y: math.NaN()}, {X: 2, Y: 5}, {X: 3, Y: 4}}}
-	if got := line.pieces(); len(got) != 2 || len(got[0]) != 1 || len(got[1]) != 2 {
+	if got := line.segments(); len(got) != 2 || len(got[0]) != 1 || len(got[1]) != 2 {
 		t.Errorf("drawn through %v", got)
 	}
 }
 
-func TestScalesAreMonotonic(t *testing.T) {
+func TestAxis_Monotonic(t *testing.T) {
 	for name, axis := range map[string]Axis{
 		"linear": Linear("", Duration, -3, 10), "log": Log("", Duration, 0, 50e3, 2e9), "percentiles": Percentiles(0.9999),
 		"signed": signed([]float64{1e4}, []float64{-1e6, 1e9}), "nothing": Log("", Duration), "one value": Linear("", Duration, 0),
@@ -103,7 +103,7 @@ func TestTicks(t *testing.T) {
 		"differences": {linearTicks{Difference, 5}, -1.2e6, 2.1e6, []string{"−1 ms", "0", "+1 ms", "+2 ms"}},
 		"signed":      {signedTicks{1e4}, -2e4, 2e6, []string{"−10 µs", "0", "+10 µs", "+100 µs", "+1 ms"}},
 		"percentiles": {ninesTicks{}, 0, 0.9999, []string{"P50", "P90", "P99", "P99.9", "P99.99"}},
-		"touching": {roomy{
+		"touching": {spacedTicks{
 			Ticker: plot.ConstantTicks{{Value: 0, Label: "first"}, {Value: 1, Label: "second"}, {Value: 10, Label: "third"}},
 			scale:  plot.LinearScale{}, length: 100, width: func(string) vg.Length { return 20 },
 		}, 0, 10, []string{"first", "third"}},
@@ -137,7 +137,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-func TestNumbersStayWithWhatTheyCount(t *testing.T) {
+func TestWords_KeepsUnitWithNumber(t *testing.T) {
 	got := words("stood still for 34.4 ms, over 3 runs: +2 % at P99.9")
 	if want := []string{"stood", "still", "for", "34.4 ms,", "over", "3 runs:", "+2 %", "at", "P99.9"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)

@@ -46,14 +46,14 @@ func (g Grid) withHeader() []GridRow {
 
 // layout wraps the texts of a row and returns its height.
 func (g Grid) layout(row GridRow) (name []paragraph, cells []paragraph, height vg.Length) {
-	name = []paragraph{wrapped(bold(textStyle(gridFont+1, ink)), row.Name, gridNames-gridGap)}
+	name = []paragraph{wrap(bold(textStyle(gridFont+1, textColor)), row.Name, gridNames-gridGap)}
 	height = heightOf(name)
 	for _, cell := range row.Cells {
-		style := aligned(textStyle(gridFont, ink), draw.XCenter)
+		style := aligned(textStyle(gridFont, textColor), draw.XCenter)
 		if cell.Bold {
 			style = bold(style)
 		}
-		p := wrapped(style, cell.Text, g.columnWidth()-4*gridGap)
+		p := wrap(style, cell.Text, g.columnWidth()-4*gridGap)
 		cells = append(cells, p)
 		height = max(height, heightOf([]paragraph{p}))
 	}
@@ -73,15 +73,15 @@ func (g Grid) draw(c draw.Canvas) {
 	for _, row := range g.withHeader() {
 		name, cells, height := g.layout(row)
 		middle := top - height/2
-		write(c, name, c.Min.X, middle+heightOf(name)/2)
+		drawParagraphs(c, name, c.Min.X, middle+heightOf(name)/2)
 		for i, cell := range row.Cells {
 			left := c.Min.X + gridNames + vg.Length(i)*g.columnWidth()
 			if cell.Fill == nil {
-				cell.Fill = bandGrey
+				cell.Fill = bandGray
 			}
 			box := vg.Rectangle{Min: vg.Point{X: left, Y: top - height}, Max: vg.Point{X: left + width, Y: top}}
 			fill(c, cell.Fill, box)
-			write(c, cells[i:i+1], left+width/2, middle+heightOf(cells[i:i+1])/2)
+			drawParagraphs(c, cells[i:i+1], left+width/2, middle+heightOf(cells[i:i+1])/2)
 		}
 		top -= height + gridGap
 	}

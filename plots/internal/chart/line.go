@@ -28,9 +28,9 @@ type Point struct {
 	Hollow    bool    // the dot is hollow
 }
 
-// Heights returns the Y values of all points and the ends of their intervals, for
+// YValues returns the Y values of all points and the ends of their intervals, for
 // an axis that must contain them.
-func Heights(lines ...Line) (all []float64) {
+func YValues(lines ...Line) (all []float64) {
 	for _, line := range lines {
 		for _, p := range line.Points {
 			all = append(all, p.Y)
@@ -42,8 +42,8 @@ func Heights(lines ...Line) (all []float64) {
 	return all
 }
 
-// pieces splits the line at points without a value.
-func (l Line) pieces() (all []plotter.XYs) {
+// segments splits the line at points without a value.
+func (l Line) segments() (all []plotter.XYs) {
 	joins := false
 	for _, p := range l.Points {
 		if math.IsNaN(p.Y) {
@@ -61,23 +61,23 @@ func (l Line) pieces() (all []plotter.XYs) {
 
 // end returns the last point that has a value. The line must have one.
 func (l Line) end() plotter.XY {
-	pieces := l.pieces()
-	last := pieces[len(pieces)-1]
+	segments := l.segments()
+	last := segments[len(segments)-1]
 	return last[len(last)-1]
 }
 
-// texts returns the styles of the line's name, detail and warning.
-func (l Line) texts() (name, detail, warning text.Style) {
-	return textStyle(9, ink), textStyle(8, softInk), bold(textStyle(8, Vermillion))
+// textStyles returns the styles of the line's name, detail and warning.
+func (l Line) textStyles() (name, detail, warning text.Style) {
+	return textStyle(9, textColor), textStyle(8, mutedColor), bold(textStyle(8, Vermillion))
 }
 
 func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)
-	for _, piece := range l.pieces() {
-		if len(piece) > 1 && l.Stroke.Width > 0 {
-			(&plotter.Line{XYs: piece, LineStyle: l.Stroke}).Plot(c, p)
+	for _, segment := range l.segments() {
+		if len(segment) > 1 && l.Stroke.Width > 0 {
+			(&plotter.Line{XYs: segment, LineStyle: l.Stroke}).Plot(c, p)
 		} else if !l.Dots {
-			l.drawDot(c, vg.Point{X: x(piece[0].X), Y: y(piece[0].Y)}, false)
+			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, false)
 		}
 	}
 	if !l.Dots {

@@ -26,7 +26,7 @@ const (
 // Page is one figure: a body with text above and below.
 type Page struct {
 	Title   string
-	Alarm   string   // a warning that readers must see before they trust the figure; "" for none
+	Warning string   // a warning that readers must see before they trust the figure; "" for none
 	Caption []string // paragraphs below the title
 	Notes   []string // paragraphs below the body
 	Body    Body
@@ -38,41 +38,41 @@ type Body interface {
 	draw(c draw.Canvas)
 }
 
-// above returns the paragraphs above the body.
-func (p Page) above() []paragraph {
-	all := []paragraph{wrapped(bold(textStyle(13.5, ink)), p.Title, bodyWidth)}
-	if p.Alarm != "" {
-		all = append(all, wrapped(bold(textStyle(8.5, Vermillion)), p.Alarm, bodyWidth))
+// header returns the paragraphs above the body.
+func (p Page) header() []paragraph {
+	all := []paragraph{wrap(bold(textStyle(13.5, textColor)), p.Title, bodyWidth)}
+	if p.Warning != "" {
+		all = append(all, wrap(bold(textStyle(8.5, Vermillion)), p.Warning, bodyWidth))
 	}
 	for _, s := range p.Caption {
-		all = append(all, wrapped(textStyle(8.5, softInk), s, bodyWidth))
+		all = append(all, wrap(textStyle(8.5, mutedColor), s, bodyWidth))
 	}
 	return all
 }
 
-// below returns the paragraphs below the body.
-func (p Page) below() (all []paragraph) {
+// footer returns the paragraphs below the body.
+func (p Page) footer() (all []paragraph) {
 	for _, n := range p.Notes {
-		all = append(all, wrapped(textStyle(8, softInk), n, bodyWidth))
+		all = append(all, wrap(textStyle(8, mutedColor), n, bodyWidth))
 	}
 	return all
 }
 
 // height returns whole points, so that the height in pixels is a whole number too.
 func (p Page) height() vg.Length {
-	return vg.Length(int(2*pageMargin + heightOf(p.above()) + p.Body.height() + heightOf(p.below()) + 2*pageGap + 0.999))
+	return vg.Length(int(2*pageMargin + heightOf(p.header()) + p.Body.height() + heightOf(p.footer()) + 2*pageGap + 0.999))
 }
 
 func (p Page) draw(c draw.Canvas) {
 	c.SetColor(color.White)
 	c.Fill(c.Rectangle.Path())
 	left := c.Min.X + pageMargin
-	top := write(c, p.above(), left, c.Max.Y-pageMargin) - pageGap
-	foot := top - p.Body.height()
+	top := drawParagraphs(c, p.header(), left, c.Max.Y-pageMargin) - pageGap
+	bottom := top - p.Body.height()
 	p.Body.draw(draw.Canvas{Canvas: c.Canvas, Rectangle: vg.Rectangle{
-		Min: vg.Point{X: left, Y: foot}, Max: vg.Point{X: left + bodyWidth, Y: top},
+		Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: left + bodyWidth, Y: top},
 	}})
-	write(c, p.below(), left, foot-pageGap)
+	drawParagraphs(c, p.footer(), left, bottom-pageGap)
 }
 
 // PNG returns the page as a PNG image.
@@ -92,18 +92,18 @@ func (p Page) SVG() ([]byte, error) {
 
 // BodySVG returns only the body as SVG, for a document that writes the text itself.
 func (p Page) BodySVG() ([]byte, error) {
-	const around = 6 // labels may reach a little outside
-	return svg(bodyWidth+2*around, p.Body.height()+2*around, "", func(c draw.Canvas) {
-		p.Body.draw(draw.Crop(c, around, -around, around, -around))
+	const padding = 6 // labels may reach a little outside
+	return svg(bodyWidth+2*padding, p.Body.height()+2*padding, "", func(c draw.Canvas) {
+		p.Body.draw(draw.Crop(c, padding, -padding, padding, -padding))
 	})
 }
 
 // svg returns an SVG document with a title for screen readers. It does not embed
 // the font, because that would add a megabyte. Instead it names other fonts with
 // the same widths, so that lines of text keep their length.
-func svg(width, height vg.Length, title string, draws func(draw.Canvas)) ([]byte, error) {
+func svg(width, height vg.Length, title string, render func(draw.Canvas)) ([]byte, error) {
 	canvas := vgsvg.NewWith(vgsvg.UseWH(width, height))
-	draws(draw.NewCanvas(canvas, width, height))
+	render(draw.NewCanvas(canvas, width, height))
 	var b bytes.Buffer
 	if _, err := canvas.WriteTo(&b); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ type Panels struct {
 type Panel struct {
 	Title, Detail string // above the chart; the detail is less bold
 	X, Y          Axis
-	Tall          vg.Length // minimum height of the data
+	MinHeight     vg.Length // minimum height of the data
 	Lines         []Line
 	Marks         []Mark
 	// The part of X from ShadeFrom to ShadeTo has a grey background. There is none
@@ -36,21 +36,21 @@ type Mark struct {
 
 // Sizes of a panel, in points.
 const (
-	panelAxis   vg.Length = 54 // left of the data
-	panelGap    vg.Length = 12 // right of a panel without names
-	panelHead   vg.Length = 20
-	panelMarks  vg.Length = 30 // below the title, if marks have names
-	panelFoot   vg.Length = 22
-	panelTitle  vg.Length = 13 // additional height below an axis that has a title
-	nameGap     vg.Length = 12.5
-	nameKey     vg.Length = 38 // from the data to a name
-	widestNames vg.Length = 200
+	panelAxis     vg.Length = 54 // left of the data
+	panelGap      vg.Length = 12 // right of a panel without names
+	panelHead     vg.Length = 20
+	panelMarks    vg.Length = 30 // below the title, if marks have names
+	panelFoot     vg.Length = 22
+	panelTitle    vg.Length = 13 // additional height below an axis that has a title
+	nameGap       vg.Length = 12.5
+	nameKey       vg.Length = 38 // from the data to a name
+	maxLabelWidth vg.Length = 200
 )
 
-// names returns the lines that have a name and at least one value.
-func (p Panel) names() (named []Line) {
+// labeledLines returns the lines that have a name and at least one value.
+func (p Panel) labeledLines() (named []Line) {
 	for _, line := range p.Lines {
-		if line.Name != "" && len(line.pieces()) > 0 {
+		if line.Name != "" && len(line.segments()) > 0 {
 			named = append(named, line)
 		}
 	}
@@ -59,7 +59,7 @@ func (p Panel) names() (named []Line) {
 
 // gap returns the height of a name with its detail.
 func (p Panel) gap() vg.Length {
-	for _, line := range p.names() {
+	for _, line := range p.labeledLines() {
 		if line.Detail != "" {
 			return nameGap + 10
 		}
@@ -67,7 +67,7 @@ func (p Panel) gap() vg.Length {
 	return nameGap
 }
 
-func (p Panel) above() vg.Length {
+func (p Panel) headerHeight() vg.Length {
 	for _, mark := range p.Marks {
 		if mark.Name != "" {
 			return panelHead + panelMarks
@@ -76,13 +76,13 @@ func (p Panel) above() vg.Length {
 	return panelHead
 }
 
-// tall returns the height of the data. It is high enough for all names beside it.
-func (p Panel) tall() vg.Length {
-	return max(p.Tall, vg.Length(len(p.names()))*p.gap()+6)
+// plotHeight returns the height of the data. It is high enough for all names beside it.
+func (p Panel) plotHeight() vg.Length {
+	return max(p.MinHeight, vg.Length(len(p.labeledLines()))*p.gap()+6)
 }
 
 func (p Panel) height() vg.Length {
-	height := p.above() + p.tall() + panelFoot
+	height := p.headerHeight() + p.plotHeight() + panelFoot
 	if p.X.Title != "" {
 		height += panelTitle
 	}
@@ -107,30 +107,30 @@ func (p Panels) height() vg.Length {
 	return max(height, 2*panelHead)
 }
 
-func (p Panels) namesWidth() vg.Length {
+func (p Panels) labelWidth() vg.Length {
 	widest := panelGap
 	for _, panel := range p.Panels {
-		for _, line := range panel.names() {
-			name, detail, warning := line.texts()
+		for _, line := range panel.labeledLines() {
+			name, detail, warning := line.textStyles()
 			widest = max(widest, nameKey+max(detail.Width(line.Detail), name.Width(line.Name)+4+warning.Width(line.Warning)))
 		}
 	}
-	return min(widest, nameKey+widestNames)
+	return min(widest, nameKey+maxLabelWidth)
 }
 
 func (p Panels) draw(c draw.Canvas) {
 	if len(p.Panels) == 0 {
-		put(c, textStyle(11.5, softInk), c.Min.X, c.Max.Y-panelHead, "There is nothing to draw.")
+		drawText(c, textStyle(11.5, mutedColor), c.Min.X, c.Max.Y-panelHead, "There is nothing to draw.")
 		return
 	}
-	width, top, names := c.Size().X/vg.Length(max(1, p.Columns)), c.Max.Y, p.namesWidth()
+	width, top, names := c.Size().X/vg.Length(max(1, p.Columns)), c.Max.Y, p.labelWidth()
 	for row := range p.rows() {
 		for i, panel := range row {
 			left := c.Min.X + vg.Length(i)*width
-			ceiling := top - panel.above()
+			plotTop := top - panel.headerHeight()
 			panel.draw(c, vg.Rectangle{
-				Min: vg.Point{X: left + panelAxis, Y: ceiling - panel.tall()},
-				Max: vg.Point{X: left + width - names, Y: ceiling},
+				Min: vg.Point{X: left + panelAxis, Y: plotTop - panel.plotHeight()},
+				Max: vg.Point{X: left + width - names, Y: plotTop},
 			})
 		}
 		top -= rowHeight(row)
@@ -139,15 +139,15 @@ func (p Panels) draw(c draw.Canvas) {
 
 // draw draws a panel so that its data fill the area.
 func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
-	title, detail := bold(textStyle(10.5, ink)), textStyle(10.5, softInk)
-	head := area.Max.Y + p.above() - 13
-	name := shortened(title, p.Title, area.Size().X-7-detail.Width(p.Detail))
-	put(c, title, area.Min.X, head, name)
-	put(c, detail, area.Min.X+title.Width(name)+7, head, p.Detail)
+	title, detail := bold(textStyle(10.5, textColor)), textStyle(10.5, mutedColor)
+	head := area.Max.Y + p.headerHeight() - 13
+	name := truncate(title, p.Title, area.Size().X-7-detail.Width(p.Detail))
+	drawText(c, title, area.Min.X, head, name)
+	drawText(c, detail, area.Min.X+title.Width(name)+7, head, p.Detail)
 
 	chart := newPlot(true)
-	p.X.across(&chart.X, area.Size().X)
-	p.Y.up(&chart.Y, area.Size().Y)
+	p.X.applyX(&chart.X, area.Size().X)
+	p.Y.applyY(&chart.Y, area.Size().Y)
 	// We add plotterFuncs, because a plotter that knows its data range would change
 	// the axes.
 	chart.Add(plotterFunc(p.drawShade))
@@ -156,7 +156,7 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	}
 	x, y := place(chart, c, area)
 	p.drawMarks(c, area, x)
-	p.drawNames(c, area, x, y)
+	p.drawLabels(c, area, x, y)
 }
 
 // plotterFunc is a function that implements plot.Plotter.
@@ -167,7 +167,7 @@ func (f plotterFunc) Plot(c draw.Canvas, p *plot.Plot) { f(c, p) }
 func (p Panel) drawShade(c draw.Canvas, chart *plot.Plot) {
 	if p.ShadeFrom < p.ShadeTo {
 		x, _ := chart.Transforms(&c)
-		fill(c, shadeGrey, vg.Rectangle{
+		fill(c, shadeGray, vg.Rectangle{
 			Min: vg.Point{X: max(x(p.ShadeFrom), c.Min.X), Y: c.Min.Y}, Max: vg.Point{X: min(x(p.ShadeTo), c.Max.X), Y: c.Max.Y},
 		})
 	}
@@ -176,28 +176,28 @@ func (p Panel) drawShade(c draw.Canvas, chart *plot.Plot) {
 // drawMarks draws the marks. It moves their names apart so that they do not
 // overlap.
 func (p Panel) drawMarks(c draw.Canvas, area vg.Rectangle, x func(float64) vg.Length) {
-	name, detail := aligned(textStyle(8, ink), draw.XCenter), aligned(textStyle(8, softInk), draw.XCenter)
+	name, detail := aligned(textStyle(8, textColor), draw.XCenter), aligned(textStyle(8, mutedColor), draw.XCenter)
 	want := make([]vg.Length, len(p.Marks))
 	widest := vg.Length(0)
 	for i, mark := range p.Marks {
 		want[i] = x(mark.At)
 		widest = max(widest, name.Width(mark.Name), detail.Width(mark.Detail))
 	}
-	foot := area.Max.Y + 11 // lower edge of the names
+	bottom := area.Max.Y + 11 // lower edge of the names
 	for i, at := range spread(want, widest+5, area.Min.X+widest/2, c.Max.X-widest/2) {
-		c.StrokeLine2(Stroke(0.9, ink, 2, 1.5), want[i], area.Min.Y, want[i], area.Max.Y)
+		c.StrokeLine2(Stroke(0.9, textColor, 2, 1.5), want[i], area.Min.Y, want[i], area.Max.Y)
 		if p.Marks[i].Name != "" {
-			c.StrokeLine2(Stroke(0.5, Grey), want[i], area.Max.Y, at, foot-2)
-			put(c, name, at, foot+9, p.Marks[i].Name)
-			put(c, detail, at, foot, p.Marks[i].Detail)
+			c.StrokeLine2(Stroke(0.5, Gray), want[i], area.Max.Y, at, bottom-2)
+			drawText(c, name, at, bottom+9, p.Marks[i].Name)
+			drawText(c, detail, at, bottom, p.Marks[i].Detail)
 		}
 	}
 }
 
-// drawNames writes the name of each line to the right of its end, with a short
+// drawLabels writes the name of each line to the right of its end, with a short
 // piece of the line. It moves names apart if they would touch.
-func (p Panel) drawNames(c draw.Canvas, area vg.Rectangle, x, y func(float64) vg.Length) {
-	named := p.names()
+func (p Panel) drawLabels(c draw.Canvas, area vg.Rectangle, x, y func(float64) vg.Length) {
+	named := p.labeledLines()
 	want := make([]vg.Length, len(named))
 	for i, line := range named {
 		want[i] = y(line.end().Y)
@@ -205,15 +205,15 @@ func (p Panel) drawNames(c draw.Canvas, area vg.Rectangle, x, y func(float64) vg
 	key := area.Max.X + 14
 	for i, at := range spread(want, p.gap(), area.Min.Y+p.gap()/2-2, area.Max.Y-4) {
 		line := named[i]
-		c.StrokeLine2(Stroke(0.5, Grey), x(line.end().X)+4, want[i], key-2, at)
+		c.StrokeLine2(Stroke(0.5, Gray), x(line.end().X)+4, want[i], key-2, at)
 		c.StrokeLine2(line.Stroke, key, at, key+20, at)
 		if line.Dots {
 			line.drawDot(c, vg.Point{X: key + 10, Y: at}, false)
 		}
-		name, detail, warning := line.texts()
-		text := shortened(name, line.Name, widestNames-4-warning.Width(line.Warning))
-		putMiddle(c, name, key+24, at, text)
-		putMiddle(c, warning, key+28+name.Width(text), at, line.Warning)
-		putMiddle(c, detail, key+24, at-10, shortened(detail, line.Detail, widestNames))
+		name, detail, warning := line.textStyles()
+		text := truncate(name, line.Name, maxLabelWidth-4-warning.Width(line.Warning))
+		drawTextCentered(c, name, key+24, at, text)
+		drawTextCentered(c, warning, key+28+name.Width(text), at, line.Warning)
+		drawTextCentered(c, detail, key+24, at-10, truncate(detail, line.Detail, maxLabelWidth))
 	}
 }

@@ -40,7 +40,7 @@ type Row struct {
 	Warning      string // below the name, in the warning colour
 	Color        color.Color
 	Cells        []Cell // one for each column
-	Instead      string // a text that replaces the cells
+	Placeholder  string // a text that replaces the cells
 }
 
 // Cell is the content of one row in one column. All durations are in nanoseconds.
@@ -68,15 +68,15 @@ const (
 
 // sizes returns the font sizes of names and of other text, and the minimum height
 // of a row.
-func (r Rows) sizes() (name, text, least vg.Length) {
-	name, text, least = 14, 11.5, 26
+func (r Rows) sizes() (name, text, minHeight vg.Length) {
+	name, text, minHeight = 14, 11.5, 26
 	if r.Dense {
-		name, text, least = 10.5, 9, 18
+		name, text, minHeight = 10.5, 9, 18
 	}
 	if r.count(Dots) > 0 {
-		least += text
+		minHeight += text
 	}
-	return name, text, least
+	return name, text, minHeight
 }
 
 func (r Rows) count(kind ColumnKind) (n int) {
@@ -88,8 +88,8 @@ func (r Rows) count(kind ColumnKind) (n int) {
 	return n
 }
 
-// head returns the height above the rows.
-func (r Rows) head() vg.Length {
+// headerHeight returns the height above the rows.
+func (r Rows) headerHeight() vg.Length {
 	if r.count(Dots) > 0 {
 		return 38
 	}
@@ -102,19 +102,19 @@ func (r Rows) head() vg.Length {
 
 func (r Rows) title(column int, width vg.Length) paragraph {
 	_, size, _ := r.sizes()
-	return wrapped(bold(textStyle(min(size, 10.5), ink)), r.Columns[column].Title, width)
+	return wrap(bold(textStyle(min(size, 10.5), textColor)), r.Columns[column].Title, width)
 }
 
 // name returns the text at the start of a row.
 func (r Rows) name(row Row) []paragraph {
 	const width = rowNames - 10
 	name, text, _ := r.sizes()
-	all := []paragraph{wrapped(bold(textStyle(name, ink)), row.Name, width)}
+	all := []paragraph{wrap(bold(textStyle(name, textColor)), row.Name, width)}
 	if row.Detail != "" {
-		all = append(all, wrapped(textStyle(text, softInk), row.Detail, width))
+		all = append(all, wrap(textStyle(text, mutedColor), row.Detail, width))
 	}
 	if row.Warning != "" {
-		all = append(all, wrapped(bold(textStyle(text, Vermillion)), row.Warning, width))
+		all = append(all, wrap(bold(textStyle(text, Vermillion)), row.Warning, width))
 	}
 	return all
 }
@@ -127,12 +127,12 @@ func (row Row) headingHeight() vg.Length {
 }
 
 func (r Rows) rowHeight(row Row) vg.Length {
-	_, _, least := r.sizes()
-	return max(least, heightOf(r.name(row))+5)
+	_, _, minHeight := r.sizes()
+	return max(minHeight, heightOf(r.name(row))+5)
 }
 
 func (r Rows) height() vg.Length {
-	height := r.head() + rowFoot
+	height := r.headerHeight() + rowFoot
 	for _, row := range r.Rows {
 		height += row.headingHeight() + r.rowHeight(row)
 	}
@@ -155,43 +155,43 @@ func (r Rows) widths(all vg.Length) []vg.Length {
 
 func (r Rows) draw(c draw.Canvas) {
 	if len(r.Rows) == 0 {
-		put(c, textStyle(11.5, softInk), c.Min.X, c.Max.Y-r.head(), "There is nothing to draw.")
+		drawText(c, textStyle(11.5, mutedColor), c.Min.X, c.Max.Y-r.headerHeight(), "There is nothing to draw.")
 		return
 	}
 	_, text, _ := r.sizes()
-	middles := make([]vg.Length, len(r.Rows))
-	foot := c.Max.Y - r.head()
+	centers := make([]vg.Length, len(r.Rows))
+	bottom := c.Max.Y - r.headerHeight()
 	for i, row := range r.Rows {
-		foot -= row.headingHeight()
-		top := foot
-		foot -= r.rowHeight(row)
-		middles[i] = (top + foot) / 2
+		bottom -= row.headingHeight()
+		top := bottom
+		bottom -= r.rowHeight(row)
+		centers[i] = (top + bottom) / 2
 		if i%2 == 0 {
-			fill(c, bandGrey, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: foot}, Max: vg.Point{X: c.Max.X, Y: top}})
+			fill(c, bandGray, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: bottom}, Max: vg.Point{X: c.Max.X, Y: top}})
 		}
 		name := r.name(row)
-		write(c, name, c.Min.X+4, middles[i]+heightOf(name)/2)
-		style := textStyle(text, softInk)
-		putMiddle(c, style, c.Min.X+rowNames, middles[i], shortened(style, row.Instead, c.Size().X-rowNames-4))
+		drawParagraphs(c, name, c.Min.X+4, centers[i]+heightOf(name)/2)
+		style := textStyle(text, mutedColor)
+		drawTextCentered(c, style, c.Min.X+rowNames, centers[i], truncate(style, row.Placeholder, c.Size().X-rowNames-4))
 	}
 	left := c.Min.X + rowNames
 	for i, width := range r.widths(c.Max.X - left + rowGap - 4) {
-		area := vg.Rectangle{Min: vg.Point{X: left, Y: foot}, Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.head()}}
+		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
 		switch r.Columns[i].Kind {
 		case Dots:
-			r.drawDots(c, i, area, middles)
+			r.drawDots(c, i, area, centers)
 		case Bars:
-			r.drawBars(c, i, area, middles)
+			r.drawBars(c, i, area, centers)
 		default:
-			r.drawTexts(c, i, area, middles)
+			r.drawTexts(c, i, area, centers)
 		}
 		left += width
 	}
 	for i, row := range r.Rows { // last, to cover the grid
 		if row.Heading != "" {
-			top := middles[i] + r.rowHeight(row)/2
+			top := centers[i] + r.rowHeight(row)/2
 			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top}, Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
-			put(c, bold(textStyle(11.5, softInk)), c.Min.X+4, top+6, row.Heading)
+			drawText(c, bold(textStyle(11.5, mutedColor)), c.Min.X+4, top+6, row.Heading)
 		}
 	}
 }

@@ -30,21 +30,21 @@ func heightOf(all []paragraph) (height vg.Length) {
 	return height
 }
 
-// write writes paragraphs downwards from this corner. It returns the height at
+// drawParagraphs writes paragraphs downwards from this corner. It returns the height at
 // which they end.
-func write(c draw.Canvas, all []paragraph, left, top vg.Length) vg.Length {
+func drawParagraphs(c draw.Canvas, all []paragraph, left, top vg.Length) vg.Length {
 	for _, p := range all {
 		for i, line := range p.lines {
-			put(c, p.style, left, top-vg.Length(i+1)*leading(p.style)+0.25*p.style.Font.Size, line)
+			drawText(c, p.style, left, top-vg.Length(i+1)*leading(p.style)+0.25*p.style.Font.Size, line)
 		}
 		top -= p.height()
 	}
 	return top
 }
 
-// wrapped splits text between words, so that no line is wider than width. It also
+// wrap splits text between words, so that no line is wider than width. It also
 // splits a single word that is too wide.
-func wrapped(style text.Style, s string, width vg.Length) paragraph {
+func wrap(style text.Style, s string, width vg.Length) paragraph {
 	p := paragraph{style: style}
 	current := ""
 	for _, word := range words(s) {
@@ -56,7 +56,7 @@ func wrapped(style text.Style, s string, width vg.Length) paragraph {
 			p.lines = append(p.lines, strings.TrimSuffix(current, " ·"))
 		}
 		for style.Width(word) > width {
-			n := fitting(style, word, width)
+			n := fitLen(style, word, width)
 			p.lines, word = append(p.lines, word[:n]), word[n:]
 		}
 		current = word
@@ -83,9 +83,9 @@ func words(s string) (all []string) {
 	return all
 }
 
-// fitting returns how many bytes of a word fit into width. It is at least one
+// fitLen returns how many bytes of a word fit into width. It is at least one
 // character.
-func fitting(style text.Style, word string, width vg.Length) int {
+func fitLen(style text.Style, word string, width vg.Length) int {
 	n := 0
 	for i, r := range word {
 		end := i + len(string(r))
@@ -97,16 +97,16 @@ func fitting(style text.Style, word string, width vg.Length) int {
 	return n
 }
 
-// shortened cuts text that is wider than width, and adds an ellipsis.
-func shortened(style text.Style, s string, width vg.Length) string {
+// truncate cuts text that is wider than width, and adds an ellipsis.
+func truncate(style text.Style, s string, width vg.Length) string {
 	if style.Width(s) <= width {
 		return s
 	}
-	return s[:fitting(style, s, width-style.Width("…"))] + "…"
+	return s[:fitLen(style, s, width-style.Width("…"))] + "…"
 }
 
-// put writes one line of text with its baseline at y.
-func put(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
+// drawText writes one line of text with its baseline at y.
+func drawText(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
 	if s == "" {
 		return
 	}
@@ -115,9 +115,9 @@ func put(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
 	c.FillText(style, vg.Point{X: x, Y: y + style.FontExtents().Ascent - style.Font.Size}, s)
 }
 
-// putMiddle writes one line of text. Its small letters are centred on y.
-func putMiddle(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
-	put(c, style, x, y-0.34*style.Font.Size, s)
+// drawTextCentered writes one line of text. Its small letters are centred on y.
+func drawTextCentered(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
+	drawText(c, style, x, y-0.34*style.Font.Size, s)
 }
 
 // spread moves positions apart, as little as possible. Neighbours are then at least

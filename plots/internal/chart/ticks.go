@@ -49,15 +49,15 @@ func Number(v float64) string {
 // linearTicks marks multiples of 1, 2 or 5 times a power of ten. We do not use
 // Gonum's own ticks, because there are at most four, even on a long axis.
 type linearTicks struct {
-	label func(float64) string
-	most  int
+	label    func(float64) string
+	maxTicks int
 }
 
 func (t linearTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
-	least := (hi - lo) / float64(max(t.most, 3))
-	step := math.Pow10(int(math.Floor(math.Log10(least))))
+	minStep := (hi - lo) / float64(max(t.maxTicks, 3))
+	step := math.Pow10(int(math.Floor(math.Log10(minStep))))
 	for _, m := range []float64{1, 2, 5, 10} {
-		if m*step >= least {
+		if m*step >= minStep {
 			step *= m
 			break
 		}
@@ -71,8 +71,8 @@ func (t linearTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
 // logTicks marks 1, 2 and 5 in each decade of a logarithmic axis. If that gives
 // more than most marks, it uses fewer.
 type logTicks struct {
-	label func(float64) string
-	most  int
+	label    func(float64) string
+	maxTicks int
 }
 
 func (t logTicks) Ticks(lo, hi float64) []plot.Tick {
@@ -80,9 +80,9 @@ func (t logTicks) Ticks(lo, hi float64) []plot.Tick {
 		return linearTicks(t).Ticks(lo, hi)
 	}
 	named := []float64{1, 2, 5}
-	if decades := math.Log10(hi / lo); 2*decades > float64(t.most) {
+	if decades := math.Log10(hi / lo); 2*decades > float64(t.maxTicks) {
 		named = []float64{1}
-	} else if 3*decades > float64(t.most) {
+	} else if 3*decades > float64(t.maxTicks) {
 		named = []float64{1, 3}
 	}
 	var ticks []plot.Tick
@@ -130,30 +130,30 @@ func (ninesTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
 	return ticks
 }
 
-// roomy leaves out labels on a horizontal axis that would run over the page's edge,
+// spacedTicks leaves out labels on a horizontal axis that would run over the page's edge,
 // or touch an earlier one in the list. So the other ticker must return the important marks first.
-type roomy struct {
+type spacedTicks struct {
 	plot.Ticker
 	scale  plot.Normalizer
 	length vg.Length
 	width  func(label string) vg.Length
 }
 
-func (r roomy) Ticks(lo, hi float64) []plot.Tick {
+func (r spacedTicks) Ticks(lo, hi float64) []plot.Tick {
 	const gap, margin = 6, 18 // between labels, and to the right of the axis
-	type room struct{ from, to vg.Length }
-	var taken []room
+	type extent struct{ from, to vg.Length }
+	var taken []extent
 	ticks := r.Ticker.Ticks(lo, hi)
 	for i, tick := range ticks {
 		if tick.IsMinor() {
 			continue
 		}
 		middle, half := vg.Length(r.scale.Normalize(lo, hi, tick.Value))*r.length, (r.width(tick.Label)+gap)/2
-		if middle+half > r.length+margin || slices.ContainsFunc(taken, func(o room) bool { return middle-half < o.to && o.from < middle+half }) {
+		if middle+half > r.length+margin || slices.ContainsFunc(taken, func(o extent) bool { return middle-half < o.to && o.from < middle+half }) {
 			ticks[i].Label = ""
 			continue
 		}
-		taken = append(taken, room{middle - half, middle + half})
+		taken = append(taken, extent{middle - half, middle + half})
 	}
 	return ticks
 }
