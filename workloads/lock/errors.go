@@ -9,8 +9,8 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// Error is an error with the kind under which it is counted. A kind is a
-// short name that begins with the service's name.
+// Error is an error with the kind under which it is counted, a short name that starts with
+// the service's name, such as "redis-timeout".
 type Error struct {
 	Kind string
 	Err  error
@@ -19,15 +19,14 @@ type Error struct {
 func (e *Error) Error() string { return e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindSessionLost is for attempts without a session, or whose session ended
-// meanwhile.
+// KindSessionLost is the kind of an attempt that had no session, or whose session expired.
 const KindSessionLost = "session-lost"
 
-// Kind returns a short, stable name for an error of a locker or a lease, for
-// counting: held, unreplicated, lost, mint, closed, pool-timeout, canceled,
-// timeout, the kind of a Failure, or other. It is "" for nil.
+// Kind returns a short, stable name for counting an error from a Locker or Lease: held,
+// unreplicated, lost, mint, closed, pool-timeout, canceled, timeout, the kind of an
+// [Error], or other. It returns "" for nil.
 //
-// If handling a failure failed too, Kind names the first failure.
+// If the cleanup after an error failed too, Kind describes the original error.
 func Kind(err error) string {
 	typed := (*Error)(nil)
 	switch {
@@ -55,17 +54,15 @@ func Kind(err error) string {
 	return "other"
 }
 
-// cleanupError is a failure together with a later one that happened while the
-// first was handled.
 type cleanupError struct{ cause, cleanup error }
 
-// WithCleanupError joins a failure with a later one that it led to.
+// WithCleanupError wraps cause together with the error from cleaning up after it.
 func WithCleanupError(cause, cleanup error) error { return &cleanupError{cause, cleanup} }
 
 func (e *cleanupError) Error() string   { return e.cause.Error() + "; then " + e.cleanup.Error() }
 func (e *cleanupError) Unwrap() []error { return []error{e.cause, e.cleanup} }
 
-// Cause returns the first failure, without those that it led to.
+// Cause strips the errors added by [WithCleanupError].
 func Cause(err error) error {
 	for wrapped := (*cleanupError)(nil); errors.As(err, &wrapped); {
 		err = wrapped.cause
@@ -73,13 +70,12 @@ func Cause(err error) error {
 	return err
 }
 
-// Expired tells whether ctx's deadline has passed. A connection has the same
-// deadline, and may report it before ctx does.
+// Expired reports whether ctx is done or past its deadline. A connection with the same
+// deadline can time out before ctx.Err is set.
 func Expired(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() != nil || ok && !time.Now().Before(deadline)
 }
 
-// HeldUntil returns the error for a lock that somebody else held until the
-// context ended.
+// HeldUntil returns an ErrHeld that wraps the reason why the caller stopped waiting.
 func HeldUntil(cause error) error { return fmt.Errorf("%w: %w", ErrHeld, cause) }

@@ -1,5 +1,5 @@
-// Package lock defines lockers and lock services. Each service is a package in
-// a folder below. They know nothing about the ledger or the measurements.
+// Package lock defines the interfaces of distributed locks. Each subpackage implements
+// them for one service, and knows nothing about the ledger or the measurements.
 package lock
 
 import (
@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// Locker takes locks.
+// Locker acquires locks.
 type Locker interface {
-	// TryLock makes one attempt to lock key. The lock expires after ttl unless
-	// it is released before. Errors are ErrHeld, ErrUnreplicated, or a failure.
-	// After a failure we do not have the lock: if the reply was lost, TryLock has
-	// undone the attempt, as far as the service can be reached.
+	// TryLock makes one attempt to lock key for ttl. It returns ErrHeld, ErrUnreplicated or
+	// another error if the lock was not acquired. An attempt with an unknown outcome is rolled
+	// back if the service is reachable.
 	TryLock(ctx context.Context, key string, ttl time.Duration) (Lease, error)
 }
 
@@ -23,9 +22,9 @@ type Lease interface {
 	// grants, as long as its source keeps its data. It is 0 if the locker has
 	// no tokens.
 	Token() uint64
-	// Alive ends when the locker learns that the lock is lost, with a cause
-	// that is ErrLost. That may be long after the loss. It is nil if nobody
-	// checks; then only Unlock may report the loss.
+	// Alive returns a context that is canceled with cause ErrLost when the locker detects the
+	// loss of the lock, which may be long after it happened. It returns nil if the locker does
+	// not monitor its leases.
 	Alive() context.Context
 	// Unlock releases the lock if it is still ours. Otherwise it returns
 	// ErrLost and does not touch another holder's lock.
@@ -42,9 +41,8 @@ type Queuer interface {
 	Lock(ctx context.Context, key string, ttl time.Duration) (Lease, error)
 }
 
-// Hold returns a context for work under a lease. It ends with parent, or when
-// the locker learns that the lock is lost, with a cause that is ErrLost. Call
-// done to free its resources.
+// Hold returns a child of parent that is canceled with cause ErrLost when the locker
+// detects that lease is lost. Call done to release its resources.
 func Hold(parent context.Context, lease Lease) (ctx context.Context, done func()) {
 	alive := lease.Alive()
 	if alive == nil {
@@ -57,15 +55,15 @@ func Hold(parent context.Context, lease Lease) (ctx context.Context, done func()
 
 // Errors that callers can act on.
 var (
-	// ErrHeld: another holder has the lock.
-	ErrHeld = errors.New("lock is held by another")
-	// ErrUnreplicated: the lock was written, but too few replicas acknowledged
-	// it in time. It was undone and not granted.
+	// ErrHeld means that another client holds the lock.
+	ErrHeld = errors.New("lock is held by another client")
+	// ErrUnreplicated means that too few replicas acknowledged the lock in time, so it was
+	// rolled back.
 	ErrUnreplicated = errors.New("lock was not acknowledged by enough replicas")
-	// ErrUnsupported: the server is too old for the locker, or lacks a setting.
+	// ErrUnsupported means that the server's version or configuration rules out the locker.
 	ErrUnsupported = errors.New("not supported by the server")
-	// ErrLost: the lock was no longer ours when we released it.
-	ErrLost = errors.New("lock was no longer ours")
-	// ErrClosed: the locker has been closed.
+	// ErrLost means that the lock expired, disappeared or changed owner while it was held.
+	ErrLost = errors.New("lock was lost")
+	// ErrClosed means that the locker has been closed.
 	ErrClosed = errors.New("the locker is closed")
 )

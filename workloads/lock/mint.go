@@ -7,17 +7,14 @@ import (
 	"time"
 )
 
-// Minter mints fencing tokens. Each is greater than 0 and greater than all
-// earlier ones.
+// Minter issues fencing tokens, which are positive and strictly increasing.
 type Minter interface {
 	Mint(ctx context.Context) (uint64, error)
 }
 
-// ErrMint: the lock was granted, but we got no token for it, so we released the
-// lock.
+// ErrMint means that the lock was released again because no token could be issued.
 var ErrMint = errors.New("no fencing token for the lock")
 
-// mintingLocker gets locks from one service and tokens from another.
 type mintingLocker struct {
 	locker Locker
 	minter Minter
@@ -31,7 +28,6 @@ func WithMinter(locker Locker, minter Minter) Locker {
 	return mintingLocker{locker: locker, minter: minter}
 }
 
-// TryLock takes the lock, then mints a token.
 func (m mintingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (Lease, error) {
 	lease, err := m.locker.TryLock(ctx, key, ttl)
 	if err != nil {
@@ -39,11 +35,11 @@ func (m mintingLocker) TryLock(ctx context.Context, key string, ttl time.Duratio
 	}
 	token, err := m.minter.Mint(ctx)
 	if err == nil && token == 0 {
-		err = errors.New("the minter gave 0, which is no token")
+		err = errors.New("minter returned the invalid token 0")
 	}
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrMint, err)
-		if unlockErr := lease.Unlock(ctx); unlockErr != nil { // has its own time limit if ctx is over
+		if unlockErr := lease.Unlock(ctx); unlockErr != nil { // Unlock works even if ctx is done
 			err = WithCleanupError(err, unlockErr)
 		}
 		return nil, err
@@ -56,5 +52,4 @@ type tokenLease struct {
 	token uint64
 }
 
-// Token returns the minter's token.
 func (l tokenLease) Token() uint64 { return l.token }

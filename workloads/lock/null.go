@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Null grants every lock and does nothing. It shows the cost of the loop around
-// a lock.
+// Null grants every lock without doing anything. It measures the overhead of the benchmark
+// loop.
 type Null struct{}
 
 var _ Locker = Null{}
@@ -16,7 +16,6 @@ func (Null) TryLock(context.Context, string, time.Duration) (Lease, error) {
 	return nullLease{}, nil
 }
 
-// nullLease is a lease without a lock.
 type nullLease struct{}
 
 func (nullLease) Token() uint64                { return 0 }

@@ -7,8 +7,7 @@ import (
 	"lockcost/env"
 )
 
-// Service describes a lock service to the rest of lockcost, which knows only
-// Redis by name.
+// Service describes a lock service other than Redis.
 type Service struct {
 	*env.Service // how to start, reach, inspect and measure its servers
 
@@ -19,48 +18,42 @@ type Service struct {
 
 	// Open connects to the servers.
 	Open func(ctx context.Context, access env.Access, o Options) (Client, error)
-	// Sessions tells whether a lock lasts as long as its session, whose length
-	// is the TTL.
+	// Sessions is set if locks are tied to a session, whose timeout is the TTL.
 	Sessions bool
-	// Tokens tells whether its leases have fencing tokens, and whether it can
-	// mint tokens for other locks.
+	// Tokens is set if leases carry fencing tokens and Client.Minter is available.
 	Tokens bool
-	// InMemory tells that its locks are never on disk, however durable its
-	// servers are.
+	// InMemory is set if locks are never persisted, whatever the servers' durability settings.
 	InMemory bool
-	// WarmupTarget names what is slow in new servers and must be warmed up before a
-	// measurement; "" for nothing.
+	// WarmupTarget names what must be warmed up in new servers before a measurement, if
+	// anything.
 	WarmupTarget string
 
-	// Write writes something through one server. Observe looks for locks with a
-	// prefix on one server. Both are for experiments that break servers, and
-	// are nil for a service without such experiments.
+	// Write performs a test write through the server at addr, and Observe watches the locks
+	// under prefix on it. Both are nil if the service has no failover scenarios.
 	Write   func(ctx context.Context, access env.Access, addr, prefix string) error
 	Observe func(access env.Access, addr, prefix string) (Observer, error)
-	// FailoverSession is the Spec.MinSession with which its servers notice a silent
-	// leader within a few seconds; 0 if they always do.
+	// FailoverSession is the Spec.MinSession at which the servers detect an unresponsive
+	// leader within a few seconds, or 0 if the default does.
 	FailoverSession time.Duration
-	// Weight is the load of one new server on the machine, measured in stacks
-	// of the replicated Redis.
+	// Weight is the CPU cost of starting one server, relative to a replicated Redis stack.
 	Weight float64
 }
 
 // Options are the settings that all clients of a run share.
 type Options struct {
-	Prefix string        // of all keys
-	TTL    time.Duration // of locks, and of the sessions that hold them
-	// Workers is the number of operations at the same time.
+	Prefix string        // key prefix
+	TTL    time.Duration // lock TTL and session timeout
+	// Workers is the maximum number of concurrent operations.
 	Workers int
 }
 
-// Client is a connection to a service that can take locks. It can also be a
-// Queuer, or have a pool of connections: see pooled in workloads/session.go.
+// Client is a connection to a lock service. It may also implement Queuer.
 type Client interface {
 	Locker
 	// Minter returns a minter of tokens for other locks; nil if the service has
 	// none.
 	Minter() Minter
-	// Check says what the servers lack, and what to try.
+	// Check returns an actionable error if the servers cannot serve locks.
 	Check(ctx context.Context) error
 	// RemoveAll deletes everything below the prefix, including locks that are
 	// held.
@@ -71,10 +64,10 @@ type Client interface {
 	Close() error
 }
 
-// Observer looks for locks on one server.
+// Observer lists the locks on one server.
 type Observer interface {
-	// Locks returns the names of locks that somebody holds or waits for. They
-	// contain the locks' keys, which may be escaped.
+	// Locks returns the names of held and queued locks. Each contains the lock's key, possibly
+	// escaped.
 	Locks(ctx context.Context) ([]string, error)
 	Close()
 }

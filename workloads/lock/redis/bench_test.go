@@ -10,9 +10,8 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// BenchmarkAllocations shows what a lock and its release allocate, the
-// client library's part included. It is no measure of time: it is a closed
-// loop with one caller.
+// BenchmarkAllocations reports allocations per lock and unlock, including those of
+// go-redis. It is a closed loop, so its times are not latencies.
 func BenchmarkAllocations(b *testing.B) {
 	stack := processtest.Start(b, env.Spec{Replicas: 1})
 	client, err := redis.Open(b.Context(), redis.Config{Primary: stack.Redis.Primary, PoolSize: 1})

@@ -13,31 +13,31 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Requirements is what a path requires from its Redis.
+// Requirements lists what a path needs from Redis.
 type Requirements struct {
-	Path     string // its name, for messages: setnx-wait
+	Path     string // path name, for error messages
 	Replicas int    // how many must acknowledge; 0 if the path does not wait
 	Tokens   bool   // the path mints tokens in Redis
-	// WaitAOF: the path uses WAITAOF instead of WAIT. It waits for the server's
-	// own disk and those of Replicas.
+	// WaitAOF is set if the path uses WAITAOF instead of WAIT.
 	WaitAOF bool
-	Prefix  string // of its keys
+	Prefix  string // key prefix
 }
 
-// Check tells whether the server can do what a path needs. Its error is one
-// line that names the server, what is missing, and what to try. It leaves no
-// key behind; if it is interrupted, its key expires after 10 s. If a right is
-// missing, the server's statistics may count some error replies.
+// Check verifies that every primary meets a path's requirements. Its error is one line
+// with the server, the problem and a suggested fix. Its probe keys are deleted, or expire
+// after 10 s if it is interrupted.
 func Check(ctx context.Context, client *Client, needs Requirements) error {
 	fields, err := client.info(ctx)
 	if err != nil {
 		return client.explainACL(err, "INFO")
 	}
 	if fields["cluster_enabled"] == "1" {
-		return fmt.Errorf("%s is a node of a Redis Cluster, where a key's lock and its token may be on different nodes; give a server with cluster-enabled no", client.name)
+		return fmt.Errorf("%s is a node of a Redis Cluster, where a key's lock and its token may be on different nodes; "+
+			"give a server with cluster-enabled no", client.name)
 	}
 	if fields["role"] != "master" {
-		return fmt.Errorf("%s is a replica of %s:%s, and locks are taken on the primary; give that address, or the Sentinels'",
+		return fmt.Errorf("%s is a replica of %s:%s, and locks are taken on the primary; give that address, "+
+			"or the Sentinels'",
 			client.name, fields["master_host"], fields["master_port"])
 	}
 	if needs.WaitAOF {
@@ -55,16 +55,17 @@ func Check(ctx context.Context, client *Client, needs Requirements) error {
 // reports the version of Redis that it is compatible with.
 func (c *Client) checkAOF(needs Requirements, fields map[string]string) error {
 	if version := fields["redis_version"]; versionBefore(version, 7, 2) {
-		return &unsupportedError{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; try a newer one (--redis-server), or --paths without %s", c.name, version, needs.Path)}
+		return &unsupportedError{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; "+
+			"try a newer one (--redis-server), or --paths without %s", c.name, version, needs.Path)}
 	}
 	if fields["aof_enabled"] == "0" {
-		return &unsupportedError{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; try CONFIG SET appendonly yes", needs.Path, c.name)}
+		return &unsupportedError{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; "+
+			"try CONFIG SET appendonly yes", needs.Path, c.name)}
 	}
 	return nil
 }
 
-// versionBefore tells whether a version is older than major.minor. It is false if the
-// version is unknown.
+// versionBefore reports whether version is known to be older than major.minor.
 func versionBefore(version string, major, minor int) bool {
 	var a, b int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n != 2 {
@@ -82,8 +83,7 @@ func (c *Client) checkReplicas(needs Requirements, fields map[string]string) err
 	return nil
 }
 
-// checkCommands sends each command that the path's lockers send, with its own
-// key, and names all that the server refuses.
+// checkCommands tries every command that the path uses on a probe key.
 func (c *Client) checkCommands(ctx context.Context, needs Requirements) error {
 	if err := c.enter(ctx); err != nil {
 		return err
@@ -105,7 +105,6 @@ func (c *Client) checkCommands(ctx context.Context, needs Requirements) error {
 	return c.probeError(append(first, rest...), needs)
 }
 
-// probeTTL is when the key of checkCommands expires.
 const probeTTL = 10 * time.Second
 
 func probeSet(ctx context.Context, key string) redis.Cmder {
@@ -150,8 +149,7 @@ func (c *Client) send(ctx context.Context, cmds []redis.Cmder) error {
 	return nil
 }
 
-// probeError returns an error that names all refused commands, or else the first
-// other failure.
+// probeError lists all commands denied by the ACL, or else returns the first other error.
 func (c *Client) probeError(cmds []redis.Cmder, needs Requirements) error {
 	var denied []string
 	var failed error
@@ -161,24 +159,24 @@ func (c *Client) probeError(cmds []redis.Cmder, needs Requirements) error {
 		case !redis.IsPermissionError(err):
 			failed = cmp.Or(failed, c.commandError(cmd, needs))
 		case strings.Contains(err.Error(), "key"):
-			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*", c.user, needs.Prefix, c.name, c.user, namespace(needs.Prefix))
+			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*",
+				c.user, needs.Prefix, c.name, c.user, namespace(needs.Prefix))
 		default:
 			denied = append(denied, aclName(cmd))
 		}
 	}
-	if denied != nil { // the missing right may also explain a failed script
+	if denied != nil { // a missing permission may also explain a failed script
 		return c.permissionError(denied...)
 	}
 	return failed
 }
 
-// rejectionHints explains errors of a server that has a command but does not execute
-// it, with advice.
+// rejectionHints explains the error codes of a server that rejects writes.
 var rejectionHints = map[string]string{
-	"OOM":        "has reached its maxmemory: raise that, or free some",
-	"NOREPLICAS": "has fewer replicas online than its min-replicas-to-write asks for: start some, or lower that",
-	"MISCONF":    "could not save its data and so takes no writes: see its log, or stop-writes-on-bgsave-error",
-	"READONLY":   "is a replica that takes no writes: give its primary's address, or the Sentinels'",
+	"OOM":        "has reached its maxmemory: raise the limit or free memory",
+	"NOREPLICAS": "has fewer replicas online than min-replicas-to-write: start replicas or lower the setting",
+	"MISCONF":    "rejects writes because persistence failed: see its log, or stop-writes-on-bgsave-error",
+	"READONLY":   "is a read-only replica: give its primary's address, or the Sentinels'",
 	"MASTERDOWN": "is a replica that has lost its primary: give the primary's address, or the Sentinels'",
 }
 
@@ -186,23 +184,22 @@ var rejectionHints = map[string]string{
 func (c *Client) commandError(cmd redis.Cmder, needs Requirements) error {
 	err := cmd.Err()
 	if why, ok := rejectionHints[replyCode(err)]; ok {
-		return fmt.Errorf("%s does not serve %s: it %s (%w)", c.name, aclName(cmd), why, err)
+		return fmt.Errorf("%s cannot run %s: it %s (%w)", c.name, aclName(cmd), why, err)
 	}
 	if replyCode(err) == "" || !strings.Contains(err.Error(), "unknown command") {
-		return fmt.Errorf("%s does not serve %s: %w", c.name, aclName(cmd), err)
+		return fmt.Errorf("%s cannot run %s: %w", c.name, aclName(cmd), err)
 	}
-	return fmt.Errorf("%s needs %s, which %s does not have: it was renamed or taken away in its configuration, "+
-		"or is no part of this server; use --paths without %s", needs.Path, aclName(cmd), c.name, needs.Path)
+	return fmt.Errorf("%s needs %s, which %s does not have: it was renamed, disabled "+
+		"or is not implemented; use --paths without %s", needs.Path, aclName(cmd), c.name, needs.Path)
 }
 
-// namespace returns the common beginning of the prefixes of all runs.
+// namespace returns the first segment of prefix, which all runs share.
 func namespace(prefix string) string {
 	first, _, _ := strings.Cut(prefix, ":")
 	return first + ":"
 }
 
-// explainACL improves the error if the server refused command because of a missing
-// right.
+// explainACL replaces a NOPERM error with one that names the missing permission.
 func (c *Client) explainACL(err error, command string) error {
 	if redis.IsPermissionError(err) {
 		return c.permissionError(command)
@@ -210,13 +207,12 @@ func (c *Client) explainACL(err error, command string) error {
 	return err
 }
 
-// permissionError returns the error for a user who may not run some commands.
 func (c *Client) permissionError(commands ...string) error {
 	grants := make([]string, len(commands))
 	for i, command := range commands {
 		grants[i] = "+" + strings.ReplaceAll(strings.ToLower(command), " ", "|")
 	}
-	return fmt.Errorf("user %s lacks the right to %s on %s; try ACL SETUSER %s %s",
+	return fmt.Errorf("user %s has no permission to run %s on %s; try ACL SETUSER %s %s",
 		c.user, strings.Join(commands, ", "), c.name, c.user, strings.Join(grants, " "))
 }
 

@@ -11,20 +11,20 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// wantError checks that an error is one line and has all the words.
+// wantError checks that err is a single line containing all substrings.
 func wantError(t *testing.T, err error, substrings ...string) {
 	t.Helper()
 	if err == nil {
-		t.Errorf("accepted, want a refusal with %q", substrings)
+		t.Errorf("got nil, want an error containing %q", substrings)
 		return
 	}
 	for _, substring := range substrings {
 		if !strings.Contains(err.Error(), substring) {
-			t.Errorf("%q does not say %q", err, substring)
+			t.Errorf("got %q, want it to contain %q", err, substring)
 		}
 	}
 	if strings.Contains(err.Error(), "\n") {
-		t.Errorf("%q is more than a line", err)
+		t.Errorf("got %q, want a single line", err)
 	}
 }
 
@@ -63,11 +63,12 @@ func commandArgs(s string) []any {
 	return all
 }
 
-// Whatever a user may not do, the check leaves no key that stays.
+// Whichever commands the ACL denies, Check leaves no key without a TTL.
 func TestCheck_NoPersistentKeys(t *testing.T) {
 	s := start(t, env.Spec{})
 	for _, rules := range []string{
-		"+@all", "+@all -set", "+@all -pexpire -del -unlink", "+@all -set -pexpire -del -unlink", "+@all -@scripting -del -unlink",
+		"+@all", "+@all -set", "+@all -pexpire -del -unlink", "+@all -set -pexpire -del -unlink",
+		"+@all -@scripting -del -unlink",
 	} {
 		client := must(s.openAs(t, "~* "+rules))(t)
 		err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix})
@@ -76,7 +77,7 @@ func TestCheck_NoPersistentKeys(t *testing.T) {
 		}
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none
-				t.Errorf("%s: left %s for ever", rules, key)
+				t.Errorf("%s: %s has no TTL", rules, key)
 			}
 		}
 		if err := s.raw.FlushAll(t.Context()).Err(); err != nil {
@@ -85,7 +86,6 @@ func TestCheck_NoPersistentKeys(t *testing.T) {
 	}
 }
 
-// The connection breaks while the check goes on.
 func TestCheck_NoPersistentKeysAfterDisconnect(t *testing.T) {
 	s := start(t, env.Spec{})
 	for n := range 4 {
@@ -96,13 +96,13 @@ func TestCheck_NoPersistentKeysAfterDisconnect(t *testing.T) {
 		t.Logf("reply %d lost: %v", n+1, err)
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 {
-				t.Errorf("reply %d lost: left %s for ever", n+1, key)
+				t.Errorf("reply %d lost: %s has no TTL", n+1, key)
 			}
 		}
 	}
 }
 
-// Where the right to WAIT is taken away during a run, SET has been executed.
+// If WAIT is denied in mid-run, the SET before it has already executed.
 func TestWait_RollbackOnNOPERM(t *testing.T) {
 	s := startWithReplica(t)
 	client := must(s.openAs(t, "~* +@all -wait"))(t)
@@ -112,7 +112,7 @@ func TestWait_RollbackOnNOPERM(t *testing.T) {
 			t.Errorf("got %v (%s), want redis-noperm", err, kind)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 }

@@ -1,5 +1,5 @@
-// Package redis takes locks in Redis. Each way to do it has its own file; the
-// usual way is in setnx.go.
+// Package redis implements locks on a standalone Redis, behind Sentinel, or on Redis
+// Cluster. Each algorithm has its own file; start with setnx.go.
 package redis
 
 import (
@@ -21,7 +21,7 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// The defaults of a Config.
+// Defaults for Config.
 const (
 	DefaultPoolSize       = 64
 	DefaultReadTimeout    = 5 * time.Second
@@ -34,7 +34,7 @@ const (
 // long.
 const bufferBytes = 4 << 10
 
-// Config says which Redis to use, and how.
+// Config holds a Client's addresses, credentials and limits.
 type Config struct {
 	// Primary is the host:port of the primary. With Sentinels it is ignored:
 	// each new connection asks them for the primary.
@@ -45,10 +45,10 @@ type Config struct {
 	// Everything else uses the original addresses.
 	Via map[string]string
 
-	Username, Password                 string // of the Redis servers
-	SentinelUsername, SentinelPassword string // of the Sentinels
+	Username, Password                 string // for the data nodes
+	SentinelUsername, SentinelPassword string // for the Sentinels
 	DB                                 int
-	TLS                                *tls.Config // of the Redis servers and the Sentinels; nil for none
+	TLS                                *tls.Config // for all connections; nil disables TLS
 
 	// PoolSize is the number of connections; 0 means DefaultPoolSize. If all
 	// are in use, callers wait, and the pool.Trace in their context records the
@@ -61,15 +61,13 @@ type Config struct {
 	// DialTimeout limits the opening of a connection; 0 means
 	// DefaultDialTimeout.
 	DialTimeout time.Duration
-	// ResolveTimeout limits the extra time for undoing an operation whose reply
-	// was lost; 0 means DefaultResolveTimeout. This extra time is available even
-	// if the operation's context is over. The operation keeps its connection
-	// meanwhile.
+	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
+	// DefaultResolveTimeout. The rollback runs even if the operation's context is done.
 	ResolveTimeout time.Duration
 }
 
-// Client has the connections to one Redis primary, which several lockers can
-// share.
+// Client is a connection pool that several lockers can share. It is safe for concurrent
+// use.
 type Client struct {
 	redis *redis.Client
 	gate  *pool.Semaphore
@@ -79,12 +77,12 @@ type Client struct {
 	readTimeout    time.Duration
 	resolveTimeout time.Duration
 
-	ownerPrefix string // the first part of each owner value, random
+	ownerPrefix string // random
 	owners      atomic.Uint64
 }
 
-// The library also logs connection failures to stderr, with thousands of lines
-// in a failover. The returned errors say the same.
+// go-redis logs every connection failure to stderr, thousands of lines in a failover. The
+// returned errors carry the same information.
 func init() { logging.Disable() }
 
 // Open creates a client and checks that the server answers. Connections are
@@ -103,7 +101,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 // New creates a client without contacting the server, which may be down.
 func New(config Config) (*Client, error) {
 	if config.PoolSize < 0 || config.ReadTimeout < 0 || config.DialTimeout < 0 || config.ResolveTimeout < 0 {
-		return nil, errors.New("lock client: a size or timeout below 0")
+		return nil, errors.New("lock client: negative pool size or timeout")
 	}
 	config.PoolSize = cmp.Or(config.PoolSize, DefaultPoolSize)
 	config.ReadTimeout = cmp.Or(config.ReadTimeout, DefaultReadTimeout)
@@ -120,11 +118,11 @@ func New(config Config) (*Client, error) {
 	}
 	switch {
 	case len(config.Sentinels) > 0 && config.MasterName == "":
-		return nil, errors.New("lock client: Sentinels without the name of the master they watch")
+		return nil, errors.New("lock client: Sentinels require a master name")
 	case len(config.Sentinels) > 0:
 		c.name = fmt.Sprintf("primary of %s, from Sentinels %s", config.MasterName, strings.Join(config.Sentinels, ", "))
 	case config.Primary == "":
-		return nil, errors.New("lock client: neither a primary's address nor Sentinels")
+		return nil, errors.New("lock client: no Redis address")
 	}
 	c.redis = redis.NewUniversalClient(clientOptions(config)).(*redis.Client)
 	return c, nil

@@ -18,7 +18,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 100, Primary: s.Redis.Primary})
 	before := s.infoField(t, "total_connections_received")
-	for range 2 { // the second finds all open
+	for range 2 { // Fill is idempotent
 		if err := client.Fill(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -27,7 +27,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 	if opened := must(s.raw.ClientList(t.Context()).Result())(t); strings.Count(opened, "id=") < 100 {
 		t.Errorf("too few connections:\n%s", opened)
 	}
-	for _, variant := range variants { // none opens another, pipelines included
+	for _, variant := range variants { // no locker opens more connections, even for pipelines
 		var wg sync.WaitGroup
 		for range 100 {
 			wg.Go(func() {
@@ -69,7 +69,8 @@ func TestClient_NoErrorReplies(t *testing.T) {
 	if err := client.Fill(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
+	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true,
+		Prefix: prefix}); err != nil {
 		t.Fatal(err)
 	}
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -84,11 +85,12 @@ func TestClient_NoErrorReplies(t *testing.T) {
 		}
 	})
 	if n := s.infoField(t, "total_error_replies"); n != "0" {
-		t.Errorf("%s error replies: NOSCRIPT %s, ERR %s", n, s.infoField(t, "errorstat_NOSCRIPT"), s.infoField(t, "errorstat_ERR"))
+		t.Errorf("%s error replies: NOSCRIPT %s, ERR %s", n, s.infoField(t, "errorstat_NOSCRIPT"),
+			s.infoField(t, "errorstat_ERR"))
 	}
 }
 
-// blocked is how many connections of the primary's are in WAIT.
+// blocked returns the number of clients blocked in WAIT.
 func (s *server) blocked(t *testing.T) string { return s.infoField(t, "blocked_clients") }
 
 // Each caller waits for its own write on its own connection: both are in
@@ -141,7 +143,7 @@ func TestClient_TracesPoolWait(t *testing.T) {
 			t.Error("no wait was traced")
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 	if err := s.Faults.Resume("replica-1"); err != nil {
@@ -170,8 +172,7 @@ func TestClient_NoGoroutineLeak(t *testing.T) {
 	}
 }
 
-// A client that has been told so by the Sentinels goes on with the promoted
-// replica, which has none of our scripts.
+// The client follows Sentinel to the promoted replica, whose script cache is empty.
 func TestClient_SentinelFailover(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	client := open(t, redis.Config{
@@ -210,16 +211,16 @@ func TestClient_SentinelFailover(t *testing.T) {
 
 func TestOpen_InvalidConfig(t *testing.T) {
 	for name, config := range map[string]redis.Config{
-		"nothing":                 {},
-		"Sentinels without name":  {Sentinels: []string{"127.0.0.1:1"}},
-		"negative pool":           {Primary: "127.0.0.1:1", PoolSize: -1},
-		"nobody at the address":   {Primary: "127.0.0.1:1"},
-		"nobody at the Sentinels": {Sentinels: []string{"127.0.0.1:1"}, MasterName: "mymaster"},
+		"nothing":                {},
+		"Sentinels without name": {Sentinels: []string{"127.0.0.1:1"}},
+		"negative pool":          {Primary: "127.0.0.1:1", PoolSize: -1},
+		"primary down":           {Primary: "127.0.0.1:1"},
+		"Sentinels down":         {Sentinels: []string{"127.0.0.1:1"}, MasterName: "mymaster"},
 	} {
 		client, err := redis.Open(t.Context(), config)
 		if err == nil {
 			client.Close()
-			t.Errorf("%s: opened", name)
+			t.Errorf("%s: got nil, want an error", name)
 		}
 	}
 }

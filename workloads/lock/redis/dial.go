@@ -9,8 +9,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
-// clientOptions returns the library's settings for a server with a fixed
-// address, or for a primary that Sentinels announce.
+// clientOptions returns the go-redis options for config.
 //
 //   - MaxRetries -1: a retried SET NX would find the key that its first attempt
 //     wrote, and report our own lock as held by another.
@@ -99,8 +98,8 @@ type proxiedConn struct {
 
 func (d proxiedConn) RemoteAddr() net.Addr { return d.remote }
 
-// deferDialErrors turns a failed dial into a connection whose first write returns
-// the dial's error.
+// deferDialErrors turns a failed dial into a connection whose first write returns the
+// error.
 //
 // The library counts failed dials. After PoolSize of them it refuses all
 // connections until a test dial succeeds, which it tries once a second. We
@@ -124,9 +123,8 @@ type dialError struct {
 
 func (e *dialError) Error() string { return "cannot connect to " + e.addr + ": " + e.err.Error() }
 
-// Unwrap returns a list with one error. If the greeting on a new connection
-// fails, the library removes one layer of the error with errors.Unwrap. That
-// does not work on lists, so this error survives.
+// Unwrap returns a slice so that the error survives: go-redis strips one layer from
+// handshake errors with errors.Unwrap, which ignores slices.
 func (e *dialError) Unwrap() []error { return []error{e.err} }
 
 // failedConn stands for a connection that could not be made.

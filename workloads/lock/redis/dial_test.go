@@ -20,10 +20,10 @@ func TestDialVia_PreservesRemoteAddr(t *testing.T) {
 	}
 	defer conn.Close()
 	if at := conn.RemoteAddr().String(); at != announced {
-		t.Errorf("it goes to %s, want %s", at, announced)
+		t.Errorf("RemoteAddr() = %s, want %s", at, announced)
 	}
 	if _, ok := conn.(syscall.Conn); !ok {
-		t.Errorf("a %T cannot be looked at for the other side's end", conn)
+		t.Errorf("%T does not implement syscall.Conn", conn)
 	}
 	if conn, err := dial(t.Context(), "tcp", unknown); err == nil {
 		conn.Close()

@@ -23,12 +23,11 @@ func NewFencing(client *Client, prefix string) *Locker {
 	return &Locker{client: client, command: lockCommand{script: &fencingScript, counter: CounterKey(prefix)}}
 }
 
-// NewFencingWait returns the lock of NewFencing that also waits for replicas, as
-// in NewSetNXWait. An acknowledgement covers both the lock and its token. If too
-// few come, the token is skipped.
+// NewFencingWait is NewFencing with the WAIT of NewSetNXWait. An acknowledgement covers
+// both the lock and its token. A rollback leaves a gap in the tokens.
 //
-// A failover to a replica that had not acknowledged loses the lock and its
-// token. The same token is then given again.
+// A failover to a replica that had not acknowledged loses both, and the token is issued
+// again.
 func NewFencingWait(client *Client, prefix string, options WaitOptions) (*Locker, error) {
 	wait, err := options.wait("fencing with WAIT", client)
 	if err != nil {

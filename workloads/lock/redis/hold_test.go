@@ -12,7 +12,6 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// What is done under a lock ends once its holder is told that it is lost.
 func TestHold_CanceledOnLoss(t *testing.T) {
 	s := start(t, env.Spec{})
 	watchdog := redis.NewWatchdog(s.open(t, redis.Config{}), redis.WatchdogOptions{Notify: true})
@@ -52,11 +51,11 @@ func TestHold_CanceledWithParent(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	// Where nobody looks it is the parent itself.
+	// An unmonitored lease needs no child context.
 	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), time.Hour))(t)
 	ctx, done := lock.Hold(t.Context(), lease)
 	if ctx != t.Context() {
-		t.Error("another context for a lease that nobody watches")
+		t.Error("got a new context for an unmonitored lease, want the parent")
 	}
 	done()
 	if ctx.Err() != nil {
@@ -64,7 +63,7 @@ func TestHold_CanceledWithParent(t *testing.T) {
 	}
 }
 
-// queue is a locker with a queue, made of one without by polling.
+// queue implements Queuer by polling.
 type queue struct {
 	lock.Locker
 	attempts, queued atomic.Int64
@@ -80,7 +79,6 @@ func (q *queue) Lock(ctx context.Context, key string, ttl time.Duration) (lock.L
 	return lock.Retry(q.Locker, time.Hour).TryLock(ctx, key, ttl)
 }
 
-// Persist waits in the service's own queue where it has one, once.
 func TestRetry_UsesQueuer(t *testing.T) {
 	_, w, holder, key := contended(t)
 	q := &queue{Locker: w.Locker}

@@ -13,9 +13,8 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// rejections maps error codes to the kinds under which they are counted. With
-// these codes Redis refuses a command or a whole script before it writes
-// anything. In a script they can occur only at the first write
+// rejections maps error codes to kinds. Redis returns these codes before it writes
+// anything, so no rollback is needed. In a script they can occur only at the first write
 // (scriptVerifyWriteCommandAllow in Redis's script.c).
 var rejections = map[string]string{
 	"READONLY":    "redis-readonly",
@@ -32,11 +31,10 @@ var rejections = map[string]string{
 	"NOSCRIPT":    "redis-noscript",
 }
 
-// classify adds the kind to an error: redis- and the server's code
-// (redis-readonly, redis-noreplicas, redis-oom, redis-loading and others),
-// redis-error for any other error reply, redis-timeout if there was no reply in
-// time, and redis-connection if the connection broke or could not be made. It
-// does not change errors that callers act on, such as ErrHeld.
+// classify wraps err in a lock.Error whose kind is "redis-" plus the error code (such as
+// redis-readonly), redis-error for other error replies, redis-timeout, or
+// redis-connection. Errors that already have a kind, such as ErrHeld, are returned
+// unchanged.
 func classify(err error) error {
 	switch lock.Kind(err) {
 	case "other", "timeout", "canceled":

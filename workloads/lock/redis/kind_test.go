@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// What a server refuses is counted by its own code, and nothing is written.
+// Each error code has its own kind, and nothing is written.
 func TestKind_ErrorReplies(t *testing.T) {
 	s := startWithReplica(t)
 	for setting, c := range map[string]struct{ value, before, kind string }{
@@ -29,7 +29,7 @@ func TestKind_ErrorReplies(t *testing.T) {
 				t.Errorf("got %v (%s), want %s", err, kind, c.kind)
 			}
 			if s.exists(t, key) {
-				t.Error("key is there")
+				t.Error("key still exists")
 			}
 		})
 		if err := s.raw.ConfigSet(t.Context(), setting, c.before).Err(); err != nil {

@@ -28,7 +28,7 @@ func TestLockers_LockAndUnlock(t *testing.T) {
 			t.Errorf("unlock: %v", err)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there after unlock")
+			t.Error("key still exists after unlock")
 		}
 		if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
 			t.Errorf("second unlock: %v, want ErrLost", err)
@@ -40,12 +40,11 @@ func TestLockers_LockAndUnlock(t *testing.T) {
 	})
 }
 
-// What each locker sends is what it costs: nothing may be added unseen, a
-// TTL is always in milliseconds, and no reply is an error.
+// The commands are what is measured, so any change to them must be deliberate.
 func TestLockers_CommandsSent(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
-	sent := map[string]string{ // of a lock and an unlock
+	sent := map[string]string{ // per lock and unlock
 		"setnx":                      "set 1, evalsha 1",
 		"setnx form=script":          "setnx 1, pexpire 1, evalsha 2",
 		"setnx-wait":                 "set 1, wait 1, evalsha 1",
@@ -55,14 +54,15 @@ func TestLockers_CommandsSent(t *testing.T) {
 		"fencing":                    "set 1, evalsha 2, incr 1",
 		"fencing-wait":               "set 1, wait 1, evalsha 2, incr 1",
 		"fencing-wait round-trips=2": "set 1, wait 1, evalsha 2, incr 1",
-		"fencing by another minter":  "set 1, evalsha 1",
+		"fencing external minter":    "set 1, evalsha 1",
 	}
-	counted := []string{"ping", "set", "setnx", "pexpire", "wait", "eval", "evalsha", "script|load", "incr", "multi", "client|setinfo", "hello"}
+	counted := []string{"ping", "set", "setnx", "pexpire", "wait", "eval", "evalsha", "script|load", "incr", "multi",
+		"client|setinfo", "hello"}
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, name, _ := strings.Cut(key, "/")
 		want := sent[strings.ReplaceAll(name, "_", " ")]
 		got := ""
-		for range 3 { // a connection may have been opened anew just then
+		for range 3 { // a reconnect adds handshake commands
 			if got = s.commandsOf(t, counted, locker, key); got == want {
 				return
 			}
@@ -71,7 +71,7 @@ func TestLockers_CommandsSent(t *testing.T) {
 	})
 }
 
-// commandsOf is how often each of the commands is sent for a lock and an unlock.
+// commandsOf returns the call counts for one lock and unlock.
 func (s *server) commandsOf(t *testing.T, counted []string, locker lock.Locker, key string) string {
 	t.Helper()
 	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
@@ -90,7 +90,7 @@ func (s *server) commandsOf(t *testing.T, counted []string, locker lock.Locker, 
 	return strings.Join(sent, ", ")
 }
 
-// calls is how often the primary has executed a command.
+// calls returns how often the primary has executed command.
 func (s *server) calls(t *testing.T, command string) (n int) {
 	t.Helper()
 	_, _ = fmt.Sscanf(s.infoField(t, "cmdstat_"+command), "calls=%d", &n) // there is none before the first call
@@ -183,7 +183,6 @@ func TestFencing_TokensIncrease(t *testing.T) {
 	}
 }
 
-// The counter is Fencing's: who waits and who does not have one order.
 func TestFencingWait_SharesCounter(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
@@ -205,8 +204,7 @@ func TestFencingWait_SharesCounter(t *testing.T) {
 	}
 }
 
-// failingMinter fails, after it has ended the operation's context if it has one
-// to end.
+// failingMinter calls cancel, if set, and fails.
 type failingMinter struct{ cancel context.CancelFunc }
 
 var errNoToken = errors.New("sequence is out of order")
@@ -221,7 +219,7 @@ func (m failingMinter) Mint(context.Context) (uint64, error) {
 func TestWithMinter_ReleasesOnError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
-	for _, name := range []string{"fails", "fails with the operation's end"} {
+	for _, name := range []string{"fails", "fails and cancels"} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -236,7 +234,7 @@ func TestWithMinter_ReleasesOnError(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			if s.exists(t, key) {
-				t.Error("the lock was kept")
+				t.Error("the lock was not released")
 			}
 		})
 	}
@@ -247,7 +245,7 @@ func TestFencing_InvalidCounter(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	for _, variant := range variants {
-		if !variant.tokens || strings.Contains(variant.name, "another minter") {
+		if !variant.tokens || strings.Contains(variant.name, "external minter") {
 			continue
 		}
 		for _, value := range []string{"not a number", "-2"} {
@@ -256,11 +254,12 @@ func TestFencing_InvalidCounter(t *testing.T) {
 					t.Fatal(err)
 				}
 				key := prefix + t.Name()
-				if _, err := must(variant.newLocker(client))(t).TryLock(t.Context(), key, 30*time.Second); err == nil || errors.Is(err, lock.ErrHeld) {
+				if _, err := must(variant.newLocker(client))(t).TryLock(t.Context(), key, 30*time.Second); err == nil ||
+					errors.Is(err, lock.ErrHeld) {
 					t.Errorf("got %v, want another failure", err)
 				}
 				if s.exists(t, key) {
-					t.Error("the lock was kept")
+					t.Error("the lock was not released")
 				}
 			})
 		}
@@ -285,7 +284,7 @@ func TestLockers_EmptyScriptCache(t *testing.T) {
 		}
 	}))
 	s.pauseReplica(t)
-	forEachWait(t, client, withoutScripts(s.wantUnreplicated)) // WAIT behind a script that did not run tells nothing
+	forEachWait(t, client, withoutScripts(s.wantUnreplicated)) // a WAIT after NOSCRIPT must not count
 }
 
 func TestControls_WriteNoKeys(t *testing.T) {

@@ -12,18 +12,18 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// Locker takes locks on one primary. A lock is a key with a TTL and a value that
-// only its owner knows. The files setnx.go, fencing.go, wait.go and waitaof.go
-// say how each path writes the key, and what it waits for.
+// Locker implements the locks that are a single key with a TTL and a unique owner value.
+// The constructors differ in how the key is written and which acknowledgement they wait
+// for.
 type Locker struct {
 	client  *Client
 	command lockCommand
-	wait    *waitCommand // nil: the primary alone decides
+	wait    *waitCommand // nil if the primary's reply is enough
 }
 
 var _ lock.Locker = (*Locker)(nil)
 
-// lockCommand is the command that takes a lock. It replies nil if the lock is held.
+// lockCommand writes a lock. Its reply is nil if the lock is held.
 type lockCommand struct {
 	script  *script // nil for SET key owner NX PX ttl
 	counter string  // the key of the counter from which the script mints a token; "" for none
@@ -47,15 +47,13 @@ func (w lockCommand) args(key, owner string, ttlMS int64, full bool) []any {
 	return append(call, owner, ttlMS)
 }
 
-// TryLock makes one round trip, or two if the server does not have the script
-// yet, because it was restarted or is a promoted replica. It refuses a ttl below
-// 1 ms.
+// TryLock makes one round trip, plus one if the script is not cached, as after a restart
+// or failover, and one per cluster redirection. The ttl must be at least 1 ms.
 //
-// If it fails, it deletes what it may have written, within the client's
-// ResolveTimeout. That is so if the reply was lost, if too few replicas have the
-// lock, or if the script failed half way. A delayed request can reach the server
-// even later, and write a lock that nobody holds until its TTL is over. That
-// costs availability, not safety.
+// After a lost reply, too few acknowledgements or a script error, it rolls the write back
+// within the client's ResolveTimeout. A delayed request can still arrive after the
+// rollback and leave an orphaned lock until the TTL expires. That costs availability, not
+// safety.
 func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	ttlMS, err := milliseconds(ttl)
 	if err != nil {
@@ -80,16 +78,14 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 	if err == nil {
 		return granted, nil
 	}
-	// Without an error the lock was written, and only WAIT fell short.
 	if l.command.mayBeWritten(written.Err()) {
 		if rollbackErr := c.rollback(ctx, key, granted.owner); rollbackErr != nil {
-			err = lock.WithCleanupError(err, fmt.Errorf("%s could not be undone and stays until its TTL: %w", key, rollbackErr))
+			err = lock.WithCleanupError(err, fmt.Errorf("rollback failed, %s may remain until it expires: %w", key, rollbackErr))
 		}
 	}
 	return nil, c.lockError(key, err)
 }
 
-// lockError adds the lock and the server to the error of a failed attempt.
 func (c *Client) lockError(key string, err error) error {
 	return classify(fmt.Errorf("locking %s on %s: %w", key, c.name, err))
 }
@@ -128,14 +124,13 @@ func (l *Locker) send(ctx context.Context, args []any) (written *redis.Cmd, err 
 // token returns the token in the script's reply.
 func (w lockCommand) token(written *redis.Cmd) (uint64, error) {
 	token, _ := written.Val().(int64)
-	if token < 1 { // somebody else has changed it
+	if token < 1 { // modified by another client
 		return 0, fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", w.counter, token)
 	}
 	return uint64(token), nil
 }
 
-// mayBeWritten tells whether a lock may have been written although the write
-// returned err.
+// mayBeWritten reports whether the lock may exist after the command returned err.
 func (w lockCommand) mayBeWritten(err error) bool {
 	if code := replyCode(err); code != "" {
 		return w.script != nil && rejections[code] == ""
@@ -143,7 +138,6 @@ func (w lockCommand) mayBeWritten(err error) bool {
 	return err == nil || indeterminate(err)
 }
 
-// lease is a granted lock of any locker on one primary.
 type lease struct {
 	client     *Client
 	key, owner string
@@ -153,16 +147,14 @@ type lease struct {
 // Token returns the fencing token; 0 if the locker has none.
 func (l *lease) Token() uint64 { return l.token }
 
-// Alive returns nil, because nobody checks the key before it is released.
+// Alive returns nil: the lease is not monitored.
 func (l *lease) Alive() context.Context { return nil }
 
-// Unlock deletes the lock's key if it is still ours: one round trip.
+// Unlock deletes the key if it still has our owner value, in one round trip.
 //
-// If the reply is lost, Unlock tries again, within the client's ResolveTimeout.
-// If the key is then gone or another's, our first attempt may have deleted it.
-// That is no ErrLost, because the lock is released either way. If ctx is over
-// already, Unlock still releases the lock, within the same limit. If that fails,
-// or if no connection becomes free in time, the lock stays until its TTL is over.
+// After a lost reply it retries within the client's ResolveTimeout. A missing key is then
+// not ErrLost, because the first attempt may have deleted it. The same timeout applies if
+// ctx is already done. If Unlock fails, the lock remains until it expires.
 func (l *lease) Unlock(ctx context.Context) error {
 	c := l.client
 	if lock.Expired(ctx) {
@@ -183,7 +175,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		if retryErr == nil {
 			return nil
 		}
-		err = lock.WithCleanupError(err, fmt.Errorf("trying again: %w", retryErr))
+		err = lock.WithCleanupError(err, fmt.Errorf("retrying: %w", retryErr))
 	}
 	if err != nil {
 		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.name, err))
@@ -191,16 +183,15 @@ func (l *lease) Unlock(ctx context.Context) error {
 	return nil
 }
 
-// releaseScript deletes a lock's key if we still own it. If our lock has expired, a
-// plain DEL would delete another holder's.
+// releaseScript is a compare-and-delete. A plain DEL could delete the next holder's lock.
 var releaseScript = newScript(`
 if redis.call('GET', KEYS[1]) == ARGV[1] then
 	return redis.call('DEL', KEYS[1])
 end
 return 0`)
 
-// rollback deletes a key if we still own it. It does so even if ctx is over,
-// and tries again until there is a reply or the ResolveTimeout is over.
+// rollback deletes key if owner holds it, even if ctx is done. It retries until the server
+// replies or the ResolveTimeout elapses.
 func (c *Client) rollback(ctx context.Context, key, owner string) error {
 	ctx, cancel := c.cleanupContext(ctx)
 	defer cancel()
@@ -217,14 +208,13 @@ func (c *Client) rollback(ctx context.Context, key, owner string) error {
 	}
 }
 
-// cleanupContext returns a context for cleaning up after ctx. It does not end with ctx,
-// but after the ResolveTimeout.
+// cleanupContext returns a context that outlives ctx and expires after the ResolveTimeout.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.resolveTimeout)
 }
 
-// indeterminate tells whether a request may have been sent but got no reply, because the
-// network failed or the time was over.
+// indeterminate reports whether the request may have reached the server although no reply
+// arrived.
 func indeterminate(err error) bool {
 	var unsent *dialError
 	for _, refusal := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {

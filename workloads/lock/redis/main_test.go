@@ -8,7 +8,7 @@ import (
 	"lockcost/env/reexec"
 )
 
-// The links of a stack's network run in a process of their own.
+// The stack's proxies run in a re-executed child process.
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())

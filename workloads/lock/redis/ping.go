@@ -8,15 +8,15 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Ping grants every lock after one PING. It shows the cost of a round trip
-// through the same connections.
+// Ping is a control that grants every lock after one PING. It measures a bare round trip
+// on the lockers' connections.
 type Ping struct {
 	client *Client
 }
 
 var _ lock.Locker = (*Ping)(nil)
 
-// NewPing returns a floor that uses client's connections.
+// NewPing returns a Ping that uses client's connections.
 func NewPing(client *Client) *Ping { return &Ping{client: client} }
 
 // TryLock makes one round trip and grants. It locks nothing, so releasing takes

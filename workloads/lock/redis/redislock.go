@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Redislock is the lock of the library bsm/redislock, over our own connections.
+// Redislock adapts github.com/bsm/redislock to a Client's connections.
 type Redislock struct {
 	client *Client
 	locks  *redislock.Client
@@ -24,8 +24,8 @@ func NewRedislock(client *Client) *Redislock {
 	return &Redislock{client, redislock.New(client.redis)}
 }
 
-// TryLock makes one round trip. The library does not find out what became of a
-// lock whose reply was lost: it stays until its TTL.
+// TryLock makes one round trip. The library does not roll back after a lost reply, so such
+// a lock remains until it expires.
 func (l *Redislock) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	if err := l.client.enter(ctx); err != nil {
 		return nil, err

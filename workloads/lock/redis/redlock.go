@@ -15,16 +15,15 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// redlockTimeoutFactor is how long a node may take to answer, as a part of the TTL.
-// It is redsync's default: 1.5 s of 30 s.
+// redlockTimeoutFactor is the per-node timeout as a fraction of the TTL (redsync's
+// default).
 const redlockTimeoutFactor = 0.05
 
-// RedlockOptions says how Redlock asks its nodes.
+// RedlockOptions configures a Redlock.
 type RedlockOptions struct {
-	// FailFast grants the lock when a majority has granted it, and gives up
-	// when another holder has a majority. Without it, Redlock waits for all
-	// nodes. With it, a slow node may write the lock after it has been
-	// released, and then keeps it until its TTL is over.
+	// FailFast returns as soon as a quorum has granted or denied the lock, instead of waiting
+	// for all nodes. A slow node may then write the lock after its release and keep it until
+	// it expires.
 	FailFast bool
 }
 
@@ -32,10 +31,9 @@ type RedlockOptions struct {
 // (https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/).
 // It uses redsync, which sends SET NX PX to all of them at the same time, once.
 //
-// The lock is valid until redsync's Until: the TTL minus the time for taking
-// the lock and 1 % for clock drift. Nobody checks that again when the holder
-// acts. A holder that pauses for longer acts without a lock. The same happens
-// if a node loses its memory and grants the lock again. We do not extend locks.
+// The lock's validity is the TTL minus the acquire time and 1 % for clock drift. It is
+// neither rechecked nor extended, so mutual exclusion fails if the holder pauses for
+// longer, or if a node restarts empty and grants the lock again.
 type Redlock struct {
 	clients []*Client
 	nodes   *redsync.Redsync
@@ -44,11 +42,11 @@ type Redlock struct {
 
 var _ lock.Locker = (*Redlock)(nil)
 
-// ErrNoQuorum: no majority of Redlock's nodes answered.
-var ErrNoQuorum error = &lock.Error{Kind: "redlock-no-quorum", Err: errors.New("no majority of nodes answered")}
+// ErrNoQuorum means that fewer than a majority of the Redlock nodes replied.
+var ErrNoQuorum error = &lock.Error{Kind: "redlock-no-quorum", Err: errors.New("no quorum")}
 
-// errValidityExpired: the lock was granted only after its TTL was over.
-var errValidityExpired error = &lock.Error{Kind: "redlock-too-late", Err: errors.New("the lock was granted after its validity had ended")}
+var errValidityExpired error = &lock.Error{Kind: "redlock-too-late",
+	Err: errors.New("lock validity expired during acquire")}
 
 // NewRedlock returns a locker that uses the connections of clients, one for
 // each node. There must be an odd number of nodes, at least 3. An even number
@@ -58,9 +56,10 @@ func NewRedlock(clients []*Client, options RedlockOptions) (*Redlock, error) {
 	case n == 1:
 		return nil, errors.New("redlock on 1 node is setnx: give 3 nodes or more, or use setnx")
 	case n < 3:
-		return nil, fmt.Errorf("redlock on %d nodes: it needs 3 or more, of which a majority must answer", n)
+		return nil, fmt.Errorf("redlock on %d nodes: a quorum needs 3 or more", n)
 	case n%2 == 0:
-		return nil, fmt.Errorf("redlock on %d nodes: an even number stands no more losses than %d, and may be split in halves; give an odd number", n, n-1)
+		return nil, fmt.Errorf("redlock on %d nodes: an even number tolerates no more failures than %d; use an odd number",
+			n, n-1)
 	}
 	pools := make([]redsyncredis.Pool, len(clients))
 	seen := make(map[string]bool)
@@ -78,10 +77,9 @@ func NewRedlock(clients []*Client, options RedlockOptions) (*Redlock, error) {
 // release what a minority has granted. Each node has 5 % of the TTL to answer
 // (1.5 s of 30 s), but no longer than ctx.
 //
-// ErrHeld means that a majority answered, but the lock was not free on a
-// majority. So if two clients try at the same time, both may get ErrHeld.
-// ErrNoQuorum names the nodes that did not answer. If a reply is lost, the node
-// counts as silent, and its lock is released in case it was written.
+// ErrHeld means that a quorum replied but no quorum granted the lock, so two concurrent
+// clients may both get it. ErrNoQuorum lists the nodes that failed. A node whose reply is
+// lost counts as failed and is rolled back.
 func (l *Redlock) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	ttlMS, err := milliseconds(ttl)
 	if err != nil {
@@ -99,8 +97,7 @@ func (l *Redlock) TryLock(ctx context.Context, key string, ttl time.Duration) (l
 	return &redlockLease{redlock: l, mutex: mutex, timeout: l.unlockTimeout(ttl)}, nil
 }
 
-// contextError returns the reason why ctx has ended or, if only its deadline has
-// passed, is about to end.
+// contextError returns the error for a ctx that is done or past its deadline.
 func contextError(ctx context.Context) error {
 	return classify(cmp.Or(context.Cause(ctx), context.DeadlineExceeded))
 }
@@ -116,9 +113,8 @@ func (l *Redlock) mutex(key, owner string, ttl time.Duration) *redsync.Mutex {
 	)
 }
 
-// acquireError explains why an attempt failed. redsync has released what a minority
-// had granted. If ctx was over by then, redsync had no time for that, so
-// refusal does it.
+// acquireError explains a failed attempt. redsync rolls back partial grants unless ctx has
+// expired, in which case they are rolled back here.
 func (l *Redlock) acquireError(ctx context.Context, mutex *redsync.Mutex, got tally) error {
 	late := lock.Expired(ctx)
 	if late {
@@ -130,7 +126,7 @@ func (l *Redlock) acquireError(ctx context.Context, mutex *redsync.Mutex, got ta
 		return lock.ErrHeld
 	case got.replied() < l.quorum():
 		return fmt.Errorf("locking %s: %w", key, l.noQuorum(got))
-	case late: // a majority answers now, so only ctx was too short
+	case late: // a quorum is reachable, so the deadline was too short
 		return fmt.Errorf("locking %s at %d nodes: %w", key, n, contextError(ctx))
 	case got.ok >= l.quorum():
 		return fmt.Errorf("locking %s at %d nodes: %w", key, n, errValidityExpired)
@@ -156,21 +152,19 @@ func (l *Redlock) unlock(ctx context.Context, mutex *redsync.Mutex) tally {
 
 func (l *Redlock) quorum() int { return len(l.clients)/2 + 1 }
 
-// unlockTimeout is how long a node may take to release a lock: as long as for taking
-// it, but at least the ResolveTimeout of the other lockers.
+// unlockTimeout is the per-node acquire timeout, but at least the ResolveTimeout.
 func (l *Redlock) unlockTimeout(ttl time.Duration) time.Duration {
 	return max(time.Duration(redlockTimeoutFactor*float64(ttl)), l.clients[0].resolveTimeout)
 }
 
-// tally counts the nodes' answers to one request.
+// tally counts the nodes' replies to one request.
 type tally struct {
 	ok     int           // succeeded, or were not waited for
-	taken  int           // have another's lock
+	taken  int           // locked by another client
 	absent int           // have no lock
-	failed map[int]error // by node: the errors of those that did not answer or failed
+	failed map[int]error // by node index
 }
 
-// replied returns how many nodes answered.
 func (t tally) replied() int { return t.ok + t.taken + t.absent }
 
 // or returns t, unless another holder had a majority before.
@@ -181,7 +175,7 @@ func (t tally) or(before tally, quorum int) tally {
 	return t
 }
 
-// count counts the answers in redsync's error, which is a tree.
+// count tallies the tree of errors that redsync returns.
 func (l *Redlock) count(err error) tally {
 	t := tally{failed: make(map[int]error)}
 	t.add(err)
@@ -209,8 +203,8 @@ func (t *tally) add(err error) {
 	}
 }
 
-// noQuorum returns the error if no majority answered. It names the silent nodes
-// and wraps their errors.
+// noQuorum returns an ErrNoQuorum that lists the failed nodes and wraps the first one's
+// error.
 func (l *Redlock) noQuorum(t tally) error {
 	var names []string
 	var first error
@@ -222,7 +216,7 @@ func (l *Redlock) noQuorum(t tally) error {
 			}
 		}
 	}
-	return fmt.Errorf("%w: %d of %d did, %d must; none came from %s: %w",
+	return fmt.Errorf("%w: %d of %d nodes replied, need %d; no reply from %s: %w",
 		ErrNoQuorum, t.replied(), len(l.clients), l.quorum(), strings.Join(names, ", "), first)
 }
 
@@ -235,10 +229,10 @@ type redlockLease struct {
 
 var _ lock.Lease = (*redlockLease)(nil)
 
-// Token returns 0, because no single node could number the grants of all.
+// Token returns 0: Redlock has no fencing tokens.
 func (l *redlockLease) Token() uint64 { return 0 }
 
-// Alive returns nil, because nobody checks.
+// Alive returns nil: the lease is not monitored.
 func (l *redlockLease) Alive() context.Context { return nil }
 
 // Unlock makes one round trip to every node. It succeeds if a majority had the

@@ -19,7 +19,7 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// redlockNodes are Redis servers that know nothing of each other.
+// redlockNodes is a set of standalone Redis servers.
 type redlockNodes struct {
 	*env.Stack
 	raw     []*goredis.Client
@@ -45,7 +45,7 @@ func (s *redlockNodes) redlock(t *testing.T, options redis.RedlockOptions) *redi
 	return must(redis.NewRedlock(s.clients, options))(t)
 }
 
-// inject is one of Faults on some nodes, which are numbered from 1.
+// inject applies fault to the given nodes, numbered from 1.
 func (s *redlockNodes) inject(t *testing.T, fault func(string) error, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
@@ -63,7 +63,7 @@ func (s *redlockNodes) restart(t *testing.T, numbers ...int) {
 	}, numbers...)
 }
 
-// nodesWithKey is which of some nodes have key.
+// nodesWithKey returns those of the given nodes that have key.
 func (s *redlockNodes) nodesWithKey(t *testing.T, key string, numbers ...int) (has []int) {
 	t.Helper()
 	for _, n := range numbers {
@@ -74,14 +74,14 @@ func (s *redlockNodes) nodesWithKey(t *testing.T, key string, numbers ...int) (h
 	return has
 }
 
-// awaitReleased waits until none of some nodes has key: with FailFast the last
-// are heard after an answer has been given.
+// awaitReleased waits until none of the nodes has key. With FailFast, Unlock returns
+// before the slowest has replied.
 func (s *redlockNodes) awaitReleased(t *testing.T, key string, numbers ...int) {
 	t.Helper()
 	eventually(t, "no node has the lock", func() bool { return s.nodesWithKey(t, key, numbers...) == nil })
 }
 
-// setForeignLock writes another's lock at some nodes.
+// setForeignLock writes another client's lock on the given nodes.
 func (s *redlockNodes) setForeignLock(t *testing.T, key string, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
@@ -99,14 +99,14 @@ func forEachRedlock(t *testing.T, s *redlockNodes, test func(t *testing.T, locke
 	}
 }
 
-// wantNoQuorum checks an error that tells which nodes did not answer.
+// wantNoQuorum checks that err is an ErrNoQuorum that lists the unreachable nodes.
 func (s *redlockNodes) wantNoQuorum(t *testing.T, err error, unreachable ...int) {
 	t.Helper()
 	if !errors.Is(err, redis.ErrNoQuorum) || errors.Is(err, lock.ErrHeld) || lock.Kind(err) != "redlock-no-quorum" {
 		t.Errorf("got %v (%s), want ErrNoQuorum", err, lock.Kind(err))
 		return
 	}
-	_, names, _ := strings.Cut(err.Error(), "none came from ")
+	_, names, _ := strings.Cut(err.Error(), "no reply from ")
 	names, _, _ = strings.Cut(names, ": ")
 	var want []string
 	for _, n := range unreachable {
@@ -128,7 +128,7 @@ func TestRedlock(t *testing.T) {
 			}
 		}
 		if lease.Token() != 0 || lease.Alive() != nil {
-			t.Errorf("token %d, alive %v: there is nobody who numbers or looks", lease.Token(), lease.Alive())
+			t.Errorf("token %d, alive %v; want 0, nil", lease.Token(), lease.Alive())
 		}
 		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
 			t.Errorf("second lock: %v, want ErrHeld", err)
@@ -144,7 +144,8 @@ func TestRedlock(t *testing.T) {
 	for i, raw := range s.raw {
 		info := env.ParseInfo(must(raw.Info(t.Context(), "everything").Result())(t))
 		if info["total_error_replies"] != "0" || info["cmdstat_pexpire"] != "" {
-			t.Errorf("node %d: %s error replies, PEXPIRE %q, which is not used", i+1, info["total_error_replies"], info["cmdstat_pexpire"])
+			t.Errorf("node %d: %s error replies, PEXPIRE %q; want neither",
+				i+1, info["total_error_replies"], info["cmdstat_pexpire"])
 		}
 	}
 }
@@ -171,7 +172,7 @@ func TestRedlock_InvalidInput(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := locker.TryLock(ctx, prefix+t.Name(), time.Second); lock.Kind(err) != "canceled" {
-		t.Errorf("cancelled before: %v (%s)", err, lock.Kind(err))
+		t.Errorf("got %v (%s), want canceled", err, lock.Kind(err))
 	}
 	if has := s.nodesWithKey(t, prefix+t.Name(), 1, 2, 3); has != nil {
 		t.Errorf("nodes %v have a lock that was refused", has)
@@ -193,7 +194,7 @@ func TestRedlock_MinorityDown(t *testing.T) {
 	})
 }
 
-// Nodes that are down are not reported as held, whatever the others say.
+// A missing quorum is never reported as ErrHeld.
 func TestRedlock_NoQuorum(t *testing.T) {
 	s := startRedlockNodes(t, 5, redis.Config{})
 	held := s.redlock(t, redis.RedlockOptions{})
@@ -211,7 +212,7 @@ func TestRedlock_NoQuorum(t *testing.T) {
 	s.awaitReleased(t, prefix+"held", 2, 5)
 }
 
-// Nobody answers for the nodes that are stopped: 5 % of the TTL bounds it.
+// Paused nodes time out after 5 % of the TTL.
 func TestRedlock_NodeTimeout(t *testing.T) {
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
 	s.inject(t, s.Faults.Pause, 2, 4, 5)
@@ -223,8 +224,8 @@ func TestRedlock_NodeTimeout(t *testing.T) {
 	})
 }
 
-// The operation's context ends while silent nodes are waited for: by then
-// the others have granted the lock, which redsync does not release any more.
+// The deadline expires while paused nodes are awaited. redsync then does not release the
+// nodes that granted the lock.
 func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
 	s.inject(t, s.Faults.Pause, 2, 4, 5)
@@ -243,8 +244,7 @@ func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 		s.wantNoQuorum(t, err, 2, 4, 5)
 		s.awaitReleased(t, key, 1, 3)
 	})
-	// One silent node of a minority: the others are a majority, and it is the
-	// context that was too short.
+	// With only a minority paused, the error is a timeout.
 	resume()
 	s.inject(t, s.Faults.Pause, 1)
 	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 1) })
@@ -258,7 +258,7 @@ func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 	}
 	s.awaitReleased(t, key, 4, 5)
 	if has := s.nodesWithKey(t, key, 2, 3); len(has) != 2 {
-		t.Errorf("another's lock is left at nodes %v, want 2 and 3", has)
+		t.Errorf("the foreign lock is on nodes %v, want 2 and 3", has)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestRedlock_UnlockAfterExpiry(t *testing.T) {
 	s := startRedlockNodes(t, 3, redis.Config{})
 	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		first := must(locker.TryLock(t.Context(), key, 10*time.Second))(t)
-		for _, raw := range s.raw { // as if the 10 s were over
+		for _, raw := range s.raw { // simulate expiry
 			if err := raw.PExpire(t.Context(), key, time.Millisecond).Err(); err != nil {
 				t.Fatal(err)
 			}
@@ -277,7 +277,7 @@ func TestRedlock_UnlockAfterExpiry(t *testing.T) {
 			t.Errorf("unlock of the expired lock: %v, want ErrLost", err)
 		}
 		if has := s.nodesWithKey(t, key, 1, 2, 3); len(has) < 2 {
-			t.Errorf("the other's lock is left at nodes %v only", has)
+			t.Errorf("the second lock is on nodes %v, want a quorum", has)
 		}
 		if err := second.Unlock(t.Context()); err != nil {
 			t.Errorf("unlock by the other: %v", err)
@@ -285,8 +285,8 @@ func TestRedlock_UnlockAfterExpiry(t *testing.T) {
 	})
 }
 
-// The known hole: a node that comes back without its memory grants again what
-// it has granted, and two holders have a majority each.
+// Redlock's known weakness: a node that restarts empty grants the lock again, so two
+// clients each have a quorum.
 func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
 	s := startRedlockNodes(t, 5, redis.Config{})
 	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
@@ -294,13 +294,13 @@ func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
 	first := must(locker.TryLock(t.Context(), key, time.Hour))(t)
 	s.restart(t, 4, 5)
 	if _, err := locker.TryLock(t.Context(), key, time.Hour); err != lock.ErrHeld {
-		t.Fatalf("with 3 nodes that remember: %v, want ErrHeld", err)
+		t.Fatalf("before the restart: %v, want ErrHeld", err)
 	}
 	s.inject(t, s.Faults.Kill, 3)
 	s.restart(t, 3)
 	second, err := locker.TryLock(t.Context(), key, time.Hour)
 	if err != nil {
-		t.Fatalf("with a node that has forgotten: %v, known is a grant", err)
+		t.Fatalf("after the restart: %v, want a grant", err)
 	}
 	if err := first.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("the first holder's unlock: %v, want ErrLost", err)
@@ -310,8 +310,7 @@ func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
 	}
 }
 
-// Many try at the same time: never are there two holders, and what a minority
-// granted is released.
+// Mutual exclusion holds under contention, and partial grants are rolled back.
 func TestRedlock_Contention(t *testing.T) {
 	s := startRedlockNodes(t, 3, redis.Config{})
 	locker, key := lock.Retry(s.redlock(t, redis.RedlockOptions{}), testTimeout), prefix+t.Name()
@@ -319,7 +318,7 @@ func TestRedlock_Contention(t *testing.T) {
 	var holders atomic.Int64
 	for range 8 {
 		wg.Go(func() {
-			ctx := pool.WithTrace(t.Context(), new(pool.Trace)) // which is for one goroutine
+			ctx := pool.WithTrace(t.Context(), new(pool.Trace)) // one trace per goroutine
 			lease, err := locker.TryLock(ctx, key, time.Minute)
 			if err != nil {
 				t.Error(err)

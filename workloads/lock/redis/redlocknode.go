@@ -10,17 +10,15 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// redsyncRelease is redsync's script for releasing a lock. We load it before
-// the measurement. redsync does not export it, so we let redsync run it on a
-// fake connection that stores it.
+// redsyncRelease is redsync's unlock script, which is preloaded with ours. redsync does
+// not export it, so it is captured from a recording connection.
 var redsyncRelease = func() script {
 	var recorder scriptRecorder
-	// This does not release a lock: there is none.
 	_, _ = redsync.New(&recorder).NewMutex("").Unlock()
 	return script{source: recorder.Src, sha: recorder.Hash}
 }()
 
-// scriptRecorder stores the script that it should run.
+// scriptRecorder is a redsync pool that records the script instead of running it.
 type scriptRecorder struct{ redsyncredis.Script }
 
 func (s *scriptRecorder) Get(context.Context) (redsyncredis.Conn, error) {
@@ -44,11 +42,14 @@ type redlockNode struct {
 	pool   redsyncredis.Pool
 }
 
-// Get waits until one of the client's connections is free.
+// Nodes are contacted concurrently and a pool.Trace is not safe for that, so only
+// Client.PoolWait records the wait. Requests honor ctx's deadline but not its
+// cancellation: with FailFast, redsync cancels ctx once it has a quorum, which would abort
+// releases in flight.
 //
 // The nodes are asked at the same time, but a trace is for one goroutine. So
 // the nodes do not use the caller's trace, and only Client.PoolWait has their
-// waits. Their requests end at ctx's deadline, not when ctx is cancelled. With
+// waits. Their requests end at ctx's deadline, not when ctx is canceled. With
 // FailFast, redsync cancels ctx when it knows enough, and would leave locks
 // behind that it was about to release.
 func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {

@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Limits for Remove. One command with all keys would block other clients. One
-// round trip for each command would take minutes if the server is far away.
+// Batch sizes for Remove. A single command would block the server, and one round trip per
+// command would be slow at a high RTT.
 const (
 	keysPerCommand       = 500
 	commandsPerRoundTrip = 20

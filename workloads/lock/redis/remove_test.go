@@ -21,7 +21,7 @@ func TestRemove(t *testing.T) {
 	fencing := redis.NewFencing(client, ours)
 	held := 0
 	keys := []string{redis.CounterKey(ours)}
-	for i := range 10_700 { // more than a round trip takes, and no multiple of a command's
+	for i := range 10_700 { // several round trips and a partial batch
 		keys = append(keys, fmt.Sprint(ours, i))
 		if i%5 == 0 { // the others were released
 			must(fencing.TryLock(ctx, keys[i+1], time.Minute))(t)
@@ -44,7 +44,6 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-// What the server has that is not ours costs nothing: no command looks at it.
 func TestRemove_DoesNotScan(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})

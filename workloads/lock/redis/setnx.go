@@ -2,7 +2,7 @@ package redis
 
 import "fmt"
 
-// Form is how the lock of NewSetNX is written.
+// Form selects the command that NewSetNX sends.
 type Form string
 
 const (
@@ -19,10 +19,9 @@ if redis.call('SETNX', KEYS[1], ARGV[1]) == 1 then
 end
 return false`)
 
-// NewSetNX returns the usual lock: one key with a TTL, written only if it does
-// not exist. Only the primary decides. If the primary dies before it has
-// replicated a lock, the promoted replica does not know the lock and grants it
-// again. An empty form means FormCommand.
+// NewSetNX returns the standard Redis lock: a key with a TTL, set only if it does not
+// exist, and acknowledged by the primary only. If the primary fails before replicating it,
+// the promoted replica grants the lock again. An empty form means FormCommand.
 func NewSetNX(client *Client, form Form) (*Locker, error) {
 	switch form {
 	case "", FormCommand:

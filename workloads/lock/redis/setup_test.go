@@ -15,16 +15,15 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// prefix is that of every key of these tests.
 const prefix = "lockcost:test:"
 
-// testTimeout bounds what a test waits for; nothing depends on how long it took.
+// testTimeout bounds waits that are expected to succeed.
 const testTimeout = 30 * time.Second
 
-// server is a running Redis with a link in front of its primary.
+// server is a Redis stack with a fault-injecting proxy in front of its primary.
 type server struct {
 	*env.Stack
-	raw   *goredis.Client // past the link
+	raw   *goredis.Client // bypasses the proxy
 	proxy *proxytest.Proxy
 }
 
@@ -53,8 +52,7 @@ func rawClient(t *testing.T, addr string) *goredis.Client {
 	return raw
 }
 
-// open returns a client through the link, with a pool of 4 unless config
-// says otherwise.
+// open returns a client that by default connects through the proxy with a pool of 4.
 func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 	t.Helper()
 	if config.Primary == "" {
@@ -84,10 +82,10 @@ func open(t *testing.T, config redis.Config) *redis.Client {
 	return client
 }
 
-// waitTimeout is WAIT's where the replica runs: a busy machine is no failure.
+// waitTimeout is generous so that WAIT succeeds on a busy machine.
 const waitTimeout = 4 * time.Second
 
-// variants is every locker in Redis, in every form.
+// variants lists every locker that uses a single Client.
 var variants = []struct {
 	name      string
 	replicas  int
@@ -95,7 +93,9 @@ var variants = []struct {
 	newLocker func(*redis.Client) (lock.Locker, error)
 }{
 	{name: "setnx", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormCommand) }},
-	{name: "setnx form=script", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormScript) }},
+	{name: "setnx form=script", newLocker: func(c *redis.Client) (lock.Locker, error) {
+		return redis.NewSetNX(c, redis.FormScript)
+	}},
 	{name: "setnx-wait", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 1})
 	}},
@@ -114,8 +114,10 @@ var variants = []struct {
 	{name: "fencing-wait round-trips=2", replicas: 1, tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewFencingWait(c, prefix, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 2})
 	}},
-	{name: "fencing", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewFencing(c, prefix), nil }},
-	{name: "fencing by another minter", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
+	{name: "fencing", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
+		return redis.NewFencing(c, prefix), nil
+	}},
+	{name: "fencing external minter", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		locker, err := redis.NewSetNX(c, redis.FormCommand)
 		return lock.WithMinter(locker, new(counter)), err
 	}},
@@ -135,7 +137,7 @@ type counter struct{ atomic.Uint64 }
 
 func (c *counter) Mint(context.Context) (uint64, error) { return c.Add(1), nil }
 
-// must is for calls that return a value and an error.
+// must fails the test on an error: must(f())(t).
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -146,9 +148,8 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// lockDroppingReplies makes one attempt at a lock, of which the replies with these
-// numbers, in rising order, are lost on the way. Replies that came together
-// were fewer: then it tries again.
+// lockDroppingReplies calls TryLock while the proxy drops the replies with the given
+// ascending numbers. It retries if replies were coalesced and the last drop did not fire.
 func (s *server) lockDroppingReplies(t *testing.T, locker lock.Locker, key string, numbers ...int) (lock.Lease, error) {
 	t.Helper()
 	for {
@@ -171,7 +172,6 @@ func (s *server) lockDroppingReplies(t *testing.T, locker lock.Locker, key strin
 	}
 }
 
-// exists tells whether the primary has key.
 func (s *server) exists(t *testing.T, key string) bool {
 	t.Helper()
 	return must(s.raw.Exists(t.Context(), key).Result())(t) == 1
@@ -187,7 +187,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// infoField is one field of the primary's INFO.
+// infoField returns one field of the primary's INFO.
 func (s *server) infoField(t *testing.T, name string) string {
 	t.Helper()
 	return env.ParseInfo(must(s.raw.Info(t.Context(), "everything").Result())(t))[name]

@@ -40,14 +40,14 @@ func TestOpen_TLS(t *testing.T) {
 	})
 	if err == nil {
 		untrusted.Close()
-		t.Fatal("a certificate that nobody vouches for was accepted")
+		t.Fatal("an untrusted certificate was accepted")
 	}
 	if kind := lock.Kind(err); kind != "redis-connection" {
 		t.Errorf("got %v (%s), want redis-connection", err, kind)
 	}
 }
 
-// selfSigned makes a certificate of 127.0.0.1 that vouches for itself.
+// selfSigned creates a self-signed certificate for 127.0.0.1.
 func selfSigned(t *testing.T) (certFile, keyFile string, roots *x509.CertPool) {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)

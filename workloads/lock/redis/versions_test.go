@@ -13,37 +13,38 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// minimalACL is what a user must have for every path, on keys of the prefix. It
-// is env/README's line.
+// minimalACL is the command list documented in env/README.md.
 const minimalACL = "+ping +info +set +setnx +get +del +unlink +pexpire +incr +eval +evalsha +script|load +wait"
 
-// startPair starts a primary of a version and a replica of it that is online.
+// startPair starts a primary and an online replica of version v.
 func startPair(t *testing.T, v processtest.Version, settings ...string) *server {
 	t.Helper()
 	primary := processtest.RedisOf(t, v, append(settings, "repl-diskless-sync-delay 0")...)
 	host, port, _ := net.SplitHostPort(primary)
 	replica := processtest.RedisOf(t, v, append(settings, "replicaof "+host+" "+port)...)
-	s := &server{Stack: &env.Stack{Redis: env.Redis{Primary: primary, Replicas: []string{replica}}}, raw: rawClient(t, primary)}
+	s := &server{Stack: &env.Stack{Redis: env.Redis{Primary: primary, Replicas: []string{replica}}},
+		raw: rawClient(t, primary)}
 	eventually(t, "the replica is online", func() bool {
 		return env.OnlineReplicas(env.ParseInfo(must(s.raw.Info(t.Context()).Result())(t))) == 1
 	})
 	return s
 }
 
-// openAs opens a client of the user that has these rules and no others.
+// openAs connects as a user with exactly the given ACL rules.
 func (s *server) openAs(t *testing.T, rules string) (*redis.Client, error) {
 	t.Helper()
 	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app reset on >secret "+rules)...).Err(); err != nil {
 		t.Fatal(err)
 	}
-	client, err := redis.Open(t.Context(), redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 2})
+	client, err := redis.Open(t.Context(), redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret",
+		PoolSize: 2})
 	if err == nil {
 		t.Cleanup(func() { client.Close() })
 	}
 	return client, err
 }
 
-// prepareAndCheck does what comes before a run.
+// prepareAndCheck performs the steps that precede a run.
 func prepareAndCheck(t *testing.T, client *redis.Client, needs redis.Requirements) error {
 	t.Helper()
 	if err := client.LoadScripts(t.Context()); err != nil {
@@ -65,7 +66,8 @@ func TestLockers_MinimalACL(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		s := startPair(t, v)
 		client := must(s.openAs(t, "~lockcost:* "+minimalACL))(t)
-		if err := prepareAndCheck(t, client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}); err != nil {
+		if err := prepareAndCheck(t, client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true,
+			Prefix: prefix}); err != nil {
 			t.Fatal(err)
 		}
 		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -93,15 +95,14 @@ func singleKey(key string) func(func(string) bool) {
 	return func(yield func(string) bool) { yield(key) }
 }
 
-// Whatever right a user lacks, the check says which; a path does without
-// those that only others need.
+// Check names each missing permission, but only if the path needs it.
 func TestCheck_MissingPermission(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		s := startPair(t, v)
 		all := strings.Fields(minimalACL)
 		for _, c := range []struct {
 			needs    redis.Requirements
-			unneeded string // what the path does without
+			unneeded string
 		}{
 			{redis.Requirements{Path: "setnx"}, "+incr +wait"},
 			{redis.Requirements{Path: "setnx-wait", Replicas: 1}, "+incr"},
@@ -120,17 +121,18 @@ func TestCheck_MissingPermission(t *testing.T) {
 					}
 					continue
 				}
-				wantError(t, err, "lacks the right to", "ACL SETUSER app "+permission, s.Redis.Primary)
+				wantError(t, err, "has no permission to run", "ACL SETUSER app "+permission, s.Redis.Primary)
 			}
 		}
 		client := must(s.openAs(t, "~lockcost:* +@all -@scripting"))(t)
 		wantError(t, redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}),
 			"SCRIPT LOAD, EVAL, EVALSHA", "+script|load +eval +evalsha")
 		client = must(s.openAs(t, "~other:* "+minimalACL))(t)
-		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}), "may not use keys", "~lockcost:")
+		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}), "may not use keys",
+			"~lockcost:")
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none
-				t.Errorf("%s stays for ever", key)
+				t.Errorf("%s has no TTL", key)
 			}
 		}
 	})
@@ -140,7 +142,6 @@ func remove(all []string, one string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(a string) bool { return a == one })
 }
 
-// A server that takes no writes is refused with the reason.
 func TestCheck_UnusableServer(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		for name, c := range map[string]struct {
@@ -156,7 +157,8 @@ func TestCheck_UnusableServer(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				addr := processtest.RedisOf(t, v, c.setting)
 				client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-				wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}), append(c.substrings, addr)...)
+				wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}),
+					append(c.substrings, addr)...)
 			})
 		}
 	})

@@ -14,7 +14,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// startProxies puts a link in front of every Redis of the stack.
+// startProxies puts a proxy in front of every data node.
 func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies map[string]*proxytest.Proxy) {
 	t.Helper()
 	via, proxies = map[string]string{}, map[string]*proxytest.Proxy{}
@@ -44,7 +44,7 @@ func TestVia_DialsProxy(t *testing.T) {
 			t.Errorf("%s: %v, want redis-connection", name, err)
 		}
 		if !fired(passed) {
-			t.Errorf("%s: the lock's reply did not pass the link", name)
+			t.Errorf("%s: the lock's reply did not pass the proxy", name)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestVia_ErrorNamesServer(t *testing.T) {
 	}
 	err := client.Fill(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "cannot connect to "+s.Redis.Primary) {
-		t.Errorf("without its link: %v", err)
+		t.Errorf("got %v, want a dial error with the server's address", err)
 	}
 }
 
@@ -90,11 +90,11 @@ func TestVia_SentinelFailover(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	if !slices.ContainsFunc(passed, fired) {
-		t.Error("the new primary was not reached by its link")
+		t.Error("the new primary was not reached through its proxy")
 	}
 }
 
-// fired tells whether a link's cut did.
+// fired reports whether the proxy has injected the fault.
 func fired(cut <-chan struct{}) bool {
 	select {
 	case <-cut:

@@ -8,18 +8,18 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// waitCommand is a command that waits until the last write on its
-// connection is acknowledged.
+// waitCommand is WAIT or WAITAOF: it blocks until the last write on its connection is
+// acknowledged.
 type waitCommand struct {
 	args     []any
-	separate bool                  // sent only after the lock was granted
-	check    func(reply any) error // nil, or ErrUnreplicated
+	separate bool                  // sent in a second round trip, and only if the lock was written
+	check    func(reply any) error // returns nil or ErrUnreplicated
 }
 
-// WaitOptions says how a lock waits for replicas. The zero value is not valid.
+// WaitOptions configures how a lock waits for replicas. The zero value is invalid.
 type WaitOptions struct {
 	Replicas int           // at least 1
-	Timeout  time.Duration // for the acknowledgements; WAIT counts whole milliseconds, and 0 means forever
+	Timeout  time.Duration // WAIT's timeout, at least 1 ms
 	// RoundTrips is 1 (or 0) to send the write and WAIT together, or 2 to send
 	// WAIT only after the lock was granted.
 	RoundTrips int
@@ -47,13 +47,12 @@ func NewSetNXWait(client *Client, options WaitOptions) (*Locker, error) {
 	return &Locker{client: client, wait: wait}, nil
 }
 
-// wait returns WAIT, which replies with the number of replicas.
 func (o WaitOptions) wait(path string, client *Client) (*waitCommand, error) {
 	switch {
 	case o.Replicas < 1:
-		return nil, fmt.Errorf("%s for %d replicas: at least 1 must acknowledge", path, o.Replicas)
+		return nil, fmt.Errorf("%s: replicas is %d, must be at least 1", path, o.Replicas)
 	case o.RoundTrips < 0 || o.RoundTrips > 2:
-		return nil, fmt.Errorf("%s in %d round trips: only 1 and 2 are known", path, o.RoundTrips)
+		return nil, fmt.Errorf("%s: round trips is %d, must be 1 or 2", path, o.RoundTrips)
 	}
 	return &waitCommand{
 		args:     []any{"wait", o.Replicas, o.Timeout.Milliseconds()},
@@ -71,14 +70,14 @@ func (o WaitOptions) wait(path string, client *Client) (*waitCommand, error) {
 // for the reply. Otherwise it would give up just before the server answers.
 const replyMargin = 100 * time.Millisecond
 
-// checkTimeout refuses a timeout that the server would read as forever, or that
-// is longer than the client would wait.
+// checkTimeout rejects a timeout that rounds to 0, which blocks forever, or that exceeds
+// the read timeout.
 func checkTimeout(path, command string, client *Client, timeout time.Duration) error {
 	if timeout < time.Millisecond {
-		return fmt.Errorf("%s: a %s timeout of %v would be sent as 0, which is forever; at least 1ms", path, command, timeout)
+		return fmt.Errorf("%s: %s timeout is %v, must be at least 1ms (0 blocks forever)", path, command, timeout)
 	}
 	if client.readTimeout < timeout+replyMargin {
-		return fmt.Errorf("%s: the client's read timeout of %v must exceed %s's of %v by %v",
+		return fmt.Errorf("%s: read timeout %v must exceed the %s timeout %v by %v",
 			path, client.readTimeout, command, timeout, replyMargin)
 	}
 	return nil
@@ -99,7 +98,7 @@ func WithTrace(ctx context.Context, t *Trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// traceWait calls f and records its time as that of WAIT.
+// traceWait records the duration of f in the context's Trace, if any.
 func traceWait(ctx context.Context, f func()) {
 	start := time.Now()
 	f()

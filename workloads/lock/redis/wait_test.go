@@ -13,8 +13,8 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// forEachWait runs test with all lockers that use WAIT, in both their forms, and
-// a timeout for a replica that does not answer.
+// forEachWait runs test with every locker that uses WAIT, pipelined and not, with a short
+// timeout.
 func forEachWait(t *testing.T, client *redis.Client, test func(t *testing.T, locker lock.Locker, key string)) {
 	for _, roundTrips := range []int{1, 2} {
 		options := redis.WaitOptions{Replicas: 1, Timeout: 20 * time.Millisecond, RoundTrips: roundTrips}
@@ -55,7 +55,7 @@ func (s *server) wantRolledBack(t *testing.T, err error, key string) {
 		t.Errorf("kind %s of %v", kind, err)
 	}
 	if s.exists(t, key) {
-		t.Error("key is there")
+		t.Error("key still exists")
 	}
 }
 
@@ -66,7 +66,7 @@ func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		if err == nil || !strings.Contains(err.Error(), "0 of 1") {
-			t.Errorf("%v does not tell got from wanted", err)
+			t.Errorf("got %v, want the acknowledgement count", err)
 		}
 		for range 3 { // on connections that have been used, too
 			s.wantUnreplicated(t, locker, key)
@@ -86,7 +86,7 @@ func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
 		if !s.exists(t, key) {
-			t.Error("another's lock was deleted")
+			t.Error("the foreign lock was deleted")
 		}
 	})
 }
@@ -123,7 +123,7 @@ func TestWait_RollbackAfterDeadline(t *testing.T) {
 	}
 }
 
-// wantTimeout tries a lock whose deadline passes while the replica is silent.
+// wantTimeout checks that a deadline during WAIT gives a timeout and leaves no lock.
 func (s *server) wantTimeout(t *testing.T, locker lock.Locker) {
 	t.Helper()
 	key := prefix + t.Name()
@@ -134,7 +134,7 @@ func (s *server) wantTimeout(t *testing.T, locker lock.Locker) {
 		t.Errorf("got %v (%s), want redis-timeout", err, kind)
 	}
 	if s.exists(t, key) {
-		t.Error("key is there")
+		t.Error("key still exists")
 	}
 }
 
@@ -178,7 +178,7 @@ func TestWait_InvalidOptions(t *testing.T) {
 		"read timeout is less": {Replicas: 1, Timeout: time.Second},
 	} {
 		if _, err := redis.NewSetNXWait(client, options); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: got nil, want an error", name)
 		}
 	}
 	if _, err := redis.NewFencingWait(client, prefix, redis.WaitOptions{}); err == nil {

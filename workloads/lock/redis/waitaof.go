@@ -1,29 +1,26 @@
 package redis
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"lockcost/workloads/lock"
 )
 
-// WaitAOFOptions says what the lock of NewWaitAOF waits for. The zero value is
-// not valid.
+// WaitAOFOptions holds the arguments of WAITAOF. The zero value is invalid.
 type WaitAOFOptions struct {
-	Local    int           // 1 to wait for the primary's own disk, 0 not to wait for it
-	Replicas int           // how many replicas must have it on disk
-	Timeout  time.Duration // how long it may take; WAITAOF counts whole milliseconds, and 0 means forever
+	Local    int           // 1 to wait for the primary's fsync, otherwise 0
+	Replicas int           // number of replicas that must fsync
+	Timeout  time.Duration // at least 1 ms
 }
 
-// NewWaitAOF returns the lock of NewSetNX that also waits for disks: SET, and
-// WAITAOF on the same connection, in one round trip. WAITAOF counts the servers
-// that have synced the connection's last write to their append-only files. It
-// needs Redis 7.2 or later (https://redis.io/docs/latest/commands/waitaof/). A
-// replica without an append-only file never counts. Check tells whether the
-// server has the command and the file.
+// NewWaitAOF returns a locker that pipelines SET and WAITAOF on one connection. WAITAOF
+// counts the servers that have fsynced the connection's last write to their append-only
+// files. It requires Redis 7.2 or later and appendonly yes, which Check verifies on the
+// primary (https://redis.io/docs/latest/commands/waitaof/).
 //
-// WAITAOF does not make a server sync. It waits until the server does so, which
-// depends on appendfsync:
+// WAITAOF does not trigger an fsync, so its latency depends on appendfsync:
 //
 //   - always: the primary has synced before it answers SET, so its own disk
 //     costs one fdatasync. A replica's disk costs a second if there is only one
@@ -46,11 +43,11 @@ type WaitAOFOptions struct {
 func NewWaitAOF(client *Client, o WaitAOFOptions) (*Locker, error) {
 	switch {
 	case o.Local != 0 && o.Local != 1:
-		return nil, fmt.Errorf("waitaof for %d local files: a server has one, so 0 or 1", o.Local)
+		return nil, fmt.Errorf("waitaof: local is %d, must be 0 or 1", o.Local)
 	case o.Replicas < 0:
-		return nil, fmt.Errorf("waitaof for %d replicas: at least 0", o.Replicas)
+		return nil, fmt.Errorf("waitaof: replicas is %d, must not be negative", o.Replicas)
 	case o.Local == 0 && o.Replicas == 0:
-		return nil, fmt.Errorf("waitaof for nobody's disk: wait for the local one, or for replicas'")
+		return nil, errors.New("waitaof: local and replicas must not both be 0")
 	}
 	if err := checkTimeout("waitaof", "WAITAOF", client, o.Timeout); err != nil {
 		return nil, err

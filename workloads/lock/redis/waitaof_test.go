@@ -29,14 +29,14 @@ func forEachWithWaitAOF(t *testing.T, test func(t *testing.T, v processtest.Vers
 	})
 }
 
-// startAOFPair is pair with append-only files, and the replica.
+// startAOFPair starts a primary and a replica with append-only files.
 func startAOFPair(t *testing.T, v processtest.Version, fsync string) (s *server, replica *server) {
 	t.Helper()
 	s = startPair(t, v, "appendonly yes", "appendfsync "+fsync)
 	return s, &server{raw: rawClient(t, s.Redis.Replicas[0])}
 }
 
-// stop stops the server's process until the test is over.
+// stop sends SIGSTOP to the server and resumes it when the test ends.
 func (s *server) stop(t *testing.T) {
 	t.Helper()
 	pid := must(strconv.Atoi(s.infoField(t, "process_id")))(t)
@@ -69,7 +69,8 @@ func TestWaitAOF_MinimalACL(t *testing.T) {
 			t.Errorf("%d keys are left", n)
 		}
 		client = must(s.openAs(t, "~lockcost:* "+strings.ReplaceAll(own, "+waitaof", "")))(t)
-		wantError(t, prepareAndCheck(t, client, needs), "lacks the right to WAITAOF", "ACL SETUSER app +waitaof", s.Redis.Primary)
+		wantError(t, prepareAndCheck(t, client, needs), "has no permission to run WAITAOF", "ACL SETUSER app +waitaof",
+			s.Redis.Primary)
 	})
 }
 
@@ -84,7 +85,7 @@ func TestWaitAOF_ReplicaStopped(t *testing.T) {
 			_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 			s.wantRolledBack(t, err, key)
 			if err == nil || !strings.Contains(err.Error(), "1 of 1 primaries and 0 of 1 replicas") {
-				t.Errorf("%v does not tell whose disk is missing", err)
+				t.Errorf("got %v, want the fsync counts", err)
 			}
 		}
 		s.raw.Set(t.Context(), key, "another", 0)
@@ -93,13 +94,12 @@ func TestWaitAOF_ReplicaStopped(t *testing.T) {
 		}
 		localOnly := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t)
 		if _, err := localOnly.TryLock(t.Context(), key+"alone", time.Second); err != nil {
-			t.Errorf("for the primary's disk alone: %v", err)
+			t.Errorf("local fsync only: %v", err)
 		}
 	})
 }
 
-// With everysec WAITAOF waits for the next sync of the second, and so does
-// every lock.
+// With appendfsync everysec, every lock waits for the next periodic fsync.
 func TestWaitAOF_Everysec(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		s, _ := startAOFPair(t, v, "everysec")
@@ -119,14 +119,14 @@ func TestWaitAOF_Everysec(t *testing.T) {
 			if _, err := shortTimeout.TryLock(t.Context(), key, 30*time.Second); errors.Is(err, lock.ErrUnreplicated) {
 				unreplicated++
 				if s.exists(t, key) {
-					t.Error("key is there")
+					t.Error("key still exists")
 				}
 			}
 		}
 		t.Logf("of 10 locks that waited 1ms %d were not on disk", unreplicated)
-		// Valkey 8.1 is known to say that they are, see NewWaitAOF.
+		// Valkey 8.1 acknowledges before the fsync; see NewWaitAOF.
 		if v.Name != "valkey-8" && unreplicated == 0 {
-			t.Error("all were, with a sync each second")
+			t.Error("all locks were fsynced within 1ms, want some ErrUnreplicated")
 		}
 	})
 }
@@ -159,19 +159,20 @@ func TestCheck_WaitAOFUnsupported(t *testing.T) {
 	})
 }
 
-// The file is switched off during a run: SET has been executed by then.
+// If AOF is disabled in mid-run, the SET before WAITAOF has already executed.
 func TestWaitAOF_RollbackOnError(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v)
 		s := &server{raw: rawClient(t, addr)}
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-		locker, key := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t), prefix+t.Name()
+		locker, key := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t),
+			prefix+t.Name()
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		if kind := lock.Kind(err); kind != "redis-error" {
 			t.Errorf("got %v (%s), want redis-error", err, kind)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 }
@@ -189,7 +190,7 @@ func TestWaitAOF_InvalidOptions(t *testing.T) {
 	client := open(t, redis.Config{Primary: processtest.Redis(t), PoolSize: 1, ReadTimeout: time.Second})
 	for name, options := range map[string]redis.WaitAOFOptions{
 		"zero value":           {},
-		"nobody's disk":        {Timeout: 10 * time.Millisecond},
+		"nothing to wait for":  {Timeout: 10 * time.Millisecond},
 		"two local disks":      {Local: 2, Timeout: 10 * time.Millisecond},
 		"negative replicas":    {Local: 1, Replicas: -1, Timeout: 10 * time.Millisecond},
 		"timeout is forever":   {Local: 1},
@@ -197,7 +198,7 @@ func TestWaitAOF_InvalidOptions(t *testing.T) {
 		"read timeout is less": {Local: 1, Timeout: time.Second},
 	} {
 		if _, err := redis.NewWaitAOF(client, options); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: got nil, want an error", name)
 		}
 	}
 }

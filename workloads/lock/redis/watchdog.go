@@ -12,27 +12,25 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// extendScript gives a lock its full TTL again if we still own it. It does not take a
-// lost lock again.
+// extendScript resets the TTL of a lock that we still own. It never reacquires a lost
+// lock.
 var extendScript = newScript(`
 if redis.call('GET', KEYS[1]) == ARGV[1] then
 	return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end
 return 0`)
 
-// renewalsPerLease is how often a lease is renewed during its length.
-// retriesPerRenewal is how often a failed renewal is tried again before the
-// next one would be due.
+// A lease is renewed renewalsPerLease times per TTL. A failed renewal is retried
+// retriesPerRenewal times per renewal interval.
 const (
 	renewalsPerLease  = 3
 	retriesPerRenewal = 10
 )
 
-// WatchdogOptions says what a Watchdog does about a lost lock.
+// WatchdogOptions configures a Watchdog.
 type WatchdogOptions struct {
-	// Notify ends Lease.Alive when a renewal finds the lock gone, or when the
-	// lease has run out by the client's own clock because no renewal succeeded.
-	// Without it the renewals just stop and nobody is told, as in Redisson.
+	// Notify cancels Lease.Alive when a renewal finds the lock lost, or when the lease expires
+	// by the client's clock. Without it, renewals stop silently, as in Redisson.
 	Notify bool
 }
 
@@ -50,7 +48,7 @@ type WatchdogOptions struct {
 type Watchdog struct {
 	locker *Locker
 	notify bool
-	alive  context.Context // ends when the watchdog is closed
+	alive  context.Context // canceled by Close
 	cancel context.CancelCauseFunc
 
 	mu       sync.Mutex // protects the fields below, and those of all leases
@@ -60,12 +58,12 @@ type Watchdog struct {
 
 var _ lock.Locker = (*Watchdog)(nil)
 
-// Renewals counts what a Watchdog has done since it was made.
+// Renewals holds a Watchdog's cumulative counters.
 type Renewals struct {
 	Count  int64         // renewed
-	Lost   int64         // found the lock gone or held by another
-	Failed int64         // got no answer or were refused
-	Time   time.Duration // total round trips of those that renewed
+	Lost   int64         // found the lock deleted or owned by another client
+	Failed int64         // timed out or got an error reply
+	Time   time.Duration // total latency of successful renewals
 }
 
 // NewWatchdog returns a locker that uses client's connections. Close it before
@@ -76,7 +74,7 @@ func NewWatchdog(client *Client, options WatchdogOptions) *Watchdog {
 	return w
 }
 
-// Renewals returns the numbers so far.
+// Renewals returns a snapshot of the counters.
 func (w *Watchdog) Renewals() Renewals {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -126,8 +124,7 @@ type watchedLease struct {
 	released bool
 }
 
-// startRenewals returns false if the watchdog was closed meanwhile, as nobody would
-// renew the lock.
+// startRenewals schedules the first renewal. It returns false if the watchdog is closed.
 func (l *watchedLease) startRenewals(start time.Time) bool {
 	l.watchdog.mu.Lock()
 	defer l.watchdog.mu.Unlock()
@@ -135,7 +132,7 @@ func (l *watchedLease) startRenewals(start time.Time) bool {
 		return false
 	}
 	l.expires = start.Add(l.ttl)
-	// A timer, and not a goroutine for each lock that is only held.
+	// A timer avoids one goroutine per held lock.
 	l.next = time.AfterFunc(time.Until(start.Add(l.ttl/renewalsPerLease)), l.renew)
 	return true
 }
@@ -173,7 +170,7 @@ func (l *watchedLease) renew() {
 
 	start := time.Now()
 	if earliest := start.Add(l.ttl / renewalsPerLease); !w.notify && deadline.Before(earliest) {
-		deadline = earliest // the server may still have the lock, and nobody waits for the end of the lease
+		deadline = earliest // the server may still have the lock, and no holder awaits a notification
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
@@ -186,7 +183,7 @@ func (l *watchedLease) renew() {
 		w.renewals.Time += elapsed
 	}
 	switch {
-	case l.released: // so the lock may be gone because we have deleted it
+	case l.released: // Unlock may have deleted the key
 	case found:
 		l.expires = start.Add(l.ttl)
 		l.next.Reset(time.Until(start.Add(l.ttl / renewalsPerLease)))
@@ -196,17 +193,17 @@ func (l *watchedLease) renew() {
 	default:
 		w.renewals.Failed++
 		if errors.Is(err, redis.ErrClosed) || !time.Now().Before(l.expires) {
-			l.cancel(fmt.Errorf("%w: its lease ran out, and renewing failed: %w", lock.ErrLost, err))
+			l.cancel(fmt.Errorf("%w: lease expired after renewal failed: %w", lock.ErrLost, err))
 			return
 		}
 		backoff := max(l.ttl/renewalsPerLease/retriesPerRenewal, time.Millisecond)
-		l.next.Reset(min(backoff, time.Until(l.expires))) // the holder must be told when the lease ends, not later
+		l.next.Reset(min(backoff, time.Until(l.expires))) // notify the holder no later than the expiry
 	}
 }
 
-// extend makes one round trip. It tells whether the lock was still ours, and how
-// long the round trip took.
-func (c *Client) extend(ctx context.Context, l *lease, ttl time.Duration) (found bool, elapsed time.Duration, err error) {
+// extend renews the lease in one round trip and reports whether it was still held.
+func (c *Client) extend(ctx context.Context, l *lease,
+	ttl time.Duration) (found bool, elapsed time.Duration, err error) {
 	ttlMS, err := milliseconds(ttl)
 	if err != nil {
 		return false, 0, err

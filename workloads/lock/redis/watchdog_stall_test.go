@@ -15,12 +15,11 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// stallingProxy is a relay to a server, of which one connection can be made silent
-// while the others go on: the one that asks next.
+// stallingProxy, once armed, blackholes the next connection that sends a request.
 type stallingProxy struct {
 	net.Listener
 	armed   atomic.Bool
-	stalled chan struct{} // closed once one is silent
+	stalled chan struct{} // closed when a connection has stalled
 }
 
 func newStallingProxy(t *testing.T, target string) *stallingProxy {
@@ -76,7 +75,7 @@ func (s *stallingProxy) forwardRequests(server, client net.Conn) {
 	}
 }
 
-// One renewal gets no answer; those of the other locks go on meanwhile.
+// A stalled renewal does not delay those of other locks.
 func TestWatchdog_StalledRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
 	relay := newStallingProxy(t, s.Redis.Primary)
@@ -98,6 +97,6 @@ func TestWatchdog_StalledRenewal(t *testing.T) {
 		}
 	}
 	if notified > 1 {
-		t.Errorf("%d holders were told, of one whose renewal had no answer", notified)
+		t.Errorf("%d holders were notified, want at most 1", notified)
 	}
 }

@@ -13,11 +13,11 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// shortLease is renewed each 100 ms. Nothing is judged by how long it took;
-// on a machine that is too busy to renew it in time, it is lost.
+// shortLease is renewed every 100 ms.
 const shortLease = 300 * time.Millisecond
 
-func forEachWatchdog(t *testing.T, client *redis.Client, test func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string)) {
+func forEachWatchdog(t *testing.T, client *redis.Client, test func(t *testing.T, watchdog *redis.Watchdog, notify bool,
+	key string)) {
 	for _, notify := range []bool{false, true} {
 		t.Run(fmt.Sprintf("notify=%v", notify), func(t *testing.T) {
 			watchdog := redis.NewWatchdog(client, redis.WatchdogOptions{Notify: notify})
@@ -27,22 +27,23 @@ func forEachWatchdog(t *testing.T, client *redis.Client, test func(t *testing.T,
 	}
 }
 
-// wantLossNotified waits until the holder is told, if it is to be.
+// wantLossNotified waits for Alive to be canceled or, without notify, checks that it is
+// nil.
 func wantLossNotified(t *testing.T, lease lock.Lease, notify bool) {
 	t.Helper()
 	if !notify {
 		if lease.Alive() != nil {
-			t.Error("the holder can be told, and nobody was to")
+			t.Error("Alive() is set, want nil without Notify")
 		}
 		return
 	}
 	select {
 	case <-lease.Alive().Done():
 	case <-time.After(testTimeout):
-		t.Fatalf("the holder was not told within %v", testTimeout)
+		t.Fatalf("the holder was not notified within %v", testTimeout)
 	}
 	if cause := context.Cause(lease.Alive()); !errors.Is(cause, lock.ErrLost) {
-		t.Errorf("told %v, want ErrLost", cause)
+		t.Errorf("cause = %v, want ErrLost", cause)
 	}
 }
 
@@ -55,22 +56,21 @@ func TestWatchdog_Renews(t *testing.T) {
 			t.Errorf("second lock after its TTL: %v, want ErrHeld", err)
 		}
 		if notify && lease.Alive().Err() != nil {
-			t.Errorf("told %v of a lock that is ours", context.Cause(lease.Alive()))
+			t.Errorf("Alive() canceled with %v while the lock is held", context.Cause(lease.Alive()))
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
 			t.Error(err)
 		}
 		if r := watchdog.Renewals(); r.Lost != 0 || r.Failed != 0 || r.Time <= 0 {
-			t.Errorf("%+v, want renewals that took a while, and no others", r)
+			t.Errorf("%+v, want only successful renewals and Time > 0", r)
 		}
 	})
 }
 
-// Renewal after unlock: never; the TTL is not refreshed after release.
 func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
-		for range 20 { // now between two renewals, now in the middle of one
+		for range 20 { // unlock both between and during renewals
 			lease := must(watchdog.TryLock(t.Context(), key, 9*time.Millisecond))(t)
 			before := watchdog.Renewals()
 			eventually(t, "renewed, or lost on a busy machine", func() bool { return watchdog.Renewals() != before })
@@ -82,8 +82,8 @@ func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 				t.Fatal(err)
 			}
 			after := s.calls(t, "evalsha")
-			time.Sleep(12 * time.Millisecond)              // in which four would be due
-			if n := s.calls(t, "evalsha") - after; n > 1 { // one may have been on its way
+			time.Sleep(12 * time.Millisecond)              // four renewal intervals
+			if n := s.calls(t, "evalsha") - after; n > 1 { // one may have been in flight
 				t.Fatalf("%d renewals after the release", n)
 			}
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl < time.Minute {
@@ -94,23 +94,22 @@ func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 	})
 }
 
-// A renewal is on its way when the lock is released: it counts, and the key is
-// gone afterwards.
+// A renewal in flight during Unlock is counted and does not bring the key back.
 func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		eventually(t, "a renewal is answered before the release", func() bool {
 			lease := must(watchdog.TryLock(t.Context(), key, 3*time.Second))(t)
-			// Afterwards the server executes what has come meanwhile, in that order.
+			// After the pause, the server executes the queued commands in order.
 			if err := s.raw.ClientPause(t.Context(), 1500*time.Millisecond).Err(); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(1200 * time.Millisecond) // in which a renewal is due
+			time.Sleep(1200 * time.Millisecond) // past the first renewal
 			if err := lease.Unlock(t.Context()); err != nil {
 				t.Error(err)
 			}
 			if s.exists(t, key) {
-				t.Error("key is there after the release")
+				t.Error("key still exists after the release")
 			}
 			return watchdog.Renewals().Count > 0
 		})
@@ -120,7 +119,7 @@ func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 	})
 }
 
-// Extend on a lost lock: fails; does not take it anew.
+// A renewal does not reacquire a lost lock.
 func TestWatchdog_LostLock(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
@@ -130,7 +129,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
-		"another's": func(t *testing.T, key string) {
+		"new owner": func(t *testing.T, key string) {
 			if err := s.raw.Set(t.Context(), key, "another", time.Hour).Err(); err != nil {
 				t.Fatal(err)
 			}
@@ -143,7 +142,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 				eventually(t, "a renewal finds it lost", func() bool { return watchdog.Renewals().Lost == 1 })
 				wantLossNotified(t, lease, notify)
 				if name == "gone" && s.exists(t, key) {
-					t.Error("the lock was taken anew")
+					t.Error("the lock was reacquired")
 				}
 				if name != "gone" {
 					if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl < time.Minute {
@@ -162,8 +161,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 	}
 }
 
-// The server is silent until the lease has run out by the client's clock:
-// the holder is told before the server could say anything.
+// While the server is unresponsive, the holder is notified by the client's own clock.
 func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
@@ -179,7 +177,6 @@ func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
 	})
 }
 
-// A renewal that fails is tried again while the lease lasts.
 func TestWatchdog_RetriesRenewal(t *testing.T) {
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
@@ -187,7 +184,7 @@ func TestWatchdog_RetriesRenewal(t *testing.T) {
 		for range 2 {
 			before := watchdog.Renewals()
 			cut := s.proxy.CutRequest(1)
-			eventually(t, "a renewal is lost, and made up for", func() bool {
+			eventually(t, "a renewal is lost and retried", func() bool {
 				r := watchdog.Renewals()
 				return fired(cut) && r.Failed > before.Failed && r.Count > before.Count
 			})
@@ -228,14 +225,14 @@ func TestWatchdog_Close(t *testing.T) {
 		before := watchdog.Renewals()
 		eventually(t, "the lock runs out", func() bool { return !s.exists(t, key) })
 		if r := watchdog.Renewals(); r != before {
-			t.Errorf("renewals after the end: %+v, then %+v", before, r)
+			t.Errorf("renewals after Close: %+v, then %+v", before, r)
 		}
 		_, err := watchdog.TryLock(t.Context(), key, time.Hour)
 		if !errors.Is(err, lock.ErrClosed) || lock.Kind(err) != "closed" {
-			t.Errorf("lock after the end: %v (%s), want ErrClosed", err, lock.Kind(err))
+			t.Errorf("lock after Close: %v (%s), want ErrClosed", err, lock.Kind(err))
 		}
 		if s.exists(t, key) {
-			t.Error("a lock that was refused is there")
+			t.Error("key exists after a failed TryLock")
 		}
 	})
 }

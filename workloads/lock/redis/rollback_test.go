@@ -12,14 +12,13 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// A lock whose reply is lost is not granted, and is undone.
 func TestTryLock_RollbackOnLostReply(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1})
 	for name, numbers := range map[string][]int{
 		"once": {1},
-		// The new connection's greeting is the second reply.
-		"and that of the undoing": {1, 3},
+		// Reply 2 is the handshake of the new connection.
+		"rollback reply too": {1, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -30,14 +29,14 @@ func TestTryLock_RollbackOnLostReply(t *testing.T) {
 	}
 }
 
-// wantConnectionError checks that a connection has broken, and that there is no lock.
+// wantConnectionError checks for a connection error that left no lock.
 func (s *server) wantConnectionError(t *testing.T, err error, key string) {
 	t.Helper()
 	if kind := lock.Kind(err); kind != "redis-connection" {
 		t.Errorf("got %v (%s), want redis-connection", err, kind)
 	}
 	if s.exists(t, key) {
-		t.Error("key is there")
+		t.Error("key still exists")
 	}
 }
 
@@ -53,7 +52,7 @@ func TestTryLock_LostRequest(t *testing.T) {
 	})
 }
 
-// The reply that the lock is another's is lost. The other keeps it.
+// The reply that would have meant ErrHeld is lost.
 func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
@@ -81,7 +80,7 @@ func TestUnlock_Retries(t *testing.T) {
 				t.Errorf("unlock, whose %s was lost: %v", lost, err)
 			}
 			if s.exists(t, key) {
-				t.Errorf("key is there after an unlock whose %s was lost", lost)
+				t.Errorf("key still exists after an unlock whose %s was lost", lost)
 			}
 		})
 	}
@@ -98,16 +97,15 @@ func TestUnlock_CanceledContext(t *testing.T) {
 		t.Errorf("unlock: %v", err)
 	}
 	if s.exists(t, key) {
-		t.Error("key is there")
+		t.Error("key still exists")
 	}
 	if err := lease.Unlock(ctx); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("second unlock: %v, want ErrLost", err)
 	}
 }
 
-// The primary does not answer until the operation's deadline is over: it has
-// the lock then, and the caller was told that it has not. There is no link
-// between, in which the undoing could overtake the lock.
+// The primary writes the lock only after the caller's deadline. The client bypasses the
+// proxy, where the rollback could overtake the write.
 func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: testTimeout})
@@ -123,18 +121,17 @@ func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 			t.Errorf("got %v (%s), want redis-timeout", err, kind)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 }
 
-// lockWhilePaused tries a lock of a primary that is paused until the
-// operation's deadline is over, and releases what was granted.
+// lockWhilePaused calls TryLock with the primary paused past the deadline, and releases
+// the lock if it was granted.
 func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) error {
 	t.Helper()
-	// A server that wakes serves first the connection that it served last
-	// (epoll, level-triggered). If that is where the undoing comes from, it
-	// overtakes the lock: so it is none of the locker's.
+	// A resumed server first serves its most recent connection (level-triggered epoll). Make
+	// that an unrelated one, so that the rollback cannot overtake the write.
 	must(s.raw.Ping(t.Context()).Result())(t)
 	if err := s.Faults.Pause("primary"); err != nil {
 		t.Fatal(err)
@@ -144,7 +141,7 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 	resumed := make(chan error)
 	go func() {
 		<-ctx.Done()
-		time.Sleep(5 * time.Millisecond) // most likely the connection's deadline is over, too
+		time.Sleep(5 * time.Millisecond) // let the connection's deadline expire too
 		resumed <- s.Faults.Resume("primary")
 	}()
 	lease, err := locker.TryLock(ctx, key, 30*time.Second)
@@ -159,8 +156,8 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 	return err
 }
 
-// No reply arrives any more, so the failure says that the lock may be there.
-// It is not: the request to delete it has arrived.
+// All replies are lost, so the error reports a failed rollback although the server
+// executed it.
 func TestTryLock_RollbackReplyLost(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ResolveTimeout: 20 * time.Millisecond})
@@ -168,7 +165,7 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 		if err := client.Fill(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		for n := range 1000 { // more than can be asked for in that time
+		for n := range 1000 { // more than fit into the timeout
 			s.proxy.CutReply(n + 1)
 		}
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
@@ -176,11 +173,11 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 		if kind := lock.Kind(err); kind != "redis-connection" {
 			t.Errorf("got %v (%s), want redis-connection", err, kind)
 		}
-		if err != nil && !strings.Contains(err.Error(), "could not be undone") {
-			t.Errorf("%v does not say that the lock may be there", err)
+		if err != nil && !strings.Contains(err.Error(), "rollback failed") {
+			t.Errorf("got %v, want a failed rollback", err)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	}
 	for _, variant := range variants {
@@ -191,7 +188,6 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 	forEachWait(t, client, test)
 }
 
-// Without a connection nothing was sent, and there is nothing to undo.
 func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: testTimeout})
@@ -204,13 +200,13 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 		if kind := lock.Kind(err); kind != "redis-connection" {
 			t.Errorf("got %v (%s), want redis-connection", err, kind)
 		}
-		if err != nil && (!strings.Contains(err.Error(), "cannot connect to "+s.proxy.Addr()) || strings.Contains(err.Error(), "; then ")) {
-			t.Errorf("undone: %v", err)
+		if err != nil && (!strings.Contains(err.Error(), "cannot connect to "+s.proxy.Addr()) ||
+			strings.Contains(err.Error(), "; then ")) {
+			t.Errorf("got %v, want a dial error without a rollback", err)
 		}
 	}
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		// More often than the pool has connections: the library would stop
-		// trying.
+		// go-redis would stop dialing after PoolSize failures.
 		for range 3 {
 			_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 			wantDialError(t, err)
@@ -229,7 +225,7 @@ func TestTryLock_CanceledContext(t *testing.T) {
 			t.Errorf("got %v, want %v", err, context.Canceled)
 		}
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 }

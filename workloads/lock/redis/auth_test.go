@@ -11,8 +11,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// Redis asks for one password and the Sentinel for another, each of its
-// default user or of one with a name.
+// Redis and Sentinel have different credentials.
 func TestOpen_SentinelAuth(t *testing.T) {
 	for name, c := range map[string]struct {
 		redis, sentinel []string
@@ -44,7 +43,8 @@ func TestOpen_SentinelAuth(t *testing.T) {
 			if err := client.Fill(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix}); err != nil {
+			if err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true,
+				Prefix: prefix}); err != nil {
 				t.Error(err)
 			}
 			lease := must(redis.NewFencing(client, prefix).TryLock(t.Context(), prefix+"passwords", time.Minute))(t)
@@ -64,14 +64,13 @@ func TestOpen_SentinelAuth(t *testing.T) {
 	}
 }
 
-// wantOpenError checks that config is refused, with an error of that kind that
-// has all the words.
+// wantOpenError checks that Open fails with the given kind and substrings.
 func wantOpenError(t *testing.T, config redis.Config, kind string, substrings ...string) {
 	t.Helper()
 	client, err := redis.Open(t.Context(), config)
 	if err == nil {
 		client.Close()
-		t.Error("opened")
+		t.Error("Open succeeded, want an error")
 		return
 	}
 	if got := lock.Kind(err); got != kind {
@@ -79,7 +78,7 @@ func wantOpenError(t *testing.T, config redis.Config, kind string, substrings ..
 	}
 	for _, substring := range substrings {
 		if !strings.Contains(err.Error(), substring) {
-			t.Errorf("%q does not say %q", err, substring)
+			t.Errorf("got %q, want it to contain %q", err, substring)
 		}
 	}
 }

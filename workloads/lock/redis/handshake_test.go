@@ -8,14 +8,15 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// A new connection's greeting is answered with an error: nothing was sent, so
-// the lock is neither ours nor held by another.
+// A failed handshake means that nothing was sent, so the result is neither a grant nor
+// ErrHeld.
 func TestTryLock_HandshakeError(t *testing.T) {
 	s := startWithReplica(t)
 	if _, err := s.openAs(t, "~* +@all"); err != nil {
 		t.Fatal(err)
 	}
-	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4, ResolveTimeout: 100 * time.Millisecond})
+	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4,
+		ResolveTimeout: 100 * time.Millisecond})
 	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err(); err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +33,7 @@ func TestTryLock_HandshakeError(t *testing.T) {
 			return lock.Kind(err) == "redis-noauth"
 		})
 		if s.exists(t, key) {
-			t.Error("key is there")
+			t.Error("key still exists")
 		}
 	})
 }

@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-// redlockDialTimeout limits the wait for an independent server that is down, because
-// every session has to wait for it.
+// redlockDialTimeout is short because every session waits this long for a node that is
+// down.
 const redlockDialTimeout = time.Second
 
-// Quorum has clients of independent servers. An action succeeds if it
-// succeeds on a majority of them.
+// Quorum holds one client per Redlock node. Its operations need a majority to succeed.
 type Quorum []*Client
 
 // OpenWarm opens a client of one Redis, loads the lockers' scripts, and opens
@@ -30,8 +29,8 @@ func OpenWarm(ctx context.Context, config Config) (*Client, error) {
 	return client, nil
 }
 
-// OpenQuorum is OpenWarm for independent servers. A minority may be down.
-// All use the same config, except for their addresses.
+// OpenQuorum calls OpenWarm's steps for each Redlock node in addrs. A minority may be
+// down.
 func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
 	config.Sentinels, config.MasterName, config.DialTimeout = nil, "", redlockDialTimeout
 	for _, addr := range addrs {
@@ -58,8 +57,7 @@ func prepare(ctx context.Context, client *Client) error {
 	return client.Fill(ctx)
 }
 
-// Do calls a function for every server. It is enough if a majority answers,
-// because Redlock works without the rest.
+// Do calls do for every node. It tolerates an unreachable minority, as Redlock does.
 func (m Quorum) Do(ctx context.Context, do func(context.Context, *Client) error) error {
 	answered := 0
 	var lastErr error
@@ -75,13 +73,12 @@ func (m Quorum) Do(ctx context.Context, do func(context.Context, *Client) error)
 		}
 	}
 	if lastErr != nil && 2*answered <= len(m) {
-		return fmt.Errorf("only %d of %d independent Redis servers answer, and a majority must: %w", answered, len(m), lastErr)
+		return fmt.Errorf("no quorum: only %d of %d Redlock nodes are reachable: %w", answered, len(m), lastErr)
 	}
 	return nil
 }
 
-// unreachable tells whether a server cannot be reached or does not answer. It is
-// false if the server refuses a request.
+// unreachable reports whether err is a network error rather than an error reply.
 func unreachable(err error) bool {
 	var network net.Error
 	return replyCode(err) == "" && (errors.As(err, &network) || errors.Is(err, io.EOF))

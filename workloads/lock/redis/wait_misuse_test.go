@@ -14,9 +14,8 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// WAIT in other places than behind the write on its own connection does not
-// tell whether that write was acknowledged. This shows what it tells instead,
-// with a replica that acknowledges nothing, beside what setnx-wait says then.
+// WAIT is meaningful only after the write and on the same connection. With the replica
+// stopped, it reports false acknowledgements elsewhere, while setnx-wait reports none.
 func TestWait_FalseAcknowledgements(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
@@ -37,7 +36,7 @@ func TestWait_FalseAcknowledgements(t *testing.T) {
 	forEachWait(t, client, s.wantUnreplicated)
 
 	fresh := waitOnFreshConnection(t, s.Redis.Primary)
-	used := s.raw.Conn() // the library has said HELLO on it
+	used := s.raw.Conn() // go-redis has sent HELLO on it
 	defer used.Close()
 	onUsed := must(used.Wait(ctx, 1, 20*time.Millisecond).Result())(t)
 
@@ -45,30 +44,31 @@ func TestWait_FalseAcknowledgements(t *testing.T) {
 		[]string{prefix + "in a script"}).Result()
 
 	version := s.infoField(t, "redis_version")
-	t.Logf("Redis %s, replica stopped: WAIT on a fresh connection %s, on a used one %d, in a transaction %d, in a script %v (%v)",
+	t.Logf("Redis %s, replica stopped: WAIT on a fresh connection %s, on a used one %d, in a transaction %d, "+
+		"in a script %v (%v)",
 		version, fresh, onUsed, inTransaction.Val(), inScript, scriptErr)
 
 	// In a transaction it does not wait, and it counts the acknowledgements
 	// of what was written before it.
 	if inTransaction.Val() != 1 {
-		t.Errorf("in a transaction: %d, known is 1", inTransaction.Val())
+		t.Errorf("in a transaction: %d, want 1", inTransaction.Val())
 	}
 	// A connection that has written nothing remembers offset 0, which every
 	// replica has acknowledged. Up to 7.0 any command moves it, from 7.2 only
 	// one that wrote.
 	if fresh != "1" {
-		t.Errorf("on a fresh connection: %s, known is 1", fresh)
+		t.Errorf("on a fresh connection: %s, want 1", fresh)
 	}
 	if want := versionAtLeast(t, version, 7, 2); (onUsed == 1) != want {
-		t.Errorf("on a used connection: %d, known is 0 up to 7.0, and 1 from 7.2", onUsed)
+		t.Errorf("on a used connection: %d, want 0 up to 7.0, and 1 from 7.2", onUsed)
 	}
 	if !versionAtLeast(t, version, 7, 2) && scriptErr == nil {
-		t.Errorf("in a script: %v, known of this version is an error", inScript)
+		t.Errorf("in a script: %v, want an error", inScript)
 	}
 }
 
-// pauseSyncedReplica pauses the replica when it has acknowledged all
-// that was written, the primary's own messages to it included.
+// pauseSyncedReplica pauses the replica at a moment when it has acknowledged the primary's
+// whole replication stream.
 func (s *server) pauseSyncedReplica(t *testing.T) {
 	t.Helper()
 	upToDate := func() bool {
@@ -96,8 +96,7 @@ func (s *server) pauseSyncedReplica(t *testing.T) {
 	})
 }
 
-// waitOnFreshConnection returns what WAIT says as a connection's very first
-// command.
+// waitOnFreshConnection returns the reply to WAIT as a connection's first command.
 func waitOnFreshConnection(t *testing.T, addr string) string {
 	t.Helper()
 	conn := must(net.Dial("tcp", addr))(t)

@@ -8,23 +8,20 @@ import (
 	"time"
 )
 
-// The pauses of Persist between two attempts.
+// Bounds of the exponential backoff in Retry.
 const (
 	minBackoff = time.Millisecond
 	maxBackoff = 64 * time.Millisecond
 )
 
-// retryingLocker repeats its attempts.
 type retryingLocker struct {
 	locker  Locker
 	timeout time.Duration
 }
 
-// Retry returns a locker that tries again while another holder has the lock,
-// until timeout has passed or the context ends. A Queuer waits in its service's
-// queue instead. Otherwise the pauses are random, up to a limit that doubles
-// from 1 to 64 ms ("full jitter"), so that waiting clients do not all try at
-// the same time. Each attempt costs locker's round trips.
+// Retry returns a locker that retries on ErrHeld until timeout elapses or the context is
+// done. It uses exponential backoff from 1 to 64 ms with full jitter. A Queuer waits in
+// its service's queue instead.
 func Retry(locker Locker, timeout time.Duration) Locker {
 	if queuer, ok := locker.(Queuer); ok {
 		return queuingLocker{queuer: queuer, timeout: timeout}
@@ -32,13 +29,11 @@ func Retry(locker Locker, timeout time.Duration) Locker {
 	return retryingLocker{locker: locker, timeout: timeout}
 }
 
-// queuingLocker waits in its service's own queue.
 type queuingLocker struct {
 	queuer  Queuer
 	timeout time.Duration
 }
 
-// TryLock waits for at most the timeout.
 func (q queuingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, q.timeout)
 	defer cancel()
@@ -72,9 +67,8 @@ func (p retryingLocker) TryLock(ctx context.Context, key string, ttl time.Durati
 	}
 }
 
-// interrupted tells whether an attempt failed only because ctx ended. That is not
-// so if the attempt could not be undone, because then the server does not
-// answer.
+// interrupted reports whether an attempt failed only because ctx ended. If its rollback
+// failed too, the server is unresponsive, which must not be reported as ErrHeld.
 func interrupted(ctx context.Context, err error) bool {
 	var cleanup *cleanupError
 	if err == nil || !Expired(ctx) || errors.As(err, &cleanup) {

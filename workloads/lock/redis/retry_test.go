@@ -12,8 +12,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// countingLocker is a locker that counts its attempts and tells of those that have
-// been answered.
+// countingLocker counts attempts and calls a hook after each.
 type countingLocker struct {
 	lock.Locker
 	attempts     atomic.Int64
@@ -29,7 +28,7 @@ func (w *countingLocker) TryLock(ctx context.Context, key string, ttl time.Durat
 	return lease, err
 }
 
-// contended is a locker of a server where another holds the lock at key.
+// contended returns a locker and a key that is already locked.
 func contended(t *testing.T) (s *server, w *countingLocker, holder lock.Lease, key string) {
 	t.Helper()
 	s = start(t, env.Spec{})
@@ -74,23 +73,22 @@ func TestRetry_Timeout(t *testing.T) {
 	}
 }
 
-// The operation was due a while ago, so that its context ends before the
-// timeout does.
 func TestRetry_ContextDone(t *testing.T) {
 	_, w, _, key := contended(t)
 	t.Run("deadline", func(t *testing.T) {
-		for range 20 { // now between two attempts, now in the middle of one
+		for range 20 { // expire both between and during attempts
 			before := w.attempts.Load()
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 			_, err := lock.Retry(w, time.Hour).TryLock(ctx, key, time.Minute)
 			cancel()
 			if err != nil && !errors.Is(err, lock.ErrHeld) && w.attempts.Load() == before+1 {
-				continue // there was no answer at all
+				continue // the first attempt timed out
 			}
 			wantHeld(t, err)
 		}
 	})
-	for name, cause := range map[string]error{"cancelled": context.Canceled, "cancelled for a reason": errors.New("the driver stops")} {
+	for name, cause := range map[string]error{"canceled": context.Canceled,
+		"canceled for a reason": errors.New("the driver stops")} {
 		t.Run(name, func(t *testing.T) {
 			before := w.attempts.Load()
 			ctx, cancel := context.WithCancelCause(t.Context())
@@ -102,20 +100,19 @@ func TestRetry_ContextDone(t *testing.T) {
 			_, err := lock.Retry(w, time.Hour).TryLock(ctx, key, time.Minute)
 			wantHeld(t, err)
 			if !errors.Is(err, cause) {
-				t.Errorf("%v does not tell why it ended", err)
+				t.Errorf("got %v, want it to wrap the cause", err)
 			}
 		})
 	}
 }
 
-// An attempt that gets no answer because the server stands still is no proof
-// that the lock is held.
+// A timeout from a paused server must not be reported as ErrHeld.
 func TestRetry_UnresponsiveServer(t *testing.T) {
 	s, _, _, key := contended(t)
 	client := s.open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 1, ResolveTimeout: 10 * time.Millisecond})
 	w := &countingLocker{Locker: must(redis.NewSetNX(client, ""))(t)}
 	// On a busy machine the deadline may pass before a second attempt is on its way.
-	eventually(t, "an attempt is cut off that the paused server did not answer", func() bool {
+	eventually(t, "a retry times out on the paused server", func() bool {
 		before := w.attempts.Load()
 		w.afterAttempt = func(attempt int64, _ error) {
 			if attempt == before+1 {
