@@ -9,7 +9,7 @@ import (
 	"lockcost/results/text"
 )
 
-// sweepPlotter draws the record of a sweep.
+// sweepPlotter draws the figures of a sweep.
 type sweepPlotter struct {
 	record *results.Capacity
 	styles map[string]style // by name
@@ -26,15 +26,15 @@ func newSweepPlotter(record *results.Capacity) sweepPlotter {
 	return sweepPlotter{record, stylesOf(paths)}
 }
 
-// figures returns the figures that the record has data for, in reading order.
-// Without any data, it returns one that says so.
+// figures returns the figures in reading order, or a placeholder if there is no data.
 func (s sweepPlotter) figures() []figure {
 	all := append(pages("knee", s.knees()...), pages("rtt", s.roundTrips()...)...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
+		all = append(all,
+			pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
 	}
 	if len(all) == 0 {
-		all = pages("knee", s.page("How much load each path can take", "Nothing was measured yet.", chart.Panels{}))
+		all = pages("knee", s.page("Highest sustained rate", "Nothing was measured yet.", chart.Panels{}))
 	}
 	return all
 }
@@ -43,10 +43,10 @@ func (s sweepPlotter) figures() []figure {
 func (s sweepPlotter) page(title, caption string, body chart.Body) chart.Page {
 	page := chart.Page{Title: title, Caption: []string{environmentCaption(s.record.Environment), caption}, Body: body}
 	if s.record.Interrupted {
-		page.Warning = "UNFINISHED: this is what is known so far"
+		page.Warning = "INTERRUPTED: partial results"
 	}
 	if len(s.record.Down) > 0 {
-		page.Notes = []string{"Down while all of this was measured: " + strings.Join(s.record.Down, ", ") + "."}
+		page.Notes = []string{"Nodes down during the sweep: " + strings.Join(s.record.Down, ", ") + "."}
 	}
 	return page
 }

@@ -30,9 +30,11 @@ func (s *runPlotter) cost(title string, metrics ...metric) chart.Page {
 	})
 	body := chart.Rows{Rows: rows, Dense: len(rows) > slideRows}
 	for _, m := range metrics {
-		body.Columns = append(body.Columns, chart.Column{Kind: chart.Dots, Title: string(m.span) + " " + m.at.Title(), Zero: "vs setnx"})
+		body.Columns = append(body.Columns, chart.Column{Kind: chart.Dots, Title: string(m.span) + " " + m.at.Title(),
+			Zero: "vs setnx"})
 	}
-	notes := []string{"Dots: difference from setnx in a typical round. Bars: 95 % confidence interval; hollow dots are not resolved."}
+	notes := []string{"Dots: difference from setnx in a typical round. Bars: 95 % confidence interval; " +
+		"hollow dots are not resolved."}
 	if len(metrics) == 0 {
 		notes = []string{"There is nothing to compare: that needs usable rounds of setnx and of another path."}
 	}
@@ -46,7 +48,8 @@ func (s *runPlotter) cost(title string, metrics ...metric) chart.Page {
 				cost = p.Cost[m.span][m.at]
 			}
 			if cost.Rounds > 0 && cost.MarginNS == nil {
-				notes = append(notes[:1], fmt.Sprintf("An interval needs %d rounds; a difference without one may be noise.", results.MinRounds))
+				notes = append(notes[:1], fmt.Sprintf("An interval needs %d rounds; a difference without one may be noise.",
+					results.MinRounds))
 			}
 			rows[i].Cells = append(rows[i].Cells, costDot(cost))
 		}
@@ -63,7 +66,7 @@ func costDot(c results.Cost) chart.Cell {
 	return chart.Cell{Text: text.Cost(c), Value: diff, Low: diff - margin, High: diff + margin}
 }
 
-// orNaN returns a number, or NaN if it is missing.
+// orNaN returns *n, or NaN if n is nil.
 func orNaN[N int64 | float64](n *N) float64 {
 	if n == nil {
 		return math.NaN()

@@ -23,7 +23,7 @@ func (f failoverPlotter) figures() []figure {
 func (f failoverPlotter) page(title, caption string, body chart.Body) chart.Page {
 	page := chart.Page{Title: title, Caption: []string{text.FailoverHeadline(f.record), caption}, Body: body}
 	if f.record.Interrupted {
-		page.Warning = "INTERRUPTED: this run was stopped before its end"
+		page.Warning = "INTERRUPTED: partial results"
 	}
 	return page
 }
@@ -32,13 +32,13 @@ func (f failoverPlotter) page(title, caption string, body chart.Body) chart.Page
 // others of the same name.
 func (f failoverPlotter) label(s results.Scenario) string {
 	label := f.record.Label(s)
-	if f.record.Plan.HoldNS == 0 { // then the hold time follows from the other settings
+	if f.record.Plan.HoldNS == 0 { // the hold time is derived from the other settings
 		label, _, _ = strings.Cut(label, ", hold ")
 	}
 	return label
 }
 
-// paths returns the paths that were tried, grouped by kind.
+// paths returns the tested paths, grouped by kind.
 func (f failoverPlotter) paths() (labels []string) {
 	for _, g := range results.GroupByKind(f.record.Scenarios, func(s results.Scenario) results.Kind { return s.Kind }) {
 		for _, s := range g.Items {
@@ -50,9 +50,8 @@ func (f failoverPlotter) paths() (labels []string) {
 	return labels
 }
 
-// eachPath picks one scenario for each path, of those that holds accepts. It
-// prefers the steady crash without a variant, then the first timed one, then the
-// first.
+// eachPath picks one matching scenario per path. It prefers plain crash-steady, then any
+// timed scenario.
 func (f failoverPlotter) eachPath(match func(results.Scenario) bool) (chosen []results.Scenario) {
 	rank := func(s results.Scenario) int {
 		switch {
@@ -77,8 +76,7 @@ func (f failoverPlotter) eachPath(match func(results.Scenario) bool) (chosen []r
 	return chosen
 }
 
-// chunks splits items into pages of about the same size, with at most `most` items
-// on each. It uses as few pages as possible.
+// chunks splits items into as few pages as possible, of about equal size.
 func chunks[T any](all []T, perPage int) [][]T {
 	if len(all) == 0 {
 		return nil

@@ -33,8 +33,8 @@ func TestFailoverFigures_Texts(t *testing.T) {
 	}{
 		"four paths": {read("failover/matrix"), texts{
 			"safety":        {"replicas: 1 or 2", "delayed write", "duplicate charge", "duplicate call", "none"},
-			"timeline":      {"noticed", "first grant", "granted", "failed", "seconds from the fault"},
-			"failover-time": {"nobody gets a lock", "setnx-wait", "until an operator acts"},
+			"timeline":      {"detected", "first grant", "granted", "failed", "seconds from the fault"},
+			"failover-time": {"Outage after", "setnx-wait", "until an operator acts"},
 		}},
 		"other services": {read("failover/services"), texts{"safety": {"guard=token", "does not apply"}}},
 		"long names":     {longNames, texts{"safety": {"round-trips=2"}, "failover-time": {"round-trips=2"}}},
@@ -54,7 +54,7 @@ func TestFailoverFigures_Texts(t *testing.T) {
 			for figure, wants := range c.want {
 				for _, want := range wants {
 					if !strings.Contains(got[figure], want) {
-						t.Errorf("%s says %q, want %q in it", figure, got[figure], want)
+						t.Errorf("%s: got text %q, want substring %q", figure, got[figure], want)
 					}
 				}
 			}

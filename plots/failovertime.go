@@ -16,20 +16,20 @@ import (
 // step for several values of Sentinel's down-after, if there are several.
 func (f failoverPlotter) times() (all []chart.Page) {
 	if rows := f.outages(); len(rows.Rows) > 1 {
-		all = append(all, f.page("How long nobody gets a lock after one lock server is killed",
-			"Dot: the median of the trials. Line: from the shortest to the longest.", rows))
+		all = append(all, f.page("Outage after one lock server is killed",
+			"Dots: median of the trials. Bars: minimum to maximum.", rows))
 	}
 	if panel := f.steps(); len(panel.Lines) > 0 {
-		all = append(all, f.page("How long a failover takes, by Sentinel's down-after",
-			"Dot: the median of the trials. Line: from the shortest to the longest. "+
-				"Sentinel does not act before a primary was silent for down-after.",
+		all = append(all, f.page("Failover time by Sentinel's down-after",
+			"Dots: median of the trials. Bars: minimum to maximum. "+
+				"Sentinel acts only once the primary has been unreachable for down-after.",
 			chart.Panels{Panels: []chart.Panel{panel}}))
 	}
 	return all
 }
 
 // outages has a row for each timed crash. Scenarios in which the script restores a
-// server are left out, because their outage is as long as the script makes it.
+// server are omitted, because their outage is as long as the script makes it.
 func (f failoverPlotter) outages() chart.Rows {
 	rows := chart.Rows{Dense: true, Columns: []chart.Column{{Kind: chart.Dots, Title: "Longest time without a grant"}}}
 	known := palette{}
@@ -49,8 +49,8 @@ func (f failoverPlotter) outages() chart.Rows {
 	return rows
 }
 
-// rangeOf returns the median, the shortest and the longest time of a moment over
-// the trials, in nanoseconds. The median is NaN if no trial has it.
+// rangeOf returns the median, minimum and maximum of a timing over the trials, in
+// nanoseconds. The median is NaN if no trial has it.
 func rangeOf(s results.Scenario, timing results.Timing) (median, low, high float64) {
 	stat := s.Times[timing]
 	if stat.N == 0 {
@@ -105,6 +105,6 @@ func (f failoverPlotter) steps() chart.Panel {
 	}
 	panel.Lines = append(panel.Lines, downAfter)
 	panel.X = chart.Linear("down-after", chart.Duration, float64(shown[len(shown)-1].DownAfterNS))
-	panel.Y = chart.Linear("time from the crash", chart.Duration, chart.YValues(panel.Lines...)...)
+	panel.Y = chart.Linear("time since the crash", chart.Duration, chart.YValues(panel.Lines...)...)
 	return panel
 }

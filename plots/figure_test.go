@@ -20,7 +20,7 @@ import (
 
 const reference = "../results/reference/"
 
-// editedRun is the reference run of the whole job, with a change.
+// editedRun loads the reference run and applies change to it.
 func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
 	t.Helper()
 	dir := reference + "charge"
@@ -41,7 +41,6 @@ func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
 	return s
 }
 
-// runsOf are the runs of a path.
 func runsOf(r *results.Record, path string) []results.Run {
 	return r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == path })].Runs
 }
@@ -56,8 +55,7 @@ func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
 	return newSweepPlotter(record).figures()
 }
 
-// TestFigures_LabelsAndLayout draws all figures of several
-// records. Of each it names all figures, with words that must be on them.
+// Each case lists all expected figures, with text that they must contain.
 func TestFigures_LabelsAndLayout(t *testing.T) {
 	run := func(change func(*results.Record)) func(*testing.T) []figure {
 		return func(t *testing.T) []figure { return editedRun(t, change).figures() }
@@ -88,7 +86,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				"percentiles-2": {"optimistic"}, "stages": {"notify=yes"}, "timeseries": nil, "resources": nil,
 			},
 		},
-		"doubtful run": {
+		"inconclusive run": {
 			run(func(r *results.Record) {
 				r.Interrupted = true
 				for i := range runsOf(r, "fencing") {
@@ -100,7 +98,8 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 			}),
 			map[string][]string{
 				"cost": {"INTERRUPTED", "INCONCLUSIVE", "no grant in "}, "job": nil,
-				"percentiles": {"INCONCLUSIVE", "setnx-wait is not drawn: no grant"}, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
+				"percentiles": {"INCONCLUSIVE", "setnx-wait is not drawn: no grant"}, "percentiles-2": nil, "stages": nil,
+				"timeseries": nil, "resources": nil,
 			},
 		},
 		"invalid setnx": {
@@ -110,7 +109,8 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				}
 			}),
 			map[string][]string{
-				"cost": {"INCONCLUSIVE: setnx itself"}, "job": nil, "percentiles": nil, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
+				"cost": {"INCONCLUSIVE: setnx itself"}, "job": nil, "percentiles": nil, "percentiles-2": nil, "stages": nil,
+				"timeseries": nil, "resources": nil,
 			},
 		},
 		"long names": {
@@ -118,12 +118,14 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				for i := range r.Paths {
 					if r.Paths[i].Path == "fencing" {
 						r.Paths[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
-						r.Paths[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long", "third": "1"}
+						r.Paths[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long",
+							"third": "1"}
 					}
 				}
 			}),
 			map[string][]string{
-				"cost": {"a-name-that", "third=1"}, "job": nil, "percentiles": {"a-name-that-does"}, "percentiles-2": nil, "stages": nil, "timeseries": nil, "resources": nil,
+				"cost": {"a-name-that", "third=1"}, "job": nil, "percentiles": {"a-name-that-does"}, "percentiles-2": nil,
+				"stages": nil, "timeseries": nil, "resources": nil,
 			},
 		},
 		"one path, the lock alone": {
@@ -131,7 +133,8 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				r.Plan.Effect = results.EffectNone
 				r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
 			}),
-			map[string][]string{"cost": {"nothing to draw", "nothing to compare"}, "percentiles": nil, "stages": nil, "timeseries": nil, "resources": nil},
+			map[string][]string{"cost": {"nothing to draw", "nothing to compare"}, "percentiles": nil, "stages": nil,
+				"timeseries": nil, "resources": nil},
 		},
 		"sweep": {
 			func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
@@ -140,7 +143,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				"resources": {"jobs/s"},
 			},
 		},
-		"doubtful sweep": {
+		"inconclusive sweep": {
 			func(t *testing.T) []figure {
 				return sweepOf(t, func(c *results.Capacity) {
 					c.Interrupted, c.Down, c.Series, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
@@ -149,11 +152,11 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				})
 			},
 			map[string][]string{
-				"knee":      {"UNFINISHED", "unknown", "Down while all", "(unconfirmed)"},
+				"knee":      {"INTERRUPTED", "unknown", "Nodes down", "(unconfirmed)"},
 				"resources": {"/s"},
 			},
 		},
-		"sweep not begun": {
+		"empty sweep": {
 			func(*testing.T) []figure { return newSweepPlotter(&results.Capacity{}).figures() },
 			map[string][]string{"knee": {"Nothing was measured yet"}},
 		},
@@ -165,7 +168,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				drawn[f.name] = true
 				words, known := c.words[f.name]
 				if !known {
-					t.Errorf("there is a figure %s", f.name)
+					t.Errorf("unexpected figure %s", f.name)
 				}
 				svg, err := f.SVG()
 				if err != nil {
@@ -174,13 +177,13 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				got := checkTexts(t, f.name, svg)
 				for _, word := range words {
 					if !strings.Contains(got, word) {
-						t.Errorf("%s does not say %q", f.name, word)
+						t.Errorf("%s does not contain %q", f.name, word)
 					}
 				}
 			}
 			for figure := range c.words {
 				if !drawn[figure] {
-					t.Errorf("there is no figure %s", figure)
+					t.Errorf("missing figure %s", figure)
 				}
 			}
 		})
@@ -205,7 +208,7 @@ func TestDraw_Deterministic(t *testing.T) {
 			}
 			if strings.HasSuffix(file, ".png") {
 				if size, err := png.DecodeConfig(bytes.NewReader(a)); err != nil || size.Width != 1600 {
-					t.Errorf("%s is %d pixels wide: %v", file, size.Width, err)
+					t.Errorf("%s: got width %d, error %v; want 1600", file, size.Width, err)
 				}
 			}
 		}
@@ -218,7 +221,7 @@ func TestRunPlotter_MissingLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, missing := range map[string]error{
-		"fencing has no interval log": os.ErrNotExist, "fencing: its interval log is damaged and lacks ": nil,
+		"fencing has no interval log": os.ErrNotExist, "fencing: its interval log is corrupt and lacks ": nil,
 	} {
 		s, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, missing })
 		if err != nil || !slices.ContainsFunc(s.notes, func(note string) bool { return strings.HasPrefix(note, want) }) {
@@ -226,8 +229,9 @@ func TestRunPlotter_MissingLogs(t *testing.T) {
 		}
 	}
 	broken := errors.New("line 7: broken")
-	if _, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, broken }); !errors.Is(err, broken) {
-		t.Errorf("a log that cannot be read: %v", err)
+	if _, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, broken }); !errors.Is(err,
+		broken) {
+		t.Errorf("got %v, want the read error", err)
 	}
 }
 
@@ -242,15 +246,15 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 		dir, out string
 		want     string
 	}{
-		"below a file":          {Draw, reference + "charge", filepath.Join(blocked, "figures"), blocked},
-		"without a run":         {Draw, empty, empty, empty},
-		"without failovers":     {DrawFailover, empty, empty, empty},
-		"without a sweep":       {DrawCapacity, empty, empty, empty},
-		"a sweep below a file":  {DrawCapacity, reference + "capacity", filepath.Join(blocked, "figures"), blocked},
-		"failovers, below that": {DrawFailover, reference + "failover/matrix", filepath.Join(blocked, "figures"), blocked},
+		"below a file":           {Draw, reference + "charge", filepath.Join(blocked, "figures"), blocked},
+		"without a run":          {Draw, empty, empty, empty},
+		"without failovers":      {DrawFailover, empty, empty, empty},
+		"without a sweep":        {DrawCapacity, empty, empty, empty},
+		"a sweep below a file":   {DrawCapacity, reference + "capacity", filepath.Join(blocked, "figures"), blocked},
+		"failovers below a file": {DrawFailover, reference + "failover/matrix", filepath.Join(blocked, "figures"), blocked},
 	} {
 		if _, err := c.draw(c.dir, c.out); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error naming %s", name, err, c.want)
 		}
 	}
 }
@@ -260,29 +264,30 @@ func TestPalette_DistinctStyles(t *testing.T) {
 	for name := range fixedStyles {
 		s := palette{}.next(name)
 		if other, taken := seen[s]; taken {
-			t.Errorf("%s and %s look the same", name, other)
+			t.Errorf("%s and %s have the same style", name, other)
 		}
 		seen[s] = name
 	}
 	again := palette{}
 	if again.next("setnx-wait") == again.next("setnx-wait") || again.next("mine") == again.next("yours") {
-		t.Error("two distances of a path, or two unknown paths, look the same")
+		t.Error("two variants of a path, or two unknown paths, have the same style")
 	}
 	if near, far := again.next("ours"), again.next("ours"); near.color != far.color || near == far {
-		t.Errorf("two distances of an unknown path look like %v and %v", near, far)
+		t.Errorf("variants of an unknown path: got %v and %v, want one color with different dashes", near, far)
 	}
 }
 
 func TestResourceChart_UnknownValues(t *testing.T) {
 	primary, sent := 10e3, 70.0
 	rows := resourceChart([]resourceRow{{chart.Row{Name: "setnx"}, map[string]results.Resources{
-		"primary": {CPUNS: &primary, BytesIn: &sent, BytesOut: &sent, ReplicationBytes: &sent}, "ledger": {}, "replica": {CPUNS: &primary, ReplicationBytes: &sent},
+		"primary": {CPUNS: &primary, BytesIn: &sent, BytesOut: &sent, ReplicationBytes: &sent}, "ledger": {},
+		"replica": {CPUNS: &primary, ReplicationBytes: &sent},
 	}}}).Rows
 	var texts []string
 	for _, cell := range rows[0].Cells[1:] {
 		texts = append(texts, cell.Text)
 	}
 	if want := []string{"10.0 µs", "10.0 µs", "?", "≥ 20.0 µs", "≥ 210 B"}; !slices.Equal(texts, want) {
-		t.Errorf("%q, want %q", texts, want)
+		t.Errorf("got %q, want %q", texts, want)
 	}
 }

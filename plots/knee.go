@@ -9,7 +9,8 @@ import (
 	"lockcost/results/units"
 )
 
-const kneeCaption = "Each dot is a rate that was tried; hollow if it missed the SLO (dotted line) or was not sustained. " +
+const kneeCaption = "Each dot is a rate that was tried; hollow if it missed the SLO (dotted line) or was not " +
+	"sustained. " +
 	"Vertical lines: the range of the limit."
 
 // knees draws the percentile of each SLO by rate, with a panel for each limit.
@@ -30,7 +31,8 @@ func (s sweepPlotter) knees() (all []chart.Page) {
 		}
 		var sloPages []chart.Page
 		for part := range slices.Chunk(panels, perPage) {
-			sloPages = append(sloPages, s.page("Highest sustained rate with "+slo.Title(), kneeCaption, chart.Panels{Panels: part, Columns: min(2, len(part))}))
+			sloPages = append(sloPages, s.page("Highest sustained rate with "+slo.Title(), kneeCaption,
+				chart.Panels{Panels: part, Columns: min(2, len(part))}))
 		}
 		all = append(all, numbered(sloPages)...)
 	}
@@ -43,7 +45,8 @@ func (s sweepPlotter) kneePanel(l results.Limit) chart.Panel {
 	var rates []float64
 	for _, step := range l.Steps {
 		rates = append(rates, step.RatePerS)
-		steps.Points = append(steps.Points, chart.Point{X: step.RatePerS, Y: orNaN(step.ValueNS), Hollow: step.Outcome != results.StepPassed})
+		steps.Points = append(steps.Points, chart.Point{X: step.RatePerS, Y: orNaN(step.ValueNS),
+			Hollow: step.Outcome != results.StepPassed})
 		slo.Points = append(slo.Points, chart.Point{X: step.RatePerS, Y: float64(l.SLO.LimitNS)})
 	}
 	panel := chart.Panel{

@@ -5,8 +5,7 @@ import (
 	"lockcost/results"
 )
 
-// percentiles draws whole distributions with a stretched tail. One page is for
-// taking the lock, the other for the whole job.
+// percentiles draws the latency distributions of the acquire and of the job.
 func (s *runPlotter) percentiles() []chart.Page {
 	all := []chart.Page{s.distribution("Acquire latency by percentile", results.SpanAcquire)}
 	if s.hasJob() {

@@ -1,6 +1,5 @@
-// Package plots draws the figures of a run, of failovers and of a sweep. It needs
-// only their folder and no server, and the same folder always gives the same bytes.
-// Each figure has its own file. Package chart has the parts that they share.
+// Package plots draws the figures of runs, failover trials and sweeps from their result
+// directories. The output is deterministic.
 //
 // Percentiles come from merged histograms and are never averaged. Only means are
 // stacked, because only means add up.
@@ -25,7 +24,7 @@ type Figure struct {
 	// safety, timeline or failover-time for failovers; knee, rtt or resources for a
 	// sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
-	Title string   `json:"title"` // as written on the figure
+	Title string   `json:"title"`
 	Files []string `json:"files"` // one PNG and one SVG
 	Notes []string `json:"notes"` // what is missing from the figure, and why; also written on it
 }
@@ -35,16 +34,15 @@ type Figure struct {
 type Drawing struct {
 	Name       string   // same as Figure.Name
 	Title      string   // what it shows
-	Warning    string   // a warning that readers must see before they trust the figure; "" for none
+	Warning    string   // shown prominently; optional
 	Caption    []string // paragraphs: what was measured, and how to read it
 	Notes      []string // what is missing from the figure, and why
-	Standalone []byte   // SVG with all these texts, to be used alone
-	Body       []byte   // SVG without them, for a document that writes them itself
+	Standalone []byte   // SVG including the text above
+	Body       []byte   // SVG of the chart only, for embedding
 }
 
-// Draw draws the figures of the run in folder dir. It saves them in folder out, and
-// creates that if necessary. An error names the file that could not be read or
-// written.
+// Draw draws the figures of the run in dir and saves them in out, which it creates if
+// necessary.
 func Draw(dir, out string) ([]Figure, error) {
 	s, err := load(dir)
 	if err != nil {
@@ -53,7 +51,7 @@ func Draw(dir, out string) ([]Figure, error) {
 	return save(s.figures(), out)
 }
 
-// DrawFailover does the same for the failovers in folder dir.
+// DrawFailover is like Draw for failover trials.
 func DrawFailover(dir, out string) ([]Figure, error) {
 	record, err := store.Failovers.Load(dir)
 	if err != nil {
@@ -62,7 +60,7 @@ func DrawFailover(dir, out string) ([]Figure, error) {
 	return save(failoverPlotter{record}.figures(), out)
 }
 
-// DrawCapacity does the same for the sweep in folder dir.
+// DrawCapacity is like Draw for a sweep.
 func DrawCapacity(dir, out string) ([]Figure, error) {
 	record, err := store.Sweeps.Load(dir)
 	if err != nil {
@@ -71,7 +69,7 @@ func DrawCapacity(dir, out string) ([]Figure, error) {
 	return save(newSweepPlotter(record).figures(), out)
 }
 
-// RunDrawings reads the run in folder dir and draws its figures.
+// RunDrawings loads the run in dir and draws its figures.
 func RunDrawings(dir string) (*results.Record, []Drawing, error) {
 	s, err := load(dir)
 	if err != nil {
@@ -119,11 +117,11 @@ func numbered(all []chart.Page) []chart.Page {
 	return all
 }
 
-// save writes figures into a folder, and creates it if necessary. After an error,
+// save writes figures into a directory, and creates it if necessary. After an error,
 // it returns the figures that it has written.
 func save(figures []figure, out string) ([]Figure, error) {
 	if err := os.MkdirAll(out, 0o755); err != nil {
-		return nil, fmt.Errorf("make the folder for figures: %w", err)
+		return nil, fmt.Errorf("create figure directory: %w", err)
 	}
 	var drawn []Figure
 	for _, f := range figures {
@@ -158,12 +156,13 @@ func drawings(figures []figure) ([]Drawing, error) {
 		if err != nil {
 			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
 		}
-		all[i] = Drawing{Name: f.name, Title: f.Title, Warning: f.Warning, Caption: f.Caption, Notes: f.Notes, Standalone: whole, Body: body}
+		all[i] = Drawing{Name: f.name, Title: f.Title, Warning: f.Warning, Caption: f.Caption, Notes: f.Notes,
+			Standalone: whole, Body: body}
 	}
 	return all, nil
 }
 
-// environmentCaption says in one line what was measured, and on which servers.
+// environmentCaption describes the servers and the machine in one line.
 func environmentCaption(env results.Environment, parts ...string) string {
 	parts = append(parts, env.Topology)
 	if env.CPUs > 0 {

@@ -11,7 +11,7 @@ import (
 	"lockcost/results/analysis"
 )
 
-const resourceCaption = "Lock: the servers that grant it, with their Sentinels. Network: all that clients and servers send. ?: not known."
+const resourceCaption = "Lock: lock servers and Sentinels. Network: client and replication traffic. ?: unknown."
 
 // resources has a row for each path whose use of resources was measured.
 func (s *runPlotter) resources() (all []resourceRow) {
@@ -22,13 +22,13 @@ func (s *runPlotter) resources() (all []resourceRow) {
 	return all
 }
 
-// resourceRow is a path with what an operation uses on the servers, by role.
+// resourceRow is a path's resource usage per operation, by server role.
 type resourceRow struct {
 	chart.Row
 	roles map[string]results.Resources
 }
 
-// resourceChart draws processor time as bars, with the bytes beside them.
+// resourceChart draws CPU time as bars, with the bytes beside them.
 func resourceChart(all []resourceRow) chart.Rows {
 	parts := []part{{"lock", chart.Blue}, {"replicas", chart.SkyBlue}, {"ledger", chart.Orange}}
 	var rows []chart.Row
@@ -50,14 +50,13 @@ func resourceChart(all []resourceRow) chart.Rows {
 		row.Cells = []chart.Cell{{Text: bytesText(row.roles)}}
 		rows, times = append(rows, row.Row), append(times, cpu)
 	}
-	drawn := stacked("mean processor time", parts, rows, times)
+	drawn := stacked("mean CPU time", parts, rows, times)
 	drawn.Columns = append(drawn.Columns, chart.Column{Title: "network"})
 	return drawn
 }
 
-// bytesText writes how many bytes clients exchanged with servers, and how many
-// primaries and members sent to other servers. It leaves out what replicas
-// received, because that is the same again.
+// bytesText formats the sum of client and replication traffic. Replication is counted only
+// at the sender.
 func bytesText(roles map[string]results.Resources) string {
 	sum, prefix := 0.0, ""
 	for _, role := range slices.Sorted(maps.Keys(roles)) {

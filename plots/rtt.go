@@ -17,8 +17,10 @@ func (s sweepPlotter) roundTrips() (all []chart.Page) {
 		panels := []chart.Panel{s.rttPanel(series, results.P50), s.rttPanel(series, results.P99)}
 		panels = slices.DeleteFunc(panels, func(p chart.Panel) bool { return len(p.Lines) == 0 })
 		if len(panels) > 0 {
-			title := fmt.Sprintf("Latency of the %s by %s RTT, at %s/s", series.Span(), series.Hop.Peer(), units.Rate(s.record.Plan.RatePerS))
-			all = append(all, s.page(title, "Percentiles of all operations, with a least-squares fit of P50. Hollow dots are inconclusive.", chart.Panels{Panels: panels}))
+			title := fmt.Sprintf("Latency of the %s by %s RTT, at %s/s",
+				series.Span(), series.Hop.Peer(), units.Rate(s.record.Plan.RatePerS))
+			all = append(all, s.page(title, "Percentiles of all operations, with a least-squares fit of P50. "+
+				"Hollow dots are inconclusive.", chart.Panels{Panels: panels}))
 		}
 	}
 	return all

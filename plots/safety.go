@@ -10,7 +10,7 @@ import (
 	"lockcost/results/text"
 )
 
-// Black text is readable on these colours, and they differ in greyscale too.
+// Black text is readable on these colors, and they differ in grayscale too.
 var (
 	corruptFill = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
 	anomalyFill = color.RGBA{R: 0xf7, G: 0xd6, B: 0x8c, A: 0xff}

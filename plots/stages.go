@@ -10,10 +10,10 @@ import (
 	"lockcost/results/units"
 )
 
-// stages draws where the time goes on average. It uses means because they add up,
-// unlike percentiles.
+// stages draws the latency breakdown. It uses means because percentiles do not add up.
 func (s *runPlotter) stages() chart.Page {
-	parts := []part{{"acquire", chart.Blue}, {"effect", chart.Yellow}, {"release", chart.Orange}, {"rest", chart.LightGray}}
+	parts := []part{{"acquire", chart.Blue}, {"effect", chart.Yellow}, {"release", chart.Orange},
+		{"other", chart.LightGray}}
 	rows, paths := s.rows(func(p results.Path) bool { return skipReason(p) == "" })
 	var means [][]float64
 	for _, p := range paths {
@@ -21,9 +21,9 @@ func (s *runPlotter) stages() chart.Page {
 	}
 	caption := "The mean time of each stage, over all runs."
 	if slices.ContainsFunc(means, func(row []float64) bool { return row[3] > 0 }) {
-		caption += " Rest: what the whole job took beyond its stages, such as the time that the lock was held on purpose."
+		caption += " Other: time outside these stages, such as --hold."
 	}
-	return s.page("Where the time goes", caption, stacked("mean time", parts, rows, means))
+	return s.page("Latency breakdown", caption, stacked("mean time", parts, rows, means))
 }
 
 // stageMeans returns the mean times of acquire, effect and release, and the rest of
@@ -54,14 +54,14 @@ func meanOf(runs []results.Run, name results.SpanName) float64 {
 	return sum / max(n, 1)
 }
 
-// part is one part of the bars, with its name and colour.
+// part is one part of the bars, with its name and color.
 type part struct {
 	title string
 	fill  color.Color
 }
 
 // stacked returns a bar chart, with the length of each part and the sum beside the
-// bars. It leaves out parts that no row has. An unknown length is NaN.
+// bars. It omits parts that no row has. An unknown length is NaN.
 func stacked(title string, parts []part, rows []chart.Row, lengths [][]float64) chart.Rows {
 	all := chart.Rows{Columns: []chart.Column{{Kind: chart.Bars, Title: title}}, Rows: rows, Dense: len(rows) > slideRows}
 	var shown []int

@@ -18,18 +18,18 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// checkTexts reads an SVG file, and holds every text against the edges and the
-// others. It returns all texts, a line each, and once more in one line.
+// checkTexts checks that no text in an SVG overlaps another or leaves the page. It returns
+// all text, once separated by newlines and once by spaces.
 func checkTexts(t *testing.T, name string, svg []byte) string {
 	t.Helper()
 	if len(svg) > 300_000 {
-		t.Errorf("%s has %d bytes: too heavy for a document", name, len(svg))
+		t.Errorf("%s has %d bytes, want at most 300 kB", name, len(svg))
 	}
 	page := vg.Rectangle{}
 	var lines []string
-	var boxes []vg.Rectangle // of texts that are not turned
+	var boxes []vg.Rectangle // of horizontal text
 	var horizontal []string
-	var rotated []bool // whether each open group turns what is in it
+	var rotated []bool // for each open <g> element
 	decoder := xml.NewDecoder(bytes.NewReader(svg))
 	for {
 		token, err := decoder.Token()
@@ -64,18 +64,18 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 	}
 	for i, a := range boxes {
 		if a.Min.X < 4 || a.Max.X > page.Max.X-4 || a.Min.Y < 0 || a.Max.Y > page.Max.Y {
-			t.Errorf("%s: %q runs over the edge: %v", name, horizontal[i], a)
+			t.Errorf("%s: %q is outside the page: %v", name, horizontal[i], a)
 		}
 		for j, b := range boxes[i+1:] {
 			if a.Min.X < b.Max.X && b.Min.X < a.Max.X && a.Min.Y < b.Max.Y && b.Min.Y < a.Max.Y {
-				t.Errorf("%s: %q lies over %q", name, horizontal[i], horizontal[i+1+j])
+				t.Errorf("%s: %q overlaps %q", name, horizontal[i], horizontal[i+1+j])
 			}
 		}
 	}
 	all := strings.Join(lines, "\n") + "\n" + strings.Join(lines, " ")
 	for _, wrong := range []string{"NaN", "Inf", "%!"} {
 		if strings.Contains(all, wrong) {
-			t.Errorf("%s says %s", name, wrong)
+			t.Errorf("%s contains %s", name, wrong)
 		}
 	}
 	return all
@@ -83,15 +83,15 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 
 var fontSize = regexp.MustCompile(`font-size:([0-9.]+)px`)
 
-// boxOf is the room of a text's letters, a little less high than the font's own
-// box, in points from the page's lower left corner.
+// boxOf returns the bounding box of the glyphs, in points from the lower left corner.
 func boxOf(t *testing.T, e xml.StartElement, s string) vg.Rectangle {
 	t.Helper()
 	size, err := strconv.ParseFloat(fontSize.FindStringSubmatch(attribute(e, "style"))[1], 64)
 	if err != nil {
 		t.Fatal(err)
 	}
-	style := text.Style{Font: font.Font{Typeface: "Liberation", Variant: "Sans", Size: vg.Length(size)}, Handler: plot.DefaultTextHandler}
+	style := text.Style{Font: font.Font{Typeface: "Liberation", Variant: "Sans", Size: vg.Length(size)},
+		Handler: plot.DefaultTextHandler}
 	if strings.Contains(attribute(e, "style"), "font-weight:bold") {
 		style.Font.Weight = xfont.WeightBold
 	}

@@ -11,14 +11,13 @@ import (
 	"lockcost/results/units"
 )
 
-// failoverSteps are the steps of a failover that have names in figures, in their usual
-// order.
+// failoverSteps are the timings that figures label, in their usual order.
 var failoverSteps = []struct {
 	timing results.Timing
 	name   string
 	stroke draw.LineStyle
 }{
-	{results.Detected, "noticed", chart.Stroke(1.3, chart.Blue, 2, 2)},
+	{results.Detected, "detected", chart.Stroke(1.3, chart.Blue, 2, 2)},
 	{results.Elected, "elected", chart.Stroke(1.3, chart.Vermillion, 7, 2.5)},
 	{results.Promoted, "promoted", chart.Stroke(1.3, chart.Green, 8, 2, 2, 2)},
 	{results.FirstWrite, "first write", chart.Stroke(1.3, chart.Orange, 4, 2)},
@@ -26,8 +25,8 @@ var failoverSteps = []struct {
 	{results.FirstGrant, "first grant", chart.Stroke(1.8, chart.Black)},
 }
 
-const timelineCaption = "All trials together, in steps of 0.1 s. Grey: nobody was granted a lock. The steps are medians. " +
-	"Held: refused, as another client had the lock."
+const timelineCaption = "Mean of all trials in 100 ms buckets. Gray: outage. Markers are medians. " +
+	"Held: another client had the lock."
 
 // timeline draws for each path how grants stop and start again.
 func (f failoverPlotter) timeline() (all []chart.Page) {
@@ -44,9 +43,8 @@ func (f failoverPlotter) timeline() (all []chart.Page) {
 	return numbered(all)
 }
 
-// timelinePanel is the panel of one scenario.
 func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
-	const step = 0.1 // length of a slice in seconds
+	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
 		Title: s.PathLabel(), Detail: f.label(s), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
@@ -60,7 +58,10 @@ func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 			}
 		}
 	}
-	if !slices.ContainsFunc(s.Timeline, func(bucket results.Bucket) bool { return bucket.AtNS > 0 && bucket.Granted > 0 }) {
+	if !slices.ContainsFunc(s.Timeline, func(bucket results.Bucket) bool {
+		return bucket.AtNS > 0 &&
+			bucket.Granted > 0
+	}) {
 		panel.ShadeTo = float64(s.Timeline[len(s.Timeline)-1].AtNS)/1e9 + step
 	}
 	ends := []float64{panel.Marks[len(panel.Marks)-1].At}

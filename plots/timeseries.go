@@ -34,5 +34,6 @@ func (s *runPlotter) timeseries() chart.Page {
 		panels[i].MinHeight = 90
 		panels[i].X = chart.Linear("seconds since the first round", chart.Number, end)
 	}
-	return s.page("Acquire P99 over time", "Each point merges as many intervals as a P99 needs.", chart.Panels{Panels: panels})
+	return s.page("Acquire P99 over time", "Each point merges as many intervals as a P99 needs.",
+		chart.Panels{Panels: panels})
 }

@@ -6,21 +6,20 @@ import "time"
 const CapacitySchema = "lockcost/capacity/v3"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
-// Points and Varied have the measurements. Limits are computed from them by
+// Points and Series have the measurements. Limits are computed from them by
 // analysis.Conclude.
 type Capacity struct {
 	Schema      string      `json:"schema"`
 	StartedAt   time.Time   `json:"started_at"`
 	EndedAt     time.Time   `json:"ended_at"`
-	Interrupted bool        `json:"interrupted"` // not everything was measured; the same command continues the sweep
+	Interrupted bool        `json:"interrupted"` // the same command resumes the sweep
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
-	// The rate, duration and rounds of Plan are those of Varied.
+	// The rate, duration and rounds of Plan apply to Series.
 	Plan   Plan   `json:"plan"`
 	Search Search `json:"search"`
-	// Arguments are the flags of the command, so that it can be continued with the
-	// folder alone. They are empty for servers that lockcost did not start, because
-	// they may contain passwords.
+	// Arguments are the command-line flags, saved for resuming. They are empty for external
+	// servers because they may contain passwords.
 	Arguments []string `json:"arguments,omitempty"`
 	// Down lists the nodes that were stopped before the measurements began.
 	Down   []string `json:"down,omitempty"`
@@ -106,14 +105,12 @@ const (
 	StepFailed StepOutcome = "failed"
 )
 
-// Step is a Point judged by one SLO: by its long runs, or by its best probe if it has
-// none.
+// Step is a Point evaluated against one SLO: by its long runs, or else by its best probe.
 type Step struct {
 	RatePerS float64 `json:"rate_per_s"`
 	Probes   int     `json:"probes"`
 	Runs     int     `json:"runs"`
-	// ValueNS is the SLO's percentile in the slowest of the runs that were judged; nil
-	// with too few samples.
+	// ValueNS is the SLO's percentile in the slowest evaluated run; nil with too few samples.
 	ValueNS    *int64      `json:"value_ns"`
 	Outcome    StepOutcome `json:"outcome"`
 	Reason     string      `json:"reason,omitempty"` // why a run failed

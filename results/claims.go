@@ -35,14 +35,14 @@ type Claim struct {
 	// Source is the file in this repository that has the experiment and its
 	// thresholds.
 	Source string `json:"source"`
-	// Values has the measurements, in a JSON object that differs from claim to
+	// Values holds the measurements, in a JSON object that differs from claim to
 	// claim. Measured, Verdict and Reason are computed from them. It is null if the
 	// claim was not tested.
 	Values json.RawMessage `json:"values"`
 	// Servers are the servers of the test, with their versions.
 	Servers []string `json:"servers"`
-	// Evidence lists the folders with the runs, sweeps and fault experiments of the
-	// test, relative to the folder of the claims. `lockcost plot` can draw them.
+	// Evidence lists the directories with the runs, sweeps and fault experiments of the
+	// test, relative to the directory of the claims. `lockcost plot` can draw them.
 	Evidence   []string  `json:"evidence,omitempty"`
 	StartedAt  time.Time `json:"started_at"`
 	DurationNS int64     `json:"took_ns"`
@@ -65,8 +65,7 @@ var ClaimVerdicts = []ClaimVerdict{Holds, HoldsWithLimit, DoesNotHold, Undecided
 // NotRun counts the claims that were not tested.
 func (c *Claims) NotRun() int { return c.count(NotRun) }
 
-// Unanswered counts the claims without an answer: those that were not tested, and
-// those that this machine cannot decide.
+// Unanswered counts the claims that were not tested or could not be decided.
 func (c *Claims) Unanswered() int { return c.count(NotRun) + c.count(Undecided) }
 
 func (c *Claims) count(v ClaimVerdict) (n int) {
@@ -78,7 +77,7 @@ func (c *Claims) count(v ClaimVerdict) (n int) {
 	return n
 }
 
-// VerdictCounts says how many claims have each verdict.
+// VerdictCounts formats the number of claims with each verdict.
 func (c *Claims) VerdictCounts() string {
 	var parts []string
 	for _, v := range ClaimVerdicts {
@@ -105,12 +104,13 @@ func Versions(servers []Server) (names []string) {
 	return names
 }
 
-// AddServers adds servers to the environment, and returns their Versions.
+// AddServers adds servers to the environment and returns their Versions.
 func (c *Claims) AddServers(servers []Server) []string {
 	for _, s := range servers {
 		same := func(o Server) bool { return o.Kind == s.Kind && o.Version == s.Version }
 		if !slices.ContainsFunc(c.Environment.Servers, same) {
-			c.Environment.Servers = append(c.Environment.Servers, Server{Kind: s.Kind, Version: s.Version, Settings: map[string]string{}})
+			c.Environment.Servers = append(c.Environment.Servers,
+				Server{Kind: s.Kind, Version: s.Version, Settings: map[string]string{}})
 		}
 	}
 	return Versions(servers)

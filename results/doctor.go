@@ -2,10 +2,8 @@ package results
 
 import "lockcost/results/units"
 
-// Doctor says how well the instrument measures on this machine, compared with what
-// the machine itself can do. Values that were not measured are nil: the short check
-// before each `lockcost run` does not measure the throughput, and only Linux has
-// the raw system calls to compare with.
+// Doctor is the result of calibrating the driver on this machine. Unmeasured values are
+// nil: the quick check skips throughput, and raw system calls are Linux only.
 type Doctor struct {
 	// The timer lag says how late the kernel wakes a thread (clock_nanosleep to an
 	// absolute time, with a timer slack of 1 ns). The pacer lag says how late the
@@ -21,10 +19,8 @@ type Doctor struct {
 	PacerLagP999NS int64 `json:"pacer_lag_p99_9_ns"`
 	PacerSamples   int64 `json:"pacer_samples"`
 
-	// The kernel, or the host of a virtual machine, sometimes takes the CPU away
-	// from a busy thread. These say how often, for how long, and for what share of
-	// the time. If a percentile is so far in the tail that these interruptions
-	// reach it, it cannot be more precise than they are long.
+	// Preemptions of a busy thread by the kernel or the hypervisor. They limit the precision
+	// of tail percentiles.
 	InterruptionsPerS *float64 `json:"interruptions_per_s"`
 	InterruptionP50NS *int64   `json:"interruption_p50_ns"`
 	InterruptedRatio  *float64 `json:"interrupted_ratio"`
@@ -50,15 +46,14 @@ type Doctor struct {
 	DriverCPUNSPerOp         *float64 `json:"driver_cpu_ns_per_op"`
 	RedisBenchmarkCPUNSPerOp *float64 `json:"redis_benchmark_cpu_ns_per_op"`
 
-	// What Go's runtime did while the driver ran at 1000/s.
+	// Go runtime metrics at 1000 operations per second.
 	GCCycles          int64 `json:"gc_cycles"`
 	GCPauseMaxNS      int64 `json:"gc_pause_max_ns"`
 	SchedLatencyP99NS int64 `json:"sched_latency_p99_ns"`
 }
 
-// Linearity compares the response time that the driver measures with the true one,
-// for one delay of the server. The excess must be the same for each delay.
-// Otherwise the difference between two paths is wrong.
+// Linearity compares measured with true latency for one injected server delay. The excess
+// must not depend on the delay, or differences between paths are biased.
 type Linearity struct {
 	InjectedNS  int64 `json:"injected_ns"`
 	ExcessP50NS int64 `json:"excess_p50_ns"`
@@ -69,7 +64,7 @@ type Linearity struct {
 	Samples         int64 `json:"samples"`
 }
 
-// The targets of the instrument.
+// Calibration targets.
 const (
 	maxLinearitySpread = 30_000 // ns, over the whole range
 	maxLinearityTail   = 30_000 // ns from P50 to P90, at each delay
@@ -78,15 +73,15 @@ const (
 	maxCPURatio        = 2.0
 )
 
-// Target is one requirement for the instrument, and whether it is met.
+// Target is one calibration requirement and its result.
 type Target struct {
-	Name     string // in words
+	Name     string
 	Measured string
 	Goal     string
 	Met      bool
 }
 
-// Targets compares the measurements with the targets. It leaves out values that
+// Targets compares the measurements with the targets. It omits values that
 // were not measured.
 func (d Doctor) Targets() []Target {
 	targets := []Target{
@@ -99,27 +94,33 @@ func (d Doctor) Targets() []Target {
 			tail = max(tail, l.ExcessP90NS-l.ExcessP50NS)
 		}
 		targets = append(targets,
-			Target{"linearity, spread of the excess", units.Duration(*d.LinearitySpreadNS), "≤ " + units.Duration(maxLinearitySpread), *d.LinearitySpreadNS <= maxLinearitySpread},
-			Target{"linearity, P90 above P50", units.Duration(tail), "≤ " + units.Duration(maxLinearityTail), tail <= maxLinearityTail})
+			Target{"linearity, spread of the excess", units.Duration(*d.LinearitySpreadNS),
+				"≤ " + units.Duration(maxLinearitySpread), *d.LinearitySpreadNS <= maxLinearitySpread},
+			Target{"linearity, P90 above P50", units.Duration(tail), "≤ " + units.Duration(maxLinearityTail),
+				tail <= maxLinearityTail})
 	}
 	for _, r := range []struct {
 		name  string
 		ratio *float64
-	}{{"PING through the driver against raw calls", d.PingOverheadRatio}, {"SET through the driver against raw calls", d.SetOverheadRatio}} {
+	}{{"PING, driver vs raw system calls", d.PingOverheadRatio}, {"SET, driver vs raw system calls", d.SetOverheadRatio}} {
 		if r.ratio != nil {
-			targets = append(targets, Target{r.name, units.Ratio(*r.ratio), "≤ " + units.Ratio(maxOverheadRatio), *r.ratio <= maxOverheadRatio})
+			targets = append(targets, Target{r.name, units.Ratio(*r.ratio), "≤ " + units.Ratio(maxOverheadRatio),
+				*r.ratio <= maxOverheadRatio})
 		}
 	}
 	if d.ThroughputRatio != nil {
-		targets = append(targets, Target{"throughput against redis-benchmark", units.Ratio(*d.ThroughputRatio), "≥ " + units.Ratio(minThroughputRatio), *d.ThroughputRatio >= minThroughputRatio})
+		targets = append(targets, Target{"throughput vs redis-benchmark", units.Ratio(*d.ThroughputRatio),
+			"≥ " + units.Ratio(minThroughputRatio), *d.ThroughputRatio >= minThroughputRatio})
 	}
 	if d.DriverCPUNSPerOp != nil && d.RedisBenchmarkCPUNSPerOp != nil && *d.RedisBenchmarkCPUNSPerOp > 0 {
 		ratio := *d.DriverCPUNSPerOp / *d.RedisBenchmarkCPUNSPerOp
-		targets = append(targets, Target{"CPU an operation against redis-benchmark", units.Ratio(ratio), "≤ " + units.Ratio(maxCPURatio), ratio <= maxCPURatio})
+		targets = append(targets, Target{"CPU per operation vs redis-benchmark", units.Ratio(ratio),
+			"≤ " + units.Ratio(maxCPURatio), ratio <= maxCPURatio})
 	}
 	return targets
 }
 
 func lagTarget(percentile string, pacer, timer int64) Target {
-	return Target{"pacer's lag at " + percentile, units.Duration(pacer), "≤ the timer's " + units.Duration(timer), pacer <= timer}
+	return Target{"pacer lag at " + percentile, units.Duration(pacer), "≤ timer lag " + units.Duration(timer),
+		pacer <= timer}
 }

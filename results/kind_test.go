@@ -6,8 +6,11 @@ import (
 )
 
 func TestGroupByKind_Order(t *testing.T) {
-	groups := GroupByKind([]Kind{"new", KindGuarded, KindControl, KindGuarded, KindReplicated}, func(k Kind) Kind { return k })
-	if got, want := fmt.Sprint(groups), "[{control [control]} {servers [servers]} {downstream [downstream downstream]} {new [new]}]"; got != want {
+	groups := GroupByKind([]Kind{"new", KindGuarded, KindControl, KindGuarded, KindReplicated}, func(k Kind) Kind {
+		return k
+	})
+	if got, want := fmt.Sprint(groups), "[{control [control]} {servers [servers]} {downstream [downstream downstream]} "+
+		"{new [new]}]"; got != want {
 		t.Errorf("groups %s, want %s", got, want)
 	}
 }

@@ -13,25 +13,22 @@ type Path struct {
 	Conditions
 	// Control marks null and ping. They take no lock and have no cost.
 	Control bool `json:"control"`
-	// Kind says what makes the path safe, if anything does. Figures and tables
-	// group paths by it.
-	Kind Kind `json:"kind"`
-	// Durability says which servers have the lock when the acquire returns, and how
-	// the ledger commits. It is nil for the controls and in older records.
+	Kind    Kind `json:"kind"`
+	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
-	// Solo is one long slice of the path alone, before the rounds. It shows whether
-	// the path sustains the rate, and what it uses of the servers. It is in no
-	// percentile. It is nil for the control, in the search of a sweep and with several drivers.
+	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
+	// rate and measures its resource usage, and counts in no percentile. It is nil for
+	// controls, sweep searches and sharded runs.
 	Solo *Run  `json:"solo,omitempty"`
 	Runs []Run `json:"runs"` // one for each round
-	// Summary has the percentiles of all operations, for each of PooledSpans.
+	// Summary holds the percentiles of all operations, for each of PooledSpans.
 	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
-	// Cost has the differences from the baseline, for acquire and job. It lacks those
+	// Cost holds the differences from the baseline, for acquire and job. It lacks those
 	// for which either side is only a lower bound.
 	Cost map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
 }
 
-// Kind says what makes a path safe.
+// Kind classifies a path by its safety mechanism.
 type Kind string
 
 // The kinds, in the order of the tables.
@@ -60,14 +57,14 @@ func (k Kind) Title() string {
 	return string(k)
 }
 
-// Durability says which servers have a lock when the acquire returns. It follows
+// Durability describes which servers have a lock when the acquire returns. It follows
 // from the settings that the servers had in this run. Tokens minted by another
 // service are not covered. A path without a lock has only Ledger.
 type Durability struct {
 	Memory int `json:"memory_nodes"` // servers that have the lock in memory or on disk
 	Disk   int `json:"disk_nodes"`   // of these, servers that have synced it to disk
 	Nodes  int `json:"nodes"`        // servers of the lock service; 0 if the path takes no lock
-	// Ledger says how the ledger commits the path's reads and writes: synced or
+	// Ledger describes how the ledger commits the path's reads and writes: synced or
 	// not. It is "" without a ledger.
 	Ledger string `json:"ledger,omitempty"`
 }
@@ -86,7 +83,7 @@ func (d *Durability) String() string {
 }
 
 // The record does not say everything about a path, so this package knows some paths
-// by name. A test in bench compares this with the catalogue of paths.
+// by name. A test in bench compares this with the catalog of paths.
 
 // Baseline is the path that all costs are compared with.
 const Baseline = "setnx"
@@ -101,7 +98,7 @@ var lockless = map[string]bool{"optimistic": true, "row-lock": true}
 // it locks and when it unlocks.
 var replicaRoundTrips = map[string]int{"setnx-wait": 1, "combined": 1, "waitaof": 1, "redisson": 2}
 
-// IsBaseline tells whether costs are compared with this path: setnx without
+// IsBaseline reports whether costs are compared with this path: setnx without
 // options.
 func (p Path) IsBaseline() bool { return p.Path == Baseline && len(p.Options) == 0 }
 
@@ -121,7 +118,7 @@ func (p Path) Measures(span SpanName) bool {
 	return true
 }
 
-// Lockless tells whether the path takes no lock, so that its acquire does nothing.
+// Lockless reports whether the path takes no lock, so that its acquire does nothing.
 // It is false for the controls.
 func (p Path) Lockless() bool { return lockless[p.Path] }
 
@@ -170,7 +167,7 @@ func safeName(text string) string {
 	return strings.TrimLeft(strings.Map(safe, text), ".-")
 }
 
-// KindGroup has the items of one kind, which figures and tables show together.
+// KindGroup holds the items of one kind, which figures and tables show together.
 type KindGroup[T any] struct {
 	Kind  Kind
 	Items []T

@@ -15,11 +15,10 @@ var quantiles = map[Percentile]float64{P50: 0.5, P90: 0.9, P99: 0.99, P999: 0.99
 // name.
 func (p Percentile) Quantile() float64 { return quantiles[p] }
 
-// Valid tells whether p is one of Percentiles.
+// Valid reports whether p is one of Percentiles.
 func (p Percentile) Valid() bool { return p.Quantile() > 0 }
 
-// ParsePercentile reads a percentile as people write it, such as p99.9, or as
-// records have it, such as p99_9.
+// ParsePercentile accepts both the display form (p99.9) and the JSON key (p99_9).
 func ParsePercentile(text string) (Percentile, error) {
 	p := Percentile(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(text)), ".", "_"))
 	if !p.Valid() {
@@ -28,7 +27,7 @@ func ParsePercentile(text string) (Percentile, error) {
 	return p, nil
 }
 
-// Title returns the percentile as people write it, such as P99.9.
+// Title returns the display form, such as P99.9.
 func (p Percentile) Title() string {
 	return strings.ToUpper(strings.ReplaceAll(string(p), "_", "."))
 }

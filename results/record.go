@@ -1,7 +1,6 @@
-// Package results has the types that are stored: runs, sweeps, failovers and
-// claims. The packages below it save them, compute results from them, and write
-// them as text. None of them needs a server or another part of the project, so
-// every table can be made again from the folder alone.
+// Package results defines the stored records of runs, sweeps, failover trials and claims.
+// Its subpackages save, analyze and format them, and depend on no other part of lockcost,
+// so every table can be regenerated from a result directory.
 package results
 
 import (
@@ -27,17 +26,16 @@ type Record struct {
 	Paths       []Path      `json:"paths"`
 }
 
-// Driver says how the driver waited for replies and for the next operation, and
-// why. Before it chose, it measured a server with a known delay in both ways, under
-// load.
+// Driver records whether the driver busy-polled or slept. It picks the mode with the
+// smaller error against a server with a known delay.
 type Driver struct {
-	Spins bool `json:"spins"` // it polls and never sleeps; otherwise the kernel wakes it
+	Spins bool `json:"spins"` // busy-polls instead of sleeping
 	// The error of the measured time, at P50 plus at P99. It is nil if there was no choice.
 	SpinningErrorNS *int64 `json:"spinning_error_ns,omitempty"`
 	SleepingErrorNS *int64 `json:"sleeping_error_ns,omitempty"`
 }
 
-// Effect says what is done under the lock. Only paths with the same effect are
+// Effect describes what is done under the lock. Only paths with the same effect are
 // compared, because a CPU that is busy with the ledger answers faster.
 type Effect string
 
@@ -46,9 +44,9 @@ const (
 	EffectNone   Effect = "none"   // acquire and release only
 )
 
-// Plan is what the user asked for, with the defaults filled in.
+// Plan is the configuration of a run, with defaults filled in.
 type Plan struct {
-	Paths            []string  `json:"paths"` // as the user named them, floors first
+	Paths            []string  `json:"paths"` // controls first
 	Effect           Effect    `json:"effect"`
 	RatePerS         float64   `json:"rate_per_s"`
 	DurationNS       int64     `json:"duration_ns"` // measured time of each path in a round
@@ -62,7 +60,7 @@ type Plan struct {
 	TTLNS            int64     `json:"ttl_ns"`
 	HoldNS           int64     `json:"hold_ns"`
 	Keys             int       `json:"keys"`   // 0: a new key for each operation
-	Orders           int       `json:"orders"` // number of hot orders, each with its own key, drawn at random; 0: a new order for each operation
+	Orders           int       `json:"orders"` // hot orders, picked at random; 0: always a new one
 	AcquireTimeoutNS int64     `json:"acquire_timeout_ns"`
 	WaitReplicas     int       `json:"wait_replicas"`
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
@@ -72,11 +70,9 @@ type Plan struct {
 	Replicas         int       `json:"replicas"`
 	Sentinels        int       `json:"sentinels"`
 	Durability       string    `json:"durability"` // relaxed or strict; "": the servers' own defaults
-	// Shard and Shards are set if several drivers made the load together: this
-	// record is from driver number Shard of Shards. Shard is 0 in a merged record.
-	// RatePerS is the rate of all drivers together. All drivers begin the warm-up
-	// of the first run at StartAt. Each further warm-up begins GapNS after the
-	// previous window.
+	// In a sharded run, this record is shard Shard of Shards, or 0 once merged, and RatePerS
+	// is the total rate. All drivers start their first warm-up at StartAt, and each later one
+	// GapNS after the previous window.
 	Shard   int       `json:"shard,omitempty"` // from 1
 	Shards  int       `json:"shards,omitempty"`
 	StartAt time.Time `json:"start_at,omitzero"`
@@ -101,21 +97,20 @@ type Environment struct {
 	Placement   Placement `json:"placement"`
 	Topology    string    `json:"topology"` // one line, for the subtitle of a figure
 	Servers     []Server  `json:"servers"`
-	// SyncCommitNS is how much longer a commit in the ledger takes if it waits for
-	// the disk, by the median. It is 0 if every commit waited anyway, or if it was
-	// not measured. It is never added to a latency.
+	// SyncCommitNS is the median time that fsync adds to a ledger commit; 0 if commits were
+	// synced anyway or it was not measured. It is never added to a latency.
 	SyncCommitNS int64    `json:"sync_commit_ns,omitempty"`
-	Notes        []string `json:"notes,omitempty"` // limits that the reader of the numbers must know
+	Notes        []string `json:"notes,omitempty"` // caveats
 }
 
-// Placement says which CPUs the driver and the servers used.
+// Placement describes which CPUs the driver and the servers used.
 type Placement struct {
 	Pinned       bool  `json:"pinned"`
-	HighPriority bool  `json:"preferred"` // on its CPUs, the driver has priority over ordinary threads (nice -20)
+	HighPriority bool  `json:"preferred"` // the driver ran at nice -20
 	DriverCPUs   []int `json:"driver_cpus"`
 	ServerCPUs   []int `json:"server_cpus"`
 	IdlePoll     bool  `json:"idle_poll,omitempty"` // a loop at idle priority kept the servers' CPU from halting
-	// RedisPriority says how Redis got priority over the other servers on its CPUs:
+	// RedisPriority describes how Redis got priority over the other servers on its CPUs:
 	// realtime, nice, others lowered, or "" for no priority.
 	RedisPriority string `json:"redis_priority,omitempty"`
 	Note          string `json:"note,omitempty"` // what is not pinned, and why
@@ -130,9 +125,9 @@ type Server struct {
 	Settings map[string]string `json:"settings"`
 }
 
-// Reports reports whether p is the entry that answers for a span. If the job had to
-// run at a lower rate, a path has two entries on a network, and the acquire is
-// reported by the one at the full rate.
+// Reports reports whether p is the entry to show for a span. If the job had to run at a
+// lower rate, a path has two entries per network, and the acquire comes from the one at
+// the full rate.
 func (r *Record) Reports(p Path, span SpanName) bool {
 	if !p.Measures(span) {
 		return false

@@ -2,11 +2,10 @@ package results
 
 import "strings"
 
-// Resources is what the driver or one server used in a run, as a mean per
-// operation. The warm-up is included. A figure that is not known is nil, and
-// Unknown has the reason.
+// Resources is the mean usage per operation of the driver or one server, including
+// warm-up. Unmeasured fields are nil.
 type Resources struct {
-	// CPUNS is processor time, user and system. For the driver, it does not include
+	// CPUNS is CPU time, user and system. For the driver, it does not include
 	// polling.
 	CPUNS    *float64 `json:"cpu_ns_per_op"`
 	BytesIn  *float64 `json:"bytes_in_per_op"` // received from clients, by the server's own count
@@ -19,7 +18,7 @@ type Resources struct {
 	// Commits counts the ledger's transactions that wrote something. It is nil for
 	// other servers, and for a ledger that lockcost did not start.
 	Commits *float64 `json:"commits_per_op,omitempty"`
-	// Unknown has the reason for each missing figure, by JSON key.
+	// Unknown holds the reason for each nil field, by JSON key.
 	Unknown map[string]string `json:"unknown,omitempty"`
 }
 
@@ -27,7 +26,7 @@ type Resources struct {
 // names of the servers.
 const DriverResources = "driver"
 
-// Connections says how many connections of one of the client's pools were in use at
+// Connections describes how many connections of one of the client's pools were in use at
 // once. It is sampled at random times, about a millisecond apart. With a pool of
 // P999 connections, 99.9 % of the samples would have found no operation waiting.
 type Connections struct {
@@ -51,7 +50,7 @@ func RoleOf(server string) string {
 	return role
 }
 
-// Fields returns pointers to all figures, in a fixed order.
+// Fields returns pointers to all measurements, in a fixed order.
 func (r *Resources) Fields() []**float64 {
 	return []**float64{&r.CPUNS, &r.BytesIn, &r.BytesOut, &r.Commands, &r.ReplicationBytes, &r.Fsyncs, &r.Commits}
 }

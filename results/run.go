@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Verdict says whether the numbers of a run can be trusted.
+// Verdict reports whether the numbers of a run can be trusted.
 type Verdict string
 
 // The verdicts. See analysis.Judge.
 const (
 	Valid     Verdict = "valid"
 	Saturated Verdict = "saturated" // the system did not keep up
-	Failing   Verdict = "failing"   // over 1 % of the operations failed, or lacked an acknowledgement
-	Invalid   Verdict = "invalid"   // the instrument was at fault
+	Failing   Verdict = "failing"   // over 1 % of the operations failed, or lacked an acknowledgment
+	Invalid   Verdict = "invalid"   // the driver or a proxy was at fault
 )
 
 // Run is one path's part of a round: all its slices, on new keys and new connections.
@@ -22,15 +22,15 @@ const (
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
 type Run struct {
 	Round        int               `json:"round"`       // from 0
-	Interleaved  int               `json:"interleaved"` // number of paths that took turns on the schedule; 1 for a long slice
+	Interleaved  int               `json:"interleaved"` // paths sharing the schedule; 1 if solo
 	StartedAt    time.Time         `json:"started_at"`
 	Interrupted  bool              `json:"interrupted"`
 	Aborted      string            `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Verdict      Verdict           `json:"verdict"`
 	Reasons      []string          `json:"reasons"`
-	Warnings     []string          `json:"warnings,omitempty"`      // such as drift or missing pinning; they do not affect the verdict
-	Failovers    []string          `json:"failovers,omitempty"`     // each change of the primary, in words
-	AuditFailure string            `json:"audit_failure,omitempty"` // how the ledger disagreed with the clients
+	Warnings     []string          `json:"warnings,omitempty"`      // do not affect the verdict
+	Failovers    []string          `json:"failovers,omitempty"`     // changes of primary
+	AuditFailure string            `json:"audit_failure,omitempty"` // ledger and clients disagree
 	Offered      int64             `json:"offered"`
 	Completed    int64             `json:"completed"`
 	Expired      int64             `json:"expired"` // not started within the operation timeout
@@ -38,7 +38,7 @@ type Run struct {
 	Held         int64             `json:"held"`
 	Unreplicated int64             `json:"unreplicated"`
 	Errors       map[string]int64  `json:"errors"`
-	AchievedPerS float64           `json:"achieved_per_s"` // operations that completed inside the window, divided by its length
+	AchievedPerS float64           `json:"achieved_per_s"` // completions within the window
 	Spans        map[SpanName]Span `json:"spans"`
 	Driver       DriverStats       `json:"instrument"`
 	// The measured RTTs, if a proxy was used. ProxyFault says that some
@@ -62,15 +62,15 @@ type Run struct {
 type Renewals struct {
 	Count  int64 `json:"count"`
 	Lost   int64 `json:"lost"`    // the lock had gone or had another holder
-	Failed int64 `json:"failed"`  // there was no answer
+	Failed int64 `json:"failed"`  // no reply
 	MeanNS int64 `json:"mean_ns"` // mean round trip
 }
 
 // SpanName names a measured part of an operation.
 type SpanName string
 
-// The spans. Acquire and job count from the start of the
-// operation, or from its intended start time if it had to wait for a worker.
+// The spans. Acquire and job count from the start of the operation, or from its intended
+// start time if it had to wait for a worker, which avoids coordinated omission.
 const (
 	SpanAcquire        SpanName = "acquire"
 	SpanAcquireService SpanName = "acquire_service" // the same from the start of the operation
@@ -78,12 +78,12 @@ const (
 	SpanEffect         SpanName = "effect"
 	SpanRelease        SpanName = "release"
 	SpanJob            SpanName = "job"
-	SpanLag            SpanName = "lag"       // all operations: the delay that the driver caused
-	SpanQueueing       SpanName = "queueing"  // operations that started late because all workers were busy: the delay that the system caused
+	SpanLag            SpanName = "lag"       // start delay caused by the driver
+	SpanQueueing       SpanName = "queueing"  // start delay because all workers were busy
 	SpanPoolWait       SpanName = "pool_wait" // all operations: waiting for a client connection
-	SpanRefused        SpanName = "refused"   // response time of operations that found the lock held, or whose lock was not replicated
-	SpanFailed         SpanName = "failed"    // response time of operations that ended with an error
-	SpanExcluded       SpanName = "excluded"  // response time of operations that started in a burst, after a driver stall
+	SpanRefused        SpanName = "refused"   // latency if the lock was held or not replicated
+	SpanFailed         SpanName = "failed"    // latency of operations that ended with an error
+	SpanExcluded       SpanName = "excluded"  // latency in the catch-up burst after a driver stall
 	// Acquire and job from the intended start time, with nothing excluded, as wrk2
 	// measures them. They include the driver's own lag and stalls.
 	SpanAcquireIntended SpanName = "acquire_intended"
@@ -104,7 +104,7 @@ var PooledSpans = []SpanName{
 	SpanClientCall, SpanClientIPC, SpanClientPlain,
 }
 
-// Span has the distribution of one span in one run, in nanoseconds. Minimum and
+// Span holds the distribution of one span in one run, in nanoseconds. Minimum and
 // maximum are exact. A percentile with too few samples is nil (see MinSamples). A
 // span without samples is not in the run's map.
 type Span struct {
@@ -118,7 +118,7 @@ type Span struct {
 	MaxNS  int64  `json:"max_ns"`
 	Bounds
 
-	// Histogram has the samples in HdrHistogram's compressed V2 encoding, so that runs
+	// Histogram holds the samples in HdrHistogram's compressed V2 encoding, so that runs
 	// can be merged. AdjustedHistogram has them without the driver stalls that they
 	// overlapped, if there were any. Both are set only for PooledSpans.
 	Histogram         string `json:"histogram,omitempty"`
@@ -141,12 +141,10 @@ func (s Stall) Overlaps(o Stall) bool {
 	return s.StartNS < o.StartNS+o.LatencyNS && o.StartNS < s.StartNS+s.LatencyNS
 }
 
-// Bounds says how exact the percentiles of a span are.
+// Bounds describes how exact the percentiles of a span are.
 type Bounds struct {
-	// AdjustedNS is for operations that were in flight while the driver stood
-	// still. Their exact times are unknown, so it has the percentiles again,
-	// computed with the shortest times that are possible. A percentile that stays
-	// the same is absent.
+	// AdjustedNS holds the percentiles with driver stalls subtracted from the operations that
+	// they overlapped, which gives lower bounds. Unchanged percentiles are absent.
 	AdjustedNS map[Percentile]int64 `json:"shortest_ns,omitempty"`
 	// TimedOutNS is the shortest time after which an operation timed out, or 0 if
 	// none did. A percentile that is as long or longer is a lower bound.
@@ -167,11 +165,9 @@ const (
 // Percentiles lists the percentiles in rising order.
 var Percentiles = []Percentile{P50, P90, P99, P999}
 
-// Median is the median over runs with its exact order-statistic interval. The ends
-// of the interval are two of the runs' values, and the true median lies between
-// them with a probability of Confidence. With fewer than 6 runs they are the lowest
-// and the highest value, and Confidence is below 95 %. LowNS and HighNS are nil for
-// a single run.
+// Median is the median over runs with its exact order-statistic confidence interval. With
+// fewer than 6 runs the interval is the full range and Confidence is below 95 %. LowNS and
+// HighNS are nil for a single run.
 type Median struct {
 	N          int     `json:"n"` // number of runs
 	MedianNS   int64   `json:"median_ns"`
@@ -183,28 +179,28 @@ type Median struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 }
 
-// DriverStats is what the driver measured about itself during one run. Queued,
-// LateByDriver, Excluded and Overflow are of the path; the rest is of the whole schedule.
+// DriverStats is the driver's self-measurement during one run. Queued, LateByDriver,
+// Excluded and Overflow are per path; the rest covers the whole schedule.
 type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
 	WorkersStarted   int     `json:"workers_started"`     // the driver starts a worker only when it needs one
 	WorkersBusyMax   int     `json:"workers_busy_max"`    // highest number of operations in flight
 	Queued           int64   `json:"queued"`              // operations that waited because all workers were busy
 	LateByDriver     int64   `json:"late_by_driver"`      // operations that started late for any other reason
-	Excluded         int64   `json:"excluded"`            // operations that started in a burst after a driver stall; they are in no percentile
+	Excluded         int64   `json:"excluded"`            // started in a burst after a driver stall
 	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
-	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // operations in flight when the window ended, including those that were due but had not started
-	LateAtEnd        int64   `json:"late_at_end"`         // of these, operations that only the driver kept from starting
+	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // including overdue operations not yet started
+	LateAtEnd        int64   `json:"late_at_end"`         // of these, delayed only by the driver
 	PoolSize         int     `json:"pool_size"`           // connections of the lock client
 	LedgerPoolSize   int     `json:"ledger_pool_size"`    // connections to the ledger
-	PoolWaitNS       int64   `json:"pool_wait_ns"`        // time that all operations together waited for a connection of the lock client
-	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // the same for connections to the ledger
+	PoolWaitNS       int64   `json:"pool_wait_ns"`        // total wait for lock client connections
+	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // total wait for ledger connections
 	Stalls           int64   `json:"driver_stalls"`
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
-	Polled           bool    `json:"polled"`         // the driver never slept: it polled its network and its clock
+	Polled           bool    `json:"polled"`         // the driver busy-polled
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // of the driver's CPUs, 0 to 1; without the time for polling
 	CPUNS            int64   `json:"cpu_ns"`         // the same as CPU time in the window
-	GapCV            float64 `json:"gap_cv"`         // coefficient of variation of the time between starts; 0 for constant, 1 for Poisson arrivals
+	GapCV            float64 `json:"gap_cv"`         // of inter-arrival times; 0 constant, 1 Poisson
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
 	SchedP99NS       int64   `json:"sched_latency_p99_ns"`
 	GCCycles         int64   `json:"gc_cycles"`
@@ -240,7 +236,7 @@ func (p Path) Usable() (runs []Run) {
 	return runs
 }
 
-// Censored counts the operations that were too slow to have a response time: they
+// Censored counts the operations that were too slow to have a latency: they
 // never started, or they timed out.
 func (r Run) Censored() int64 {
 	n := r.Expired
@@ -252,6 +248,6 @@ func (r Run) Censored() int64 {
 	return n
 }
 
-// IsTimeout tells whether a kind of error is a timeout: redis-timeout,
+// IsTimeout reports whether a kind of error is a timeout: redis-timeout,
 // ledger-timeout or pool-timeout.
 func IsTimeout(kind string) bool { return strings.HasSuffix(kind, "timeout") }

@@ -48,14 +48,13 @@ func (f *Failover) Label(s Scenario) string {
 	return strings.Join(parts, ", ")
 }
 
-// setting is a setting that can differ between entries of the same scenario.
+// setting is a parameter that can differ between entries of the same scenario.
 type setting struct {
 	name, value string
 	set         bool // not 0
 }
 
-// settings returns the settings of a scenario, always the same ones in the same
-// order.
+// settings returns the scenario's parameters in a fixed order.
 func (s Scenario) settings() []setting {
 	duration := func(name string, ns int64) setting { return setting{name, time.Duration(ns).String(), ns != 0} }
 	return []setting{
@@ -68,17 +67,17 @@ func (s Scenario) settings() []setting {
 	}
 }
 
-// SameAs tells whether both have the same scenario, variant, path and settings.
+// SameAs reports whether both have the same scenario, variant, path and settings.
 // Their trials then belong in one entry.
 func (s Scenario) SameAs(other Scenario) bool {
 	return s.Label() == other.Label() && s.Path == other.Path && maps.Equal(s.Options, other.Options) &&
 		slices.Equal(s.settings(), other.settings())
 }
 
-// HistoryDir is the folder of the histories, inside the folder of the record.
+// HistoryDir is the directory of the histories, inside the directory of the record.
 const HistoryDir = "histories"
 
-// HistoryName returns the file of one trial's history, relative to the folder of
+// HistoryName returns the file of one trial's history, relative to the directory of
 // the record and with forward slashes. Each group of settings has its own names.
 func (s Scenario) HistoryName(trial int) string {
 	parts := []string{s.Scenario}
@@ -100,7 +99,7 @@ func fileNamePart(t setting) string {
 	return name + "=" + strings.NewReplacer("/s", "", "µ", "u").Replace(t.value)
 }
 
-// Count is the number of trials in all scenarios, including void ones.
+// Count is the number of trials in all scenarios, including inconclusive ones.
 func (f *Failover) Count() (n int) {
 	for _, s := range f.Scenarios {
 		n += len(s.Runs)
@@ -108,7 +107,7 @@ func (f *Failover) Count() (n int) {
 	return n
 }
 
-// Inconclusive counts the entries that show nothing, because all their trials are void.
+// Inconclusive counts the scenarios that ran but have no conclusive trial.
 func (f *Failover) Inconclusive() (n int) {
 	for _, s := range f.Scenarios {
 		if len(s.Runs) > 0 && len(s.Conclusive()) == 0 {
@@ -118,7 +117,7 @@ func (f *Failover) Inconclusive() (n int) {
 	return n
 }
 
-// Conclusive returns the trials that are not void.
+// Conclusive returns the conclusive trials.
 func (s Scenario) Conclusive() []Trial {
 	var trials []Trial
 	for _, t := range s.Runs {
@@ -132,13 +131,15 @@ func (s Scenario) Conclusive() []Trial {
 // EventSum returns the field that has the sum for an event.
 func (s *Scenario) EventSum(event Event) *int64 {
 	return map[Event]*int64{
-		DoubleGrant: &s.DoubleGrants, DuplicateCharge: &s.DuplicateCharges, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
-		FalseRejection: &s.FalseRejections, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants, OutlivedLease: &s.OutlivedLeases,
+		DoubleGrant: &s.DoubleGrants, DuplicateCharge: &s.DuplicateCharges, LostCharge: &s.LostCharges,
+		RepeatedToken:  &s.RepeatedTokens,
+		FalseRejection: &s.FalseRejections, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants,
+		OutlivedLease: &s.OutlivedLeases,
 		DuplicateCall: &s.DuplicateCalls,
 	}[event]
 }
 
-// Title is the moment's name in tables.
+// Title returns the timing's display name.
 func (m Timing) Title() string {
 	switch m {
 	case FirstGrantA:

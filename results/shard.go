@@ -6,10 +6,8 @@ import (
 	"lockcost/results/units"
 )
 
-// Clock compares the clocks of several drivers just before a run. For one driver,
-// OffsetNS is how far its clock was ahead of the clock of the primary Redis. For a
-// merged run, it is the largest difference between two drivers, which is also how
-// far apart they began.
+// Clock is the clock skew before a sharded run: for one shard, its offset from the Redis
+// primary; for a merged run, the largest offset between two drivers.
 type Clock struct {
 	OffsetNS      int64 `json:"offset_ns"`
 	UncertaintyNS int64 `json:"uncertainty_ns"` // plus or minus
@@ -23,18 +21,18 @@ func (p Plan) ShardRate() float64 {
 	return p.RatePerS
 }
 
-// Drivers says which drivers made the load, or "" for a single driver.
+// Drivers describes the sharding, or returns "" for a single driver.
 func (p Plan) Drivers() string {
 	switch {
 	case p.Shard > 0:
-		return fmt.Sprintf("driver %d of %d, which makes %.6g/s of it", p.Shard, p.Shards, p.ShardRate())
+		return fmt.Sprintf("driver %d of %d at %.6g/s", p.Shard, p.Shards, p.ShardRate())
 	case p.Shards > 0:
 		return fmt.Sprintf("%d drivers", p.Shards)
 	}
 	return ""
 }
 
-// String describes the clocks of a merged run.
+// String describes the skew of a merged run.
 func (c Clock) String() string {
 	return fmt.Sprintf("%s apart (± %s)", units.Duration(c.OffsetNS), units.Duration(c.UncertaintyNS))
 }

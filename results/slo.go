@@ -9,9 +9,8 @@ import (
 	"lockcost/results/units"
 )
 
-// SLO is a service level objective: one percentile of one span is at most LimitNS
-// nanoseconds. People write p99=5ms for the acquire response, and job:p99=20ms
-// for another span. JSON has the same text.
+// SLO is a service level objective: a percentile of a span is at most LimitNS. Its text
+// and JSON form is p99=5ms for the acquire, or job:p99=20ms for another span.
 type SLO struct {
 	Span       SpanName
 	Percentile Percentile
@@ -21,13 +20,12 @@ type SLO struct {
 // sloSpans are the spans that can have an SLO.
 var sloSpans = []SpanName{SpanAcquire, SpanJob, SpanEffect, SpanRelease}
 
-// ParseSLO reads an SLO such as job:p99=20ms. Its error says what is wrong, and
-// how to write one.
+// ParseSLO parses an SLO such as job:p99=20ms.
 func ParseSLO(text string) (SLO, error) {
 	s := SLO{Span: SpanAcquire}
 	name, limit, ok := strings.Cut(strings.TrimSpace(text), "=")
 	if !ok {
-		return s, fmt.Errorf("SLO %q: write a percentile and its limit, such as p99=5ms", text)
+		return s, fmt.Errorf("SLO %q: want a percentile and its limit, such as p99=5ms", text)
 	}
 	if span, percentile, found := strings.Cut(name, ":"); found {
 		s.Span, name = SpanName(span), percentile
@@ -35,7 +33,7 @@ func ParseSLO(text string) (SLO, error) {
 			s.Span = SpanJob
 		}
 		if !slices.Contains(sloSpans, s.Span) {
-			return s, fmt.Errorf("SLO %q: %q is no span: give one of %s, or none for acquire", text, span, list(sloSpans))
+			return s, fmt.Errorf("SLO %q: unknown span %q, want one of %s", text, span, list(sloSpans))
 		}
 	}
 	var err error
@@ -44,7 +42,7 @@ func ParseSLO(text string) (SLO, error) {
 	}
 	d, err := time.ParseDuration(limit)
 	if err != nil {
-		return s, fmt.Errorf("SLO %q: %q is no duration with a unit, such as 5ms or 800us", text, limit)
+		return s, fmt.Errorf("SLO %q: %q is not a duration with a unit, such as 5ms or 800us", text, limit)
 	}
 	if d <= 0 {
 		return s, fmt.Errorf("SLO %q: the limit must be above 0", text)
@@ -75,10 +73,10 @@ func (s SLO) Title() string {
 	return fmt.Sprintf("%s %s ≤ %s", s.Span, s.Percentile.Title(), units.Duration(s.LimitNS))
 }
 
-// MarshalText writes the SLO as String does.
+// MarshalText implements encoding.TextMarshaler.
 func (s SLO) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads what MarshalText wrote.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (s *SLO) UnmarshalText(text []byte) (err error) {
 	*s, err = ParseSLO(string(text))
 	return err

@@ -18,7 +18,7 @@ func TestParseSLO(t *testing.T) {
 	} {
 		got, err := ParseSLO(text)
 		if err != nil || got != want {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseSLO(%q) = %+v, %v; want %+v", text, got, err, want)
 		}
 		encoded, err := json.Marshal(got)
 		if err != nil {
@@ -35,7 +35,7 @@ func TestParseSLO(t *testing.T) {
 		"5ms":          "such as p99=5ms",
 		"p99=0s":       "above 0",
 		"p99=-1ms":     "above 0",
-		"lag:p99=1ms":  "no span",
+		"lag:p99=1ms":  "unknown span",
 		"p99=quick":    "unit",
 		"":             "such as p99=5ms",
 		"job:=20ms":    "not \"\"",
@@ -43,13 +43,14 @@ func TestParseSLO(t *testing.T) {
 		"p99=5ms=10ms": "unit",
 	} {
 		if _, err := ParseSLO(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("ParseSLO(%q): got error %v, want %q", text, err, want)
 		}
 	}
 }
 
 func TestRate(t *testing.T) {
-	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000", 1e6: "1,000,000"} {
+	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000",
+		1e6: "1,000,000"} {
 		if got := units.Rate(rate); got != want {
 			t.Errorf("%v: %s, want %s", rate, got, want)
 		}

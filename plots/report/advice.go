@@ -16,7 +16,7 @@ type Advice struct {
 	Outside    Recommendation `json:"effect_outside"`
 }
 
-// Recommendation says what to do, and why.
+// Recommendation describes what to do, and why.
 type Recommendation struct {
 	Paths   []string `json:"paths"` // empty if the measurements support none
 	Lead    string   `json:"lead"`
@@ -127,7 +127,7 @@ func cheapest(network Comparison, ranked []Cost, candidates []string) (paths, re
 	return paths, reasons
 }
 
-// evidence says what a recommended path is, what it went through, and what it needs.
+// evidence describes what a recommended path is, what it went through, and what it needs.
 func (r *Report) evidence(p Path) string {
 	s := p.Path
 	if p.Summary != "" {

@@ -31,11 +31,11 @@ type tab struct {
 	ctx    context.Context
 	path   string
 	mu     sync.Mutex
-	errors []string // errors, and whatever was asked of the network
+	errors []string // console errors and network requests
 }
 
-// open writes the reference folders' report and opens it. Where there is no
-// Chromium the test is skipped; where CI is set that is a failure.
+// open opens the reference report in Chromium. Without Chromium it skips the test, or
+// fails it in CI.
 func open(t *testing.T) *tab {
 	t.Helper()
 	if testing.Short() {
@@ -77,7 +77,7 @@ func (b *tab) onEvent(event any) {
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
 		if url := e.Request.URL; !strings.HasPrefix(url, "data:") && url != "file://"+b.path {
-			text = "asked for " + url
+			text = "requested " + url
 		}
 	case *runtime.EventExceptionThrown:
 		text = e.ExceptionDetails.Text
@@ -100,7 +100,7 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// evaluate is the value of an expression in the page.
+// evaluate evaluates a JavaScript expression in the page.
 func evaluate[T any](b *tab, expression string) T {
 	b.Helper()
 	value, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression))
@@ -110,7 +110,7 @@ func evaluate[T any](b *tab, expression string) T {
 	return value
 }
 
-// media sets what the page is shown on.
+// media emulates a CSS media type and color scheme.
 func (b *tab) media(medium, scheme string) {
 	b.Helper()
 	b.do(chromedp.Func(func(ctx context.Context, page *chromedp.Target) error {
@@ -123,7 +123,7 @@ func (b *tab) media(medium, scheme string) {
 
 func TestPage_Browser(t *testing.T) {
 	b := open(t)
-	t.Run("looks", func(t *testing.T) { b.withT(t).checkLayout() })
+	t.Run("layout", func(t *testing.T) { b.withT(t).checkLayout() })
 	t.Run("sorts by keyboard", func(t *testing.T) { b.withT(t).checkSorting() })
 	t.Run("prints", func(t *testing.T) { b.withT(t).checkPrint() })
 	b.mu.Lock()
@@ -133,27 +133,30 @@ func TestPage_Browser(t *testing.T) {
 	}
 }
 
-// withT has the tab fail a subtest.
+// withT reports failures to a subtest.
 func (b *tab) withT(t *testing.T) *tab {
 	b.T = t
 	return b
 }
 
-// checkLayout opens everything, and checks the figures, and how the page is laid out and coloured.
+// checkLayout expands all sections and checks figures, overflow and contrast.
 func (b *tab) checkLayout() {
 	figures := 0
 	for _, s := range reference(b.T) {
 		figures += len(s.figures)
 	}
 	evaluate[int](b, `[...document.querySelectorAll("details")].map((part) => part.open = true).length`)
-	if n := evaluate[int](b, `[...document.querySelectorAll("figure svg")].filter((s) => s.getBoundingClientRect().height > 50 && s.querySelector("text")).length`); n != figures {
+	if n := evaluate[int](b,
+		`[...document.querySelectorAll("figure svg")]`+
+			`.filter((s) => s.getBoundingClientRect().height > 50 && s.querySelector("text")).length`); n != figures {
 		b.Errorf("%d figures are shown, want %d", n, figures)
 	}
 	const paper = 703 // A4 without its margins, in CSS pixels
 	for _, c := range []struct {
 		width          int64
 		medium, scheme string
-	}{{1280, "screen", "light"}, {1280, "screen", "dark"}, {390, "screen", "light"}, {390, "screen", "dark"}, {paper, "print", "dark"}} {
+	}{{1280, "screen", "light"}, {1280, "screen", "dark"}, {390, "screen", "light"}, {390, "screen", "dark"},
+		{paper, "print", "dark"}} {
 		b.media(c.medium, c.scheme)
 		b.do(chromedp.EmulateViewport(c.width, 900))
 		for _, problem := range evaluate[[]string](b, audit) {
@@ -162,7 +165,7 @@ func (b *tab) checkLayout() {
 	}
 }
 
-// checkSorting reaches the head of a column by the keyboard alone, and presses it.
+// checkSorting sorts a column using only the keyboard.
 func (b *tab) checkSorting() {
 	b.media("screen", "light")
 	b.do(chromedp.EmulateViewport(1280, 900))
@@ -174,7 +177,7 @@ func (b *tab) checkSorting() {
 		}
 	}
 	if style := evaluate[string](b, `getComputedStyle(document.activeElement).outlineStyle`); style != "solid" {
-		b.Errorf("the focus is shown as %q", style)
+		b.Errorf("focus outline is %q, want solid", style)
 	}
 	for _, c := range []struct {
 		key, order string
@@ -193,7 +196,6 @@ func (b *tab) checkSorting() {
 	}
 }
 
-// checkPrint makes a PDF.
 func (b *tab) checkPrint() {
 	b.media("", "light")
 	evaluate[int](b, `[...document.querySelectorAll("details")].map((part) => part.open = false).length`)
@@ -202,6 +204,6 @@ func (b *tab) checkPrint() {
 		b.Fatal(err)
 	}
 	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); pages < 1 || pages > 5 {
-		b.Errorf("%d pages are A4", pages)
+		b.Errorf("got %d A4 pages, want 1 to 5", pages)
 	}
 }

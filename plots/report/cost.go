@@ -9,7 +9,7 @@ import (
 	"lockcost/results/text"
 )
 
-// RunCosts has the costs that one run measured.
+// RunCosts holds the costs that one run measured.
 type RunCosts struct {
 	Source      int          `json:"source"`
 	WholeJob    bool         `json:"whole_job"` // otherwise the costs are those of the acquire
@@ -116,7 +116,7 @@ func (c Comparison) cost(path string) *Cost {
 	return nil
 }
 
-// acquireTable has the absolute latency of the acquire in the first run.
+// acquireTable holds the absolute latency of the acquire in the first run.
 func (r *Report) acquireTable() text.Section {
 	if len(r.Runs) == 0 {
 		return text.Section{}

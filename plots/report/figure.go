@@ -15,9 +15,9 @@ var (
 	fonts    = regexp.MustCompile(`font-family:[^;"]*;font-variant:normal;font-weight:(normal|bold);font-style:normal;`)
 )
 
-// inline converts a figure into a part of the page. It replaces the colours with
+// inline converts a figure into a part of the page. It replaces the colors with
 // those of page.css, so that the figure follows the light or dark scheme. Text gets
-// other colours than lines, because it needs more contrast.
+// other colors than lines, because it needs more contrast.
 func inline(d plots.Drawing, id string) []byte {
 	svg := svgText.ReplaceAllFunc(d.Body, func(tag []byte) []byte {
 		tag = fonts.ReplaceAllFunc(tag, func(style []byte) []byte {

@@ -19,7 +19,7 @@ import (
 //go:embed page.html.tmpl page.css page.js
 var files embed.FS
 
-// gallery has the figures of one source.
+// gallery holds the figures of one source.
 type gallery struct {
 	Source         Source
 	Caption, Notes []string // texts that all its figures share

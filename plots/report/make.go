@@ -10,7 +10,7 @@ import (
 
 const defaultTitle = "What it costs to make our Redis lock safe"
 
-// Make computes the report. The trials of all folders are combined, but each run
+// Make computes the report. The trials of all directories are combined, but each run
 // stays a comparison of its own.
 func Make(sources []Source, o Options) *Report {
 	r := &Report{
@@ -49,7 +49,7 @@ func Make(sources []Source, o Options) *Report {
 	return r
 }
 
-// measuredPaths returns each path of the folders once, without the controls. The
+// measuredPaths returns each path of the directories once, without the controls. The
 // baseline comes first, then the others by kind and name.
 func (r *Report) measuredPaths() []results.Path {
 	var all []results.Path

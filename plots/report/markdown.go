@@ -48,7 +48,7 @@ func render(w io.Writer, format func(io.Writer, []text.Section) error, sections 
 	return err
 }
 
-// sourceSummary names the folders, and the machine of the first one.
+// sourceSummary lists the source directories and the machine of the first one.
 func (r *Report) sourceSummary() string {
 	var all []string
 	for _, s := range r.Sources {

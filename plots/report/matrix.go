@@ -16,7 +16,7 @@ var faultNotes = []string{
 	"The faults are scripted: a cell shows the worst that happened, not how often it will, " +
 		"and “none” is no proof. The ledger itself never crashed or failed over.",
 	"A partition cuts off a lock server or a holder. Except in the last two classes, a holder has time to notice " +
-		"a lost lock and checks its lease before it writes, which favours clients that report the loss.",
+		"a lost lock and checks its lease before it writes, which favors clients that report the loss.",
 	"A crash kills the process, not the machine: servers with a log on disk recover from it, and Redis without " +
 		"one restarts empty. Lag is injected only for Redis replicas, of which a scenario has one or two.",
 }
@@ -43,7 +43,7 @@ func (r *Report) matrixTables() []text.Section {
 	return tables
 }
 
-// compactTables has the content of matrixTables in the width of a terminal.
+// compactTables holds the content of matrixTables in the width of a terminal.
 func (r *Report) compactTables() []text.Section {
 	if !r.hasTrials() {
 		return r.costTables()

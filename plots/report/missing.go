@@ -11,7 +11,7 @@ import (
 	"lockcost/results/text"
 )
 
-// Missing is something that the folders do not answer.
+// Missing is a measurement that the sources lack.
 type Missing struct {
 	What    string `json:"what"`
 	Command string `json:"command"` // measures it
@@ -62,7 +62,7 @@ func (r *Report) missingTable() text.Section {
 
 func pathsFlag(paths []string) string { return " --paths " + shellQuote(strings.Join(paths, ",")) }
 
-// shellQuote returns the argument with quotes, if a shell needs them.
+// shellQuote quotes the argument if a POSIX shell requires it.
 func shellQuote(argument string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=:,.@/+"
 	if strings.Trim(argument, plain) == "" {

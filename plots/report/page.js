@@ -1,4 +1,4 @@
-// Tables are sorted by their heads, which become buttons.
+// Column headers become buttons that sort the table.
 for (const table of document.querySelectorAll("table")) {
 	const heads = [...table.tHead.rows[0].cells], body = table.tBodies[0];
 	if (body.rows.length < 2) continue;
@@ -16,8 +16,8 @@ for (const table of document.querySelectorAll("table")) {
 	});
 }
 
-// order compares by number where both cells have one, else by text; cells that
-// lack the number of others come last, however it is sorted.
+// order compares numerically if both cells have a number, otherwise as text. Cells without
+// a number sort last in both directions.
 function order(a, b, down) {
 	const [x, y] = [a, b].map(number);
 	if (isNaN(x) !== isNaN(y)) return isNaN(x) ? 1 : -1;
@@ -34,7 +34,7 @@ function number(cell) {
 	return parseFloat(digits?.replaceAll(",", "")) * ({ µs: 1e3, ms: 1e6, s: 1e9 }[unit] ?? 1);
 }
 
-// What is wider than its place is scrolled, by keyboard too.
+// Overflowing content must be scrollable by keyboard.
 const wide = new ResizeObserver((ports) => {
 	for (const { target } of ports) {
 		if (target.scrollWidth > target.clientWidth) target.tabIndex = 0;

@@ -1,9 +1,7 @@
-// Package report makes the page for a capacity review from folders of runs,
-// failovers, sweeps and claims. The page is one HTML file that needs no other
-// files. There is also a short version in Markdown, for a pull request.
+// Package report builds a capacity review report from result directories, as a
+// self-contained HTML page and as a shorter Markdown version.
 //
-// Read reads a folder, Make computes the answer, and the other functions write it.
-// All numbers are computed in results, and all figures are drawn by plots.
+// Read loads a directory, Make computes the report, and its methods render it.
 package report
 
 import (
@@ -19,16 +17,16 @@ const Schema = "lockcost/report/v3"
 // DefaultHold is the hold time to plan for: a job that makes one remote call.
 const DefaultHold = 100 * time.Millisecond
 
-// Options has what the folders do not say.
+// Options configures Make.
 type Options struct {
 	Title    string        // "" for the default title
 	RatePerS float64       // jobs per second to plan for; 0 for the rate of the first run
 	Hold     time.Duration // how long a job holds its lock; 0 for DefaultHold
-	// Describe says what a path does, and which schema change it needs. It may be nil.
+	// Describe describes what a path does, and which schema change it needs. It may be nil.
 	Describe func(path string) (summary, schemaChange string)
 }
 
-// Report has the content of the page as data.
+// Report holds the content of the page as data.
 type Report struct {
 	Schema   string  `json:"schema"`
 	Title    string  `json:"title"`
@@ -56,16 +54,16 @@ type Path struct {
 	lockless bool
 }
 
-// Source is one folder with results.
+// Source is one directory with results.
 type Source struct {
 	Number    int       `json:"source"` // from 1
-	Dir       string    `json:"folder"`
+	Dir       string    `json:"directory"`
 	Kind      Kind      `json:"kind"`
 	StartedAt time.Time `json:"started_at"`
 	EndedAt   time.Time `json:"ended_at"`
 	// Unfinished means that not everything was measured.
 	Unfinished bool   `json:"unfinished"`
-	Validity   string `json:"validity"` // in words
+	Validity   string `json:"validity"` // human-readable
 
 	content
 }

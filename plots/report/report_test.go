@@ -38,7 +38,7 @@ func reference(t *testing.T) []Source {
 	return slices.Clone(all)
 }
 
-// editedRun is a copy of the reference run, with a change.
+// editedRun returns a modified copy of the reference run.
 func editedRun(t *testing.T, change func(*results.Record)) Source {
 	t.Helper()
 	record, err := store.Runs.Load("../../results/reference/charge")
@@ -70,7 +70,7 @@ func pageOf(t *testing.T, r *Report) string {
 	return page.String()
 }
 
-// tables are the words of a page's tables, row by row and cell by cell.
+// tables returns the normalized cell text of all table rows in a page.
 func tables(t *testing.T, page string) (rows [][]string) {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page))
@@ -94,8 +94,7 @@ func tables(t *testing.T, page string) (rows [][]string) {
 	return rows
 }
 
-// words leaves nothing but letters and digits, so that markup and blanks do not
-// matter.
+// words strips everything but letters and digits, so that markup does not matter.
 func words(text string) string {
 	return strings.Join(regexp.MustCompile(`[\p{L}\p{N}]+`).FindAllString(text, -1), " ")
 }
@@ -120,11 +119,11 @@ func TestWriteMarkdown_MatchesPage(t *testing.T) {
 	}
 	want := tables(t, pageOf(t, r))[:len(rows)]
 	if len(rows) < len(r.Paths) || text.Len() > 20_000 {
-		t.Fatalf("%d rows and %d bytes", len(rows), text.Len())
+		t.Fatalf("got %d rows and %d bytes, want a row per path within 20 kB", len(rows), text.Len())
 	}
 	for i := range want {
 		if !slices.Equal(rows[i], want[i]) {
-			t.Errorf("row %q, and on the page %q", rows[i], want[i])
+			t.Errorf("Markdown row %q, want %q as in the HTML", rows[i], want[i])
 		}
 	}
 }
@@ -133,7 +132,8 @@ func TestSave_EscapesMarkupAndHidesPasswords(t *testing.T) {
 	const markup, password = `<script>alert("x")</script>`, "hunter2"
 	source := editedRun(t, func(r *results.Record) {
 		r.Environment.CPU, r.Environment.Topology = markup, markup
-		r.Environment.Notes = []string{markup, "as redis://user:" + password + "@host:6379/0 says", "app:" + password + "@tcp(db:3306)/orders"}
+		r.Environment.Notes = []string{markup, "as redis://user:" + password + "@host:6379/0 says",
+			"app:" + password + "@tcp(db:3306)/orders"}
 		r.Environment.Servers[0].Version = markup
 		r.Environment.Servers[0].Settings["requirepass"] = password
 		for i := range r.Paths {
@@ -153,14 +153,14 @@ func TestSave_EscapesMarkupAndHidesPasswords(t *testing.T) {
 			t.Fatal(err)
 		}
 		if code := regexp.MustCompile("`.*?`"); bytes.Contains(code.ReplaceAll(text, nil), []byte("<script>alert")) {
-			t.Errorf("%s has markup that was given as a name", filepath.Base(name))
+			t.Errorf("%s contains unescaped markup", filepath.Base(name))
 		}
 		if bytes.Contains(text, []byte(password)) {
 			t.Errorf("%s has a password", filepath.Base(name))
 		}
 	}
 	if page := pageOf(t, r); !strings.Contains(page, "&lt;script&gt;alert") {
-		t.Error("the page does not have the names at all")
+		t.Error("page lacks the escaped names")
 	}
 }
 
@@ -169,14 +169,15 @@ func TestWriteHTML_ColorsDefined(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	used := regexp.MustCompile(`var\((--[a-z]+-[0-9a-f]{6})\)`).FindAllStringSubmatch(pageOf(t, Make(reference(t), Options{})), -1)
+	used := regexp.MustCompile(`var\((--[a-z]+-[0-9a-f]{6})\)`).FindAllStringSubmatch(pageOf(t,
+		Make(reference(t), Options{})), -1)
 	for _, name := range used {
 		if !bytes.Contains(style, []byte(name[1]+": ")) {
 			t.Fatalf("page.css has no %s", name[1])
 		}
 	}
 	if len(used) == 0 {
-		t.Errorf("the figures use the page's colours %d times", len(used))
+		t.Error("figures use no CSS color variables")
 	}
 }
 
@@ -195,6 +196,6 @@ func TestReport_JSONKeys(t *testing.T) {
 func TestWriteHTML_Unfinished(t *testing.T) {
 	source := editedRun(t, func(r *results.Record) { r.Interrupted = true })
 	if page := pageOf(t, Make([]Source{source}, Options{})); !strings.Contains(page, "Unfinished: ") {
-		t.Error("no word of it on the page")
+		t.Error("page lacks the warning")
 	}
 }

@@ -18,11 +18,11 @@ func Files(page string) []string {
 	return []string{stem + ".html", stem + ".md"}
 }
 
-// CheckNotExist returns an error if one of the files already exists. The error names it.
+// CheckNotExist returns an error if Save would overwrite a file.
 func CheckNotExist(page string) error {
 	for _, name := range Files(page) {
 		if _, err := os.Lstat(name); err == nil {
-			return fmt.Errorf("%s exists already: name another file with --out, or add --force", name)
+			return fmt.Errorf("%s already exists: choose another --out or use --force", name)
 		}
 	}
 	return nil
@@ -31,7 +31,7 @@ func CheckNotExist(page string) error {
 // Save writes the files, and replaces existing ones.
 func (r *Report) Save(page string) error {
 	if err := os.MkdirAll(filepath.Dir(page), 0o755); err != nil {
-		return fmt.Errorf("make the folder of the report: %w", err)
+		return fmt.Errorf("create report directory: %w", err)
 	}
 	var html, markdown bytes.Buffer
 	if err := errors.Join(r.WriteHTML(&html), r.WriteMarkdown(&markdown)); err != nil {

@@ -22,7 +22,7 @@ type Sizing struct {
 }
 
 // sizings sizes each path and network from the measurement of the whole job whose
-// rate is nearest to the report's. Of two equally near, the first folder wins.
+// rate is nearest to the report's. Of two equally near, the first directory wins.
 func (r *Report) sizings() (all []Sizing) {
 	distance := func(s Sizing) float64 { return math.Abs(math.Log(s.MeasuredPerS / r.RatePerS)) }
 	for _, source := range r.Sources {
@@ -76,7 +76,7 @@ func (r *Report) capacityTables() (tables []text.Section) {
 }
 
 // sizedServers are the servers to plan for, with a column for each group of roles.
-// The entry without roles has all other servers. Sentinels are left out because
+// The entry without roles has all other servers. Sentinels are omitted because
 // they idle, and the driver because production does not have it.
 var sizedServers = []struct {
 	title string

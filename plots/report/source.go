@@ -14,7 +14,7 @@ import (
 	"lockcost/results/text"
 )
 
-// Kind says what kind of record a folder has.
+// Kind is the type of record in a Source.
 type Kind string
 
 const (
@@ -24,7 +24,7 @@ const (
 	KindClaims   Kind = "claims"
 )
 
-// content has the record of a folder, which is one of four kinds, and its figures.
+// content holds the record of a directory, which is one of four kinds, and its figures.
 type content struct {
 	run      *results.Record
 	failover *results.Failover
@@ -33,8 +33,7 @@ type content struct {
 	figures  []plots.Drawing
 }
 
-// Read reads a folder and draws its figures. Its error names the folder, and says
-// what is wrong.
+// Read loads a result directory and draws its figures.
 func Read(dir string) (Source, error) {
 	s := Source{Dir: dir}
 	var err error
@@ -53,8 +52,7 @@ func Read(dir string) (Source, error) {
 	return s, err
 }
 
-// Same tells whether both are the same measurement, even if the folders are
-// different.
+// Same reports whether both sources are copies of one measurement.
 func (s Source) Same(o Source) bool { return s.Kind == o.Kind && s.StartedAt.Equal(o.StartedAt) }
 
 // paths returns every entry of a path in the source. A path can have several.
@@ -74,13 +72,13 @@ func (s Source) paths() (all []results.Path) {
 	return all
 }
 
-// noRecordError returns the error for a folder without a record, or for a missing
-// folder.
+// noRecordError returns the error for a directory without a record, or for a missing
+// directory.
 func noRecordError(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("cannot read %s: %w", dir, errors.Unwrap(err))
 	}
-	return fmt.Errorf("%s holds nothing that was measured: name a folder of lockcost run, failover, sweep or claims",
+	return fmt.Errorf("%s contains no results: want the output directory of lockcost run, failover, sweep or claims",
 		dir)
 }
 
@@ -89,8 +87,8 @@ func (s *Source) readRun(dir string) (err error) {
 		return err
 	}
 	if s.run.Plan.Shard > 0 {
-		return fmt.Errorf("%s is one driver's part of a load: "+
-			"put the parts together with lockcost merge, and report what that makes", dir)
+		return fmt.Errorf("%s is a single shard: "+
+			"combine the shards with lockcost merge first", dir)
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindRun, s.run.StartedAt, s.run.EndedAt
 	count, usable := s.run.Count(), 0
@@ -187,8 +185,7 @@ func without(texts, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return slices.Contains(others, text) })
 }
 
-// numbers returns the text summary of the folder, with every number, the reasons
-// why runs do not count, and all warnings. Claims have a table instead.
+// numbers returns the detailed text output for the source, or "" for claims.
 func (s *Source) numbers() (string, error) {
 	var out strings.Builder
 	var err error

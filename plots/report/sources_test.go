@@ -18,7 +18,7 @@ var (
 	}
 )
 
-// costs has each path's difference from setnx, in microseconds.
+// costs holds each path's difference from setnx, in microseconds.
 type costs map[string]int64
 
 // measured returns setnx and the other paths, summarized. Every cost is known to ± 10 µs.

@@ -12,7 +12,7 @@ import (
 
 const timeLayout = "2006-01-02 15:04 UTC"
 
-// sourcesTable says what each folder has, and how far it can be trusted.
+// sourcesTable describes what each directory has, and how far it can be trusted.
 func (r *Report) sourcesTable() text.Section {
 	t := text.Section{
 		Title: "Sources",
@@ -78,7 +78,7 @@ func (r *Report) settingsTable() text.Section {
 	return t
 }
 
-// claimsTable shows the results of the claims in a folder.
+// claimsTable shows the results of the claims in a directory.
 func claimsTable(c *results.Claims) text.Section {
 	t := text.Section{Title: "Common claims, tested", Rows: [][]string{{"Claim", "Verdict", "Measured"}}}
 	for _, claim := range c.Claims {

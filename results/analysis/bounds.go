@@ -2,14 +2,12 @@ package analysis
 
 import "lockcost/results"
 
-// bounds is a percentile of one run. If it is not known exactly, it lies between
-// low and high.
+// bounds is the range that contains a percentile of one run.
 type bounds struct {
 	low, high  float64
-	lowerBound bool // the slowest operations are missing, so the true value may be higher
+	lowerBound bool // censored: the true value may be higher
 }
 
-// middle is the one number to use where a range does not fit.
 func (w bounds) middle() float64 { return (w.low + w.high) / 2 }
 
 // exact marks values as known exactly: low and high are the same.
@@ -33,7 +31,7 @@ func valueOf(r results.Run, name results.SpanName, p results.Percentile) (value 
 	return bounds{float64(low), float64(high), lowerBound}, ok
 }
 
-// fellBehind tells whether a longer run would have measured higher values, because
+// fellBehind reports whether a longer run would have measured higher values, because
 // a backlog grew. If only the ledger fell behind, the times of the lock are still
 // exact.
 func fellBehind(r results.Run, name results.SpanName) bool {

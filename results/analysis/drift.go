@@ -12,13 +12,11 @@ const (
 	driftSeconds = 6    // with fewer, a third would be a single point
 )
 
-// Drift returns a warning if a run became steadily slower or faster: the last
-// third's level is over 10 % away from the first third's, and the middle third's is
-// between them. Otherwise it returns "". It takes the median of each second in
-// nanoseconds, and ignores seconds without samples, which have 0. It needs at least
-// 6 seconds.
+// Drift returns a warning if latency moved monotonically by over 10 % from the first to
+// the last third of a run, or "". Medians are in nanoseconds; zeros (seconds without
+// samples) are ignored.
 //
-// A run that drifts gets this warning, but none of its data are removed.
+// Drift never excludes data.
 func Drift(perSecondMedians []int64) (warning string) {
 	var medians []float64
 	for _, ns := range perSecondMedians {

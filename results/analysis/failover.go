@@ -6,10 +6,9 @@ import (
 	"lockcost/results"
 )
 
-// SummarizeFailover computes the sums, shares and times of each scenario from its
-// trials. It also computes the loss that each window predicts, and adds the loss
-// that crash-steady measured. It leaves phases and timelines as they are. You can
-// call it again: the result is the same.
+// SummarizeFailover computes each scenario's totals, proportions and timings from its
+// trials, and the predicted and measured loss of each replication window. It is
+// idempotent.
 func SummarizeFailover(f *results.Failover) {
 	for i := range f.Scenarios {
 		summarizeScenario(&f.Scenarios[i])
@@ -68,7 +67,7 @@ func summarizeEvents(s *results.Scenario, conclusive []results.Trial) {
 func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 	s.Times = map[results.Timing]results.Median{}
 	for _, timing := range results.Timings {
-		var values, longest []float64 // as measured, and as long as they can have become
+		var values, longest []float64 // as measured, and their upper bounds
 		for _, t := range conclusive {
 			ns, ok := t.Times[timing]
 			if !ok {
@@ -91,11 +90,9 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 // how often it loses a lock.
 const SteadyScenario = "crash-steady"
 
-// measuredLoss is the share of crash-steady trials that lost a grant, for the
-// window's path, round trip and rate. It counts only trials without a variant, and
-// returns nil if there are none. A window's rate counts grants, but a scenario's
-// rate counts attempts. In crash-steady two clients ask for each order and one gets
-// it, so the rate of grants is half the scenario's.
+// measuredLoss returns the proportion of plain crash-steady trials that lost a grant under
+// the window's conditions, or nil if there are none. A window's rate counts grants, which
+// is half a scenario's rate of attempts.
 func measuredLoss(f *results.Failover, w results.Window) *results.Proportion {
 	hits, total := 0, 0
 	for _, s := range f.Scenarios {

@@ -9,10 +9,11 @@ import (
 	"lockcost/results"
 )
 
-// Seven trials, of which one is void and one does not report tokens.
+// Seven trials, of which one is inconclusive and one does not report tokens.
 func summedScenario() results.Scenario {
 	s := results.Scenario{Scenario: "lost-write", Path: "fencing", Runs: trialsOf(7, map[results.Event][]int64{
-		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.DuplicateCharge: {0}, results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
+		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.DuplicateCharge: {0},
+		results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
 	for i := range s.Runs {
 		t := &s.Runs[i]
 		t.Granted, t.Held, t.Unreplicated, t.Expired, t.FalseFailovers = 10, 4, 3, 2, 1
@@ -33,7 +34,7 @@ func TestSummarizeFailover_Totals(t *testing.T) {
 	once, _ := json.Marshal(f)
 	SummarizeFailover(f)
 	if twice, _ := json.Marshal(f); string(twice) != string(once) {
-		t.Error("summing up twice gives other sums")
+		t.Error("SummarizeFailover is not idempotent")
 	}
 	s := f.Scenarios[0]
 	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.DuplicateCharges, s.RepeatedTokens,
@@ -44,12 +45,13 @@ func TestSummarizeFailover_Totals(t *testing.T) {
 	if want := map[string]int64{"redis-timeout": 12, "ledger-timeout": 5}; !reflect.DeepEqual(s.Errors, want) {
 		t.Errorf("errors %v, want %v", s.Errors, want)
 	}
-	want := map[results.Event]results.Proportion{results.DoubleGrant: ProportionOf(3, 6), results.DuplicateCharge: ProportionOf(0, 6), results.RepeatedToken: ProportionOf(5, 5)}
+	want := map[results.Event]results.Proportion{results.DoubleGrant: ProportionOf(3, 6),
+		results.DuplicateCharge: ProportionOf(0, 6), results.RepeatedToken: ProportionOf(5, 5)}
 	if !reflect.DeepEqual(s.Proportions, want) {
 		t.Errorf("shares %v, want %v", s.Proportions, want)
 	}
 	if f.Count() != 7 || f.Inconclusive() != 0 {
-		t.Errorf("%d trials, %d doubtful", f.Count(), f.Inconclusive())
+		t.Errorf("got %d trials and %d inconclusive scenarios, want 7 and 0", f.Count(), f.Inconclusive())
 	}
 }
 
@@ -57,15 +59,16 @@ func TestSummarizeFailover_Timings(t *testing.T) {
 	s := summedScenario()
 	summarizeScenario(&s)
 	detected := s.Times[results.Detected]
-	if detected.N != 6 || detected.MedianNS != 1003 || *detected.LowNS != 1000 || *detected.HighNS != 1005 || math.Abs(detected.Confidence-0.96875) > 1e-9 {
-		t.Errorf("noticed %+v", detected)
+	if detected.N != 6 || detected.MedianNS != 1003 || *detected.LowNS != 1000 || *detected.HighNS != 1005 ||
+		math.Abs(detected.Confidence-0.96875) > 1e-9 {
+		t.Errorf("detected = %+v, want 1003 [1000, 1005] from 6 trials", detected)
 	}
 	first := s.Times[results.FirstGrant]
 	if first.N != 1 || first.MedianNS != 2000 || first.LowNS != nil || first.HighNS != nil {
-		t.Errorf("first grant %+v", first)
+		t.Errorf("first grant = %+v, want 2000 without an interval", first)
 	}
 	if l, ok := s.Times[results.Elected]; ok {
-		t.Errorf("a void trial's time counts: %+v", l)
+		t.Errorf("elected = %+v, want no timing from an inconclusive trial", l)
 	}
 }
 
@@ -99,10 +102,10 @@ func TestFailover_Inconclusive(t *testing.T) {
 	f := &results.Failover{Scenarios: []results.Scenario{{Runs: inconclusive}, {Runs: half}, {Runs: trialsOf(2, nil)}, {}}}
 	SummarizeFailover(f)
 	if f.Inconclusive() != 1 || f.Count() != 6 {
-		t.Errorf("%d doubtful of %d trials, want 1 of 6", f.Inconclusive(), f.Count())
+		t.Errorf("got %d inconclusive scenarios and %d trials, want 1 and 6", f.Inconclusive(), f.Count())
 	}
 	if len(f.Scenarios[0].Proportions) != 0 {
-		t.Errorf("void trials have shares: %v", f.Scenarios[0].Proportions)
+		t.Errorf("got proportions %v from inconclusive trials, want none", f.Scenarios[0].Proportions)
 	}
 }
 
@@ -125,7 +128,8 @@ func TestSummarizeFailover_ReplicationWindows(t *testing.T) {
 		},
 		Windows: []results.Window{
 			{Path: "setnx", RatePerS: 500, Visible: results.Span{Count: 10, MeanNS: 1e6}},
-			{Path: "setnx", RatePerS: 1000, Visible: results.Span{Count: 10, MeanNS: 1e6}, Measured: &results.Proportion{Total: 4}},
+			{Path: "setnx", RatePerS: 1000, Visible: results.Span{Count: 10, MeanNS: 1e6},
+				Measured: &results.Proportion{Total: 4}},
 			{Path: "setnx-wait:round-trips=2", RatePerS: 500},
 		},
 	}
@@ -150,7 +154,8 @@ func TestFailover_Label(t *testing.T) {
 		{Scenario: "crash", DownAfterNS: 5e8, Path: "setnx"},
 		{Scenario: "crash", DownAfterNS: 1e9, Path: "setnx"},
 		{Scenario: "crash", DownAfterNS: 1e9, ReplicaRTTNS: 1e6, Path: "setnx"},
-		{Scenario: "partition", Variant: "min-replicas", DownAfterNS: 1e9, Path: "setnx", Options: map[string]string{"a": "1"}},
+		{Scenario: "partition", Variant: "min-replicas", DownAfterNS: 1e9, Path: "setnx",
+			Options: map[string]string{"a": "1"}},
 		{Scenario: "partition", DownAfterNS: 5e8, Path: "setnx"},
 	}}
 	want := []string{"crash, down-after 500ms, replica RTT 0s", "crash, down-after 1s, replica RTT 0s",
@@ -161,12 +166,12 @@ func TestFailover_Label(t *testing.T) {
 		}
 		for j, other := range f.Scenarios {
 			if s.SameAs(other) != (i == j) {
-				t.Errorf("entries %d and %d: the same is %v", i, j, s.SameAs(other))
+				t.Errorf("entries %d and %d: SameAs = %v", i, j, s.SameAs(other))
 			}
 		}
 	}
 	if got := f.Scenarios[3].PathLabel(); got != "setnx:a=1" {
-		t.Errorf("path %q", got)
+		t.Errorf("PathLabel = %q, want setnx:a=1", got)
 	}
 }
 
@@ -175,7 +180,8 @@ func TestSummarizeFailover_OpenOutage(t *testing.T) {
 		open []int // trials, of six that took 1000 to 1005 ns
 		want bool
 	}{{nil, false}, {[]int{5}, true}, {[]int{2, 3, 4, 5}, true}} {
-		s := results.Scenario{Scenario: "crash-steady", Path: "setnx", Runs: trialsOf(6, map[results.Event][]int64{results.DoubleGrant: {0}})}
+		s := results.Scenario{Scenario: "crash-steady", Path: "setnx",
+			Runs: trialsOf(6, map[results.Event][]int64{results.DoubleGrant: {0}})}
 		for i := range s.Runs {
 			s.Runs[i].Times[results.Outage], s.Runs[i].Times[results.Elected] = int64(1000+i), int64(1000+i)
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // SummarizeSweep computes the limits of a sweep and summarizes its series. It is idempotent.
-// It returns an error if a stored histogram is damaged.
+// It returns an error if a stored histogram is corrupt.
 func SummarizeSweep(c *results.Capacity) error {
 	c.Limits = []results.Limit{}
 	for i, p := range c.Points {
@@ -31,14 +31,15 @@ func SummarizeSweep(c *results.Capacity) error {
 	return nil
 }
 
-// Applies reports whether a path can be judged by an SLO. The lock alone cannot be
-// judged by an SLO of the job.
+// Applies reports whether an SLO applies to a path. A job SLO does not apply to the lock
+// alone.
 func Applies(slo results.SLO, p results.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
 
 func sameSearch(a, b results.Path) bool { return a.Effect == b.Effect && a.Label() == b.Label() }
 
 func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
-	l := results.Limit{Path: p.Path, Options: p.Options, Effect: p.Effect, Network: p.Network, SLO: slo, Steps: Steps(c, p, slo)}
+	l := results.Limit{Path: p.Path, Options: p.Options, Effect: p.Effect, Network: p.Network, SLO: slo,
+		Steps: Steps(c, p, slo)}
 	low, high := Bracket(l.Steps)
 	lowConfirmed := AtMinRate(l.Steps, c.Search)
 	if low >= 0 {
@@ -74,8 +75,7 @@ func Bracket(steps []results.Step) (low, high int) {
 	return low, high
 }
 
-// Steps judges the points that differ from p only in their rate, and orders them by
-// rate.
+// Steps evaluates the SLO at each rate measured for p, in ascending order.
 func Steps(c *results.Capacity, p results.Path, slo results.SLO) (steps []results.Step) {
 	slo.Span = spanOf(p, slo.Span)
 	for _, point := range c.Points {
@@ -122,7 +122,7 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 // driver at its limit excludes the slowest periods, which would flatter the SLO.
 const maxSLOExcludedRatio = 0.1
 
-// violation says how a run misses the SLO, or returns "".
+// violation describes how a run misses the SLO, or returns "".
 func violation(run results.Run, slo results.SLO) string {
 	ns, ok := run.Spans[slo.Span].At(slo.Percentile)
 	switch {
@@ -182,7 +182,7 @@ func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottl
 	return results.BottleneckLatency
 }
 
-// SweepProblems lists what a concluded sweep could not find out.
+// SweepProblems lists the inconclusive results of a summarized sweep.
 func SweepProblems(c *results.Capacity) (problems []string) {
 	for _, l := range c.Limits {
 		name := fmt.Sprintf("%s, %s", l.Label(), l.Effect.Title())

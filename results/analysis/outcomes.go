@@ -58,7 +58,7 @@ func (o *Outcomes) add(run results.Run) {
 	}
 }
 
-// Ratio returns n as a share of the offered operations, from 0 to 1.
+// Ratio returns n as a fraction of the offered operations.
 func (o Outcomes) Ratio(n int64) float64 { return float64(n) / float64(max(o.Offered, 1)) }
 
 // Kinds lists the errors by kind, such as "1,500 redis-oom, 3 unreplicated".
@@ -70,26 +70,30 @@ func (o Outcomes) Kinds() string {
 	return strings.Join(kinds, ", ")
 }
 
-// Problem says why a summarized path's result is missing or inconclusive. It returns
+// Problem explains why a summarized path's result is missing or inconclusive. It returns
 // "" if the result can be trusted.
 func Problem(p results.Path) string {
 	usable := p.Usable()
-	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return r.Verdict != results.Saturated })
+	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool {
+		return r.Verdict != results.Saturated
+	})
 	outcomes := CountOutcomes(&p)
 	auditFailed := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
 	case outcomes.Ratio(outcomes.Errors) > MaxErrorRatio:
-		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)), outcomes.Kinds())
+		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)),
+			outcomes.Kinds())
 	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
 		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
 	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
-		return "saturated in a long slice: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
+		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
 	case auditFailed >= 0:
 		return usable[auditFailed].AuditFailure
 	case p.Summary[spanOf(p, results.SpanAcquire)][results.P99].Samples == 0:
-		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))
+		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples",
+			results.MinSamples(results.P99)))
 	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
 		return cmp.Or(FirstReason(p.Runs, results.Invalid), "too many driver stalls")
 	}

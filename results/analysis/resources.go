@@ -7,8 +7,7 @@ import (
 	"lockcost/results"
 )
 
-// ResourcesByRole returns the mean use of resources over the long slices, by
-// role. Servers with the same role are added up.
+// ResourcesByRole returns the mean resource usage of the solo runs, summed by server role.
 func ResourcesByRole(p results.Path) map[string]results.Resources {
 	return MeanResources(soloRuns(p), results.RoleOf)
 }
@@ -29,8 +28,7 @@ type Work struct {
 	Commits           *int // counted by the ledger, if lockcost started it
 }
 
-// WorkOf returns the work of one job, from a long slice in which nearly every job
-// succeeded.
+// WorkOf returns the work of one job, from a solo run in which nearly every job succeeded.
 func WorkOf(p results.Path) Work {
 	work := Work{ReplicaRoundTrips: p.ReplicaRoundTrips()}
 	for _, run := range soloRuns(p) {
@@ -45,9 +43,8 @@ func WorkOf(p results.Path) Work {
 	return work
 }
 
-// MeanResources returns the mean use of resources over the runs that have measured
-// it. Servers to which name gives the same name are added up. A figure is nil if it
-// is missing for one of them in any run.
+// MeanResources averages resource usage over the runs that measured it, summing servers
+// that map to the same name. A field is nil if any of its inputs is.
 func MeanResources(runs []results.Run, name func(server string) string) map[string]results.Resources {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(r results.Run) bool { return len(r.Resources) == 0 })
 	if len(runs) == 0 {

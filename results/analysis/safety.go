@@ -51,7 +51,7 @@ type SafetyCell struct {
 // Safety is one row of the safety matrix.
 //
 // It has no share of failed trials: the scenarios are scripted, so such a share
-// would describe the catalogue of scenarios rather than the path.
+// would describe the catalog of scenarios rather than the path.
 type Safety struct {
 	Path  string                            `json:"path"` // with its options
 	Cells map[results.FaultClass]SafetyCell `json:"classes"`

@@ -21,15 +21,14 @@ type Sizing struct {
 	Servers map[string]ServerLoad `json:"servers"`
 }
 
-// ServerLoad is what servers used per second. A figure is nil if it was not
-// measured.
+// ServerLoad is resource usage per second. Unmeasured fields are nil.
 type ServerLoad struct {
 	Cores *float64 `json:"cores"`
 	// BytesPerS counts all bytes received and sent, including replication.
 	BytesPerS *float64 `json:"bytes_per_s"`
 }
 
-// SizeFor returns what the path needs at ratePerS, computed from its long slices. It
+// SizeFor returns what the path needs at ratePerS, computed from its solo runs. It
 // returns nil unless all of them did the whole job and kept up: the lock alone uses
 // too little, and a backlog uses every connection there is.
 func SizeFor(p results.Path, ratePerS float64) *Sizing {

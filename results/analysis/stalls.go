@@ -27,7 +27,7 @@ type Stalls struct {
 	Count     int  // of those that took at least a tenth of LongestNS
 	Truncated bool // a run had more than it could record, so Count is a lower bound
 	LongestNS int64
-	Affected  []string // names of the paths that met a stall
+	Affected  []string // path names
 	// Worst is the path whose P99 the stalls raised most. It is nil if they doubled none.
 	Worst *results.Path
 }
@@ -38,7 +38,9 @@ func (s Stalls) Significant() bool { return s.Worst != nil || s.LongestNS >= int
 // FindStalls counts the stalls of summarized paths. A stall that spans the slices of
 // several paths counts once.
 func FindStalls(paths []*results.Path, span results.SpanName) Stalls {
-	paths = slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.Measures(span) || normalP99(p, span) == 0 })
+	paths = slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool {
+		return !p.Measures(span) || normalP99(p, span) == 0
+	})
 	var found Stalls
 	var all []results.Stall // with Unix times
 	for _, p := range paths {

@@ -36,10 +36,11 @@ func TestOrderInterval(t *testing.T) {
 func TestMedianOf(t *testing.T) {
 	m := medianOf([]float64{6, 1, 5, 2, 4, 3})
 	if m.center != 3.5 || m.low != 1 || m.high != 6 || !m.bounded {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want 3.5 [1, 6]", m)
 	}
-	if m := medianOf([]float64{9, 7, 8}); m.center != 8 || m.bounded || m.low != 7 || m.high != 9 || !approxEqual(m.confidence, 0.75) {
-		t.Errorf("%+v", m)
+	if m := medianOf([]float64{9, 7, 8}); m.center != 8 || m.bounded || m.low != 7 || m.high != 9 ||
+		!approxEqual(m.confidence, 0.75) {
+		t.Errorf("got %+v, want 8 [7, 9] at confidence 0.75", m)
 	}
 }
 
@@ -47,7 +48,7 @@ func TestDrift(t *testing.T) {
 	steady := []int64{100, 101, 99, 100, 102, 100}
 	rising := []int64{100, 100, 106, 106, 112, 112}
 	if got := Drift(rising); got == "" {
-		t.Error("12 % up went unflagged")
+		t.Error("no warning for a 12 % increase")
 	}
 	for name, medians := range map[string][]int64{
 		"steady": steady,
@@ -61,12 +62,11 @@ func TestDrift(t *testing.T) {
 		}
 	}
 	if Drift([]int64{112, 112, 106, 106, 100, 99}) == "" {
-		t.Error("12 % down went unflagged")
+		t.Error("no warning for a 12 % decrease")
 	}
 }
 
-// stalledRun draws a run of 1000 operations in which stalls hit stretches of
-// them, so that the operations of one run are far from independent.
+// stalledRun simulates 1000 operations with stalls, which make them strongly correlated.
 func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Span {
 	h.Reset()
 	stalled := 0
@@ -84,8 +84,7 @@ func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Spa
 	return h.Span()
 }
 
-// countResolved simulates the comparison of two paths, times over, and counts how
-// often a difference is shown.
+// countResolved simulates comparisons of two paths and counts the significant differences.
 func countResolved(rng *rand.Rand, times int, ratio float64, p results.Percentile) (resolved int) {
 	h := hlog.NewHistogram()
 	for range times {
@@ -96,7 +95,7 @@ func countResolved(rng *rand.Rand, times int, ratio float64, p results.Percentil
 				r.Paths[i].Runs = append(r.Paths[i].Runs, results.Run{Round: round, Verdict: results.Valid, Spans: spans})
 			}
 		}
-		_ = Summarize(r.Paths) // there are no stored histograms to be damaged
+		_ = Summarize(r.Paths) // there are no stored histograms to be corrupt
 		if r.Paths[1].Cost[results.SpanAcquire][p].Resolved() {
 			resolved++
 		}

@@ -1,5 +1,5 @@
-// Package analysis computes everything that follows from a record: verdicts, medians
-// with their intervals, costs, highest rates and shares of trials.
+// Package analysis derives results from records: verdicts, pooled percentiles, costs,
+// capacity limits and the safety matrix.
 package analysis
 
 import (
@@ -13,7 +13,7 @@ import (
 )
 
 // Summarize computes Summary and Cost of every path from its usable runs. It is
-// idempotent. It returns an error if a stored histogram is damaged.
+// idempotent. It returns an error if a stored histogram is corrupt.
 func Summarize(paths []results.Path) error {
 	for _, c := range results.Comparisons(paths) {
 		base := c.Baseline()
@@ -160,8 +160,7 @@ func Cheapest(c results.Comparison) []*results.Path {
 	})
 }
 
-// medianInterval returns the median over runs. Its interval includes the uncertainty of each
-// run.
+// medianInterval returns the median over runs with its confidence interval.
 func medianInterval(values []bounds) results.Median {
 	m, lowerBound := boundedMedian(values)
 	l := results.Median{N: len(values), MedianNS: round(m.center), Confidence: m.confidence, LowerBound: lowerBound}

@@ -39,7 +39,8 @@ func TestSummarize_PairsByRound(t *testing.T) {
 
 func TestSummarize_StallInOneRound(t *testing.T) {
 	fencing := steady("fencing", 150)
-	fencing.Runs[3] = resultstest.Run(3, append(slices.Repeat([]int64{150e3}, 420), slices.Repeat([]int64{80e6}, 80)...)...)
+	fencing.Runs[3] = resultstest.Run(3,
+		append(slices.Repeat([]int64{150e3}, 420), slices.Repeat([]int64{80e6}, 80)...)...)
 	p := summarized(t, steady("setnx", 100), fencing)[1]
 	if l := p.Summary[results.SpanAcquire][results.P99]; l.ValueNS != 80e6 || l.TypicalNS != 150e3 {
 		t.Errorf("P99 = %+v, want 80 ms, and 150 µs in a typical round", l)
@@ -94,7 +95,9 @@ func TestSummarize_LowerBounds(t *testing.T) {
 
 func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 	fencing := steady("fencing", 150)
-	editSpans(fencing, results.SpanAcquire, func(s *results.Span) { s.AdjustedNS = map[results.Percentile]int64{results.P99: 90e3} })
+	editSpans(fencing, results.SpanAcquire, func(s *results.Span) {
+		s.AdjustedNS = map[results.Percentile]int64{results.P99: 90e3}
+	})
 	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[results.SpanAcquire]
 	if low, high, _ := costs[results.P99].Interval(); low != -10e3 || high != 50e3 || !costs[results.P50].Resolved() {
 		t.Errorf("P99 cost from %d to %d ns, want -10 to 50 µs and a resolved P50", low, high)

@@ -1,5 +1,4 @@
-// Package disk writes files so that a crash cannot leave them half written. It also
-// explains to the user what to do about a full or read-only disk.
+// Package disk provides atomic file writes and actionable file system errors.
 package disk
 
 import (
@@ -21,8 +20,7 @@ func WriteFile(path string, content []byte) error {
 	})
 }
 
-// Replace replaces a file with the output of write. Even after a crash, the file
-// has either its old content or all of the new one.
+// Replace atomically replaces a file with the output of write.
 func Replace(path string, write func(io.Writer) error) error {
 	dir, name := filepath.Split(path)
 	temp, err := os.CreateTemp(dir, name+"-*.tmp")
@@ -40,7 +38,7 @@ func Replace(path string, write func(io.Writer) error) error {
 	return WrapError("write", path, syncDir(filepath.Dir(path)))
 }
 
-// syncDir makes sure that a rename in the folder survives a crash.
+// syncDir fsyncs a directory, which makes a rename in it durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -52,8 +50,8 @@ func syncDir(dir string) error {
 // probeBytes is the free space that the disk must have before a measurement begins.
 const probeBytes = 64 << 10
 
-// CreateExclusive creates an empty file, and fails if the file exists. So only one of two
-// commands gets the folder. It also checks that the disk accepts data.
+// CreateExclusive creates an empty file and verifies that the disk accepts data. It fails
+// if the file exists, so only one of two concurrent commands succeeds.
 func CreateExclusive(path string) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -66,7 +64,7 @@ func CreateExclusive(path string) error {
 	return WrapError("write to", path, err)
 }
 
-// Remove removes a file. It is no error if the file does not exist.
+// Remove removes a file if it exists.
 func Remove(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return WrapError("remove", path, err)
@@ -74,8 +72,7 @@ func Remove(path string) error {
 	return nil
 }
 
-// pathError is a one-line error that says what failed, for which file, and what the
-// user can do. errors.Is still finds the system's error.
+// pathError is a one-line error with a hint for the user.
 type pathError struct {
 	message string
 	cause   error
@@ -84,8 +81,7 @@ type pathError struct {
 func (e *pathError) Error() string { return e.message }
 func (e *pathError) Unwrap() error { return e.cause }
 
-// WrapError adds to a system error what failed, for which file, and what the user can
-// do. It returns nil for nil.
+// WrapError annotates err with the operation, the path and a hint. It returns nil for nil.
 func WrapError(op, path string, err error) error {
 	if err == nil {
 		return nil
@@ -98,12 +94,12 @@ func hint(err error) string {
 		err     error
 		message string
 	}{
-		{syscall.ENOSPC, "disk full: free some space, or name a folder on another disk"},
-		{syscall.EDQUOT, "disk quota used up: free some space, or name a folder on another disk"},
-		{syscall.EROFS, "the file system is read-only: name another folder"},
-		{syscall.ENOTDIR, "part of the path is a file: name another folder"},
-		{fs.ErrPermission, "permission denied: name a folder that you may write to"},
-		{fs.ErrExist, "it exists already: name another folder"},
+		{syscall.ENOSPC, "disk full: free up space or use another disk"},
+		{syscall.EDQUOT, "disk quota exceeded: free up space or use another disk"},
+		{syscall.EROFS, "the file system is read-only: choose another directory"},
+		{syscall.ENOTDIR, "part of the path is a file: choose another directory"},
+		{fs.ErrPermission, "permission denied: choose a writable directory"},
+		{fs.ErrExist, "it already exists: choose another directory"},
 		{fs.ErrNotExist, "it does not exist"},
 	} {
 		if errors.Is(err, known.err) {

@@ -1,5 +1,4 @@
-// Package hlog has the histograms of latencies, and the interval logs that store
-// them.
+// Package hlog provides HDR latency histograms and reads and writes their interval logs.
 package hlog
 
 import (
@@ -23,11 +22,10 @@ const (
 // significant digits. It also has the exact minimum, maximum and sum, because an
 // HDR histogram only knows the edge of the bucket.
 //
-// A sample below 0 or above the range is counted in Overflow and nowhere else. It
-// means that the instrument is at fault, and makes the run invalid.
+// Out-of-range samples count only in Overflow, which invalidates the run.
 //
-// The zero value is an empty histogram. A Histogram uses about 270 KB after the
-// first sample. Two goroutines must not use it at once.
+// The zero value is an empty histogram. A Histogram takes about 270 KB after the first
+// sample and is not safe for concurrent use.
 type Histogram struct {
 	hdr      *hdrhistogram.Histogram
 	min, max int64
@@ -127,10 +125,9 @@ func (h *Histogram) Mean() float64 {
 	return h.sum / float64(h.Count())
 }
 
-// Quantile returns the value in nanoseconds that a share q (0 to 1) of the samples
-// does not exceed. That is the upper edge of the bucket with the sample of rank
-// q·Count, but never outside the exact minimum and maximum. It returns 0 without
-// samples. It also answers if there are too few samples; At does not.
+// Quantile returns quantile q (0 to 1) in nanoseconds: the upper edge of its bucket,
+// clamped to the exact minimum and maximum, or 0 without samples. Unlike At, it does not
+// require a minimum sample count.
 func (h *Histogram) Quantile(q float64) int64 {
 	if h.Count() == 0 {
 		return 0
@@ -173,8 +170,7 @@ func (h *Histogram) Reset() {
 	h.min, h.max, h.sum, h.overflow = 0, 0, 0, 0
 }
 
-// lowerPercentiles returns the percentiles that are shorter in h than in seen. It skips
-// those with too few samples in either.
+// lowerPercentiles returns the percentiles that are lower in h than in observed.
 func (h *Histogram) lowerPercentiles(observed *Histogram) map[results.Percentile]int64 {
 	var lower map[results.Percentile]int64
 	for _, p := range results.Percentiles {
@@ -200,8 +196,8 @@ func (h *Histogram) Encode() string {
 	return string(text)
 }
 
-// Record converts the samples of a span for storage. shortest has the same
-// operations without the driver stalls that they overlapped.
+// Record converts a span's samples for storage. adjusted holds the same operations with
+// overlapping driver stalls subtracted.
 func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
 	span := observed.Span()
 	span.AdjustedNS = adjusted.lowerPercentiles(observed)
@@ -215,7 +211,7 @@ func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
 }
 
 // MergeRuns merges the histograms that Record stored for one span of several runs.
-// It returns an error if one of them is damaged.
+// It returns an error if one of them is corrupt.
 func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *Histogram, err error) {
 	observed, adjusted = NewHistogram(), NewHistogram()
 	for _, run := range runs {
@@ -229,7 +225,7 @@ func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *H
 			short, err = hdrhistogram.DecodePacked([]byte(span.AdjustedHistogram))
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("the %s histogram of round %d is damaged: %w", name, run.Round, err)
+			return nil, nil, fmt.Errorf("the %s histogram of round %d is corrupt: %w", name, run.Round, err)
 		}
 		observed.Add(&Samples{all, span.MaxNS})
 		adjusted.Add(&Samples{short, span.MaxNS})

@@ -19,7 +19,7 @@ func histogramOf(samples map[int64]int) *Histogram {
 	return h
 }
 
-// near says whether got is within the histogram's precision of want.
+// near reports whether got is within the histogram's precision of want.
 func near(got, want int64) bool {
 	return math.Abs(float64(got-want)) <= float64(want)/1000
 }
@@ -41,7 +41,7 @@ func TestHistogram_MergedPercentiles(t *testing.T) {
 		t.Errorf("P99 = %d, %v; rank 990 of 1000 is the first slow one, 2 s", got, ok)
 	}
 	if near(sum/10, got) {
-		t.Fatal("the case does not tell merging from averaging")
+		t.Fatal("test data do not distinguish merging from averaging")
 	}
 	exactly := histogramOf(map[int64]int{fast: 990, slow: 10})
 	if got, _ := exactly.At(results.P99); got != fast && !near(got, fast) {
@@ -65,7 +65,7 @@ func TestHistogram_MinSamples(t *testing.T) {
 		}
 	}
 	if _, ok := histogramOf(map[int64]int{1: 10}).At("p95"); ok {
-		t.Error("a percentile that is not reported was answered")
+		t.Error("At(p95) succeeded, want unsupported")
 	}
 }
 
@@ -85,31 +85,32 @@ func TestHistogram_SpanOmitsUndersampledPercentiles(t *testing.T) {
 func TestHistogram_ExactMinMax(t *testing.T) {
 	h := histogramOf(map[int64]int{1_234_567: 1, 7_654_321: 1})
 	if h.Min() != 1_234_567 || h.Max() != 7_654_321 || h.Mean() != 4_444_444 {
-		t.Errorf("minimum %d, maximum %d, mean %v", h.Min(), h.Max(), h.Mean())
+		t.Errorf("got min %d, max %d, mean %v; want exact values", h.Min(), h.Max(), h.Mean())
 	}
 	if h.Quantile(0) != h.Min() || h.Quantile(1) != h.Max() {
-		t.Errorf("quantiles 0 and 1 are %d and %d, beyond the exact edges", h.Quantile(0), h.Quantile(1))
+		t.Errorf("quantiles 0 and 1 are %d and %d, want min and max", h.Quantile(0), h.Quantile(1))
 	}
 	if got := histogramOf(map[int64]int{0: 3}); got.Count() != 3 || got.Max() != 0 || got.Overflow() != 0 {
-		t.Error("0 is a sample like another")
+		t.Error("zero samples were not recorded")
 	}
 }
 
 func TestHistogram_Overflow(t *testing.T) {
 	h := histogramOf(map[int64]int{-1: 2, math.MaxInt64: 3, 1000: 4})
 	if h.Count() != 4 || h.Overflow() != 5 || h.Max() != 1000 || h.Min() != 1000 {
-		t.Errorf("count %d, overflow %d, from %d to %d", h.Count(), h.Overflow(), h.Min(), h.Max())
+		t.Errorf("got count %d, overflow %d, min %d, max %d; want 4, 5, 1000, 1000",
+			h.Count(), h.Overflow(), h.Min(), h.Max())
 	}
 	var sum Histogram
 	sum.Merge(h)
 	sum.Merge(h)
 	sum.Merge(nil)
 	if sum.Count() != 8 || sum.Overflow() != 10 {
-		t.Errorf("merged: count %d, overflow %d", sum.Count(), sum.Overflow())
+		t.Errorf("merged: count %d, overflow %d; want 8, 10", sum.Count(), sum.Overflow())
 	}
 	sum.Reset()
 	if sum.Count() != 0 || sum.Overflow() != 0 || sum.Max() != 0 || sum.Mean() != 0 || sum.Quantile(0.5) != 0 {
-		t.Error("Reset left something behind")
+		t.Error("histogram is not empty after Reset")
 	}
 }
 
@@ -117,10 +118,10 @@ func TestHistogram_MergeMinMax(t *testing.T) {
 	a := histogramOf(map[int64]int{2000: 1})
 	a.Merge(histogramOf(map[int64]int{1000: 1, 3000: 1}))
 	if a.Min() != 1000 || a.Max() != 3000 || a.Mean() != 2000 {
-		t.Errorf("from %d to %d, mean %v", a.Min(), a.Max(), a.Mean())
+		t.Errorf("got min %d, max %d, mean %v; want 1000, 3000, 2000", a.Min(), a.Max(), a.Mean())
 	}
 	a.Merge(NewHistogram())
 	if a.Min() != 1000 {
-		t.Error("an empty histogram has no minimum to merge")
+		t.Error("merging an empty histogram changed the minimum")
 	}
 }

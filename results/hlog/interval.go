@@ -25,8 +25,7 @@ type Samples struct {
 	maxNS  int64 // exact
 }
 
-// SamplesOf returns samples of these nanoseconds. It leaves out those that no
-// Histogram counts.
+// SamplesOf records latencies in nanoseconds, dropping those out of range.
 func SamplesOf(ns ...int64) *Samples {
 	s := &Samples{packed: hdrhistogram.NewPacked(histogramLowestNS, histogramHighestNS, histogramDigits)}
 	for _, v := range ns {
@@ -55,7 +54,7 @@ func Pool(intervals []Interval, keep func(Interval) bool) *Histogram {
 	return pooled
 }
 
-// maxSteps is how many points of a run can be told apart in a figure.
+// maxSteps is the time resolution of a figure.
 const maxSteps = 300
 
 // stepLengths are lengths that are easy to read on a clock.

@@ -16,10 +16,10 @@ import (
 	"lockcost/results"
 )
 
-// logStart has milliseconds, and nanoseconds below them.
+// logStart has sub-millisecond digits.
 var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 
-// writeSecond writes a second of the run, and moves the run's end on.
+// writeSecond appends one second and advances l.End.
 func writeSecond(t *testing.T, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
 	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
@@ -30,13 +30,14 @@ func writeSecond(t *testing.T, l *RunLog, start time.Duration, samples map[resul
 	l.End = end
 }
 
-// writeTestLog writes two runs of two seconds each, the second at a distance.
+// writeTestLog writes two runs of two seconds each, the second with a replica RTT.
 func writeTestLog(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {
 		p := results.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
-		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions, Start: logStart.Add(time.Duration(run) * 10 * time.Second)}
+		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions,
+			Start: logStart.Add(time.Duration(run) * 10 * time.Second)}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
@@ -62,15 +63,16 @@ func TestLog_RoundTrip(t *testing.T) {
 		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(remote), err)
 	}
 	last := remote[2]
-	if last.Round != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 || last.LengthNS != 1_000_000_000 {
-		t.Errorf("came back as %+v; want a second of acquire, to the nanosecond", last)
+	if last.Round != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 ||
+		last.LengthNS != 1_000_000_000 {
+		t.Errorf("got %+v; want a second of acquire, to the nanosecond", last)
 	}
 	if h := Pool(remote[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
-		t.Errorf("count %d, minimum %d, maximum %d", h.Count(), h.Min(), h.Max())
+		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.Min(), h.Max())
 	}
 	near, err := Read(results.Path{Path: "setnx-wait"}, dir, 2*time.Second)
 	if err != nil || len(near) != 4 || near[0].Round != 0 {
-		t.Errorf("without distance: %d intervals, %v; want run 0's four", len(near), err)
+		t.Errorf("on loopback: %d intervals, %v; want run 0's four", len(near), err)
 	}
 }
 
@@ -93,14 +95,14 @@ func TestRead_Truncated(t *testing.T) {
 		if n := len(got); n < 2 || n > 3 {
 			t.Fatalf("cut by %d bytes: %d intervals, want all but the last one or two", cut, n)
 		}
-		// A run that is written behind it is not spoilt by half a line.
+		// A partial line must not corrupt the next run.
 		l := RunLog{Dir: dir, File: remote.FileName(), Round: 2, Conditions: remote.Conditions, Start: logStart}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
 		writeSecond(t, &l, 0, map[results.SpanName][]int64{results.SpanLag: {1}})
 		if more, err := Read(remote, dir, 2*time.Second); err != nil || len(more) != len(got)+1 {
-			t.Fatalf("cut by %d bytes, and written on: %v", cut, err)
+			t.Fatalf("cut by %d bytes, then appended: %v", cut, err)
 		}
 	}
 }
@@ -113,15 +115,15 @@ func TestRead_CorruptHistogram(t *testing.T) {
 		if !bytes.HasPrefix(content[at:], []byte("HISTF")) {
 			continue
 		}
-		damaged := slices.Clone(content)
-		copy(damaged[at+20:], "????????")
-		if err := os.WriteFile(path, damaged, 0o644); err != nil {
+		corrupt := slices.Clone(content)
+		copy(corrupt[at+20:], "????????")
+		if err := os.WriteFile(path, corrupt, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		_, near := Read(results.Path{Path: "setnx-wait"}, dir, 0)
 		_, remote := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 0)
 		if near == nil && remote == nil {
-			t.Errorf("a log damaged at byte %d was read without an error", at)
+			t.Errorf("a log corrupt at byte %d was read without an error", at)
 		}
 	}
 }
@@ -149,7 +151,7 @@ func TestRead_CorruptLineRemoved(t *testing.T) {
 			continue
 		}
 		before, after := strings.Join(lines[:n], ""), strings.Join(lines[n+1:], "")
-		wantErr := fmt.Sprintf("%s, line %d is damaged", path, n+1)
+		wantErr := fmt.Sprintf("%s, line %d is corrupt", path, n+1)
 		if _, err := read(before, line[:len(logBase)], "\n", after); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("line %d: %v", n+1, err)
 		}
@@ -168,14 +170,15 @@ func TestWrite_DiskFull(t *testing.T) {
 	if err := os.Symlink("/dev/full", filepath.Join(dir, "setnx.hlog")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Second{}); err == nil || !strings.Contains(err.Error(), "disk full") {
-		t.Errorf("samples for a full disk: %v", err)
+	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Second{}); err == nil ||
+		!strings.Contains(err.Error(), "disk full") {
+		t.Errorf("got %v, want a disk full error", err)
 	}
 }
 
 // A driver killed in its first run leaves a record without runs, and a log.
 func TestUnfinished_RecoversRun(t *testing.T) {
-	dir := writeTestLog(t) // run 0 without distance, run 1 at 1 ms
+	dir := writeTestLog(t) // run 0 on loopback, run 1 at 1 ms
 	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
 	if runs, err := Unfinished(dir, remote, time.Minute); err != nil || len(runs) != 0 {
 		t.Errorf("a run that is in the record was added: %+v, %v", runs, err)
@@ -186,11 +189,11 @@ func TestUnfinished_RecoversRun(t *testing.T) {
 	}
 	run := runs[0]
 	if run.Offered != 10 || run.Expired != 1 || run.Errors["timeout"] != 2 || run.Granted != 7 || run.AchievedPerS != 4.5 {
-		t.Errorf("outcomes %+v", run)
+		t.Errorf("got %+v, want the last logged counts", run)
 	}
 	if !run.Interrupted || !run.StartedAt.Equal(logStart) || run.Spans[results.SpanAcquire].Count != 8 ||
-		!strings.Contains(strings.Join(run.Warnings, ""), "had not ended") {
-		t.Errorf("run %+v", run)
+		!strings.Contains(strings.Join(run.Warnings, ""), "unfinished") {
+		t.Errorf("got %+v, want an interrupted run with 8 samples", run)
 	}
 }
 
@@ -216,7 +219,7 @@ func TestRead_DownsamplesLongRun(t *testing.T) {
 	}
 	steps, err := Read(results.Path{Path: "setnx"}, l.Dir, 10*time.Minute)
 	if err != nil || len(steps) != 2*301 || steps[0].LengthNS != 2e9 || steps[600].StartNS != 600e9 {
-		t.Fatalf("%d steps, %v; want 300 of 2 s, and one for what came late", len(steps), err)
+		t.Fatalf("%d steps, %v; want 300 of 2 s, and one for late completions", len(steps), err)
 	}
 	pooled := Pool(steps, func(i Interval) bool { return i.Span == results.SpanLag })
 	if pooled.Count() != 2*seconds || pooled.Min() != 99_968 || pooled.Max() != 100_600 {
@@ -245,7 +248,8 @@ func TestLog_JavaCompatibility(t *testing.T) {
 	requireJava(t)
 	log := filepath.Join(writeTestLog(t), "setnx-wait.hlog")
 	out, err := exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor",
-		"-i", log, "-tag", "round=1;rate=0;effect=;replica-rtt=1000000;ledger-rtt=0;client-rtt=0;span=acquire").CombinedOutput()
+		"-i", log, "-tag",
+		"round=1;rate=0;effect=;replica-rtt=1000000;ledger-rtt=0;client-rtt=0;span=acquire").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -254,10 +258,11 @@ func TestLog_JavaCompatibility(t *testing.T) {
 		"Max     =        1.000, Total count    =            8]", // ms; 2 seconds of 4 samples
 	} {
 		if !strings.Contains(string(out), want) {
-			t.Errorf("no %q in what Java makes of the log:\n%s", want, out)
+			t.Errorf("no %q in HistogramLogProcessor output:\n%s", want, out)
 		}
 	}
-	out, err = exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor", "-i", log, "-listtags").CombinedOutput()
+	out, err = exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor", "-i", log,
+		"-listtags").CombinedOutput()
 	if err != nil || strings.Count(string(out), "round=") != 4 {
 		t.Errorf("tags: %v: %s", err, out)
 	}
@@ -280,8 +285,8 @@ func TestLog_GoReaderTimestamps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(text), "Tag=round=0;rate=0;effect=;replica-rtt=0;ledger-rtt=0;client-rtt=0;span=acquire,1.123000000,1.000000000,1.000000,HIST") { // its maximum is in milliseconds
-			t.Fatalf("the log is\n%s", text)
+		if !strings.Contains(string(text), ";span=acquire,1.123000000,1.000000000,1.000000,HIST") { // max is in ms
+			t.Fatalf("unexpected interval line in\n%s", text)
 		}
 		reader := hdrhistogram.NewHistogramLogReader(bytes.NewReader(text))
 		var h *hdrhistogram.Histogram
@@ -296,7 +301,7 @@ func TestLog_GoReaderTimestamps(t *testing.T) {
 	}
 }
 
-// secondOfSamples is what a second at 1000 operations of 8 spans has.
+// secondOfSamples returns 1000 samples for each of 8 spans.
 func secondOfSamples() map[results.SpanName][]int64 {
 	samples := map[results.SpanName][]int64{}
 	for _, name := range results.PooledSpans[:8] {
@@ -307,7 +312,6 @@ func secondOfSamples() map[results.SpanName][]int64 {
 	return samples
 }
 
-// BenchmarkPackSamples is what a second costs the driver.
 func BenchmarkPackSamples(b *testing.B) {
 	samples := secondOfSamples()
 	b.ReportAllocs()
@@ -316,7 +320,6 @@ func BenchmarkPackSamples(b *testing.B) {
 	}
 }
 
-// BenchmarkWrite is what a second costs whoever writes the log.
 func BenchmarkWrite(b *testing.B) {
 	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
 	second := Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}
@@ -329,7 +332,6 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// BenchmarkRead is what a second of eight spans costs a reader.
 func BenchmarkRead(b *testing.B) {
 	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
 	if _, err := l.Write(Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {

@@ -20,14 +20,11 @@ import (
 	"lockcost/results/disk"
 )
 
-// Read returns the intervals of a path under its conditions, from the folder of a run.
-// They are seconds, or steps if the runs have a long window (StepOf). With a window
-// of 0 they are always seconds. If spans are named, Read returns only those, which
-// saves most of the time.
+// Read returns a path's intervals from a run directory, downsampled to StepOf(window). If
+// spans are given, it decodes only those, which is much faster.
 //
-// If the driver was killed while it wrote, the last line is incomplete, and Read
-// ignores it. Other damage is an error that names the line. Without that line, the
-// rest can be read.
+// A truncated last line, as left by a killed driver, is ignored. Other corruption is an
+// error that names the line.
 func Read(p results.Path, dir string, window time.Duration, spans ...results.SpanName) ([]Interval, error) {
 	log, err := read(p, dir, window, spans...)
 	if err != nil {
@@ -36,8 +33,7 @@ func Read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 	return log.intervals, nil
 }
 
-// reader reads the interval log of a path under one set of conditions. All share one
-// file.
+// reader parses the lines of a path's log that match one set of conditions.
 type reader struct {
 	conditions string // as in a tag
 	window     time.Duration
@@ -70,12 +66,12 @@ func read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 			return nil, disk.WrapError("read the interval log", path, err)
 		}
 		if err := r.parseLine(strings.TrimRight(line, "\r\n")); err != nil {
-			return nil, fmt.Errorf("%s, line %d is damaged: %w; remove that line, or all of its run, to use the rest", path, n, err)
+			return nil, fmt.Errorf("%s, line %d is corrupt: %w; delete that line or its run to use the rest", path, n, err)
 		}
 	}
 }
 
-// parseLine reads an interval or one of our comments. It ignores other lines.
+// parseLine parses an interval or one of lockcost's comments, and ignores other lines.
 func (r *reader) parseLine(line string) error {
 	if interval, found := strings.CutPrefix(line, "Tag="); found {
 		return r.parseInterval(interval)
@@ -96,7 +92,7 @@ func (r *reader) parseLine(line string) error {
 }
 
 func (r *reader) parseCounts(text string) error {
-	round, value, match, err := r.parseTag(text, "tally")
+	round, value, match, err := r.parseTag(text, "counts")
 	if !match {
 		return err
 	}
@@ -109,7 +105,7 @@ func (r *reader) parseCounts(text string) error {
 func (r *reader) parseStart(text string) error {
 	round, value, match, errTag := r.parseTag(strings.TrimSuffix(text, "]"), "start")
 	runStart, err := strconv.ParseInt(value, 10, 64)
-	if r.base.IsZero() { // its line is missing: the first run began in that second
+	if r.base.IsZero() { // no BaseTime line: derive it from the first run
 		r.base = time.Unix(runStart/1e9, 0)
 	}
 	if match {
@@ -118,11 +114,11 @@ func (r *reader) parseStart(text string) error {
 	return cmp.Or(errTag, err)
 }
 
-// parseInterval reads tag,start,length,max,histogram.
+// parseInterval parses tag,start,length,max,histogram.
 func (r *reader) parseInterval(line string) error {
 	fields := strings.Split(line, ",")
 	if len(fields) != 5 {
-		return fmt.Errorf("%d fields where an interval has 5", len(fields))
+		return fmt.Errorf("got %d fields, want 5", len(fields))
 	}
 	round, span, match, err := r.parseTag(fields[0], "span")
 	i := Interval{Round: round, Span: results.SpanName(span)}
@@ -131,7 +127,7 @@ func (r *reader) parseInterval(line string) error {
 	}
 	runStart, known := r.starts[i.Round]
 	if !known {
-		return fmt.Errorf("run %d has no line that states its start", i.Round)
+		return fmt.Errorf("run %d has no start line", i.Round)
 	}
 	start, errStart := strconv.ParseFloat(fields[1], 64)
 	length, errLength := strconv.ParseFloat(fields[2], 64)
@@ -147,7 +143,7 @@ func (r *reader) parseInterval(line string) error {
 	return nil
 }
 
-// parseTag parses round=N;<conditions>;<key>=<value>. ours reports whether the tag is
+// parseTag parses round=N;<conditions>;<key>=<value>. match reports whether the tag is
 // well-formed and has the reader's conditions.
 func (r *reader) parseTag(tag, key string) (round int, value string, match bool, err error) {
 	head, value, found := strings.Cut(tag, ";"+key+"=")
@@ -178,7 +174,7 @@ func (r *reader) add(i Interval) {
 
 // unfinishedWarning is the warning for a run that is not in the record, because its
 // driver was killed or is still running.
-const unfinishedWarning = "unfinished: the run had not ended when this was recorded: its numbers are from its interval log, which knows nothing of the driver's pauses and CPU, nor of the servers"
+const unfinishedWarning = "unfinished: recovered from the interval log, without driver or server statistics"
 
 // Unfinished returns the runs that are in the path's interval log but not in its
 // record.
@@ -196,13 +192,14 @@ func Unfinished(dir string, p results.Path, window time.Duration) ([]results.Run
 	return runs, nil
 }
 
-// recoverRun restores a run from the log.
+// recoverRun rebuilds a run from the log.
 func (r *reader) recoverRun(index int) results.Run {
 	counts := r.counts[index]
 	run := results.Run{
 		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedWarning},
 		Offered: counts.Offered, Completed: counts.Offered - counts.Expired, Expired: counts.Expired,
-		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors, Spans: map[results.SpanName]results.Span{},
+		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors,
+		Spans: map[results.SpanName]results.Span{},
 	}
 	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()
 	var end int64

@@ -31,7 +31,7 @@ import (
 //     milliseconds. Because BaseTime is a whole second, the result is correct.
 //   - A comment has the start of the run to the nanosecond, so that readers can
 //     restore the exact times within the run.
-//   - A comment with each second has the run's Tally so far.
+//   - A comment with each second has the run's cumulative Counts.
 //   - Interval_Max is exact, while the histogram only knows the bucket.
 const (
 	logBanner = "#[Histogram log format version 1.3]\n"
@@ -39,7 +39,7 @@ const (
 	logLegend = "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n"
 	logBase   = "#[BaseTime: "
 	logRun    = "#[Run: "
-	logCounts = "#[So far: "
+	logCounts = "#[Counts: "
 )
 
 // RunLog describes one run's part of its path's interval log. It has everything
@@ -93,7 +93,7 @@ func unpack(packed []byte) (values []int64) {
 	return values
 }
 
-// Counts counts the outcomes of a run so far. The names are those of Run.
+// Counts holds the cumulative outcomes of a run. See results.Run for the fields.
 type Counts struct {
 	Offered      int64            `json:"offered"`
 	Expired      int64            `json:"expired"`
@@ -113,8 +113,7 @@ func (l RunLog) tag() string { return fmt.Sprintf("round=%d;%s", l.Round, condit
 
 func (l RunLog) path() string { return filepath.Join(l.Dir, l.File) }
 
-// Open sets End to the end of the path's log, and Base to its base. It ignores half
-// a line, which a writer may leave when it is killed.
+// Open initializes End and Base from an existing log, ignoring a truncated last line.
 func (l *RunLog) Open() error {
 	file, err := os.Open(l.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -150,10 +149,11 @@ func (l RunLog) Write(s Second) (end int64, err error) {
 	var intervals []Interval
 	for _, name := range slices.Sorted(maps.Keys(s.Samples)) {
 		if samples := SamplesOf(unpack(s.Samples[name])...); samples.packed.TotalCount() > 0 {
-			intervals = append(intervals, Interval{Span: name, StartNS: int64(s.Start), LengthNS: int64(s.Length), Samples: samples})
+			intervals = append(intervals, Interval{Span: name, StartNS: int64(s.Start), LengthNS: int64(s.Length),
+				Samples: samples})
 		}
 	}
-	return l.write(fmt.Sprintf("%s%s;tally=%s]\n", logCounts, l.tag(), text), intervals)
+	return l.write(fmt.Sprintf("%s%s;counts=%s]\n", logCounts, l.tag(), text), intervals)
 }
 
 // WriteIntervals appends intervals of the run, and returns the new end.
@@ -206,10 +206,11 @@ func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (en
 func (l RunLog) header(out io.Writer, base time.Time) {
 	ms := l.Start.UnixMilli()
 	fmt.Fprintf(out, "%s#[StartTime: %d.%03d (seconds since epoch), %s]\n%s%d.000 (seconds since epoch)]\n%s%s",
-		logBanner, ms/1000, ms%1000, l.Start.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, base.Unix(), logUnits, logLegend)
+		logBanner, ms/1000, ms%1000, l.Start.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, base.Unix(),
+		logUnits, logLegend)
 }
 
-// Sync makes sure that the log survives a crash.
+// Sync fsyncs the log.
 func (l RunLog) Sync() error {
 	file, err := os.OpenFile(l.path(), os.O_WRONLY, 0)
 	if err == nil {

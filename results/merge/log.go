@@ -9,8 +9,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// mergeLogs adds up the interval logs of the i-th path of all records, second by second.
-// This works because all drivers began their window at the same moment.
+// mergeLogs merges the shards' interval logs of path i. Intervals align because all
+// drivers start at the same time.
 func (s Shards) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	type second struct {
 		run     int
@@ -42,20 +42,21 @@ func (s Shards) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	return sum, nil
 }
 
-// checkComplete returns an error if the path's log lacks samples that its record has.
+// checkComplete returns an error if the log lacks samples that the record has.
 func checkComplete(p results.Path, intervals []hlog.Interval) error {
 	for _, run := range p.Runs {
 		for name, span := range run.Spans {
 			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == run.Round && i.Span == name }).Count()
 			if n != span.Count {
-				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the folder is not whole, copy it again", p.FileName(), n, span.Count, name, run.Round)
+				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the log is incomplete, copy it again",
+					p.FileName(), n, span.Count, name, run.Round)
 			}
 		}
 	}
 	return nil
 }
 
-// writeLog appends a run to the path's log in dir, in the same form as a driver.
+// writeLog appends a run to the path's log in dir.
 func writeLog(dir string, p results.Path, run results.Run, intervals []hlog.Interval) error {
 	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Start: run.StartedAt}
 	if err := log.Open(); err != nil {

@@ -1,4 +1,4 @@
-// Package merge merges the records of several drivers that made one load together.
+// Package merge combines the records of a sharded run.
 package merge
 
 import (
@@ -15,10 +15,8 @@ import (
 	"lockcost/results/store"
 )
 
-// Merge writes one record of the whole load into the folder. It adds counts and
-// histograms, and reads the percentiles from the sums. The result looks as if one
-// driver had made the whole load, but it lacks the number of connections in use,
-// because only single drivers know that.
+// Merge sums the shards' counts and histograms and saves the result in dst, as if one
+// driver had generated the load. Connection usage cannot be merged and is omitted.
 //
 // After an error, Merge removes the logs that it wrote.
 func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {
@@ -30,7 +28,8 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 			}
 		}
 	}()
-	merged := &results.Record{Schema: results.Schema, StartedAt: first.StartedAt, EndedAt: first.EndedAt, Driver: first.Driver, Plan: first.Plan, Environment: s.environment()}
+	merged := &results.Record{Schema: results.Schema, StartedAt: first.StartedAt, EndedAt: first.EndedAt,
+		Driver: first.Driver, Plan: first.Plan, Environment: s.environment()}
 	merged.Plan.Shard = 0
 	merged.Plan.Workers *= len(s)
 	for _, r := range s {
@@ -55,7 +54,7 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 	return merged, dst.Save(merged)
 }
 
-// mergePath merges the runs of a path, and writes its interval log into dir.
+// mergePath merges the runs of path i and writes its interval log into dir.
 func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Path, error) {
 	path := s[0].Paths[i]
 	log, err := s.mergeLogs(i)
@@ -89,7 +88,7 @@ func (s Shards) environment() results.Environment {
 	e.Notes = nil
 	machines := map[string]int{}
 	for _, r := range s {
-		machines[fmt.Sprintf("%s with %d CPUs", cmp.Or(r.Environment.CPU, "a processor"), r.Environment.CPUs)]++
+		machines[fmt.Sprintf("%s with %d CPUs", cmp.Or(r.Environment.CPU, "unknown CPU"), r.Environment.CPUs)]++
 		for _, note := range r.Environment.Notes {
 			if !slices.Contains(e.Notes, note) {
 				e.Notes = append(e.Notes, note)
@@ -100,11 +99,11 @@ func (s Shards) environment() results.Environment {
 	for _, machine := range slices.Sorted(maps.Keys(machines)) {
 		texts = append(texts, fmt.Sprintf("%d × %s", machines[machine], machine))
 	}
-	e.Notes = append(e.Notes, "The drivers' machines, as each saw its own: "+strings.Join(texts, ", ")+".")
+	e.Notes = append(e.Notes, "Driver machines: "+strings.Join(texts, ", ")+".")
 	return e
 }
 
-// clockNote says how far the drivers' clocks were apart.
+// clockNote describes the worst clock skew.
 func clockNote(r *results.Record) string {
 	var worst *results.Clock
 	for _, p := range r.Paths {
@@ -115,7 +114,8 @@ func clockNote(r *results.Record) string {
 		}
 	}
 	if worst == nil {
-		return "How far apart the drivers' clocks were is not known."
+		return "Clock skew between the drivers is unknown."
 	}
-	return fmt.Sprintf("%d drivers made this load. By the primary's TIME, asked before each run, their clocks were at most %s.", r.Plan.Shards, worst.String())
+	return fmt.Sprintf("The clocks of the %d drivers were at most %s, by Redis TIME before each run.",
+		r.Plan.Shards, worst.String())
 }

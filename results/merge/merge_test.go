@@ -16,12 +16,11 @@ import (
 	"lockcost/results/store"
 )
 
-// fixture is the samples of one load, by second, run and span, and folders in
-// which drivers have left them.
+// fixture writes the shard directories of a synthetic run.
 type fixture struct {
 	t     *testing.T
 	start time.Time
-	edit  func(shard int, r *results.Record) // before it is saved; nil for nothing
+	edit  func(shard int, r *results.Record) // applied before saving; optional
 }
 
 const (
@@ -30,7 +29,7 @@ const (
 	testRate    = 1200
 )
 
-// samples are those of a second, the same each time.
+// samples returns the deterministic samples of one second.
 func (fixture) samples(run, second int) []int64 {
 	rng := rand.New(rand.NewPCG(uint64(run), uint64(second)))
 	all := make([]int64, testRate)
@@ -40,7 +39,7 @@ func (fixture) samples(run, second int) []int64 {
 	return all
 }
 
-// writeShard is what driver shard of shards leaves; 0 of 0 had no others.
+// writeShard writes one shard and returns its directory. Shard 0 of 0 is an unsharded run.
 func (m fixture) writeShard(shard, shards int) string {
 	m.t.Helper()
 	dir := filepath.Join(m.t.TempDir(), "run")
@@ -49,10 +48,12 @@ func (m fixture) writeShard(shard, shards int) string {
 		m.t.Fatal(err)
 	}
 	r := &results.Record{
-		Schema:      results.Schema,
-		Plan:        results.Plan{Shard: shard, Shards: shards, Rounds: testRuns, DurationNS: testSeconds * 1e9, RatePerS: testRate, OpTimeoutNS: 1e9},
-		Environment: results.Environment{Lockcost: "abc", Servers: []results.Server{{Name: "primary", Address: "10.0.0.5:6379"}}},
-		Paths:       []results.Path{{Path: "setnx"}},
+		Schema: results.Schema,
+		Plan: results.Plan{Shard: shard, Shards: shards, Rounds: testRuns, DurationNS: testSeconds * 1e9,
+			RatePerS: testRate, OpTimeoutNS: 1e9},
+		Environment: results.Environment{Lockcost: "abc",
+			Servers: []results.Server{{Name: "primary", Address: "10.0.0.5:6379"}}},
+		Paths: []results.Path{{Path: "setnx"}},
 	}
 	for run := range testRuns {
 		r.Paths[0].Runs = append(r.Paths[0].Runs, m.run(dir, run, shard, max(shards, 1)))
@@ -66,7 +67,7 @@ func (m fixture) writeShard(shard, shards int) string {
 	return dir
 }
 
-// run has every shards-th sample, from the shard's first on.
+// run records the shard's round-robin subset of the samples.
 func (m fixture) run(dir string, run, shard, shards int) results.Run {
 	started := m.start.Add(time.Duration(run) * time.Minute)
 	log := hlog.RunLog{Dir: dir, File: "setnx.hlog", Round: run, Start: started}
@@ -92,8 +93,10 @@ func (m fixture) run(dir string, run, shard, shards int) results.Run {
 	n := all.Count()
 	cpu := 1000.0
 	return results.Run{
-		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n, Granted: n, Errors: map[string]int64{},
-		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
+		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n,
+		Granted: n, Errors: map[string]int64{},
+		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(
+			results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
 		Driver:    results.DriverStats{Workers: 600 / shards, StallMaxNS: 1000},
 		Resources: map[string]results.Resources{"primary": {CPUNS: &cpu}},
 	}
@@ -143,13 +146,14 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(intervals) != testRuns*testSeconds*2 {
-		t.Errorf("%d intervals", len(intervals))
+		t.Errorf("got %d intervals, want one per run, second and span", len(intervals))
 	}
 	for _, i := range intervals {
 		samples, logged := load.samples(i.Round, int(i.StartNS/1e9)), hlog.NewHistogram()
 		logged.Add(i.Samples)
 		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
-			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS, logged.Max())
+			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS,
+				logged.Max())
 		}
 	}
 }
@@ -164,38 +168,40 @@ func TestMerge_WorstVerdictWins(t *testing.T) {
 		{"all valid", func(int, *results.Run) {}, results.Valid, ""},
 		{"one invalid", func(shard int, r *results.Run) {
 			if shard == 2 {
-				r.Verdict, r.Reasons = results.Invalid, []string{"it slept"}
+				r.Verdict, r.Reasons = results.Invalid, []string{"stalled"}
 			}
-		}, results.Invalid, "shard 2: it slept"},
+		}, results.Invalid, "shard 2: stalled"},
 		{"one saturated", func(shard int, r *results.Run) {
 			if shard == 1 {
 				r.Verdict = results.Saturated
 			}
 		}, results.Saturated, "shards 1"},
-		{"one saturated, and all together invalid", func(shard int, r *results.Run) {
+		{"one saturated, merged invalid", func(shard int, r *results.Run) {
 			if r.AchievedPerS /= 2; shard == 1 {
 				r.Verdict = results.Saturated
 			}
 		}, results.Invalid, "shards 1"},
-		{"one that had no part in it", func(shard int, r *results.Run) {
-			r.Verdict, r.Reasons = results.Invalid, []string{"it slept"}
+		{"one without load", func(shard int, r *results.Run) {
+			r.Verdict, r.Reasons = results.Invalid, []string{"stalled"}
 			if shard == 3 {
-				*r = results.Run{Verdict: results.Invalid, Reasons: []string{"it came too late"}}
+				*r = results.Run{Verdict: results.Invalid, Reasons: []string{"late start"}}
 			}
-		}, results.Invalid, "shard 3: it came too late"},
-		{"rate missed by all together", func(_ int, r *results.Run) { r.AchievedPerS /= 2 }, results.Invalid, "idle"},
-		{"clocks apart", func(shard int, r *results.Run) {
+		}, results.Invalid, "shard 3: late start"},
+		{"merged rate missed", func(_ int, r *results.Run) { r.AchievedPerS /= 2 }, results.Invalid, "idle"},
+		{"clock skew", func(shard int, r *results.Run) {
 			r.Clock = &results.Clock{OffsetNS: int64(shard) * 40e6, UncertaintyNS: 1e6}
 		}, results.Invalid, "80.0 ms apart"},
-		{"clocks together", func(shard int, r *results.Run) {
+		{"clocks in sync", func(shard int, r *results.Run) {
 			r.Clock = &results.Clock{OffsetNS: 1e9 + int64(shard)*1e5, UncertaintyNS: 1e5}
 		}, results.Valid, ""},
 	} {
-		load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) { c.edit(shard, &r.Paths[0].Runs[0]) }}
+		load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
+			c.edit(shard, &r.Paths[0].Runs[0])
+		}}
 		merged, _ := merge(t, load.writeShard(1, 3), load.writeShard(2, 3), load.writeShard(3, 3))
 		run := merged.Paths[0].Runs[0]
 		if text := strings.Join(run.Reasons, "; "); run.Verdict != c.verdict || !strings.Contains(text, c.reason) {
-			t.Errorf("%s: %s: %q", c.name, run.Verdict, text)
+			t.Errorf("%s: got %s (%q), want %s (%q)", c.name, run.Verdict, text, c.verdict, c.reason)
 		}
 	}
 }
@@ -212,7 +218,8 @@ func TestMerge_PropagatesBounds(t *testing.T) {
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
-	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 || got.AdjustedNS[results.P50] != 1000 {
+	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 ||
+		got.AdjustedNS[results.P50] != 1000 {
 		t.Errorf("%+v, want the timeout and the short half of shard 2", got)
 	}
 }
@@ -237,21 +244,27 @@ func TestOpen_InconsistentShards(t *testing.T) {
 		dirs  []string
 		names []string // in the error
 	}{
-		{nil, []string{"folders"}},
+		{nil, []string{"directories"}},
 		{[]string{one, three}, []string{"missing: 2"}},
 		{[]string{one, two, two}, []string{"shard 2 of 3", "twice", two}},
 		{[]string{one, two, load.writeShard(3, 4)}, []string{"one of 3", "one of 4"}},
-		{[]string{load.writeShard(0, 0)}, []string{"alone", "--shard"}},
-		{[]string{load.writeShard(0, 3)}, []string{"merged already"}},
-		{[]string{one, two, truncated}, []string{"incomplete or damaged", truncated}},
+		{[]string{load.writeShard(0, 0)}, []string{"not sharded", "--shard"}},
+		{[]string{load.writeShard(0, 3)}, []string{"already merged"}},
+		{[]string{one, two, truncated}, []string{"incomplete or corrupt", truncated}},
 		{[]string{one, two, other}, []string{"lockcost/run/v0", other}},
 		{[]string{one, two, filepath.Join(t.TempDir(), "absent")}, []string{"absent"}},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.Seed = 7 })}, []string{"seed: 0 and 7"}},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.TTLNS = 7 })}, []string{"ttl_ns"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Environment.Lockcost = "abd" })}, []string{"version of lockcost: abc and abd"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Environment.Servers[0].Address = "10.0.0.6:6379" })}, []string{"primary", "10.0.0.6"}},
+		{[]string{one, two, edited(3, func(r *results.Record) {
+			r.Environment.Lockcost = "abd"
+		})}, []string{"version of lockcost: abc and abd"}},
+		{[]string{one, two, edited(3, func(r *results.Record) {
+			r.Environment.Servers[0].Address = "10.0.0.6:6379"
+		})}, []string{"primary", "10.0.0.6"}},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Interrupted = true })}, []string{"interrupted"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Paths[0].Runs = r.Paths[0].Runs[:1] })}, []string{"1 of 2 runs of setnx"}},
+		{[]string{one, two, edited(3, func(r *results.Record) {
+			r.Paths[0].Runs = r.Paths[0].Runs[:1]
+		})}, []string{"1 of 2 runs of setnx"}},
 	} {
 		_, err := Open(c.dirs)
 		for _, name := range c.names {
@@ -282,12 +295,12 @@ func TestMerge_TruncatedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := shards.Merge(dst); err == nil || !strings.Contains(err.Error(), two) {
-		t.Errorf("the error does not name the folder: %v", err)
+		t.Errorf("the error does not name the directory: %v", err)
 	}
 	if err := dst.Discard(); err != nil {
 		t.Error(err)
 	}
 	if _, err := os.Stat(dst.Name()); err == nil {
-		t.Error("something was left")
+		t.Error("output directory still exists")
 	}
 }

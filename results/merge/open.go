@@ -12,25 +12,23 @@ import (
 	"lockcost/results/store"
 )
 
-// Shards has the records of all drivers that made one load, in the order of their
-// numbers. See Open.
+// Shards holds the records of a sharded run, ordered by shard number.
 type Shards []shard
 
-// shard is the folder of one driver.
+// shard is the directory of one driver.
 type shard struct {
 	dir string
 	*results.Record
 }
 
-// Open reads the folders of all drivers that made one load, in any order. Its error
-// says which folders are missing, incomplete or duplicate, or which settings differ
-// although they must be the same.
+// Open loads the shard directories, given in any order. It fails if a shard is missing,
+// incomplete or duplicated, or if their settings differ.
 func Open(dirs []string) (Shards, error) {
 	if len(dirs) == 0 {
-		return nil, errors.New("name the folders of all shards")
+		return nil, errors.New("no shard directories given")
 	}
 	var all Shards
-	found := map[int]string{} // folders by number
+	found := map[int]string{} // directories by number
 	for _, dir := range dirs {
 		r, err := loadShard(dir)
 		if err != nil {
@@ -39,10 +37,11 @@ func Open(dirs []string) (Shards, error) {
 		all = append(all, shard{dir, r})
 		number, total := r.Plan.Shard, all[0].Plan.Shards
 		if r.Plan.Shards != total {
-			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they are not of one load", dirs[0], total, dir, r.Plan.Shards)
+			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they belong to different runs",
+				dirs[0], total, dir, r.Plan.Shards)
 		}
 		if found[number] != "" {
-			return nil, fmt.Errorf("shard %d of %d is there twice: in %s and in %s", number, total, found[number], dir)
+			return nil, fmt.Errorf("shard %d of %d is given twice: %s and %s", number, total, found[number], dir)
 		}
 		found[number] = dir
 	}
@@ -53,13 +52,13 @@ func Open(dirs []string) (Shards, error) {
 		}
 	}
 	if missing != nil {
-		return nil, fmt.Errorf("of %d shards these are missing: %s", all[0].Plan.Shards, strings.Join(missing, ", "))
+		return nil, fmt.Errorf("want %d shards, missing: %s", all[0].Plan.Shards, strings.Join(missing, ", "))
 	}
 	slices.SortFunc(all, func(a, b shard) int { return a.Plan.Shard - b.Plan.Shard })
 	return all, all.checkConsistent()
 }
 
-// maxShards is more than anybody uses.
+// maxShards is a sanity limit for corrupt records.
 const maxShards = 100_000
 
 // loadShard reads the record of one driver. It fails if the record is incomplete.
@@ -69,23 +68,24 @@ func loadShard(dir string) (*results.Record, error) {
 	case err != nil:
 		return nil, err
 	case r.Plan.Shards == 0:
-		return nil, fmt.Errorf("%s holds the load of a driver alone, and there is nothing to merge: see lockcost run --shard", dir)
+		return nil, fmt.Errorf("%s is not sharded: see lockcost run --shard", dir)
 	case r.Plan.Shard == 0:
-		return nil, fmt.Errorf("%s holds shards that are merged already", dir)
+		return nil, fmt.Errorf("%s is already merged", dir)
 	case r.Plan.Shard < 1 || r.Plan.Shard > r.Plan.Shards || r.Plan.Shards > maxShards:
-		return nil, fmt.Errorf("%s is damaged: it says that it is shard %d of %d", dir, r.Plan.Shard, r.Plan.Shards)
+		return nil, fmt.Errorf("%s is corrupt: shard %d of %d", dir, r.Plan.Shard, r.Plan.Shards)
 	case r.Interrupted:
-		return nil, fmt.Errorf("%s was interrupted, and the others' load with it: run all shards anew", dir)
+		return nil, fmt.Errorf("%s was interrupted: rerun all shards", dir)
 	}
 	for _, p := range r.Paths {
 		if len(p.Runs) < r.Plan.Rounds {
-			return nil, fmt.Errorf("%s is not whole: it has %d of %d runs of %s; its driver is still running, or was ended", dir, len(p.Runs), r.Plan.Rounds, p.Label())
+			return nil, fmt.Errorf("%s is incomplete: %d of %d runs of %s; its driver is still running or was killed",
+				dir, len(p.Runs), r.Plan.Rounds, p.Label())
 		}
 	}
 	return r, nil
 }
 
-// checkConsistent returns an error if the shards differ in something that must be the same.
+// checkConsistent returns an error if the shards' settings differ.
 func (s Shards) checkConsistent() error {
 	first, err := sharedSettings(s[0].Record)
 	if err != nil {
@@ -103,7 +103,7 @@ func (s Shards) checkConsistent() error {
 			}
 		}
 		if differences != nil {
-			return fmt.Errorf("%s and %s are not of one load: %s", s[0].dir, shard.dir, strings.Join(differences, "; "))
+			return fmt.Errorf("%s and %s belong to different runs: %s", s[0].dir, shard.dir, strings.Join(differences, "; "))
 		}
 	}
 	return nil
@@ -140,7 +140,7 @@ func sharedSettings(r *results.Record) (map[string]string, error) {
 	return common, nil
 }
 
-// truncate returns a value that is short enough for an error message.
+// truncate shortens a value for an error message.
 func truncate(text string) string {
 	const maxLen = 60
 	if text == "" {

@@ -39,7 +39,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		for _, warning := range run.Warnings {
 			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (shard %d)", warning, i+1))
 		}
-		mergeInstrument(&sum.Driver, run.Driver)
+		mergeDriverStats(&sum.Driver, run.Driver)
 	}
 	pooled := map[results.SpanName]*hlog.Histogram{}
 	for _, i := range log {
@@ -80,9 +80,9 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 	return sum
 }
 
-// mergeInstrument adds the numbers of another driver. For numbers that cannot be
-// added, it keeps the worse one. How even all starts were together is unknown.
-func mergeInstrument(in *results.DriverStats, o results.DriverStats) {
+// mergeDriverStats adds another driver's counters and keeps the worse of each gauge. GapCV
+// cannot be merged.
+func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
 	in.WorkersStarted += o.WorkersStarted
 	in.WorkersBusyMax += o.WorkersBusyMax // an upper limit: not all drivers peak at the same moment

@@ -1,6 +1,4 @@
-// Package store keeps records in folders. Each folder has one record: of a run, a
-// sweep, failovers or claims. After a crash, the record is still complete, as it
-// was last saved.
+// Package store saves and loads records, one per directory. Saves are atomic.
 package store
 
 import (
@@ -24,15 +22,14 @@ import (
 	"lockcost/results/text"
 )
 
-// Kind describes one kind of record, and the files in its folder.
+// Kind describes one kind of record, and the files in its directory.
 type Kind[R any] struct {
 	file, schema string
 	noun         string                               // name of the record in errors
 	views        map[string]func(io.Writer, *R) error // files derived from the record, by name
 	subdir       string                               // for further files; "" for none
-	finalize     func(dir string, r *R) error         // computes what the file lacks if lockcost was killed; may be nil
-	// resumeState returns the arguments that the record was started with, and whether it
-	// was interrupted.
+	finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
+	// resumeState returns the record's saved arguments and whether it was interrupted.
 	resumeState func(*R) (arguments *[]string, interrupted bool)
 }
 
@@ -52,31 +49,29 @@ var (
 		resumeState: func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 	Failovers = Kind[results.Failover]{
-		file: "failover.json", schema: results.FailoverSchema, noun: "failovers", subdir: results.HistoryDir,
+		file: "failover.json", schema: results.FailoverSchema, noun: "failover trials", subdir: results.HistoryDir,
 		finalize:    func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
 		resumeState: func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
 	}
 	Claims = Kind[results.Claims]{
-		file: "claims.json", schema: results.ClaimsSchema, noun: "tests of claims",
+		file: "claims.json", schema: results.ClaimsSchema, noun: "claims",
 		views:       map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
 		resumeState: func(c *results.Claims) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 )
 
-// ClaimsPage is the file with the claims for people to read.
+// ClaimsPage is the Markdown view of claims.json.
 const ClaimsPage = "claims.md"
 
-// markers are files that show what kind of record a folder has.
+// markers identify the kind of record in a directory.
 var markers = []struct{ pattern, noun string }{
 	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun}, {Claims.file, Claims.noun},
 	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }
 
-// Dir is the folder of one record. Other commands cannot write to it until it is
-// closed.
+// Dir is an open result directory. It is locked against other writers until closed.
 type Dir[R any] struct {
-	// Arguments are the flags of the command, so that another command can continue
-	// it.
+	// Arguments are the command-line flags, saved for resuming.
 	Arguments []string
 
 	kind Kind[R]
@@ -84,11 +79,11 @@ type Dir[R any] struct {
 	lock *flock.Flock
 }
 
-// Create creates the folder and its parents. It fails if the folder already has a
+// Create creates the directory and its parents. It fails if the directory already has a
 // record or is not writable, so that this is known before anything is measured.
 func (k Kind[R]) Create(dir string) (*Dir[R], error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, disk.WrapError("make the folder", dir, err)
+		return nil, disk.WrapError("create directory", dir, err)
 	}
 	for _, marker := range markers {
 		found, _ := fs.Glob(os.DirFS(dir), marker.pattern)
@@ -97,9 +92,10 @@ func (k Kind[R]) Create(dir string) (*Dir[R], error) {
 		}
 		name := filepath.Base(found[0])
 		if info, err := os.Stat(filepath.Join(dir, found[0])); err == nil && info.Size() == 0 {
-			return nil, fmt.Errorf("%s already holds %s (%s), of which nothing was measured yet: another lockcost is still preparing it, or was ended; name another folder, or remove that file", dir, marker.noun, name)
+			return nil, fmt.Errorf("%s already holds %s (%s is empty: another lockcost is starting or was killed): "+
+				"choose another directory or remove that file", dir, marker.noun, name)
 		}
-		return nil, fmt.Errorf("%s already holds %s (%s): name another folder", dir, marker.noun, name)
+		return nil, fmt.Errorf("%s already holds %s (%s): choose another directory", dir, marker.noun, name)
 	}
 	if err := disk.CreateExclusive(filepath.Join(dir, k.file)); err != nil {
 		return nil, err
@@ -107,30 +103,30 @@ func (k Kind[R]) Create(dir string) (*Dir[R], error) {
 	return k.open(dir)
 }
 
-// open locks the folder, so that no other command writes to it, and creates its
-// subfolder.
+// open locks the directory, so that no other command writes to it, and creates its
+// subdirectory.
 func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	lock := flock.New(dir, flock.SetFlag(os.O_RDONLY))
 	locked, err := lock.TryLock()
 	if err != nil {
-		return nil, disk.WrapError("lock the folder", dir, err)
+		return nil, disk.WrapError("lock the directory", dir, err)
 	}
 	if !locked {
-		return nil, fmt.Errorf("%s is being written to by another lockcost: wait for it, or name another folder", dir)
+		return nil, fmt.Errorf("%s is locked by another lockcost: wait for it, or choose another directory", dir)
 	}
 	subdir := filepath.Join(dir, k.subdir)
 	if err := os.MkdirAll(subdir, 0o755); err != nil {
-		return nil, errors.Join(disk.WrapError("make the folder", subdir, err), lock.Unlock())
+		return nil, errors.Join(disk.WrapError("create directory", subdir, err), lock.Unlock())
 	}
 	return &Dir[R]{kind: k, dir: dir, lock: lock}, nil
 }
 
-// Resume opens the folder of an interrupted record. The record is nil if nothing
-// was measured yet. Arguments are those that the record was started with.
+// Resume opens the directory of an interrupted record and restores its Arguments. The
+// record is nil if nothing was measured yet.
 func (k Kind[R]) Resume(dir string) (*Dir[R], *R, error) {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	if err != nil {
-		return nil, nil, disk.WrapError("continue", dir, err)
+		return nil, nil, disk.WrapError("resume", dir, err)
 	}
 	out, err := k.open(dir)
 	if err != nil || info.Size() == 0 {
@@ -142,14 +138,14 @@ func (k Kind[R]) Resume(dir string) (*Dir[R], *R, error) {
 	}
 	arguments, interrupted := k.resumeState(saved)
 	if !interrupted {
-		err = fmt.Errorf("%s holds %s, and is finished: draw it with lockcost plot, or name another folder", dir, k.noun)
+		err = fmt.Errorf("%s is already finished: view it with lockcost plot, or choose another directory", dir)
 		return nil, nil, errors.Join(err, out.Close())
 	}
 	out.Arguments = *arguments
 	return out, saved, nil
 }
 
-// Close unlocks the folder for other commands.
+// Close unlocks the directory for other commands.
 func (f *Dir[R]) Close() error {
 	if f == nil {
 		return nil
@@ -157,11 +153,10 @@ func (f *Dir[R]) Close() error {
 	return f.lock.Unlock()
 }
 
-// Name is the folder's path.
+// Name returns the directory's path.
 func (f *Dir[R]) Name() string { return f.dir }
 
-// Path returns the path of a file in the folder. name is as records have it, with
-// forward slashes.
+// Path returns the path of a slash-separated name within the directory.
 func (f *Dir[R]) Path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
 // Save writes the record, and the files that are derived from it. Call it after
@@ -188,32 +183,31 @@ func (f *Dir[R]) Save(r *R) error {
 	return nil
 }
 
-// Discard removes a folder in which nothing was measured. It keeps the folder if
+// Discard removes a directory in which nothing was measured. It keeps the directory if
 // other files are in it.
 func (f *Dir[R]) Discard() error {
 	err := disk.Remove(filepath.Join(f.dir, f.kind.file))
 	for name := range f.kind.views {
 		err = errors.Join(err, disk.Remove(f.Path(name)))
 	}
-	os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the folder has other files
+	os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
 	os.Remove(f.dir)
 	return err
 }
 
-// ExistsIn tells whether dir has a record of this kind, complete or not.
+// ExistsIn reports whether dir has a record of this kind, complete or not.
 func (k Kind[R]) ExistsIn(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	return err == nil && info.Mode().IsRegular()
 }
 
-// Load reads the record in dir. If there is none, the error says what dir is
-// instead, and what the user can do.
+// Load reads the record in dir and recomputes its derived data.
 func (k Kind[R]) Load(dir string) (*R, error) {
 	path := filepath.Join(dir, k.file)
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(dir); err != nil {
-			return nil, disk.WrapError("read the folder", dir, err)
+			return nil, disk.WrapError("read the directory", dir, err)
 		}
 		return nil, fmt.Errorf("%s does not hold %s: it has no %s", dir, k.noun, k.file)
 	}
@@ -221,14 +215,14 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 		return nil, disk.WrapError("read", path, err)
 	}
 	if len(content) == 0 {
-		return nil, fmt.Errorf("%s is incomplete or damaged: it is empty, as lockcost is still preparing, or was ended before it measured anything", path)
+		return nil, fmt.Errorf("%s is empty: lockcost is still starting or was killed before it measured anything", path)
 	}
 	if err := checkSchema(content, k.schema); err != nil {
 		return nil, fmt.Errorf("%s %w", path, err)
 	}
 	r := new(R)
 	if err := json.Unmarshal(content, r); err != nil {
-		return nil, fmt.Errorf("%s does not keep to its schema: %w", path, err)
+		return nil, fmt.Errorf("%s does not match its schema: %w", path, err)
 	}
 	if k.finalize != nil {
 		err = k.finalize(dir, r)
@@ -242,7 +236,7 @@ func checkSchema(content []byte, schema string) error {
 		Schema string `json:"schema"`
 	}
 	if err := json.Unmarshal(content, &head); err != nil {
-		return fmt.Errorf("is incomplete or damaged: %w", err)
+		return fmt.Errorf("is incomplete or corrupt: %w", err)
 	}
 	var got, want int
 	kind := schema[:strings.LastIndex(schema, "v")+1]
@@ -251,13 +245,14 @@ func checkSchema(content []byte, schema string) error {
 	case head.Schema == schema:
 		return nil
 	case n == 1 && got < want:
-		return fmt.Errorf("was written by an older lockcost (schema %q; this one reads %q): measure again with this version, or use the older lockcost", head.Schema, schema)
+		return fmt.Errorf("was written by an older lockcost (schema %q; this one reads %q): "+
+			"measure again with this version, or use the older lockcost", head.Schema, schema)
 	}
 	return fmt.Errorf("has the schema %q, and this lockcost reads %q", head.Schema, schema)
 }
 
-// addUnfinished adds the runs that are only in the folder's interval logs. That is
-// the run that was going on when lockcost was killed, or the current one.
+// addUnfinished recovers from the interval logs the runs that were in progress when the
+// record was last saved.
 func addUnfinished(dir string, r *results.Record) error {
 	if !r.Interrupted {
 		return nil

@@ -12,7 +12,6 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// A folder is there for one record, which comes back as it was saved.
 func TestStore_RoundTrip(t *testing.T) {
 	t.Run("run", func(t *testing.T) {
 		testRoundTrip(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json"))
@@ -34,13 +33,13 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 			t.Fatal(err)
 		}
 	}
-	dir := filepath.Join(t.TempDir(), "a", "b[1]") // no pattern
+	dir := filepath.Join(t.TempDir(), "a", "b[1]") // must not be treated as a glob
 	out, err := kind.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := kind.Load(dir); err == nil || !strings.Contains(err.Error(), "before it measured anything") {
-		t.Errorf("a record that was never saved: %v", err)
+		t.Errorf("Load before Save: got %v, want an empty-record error", err)
 	}
 	for range 2 { // the second replaces the first
 		if err := out.Save(want); err != nil {
@@ -52,20 +51,21 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 		t.Fatal(err)
 	}
 	if mustMarshal(t, got) != mustMarshal(t, want) {
-		t.Errorf("the record came back different:\n%+v\n%+v", got, want)
+		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 	for name, create := range map[string]func(string) error{
-		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers), "claims": createFunc(Claims),
+		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers),
+		"claims": createFunc(Claims),
 	} {
 		if err := create(dir); err == nil || !strings.Contains(err.Error(), dir+" already holds "+kind.noun) {
-			t.Errorf("%s in the same folder: %v", name, err)
+			t.Errorf("%s in the same directory: %v", name, err)
 		}
 	}
 	if err := out.Discard(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(dir); !os.IsNotExist(err) {
-		t.Errorf("the folder is still there: %v", err)
+		t.Errorf("directory exists after Discard: %v", err)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestCreate_Concurrent(t *testing.T) {
 	}
 	group.Wait()
 	if len(won) != 1 {
-		t.Errorf("%d of 16 got the folder", len(won))
+		t.Errorf("%d of 16 calls succeeded, want 1", len(won))
 	}
 }
 
@@ -108,8 +108,9 @@ func TestCreate_InvalidDir(t *testing.T) {
 		}
 	}
 	for _, dir := range []string{file, filepath.Join(file, "in"), filepath.Dir(log)} {
-		if _, err := Runs.Create(dir); err == nil || !strings.Contains(err.Error(), "name another folder") || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s: %v", dir, err)
+		if _, err := Runs.Create(dir); err == nil || !strings.Contains(err.Error(), "choose another directory") ||
+			strings.Contains(err.Error(), "\n") {
+			t.Errorf("Create(%s): got %v, want a one-line hint", dir, err)
 		}
 	}
 }
@@ -118,25 +119,27 @@ func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v3", `:            "incomplete or damaged",
+		`{"schema": "lockcost/run/v3", `:            "incomplete or corrupt",
 		`{"schema": "lockcost/run/v1"}`:             "measure again with this version, or use the older lockcost",
 		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v3"`,
 		`{"schema": "lockcost/claims/v1"}`:          "lockcost/claims/v1",
 		`{"a": 1}`:                                  `has the schema ""`,
-		`{"schema": "lockcost/run/v3", "paths": 3}`: "does not keep to its schema",
+		`{"schema": "lockcost/run/v3", "paths": 3}`: "does not match its schema",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Runs.Load(dir); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), path) {
+		if _, err := Runs.Load(dir); err == nil || !strings.Contains(err.Error(), want) ||
+			!strings.Contains(err.Error(), path) {
 			t.Errorf("%s: %v, want %q", content, err, want)
 		}
 	}
-	if _, err := Sweeps.Load(dir); err == nil || !strings.Contains(err.Error(), "does not hold a sweep: it has no capacity.json") {
-		t.Errorf("a run's folder as a sweep's: %v", err)
+	if _, err := Sweeps.Load(dir); err == nil ||
+		!strings.Contains(err.Error(), "does not hold a sweep: it has no capacity.json") {
+		t.Errorf("loading a run as a sweep: got %v, want a wrong-kind error", err)
 	}
 	if _, err := Runs.Load(filepath.Join(dir, "none")); err == nil || !strings.Contains(err.Error(), "does not exist") {
-		t.Errorf("no folder: %v", err)
+		t.Errorf("got %v, want a not-exist error", err)
 	}
 }
 
@@ -147,7 +150,7 @@ func TestResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "another lockcost") {
-		t.Errorf("two at once: %v", err)
+		t.Errorf("got %v, want a lock error", err)
 	}
 	for _, interrupted := range []bool{true, false} {
 		if err := f.Close(); err != nil {
@@ -167,6 +170,6 @@ func TestResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "finished") {
-		t.Errorf("a finished one: %v", err)
+		t.Errorf("got %v, want an already-finished error", err)
 	}
 }

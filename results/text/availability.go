@@ -44,7 +44,7 @@ func CrashSetup(s analysis.CrashSetup) string {
 	return JoinNonEmpty(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
 }
 
-// Outage says how long no lock was granted.
+// Outage describes how long no lock was granted.
 func Outage(c analysis.Crash) string {
 	switch {
 	case c.NeedsOperator:
@@ -72,7 +72,7 @@ func optionalCount(n *float64) string {
 	return MeanCount(*n)
 }
 
-// Blockages says why orders stayed unpaid, and what ends that.
+// Blockages explains why orders stayed unpaid, and what ends that.
 func Blockages(all []analysis.Blockage) Section {
 	const maxNames = 6
 	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
@@ -95,7 +95,7 @@ func Blockages(all []analysis.Blockage) Section {
 	return t
 }
 
-// BlockageCause says what blocks the orders, and until when.
+// BlockageCause describes what blocks the orders, and until when.
 func BlockageCause(b analysis.Blockage) string {
 	switch b.Cause {
 	case results.BlockedByNoPrimary:

@@ -19,13 +19,13 @@ const benchPackage = "lockcost/bench"
 // (https://go.dev/design/14313-benchmark-format). Each run of a path has up to two
 // lines:
 //
-// BenchmarkAcquire has the acquire response, if the path takes a lock.
+// BenchmarkAcquire has the acquire latency, if the path takes a lock.
 // BenchmarkCharge has the whole job, if orders were charged.
 //
 // An iteration is a completed operation. A run without any has no line, and
-// percentiles with too few samples are left out. The verdict and unusual conditions
+// percentiles with too few samples are omitted. The verdict and unusual conditions
 // are configuration lines, so that benchstat does not mix different ones. The
-// baseline comes first, because benchstat compares with the first one. The floors
+// baseline comes first, because benchstat compares with the first one. The controls
 // come last.
 //
 // We do not use benchfmt's writer, because it writes 1 ms as 1e+06 ns.
@@ -119,10 +119,9 @@ func benchLine(name string, span results.SpanName, p results.Path, run results.R
 	return line + fmt.Sprintf("\t%s granted/op", formatFloat(float64(run.Granted)/float64(run.Completed)))
 }
 
-// formatFloat writes a number without an exponent.
 func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
-// benchLabel returns the path's label for use in a benchmark name. It has no blanks
+// benchLabel returns the path's label for use in a benchmark name. It has no spaces
 // and no slashes, because a slash starts the next part of the name.
 func benchLabel(p results.Path) string {
 	return strings.NewReplacer(" ", "_", "\t", "_", "\n", "_", "/", "_").Replace(p.Label())

@@ -26,15 +26,23 @@ func benchText(t *testing.T, r *results.Record) string {
 
 func TestWriteBench_Format(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 3000, Spans: map[results.SpanName]results.Span{
-		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000), results.SpanLag: resultstest.SpanOf(50_000)}}
-	r := &results.Record{Plan: results.Plan{Effect: results.EffectCharge, RatePerS: 1_000_000}, Environment: results.Environment{OS: "linux", CPU: "a CPU"},
-		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"}, Conditions: results.Conditions{RatePerS: 1e6, Effect: results.EffectCharge, Network: results.Network{ReplicaRTTNS: 1e6}}, Runs: []results.Run{run}}}}
+		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000),
+		results.SpanLag: resultstest.SpanOf(50_000)}}
+	r := &results.Record{Plan: results.Plan{Effect: results.EffectCharge, RatePerS: 1_000_000},
+		Environment: results.Environment{OS: "linux", CPU: "a CPU"},
+		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"},
+			Conditions: results.Conditions{RatePerS: 1e6, Effect: results.EffectCharge,
+				Network: results.Network{ReplicaRTTNS: 1e6}}, Runs: []results.Run{run}}}}
 	const want = `goos: linux
 pkg: lockcost/bench
 cpu: a CPU
 verdict: valid
-BenchmarkAcquire/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000	6000	1000000 p50-ns	1000000 p99-ns	1000000 p99.9-ns	50000 lag-p99-ns	0.5 granted/op
-BenchmarkCharge/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000	6000	2000000 p50-ns	2000000 p99-ns	2000000 p99.9-ns	50000 lag-p99-ns	0.5 granted/op
+BenchmarkAcquire/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000` +
+		`	6000	1000000 p50-ns	1000000 p99-ns	1000000 p99.9-ns` +
+		`	50000 lag-p99-ns	0.5 granted/op
+BenchmarkCharge/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000` +
+		`	6000	2000000 p50-ns	2000000 p99-ns	2000000 p99.9-ns` +
+		`	50000 lag-p99-ns	0.5 granted/op
 `
 	if got := benchText(t, r); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -46,16 +54,22 @@ BenchmarkCharge/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000	6000	2000
 }
 
 func TestWriteBench_LocklessPath(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100), results.SpanJob: resultstest.SpanOf(2_000_000)}}
-	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge}, Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge}, Runs: []results.Run{run}}}})
+	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000,
+		Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100),
+			results.SpanJob: resultstest.SpanOf(2_000_000)}}
+	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge},
+		Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge},
+			Runs: []results.Run{run}}}})
 	if strings.Contains(text, "BenchmarkAcquire") || !strings.Contains(text, "BenchmarkCharge/path=optimistic/") {
 		t.Error(text)
 	}
 }
 
 func TestWriteBench_ConfigLines(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000, Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
-	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6}, Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
+	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000,
+		Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
+	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6},
+		Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
 	for _, want := range []string{"\norders: 1\nhold: 5ms\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
@@ -70,7 +84,8 @@ func TestWriteBench_MissingPercentiles(t *testing.T) {
 	}
 	span := h.Span()
 	r := &results.Record{Paths: []results.Path{{Path: "setnx", Runs: []results.Run{
-		{Verdict: results.Valid, Completed: 200, Granted: 200, Spans: map[results.SpanName]results.Span{results.SpanAcquire: span}},
+		{Verdict: results.Valid, Completed: 200, Granted: 200,
+			Spans: map[results.SpanName]results.Span{results.SpanAcquire: span}},
 		{Verdict: results.Valid},
 	}}, resultstest.FailingPath()}}
 	text := benchText(t, r)
@@ -114,7 +129,8 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 
 func TestWriteBench_Benchstat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bench.txt")
-	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))),
+		0o644); err != nil {
 		t.Fatal(err)
 	}
 	out, err := exec.Command("go", "tool", "benchstat", "-filter", "verdict:valid", "-col", "/path", path).CombinedOutput()
@@ -129,7 +145,7 @@ func TestWriteBench_Benchstat(t *testing.T) {
 		}
 	}
 	if !strings.Contains(string(out), "p99-sec") || !strings.Contains(header, "setnx-wait@replica=1ms") {
-		t.Errorf("benchstat makes of it\n%s", out)
+		t.Errorf("unexpected benchstat output:\n%s", out)
 	}
 	if first := strings.Fields(strings.Trim(header, " │"))[0]; first != "setnx" {
 		t.Errorf("benchstat compares with %s, want setnx", first)

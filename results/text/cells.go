@@ -34,8 +34,8 @@ func Verdict(p results.Path) string {
 	return fmt.Sprintf("%s of %d", strings.Join(parts, ", "), len(p.Runs))
 }
 
-// Median returns a level with its interval: 138 µs [128, 178]. A lower bound has ≥
-// in front.
+// Median formats a median with its interval: 138 µs [128, 178]. A lower bound starts with
+// ≥.
 func Median(l results.Median) string {
 	cell := units.Duration(l.MedianNS)
 	if l.LowNS != nil && l.HighNS != nil {
@@ -108,9 +108,8 @@ func Conditions(plan results.Plan, c results.Conditions) string {
 	return units.Rate(c.RatePerS) + unit + Network(plan, c.Network)
 }
 
-// Proportion returns a share of trials with its interval: 93 of 237 [33–46 %]. For an
-// event that never happened, it says how frequent it can still be: 0 of 235 [≤ 1.6
-// %].
+// Proportion formats a fraction of trials with its confidence interval, such as "93 of 237
+// [33–46 %]" or "0 of 235 [≤ 1.6 %]".
 func Proportion(s results.Proportion) string {
 	switch {
 	case s.Total == 0:
@@ -133,12 +132,12 @@ func shortPercent(ratio float64) string {
 	}
 }
 
-// JoinNonEmpty joins the texts that are not empty.
+// JoinNonEmpty is like strings.Join but skips empty strings.
 func JoinNonEmpty(sep string, texts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), sep)
 }
 
-// List writes names as a list. word joins the last two: "a, b or c".
+// List formats names as "a, b or c".
 func List(names []string, conjunction string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")

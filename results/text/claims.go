@@ -18,33 +18,36 @@ func WriteClaimsPage(w io.Writer, c *results.Claims) error { return Markdown(w, 
 
 func claims(c *results.Claims) []Section {
 	first := Section{
-		Title: "Claims about Redis locks, put to the test",
+		Title: "Claims about Redis locks, tested",
 		Rows:  [][]string{{"claim", "verdict"}},
 		Lead: []string{
-			fmt.Sprintf("%s: %s (%s).", c.StartedAt.UTC().Format(timeLayout), units.Count(len(c.Claims), "claim"), c.VerdictCounts()),
-			fmt.Sprintf("%s, %s, %s/%s; %s.", c.Environment.CPU, units.Count(c.Environment.CPUs, "CPU"), c.Environment.OS, c.Environment.Arch,
+			fmt.Sprintf("%s: %s (%s).", c.StartedAt.UTC().Format(timeLayout), units.Count(len(c.Claims), "claim"),
+				c.VerdictCounts()),
+			fmt.Sprintf("%s, %s, %s/%s; %s.", c.Environment.CPU, units.Count(c.Environment.CPUs, "CPU"), c.Environment.OS,
+				c.Environment.Arch,
 				strings.Join(results.Versions(c.Environment.Servers), ", ")),
 		},
 	}
 	if c.Interrupted {
-		first.Lead = append(first.Lead, "INTERRUPTED: these are the claims that had been tested by then.")
+		first.Lead = append(first.Lead, "INTERRUPTED: partial results.")
 	}
 	sections := []Section{first}
 	for _, claim := range c.Claims {
 		sections[0].Rows = append(sections[0].Rows, []string{claim.ID, string(claim.Verdict)})
-		s := Section{Title: claim.ID, Lead: []string{"“" + claim.Statement + "”", fmt.Sprintf("%s: %s.", strings.ToUpper(string(claim.Verdict)), claim.Reason)}}
+		s := Section{Title: claim.ID, Lead: []string{"“" + claim.Statement + "”", fmt.Sprintf("%s: %s.",
+			strings.ToUpper(string(claim.Verdict)), claim.Reason)}}
 		if claim.Measured != "" {
 			s.Notes = append(s.Notes, "Measured: "+claim.Measured)
 		}
-		on := "no server"
+		on := "none"
 		if len(claim.Servers) > 0 {
 			on = strings.Join(claim.Servers, ", ")
 		}
-		on += fmt.Sprintf("; in %v", time.Duration(claim.DurationNS).Round(100*time.Millisecond))
+		on += fmt.Sprintf("; took %v", time.Duration(claim.DurationNS).Round(100*time.Millisecond))
 		if len(claim.Evidence) > 0 {
-			on += "; kept in " + strings.Join(claim.Evidence, ", ")
+			on += "; saved in " + strings.Join(claim.Evidence, ", ")
 		}
-		s.Notes = append(s.Notes, fmt.Sprintf("How: %s (%s)", claim.Method, claim.Source), "On: "+on+".")
+		s.Notes = append(s.Notes, fmt.Sprintf("Method: %s (%s)", claim.Method, claim.Source), "Servers: "+on+".")
 		sections = append(sections, s)
 	}
 	return sections

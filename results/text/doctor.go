@@ -20,11 +20,12 @@ func WriteDoctor(w io.Writer, d results.Doctor) error {
 	}
 	sections := []Section{{Title: "Lag: how late an operation starts", Rows: [][]string{
 		{"", "P50", "P90", "P99", "P99.9", "samples"},
-		lag("kernel's timer", d.TimerSamples, d.TimerLagP50NS, d.TimerLagP90NS, d.TimerLagP99NS, d.TimerLagP999NS),
-		lag("driver's pacer", d.PacerSamples, d.PacerLagP50NS, d.PacerLagP90NS, d.PacerLagP99NS, d.PacerLagP999NS),
+		lag("kernel timer", d.TimerSamples, d.TimerLagP50NS, d.TimerLagP90NS, d.TimerLagP99NS, d.TimerLagP999NS),
+		lag("driver pacer", d.PacerSamples, d.PacerLagP50NS, d.PacerLagP90NS, d.PacerLagP99NS, d.PacerLagP999NS),
 	}}}
 	if d.InterruptedRatio != nil {
-		sections[0].Notes = []string{fmt.Sprintf("A busy CPU is taken away %.0f times a second, for %s at the median: %.1f %% of the time.",
+		sections[0].Notes = []string{fmt.Sprintf("A busy thread is preempted %.0f times a second, median %s: "+
+			"%.1f %% of the time.",
 			*d.InterruptionsPerS, units.Duration(*d.InterruptionP50NS), 100**d.InterruptedRatio)}
 	}
 	if d.RawPingP50NS != nil {
@@ -35,20 +36,22 @@ func WriteDoctor(w io.Writer, d results.Doctor) error {
 		}})
 	}
 	linearity := Section{
-		Title: "Linearity: what is measured beyond the time in which a server answers",
-		Rows:  [][]string{{"answers in", "excess P50", "P90", "server itself late, P50", "P90", "samples"}},
+		Title: "Linearity: measured latency in excess of an injected server delay",
+		Rows:  [][]string{{"delay", "excess P50", "P90", "server lag P50", "P90", "samples"}},
 	}
 	for _, l := range d.Linearity {
-		linearity.Rows = append(linearity.Rows, lag(units.Duration(l.InjectedNS), l.Samples, l.ExcessP50NS, l.ExcessP90NS, l.ServerLateP50NS, l.ServerLateP90NS))
+		linearity.Rows = append(linearity.Rows, lag(units.Duration(l.InjectedNS), l.Samples, l.ExcessP50NS, l.ExcessP90NS,
+			l.ServerLateP50NS, l.ServerLateP90NS))
 	}
 	throughput := Section{
 		Title: "Throughput: PING over 50 connections, one command in flight on each",
-		Rows:  [][]string{{"", "per second", "CPU an operation"}},
+		Rows:  [][]string{{"", "per second", "CPU per operation"}},
 	}
 	for _, client := range []struct {
 		name      string
 		perS, cpu *float64
-	}{{"driver", d.DriverThroughputPerS, d.DriverCPUNSPerOp}, {"redis-benchmark", d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp}} {
+	}{{"driver", d.DriverThroughputPerS, d.DriverCPUNSPerOp},
+		{"redis-benchmark", d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp}} {
 		if client.perS == nil {
 			continue
 		}
@@ -69,12 +72,13 @@ func roundTrip(name string, raw, driver *int64, ratio *float64) []string {
 }
 
 func targets(all []results.Target) Section {
-	section := Section{Title: "What the instrument should reach", Rows: [][]string{{"", "measured", "goal", ""}}}
+	section := Section{Title: "Calibration targets", Rows: [][]string{{"", "measured", "goal", ""}}}
 	for _, t := range all {
-		status := "reached"
+		status := "met"
 		if !t.Met {
 			status = "MISSED"
-			section.Notes = []string{"A missed target does not spoil a run: each run has its own verdict. But do not believe a difference smaller than the spread of the linearity."}
+			section.Notes = []string{"A missed target does not invalidate runs, but ignore differences below the " +
+				"linearity spread."}
 		}
 		section.Rows = append(section.Rows, []string{status, t.Measured, t.Goal, t.Name})
 	}

@@ -113,12 +113,12 @@ func scenario(f *results.Failover, label string) Section {
 		}
 	}
 	if reason != "" {
-		section.Notes = append(section.Notes, "The servers said: "+reason)
+		section.Notes = append(section.Notes, "Server message: "+reason)
 	}
 	return section
 }
 
-// eventCounts lists the events that happened in a scenario.
+// eventCounts lists the events that occurred in a scenario.
 func eventCounts(s results.Scenario) (texts []string) {
 	for _, event := range results.Events {
 		if share := s.Proportions[event]; share.Trials > 0 {
@@ -126,7 +126,7 @@ func eventCounts(s results.Scenario) (texts []string) {
 		}
 	}
 	if texts == nil {
-		texts = []string{fmt.Sprintf("nothing in %s", units.Count(s.Trials-s.Inconclusive, "trial"))}
+		texts = []string{fmt.Sprintf("no anomaly in %s", units.Count(s.Trials-s.Inconclusive, "trial"))}
 	}
 	if s.Inconclusive > 0 {
 		texts = append(texts, fmt.Sprintf("%d inconclusive", s.Inconclusive))
@@ -161,5 +161,5 @@ func windows(all []results.Window) Section {
 		}
 		rows = append(rows, row)
 	}
-	return Section{Title: "From the reply to a granted lock until the replica has it", Rows: rows}
+	return Section{Title: "Replication window: from a grant until the replica has the lock", Rows: rows}
 }

@@ -49,7 +49,8 @@ func errorNote(paths []*results.Path) string {
 			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
 		}
 	}
-	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.", all.Kinds(), strings.Join(shares, ", "))
+	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.",
+		all.Kinds(), strings.Join(shares, ", "))
 }
 
 // names returns the distinct names of the paths.
@@ -104,7 +105,8 @@ func lowerRateNote(r *results.Record) string {
 	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }) {
 		return ""
 	}
-	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.", units.Rate(r.Plan.RatePerS))
+	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.",
+		units.Rate(r.Plan.RatePerS))
 }
 
 // utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
@@ -123,7 +125,8 @@ func utilizationNote(r *results.Record, paths []*results.Path) string {
 	if cpus == 0 || highest < busy*cpus {
 		return ""
 	}
-	return fmt.Sprintf("The servers used up to %.0f %% of their CPU time, so latencies and costs include queueing.", 100*min(highest/cpus, 1))
+	return fmt.Sprintf("The servers used up to %.0f %% of their CPU time, so latencies and costs include queueing.",
+		100*min(highest/cpus, 1))
 }
 
 // rttNote warns of a proxy that missed its RTT in most rounds.
@@ -131,7 +134,8 @@ func rttNote(paths []*results.Path) string {
 	for _, p := range paths {
 		var warnings []string
 		for _, run := range p.Runs {
-			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT), run.ClientRTT.Warning(results.ClientRTT)))
+			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
+				run.ClientRTT.Warning(results.ClientRTT)))
 		}
 		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
 			return "Proxy off target in most rounds; " + warnings[0] + "."
@@ -174,7 +178,7 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 		}
 		if s.Worst != nil {
 			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
-				note += fmt.Sprintf(" Whose turn a stall hits can decide a P99: %s has %s, but %s in a typical round.",
+				note += fmt.Sprintf(" One stall can dominate a P99: %s has %s, but %s in a typical round.",
 					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 			}
 		}
@@ -211,7 +215,8 @@ func contentionNote(r *results.Record, paths []*results.Path) string {
 	}
 	clients := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.IsClient() })
 	if r.Plan.AcquireTimeoutNS > 0 && len(clients) > 0 {
-		polled = fmt.Sprintf("For %s, waiting for a held lock is lockcost's polling, not the library's own.", List(names(clients), "and"))
+		polled = fmt.Sprintf("For %s, waiting for a held lock is lockcost's polling, not the library's own.",
+			List(names(clients), "and"))
 	}
 	if r.Plan.Orders > 0 {
 		paid = "A hot order is charged once; later jobs only read it."
@@ -300,7 +305,7 @@ func ledgerSync(r *results.Record) string {
 	return note
 }
 
-// ledgerCommits says whether the ledger synced its commits, or "" without a ledger.
+// ledgerCommits reports whether the ledger synced its commits, or "" without a ledger.
 func ledgerCommits(paths []results.Path) string {
 	for _, p := range paths {
 		if p.Durability != nil && p.Durability.Ledger != "" {
@@ -324,7 +329,8 @@ func legend(r *results.Record) string {
 				upper = "≤: inflated by driver stalls."
 			case !c.cost || cost.Rounds == 0:
 			case cost.MarginNS == nil:
-				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; a difference without one may be noise.", results.MinRounds)
+				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; "+
+					"a difference without one may be noise.", results.MinRounds)
 			default:
 				interval = "Differences: a typical round ± 95 % confidence interval."
 				if !cost.Resolved() {

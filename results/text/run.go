@@ -24,27 +24,28 @@ func WriteDetails(w io.Writer, r *results.Record) error {
 			outcomes(c), work(c))
 		sections = append(sections, resourceTables(c)...)
 	}
-	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun}, Section{Title: "Notes", Notes: notes(r)}))
+	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun},
+		Section{Title: "Notes", Notes: notes(r)}))
 }
 
-// timeLayout is the format of times.
 const timeLayout = "2006-01-02 15:04 UTC"
 
 func runHeader(r *results.Record) Section {
 	plan := r.Plan
-	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s", r.StartedAt.UTC().Format(timeLayout), describeJob(plan),
-		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"), contention(plan))}
+	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s",
+		r.StartedAt.UTC().Format(timeLayout), describeJob(plan),
+		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"),
+		contention(plan))}
 	if drivers := plan.Drivers(); drivers != "" {
-		lead = append(lead, "The load of "+drivers)
+		lead = append(lead, "Sharded: "+drivers)
 	}
 	lead = append(lead, describeServers(r.Environment, Durability(r)))
 	if r.Interrupted {
-		lead = append(lead, "INTERRUPTED: this is what was measured until then.")
+		lead = append(lead, "INTERRUPTED: partial results.")
 	}
 	return Section{Lead: lead}
 }
 
-// describeJob says what was done under the lock.
 func describeJob(plan results.Plan) string {
 	if plan.Effect == results.EffectCharge {
 		return "charging an order under the lock"
@@ -52,7 +53,7 @@ func describeJob(plan results.Plan) string {
 	return "acquire and release only"
 }
 
-// contention says why operations wait for each other's locks.
+// contention explains why operations wait for each other's locks.
 func contention(plan results.Plan) string {
 	text := ""
 	add := func(set bool, format string, value any) {
@@ -63,17 +64,15 @@ func contention(plan results.Plan) string {
 	add(plan.Keys > 0, "; %s", units.Count(plan.Keys, "key"))
 	add(plan.Orders > 0, "; %s", units.Count(plan.Orders, "hot order"))
 	add(plan.HoldNS > 0, "; each lock held for %v", time.Duration(plan.HoldNS))
-	add(plan.AcquireTimeoutNS > 0, "; tried for up to %v", time.Duration(plan.AcquireTimeoutNS))
+	add(plan.AcquireTimeoutNS > 0, "; acquire timeout %v", time.Duration(plan.AcquireTimeoutNS))
 	return text
 }
 
-// describeServers names the servers, and says what they write to disk before they answer.
 func describeServers(e results.Environment, durability string) string {
 	return JoinNonEmpty("; ", e.Topology, durability)
 }
 
-// Durability says what the servers had to write to disk before they answered, and how
-// the ledger commits. It returns "" if the record does not say.
+// Durability describes the servers' fsync settings, or returns "" if they are unknown.
 func Durability(r *results.Record) string {
 	var parts []string
 	if level := r.Plan.Durability; level != "" {
@@ -102,7 +101,8 @@ func latencies(c results.Comparison, title string, span, intended results.SpanNa
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)
 			}
-			rows = append(rows, []string{name, at.Title(), pooled, typical, Latency(p.Summary[intended][at]), Cost(p.Cost[span][at])})
+			rows = append(rows, []string{name, at.Title(), pooled, typical, Latency(p.Summary[intended][at]),
+				Cost(p.Cost[span][at])})
 			name = ""
 		}
 	}
@@ -132,12 +132,13 @@ func work(c results.Comparison) Section {
 	rows := [][]string{{"path", "lock is in", "replica round trips", "ledger round trips", "commits"}}
 	for _, p := range c.Subjects() {
 		w := analysis.WorkOf(*p)
-		rows = append(rows, []string{p.Name(), p.Durability.String(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips), count(w.Commits)})
+		rows = append(rows, []string{p.Name(), p.Durability.String(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips),
+			count(w.Commits)})
 	}
-	return Section{Title: "Work of each operation", Rows: dropEmptyColumns(rows)}
+	return Section{Title: "Work per operation", Rows: dropEmptyColumns(rows)}
 }
 
-// resourceTables shows what an operation uses of the driver and of each server.
+// resourceTables shows the resource usage per operation of the driver and each server.
 func resourceTables(c results.Comparison) (sections []Section) {
 	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "independent"}
 	others := map[string]bool{} // lock services other than Redis
@@ -159,20 +160,20 @@ func resourceTables(c results.Comparison) (sections []Section) {
 		title  string
 		format func(results.Resources) string
 	}{
-		{"CPU time of each operation", func(u results.Resources) string {
+		{"CPU time per operation", func(u results.Resources) string {
 			if u.CPUNS == nil {
 				return ""
 			}
 			return units.Duration(int64(*u.CPUNS))
 		}},
-		{"Bytes received + sent for each operation", func(u results.Resources) string {
+		{"Bytes received + sent per operation", func(u results.Resources) string {
 			if u.BytesIn == nil || u.BytesOut == nil {
 				return ""
 			}
 			return fmt.Sprintf("%.0f + %.0f", *u.BytesIn, *u.BytesOut)
 		}},
-		{"Commands for each operation", func(u results.Resources) string { return number(u.Commands) }},
-		{"Syncs to a disk for each operation", func(u results.Resources) string { return number(u.Fsyncs) }},
+		{"Commands per operation", func(u results.Resources) string { return number(u.Commands) }},
+		{"Fsyncs per operation", func(u results.Resources) string { return number(u.Fsyncs) }},
 	} {
 		rows := [][]string{append([]string{"path"}, roles...)}
 		for _, p := range c.Subjects() {
@@ -190,8 +191,7 @@ func resourceTables(c results.Comparison) (sections []Section) {
 	return sections
 }
 
-// notes lists what a reader must know about the numbers: which runs are in doubt,
-// and other warnings.
+// notes lists the verdicts, warnings and caveats of a record.
 func notes(r *results.Record) (notes []string) {
 	for _, p := range r.Paths {
 		for _, verdict := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
@@ -205,7 +205,8 @@ func notes(r *results.Record) (notes []string) {
 		}
 	}
 	notes = append(notes,
-		"A cost is the interquartile mean of the differences from setnx in the same round, not the difference of two percentiles.",
+		"A cost is the interquartile mean of the differences from setnx in the same round, not the difference of two "+
+			"percentiles.",
 		"Rare stalls decide the job's P99, so its difference is often not resolved.",
 		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
@@ -216,7 +217,7 @@ func singleHostNote(env string) []string {
 	if env == "external" || env == "" {
 		return nil
 	}
-	return []string{"All servers and the driver were on one machine. Trust the differences, not the levels."}
+	return []string{"All servers and the driver were on one machine. Trust the differences, not the absolute values."}
 }
 
 // warnings returns one warning of each kind, with the number of runs that had it.

@@ -1,5 +1,5 @@
-// Package text writes records as text: the answer on one screen, all tables,
-// Markdown pages, and benchmark lines for benchstat.
+// Package text formats records as terminal summaries, detailed tables, Markdown, CSV and
+// Go benchmark output.
 package text
 
 import (
@@ -20,7 +20,7 @@ type Section struct {
 	Notes []string   // a list below the table
 }
 
-// Empty tells whether the section has nothing but a title.
+// Empty reports whether the section has nothing but a title.
 func (s Section) Empty() bool { return len(s.Lead)+len(s.Notes) == 0 && len(s.Rows) < 2 }
 
 // Bold marks a whole sentence or cell as important.
@@ -29,7 +29,7 @@ func Bold(text string) string { return "**" + text + "**" }
 // Code marks a whole sentence or cell as a command.
 func Code(text string) string { return "`" + text + "`" }
 
-// StripMarkup returns the text without the mark of Bold or Code, and that mark.
+// StripMarkup splits text into its content and its Bold or Code delimiter.
 func StripMarkup(text string) (plain, mark string) {
 	for _, mark := range []string{"**", "`"} {
 		if inner, found := strings.CutPrefix(text, mark); found && len(inner) > len(mark) && strings.HasSuffix(inner, mark) {
@@ -113,7 +113,8 @@ func Markdown(w io.Writer, sections []Section) error {
 
 // markdownEscaper escapes characters that Markdown would treat as markup. Error
 // messages from servers contain some.
-var markdownEscaper = strings.NewReplacer("\\", "\\\\", "|", "\\|", "<", "&lt;", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "\n", " ")
+var markdownEscaper = strings.NewReplacer("\\", "\\\\", "|", "\\|", "<", "&lt;", "*", "\\*", "_", "\\_", "`", "\\`",
+	"[", "\\[", "\n", " ")
 
 func markdown(text string) string {
 	text, mark := StripMarkup(text)
@@ -126,7 +127,7 @@ func markdown(text string) string {
 // absent replaces a number that has too few samples.
 const absent = "–"
 
-// Columns aligns rows of cells in columns, indented by two blanks. If a row is
+// Columns aligns rows of cells in columns, indented by two spaces. If a row is
 // shorter than the others, its last cell may be wider than its column.
 func Columns(rows [][]string) []string {
 	var out strings.Builder
@@ -146,7 +147,7 @@ func Columns(rows [][]string) []string {
 	return lines
 }
 
-// dropEmptyColumns leaves out the columns that are empty except for their title.
+// dropEmptyColumns removes the columns that have only a header.
 func dropEmptyColumns(rows [][]string) [][]string {
 	out := make([][]string, len(rows))
 	for column := range rows[0] {
@@ -164,7 +165,7 @@ func dropEmptyColumns(rows [][]string) [][]string {
 // width is the width of the text, in characters.
 const width = 100
 
-// Wrap breaks text at blanks, but not between a number and its unit. The first line
+// Wrap breaks text at spaces, but not between a number and its unit. The first line
 // starts with first, all others start with rest.
 func Wrap(first, rest, text string) []string {
 	var lines []string
@@ -183,7 +184,7 @@ func Wrap(first, rest, text string) []string {
 	return append(lines, line)
 }
 
-// words splits text at blanks, but keeps a unit with its number.
+// words splits text at spaces, but keeps a unit with its number.
 func words(text string) []string {
 	var words []string
 	for _, word := range strings.Fields(text) {

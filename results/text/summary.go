@@ -60,7 +60,7 @@ type column struct {
 	cost bool
 }
 
-// summaryColumns leaves out the difference in job P99, which rare stalls decide. It is
+// summaryColumns omits the difference in job P99, which rare stalls decide. It is
 // in the details and in summary.csv.
 var summaryColumns = []column{
 	{results.SpanAcquire, results.P50, false}, {results.SpanAcquire, results.P99, false},

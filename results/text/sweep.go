@@ -30,10 +30,10 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		describeServers(c.Environment, Durability(&results.Record{Plan: c.Plan, Paths: paths})),
 	}}
 	if len(c.Down) > 0 {
-		header.Lead = append(header.Lead, "Down while all of this was measured: "+strings.Join(c.Down, ", "))
+		header.Lead = append(header.Lead, "Nodes down during the sweep: "+strings.Join(c.Down, ", "))
 	}
 	if c.Interrupted {
-		header.Lead = append(header.Lead, "UNFINISHED: this is what is known so far; the same command with --out continues it.")
+		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
 	sections := append([]Section{header}, LimitTables(c)...)
 	for _, s := range c.Series {
@@ -44,18 +44,20 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		notes = append(notes, problem+".")
 	}
 	if len(c.Limits) > 0 {
-		notes = append(notes, fmt.Sprintf("A confirmed range has, at each end, %s of at least %v: all passed at the lower rate, and all failed at the higher.",
-			units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
+		notes = append(notes,
+			fmt.Sprintf("Confirmed by %s of at least %v at each end: all passed at the lower rate and failed at the higher.",
+				units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
 		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is unknown.")
 	}
 	notes = append(append(notes, singleHostNote(c.Plan.Env)...), c.Environment.Notes...)
-	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun}, Section{Title: "Notes", Notes: notes}))
+	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun},
+		Section{Title: "Notes", Notes: notes}))
 }
 
-// Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver gave
-// out first, the servers' limit has no upper end.
+// Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver was the
+// bottleneck, the range has no upper end.
 func Limit(l results.Limit) string {
 	open := l.HighPerS == nil || l.Bottleneck == results.BottleneckDriver
 	var text string
@@ -95,9 +97,11 @@ func limits(c *results.Capacity, slo results.SLO, network results.Network) Secti
 		if low, _ := analysis.Bracket(l.Steps); low >= 0 {
 			value = units.Duration(*l.Steps[low].ValueNS)
 		}
-		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"), value})
+		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"),
+			value})
 	}
-	table := Section{Title: fmt.Sprintf("Highest sustained rate with %s, %s", slo.Title(), Network(c.Plan, network)), Rows: rows}
+	table := Section{Title: fmt.Sprintf("Highest sustained rate with %s, %s", slo.Title(), Network(c.Plan, network)),
+		Rows: rows}
 	if !slices.ContainsFunc(c.Search.SLOs, func(s results.SLO) bool { return s.Span == results.SpanAcquire }) {
 		table.Notes = []string{"For the limit of the lock alone, add an SLO of the acquire, such as --slo p99=5ms."}
 	}

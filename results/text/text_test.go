@@ -11,32 +11,36 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// Every text fits a terminal, and says what it is there for.
 func TestWrite_WidthAndContent(t *testing.T) {
-	run, degraded := resultstest.Reference[results.Record](t, "charge/run.json"), resultstest.Reference[results.Record](t, "charge/run.json")
+	run, degraded := resultstest.Reference[results.Record](t, "charge/run.json"),
+		resultstest.Reference[results.Record](t, "charge/run.json")
 	degraded.Interrupted = true
 	degraded.Paths = append(degraded.Paths, resultstest.FailingPath())
 	degraded.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
 	bad := &degraded.Paths[2].Runs[1]
-	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"the driver stood still"}, []string{"drift: it went up"}
+	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"driver stalled"}, []string{"drift: it went up"}
 	if err := analysis.Summarize(degraded.Paths); err != nil {
 		t.Fatal(err)
 	}
-	failovers, sweep := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"), resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
+	failovers, sweep := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"),
+		resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
 	for name, c := range map[string]struct {
 		write func(io.Writer) error
 		want  []string
 	}{
-		"answer": {func(w io.Writer) error { return WriteSummary(w, run) }, []string{"1,000 jobs/s", "rounds", "Cheapest"}},
+		"summary": {func(w io.Writer) error { return WriteSummary(w, run) }, []string{"1,000 jobs/s", "rounds", "Cheapest"}},
 		"run": {func(w io.Writer) error { return WriteDetails(w, degraded) }, []string{
-			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "the driver stood still", "in 1 run: drift",
+			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "driver stalled", "in 1 run: drift",
 			"Errors of etcd: 5,900 connection refused, 100 timeout.", "waitaof: this Redis has no WAITAOF"}},
 		"failovers": {func(w io.Writer) error { return WriteFailover(w, failovers, false) }, []string{SafetyTitle}},
 		"scenarios": {func(w io.Writer) error { return WriteFailover(w, failovers, true) }, []string{
 			"crash-steady: the primary is killed under load"}},
-		"sweep": {func(w io.Writer) error { return WriteSweep(w, sweep) }, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
+		"sweep": {func(w io.Writer) error {
+			return WriteSweep(w, sweep)
+		}, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
 		"claims": {func(w io.Writer) error { return WriteClaims(w, testClaims()) }, []string{
-			"holds: 1, holds with a limit: 1", "DOES NOT HOLD: what was measured says so", "“It is *so* | <always>.”", "On: no server"}},
+			"holds: 1, holds with a limit: 1", "DOES NOT HOLD: what was measured says so", "“It is *so* | <always>.”",
+			"Servers: none"}},
 		"nothing": {func(w io.Writer) error { return WriteDetails(w, &results.Record{}) }, nil},
 	} {
 		var out strings.Builder
@@ -62,8 +66,9 @@ func testClaims() *results.Claims {
 	c := &results.Claims{}
 	for _, v := range results.ClaimVerdicts {
 		c.Claims = append(c.Claims, results.Claim{
-			ID: strings.ReplaceAll(string(v), " ", "-"), Statement: "It is *so* | <always>.", Measured: "3 of 4 `times`, 1.20 ms.",
-			Verdict: v, Reason: "what was measured says so",
+			ID: strings.ReplaceAll(string(v), " ", "-"), Statement: "It is *so* | <always>.",
+			Measured: "3 of 4 `times`, 1.20 ms.",
+			Verdict:  v, Reason: "what was measured says so",
 		})
 	}
 	return c
@@ -74,7 +79,8 @@ func TestMarkdown_Escaping(t *testing.T) {
 	if err := WriteClaimsPage(&out, testClaims()); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"| [does-not-hold](#does-not-hold) | does not hold |", "## does-not-hold\n", `It is \*so\* \| &lt;always>.`, "\\`times\\`"} {
+	for _, want := range []string{"| [does-not-hold](#does-not-hold) | does not hold |", "## does-not-hold\n",
+		`It is \*so\* \| &lt;always>.`, "\\`times\\`"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the page lacks %q:\n%s", want, out.String())
 		}

@@ -1,4 +1,4 @@
-// Package units writes numbers with their units, in a short form for people.
+// Package units formats durations, rates and ratios for display.
 package units
 
 import (
@@ -7,7 +7,6 @@ import (
 	"strconv"
 )
 
-// durationUnit is a unit of time, and how to write it.
 type durationUnit struct {
 	name string
 	ns   float64
@@ -15,7 +14,7 @@ type durationUnit struct {
 
 var durationUnits = []durationUnit{{"s", 1e9}, {"ms", 1e6}, {"µs", 1e3}, {"ns", 1}}
 
-// Duration writes a duration in a suitable unit, with three significant digits:
+// Duration formats a duration in a suitable unit, with three significant digits:
 // 850 ns, 214 µs, 1.08 ms, 2.50 s.
 func Duration(ns int64) string {
 	unit := unitOf(ns)
@@ -34,7 +33,7 @@ func unitOf(ns int64) durationUnit {
 	return durationUnits[len(durationUnits)-1]
 }
 
-// number writes ns in this unit with three significant digits, but without the
+// number formats ns in this unit with three significant digits, but without the
 // unit's name.
 func (u durationUnit) number(ns int64) string {
 	if u.ns == 1 {
@@ -43,7 +42,7 @@ func (u durationUnit) number(ns int64) string {
 	return ThreeDigits(float64(ns) / u.ns)
 }
 
-// ThreeDigits writes x with at most three significant digits and at most three
+// ThreeDigits formats x with at most three significant digits and at most three
 // decimals.
 func ThreeDigits(x float64) string {
 	switch size := math.Abs(x); {
@@ -59,7 +58,7 @@ func ThreeDigits(x float64) string {
 	return fmt.Sprintf("%.3f", x)
 }
 
-// Signed does the same as Duration, with a sign in front. Use it for differences.
+// Signed is like Duration, with an explicit sign.
 func Signed(ns int64) string {
 	if ns > 0 {
 		return "+" + Duration(ns)
@@ -67,7 +66,7 @@ func Signed(ns int64) string {
 	return Duration(ns)
 }
 
-// Percent writes a ratio as a percentage, with fewer decimals for larger ones.
+// Percent formats a ratio as a percentage, with fewer decimals for larger ones.
 func Percent(ratio float64) string {
 	switch p := ratio * 100; {
 	case p == 0 || p >= 99.995:
@@ -79,7 +78,7 @@ func Percent(ratio float64) string {
 	}
 }
 
-// Rate writes a rate per second, such as 1,410 or 62.5, without its unit. It has at
+// Rate formats a rate per second, such as 1,410 or 62.5, without its unit. It has at
 // most four digits below 100, and no decimals above.
 func Rate(perS float64) string {
 	if perS < 100 {
@@ -92,7 +91,7 @@ func Rate(perS float64) string {
 	return text
 }
 
-// Count writes a number with its noun: 1 CPU, 2 CPUs.
+// Count formats a number with its noun: 1 CPU, 2 CPUs.
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -100,11 +99,11 @@ func Count(n int, noun string) string {
 	return Rate(float64(n)) + " " + noun + "s"
 }
 
-// Ratio writes a ratio with three significant digits and a multiplication sign:
+// Ratio formats a ratio with three significant digits and a multiplication sign:
 // ×1.54.
 func Ratio(ratio float64) string { return "×" + ThreeDigits(ratio) }
 
-// Interval writes a duration and its interval in the same unit: 138 µs [128, 178].
+// Interval formats a duration and its interval in the same unit: 138 µs [128, 178].
 func Interval(ns, low, high int64) string {
 	unit := unitOf(ns)
 	return fmt.Sprintf("%s %s [%s, %s]", unit.number(ns), unit.name, unit.number(low), unit.number(high))
@@ -128,5 +127,6 @@ func PlusMinus(ns, margin int64) string {
 	if value == 0 {
 		value = 0 // not -0
 	}
-	return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, max(1, math.Ceil(float64(margin)*scale/unit.ns))/scale, unit.name)
+	return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, max(1, math.Ceil(float64(margin)*scale/unit.ns))/scale,
+		unit.name)
 }

@@ -17,8 +17,8 @@ type Axis struct {
 	ticks  plot.Ticker
 }
 
-// Linear returns an axis that contains zero and all values. It ignores NaN. label
-// writes the text of a tick mark.
+// Linear returns an axis that contains zero and all values, ignoring NaN. label formats
+// the ticks.
 func Linear(title string, label func(float64) string, values ...float64) Axis {
 	lo, hi := limits(values)
 	lo, hi = min(lo, 0), max(hi, 0)
@@ -79,7 +79,7 @@ func limits(values []float64) (lo, hi float64) {
 	return lo, hi
 }
 
-// applyX uses the axis as the horizontal one of a plot with this width.
+// applyX configures the X axis of a plot of the given width.
 func (a Axis) applyX(axis *plot.Axis, length vg.Length) {
 	style := axis.Tick.Label
 	a.setMaxTicks(int(length / 40))
@@ -87,13 +87,12 @@ func (a Axis) applyX(axis *plot.Axis, length vg.Length) {
 	a.apply(axis)
 }
 
-// applyY uses the axis as the vertical one of a plot with this height.
+// applyY configures the Y axis of a plot of the given height.
 func (a Axis) applyY(axis *plot.Axis, length vg.Length) {
 	a.setMaxTicks(int(length / 20))
 	a.apply(axis)
 }
 
-// setMaxTicks sets the maximum number of tick marks.
 func (a *Axis) setMaxTicks(maxTicks int) {
 	switch ticks := a.ticks.(type) {
 	case linearTicks:
@@ -135,7 +134,7 @@ func newPlot(both bool) *plot.Plot {
 // returns functions that convert values to positions.
 func place(p *plot.Plot, c draw.Canvas, area vg.Rectangle) (x, y func(float64) vg.Length) {
 	outer := area
-	for range 4 { // the space for texts depends on the size, so we approach it in steps
+	for range 4 { // label sizes depend on the canvas size, so iterate
 		inner := p.DataCanvas(draw.Canvas{Canvas: c.Canvas, Rectangle: outer}).Rectangle
 		outer.Min = outer.Min.Add(area.Min.Sub(inner.Min))
 		outer.Max = outer.Max.Add(area.Max.Sub(inner.Max))

@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// each calls does for every row that has a cell in the column.
+// each calls fn for every row that has a cell in the column.
 func (r Rows) each(column int, fn func(i int, cell Cell)) {
 	for i, row := range r.Rows {
 		if column < len(row.Cells) {
@@ -27,7 +27,8 @@ func (r Rows) drawTexts(c draw.Canvas, column int, area vg.Rectangle, centers []
 	}
 	if swatch := r.Columns[column].Fill; swatch != nil {
 		right := x - title.style.Width(title.lines[len(title.lines)-1]) - 3
-		fillOutlined(c, swatch, vg.Rectangle{Min: vg.Point{X: right - 8, Y: area.Max.Y + 5.5}, Max: vg.Point{X: right, Y: area.Max.Y + 13.5}})
+		fillOutlined(c, swatch, vg.Rectangle{Min: vg.Point{X: right - 8, Y: area.Max.Y + 5.5},
+			Max: vg.Point{X: right, Y: area.Max.Y + 13.5}})
 	}
 	r.each(column, func(i int, cell Cell) {
 		drawTextCentered(c, aligned(textStyle(size, textColor), align), x, centers[i], cell.Text)
@@ -76,7 +77,8 @@ func (r Rows) drawDots(c draw.Canvas, column int, area vg.Rectangle, centers []v
 
 // drawDot draws a dot with its text above. The text does not touch the line at
 // zero. If the interval contains zero, the dot is hollow and the text is light.
-func (r Rows) drawDot(c draw.Canvas, cell Cell, clr color.Color, x func(float64) vg.Length, area vg.Rectangle, middle vg.Length) {
+func (r Rows) drawDot(c draw.Canvas, cell Cell, clr color.Color, x func(float64) vg.Length, area vg.Rectangle,
+	middle vg.Length) {
 	_, size, _ := r.sizes()
 	if math.IsNaN(cell.Value) {
 		drawTextCentered(c, textStyle(size, mutedColor), x(0)+5, middle, cell.Text)

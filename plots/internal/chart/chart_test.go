@@ -31,9 +31,11 @@ func TestRows_DotPositions(t *testing.T) {
 	}
 	for _, cell := range cells[:3] {
 		if !hasPath(drawn, func(path vg.Path) bool {
-			return slices.ContainsFunc(path, func(p vg.PathComp) bool { return p.Type == vg.ArcComp && near(p.Pos.X, at(cell.Value)) })
+			return slices.ContainsFunc(path, func(p vg.PathComp) bool {
+				return p.Type == vg.ArcComp && near(p.Pos.X, at(cell.Value))
+			})
 		}) {
-			t.Errorf("no dot is drawn at %v, where %s lies", at(cell.Value), cell.Text)
+			t.Errorf("no dot at %v for %s", at(cell.Value), cell.Text)
 		}
 		if cell.Low < cell.High && !hasPath(drawn, func(path vg.Path) bool {
 			return len(path) == 2 && near(path[0].Pos.X, at(cell.Low)) && near(path[1].Pos.X, at(cell.High))
@@ -42,13 +44,13 @@ func TestRows_DotPositions(t *testing.T) {
 		}
 	}
 	if at(8_000)-at(0) < 2 {
-		t.Errorf("+8 µs lies %v points from 0, which nobody sees", at(8_000)-at(0))
+		t.Errorf("+8 µs is %v points from 0, want at least 2", at(8_000)-at(0))
 	}
 }
 
 func near(a, b vg.Length) bool { return math.Abs(float64(a-b)) < 0.01 }
 
-// hasPath says whether a path was filled or stroked for which it holds.
+// hasPath reports whether a matching path was filled or stroked.
 func hasPath(c recorder.Canvas, match func(vg.Path) bool) bool {
 	return slices.ContainsFunc(c.Actions, func(a recorder.Action) bool {
 		switch a := a.(type) {
@@ -64,29 +66,30 @@ func hasPath(c recorder.Canvas, match func(vg.Path) bool) bool {
 func TestLine_GapAtNaN(t *testing.T) {
 	line := Line{Points: []Point{{X: 0, Y: 1}, {X: 1, Y: math.NaN()}, {X: 2, Y: 5}, {X: 3, Y: 4}}}
 	if got := line.segments(); len(got) != 2 || len(got[0]) != 1 || len(got[1]) != 2 {
-		t.Errorf("drawn through %v", got)
+		t.Errorf("got segments %v, want lengths 1 and 2", got)
 	}
 }
 
 func TestAxis_Monotonic(t *testing.T) {
 	for name, axis := range map[string]Axis{
 		"linear": Linear("", Duration, -3, 10), "log": Log("", Duration, 0, 50e3, 2e9), "percentiles": Percentiles(0.9999),
-		"signed": signed([]float64{1e4}, []float64{-1e6, 1e9}), "nothing": Log("", Duration), "one value": Linear("", Duration, 0),
+		"signed": signed([]float64{1e4}, []float64{-1e6, 1e9}), "nothing": Log("", Duration),
+		"one value": Linear("", Duration, 0),
 	} {
 		last := -1.0
 		for i := range 1001 {
 			at := axis.scale.Normalize(axis.lo, axis.hi, axis.lo+(axis.hi-axis.lo)*float64(i)/1000)
 			if !(at > last) {
-				t.Fatalf("%s: falls or stops at step %d: %v after %v", name, i, at, last)
+				t.Fatalf("%s: not increasing at step %d: %v after %v", name, i, at, last)
 			}
 			last = at
 		}
 		if math.Abs(last-1) > 1e-9 {
-			t.Errorf("%s: ends at %v", name, last)
+			t.Errorf("%s: ends at %v, want 1", name, last)
 		}
 	}
 	if at := (logScale{}).Normalize(100, 1000, 0); at != 0 {
-		t.Errorf("0 stands at %v of a logarithmic axis, want its lower edge", at)
+		t.Errorf("Normalize(0) = %v on a log scale, want 0", at)
 	}
 }
 
@@ -124,11 +127,11 @@ func TestTicks(t *testing.T) {
 
 func TestSpread(t *testing.T) {
 	for name, c := range map[string]struct{ want, got []vg.Length }{
-		"apart already": {[]vg.Length{30, 10, 50}, []vg.Length{30, 10, 50}},
-		"one place":     {[]vg.Length{40, 40, 40}, []vg.Length{30, 40, 50}},
+		"no overlap":    {[]vg.Length{30, 10, 50}, []vg.Length{30, 10, 50}},
+		"same position": {[]vg.Length{40, 40, 40}, []vg.Length{30, 40, 50}},
 		"at the top":    {[]vg.Length{99, 98}, []vg.Length{100, 90}},
 		"at the bottom": {[]vg.Length{1, 2}, []vg.Length{0, 10}},
-		"pushed on":     {[]vg.Length{100, 96, 84}, []vg.Length{100, 90, 80}},
+		"cascade":       {[]vg.Length{100, 96, 84}, []vg.Length{100, 90, 80}},
 		"no room":       {slices.Repeat([]vg.Length{50}, 12), []vg.Length{0, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100, 110}},
 	} {
 		if got := spread(c.want, 10, 0, 100); !slices.EqualFunc(got, c.got, near) {
@@ -138,8 +141,9 @@ func TestSpread(t *testing.T) {
 }
 
 func TestWords_KeepsUnitWithNumber(t *testing.T) {
-	got := words("stood still for 34.4 ms, over 3 runs: +2 % at P99.9")
-	if want := []string{"stood", "still", "for", "34.4 ms,", "over", "3 runs:", "+2 %", "at", "P99.9"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
+	got := words("driver stalled for 34.4 ms, over 3 runs: +2 % at P99.9")
+	if want := []string{"driver", "stalled", "for", "34.4 ms,", "over", "3 runs:", "+2 %", "at",
+		"P99.9"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// Grid is a matrix of short texts on coloured backgrounds.
+// Grid is a matrix of short texts on colored backgrounds.
 type Grid struct {
 	Columns []string
 	Rows    []GridRow
@@ -22,7 +22,7 @@ type GridRow struct {
 // GridCell is one cell of a Grid.
 type GridCell struct {
 	Text string
-	Fill color.Color // nil for light grey
+	Fill color.Color // nil for light gray
 	Bold bool
 }
 

@@ -15,9 +15,9 @@ import (
 type Line struct {
 	Name    string // written at its end; "" for none
 	Detail  string // below the name
-	Warning string // after the name, in the warning colour
+	Warning string // after the name, in the warning color
 	Stroke  draw.LineStyle
-	Dots    bool // at all points; if false, only at points without a neighbour
+	Dots    bool // at all points; if false, only at points without a neighbor
 	Points  []Point
 }
 
@@ -25,11 +25,10 @@ type Line struct {
 type Point struct {
 	X, Y      float64 // Y is NaN if there is no value, which leaves a gap in the line
 	Low, High float64 // an interval around Y; drawn only if Low is below High
-	Hollow    bool    // the dot is hollow
+	Hollow    bool
 }
 
-// YValues returns the Y values of all points and the ends of their intervals, for
-// an axis that must contain them.
+// YValues returns the Y values and interval bounds of all points, for sizing an axis.
 func YValues(lines ...Line) (all []float64) {
 	for _, line := range lines {
 		for _, p := range line.Points {
@@ -42,7 +41,7 @@ func YValues(lines ...Line) (all []float64) {
 	return all
 }
 
-// segments splits the line at points without a value.
+// segments splits the line at NaN points.
 func (l Line) segments() (all []plotter.XYs) {
 	joins := false
 	for _, p := range l.Points {
@@ -66,7 +65,6 @@ func (l Line) end() plotter.XY {
 	return last[len(last)-1]
 }
 
-// textStyles returns the styles of the line's name, detail and warning.
 func (l Line) textStyles() (name, detail, warning text.Style) {
 	return textStyle(9, textColor), textStyle(8, mutedColor), bold(textStyle(8, Vermillion))
 }

@@ -26,7 +26,7 @@ const (
 // Page is one figure: a body with text above and below.
 type Page struct {
 	Title   string
-	Warning string   // a warning that readers must see before they trust the figure; "" for none
+	Warning string   // highlighted below the title; optional
 	Caption []string // paragraphs below the title
 	Notes   []string // paragraphs below the body
 	Body    Body
@@ -38,7 +38,6 @@ type Body interface {
 	draw(c draw.Canvas)
 }
 
-// header returns the paragraphs above the body.
 func (p Page) header() []paragraph {
 	all := []paragraph{wrap(bold(textStyle(13.5, textColor)), p.Title, bodyWidth)}
 	if p.Warning != "" {
@@ -50,7 +49,6 @@ func (p Page) header() []paragraph {
 	return all
 }
 
-// footer returns the paragraphs below the body.
 func (p Page) footer() (all []paragraph) {
 	for _, n := range p.Notes {
 		all = append(all, wrap(textStyle(8, mutedColor), n, bodyWidth))
@@ -112,5 +110,6 @@ func svg(width, height vg.Length, title string, render func(draw.Canvas)) ([]byt
 		[]byte("font-family:'Liberation Sans',Arimo,Arial,Helvetica,sans-serif;"))
 	before, head, _ := bytes.Cut(content, []byte("<svg "))
 	head, rest, _ := bytes.Cut(head, []byte(">"))
-	return bytes.Join([][]byte{before, []byte("<svg "), head, []byte(">\n<title>" + html.EscapeString(title) + "</title>"), rest}, nil), nil
+	return bytes.Join([][]byte{before, []byte("<svg "), head, []byte(">\n<title>" + html.EscapeString(title) + "</title>"),
+		rest}, nil), nil
 }

@@ -19,16 +19,15 @@ type Panels struct {
 type Panel struct {
 	Title, Detail string // above the chart; the detail is less bold
 	X, Y          Axis
-	MinHeight     vg.Length // minimum height of the data
+	MinHeight     vg.Length // of the plot area
 	Lines         []Line
 	Marks         []Mark
-	// The part of X from ShadeFrom to ShadeTo has a grey background. There is none
+	// The part of X from ShadeFrom to ShadeTo has a gray background. There is none
 	// unless ShadeFrom is below ShadeTo.
 	ShadeFrom, ShadeTo float64
 }
 
-// Mark is a named moment. The name is above the panel, with a line down to the
-// axis.
+// Mark is a vertical line with a label above the panel.
 type Mark struct {
 	At           float64
 	Name, Detail string
@@ -76,7 +75,7 @@ func (p Panel) headerHeight() vg.Length {
 	return panelHead
 }
 
-// plotHeight returns the height of the data. It is high enough for all names beside it.
+// plotHeight returns the height of the plot area, which must fit all labels.
 func (p Panel) plotHeight() vg.Length {
 	return max(p.MinHeight, vg.Length(len(p.labeledLines()))*p.gap()+6)
 }
@@ -148,8 +147,7 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	chart := newPlot(true)
 	p.X.applyX(&chart.X, area.Size().X)
 	p.Y.applyY(&chart.Y, area.Size().Y)
-	// We add plotterFuncs, because a plotter that knows its data range would change
-	// the axes.
+	// A plotter that reports its data range would change the axes, so use plotterFunc.
 	chart.Add(plotterFunc(p.drawShade))
 	for _, line := range p.Lines {
 		chart.Add(plotterFunc(line.draw))

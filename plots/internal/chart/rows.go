@@ -20,10 +20,10 @@ type Column struct {
 	Kind  ColumnKind
 	Title string
 	Zero  string      // for Dots: the name of the line at zero
-	Fill  color.Color // for Texts: the colour of the bar parts that the numbers belong to; nil for none
+	Fill  color.Color // for Texts: the color of the bar parts that the numbers belong to; nil for none
 }
 
-// ColumnKind says how a column draws its cells.
+// ColumnKind selects how a column draws its cells.
 type ColumnKind int
 
 // The kinds of columns.
@@ -37,7 +37,7 @@ const (
 type Row struct {
 	Heading      string // a line above the row that starts a group; "" for none
 	Name, Detail string
-	Warning      string // below the name, in the warning colour
+	Warning      string // below the name, in the warning color
 	Color        color.Color
 	Cells        []Cell // one for each column
 	Placeholder  string // a text that replaces the cells
@@ -88,7 +88,6 @@ func (r Rows) count(kind ColumnKind) (n int) {
 	return n
 }
 
-// headerHeight returns the height above the rows.
 func (r Rows) headerHeight() vg.Length {
 	if r.count(Dots) > 0 {
 		return 38
@@ -176,7 +175,8 @@ func (r Rows) draw(c draw.Canvas) {
 	}
 	left := c.Min.X + rowNames
 	for i, width := range r.widths(c.Max.X - left + rowGap - 4) {
-		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
+		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom},
+			Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
 		switch r.Columns[i].Kind {
 		case Dots:
 			r.drawDots(c, i, area, centers)
@@ -190,7 +190,8 @@ func (r Rows) draw(c draw.Canvas) {
 	for i, row := range r.Rows { // last, to cover the grid
 		if row.Heading != "" {
 			top := centers[i] + r.rowHeight(row)/2
-			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top}, Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
+			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top},
+				Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
 			drawText(c, bold(textStyle(11.5, mutedColor)), c.Min.X+4, top+6, row.Heading)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package chart draws the parts of all figures: rows with a name, a chart and
-// numbers; panels of lines; and the page around them.
+// Package chart provides the building blocks of the figures: tables with dot or bar
+// charts, line chart panels, and the page layout.
 package chart
 
 import (
@@ -13,9 +13,8 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// The Okabe–Ito palette. People with the common kinds of colour blindness can tell
-// its colours apart. Use yellow only for areas, because a yellow line on white is
-// hard to see. Source: Okabe and Ito, "Color Universal Design", 2008.
+// The colorblind-safe palette of Okabe and Ito, "Color Universal Design", 2008. Use yellow
+// only for areas: a yellow line on white is hard to see.
 var (
 	Black      = color.RGBA{A: 0xff}
 	Orange     = color.RGBA{R: 0xe6, G: 0x9f, B: 0x00, A: 0xff}
@@ -27,7 +26,7 @@ var (
 	Purple     = color.RGBA{R: 0xcc, G: 0x79, B: 0xa7, A: 0xff}
 )
 
-// Greys, for things that are only there for comparison.
+// Grays, for reference lines, text and backgrounds.
 var (
 	Gray      = color.RGBA{R: 0x8c, G: 0x8c, B: 0x8c, A: 0xff}
 	LightGray = color.RGBA{R: 0xc8, G: 0xc8, B: 0xc8, A: 0xff}

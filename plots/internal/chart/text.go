@@ -30,8 +30,7 @@ func heightOf(all []paragraph) (height vg.Length) {
 	return height
 }
 
-// drawParagraphs writes paragraphs downwards from this corner. It returns the height at
-// which they end.
+// drawParagraphs draws from the top left corner and returns the bottom Y coordinate.
 func drawParagraphs(c draw.Canvas, all []paragraph, left, top vg.Length) vg.Length {
 	for _, p := range all {
 		for i, line := range p.lines {
@@ -42,8 +41,7 @@ func drawParagraphs(c draw.Canvas, all []paragraph, left, top vg.Length) vg.Leng
 	return top
 }
 
-// wrap splits text between words, so that no line is wider than width. It also
-// splits a single word that is too wide.
+// wrap breaks text into lines of at most width, splitting words that are too wide.
 func wrap(style text.Style, s string, width vg.Length) paragraph {
 	p := paragraph{style: style}
 	current := ""
@@ -67,8 +65,7 @@ func wrap(style text.Style, s string, width vg.Length) paragraph {
 	return p
 }
 
-// words splits text at the places where a line may end. That is not between a
-// number and its unit.
+// words splits text at possible line breaks, keeping a number with its unit.
 func words(s string) (all []string) {
 	number := false
 	for _, word := range strings.Fields(s) {
@@ -83,8 +80,7 @@ func words(s string) (all []string) {
 	return all
 }
 
-// fitLen returns how many bytes of a word fit into width. It is at least one
-// character.
+// fitLen returns the length in bytes of the longest prefix that fits, at least one rune.
 func fitLen(style text.Style, word string, width vg.Length) int {
 	n := 0
 	for i, r := range word {
@@ -97,7 +93,7 @@ func fitLen(style text.Style, word string, width vg.Length) int {
 	return n
 }
 
-// truncate cuts text that is wider than width, and adds an ellipsis.
+// truncate shortens text to width, with an ellipsis.
 func truncate(style text.Style, s string, width vg.Length) string {
 	if style.Width(s) <= width {
 		return s
@@ -105,7 +101,7 @@ func truncate(style text.Style, s string, width vg.Length) string {
 	return s[:fitLen(style, s, width-style.Width("…"))] + "…"
 }
 
-// drawText writes one line of text with its baseline at y.
+// drawText draws one line with its baseline at y.
 func drawText(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
 	if s == "" {
 		return
@@ -115,12 +111,12 @@ func drawText(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
 	c.FillText(style, vg.Point{X: x, Y: y + style.FontExtents().Ascent - style.Font.Size}, s)
 }
 
-// drawTextCentered writes one line of text. Its small letters are centred on y.
+// drawTextCentered draws one line vertically centered on y.
 func drawTextCentered(c draw.Canvas, style text.Style, x, y vg.Length, s string) {
 	drawText(c, style, x, y-0.34*style.Font.Size, s)
 }
 
-// spread moves positions apart, as little as possible. Neighbours are then at least
+// spread moves positions apart, as little as possible. Neighbors are then at least
 // gap apart, and all positions are between lo and hi. The order stays the same. If
 // there is not enough room, the last positions are beyond hi.
 func spread(want []vg.Length, gap, lo, hi vg.Length) []vg.Length {
@@ -130,7 +126,7 @@ func spread(want []vg.Length, gap, lo, hi vg.Length) []vg.Length {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return int(1e3 * (want[a] - want[b])) })
 
-	// Neighbours that are too close form a group. The group is centred on the mean
+	// Neighbors that are too close form a group. The group is centered on the mean
 	// of the positions that its members want.
 	type group struct {
 		sum vg.Length // of the positions that each member wants for the first one

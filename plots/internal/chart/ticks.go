@@ -10,8 +10,7 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// Duration writes nanoseconds in a unit that gives a small number, without
-// unnecessary digits: 250 µs.
+// Duration formats nanoseconds without trailing zeros: 250 µs.
 func Duration(ns float64) string {
 	size := math.Abs(ns)
 	for _, unit := range []struct {
@@ -28,7 +27,7 @@ func Duration(ns float64) string {
 	return Number(ns) + " ns"
 }
 
-// Difference does the same as Duration, with a sign.
+// Difference is like Duration, with an explicit sign.
 func Difference(ns float64) string {
 	if ns > 0 {
 		return "+" + Duration(ns)
@@ -36,8 +35,8 @@ func Difference(ns float64) string {
 	return Duration(ns)
 }
 
-// Number writes a number without an exponent and without binary rounding errors. It
-// uses a real minus sign, which is as wide as a plus. A hyphen is not.
+// Number formats v without an exponent or floating-point noise. It uses U+2212 for the
+// minus sign, which is as wide as a plus.
 func Number(v float64) string {
 	s := strings.TrimRight(strings.TrimRight(strconv.FormatFloat(v, 'f', 6, 64), "0"), ".")
 	if s == "-0" {
@@ -68,8 +67,7 @@ func (t linearTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
 	return ticks
 }
 
-// logTicks marks 1, 2 and 5 in each decade of a logarithmic axis. If that gives
-// more than most marks, it uses fewer.
+// logTicks labels 1, 2 and 5 in each decade, or fewer to stay within maxTicks.
 type logTicks struct {
 	label    func(float64) string
 	maxTicks int
@@ -117,8 +115,7 @@ func (t signedTicks) Ticks(lo, hi float64) []plot.Tick {
 	return ticks
 }
 
-// ninesTicks marks the quantiles that people use. The most important ones come
-// first.
+// ninesTicks labels the common percentiles, in order of importance.
 type ninesTicks struct{}
 
 func (ninesTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
@@ -130,8 +127,8 @@ func (ninesTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
 	return ticks
 }
 
-// spacedTicks leaves out labels on a horizontal axis that would run over the page's edge,
-// or touch an earlier one in the list. So the other ticker must return the important marks first.
+// spacedTicks drops labels that would overflow the page or overlap an earlier one, so the
+// wrapped Ticker must return ticks in order of importance.
 type spacedTicks struct {
 	plot.Ticker
 	scale  plot.Normalizer
@@ -149,7 +146,8 @@ func (r spacedTicks) Ticks(lo, hi float64) []plot.Tick {
 			continue
 		}
 		middle, half := vg.Length(r.scale.Normalize(lo, hi, tick.Value))*r.length, (r.width(tick.Label)+gap)/2
-		if middle+half > r.length+margin || slices.ContainsFunc(taken, func(o extent) bool { return middle-half < o.to && o.from < middle+half }) {
+		if middle+half > r.length+margin ||
+			slices.ContainsFunc(taken, func(o extent) bool { return middle-half < o.to && o.from < middle+half }) {
 			ticks[i].Label = ""
 			continue
 		}

@@ -1,11 +1,11 @@
-// What is wrong with the page as it is laid out now, in words.
+// Returns a list of layout and contrast problems on the current page.
 (() => {
 	const found = [];
 	const say = (what, element) => found.push(`${what}: ${element.textContent.trim().slice(0, 60)}`);
 	const root = document.documentElement;
 	if (root.scrollWidth > root.clientWidth) found.push(`the page is ${root.scrollWidth} wide, and has ${root.clientWidth}`);
 
-	const colour = (text) => text.match(/[\d.]+/g).map(Number);
+	const color = (text) => text.match(/[\d.]+/g).map(Number);
 	const luminance = (rgb) => {
 		const [r, g, b] = rgb.slice(0, 3).map((v) => ((v /= 255) <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4));
 		return 0.2126 * r + 0.7152 * g + 0.0722 * b;
@@ -16,17 +16,17 @@
 	};
 	const behind = (element) => {
 		for (; element; element = element.parentElement) {
-			const paint = colour(getComputedStyle(element).backgroundColor);
+			const paint = color(getComputedStyle(element).backgroundColor);
 			if (paint.length < 4 || paint[3] > 0) return paint;
 		}
 		return [255, 255, 255];
 	};
 	const check = (element, text, ground) => {
-		const ratio = contrast(colour(text), ground);
+		const ratio = contrast(color(text), ground);
 		if (ratio < 4.5) say(`contrast ${ratio.toFixed(2)} of ${text} on ${ground}`, element);
 	};
 
-	// Words of the page: seen in full, or in something that scrolls.
+	// Page text must be fully visible or inside a scroll container.
 	const scrolls = (element) => element.closest(".scroll, pre");
 	const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 	for (let node; (node = texts.nextNode()); ) {
@@ -43,13 +43,13 @@
 		check(element, getComputedStyle(element).color, behind(element));
 	}
 
-	// Figures that are cut off say that they scroll.
+	// Clipped figures must show a scroll hint.
 	for (const port of document.querySelectorAll("figure .scroll")) {
 		const cut = port.scrollWidth > port.clientWidth && getComputedStyle(port).overflowX === "auto";
 		if (cut !== (getComputedStyle(port, "::before").content !== "none")) say(cut ? "scrolls, and does not say so" : "says that it scrolls", port);
 	}
 
-	// Words of the figures: within them, and on whatever was painted there last.
+	// Figure text must stay inside the figure and contrast with its background.
 	for (const svg of document.querySelectorAll("figure svg")) {
 		const frame = svg.getBoundingClientRect();
 		const painted = [];
@@ -57,15 +57,15 @@
 			const box = shape.getBoundingClientRect();
 			if (shape.tagName === "path") {
 				const fill = getComputedStyle(shape).fill;
-				if (fill !== "none") painted.push({ shape, box, fill: colour(fill) });
+				if (fill !== "none") painted.push({ shape, box, fill: color(fill) });
 				continue;
 			}
 			if (!shape.textContent.trim()) continue;
 			if (box.left < frame.left - 1 || box.right > frame.right + 1 || box.top < frame.top - 1 || box.bottom > frame.bottom + 1) say(`clipped in a figure by ${[frame.left - box.left, box.right - frame.right, frame.top - box.top, box.bottom - frame.bottom].map(Math.round)}`, shape);
-			const { a, b } = shape.getScreenCTM(); // b where it is turned
+			const { a, b } = shape.getScreenCTM(); // b is nonzero if rotated
 			const size = parseFloat(getComputedStyle(shape).fontSize) * Math.hypot(a, b) * 0.75;
 			if (matchMedia("print").matches && size < 5.9) say(`printed in ${size.toFixed(1)} points`, shape);
-			if (root.clientWidth < 1000) continue; // the colours are the same
+			if (root.clientWidth < 1000) continue; // the colors are the same
 			const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
 			const ground = painted.findLast(({ shape, box }) => {
 				if (x < box.left || x > box.right || y < box.top || y > box.bottom) return false;

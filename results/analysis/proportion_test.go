@@ -24,10 +24,11 @@ func TestProportionOf(t *testing.T) {
 	}
 }
 
-// What no event in n trials leaves possible has a closed form.
+// The upper bound for zero events has a closed form.
 func TestProportionOf_ZeroEvents(t *testing.T) {
 	for _, n := range []int{1, 2, 9, 10, 300, 5000} {
-		if got, want := ProportionOf(0, n).High, 1-math.Pow(results.TailProbability, 1/float64(n)); math.Abs(got-want) > 1e-6*want {
+		if got, want := ProportionOf(0, n).High,
+			1-math.Pow(results.TailProbability, 1/float64(n)); math.Abs(got-want) > 1e-6*want {
 			t.Errorf("0 of %d: up to %v, want %v", n, got, want)
 		}
 	}

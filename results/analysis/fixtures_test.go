@@ -7,7 +7,7 @@ import (
 	"lockcost/results"
 )
 
-// latency returns a random response time around a median, with a heavy tail.
+// latency returns a random latency around a median, with a heavy tail.
 func latency(rng *rand.Rand, medianNS float64) int64 {
 	return int64(medianNS * math.Exp(0.12*rng.NormFloat64()+0.5*max(0, rng.ExpFloat64()-3)))
 }
@@ -17,7 +17,8 @@ func latency(rng *rand.Rand, medianNS float64) int64 {
 func trialsOf(n int, events map[results.Event][]int64) []results.Trial {
 	trials := make([]results.Trial, n)
 	for i := range trials {
-		trials[i] = results.Trial{Index: i, Events: map[results.Event]int64{}, Errors: map[string]int64{}, Times: map[results.Timing]int64{}}
+		trials[i] = results.Trial{Index: i, Events: map[results.Event]int64{}, Errors: map[string]int64{},
+			Times: map[results.Timing]int64{}}
 		for event, values := range events {
 			trials[i].Events[event] = values[i%len(values)]
 		}

@@ -13,21 +13,18 @@ import (
 // The thresholds of a verdict.
 const (
 	maxExcludedRatio    = 0.50 // of the operations were excluded after driver stalls
-	minAchievedRatio    = 0.99 // of the rate that was due must be achieved
+	minAchievedRatio    = 0.99 // of the target rate
 	maxRedisUtilization = 0.90 // of the time; the kernel stops a real-time process at 95 %
 	maxUnstartedRatio   = 0.10 // of the operations did not start in the window, although workers were idle
-	maxPoolWaitRatio    = 0.10 // of the acquire response was spent waiting for a connection
+	maxPoolWaitRatio    = 0.10 // of the acquire latency was spent waiting for a connection
 )
 
-// Classify says whether the run's numbers count, and if not, why. It uses only the
-// record.
+// Classify returns a run's verdict and the reasons for it.
 //
-// If the driver stood still for a moment, the run still counts, but some
-// percentiles get wider bounds. A run is invalid only if none of its numbers can be
-// used: the driver stood still for most of it, or did not start the operations that
-// were due. A run is saturated if the system did not keep up. If both are true, the
-// run is invalid and has the reasons for both. Judge does not check the rate of an
-// interrupted run.
+// A short driver stall only widens the bounds of some percentiles. A run is invalid if the
+// driver stalled for most of it or failed to start its operations, and saturated if the
+// system did not keep up. Invalid takes precedence and carries both sets of reasons. The
+// rate of an interrupted run is not checked.
 func Classify(r results.Run, p results.Path, plan results.Plan) (results.Verdict, []string) {
 	c := classifier{run: r, plan: plan, lockless: p.Lockless()}
 	c.invalidIf(r.ProxyFault != "", "%s", r.ProxyFault)
@@ -52,7 +49,7 @@ func Classify(r results.Run, p results.Path, plan results.Plan) (results.Verdict
 	return results.Valid, []string{}
 }
 
-// classifier collects the reasons why one run does not count.
+// classifier collects the reasons for a verdict.
 type classifier struct {
 	run       results.Run
 	plan      results.Plan
@@ -73,10 +70,11 @@ func (c *classifier) saturatedIf(cond bool, format string, args ...any) {
 	}
 }
 
-// latencySpan returns the span to compare the wait for connections with. That is
-// acquire, or the next span with a percentile if too few locks were granted.
+// latencySpan returns the span to compare the pool wait with: acquire, or the next span
+// with enough samples.
 func (c *classifier) latencySpan() (results.SpanName, results.Span, bool) {
-	for _, name := range []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused, results.SpanFailed} {
+	for _, name := range []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused,
+		results.SpanFailed} {
 		if name == results.SpanAcquire && c.lockless {
 			continue
 		}
@@ -88,9 +86,8 @@ func (c *classifier) latencySpan() (results.SpanName, results.Span, bool) {
 	return "", results.Span{}, false
 }
 
-// checkRate compares the operations that completed inside the window with those that
-// were due. The missing ones were still in flight, waited in a growing backlog, or
-// expired. If the driver did not start them in time, the driver is at fault.
+// checkRate compares the achieved rate with the target. A shortfall makes the run invalid
+// if the driver caused it, and saturated otherwise.
 func (c *classifier) checkRate() {
 	seconds := float64(c.plan.DurationNS) / 1e9
 	target := targetRate(c.run, c.plan)
@@ -104,8 +101,7 @@ func (c *classifier) checkRate() {
 	}
 	achieved := fmt.Sprintf("%s/s of %s/s were achieved", units.Rate(c.run.AchievedPerS), units.Rate(target))
 	if idle := float64(stats.LateAtEnd); idle > missing/2 || stats.InFlightAtEnd == 0 && c.run.Expired == 0 {
-		// If the driver stands still near the end, some operations are not started.
-		// The others still count.
+		// A driver stall near the end leaves some operations unstarted. The rest still count.
 		c.invalidIf(missing > maxUnstartedRatio*target*seconds, "%s, with workers idle", achieved)
 		return
 	}
@@ -122,13 +118,13 @@ func targetRate(r results.Run, plan results.Plan) float64 {
 	return plan.ShardRate()
 }
 
-// checkTimeouts judges operations that never started or that timed out. If operations had
-// to wait for a worker, the system is at fault, otherwise the driver.
+// checkTimeouts checks for operations that never started or timed out. They indicate
+// saturation if all workers were busy, and a driver fault otherwise.
 func (c *classifier) checkTimeouts() {
 	stats := c.run.Driver
 	if c.run.Expired > 0 {
-		c.invalidIf(stats.Queued == 0, "%d slots expired with workers idle", c.run.Expired)
-		c.saturatedIf(stats.Queued > 0, "%d of %d slots expired, with all workers inside operations",
+		c.invalidIf(stats.Queued == 0, "%d operations expired with workers idle", c.run.Expired)
+		c.saturatedIf(stats.Queued > 0, "%d of %d operations expired with all workers busy",
 			c.run.Expired, c.run.Offered)
 	}
 	tolerance := (1 - minAchievedRatio) * float64(c.run.Offered)
@@ -140,18 +136,18 @@ func (c *classifier) checkTimeouts() {
 	}
 }
 
-// checkWorkers adds a reason if there were too few workers. Each operation can keep a
-// worker busy for the timeout plus the hold.
+// checkWorkers checks that there are enough workers for every operation to last the
+// timeout plus the hold time.
 func (c *classifier) checkWorkers() {
 	seconds := float64(c.plan.OpTimeoutNS+c.plan.HoldNS) / 1e9
 	needed := math.Ceil(c.plan.ShardRate() * seconds)
 	stats := c.run.Driver
 	c.saturatedIf(stats.Queued > 0 && float64(stats.Workers) < needed,
-		"workers: %d are fewer than the %.0f that the rate, the timeout and the hold may need, and %d slots waited for one",
+		"workers: %d, but rate × (timeout + hold) needs %.0f; %d operations were queued",
 		stats.Workers, needed, stats.Queued)
 }
 
-// checkRedisCPU looks for a Redis server whose CPU time is nearly used up.
+// checkRedisCPU checks for a CPU-bound Redis server.
 func (c *classifier) checkRedisCPU() {
 	for _, name := range slices.Sorted(maps.Keys(c.run.Resources)) {
 		switch results.RoleOf(name) {
@@ -164,9 +160,7 @@ func (c *classifier) checkRedisCPU() {
 	}
 }
 
-// checkPools adds a reason if a connection pool was too small. It names the pool that
-// operations waited for longest, if that pool has fewer connections than there are
-// workers.
+// checkPools checks whether the connection pool with the longest wait was too small.
 func (c *classifier) checkPools() {
 	at := results.P99
 	name, span, ok := c.latencySpan()
@@ -185,7 +179,8 @@ func (c *classifier) checkPools() {
 		return
 	}
 	c.saturatedIf(size > 0 && size < stats.Workers,
-		"pool: operations waited %s for a connection at %s, over a tenth of the %s latency of %s; the %s has %d connections for %d workers",
+		"pool: operations waited %s for a connection at %s, over a tenth of the %s latency of %s; "+
+			"the %s has %d connections for %d workers",
 		units.Duration(wait), at.Title(), name, units.Duration(latency), pool, size, stats.Workers)
 }
 
@@ -196,7 +191,8 @@ func failures(r results.Run) (reasons []string) {
 		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed, r.Offered))
 	}
 	if float64(r.Unreplicated) > tolerance {
-		reasons = append(reasons, fmt.Sprintf("%d of %d locks were not acknowledged by enough replicas", r.Unreplicated, r.Offered))
+		reasons = append(reasons, fmt.Sprintf("%d of %d locks were not acknowledged by enough replicas",
+			r.Unreplicated, r.Offered))
 	}
 	return reasons
 }

@@ -17,7 +17,7 @@ import (
 	"lockcost/results/units"
 )
 
-// runPlotter is a run's record with what the figures need of its interval logs.
+// runPlotter draws the figures of a run.
 type runPlotter struct {
 	record      *results.Record
 	comparisons []results.Comparison
@@ -32,7 +32,7 @@ type series struct {
 	logSummary
 }
 
-// load reads a run's folder.
+// load reads a run's directory.
 func load(dir string) (*runPlotter, error) {
 	record, err := store.Runs.Load(dir)
 	if err != nil {
@@ -46,7 +46,8 @@ func load(dir string) (*runPlotter, error) {
 // figures returns the figures of the run in reading order.
 func (s *runPlotter) figures() []figure {
 	all := pages("cost", s.cost("What each remedy adds to setnx",
-		metric{results.SpanAcquire, results.P50}, metric{results.SpanAcquire, results.P99}, metric{results.SpanJob, results.P50}))
+		metric{results.SpanAcquire, results.P50}, metric{results.SpanAcquire, results.P99},
+		metric{results.SpanJob, results.P50}))
 	if s.hasJob() {
 		all = append(all, pages("job", s.cost("What each remedy adds to the job",
 			metric{results.SpanJob, results.P50}, metric{results.SpanJob, results.P99}))...)
@@ -55,7 +56,8 @@ func (s *runPlotter) figures() []figure {
 	all = append(all, pages("stages", s.stages())...)
 	all = append(all, pages("timeseries", s.timeseries())...)
 	if rows := s.resources(); len(rows) > 0 {
-		all = append(all, pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
+		all = append(all,
+			pages("resources", s.page("Server resources per operation", resourceCaption, resourceChart(rows)))...)
 	}
 	return all
 }
@@ -63,17 +65,18 @@ func (s *runPlotter) figures() []figure {
 // page returns a page with the text that all figures of a run share, except for
 // cost and job.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
-	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record), caption}, Notes: s.notes, Body: body}
+	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record), caption},
+		Notes: s.notes, Body: body}
 }
 
-// hasJob tells whether the run measured a whole job, not only the lock.
+// hasJob reports whether the run measured the whole job, not only the lock.
 func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// banner warns if the run was interrupted, or if the baseline is inconclusive.
+// banner warns if the run was interrupted or the baseline is inconclusive.
 func (s *runPlotter) banner() string {
 	switch {
 	case s.record.Interrupted:
-		return "INTERRUPTED: this run was stopped before its end"
+		return "INTERRUPTED: partial results"
 	case slices.ContainsFunc(s.record.Paths, func(p results.Path) bool { return p.IsBaseline() && warning(p) != "" }):
 		return "INCONCLUSIVE: setnx itself, and so every difference from it"
 	}
@@ -111,7 +114,7 @@ func newRunPlotter(record *results.Record, read func(results.Path) ([]hlog.Inter
 	return s, nil
 }
 
-// stylesOf gives each path the same look under all conditions, by name.
+// stylesOf assigns one style per path name, the same under all conditions.
 func stylesOf(paths []results.Path) map[string]style {
 	byName, known := map[string]style{}, palette{}
 	for _, p := range paths {
@@ -137,12 +140,13 @@ func (ser *series) readLog(read func(results.Path) ([]hlog.Interval, error)) (mi
 		lost += run.Spans[results.SpanJob].Count
 	}
 	if lost > 0 {
-		missing = fmt.Sprintf("%s: its interval log is damaged and lacks %s.", ser.path.Label(), units.Count(int(lost), "operation"))
+		missing = fmt.Sprintf("%s: its interval log is corrupt and lacks %s.",
+			ser.path.Label(), units.Count(int(lost), "operation"))
 	}
 	return missing, nil
 }
 
-// maxLines is how many lines can be told apart in one panel.
+// maxLines is the most lines that stay distinguishable in one panel.
 const maxLines = 7
 
 // panels makes a panel for each comparison, with a line for each path that has points. A
@@ -184,7 +188,8 @@ func (s *runPlotter) rows(keep func(results.Path) bool) (rows []chart.Row, paths
 			if !keep(*p) {
 				continue
 			}
-			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p), Color: styles[p.Name()].color}
+			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p),
+				Color: styles[p.Name()].color}
 			if p.IsClient() {
 				row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
 			}
@@ -196,7 +201,7 @@ func (s *runPlotter) rows(keep func(results.Path) bool) (rows []chart.Row, paths
 	return rows, paths
 }
 
-// yValues returns the heights of all panels, so that they can share an axis.
+// yValues returns the Y values of all panels, for a shared axis.
 func yValues(panels []chart.Panel) (all []float64) {
 	for _, panel := range panels {
 		all = append(all, chart.YValues(panel.Lines...)...)
@@ -210,7 +215,7 @@ func optionsOf(p results.Path) string {
 	return strings.ReplaceAll(options, ":", ", ")
 }
 
-// skipReason says why a path has nothing to draw, or returns "".
+// skipReason explains why a path has nothing to draw, or returns "".
 func skipReason(p results.Path) string {
 	o := analysis.CountOutcomes(&p)
 	switch {

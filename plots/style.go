@@ -9,8 +9,7 @@ import (
 	"lockcost/plots/internal/chart"
 )
 
-// style distinguishes a path from the others: by colour, and by dashes for print
-// without colour.
+// style distinguishes a path by color, and by dash pattern for grayscale print.
 type style struct {
 	color  color.Color
 	dashes int // index in dashPatterns
@@ -19,8 +18,7 @@ type style struct {
 // dashPatterns are ordered from solid to sparse.
 var dashPatterns = [][]vg.Length{nil, {7, 2.5}, {2, 2}, {8, 2, 2, 2}, {4, 2}, {10, 2, 2, 2, 2, 2}, {1, 3}}
 
-// fixedStyles gives a path the same look in every figure, so that readers can
-// compare figures.
+// fixedStyles keeps the style of the common paths the same in every figure.
 var fixedStyles = map[string]style{
 	"setnx":      {chart.Blue, 0},
 	"setnx-wait": {chart.Vermillion, 1},
@@ -37,10 +35,11 @@ var fixedStyles = map[string]style{
 }
 
 // fallbackColors are for paths that are not in fixedStyles.
-var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, chart.Green, chart.Orange, chart.Vermillion, chart.Blue}
+var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, chart.Green, chart.Orange,
+	chart.Vermillion, chart.Blue}
 
-// palette has the looks that each path was given. If a path appears again with other
-// options or another distance, it keeps its colour and gets other dashes.
+// palette records the styles assigned to each path. Variants of a path share its color and
+// differ in their dash pattern.
 type palette map[string][]style
 
 func (l palette) next(path string) style {

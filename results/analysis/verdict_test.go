@@ -8,7 +8,7 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// borderlineRun is a run that is valid by a hair.
+// borderlineRun returns a run just inside every threshold.
 func borderlineRun() (results.Run, results.Path, results.Plan) {
 	ms := func(p50, p90, p99, p999 int64) results.Span {
 		return results.Span{Count: 6000, P50NS: &p50, P90NS: &p90, P99NS: &p99, P999NS: &p999}
@@ -22,7 +22,8 @@ func borderlineRun() (results.Run, results.Path, results.Plan) {
 		},
 		Driver: results.DriverStats{Workers: 2000, PoolSize: 100, LedgerPoolSize: 2000, Excluded: 2900},
 	}
-	plan := results.Plan{Effect: results.EffectCharge, RatePerS: 1000, DurationNS: 6e9, OpTimeoutNS: 1e9, Arrivals: "constant"}
+	plan := results.Plan{Effect: results.EffectCharge, RatePerS: 1000, DurationNS: 6e9, OpTimeoutNS: 1e9,
+		Arrivals: "constant"}
 	return run, results.Path{Path: "setnx"}, plan
 }
 
@@ -41,60 +42,76 @@ func TestClassify(t *testing.T) {
 		reason string // must start one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
-		{"the driver was away", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Excluded = 3001 }, results.Invalid, "too many driver stalls: 3001 of 6000"},
-		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Overflow = 1 }, results.Invalid, "1 samples"},
-		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 990 }, results.Valid, ""},
-		{"less, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 899.9 }, results.Invalid, "900/s of 1,000/s"},
-		{"a little less, after a standstill at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.AchievedPerS = 900 }, results.Valid, ""},
-		{"less, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"driver stalls", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Driver.Excluded = 3001
+		}, results.Invalid, "too many driver stalls: 3001 of 6000"},
+		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Driver.Overflow = 1
+		}, results.Invalid, "1 samples"},
+		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.AchievedPerS = 990
+		}, results.Valid, ""},
+		{"low rate, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.AchievedPerS = 899.9
+		}, results.Invalid, "900/s of 1,000/s"},
+		{"driver stall at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.AchievedPerS = 900
+		}, results.Valid, ""},
+		{"low rate, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 989.9
 			r.Driver.InFlightAtEnd = 61
 		}, results.Saturated, "990/s of 1,000/s"},
-		{"less, and the driver is to blame", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"low rate, driver late", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 800
 			r.Driver.InFlightAtEnd, r.Driver.LateAtEnd = 1200, 1000
 		}, results.Invalid, "800/s of 1,000/s were achieved, with workers idle"},
-		{"less by the few in flight at a low rate", func(r *results.Run, _ *results.Path, plan *results.Plan) {
+		{"shortfall within noise", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.AchievedPerS, plan.RatePerS = 9.5, 10
 			r.Driver.InFlightAtEnd = 3
 		}, results.Valid, ""},
-		{"given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
 		}, results.Saturated, "61 of 6000 operations timed out"},
-		{"a few given up on", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"few timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 60, "redis-error": 60}
 		}, results.Valid, ""},
 		{"failed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-error": 61}
 		}, results.Failing, "61 of 6000 operations failed"},
-		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Unreplicated = 61 }, results.Failing, "61 of 6000 locks"},
-		{"too few workers, though all was done", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Unreplicated = 61
+		}, results.Failing, "61 of 6000 locks"},
+		{"too few workers, nothing expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Driver.Queued, r.Driver.Workers = 61, 1
 		}, results.Saturated, "workers: 1"},
-		{"less, interrupted", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+		{"low rate, interrupted", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 400
 			r.Interrupted = true
 		}, results.Valid, ""},
-		{"as many as chance offered", func(r *results.Run, _ *results.Path, plan *results.Plan) {
+		{"Poisson, offered rate achieved", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 5880, 980
 		}, results.Valid, ""},
-		{"fewer than chance offered", func(r *results.Run, _ *results.Path, plan *results.Plan) {
+		{"Poisson, offered rate missed", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
 		}, results.Invalid, "900/s of 1,020/s"},
 		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Queued = 50 }, results.Valid, ""},
 		{"expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Driver.Queued = 1, 50
-		}, results.Saturated, "1 of 6000 slots expired"},
-		{"expired, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Expired = 1 }, results.Invalid, "1 slots expired with workers idle"},
+		}, results.Saturated, "1 of 6000 operations expired"},
+		{"expired, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Expired = 1
+		}, results.Invalid, "1 operations expired with workers idle"},
 		{"too few workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Driver.Queued, r.Driver.Workers = 1, 50, 999
 		}, results.Saturated, "workers: 999"},
 		{"too few workers for the hold", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.Expired, r.Driver.Queued, plan.HoldNS = 1, 50, 1_000_000_001
 		}, results.Saturated, "workers: 2000"},
-		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) { setP99(r, results.SpanPoolWait, 50_001) }, results.Saturated, "pool: operations waited 50.0 µs"},
+		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			setP99(r, results.SpanPoolWait, 50_001)
+		}, results.Saturated, "pool: operations waited 50.0 µs"},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
@@ -103,9 +120,9 @@ func TestClassify(t *testing.T) {
 			setP99(r, results.SpanPoolWait, 1_500_000)
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
-		{"link", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			r.ProxyFault = "replica-1 goes around its link"
-		}, results.Invalid, "replica-1 goes around"},
+		{"proxy bypassed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.ProxyFault = "replica-1 bypasses its proxy"
+		}, results.Invalid, "replica-1 bypasses"},
 		{"pool as large as the workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 50_001)
 			r.Driver.PoolSize = 2000
@@ -113,7 +130,9 @@ func TestClassify(t *testing.T) {
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {
 			p.Path, r.AchievedPerS = "null", 890
 		}, results.Invalid, "890/s of 1,000/s"},
-		{"nothing at all", func(r *results.Run, _ *results.Path, _ *results.Plan) { *r = results.Run{} }, results.Invalid, "0/s of 1,000/s"},
+		{"empty run", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			*r = results.Run{}
+		}, results.Invalid, "0/s of 1,000/s"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -121,7 +140,7 @@ func TestClassify(t *testing.T) {
 			c.change(&run, &path, &plan)
 			verdict, reasons := Classify(run, path, plan)
 			if verdict != c.want {
-				t.Errorf("%s %q, want %s", verdict, reasons, c.want)
+				t.Errorf("got %s %q, want %s", verdict, reasons, c.want)
 			}
 			if c.reason == "" && len(reasons) > 0 || c.reason != "" && !anyHasPrefix(reasons, c.reason) {
 				t.Errorf("reasons %q, want one that starts with %q", reasons, c.reason)
@@ -145,6 +164,6 @@ func TestClassify_InvalidOverridesSaturated(t *testing.T) {
 	run.Expired, run.Driver.Queued, run.Driver.Workers = 60, 600, 10
 	verdict, reasons := Classify(run, path, plan)
 	if verdict != results.Invalid || len(reasons) != 3 || !anyHasPrefix(reasons, "workers: 10") {
-		t.Errorf("%s %q", verdict, reasons)
+		t.Errorf("got %s %q, want invalid with 3 reasons", verdict, reasons)
 	}
 }

@@ -16,10 +16,12 @@ func TestSummarizeLog_TimeSeries(t *testing.T) {
 	for round := range 3 { // round 1 is not usable
 		for second := range int64(2) { // one second has too few samples for a P99
 			samples := hlog.SamplesOf(slices.Repeat([]int64{int64(round+1) * 1e6}, 200)...)
-			intervals = append(intervals, hlog.Interval{Round: round, Span: results.SpanAcquire, StartNS: second * 1e9, LengthNS: 1e9, Samples: samples})
+			intervals = append(intervals, hlog.Interval{Round: round, Span: results.SpanAcquire, StartNS: second * 1e9,
+				LengthNS: 1e9, Samples: samples})
 		}
 	}
-	intervals = append(intervals, hlog.Interval{Round: 2, Span: results.SpanFailed, LengthNS: 1e9, Samples: hlog.SamplesOf(1, 1)})
+	intervals = append(intervals, hlog.Interval{Round: 2, Span: results.SpanFailed, LengthNS: 1e9,
+		Samples: hlog.SamplesOf(1, 1)})
 	c := summarizeLog(intervals, runs)
 	if want := []chart.Point{{X: 1, Y: 1e6}, {X: 11, Y: 3e6}}; !slices.Equal(c.p99, want) {
 		t.Errorf("P99 = %v, want %v", c.p99, want)

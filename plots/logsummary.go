@@ -14,12 +14,12 @@ type logSummary struct {
 	curves map[results.SpanName][]chart.Point // X is the quantile, Y is nanoseconds
 	p99    []chart.Point                      // X is seconds since the first run, Y the acquire P99
 	failed []chart.Point                      // Y is the number of failed operations; nil if none failed
-	logged int64                              // number of whole operations
+	logged int64                              // number of jobs in the log
 }
 
 var plottedSpans = []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanFailed}
 
-// summarizeLog reduces the intervals of a series' runs to what the figures need.
+// summarizeLog reduces the intervals of the given runs to plot data.
 func summarizeLog(intervals []hlog.Interval, runs []results.Run) logSummary {
 	offsets := map[int]int64{}
 	for _, run := range runs {

@@ -26,26 +26,28 @@ func clockSkew(runs []results.Run) *results.Clock {
 	}
 	byOffset := func(a, b results.Clock) int { return cmp.Compare(a.OffsetNS, b.OffsetNS) }
 	earliest, latest := slices.MinFunc(known, byOffset), slices.MaxFunc(known, byOffset)
-	return &results.Clock{OffsetNS: latest.OffsetNS - earliest.OffsetNS, UncertaintyNS: latest.UncertaintyNS + earliest.UncertaintyNS}
+	return &results.Clock{OffsetNS: latest.OffsetNS - earliest.OffsetNS, UncertaintyNS: latest.UncertaintyNS +
+		earliest.UncertaintyNS}
 }
 
-// If the clocks differ, some drivers begin and end before others. These are the
-// largest differences that we accept.
+// Limits on clock skew, which makes some drivers start and stop before others.
 const (
-	maxSkewRatio = 0.01 // of the window; during the difference, not all drivers made load
+	maxSkewRatio = 0.01 // of the window
 	warnSkew     = 10 * time.Millisecond
 )
 
-// classify computes the verdict of the merged run. It is never better than the verdict
-// of any driver's part.
+// classify sets the verdict of a merged run, which is never better than any shard's.
 func classify(r *results.Run, shards []results.Run, path results.Path, plan results.Plan) {
 	r.Verdict, r.Reasons = analysis.Classify(*r, path, plan)
 	if c := r.Clock; c != nil {
 		if float64(c.OffsetNS-c.UncertaintyNS) > maxSkewRatio*float64(plan.DurationNS) {
 			r.Verdict = results.Invalid
-			r.Reasons = append(r.Reasons, fmt.Sprintf("the drivers began %s, over a hundredth of the window: synchronize their clocks", c.String()))
+			r.Reasons = append(r.Reasons, fmt.Sprintf("drivers started %s, over 1 %% of the window: synchronize their clocks",
+				c.String()))
 		} else if c.OffsetNS+c.UncertaintyNS > int64(warnSkew) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("clocks: the drivers' may have been over %s apart, and with them the seconds of the logs: %s", units.Duration(int64(warnSkew)), c.String()))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("clock skew: log intervals may be misaligned by over %s: drivers were %s",
+					units.Duration(int64(warnSkew)), c.String()))
 		}
 	}
 	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
@@ -60,8 +62,8 @@ func classify(r *results.Run, shards []results.Run, path results.Path, plan resu
 	}
 }
 
-// shardReason names the drivers whose part has this verdict, and the reason of
-// one of them. It prefers a driver that made no load at all.
+// shardReason lists the shards with verdict v and quotes the reason of one, preferring a
+// shard that generated no load.
 func shardReason(shards []results.Run, v results.Verdict) string {
 	var numbers []string
 	example := -1
@@ -77,5 +79,6 @@ func shardReason(shards []results.Run, v results.Verdict) string {
 	if example < 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s by themselves: shards %s; shard %d: %s", v, strings.Join(numbers, ", "), example+1, strings.Join(shards[example].Reasons, "; "))
+	return fmt.Sprintf("%s shards %s; shard %d: %s", v, strings.Join(numbers, ", "), example+1,
+		strings.Join(shards[example].Reasons, "; "))
 }

@@ -10,7 +10,8 @@ var secrets = []struct {
 }{
 	{regexp.MustCompile(`([A-Za-z][A-Za-z0-9+.-]*://[^\s/:@"'<>]*):[^\s/"'<>]*@`), "$1:***@"},
 	{regexp.MustCompile(`([^\s:@/"'<>,;]+):[^\s"'<>]+@(tcp|unix)\(`), "$1:***@$2("},
-	{regexp.MustCompile(`((?:requirepass|masterauth|auth-pass|sentinel-pass)[ =]|(?:password|passwd|pwd)=)[^\s"'<>,;&]+`), "$1***"},
+	{regexp.MustCompile(`((?:requirepass|masterauth|auth-pass|sentinel-pass)[ =]|(?:password|passwd|pwd)=)[^\s"'<>,;&]+`),
+		"$1***"},
 }
 
 // redactPasswords replaces passwords with ***.
