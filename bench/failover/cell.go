@@ -22,7 +22,7 @@ type cell struct {
 	load      traffic.Schedule
 }
 
-// cells returns all cells of the plan, in the order of the catalogue.
+// cells returns all cells of the plan, in the order of the catalog.
 func (p *Plan) cells() (cells []*cell) {
 	for _, s := range p.Scenarios {
 		for _, v := range p.variations(s) {
@@ -116,22 +116,21 @@ func (c *cell) orders() int64 {
 // acquisitions per second. Operations that wait for a dead server fill them.
 func Connections(rate float64) int { return int(min(max(24, rate/2), 128)) }
 
-// holderSession is the shortest session in any trial. Servers that allow shorter
-// ones elect another leader at every hiccup.
+// holderSession is the shortest session TTL in any trial. Servers configured for shorter
+// ones have spurious elections.
 const holderSession = 2 * time.Second
 
-// usesSessions tells whether the path's locks end with a session.
+// usesSessions reports whether the path's locks end with a session.
 func (c *cell) usesSessions() bool {
 	s := c.path.Service()
 	return s != nil && s.Sessions
 }
 
-// idleFsyncDelay is how much longer a lock may take that waits for a replica's disk
-// while no other load asks: the replica then reports once a second what it has
-// synced.
+// idleFsyncDelay is the extra latency of WAITAOF without load: an idle replica reports its
+// fsynced offset only once a second.
 const idleFsyncDelay = 2 * time.Second
 
-// waitsForIdleFsync tells whether the cell's locks may take idleFsyncDelay longer.
+// waitsForIdleFsync reports whether idleFsyncDelay applies to the cell.
 func (c *cell) waitsForIdleFsync() bool { return c.scenario.Needs.NoLoad && c.path.Synced() }
 
 // coldStartMargin is how much longer the first locks of a new ZooKeeper may take on a busy
@@ -157,14 +156,14 @@ func (c *cell) ttl() time.Duration {
 	case c.usesSessions():
 		return max(ttl, holderSession)
 	case c.waitsForIdleFsync():
-		return ttl + idleFsyncDelay // the TTL already runs while the lock waits for disks
+		return ttl + idleFsyncDelay // the TTL is already running during WAITAOF
 	default:
 		return ttl
 	}
 }
 
-// guaranteedTTL is the shortest time that the service keeps a lock, from when it was
-// asked for: see history.Op.TTLNS. It is 0 for paths without a lock.
+// guaranteedTTL is the minimum lifetime of a lock, counted from the request: see
+// history.Op.TTLNS. It is 0 for paths without a lock.
 //
 // A session is renewed after each third of its length, so two thirds of it are
 // left when a lock is granted. Some scenarios stop the renewal for less than a
@@ -191,17 +190,15 @@ func (c *cell) settings() workloads.Settings {
 	return s
 }
 
-// libraryRate is how many locks a second clients in other languages keep up with
-// beside the servers.
+// libraryRate is the highest rate, per second, that lock libraries in other languages
+// sustain on a machine that they share with the servers.
 const libraryRate = 100
 
-// libraryWeight is how much two lock clients in other languages load the machine.
-// Most of them are JVMs.
+// libraryWeight is the weight of two lock library processes, most of which are JVMs.
 const libraryWeight = 3
 
-// weight is how many trials of a replicated Redis load the machine as much as
-// one of this cell. A ZooKeeper is a JVM, which is busy for seconds after its
-// start.
+// weight is the CPU cost of a trial, relative to a trial of a replicated Redis. ZooKeeper
+// is heavy because a JVM is busy for seconds after it starts.
 func (c *cell) weight() int {
 	weight := 1.0
 	spec := c.spec()
@@ -248,8 +245,8 @@ func (c *cell) entry() results.Scenario {
 // votes, they try again after twice this time.
 const failoverTimeout = 10 * time.Second
 
-// proxiedFailoverTimeout replaces failoverTimeout in scenarios with links. After
-// this time Sentinel reconfigures a replica, which would then bypass its link.
+// proxiedFailoverTimeout replaces failoverTimeout in scenarios with proxies. After this
+// time Sentinel reconfigures a replica, which would then bypass its proxy.
 const proxiedFailoverTimeout = 30 * time.Second
 
 // spec returns the servers that a trial starts. All trials share one ledger.

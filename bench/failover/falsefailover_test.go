@@ -13,11 +13,10 @@ import (
 	"lockcost/results/analysis"
 )
 
-// shortDownAfter is a down-after that a busy machine exceeds, on which nothing has
-// failed.
+// shortDownAfter is short enough for a busy machine to cause a false failover.
 const shortDownAfter = 500 * time.Millisecond
 
-// shortDownAfterCell is crash-steady at that down-after, changed.
+// shortDownAfterCell returns crash-steady at shortDownAfter, modified by change.
 func shortDownAfterCell(t *testing.T, change func(*Scenario)) *cell {
 	t.Helper()
 	c := trialSpec{steadyName, "setnx"}.cell(t)
@@ -30,8 +29,8 @@ func shortDownAfterCell(t *testing.T, change func(*Scenario)) *cell {
 	return short
 }
 
-// stallPrimary has the primary stand still, as on a machine that is too busy to
-// run it, until a Sentinel begins a failover, and then go on.
+// stallPrimary pauses the primary, as an overloaded machine would, until a Sentinel starts
+// a failover.
 func stallPrimary(ctx context.Context, t *trial) error {
 	if err := t.stack.Faults.Pause(topology.Primary); err != nil {
 		return err
@@ -51,8 +50,8 @@ func stallPrimary(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// A failover that begins although nothing has failed is counted as such, and
-// voids its trial; the one that the fault makes is not.
+// A failover without a fault is counted as false and makes the trial inconclusive. The
+// failover that the fault causes is not.
 func TestTrial_FalseFailover(t *testing.T) {
 	envtest.Long(t)
 	common := newShared(t)
@@ -67,12 +66,13 @@ func TestTrial_FalseFailover(t *testing.T) {
 	}
 	falseFailovers := first.trial.FalseFailovers
 	if falseFailovers == 0 || first.trial.Inconclusive != falseFailover {
-		t.Errorf("%d false failovers, void %q; want some and %q", falseFailovers, first.trial.Inconclusive, falseFailover)
+		t.Errorf("%d false failovers, inconclusive %q; want some and %q", falseFailovers, first.trial.Inconclusive,
+			falseFailover)
 	}
 	entry := early.entry()
 	entry.Runs = append(entry.Runs, first.trial)
 	if injected {
-		t.Error("the fault was injected in a trial that a false failover had voided")
+		t.Error("the fault was injected after a false failover")
 	}
 
 	o, err := runCell(t, shortDownAfterCell(t, func(*Scenario) {}), common)
@@ -80,16 +80,18 @@ func TestTrial_FalseFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.trial.FalseFailovers != 0 || o.trial.Times[results.Announced] == 0 {
-		t.Errorf("the crash's own failover: %d counted as false, clients told after %v",
+		t.Errorf("got %d false failovers, announced after %v; want 0 and an announcement",
 			o.trial.FalseFailovers, time.Duration(o.trial.Times[results.Announced]))
 	}
 	record := results.Failover{Scenarios: []results.Scenario{entry}}
 	record.Scenarios[0].Runs = append(record.Scenarios[0].Runs, o.trial)
 	analysis.SummarizeFailover(&record)
 	sum := record.Scenarios[0]
-	if sum.FalseFailovers != falseFailovers || sum.Inconclusive != 1 || sum.Granted != o.trial.Granted || sum.Proportions[results.LostGrant].Total > 1 {
-		t.Errorf("in all %d false failovers, %d void, %d granted, lost grants looked for in %d; want %d, 1, %d and 1",
-			sum.FalseFailovers, sum.Inconclusive, sum.Granted, sum.Proportions[results.LostGrant].Total, falseFailovers, o.trial.Granted)
+	if sum.FalseFailovers != falseFailovers || sum.Inconclusive != 1 || sum.Granted != o.trial.Granted ||
+		sum.Proportions[results.LostGrant].Total > 1 {
+		t.Errorf("got %d false failovers, %d inconclusive, %d granted, %d checked for lost locks; want %d, 1, %d and 1",
+			sum.FalseFailovers, sum.Inconclusive, sum.Granted, sum.Proportions[results.LostGrant].Total, falseFailovers,
+			o.trial.Granted)
 	}
 }
 
@@ -101,6 +103,6 @@ func TestTrial_RepeatsInconclusive(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.trial.Inconclusive == "" || len(o.trial.Retries) != maxRepeats {
-		t.Errorf("void %q after %q, want a reason and %d repeats", o.trial.Inconclusive, o.trial.Retries, maxRepeats)
+		t.Errorf("inconclusive %q after %q, want a reason and %d repeats", o.trial.Inconclusive, o.trial.Retries, maxRepeats)
 	}
 }

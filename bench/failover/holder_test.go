@@ -9,8 +9,8 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// A lock that waits for a replica's disk takes up to a second where nobody else
-// asks: the holder gets all of its locks, and so does who comes after it.
+// WAITAOF takes up to a second on an idle replica. Both clients must still get all their
+// locks.
 func TestHolder_WaitAOF(t *testing.T) {
 	t.Parallel()
 	for _, v := range processtest.Versions() {
@@ -24,7 +24,8 @@ func TestHolder_WaitAOF(t *testing.T) {
 				t.Fatal(err)
 			}
 			if o.trial.Inconclusive != "" || o.trial.Granted != 2*holderOrders {
-				t.Errorf("%s, %s: %d locks were granted, of %d for each client; void: %q", v.Name, scenario, o.trial.Granted, holderOrders, o.trial.Inconclusive)
+				t.Errorf("%s, %s: got %d grants, want %d per client; inconclusive: %q",
+					v.Name, scenario, o.trial.Granted, holderOrders, o.trial.Inconclusive)
 			}
 		}
 	}
@@ -33,7 +34,7 @@ func TestHolder_WaitAOF(t *testing.T) {
 func TestHolder_NoLocks(t *testing.T) {
 	ended := func(result string) history.Op { return history.Op{Acquire: history.Step{Result: result}} }
 	err := noLocksError([]history.Op{ended(history.Unreplicated), ended("redis-timeout"), ended(history.Unreplicated)})
-	if !strings.HasSuffix(err.Error(), "its attempts ended as 1 redis-timeout, 2 unreplicated") {
+	if !strings.HasSuffix(err.Error(), "1 redis-timeout, 2 unreplicated") {
 		t.Error(err)
 	}
 }

@@ -17,15 +17,15 @@ type events map[results.Event]bool
 
 const some, none = true, false
 
-// expectation is what must come of a scenario for a path.
+// expectation is the expected outcome of a scenario for a path.
 type expectation struct {
 	scenario, path string
 	events         events
-	check          func(*testing.T, *outcome) // nil for nothing
+	check          func(*testing.T, *outcome) // optional
 }
 
-// expectations has the trials by the path whose servers they need. Short tests
-// run the first four, which are what the four paths are about.
+// expectations groups the trials by the path whose servers they need. Short tests run the
+// first four, one for each default path.
 var expectations = map[string][]expectation{
 	"setnx": {
 		{"crash-unreplicated", "setnx", events{
@@ -39,18 +39,22 @@ var expectations = map[string][]expectation{
 		{"wait-residual", "setnx-wait", events{
 			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
-		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
+		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+			nil},
 		{"restart-empty", "fencing", events{
-			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some, results.FalseRejection: some}, nil},
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some, results.FalseRejection: some},
+			nil},
 		{"partition", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
-		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, oldPrimaryAcceptsWrites},
+		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some},
+			oldPrimaryAcceptsWrites},
 		{"paused-holder:before-read", "setnx", events{results.DuplicateCharge: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
-		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none, results.RepeatedToken: none}, nil},
+		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none,
+			results.RepeatedToken: none}, nil},
 		{beforeWrite, "optimistic", events{results.DuplicateCharge: none}, nil},
-		// A holder that is cut off charges its order a second time, unless it is
-		// told that its lock is lost, or the ledger refuses it.
+		// A partitioned holder charges its order again, unless it is notified of the lost lock or
+		// the ledger rejects the write.
 		{"holder-cut-off", "setnx", lateCharge, noneNotified},
 		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
 		{"holder-cut-off", "watchdog:notify=yes", safe, allNotifiedAndAborted},
@@ -65,7 +69,8 @@ var expectations = map[string][]expectation{
 	},
 	"redlock": {
 		{"eviction", "redlock", evicted, nil},
-		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
+		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+			nil},
 		{"node-killed", "redlock", nothingLost, nil},
 		{"node-paused", "redlock", safe, nil},
 		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
@@ -95,9 +100,10 @@ var expectations = map[string][]expectation{
 const beforeWrite = "paused-holder:between-read-and-write"
 
 var (
-	safe              = events{results.DoubleGrant: none, results.DuplicateCharge: none}
-	safeTokens        = events{results.DoubleGrant: none, results.DuplicateCharge: none, results.RepeatedToken: none}
-	nothingLost       = events{results.LostGrant: none, results.DoubleGrant: none, results.DuplicateCharge: none, results.LostCharge: none}
+	safe        = events{results.DoubleGrant: none, results.DuplicateCharge: none}
+	safeTokens  = events{results.DoubleGrant: none, results.DuplicateCharge: none, results.RepeatedToken: none}
+	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.DuplicateCharge: none,
+		results.LostCharge: none}
 	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: some}
 	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: none}
 
@@ -105,8 +111,6 @@ var (
 	duplicateCallOnly = events{results.DuplicateCall: some, results.DuplicateCharge: none}
 )
 
-// TestScenarios_Anomalies is the reason for all of this: each path, where
-// it is known what must come of it.
 func TestScenarios_Anomalies(t *testing.T) {
 	for _, service := range slices.Sorted(maps.Keys(expectations)) {
 		t.Run(service, func(t *testing.T) {
@@ -156,7 +160,7 @@ func requireServer(t *testing.T, path string) {
 // expect checks which events happened, and that something was granted.
 func (o *outcome) expect(t *testing.T, events events) {
 	t.Helper()
-	t.Logf("granted %d, held %d, errors %v, events %v, times %v, facts %v, reason %q",
+	t.Logf("granted %d, held %d, errors %v, events %v, times %v, metrics %v, reason %q",
 		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Metrics, o.trial.Reason)
 	for event, expected := range events {
 		if n, counted := o.trial.Events[event]; !counted || (n > 0) != expected {
@@ -168,54 +172,55 @@ func (o *outcome) expect(t *testing.T, events events) {
 	}
 }
 
-// noGrantWithoutQuorum checks that nothing was granted while no majority was
-// there, that something was before and after, and that clients were refused
-// within their patience.
+// noGrantWithoutQuorum checks that no lock was granted without a quorum, that requests
+// failed within their timeout, and that the service recovered.
 func noGrantWithoutQuorum(t *testing.T, o *outcome) {
 	if n, counted := o.trial.Metrics["grants_without_majority"]; !counted || n > 0 {
 		t.Errorf("%d locks were granted without a majority, counted: %v", n, counted)
 	}
 	if len(o.trial.Errors) == 0 || o.trial.Errors["other"] > 0 {
-		t.Errorf("nobody was refused, or a refusal has no name: %v", o.trial.Errors)
+		t.Errorf("errors = %v, want some, all classified", o.trial.Errors)
 	}
 	if _, again := o.trial.Metrics["granted_again_after_ns"]; !again {
-		t.Error("nothing was granted with a majority back")
+		t.Error("no grant after the quorum was restored")
 	}
 	longest := time.Duration(o.trial.Metrics["longest_refusal_ns"])
 	if limit := DefaultPlan().OpTimeout + 2*time.Second; longest > limit {
-		t.Errorf("a refusal took %v, and clients have a patience of %v", longest, DefaultPlan().OpTimeout)
+		t.Errorf("slowest failure took %v, want about the timeout of %v", longest, DefaultPlan().OpTimeout)
 	}
 }
 
-// allNotifiedAndAborted checks that every holder which had lost its lock was told,
-// and did not write.
+// allNotifiedAndAborted checks that every holder was notified of its lost lock and did not
+// write.
 func allNotifiedAndAborted(t *testing.T, o *outcome) {
-	notified, unnotified, aborted := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"], o.trial.Metrics["jobs_given_up"]
+	notified, unnotified, aborted := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"],
+		o.trial.Metrics["jobs_given_up"]
 	if notified == 0 || unnotified > 0 || aborted < notified {
-		t.Errorf("%d holders were told that their lock was lost, %d were not, %d gave their job up", notified, unnotified, aborted)
+		t.Errorf("got %d holders notified, %d not, %d aborted; want all notified and aborted", notified, unnotified, aborted)
 	}
 }
 
 // noneNotified checks that no holder learned of its lock's loss before it
 // released it.
 func noneNotified(t *testing.T, o *outcome) {
-	if notified, unnotified := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"]; notified > 0 || unnotified == 0 {
-		t.Errorf("%d holders were told that their lock was lost, %d were not", notified, unnotified)
+	if notified, unnotified := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"]; notified > 0 ||
+		unnotified == 0 {
+		t.Errorf("got %d holders notified, %d not; want none notified", notified, unnotified)
 	}
 }
 
-// oldPrimaryAcceptsWrites checks that the old primary accepted writes after it woke up.
+// oldPrimaryAcceptsWrites checks that the old primary accepted writes after it resumed.
 func oldPrimaryAcceptsWrites(t *testing.T, o *outcome) {
 	if o.trial.Times[results.Demoted] == 0 || o.trial.Metrics["probes_the_old_primary_accepted"] == 0 {
-		t.Error("the old primary accepted nothing after it woke up")
+		t.Error("the old primary accepted no write after it resumed")
 	}
 }
 
-// electionRecorded checks that the steps of an election are known.
+// electionRecorded checks that the stages of an election were timed.
 func electionRecorded(t *testing.T, o *outcome) {
 	for _, m := range []results.Timing{results.Promoted, results.FirstWrite, results.FirstGrant} {
 		if o.trial.Times[m] == 0 {
-			t.Errorf("nothing is known of when it came to this: %s", m)
+			t.Errorf("no time recorded for %s", m)
 		}
 	}
 }

@@ -17,11 +17,11 @@ import (
 type Plan struct {
 	Scenarios []Scenario
 	Paths     []workloads.Path
-	// SkipUnsupported leaves out the paths that the servers cannot run, instead of
-	// failing. NotRun names the paths that were already left out, and why.
+	// SkipUnsupported skips the paths that the servers cannot run, instead of failing. Skipped
+	// lists the paths that were already skipped, with reasons.
 	SkipUnsupported bool
 	Skipped         []string
-	Trials          int // of each scenario and path
+	Trials          int // per scenario and path
 	// Rate is the acquisitions per second, of both clients together, in timed
 	// scenarios. The others run at most at untimedRate, or at a rate of their
 	// own.
@@ -30,18 +30,18 @@ type Plan struct {
 	// crash-steady runs with each. Other scenarios use the first if it is long enough.
 	Holds       []time.Duration
 	TTL         time.Duration
-	OpTimeout   time.Duration // of an acquisition
+	OpTimeout   time.Duration // acquire timeout
 	WaitTimeout time.Duration
 	Sentinels   int
 	// DownAfter has values for Sentinel's down-after. crash-steady runs at each
 	// of them, every other scenario at the first.
 	DownAfter []time.Duration
-	// ReplicaRTTs are round trips between primary and replica. crash-steady
-	// runs at each of them, and the replication window is measured at each.
+	// ReplicaRTTs are RTTs between primary and replica. crash-steady runs at each of them, and
+	// the replication window is measured at each.
 	ReplicaRTTs []time.Duration
 	Parallel    int  // how many untimed trials run at once; 0 for 7 per CPU
 	Windows     bool // measure the replication window
-	Quick       bool // for a first look: two timed trials run at once
+	Quick       bool // run two timed trials in parallel, at the cost of precision
 	Untimed     bool // run timed scenarios like the others, and record no latencies
 	Seed        uint64
 }
@@ -70,10 +70,10 @@ const (
 	minDownAfter = 100 * time.Millisecond
 	maxDownAfter = time.Minute
 	maxHold      = 25 * time.Second // the load must last for two holds and a failover
-	// On an idle machine, a failover takes Sentinel some 300 ms longer than
-	// down-after. Sentinel tells clients once its next INFO shows the
-	// promotion, up to a second later. So the second client asks failoverMargin
-	// after down-after. The first client holds its lock for holdMargin longer.
+	// On an idle machine a failover takes about 300 ms longer than down-after, and Sentinel
+	// announces it after its next INFO, up to a second later. The second request therefore
+	// comes failoverMargin after down-after, and the first client holds its lock for another
+	// holdMargin.
 	failoverMargin = 1700 * time.Millisecond
 	// parallelMargin is added while other trials run.
 	parallelMargin = 300 * time.Millisecond
@@ -82,12 +82,12 @@ const (
 	// primary, and would look safe only because the holder had finished by then.
 	reconnectMargin = 3 * time.Second
 	// A third of a session must outlast the faults that should not end it: see
-	// cell.promised. ZooKeeper allows no session over 40 s.
+	// cell.guaranteedTTL. ZooKeeper allows no session over 40 s.
 	minSessionTTL = 24 * time.Second
 	maxSessionTTL = 40 * time.Second
 )
 
-// Validate returns what is wrong with the plan, in terms of the command's flags.
+// Validate returns an error, in terms of the command's flags, if the plan is invalid.
 func (p Plan) Validate() error {
 	switch {
 	case len(p.Scenarios) == 0:
@@ -105,31 +105,31 @@ func (p Plan) Validate() error {
 	case p.Sentinels < 1 || p.Sentinels > 15:
 		return fmt.Errorf("--sentinels %d: must be from 1 to 15", p.Sentinels)
 	case p.Parallel < 0 || p.Parallel > 64:
-		return fmt.Errorf("--side-by-side %d: must be from 0, for 7 a CPU, to 64", p.Parallel)
+		return fmt.Errorf("--side-by-side %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel)
 	}
 	for _, path := range p.Paths {
 		switch {
 		case path.Control:
 			return fmt.Errorf("--paths %s: it takes no lock that could be lost", path.Label())
 		case !AnyApplies(p.Scenarios, path):
-			return fmt.Errorf("--paths %s: none of the scenarios is made for it", path.Label())
+			return fmt.Errorf("--paths %s: none of the scenarios applies to it", path.Label())
 		}
 	}
 	return p.validateDurations()
 }
 
-// Uses tells whether any path of the plan takes its locks from this service.
+// Uses reports whether any path of the plan takes its locks from this service.
 func (p Plan) Uses(s *lock.Service) bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Service() == s })
 }
 
-// HasVariations tells whether the plan has the scenario that runs at every down-after
+// HasVariations reports whether the plan has the scenario that runs at every down-after
 // and round trip.
 func (p Plan) HasVariations() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Name == steadyName })
 }
 
-// Timed tells whether some of the scenarios are timed, and whether all are.
+// Timed reports whether some of the scenarios are timed, and whether all are.
 func (p Plan) Timed() (some, all bool) {
 	if p.Untimed {
 		return false, false
@@ -146,7 +146,7 @@ func (p Plan) UsesHold() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return !s.Needs.NoLoad && s.Needs.Hold == 0 })
 }
 
-// UsesTTL tells whether any scenario uses the plan's TTL.
+// UsesTTL reports whether any scenario uses the plan's TTL.
 func (p Plan) UsesTTL() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.TTL == 0 })
 }
@@ -169,7 +169,7 @@ func (p Plan) validateDurations() error {
 				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.lower, list.upper)
 			}
 			if slices.Contains(list.values[:i], d) {
-				return fmt.Errorf("%s: %v is named twice", list.flag, d)
+				return fmt.Errorf("%s: %v is given twice", list.flag, d)
 			}
 		}
 	}
@@ -178,7 +178,7 @@ func (p Plan) validateDurations() error {
 		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
 	}
 	if hold := max(outlasting, slices.Max(p.Holds)); p.TTL < hold+2*time.Second {
-		return fmt.Errorf("--ttl %v: must be at least %v, or locks run out while they are held (%v)",
+		return fmt.Errorf("--ttl %v: must be at least %v, or locks expire while they are held (%v)",
 			p.TTL, hold+2*time.Second, hold)
 	}
 	for _, path := range p.Paths {
@@ -196,11 +196,10 @@ func outlastingHold(downAfter time.Duration) time.Duration {
 	return downAfter + failoverMargin + holdMargin
 }
 
-// trialsPerCPU is how many trials run at once for each CPU. They wait most of the
-// time.
+// trialsPerCPU is the default parallelism per CPU. Trials are idle most of the time.
 const trialsPerCPU = 7
 
-// parallelism is how many trials run at once.
+// parallelism returns how many trials run at once.
 func (p Plan) parallelism() int {
 	if p.Parallel > 0 {
 		return p.Parallel

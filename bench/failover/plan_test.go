@@ -43,7 +43,7 @@ func TestPlan_Invalid(t *testing.T) {
 		"--rate NaN":       func(p *Plan) { p.Rate = math.NaN() },
 		"--rate 1":         func(p *Plan) { p.Rate = 1 },
 		"--down-after":     func(p *Plan) { p.DownAfter = nil },
-		"named twice":      func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
+		"given twice":      func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
 		"--down-after 1ms": func(p *Plan) { p.DownAfter[0] = time.Millisecond },
 		"--replica-rtt":    func(p *Plan) { p.ReplicaRTTs[0] = -1 },
 		"--hold -1s":       func(p *Plan) { p.Holds[0] = -time.Second },
@@ -61,20 +61,22 @@ func TestPlan_Invalid(t *testing.T) {
 }
 
 func TestFind_NameAndVariant(t *testing.T) {
-	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 4, "replica-loss": 6, "partition:min-replicas": 1, " manual ": 2} {
+	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 4, "replica-loss": 6,
+		"partition:min-replicas": 1, " manual ": 2} {
 		if found, err := Find(name); err != nil || len(found) != want {
 			t.Errorf("%s: %d scenarios, want %d: %v", name, len(found), want, err)
 		}
 	}
-	for name, names := range map[string]string{"crash": "crash-steady", "partition:total": "min-replicas", "": "crash-steady"} {
+	for name, names := range map[string]string{"crash": "crash-steady", "partition:total": "min-replicas",
+		"": "crash-steady"} {
 		if _, err := Find(name); err == nil || !strings.Contains(err.Error(), names) {
-			t.Errorf("%q: %v, which does not name %s", name, err, names)
+			t.Errorf("%q: got %v, want an error that mentions %s", name, err, names)
 		}
 	}
 	labels := map[string]bool{}
 	for _, s := range Catalog() {
 		if labels[s.Label()] {
-			t.Errorf("%s is in the catalogue twice", s.Label())
+			t.Errorf("%s is in the catalog twice", s.Label())
 		}
 		labels[s.Label()] = true
 		if s.Summary == "" || s.Fault == nil || s.Needs.Replicas < 1 && s.applies(findPath(t, "setnx")) {
@@ -95,17 +97,17 @@ func TestPlan_Variations(t *testing.T) {
 			steady++
 			settings = append(settings, c.downAfter, c.rtt)
 		} else if c.downAfter != max(time.Second, c.scenario.Needs.DownAfter) || c.rtt != 0 {
-			t.Errorf("%s at a down-after of %v, the replica %v away", c.label(), c.downAfter, c.rtt)
+			t.Errorf("%s: got down-after %v and RTT %v, want the first of each", c.label(), c.downAfter, c.rtt)
 		}
 		if c.load.Hold > outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
-			t.Errorf("%s: held for %v, asked for again after %v", c.label(), c.load.Hold, c.load.Second)
+			t.Errorf("%s: got hold %v, second request after %v", c.label(), c.load.Hold, c.load.Second)
 		}
 	}
 	if want := len(p.Scenarios) + 3; len(p.cells()) != want || steady != 4 {
 		t.Errorf("%d cells, %d of them of %s, want %d and 4: %v", len(p.cells()), steady, steadyName, want, settings)
 	}
 	if !slices.IsSortedFunc(p.DownAfter, func(a, b time.Duration) int { return int(a - b) }) {
-		t.Error("the plan's own values were moved")
+		t.Error("cells modified the plan")
 	}
 }
 
@@ -116,7 +118,7 @@ func TestFindFor_LockService(t *testing.T) {
 	}{
 		{"crash-steady", "setnx", true},
 		{"crash-steady", "combined", true},
-		{"crash-steady", "fencing:token=etcd", true}, // its locks are Redis's
+		{"crash-steady", "fencing:token=etcd", true}, // the locks are in Redis
 		{"crash-steady", "etcd", false},
 		{"crash-steady", "optimistic", false},
 		{"leader-killed", "etcd", true},
@@ -137,8 +139,8 @@ func TestFindFor_LockService(t *testing.T) {
 		if (err == nil) != c.applies {
 			t.Errorf("%s for %s: %v", c.scenario, c.path, err)
 		}
-		if err != nil && !strings.Contains(err.Error(), "is made for") {
-			t.Errorf("%s for %s: the error does not say for which paths it is: %v", c.scenario, c.path, err)
+		if err != nil && !strings.Contains(err.Error(), "applies only to") {
+			t.Errorf("%s for %s: got %v, want the supported paths", c.scenario, c.path, err)
 		}
 		p := newPlan(t, func(p *Plan) { p.Paths, p.Scenarios = paths, found })
 		for _, cell := range p.cells() {
@@ -150,12 +152,11 @@ func TestFindFor_LockService(t *testing.T) {
 	p := newPlan(t, func(p *Plan) { p.Paths = append(p.Paths, findPath(t, "optimistic")) })
 	p.Scenarios = slices.DeleteFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.NoLoad })
 	if err := p.Validate(); err == nil || !strings.Contains(err.Error(), "optimistic") {
-		t.Errorf("a path that no scenario concerns: %v", err)
+		t.Errorf("got %v, want an error about optimistic", err)
 	}
 }
 
-// What locks promise must hold for as long as nobody ends the session, or the
-// checkers would accuse a service of what it never promised.
+// The guaranteed TTL must be a lower bound, or the checkers would report false positives.
 func TestCell_GuaranteedTTL(t *testing.T) {
 	p := newPlan(t, nil)
 	for _, c := range []struct {
@@ -174,7 +175,8 @@ func TestCell_GuaranteedTTL(t *testing.T) {
 		}
 		cell := p.cell(found[0], findPath(t, c.path), variation{downAfter: p.DownAfter[0]})
 		if cell.ttl() != c.ttl || cell.guaranteedTTL() != c.guaranteedTTL {
-			t.Errorf("%s: a TTL of %v, of which %v are promised; want %v and %v", cell.label(), cell.ttl(), cell.guaranteedTTL(), c.ttl, c.guaranteedTTL)
+			t.Errorf("%s: got TTL %v, guaranteed %v; want %v and %v", cell.label(), cell.ttl(), cell.guaranteedTTL(), c.ttl,
+				c.guaranteedTTL)
 		}
 	}
 }

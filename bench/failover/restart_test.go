@@ -8,8 +8,8 @@ import (
 	"lockcost/results"
 )
 
-// The replica restarts under load: locks that nobody acknowledges meanwhile
-// are counted as unreplicated and undone, and the run goes on.
+// While the replica restarts, unacknowledged locks are counted as unreplicated and rolled
+// back.
 func TestReplicaLoss_LocksUndone(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -36,7 +36,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 				}
 			}
 			if after == 0 {
-				t.Error("nothing was granted with the replica back")
+				t.Error("no grant after the replica rejoined")
 			}
 		})
 	}

@@ -25,23 +25,22 @@ import (
 	"lockcost/workloads"
 )
 
-// Parts returns the parts of fault experiments that run as separate processes.
+// Parts returns the subprocesses of fault injection.
 func Parts() []reexec.Worker { return client.Parts() }
 
-// maxFailures is how many trials in a row may fail to run before Run gives up.
-// With several at once, it is how many rounds of them.
+// maxFailures, times the parallelism, is how many consecutive trials may fail to run
+// before Run gives up.
 const maxFailures = 3
 
-// Run runs the plan's trials on servers of the provider, and saves each in the
-// folder when it ends. before is the record of an earlier, unfinished run in
-// the same folder, which Run continues; nil for none. When ctx ends, or on an
-// error, Run returns what was saved until then.
+// Run runs the plan's trials on the provider's servers, and saves each to dir when it
+// ends. If previous is not nil, Run resumes that unfinished run. After cancellation or an
+// error it returns what was saved so far.
 func Run(
 	ctx context.Context, plan Plan, provider env.Provider, dir *store.Dir[results.Failover],
 	previous *results.Failover, progress func(bench.Progress),
 ) (record *results.Failover, err error) {
 	r := &runner{plan: plan, dir: dir, progress: progress}
-	progress(bench.Progress{Step: "starting the ledger, and looking at the servers"})
+	progress(bench.Progress{Step: "starting the ledger and checking the servers"})
 	environment, err := r.start(ctx, provider)
 	if err != nil {
 		return previous, err
@@ -52,17 +51,17 @@ func Run(
 		Scenarios:   []results.Scenario{},
 		Interrupted: true, // until the end: a driver that is killed cannot write it
 	}
-	r.record.Plan = r.plan.record() // without the paths that were left out
+	r.record.Plan = r.plan.record() // without the skipped paths
 	r.record.Plan.Env = r.shared.stack.Provider
 	r.record.Coverage = map[string]map[results.FaultClass]results.Coverage{}
 	for _, path := range r.plan.Paths {
 		r.record.Coverage[path.Label()] = coverage(path)
 	}
 	if previous != nil {
-		previous.Plan.Seed = r.record.Plan.Seed     // it shuffles the trials that are left
+		previous.Plan.Seed = r.record.Plan.Seed     // it only shuffles the remaining trials
 		previous.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
 		if !reflect.DeepEqual(previous.Plan, r.record.Plan) {
-			return previous, fmt.Errorf("%s was begun otherwise: start it again as it was, or name another folder",
+			return previous, fmt.Errorf("cannot resume %s: the flags differ from those of its first run",
 				dir.Name())
 		}
 		r.record = previous
@@ -92,7 +91,7 @@ type runner struct {
 	saved     time.Time
 	done      int
 	total     int
-	failures  int // in a row
+	failures  int // consecutive
 	failure   error
 	startedAt time.Time
 	cancel    context.CancelCauseFunc
@@ -104,10 +103,9 @@ type task struct {
 	index int
 }
 
-// trials runs every trial, in three groups, each in shuffled order. The first
-// two time nothing, and run side by side. The light ones go first, because
-// starting heavy servers would disturb their Sentinels. Timed trials come last,
-// and run alone.
+// trials runs every trial, in three shuffled groups. The first two are untimed and run in
+// parallel; the light ones go first, because starting heavy servers would disturb their
+// Sentinels. Timed trials come last and run one at a time.
 func (r *runner) trials(ctx context.Context) error {
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	defer r.cancel(nil)
@@ -137,7 +135,7 @@ func (r *runner) trials(ctx context.Context) error {
 		}
 	}
 	r.total, r.startedAt = len(light)+len(heavy)+len(exclusive), time.Now()
-	r.progress(bench.Progress{Step: "making failovers", Unit: "trials", Total: r.total})
+	r.progress(bench.Progress{Step: "injecting faults", Unit: "trials", Total: r.total})
 	shuffle := rand.New(rand.NewPCG(r.plan.Seed, 0))
 	run := func(tasks []task, parallelism int) {
 		shuffle.Shuffle(len(tasks), func(i, j int) { tasks[i], tasks[j] = tasks[j], tasks[i] })
@@ -202,7 +200,7 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	r.done++
 	remaining := time.Since(r.startedAt) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
 	r.progress(bench.Progress{
-		Step: "making failovers", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Remaining: remaining,
+		Step: "injecting faults", Unit: "trials", Done: r.done, Total: r.total, Last: c.label(), Remaining: remaining,
 	})
 }
 
@@ -210,8 +208,8 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 // run, because the record grows to megabytes. Each history is written at once.
 const saveInterval = 5 * time.Second
 
-// add adds a trial to the record. If its history cannot be written, it leaves
-// the trial out, so that it is made again when the run is continued.
+// add adds a trial to the record. If its history cannot be written, the trial is dropped,
+// so that a resumed run repeats it.
 func (r *runner) add(k task, o *outcome) error {
 	entry := &r.record.Scenarios[k.cell]
 	o.trial.Index, o.ops.Trial = k.index, k.index
@@ -222,7 +220,7 @@ func (r *runner) add(k task, o *outcome) error {
 		}
 	}
 	entry.Runs = append(entry.Runs, o.trial)
-	if len(entry.Runs) == r.plan.Trials { // merge before it is written: nobody merges a complete cell later
+	if len(entry.Runs) == r.plan.Trials { // before saving: a resumed run does not merge complete cells
 		if err := r.merge(entry); err != nil {
 			return err
 		}
@@ -278,7 +276,7 @@ func (r *runner) windows(ctx context.Context) error {
 			}) {
 				continue // already measured by an earlier run
 			}
-			r.progress(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, replica %v away", rate, rtt)})
+			r.progress(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, RTT %v", rate, rtt)})
 			w, err := replicationwindow.Measure(ctx, replicationwindow.Plan{
 				Rate: rate, ReplicaRTT: rtt, Duration: 5 * time.Second, TTL: r.plan.TTL, OpTimeout: r.plan.OpTimeout,
 			}, r.shared.provider)
@@ -300,7 +298,7 @@ func (r *runner) save() error {
 	r.record.EndedAt = r.saved.UTC()
 	analysis.SummarizeFailover(r.record)
 	if err := r.dir.Save(r.record); err != nil {
-		return fmt.Errorf("keeping the results: %w", err)
+		return fmt.Errorf("saving the results: %w", err)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 // Package failover injects faults into real lock services, and counts the anomalies
 // of each path.
 //
-// A Scenario is a list of steps (catalogue*.go, steps*.go). A trial runs one
+// A Scenario is a list of steps (catalog*.go, steps*.go). A trial runs one
 // scenario for one path on fresh servers (trial.go), and Run runs and saves the
 // trials of a Plan. A trial has four parts that do not import each other:
 //
@@ -22,18 +22,18 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Scenario is one kind of fault, as steps. They run in the order of the fields,
-// while two clients ask for locks.
+// Scenario is a fault, described as steps. They run in field order while two clients
+// compete for locks.
 type Scenario struct {
 	Name    string
 	Variant string // "" if there is only one
-	Summary string // one line that says what is done
+	Summary string // one line
 	Class   results.FaultClass
 	// Core scenarios decide a path's verdict for their class. The others are milder
 	// variants, or measure something other than safety.
 	Core bool
-	// For has the lock services that the scenario is made for; nil in it stands
-	// for paths without a lock. Without a list it is the replicated Redis.
+	// For lists the lock services that the scenario applies to; a nil element stands for paths
+	// without a lock. The default is the replicated Redis.
 	For   []*lock.Service
 	Needs Needs
 	// Timed scenarios run alone and at the full rate, or their own, because
@@ -52,7 +52,7 @@ type Scenario struct {
 // Needs is what a scenario's trials need.
 type Needs struct {
 	Replicas int
-	Network  bool // links that can be broken
+	Network  bool // proxies between the servers, for network faults
 	// MinReplicas makes every Redis refuse writes unless it has heard from a
 	// replica within a second.
 	MinReplicas bool
@@ -78,8 +78,7 @@ type Needs struct {
 	Hold time.Duration
 	// Dataset is how many bytes the primary holds besides the locks.
 	Dataset int64
-	// FastElection makes servers notice a silent leader sooner, if that takes them
-	// long by default.
+	// FastElection shortens the failure detection of services whose default is slow.
 	FastElection bool
 	// TTL is the TTL of the locks in scenarios where they must expire; 0 for
 	// the plan's. Sessions that hold locks are this long too, but at least
@@ -95,7 +94,7 @@ func (s Scenario) Label() string {
 	return s.Name + ":" + s.Variant
 }
 
-// applies tells whether the scenario is made for the path's lock service.
+// applies reports whether the scenario applies to the path's lock service.
 func (s Scenario) applies(p workloads.Path) bool {
 	if s.For == nil {
 		return p.Service() == workloads.Redis
@@ -103,10 +102,10 @@ func (s Scenario) applies(p workloads.Path) bool {
 	return slices.Contains(s.For, p.Service())
 }
 
-// For returns the scenarios that are made for any of the paths.
+// For returns the scenarios that apply to any of the paths.
 func For(paths []workloads.Path) []Scenario { return applicable(Catalog(), paths) }
 
-// Core returns the core scenarios that are made for any of the paths.
+// Core returns the core scenarios that apply to any of the paths.
 func Core(paths []workloads.Path) []Scenario {
 	return slices.DeleteFunc(For(paths), func(s Scenario) bool { return !s.Core })
 }
@@ -120,12 +119,12 @@ func applicable(scenarios []Scenario, paths []workloads.Path) (matches []Scenari
 	return matches
 }
 
-// AnyApplies tells whether any of the scenarios is made for a path.
+// AnyApplies reports whether any of the scenarios applies to a path.
 func AnyApplies(scenarios []Scenario, p workloads.Path) bool {
 	return slices.ContainsFunc(scenarios, func(s Scenario) bool { return s.applies(p) })
 }
 
-// FindFor is like Find, but leaves out variants that are made for none of the
+// FindFor is like Find, but leaves out variants that apply to none of the
 // paths. If none is left, the error names the paths that the scenario is for.
 func FindFor(name string, paths []workloads.Path) ([]Scenario, error) {
 	found, err := Find(name)
@@ -142,7 +141,7 @@ func FindFor(name string, paths []workloads.Path) ([]Scenario, error) {
 			supported = append(supported, p.Name)
 		}
 	}
-	return nil, fmt.Errorf("scenario %s is made for %s, and none of these is among the paths",
+	return nil, fmt.Errorf("scenario %s applies only to these paths: %s",
 		strings.TrimSpace(name), strings.Join(supported, ", "))
 }
 

@@ -49,9 +49,8 @@ func (p Plan) spec() env.Spec {
 	return spec
 }
 
-// startAvailable starts what all trials share. If that fails and the plan is
-// lenient, it tries each lock service alone, and leaves out those that do not
-// start.
+// startAvailable starts what all trials share. If that fails and SkipUnsupported is set,
+// it tries each lock service separately and skips those that do not start.
 func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*shared, error) {
 	s, err := startShared(ctx, provider, r.plan.spec())
 	if err == nil || !r.plan.SkipUnsupported || ctx.Err() != nil {
@@ -126,8 +125,8 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 	return path.Check(ctx, session, settings)
 }
 
-// tablesPrefix begins the names of the tables in the ledger. They are not
-// removed, since the ledger itself is.
+// tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the
+// ledger is temporary.
 const tablesPrefix = "lockcost_failover_"
 
 // shared is what all trials share: the ledger, and the provider of their
@@ -154,8 +153,7 @@ func startShared(ctx context.Context, provider env.Provider, spec env.Spec) (*sh
 	return &shared{provider: provider, stack: stack, tables: tables}, nil
 }
 
-// stopAllButLedger ends all servers except the ledger, since every trial starts its
-// own.
+// stopAllButLedger stops the other servers, since every trial starts its own.
 func (s *shared) stopAllButLedger() error {
 	for _, n := range s.stack.Nodes {
 		if n.Kind == env.KindLedger {

@@ -18,7 +18,7 @@ import (
 // does not hold.
 type step func(ctx context.Context, t *trial) error
 
-// sequence makes one step of several.
+// sequence returns a step that runs steps in order.
 func sequence(steps ...step) step {
 	return func(ctx context.Context, t *trial) error {
 		for _, do := range steps {

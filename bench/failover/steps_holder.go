@@ -53,7 +53,7 @@ func startHolder(until client.Point) step {
 	}
 }
 
-// noLocksError says how the attempts of a holder ended that got no lock.
+// noLocksError summarizes the attempts of a holder that got no lock.
 func noLocksError(ops []history.Op) error {
 	counts := map[string]int{}
 	for _, op := range ops {
@@ -63,7 +63,7 @@ func noLocksError(ops []history.Op) error {
 	for _, result := range slices.Sorted(maps.Keys(counts)) {
 		ended = append(ended, fmt.Sprintf("%d %s", counts[result], result))
 	}
-	return inconclusive("the holder was granted no lock: its attempts ended as %s", strings.Join(ended, ", "))
+	return inconclusive("the holder was granted no lock: %s", strings.Join(ended, ", "))
 }
 
 func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }

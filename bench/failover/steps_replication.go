@@ -84,7 +84,7 @@ func requireUnacknowledged(ctx context.Context, t *trial) error {
 	case err != nil:
 		return err
 	case n > 0:
-		return inconclusive("%d replicas acknowledged a write although their acknowledgements were held back", n)
+		return inconclusive("%d replicas acknowledged a write although their acknowledgments were held back", n)
 	}
 	return requireMarker(firstReplica, true)(ctx, t)
 }

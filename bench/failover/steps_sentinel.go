@@ -50,7 +50,7 @@ func awaitAnnouncement(ctx context.Context, t *trial) error {
 	onset := t.evidence.OnsetNS()
 	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(onset), topology.SettleTimeout)
 	if err := sentinel(t).AwaitSwitch(ctx, topology.Primary, onset, timeout); err != nil {
-		return inconclusive("nobody was promoted %v", err)
+		return inconclusive("no replica was promoted %v", err)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func killPromoted(ctx context.Context, t *trial) error {
 	}
 	timeout := t.cell.downAfter + 2*t.cell.scenario.Needs.FailoverTimeout + maxFailover
 	if err := sentinel(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
-		return inconclusive("nobody was promoted %v", err)
+		return inconclusive("no replica was promoted %v", err)
 	}
 	t.evidence.Fact("second_failover_ns", t.clock.Now()-start)
 	return poll.Sleep(ctx, time.Second)
@@ -97,11 +97,11 @@ func awaitDownAfter(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, t.cell.downAfter+time.Second)
 }
 
-// recordNoPromotion records Sentinel's reason for promoting nobody.
+// recordNoPromotion records why Sentinel promoted no replica.
 func recordNoPromotion(ctx context.Context, t *trial) error {
 	err := sentinel(t).AwaitSwitch(ctx, topology.Primary, t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
 	if err != nil {
-		t.evidence.Notef("nobody was promoted %v", err)
+		t.evidence.Notef("no replica was promoted %v", err)
 	} else {
 		t.evidence.Notef("%s was promoted, although no replica should have been", t.topology.Leader())
 	}

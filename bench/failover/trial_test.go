@@ -37,19 +37,17 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// maxAttempts bounds how often a trial is repeated that proves void: on a busy
-// machine a failover may come too late.
+// maxAttempts limits the attempts at an inconclusive trial: on a busy machine a failover
+// may come too late.
 const maxAttempts = 4
 
-// trialSpec is a trial that a test needs.
+// trialSpec names a trial.
 type trialSpec struct{ scenario, path string }
 
-// parallelTrials is how many trials a test has under way at once: they wait
-// most of the time.
+// parallelTrials is how many trials a test runs at once. They are idle most of the time.
 const parallelTrials = 6
 
-// runTrials runs scenarios once each on real servers, and again where the trial is
-// void.
+// runTrials runs each trial on real servers, and repeats inconclusive ones.
 func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	t.Helper()
 	common := newShared(t)
@@ -102,15 +100,15 @@ func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
 		if o.trial.Inconclusive == "" {
 			return o, nil
 		}
-		t.Logf("%s is void: %s", c.label(), o.trial.Inconclusive)
+		t.Logf("%s is inconclusive: %s", c.label(), o.trial.Inconclusive)
 	}
-	return nil, fmt.Errorf("%s: %d trials were void", c.label(), maxAttempts)
+	return nil, fmt.Errorf("%s: %d trials were inconclusive", c.label(), maxAttempts)
 }
 
-// newShared is a ledger of the test's own.
+// newShared starts a ledger for the test.
 func newShared(t *testing.T) *shared { return newSharedWith(t, process.Provider{}) }
 
-// newSharedWith is newShared with servers of the provider's.
+// newSharedWith is like newShared, with the given provider.
 func newSharedWith(t *testing.T, p process.Provider) *shared {
 	t.Helper()
 	common, err := startShared(t.Context(), p, env.Spec{Ledger: true})
@@ -137,7 +135,7 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	announced, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
 	back, ok := o.trial.Metrics["old_primary_is_replica_ns"]
 	if !ok || first <= announced || o.trial.Times[results.Outage] < back {
-		t.Errorf("clients were told of the new primary %v after the crash, it got a replica %v after the old one's restart, and granted first %v after the crash",
+		t.Errorf("announced after %v, replica back after %v, first grant after %v; want the grant last",
 			time.Duration(announced), time.Duration(back), time.Duration(first))
 	}
 }
@@ -145,13 +143,14 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 func TestCrash_NoCandidate(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for w, o := range runTrials(t, trialSpec{"no-candidate:replicas-down", "setnx"}, trialSpec{"no-candidate:priority-0", "setnx"}) {
+	for w, o := range runTrials(t, trialSpec{"no-candidate:replicas-down", "setnx"},
+		trialSpec{"no-candidate:priority-0", "setnx"}) {
 		if !strings.Contains(o.trial.Reason, "-failover-abort-no-good-slave") {
-			t.Errorf("%s: the reason is %q, without Sentinel's own", w.scenario, o.trial.Reason)
+			t.Errorf("%s: reason = %q, want Sentinel's event", w.scenario, o.trial.Reason)
 		}
 		blockedBy(results.BlockedByNoPrimary)(t, o)
 		if _, ok := o.trial.Times[results.Announced]; ok {
-			t.Errorf("%s: somebody was promoted", w.scenario)
+			t.Errorf("%s: unexpected promotion", w.scenario)
 		}
 	}
 }
@@ -163,25 +162,25 @@ func TestReplicaLoss_MinReplicas(t *testing.T) {
 	outcomes := runTrials(t, guarded, plain)
 	o := outcomes[guarded]
 	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Metrics["grants_before_refusal"] == 0 {
-		t.Errorf("errors %v, facts %v: writes were to be refused after some were accepted", o.trial.Errors, o.trial.Metrics)
+		t.Errorf("errors %v, metrics %v; want some grants, then NOREPLICAS", o.trial.Errors, o.trial.Metrics)
 	}
 	if n := o.trial.Metrics["grants_after_promotion"]; n != 0 {
-		t.Errorf("the promoted node granted %d locks without a replica that it requires", n)
+		t.Errorf("got %d grants from a primary without replicas, want 0", n)
 	}
 	o = outcomes[plain]
 	if o.trial.Errors["redis-noreplicas"] != 0 || o.trial.Metrics["grants_after_promotion"] == 0 {
-		t.Errorf("errors %v, facts %v: nothing was to be refused for want of replicas", o.trial.Errors, o.trial.Metrics)
+		t.Errorf("errors %v, metrics %v; want grants and no NOREPLICAS", o.trial.Errors, o.trial.Metrics)
 	}
 }
 
-// A trial's times must stand in the order in which things happen.
 func TestCrash_MilestoneOrder(t *testing.T) {
 	envtest.Long(t)
 	w := trialSpec{steadyName, "setnx"}
 	o := runTrials(t, w)[w]
 	times := o.trial.Times
 	last := int64(0)
-	for _, m := range []results.Timing{results.Detected, results.Elected, results.FirstWrite, results.Promoted, results.FirstGrant} {
+	for _, m := range []results.Timing{results.Detected, results.Elected, results.FirstWrite, results.Promoted,
+		results.FirstGrant} {
 		at, ok := times[m]
 		if !ok || at < last {
 			t.Errorf("%s at %v, ok %v, after %v", m, time.Duration(at), ok, time.Duration(last))
@@ -189,13 +188,17 @@ func TestCrash_MilestoneOrder(t *testing.T) {
 		last = at
 	}
 	if times[results.Outage] < times[results.FirstWrite]/2 {
-		t.Errorf("%v without a grant, and the first write %v after the crash", times[results.Outage], times[results.FirstWrite])
+		t.Errorf("%v without a grant, and the first write %v after the crash",
+			times[results.Outage], times[results.FirstWrite])
 	}
 	if n, ok := o.trial.Metrics["held_at_promotion"]; !ok || n == 0 {
 		t.Error("no lock was held at the crash")
 	}
 	for _, client := range env.Clients {
-		if !slices.ContainsFunc(o.ops.Ops, func(op history.Op) bool { return op.Client == client && op.Acquire.Result == history.Held }) {
+		if !slices.ContainsFunc(o.ops.Ops, func(op history.Op) bool {
+			return op.Client == client &&
+				op.Acquire.Result == history.Held
+		}) {
 			t.Errorf("the %s client never found a lock held", client)
 		}
 	}
@@ -208,7 +211,7 @@ func TestRun_ProviderFails(t *testing.T) {
 	}
 	record, err := Run(t.Context(), newPlan(t, nil), failingProvider{}, dir, nil, func(bench.Progress) {})
 	if err == nil || record != nil {
-		t.Errorf("a provider that starts nothing: %v", err)
+		t.Errorf("got %v, want an error and no record", err)
 	}
 }
 
@@ -218,8 +221,8 @@ func (failingProvider) Start(context.Context, env.Spec) (*env.Stack, error) {
 	return nil, os.ErrPermission
 }
 
-// victimDirEnv makes this binary a driver of a trial that is killed in its middle,
-// with a server stopped and links held.
+// victimDirEnv makes the test binary act as a driver that is killed in mid-trial, with a
+// paused server and a black-holed proxy.
 const victimDirEnv = "FAILOVER_TEST_VICTIM_IN"
 
 func runVictim(dir string) {
@@ -247,7 +250,7 @@ func runVictim(dir string) {
 }
 
 func TestTrial_DriverKilled(t *testing.T) {
-	processtest.Start(t, env.Spec{}) // says so where servers are missing
+	processtest.Start(t, env.Spec{}) // skips the test if the servers are not installed
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), victimDirEnv+"="+t.TempDir())
 	out, err := c.StdoutPipe()
@@ -267,7 +270,7 @@ func TestTrial_DriverKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, pid := range pids {
-		envtest.Eventually(t, "what the driver started ends", func() error { return envtest.CheckExited(pid) })
+		envtest.Eventually(t, "the driver's children exit", func() error { return envtest.CheckExited(pid) })
 	}
 }
 

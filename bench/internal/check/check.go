@@ -99,7 +99,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
-	if r.Events[results.DuplicateCharge] == 0 { // these reasons cast doubt on a clean result only
+	if r.Events[results.DuplicateCharge] == 0 { // these reasons only invalidate a clean result
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
 	}
 	r.Liveness = Liveness(e)
@@ -190,10 +190,9 @@ func overloadedLedger(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// unexposedLoss returns a reason if a lost lock could not have led to a double
-// grant, so that the path would look safe by accident. Somebody must have requested
-// a lost lock again and been told yes or no. A refusal for lack of replicas says
-// nothing about the lock.
+// unexposedLoss returns a reason if a lost lock could not have led to a double grant, so
+// that the path would look safe by accident. A second request for a lost lock must have
+// returned Granted or Held. Unreplicated says nothing about the lock.
 func unexposedLoss(e *Evidence, ops []history.Op) string {
 	if !e.Load || e.ShortHold {
 		return ""

@@ -29,7 +29,7 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
 		if reason := Trial(e).Inconclusive; (reason == "") != c.conclusive {
-			t.Errorf("%s: void = %q, want conclusive %v", name, reason, c.conclusive)
+			t.Errorf("%s: reason = %q, want conclusive %v", name, reason, c.conclusive)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestTrial_DuplicateCalls(t *testing.T) {
 	}{
 		"read paid":              {nil, 0},
 		"failed the lease check": {&history.Step{Result: history.Lost, Skipped: true}, 0},
-		"cancelled in flight":    {&history.Step{Result: history.Lost}, 1},
+		"canceled in flight":     {&history.Step{Result: history.Lost}, 1},
 		"rejected by a guard":    {&history.Step{Result: history.Stale}, 1},
 	} {
 		e := NewEvidence(Setup{})

@@ -123,7 +123,7 @@ func orphanedSince(ops []history.Op) (since map[int64]int64, granted map[int64]b
 	return since, granted
 }
 
-// countGrants counts the locks that were both asked for and granted between two
+// countGrants counts the locks that were both requested and granted between two
 // times.
 func countGrants(ops []history.Op, from, to int64) (n int64) {
 	for _, op := range ops {
@@ -134,7 +134,7 @@ func countGrants(ops []history.Op, from, to int64) (n int64) {
 	return n
 }
 
-// holderTimes records when holders that were still at work lost their locks, and
+// holderTimes records when holders that were still working lost their locks, and
 // when they learned it. Both are medians, counted from the fault.
 func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	var lost, noticed, delays []int64

@@ -1,6 +1,5 @@
-// Package client has the clients that a trial watches. Each of them asks for the
-// locks of orders, and does a job while it holds one. It keeps a record of what
-// it did and was told: see history.Op.
+// Package client implements the instrumented lock clients of fault experiments. A client
+// acquires the lock of an order, runs the job, and records every step as a history.Op.
 package client
 
 import (
@@ -17,16 +16,16 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Options say how a client asks for locks.
+// Options configures a client.
 type Options struct {
-	Name          string             // of the client
-	Settings      workloads.Settings // of its path; the locks have its TTL
+	Name          string
+	Settings      workloads.Settings // includes the lock TTL
 	GuaranteedTTL time.Duration      // see history.Op.TTLNS
-	Timeout       time.Duration      // of an acquisition
+	Timeout       time.Duration      // acquire timeout
 	Clock         history.Clock
 }
 
-// Client has its own connections and identity. Many goroutines may use it.
+// Client is a lock client with its own connections. It is safe for concurrent use.
 type Client struct {
 	Options
 	*workloads.Session
@@ -72,7 +71,7 @@ func (c *Client) Do(ctx context.Context, order int64, hold func()) history.Op {
 	return c.Acquire(ctx, order).Run(ctx, hold)
 }
 
-// Acquire asks for an order's lock.
+// Acquire tries once to acquire an order's lock.
 func (c *Client) Acquire(ctx context.Context, order int64) *Job {
 	j := &Job{client: c}
 	invoked := c.now()
@@ -86,7 +85,7 @@ func (c *Client) Acquire(ctx context.Context, order int64) *Job {
 	}
 	j.Op.Token = lease.Token()
 	if library, ok := lease.(interface{ Lasts() time.Duration }); ok && library.Lasts() > 0 {
-		j.Op.TTLNS = int64(library.Lasts()) // as the library is set, whatever was asked for
+		j.Op.TTLNS = int64(library.Lasts()) // the library's own setting overrides the requested TTL
 	}
 	j.hold(ctx, lease)
 	c.mu.Lock()
@@ -96,8 +95,8 @@ func (c *Client) Acquire(ctx context.Context, order int64) *Job {
 	return j
 }
 
-// AcquireAll asks for the locks of n orders all at once, so that none expires
-// before the client has them all.
+// AcquireAll acquires the locks of n orders concurrently, so that none expires before the
+// client has them all.
 func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
 	jobs := make([]*Job, n)
 	var wg sync.WaitGroup

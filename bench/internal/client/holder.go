@@ -13,18 +13,17 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// Holder is a client in a process of its own, so that the process can be
-// stopped while it holds locks.
+// Holder is a client in a subprocess, which can be paused while it holds locks.
 type Holder struct{ *reexec.Process }
 
 const holderName = "holder"
 
-// Parts returns the parts of fault experiments that run as separate processes.
+// Parts returns the holder subprocess.
 func Parts() []reexec.Worker {
 	return []reexec.Worker{{Name: holderName, Run: runHolder}}
 }
 
-// Point is where in its job a holder is stopped.
+// Point is where in its job a holder is paused.
 type Point string
 
 const (
@@ -37,7 +36,7 @@ const (
 // holderConfig is the configuration of a holder's process.
 type holderConfig struct {
 	Path         string
-	Clients      []clients.Client // the path's own
+	Clients      []clients.Client // the path's lock library, if any
 	Redis        env.Redis
 	Independents []string
 	Services     map[string]env.Access
@@ -45,7 +44,7 @@ type holderConfig struct {
 	Options      Options
 }
 
-// beginRequest asks a holder for a job of each of these orders, up to a point.
+// beginRequest tells a holder to run the jobs of these orders up to a point.
 type beginRequest struct {
 	First, Orders int64
 	Until         Point
@@ -82,10 +81,10 @@ func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
 	return ops, err
 }
 
-// Pause stops the holder and its lock client, which is in the same group.
+// Pause sends SIGSTOP to the holder's process group, which includes its lock library.
 func (h *Holder) Pause() error { return h.signal(syscall.SIGSTOP) }
 
-// Resume lets a stopped holder go on.
+// Resume resumes a paused holder.
 func (h *Holder) Resume() error { return h.signal(syscall.SIGCONT) }
 
 func (h *Holder) signal(s syscall.Signal) error {
@@ -95,11 +94,11 @@ func (h *Holder) signal(s syscall.Signal) error {
 	return nil
 }
 
-// Close ends the holder, even a stopped one.
+// Close terminates the holder, even a paused one.
 func (h *Holder) Close() {
-	_ = h.Resume() // a stopped process could not end
+	_ = h.Resume() // a paused process cannot exit
 	_ = h.Process.Close()
-	_ = h.signal(syscall.SIGKILL) // what is left of its lock client
+	_ = h.signal(syscall.SIGKILL) // the lock library may have survived
 }
 
 func runHolder(ctx context.Context, child *reexec.Child) error {
@@ -122,7 +121,7 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 	}
 	var jobs []*Job
 	return child.Serve(func(request json.RawMessage) (any, error) {
-		var begin *beginRequest // nil asks for the rest
+		var begin *beginRequest // nil means Finish
 		if err := json.Unmarshal(request, &begin); err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ type Job struct {
 	noticed atomic.Int64 // when the client learned it; 0 if it did not
 }
 
-// Granted tells whether the client got the lock.
+// Granted reports whether the client got the lock.
 func (j *Job) Granted() bool { return j.lease != nil }
 
 func (j *Job) hold(ctx context.Context, lease lock.Lease) {
@@ -37,7 +37,7 @@ func (j *Job) hold(ctx context.Context, lease lock.Lease) {
 	}
 }
 
-// lost tells whether the client knows that its lock is lost.
+// lost reports whether the client knows that its lock is lost.
 func (j *Job) lost() bool {
 	if !errors.Is(context.Cause(j.held), lock.ErrLost) {
 		return false
@@ -46,9 +46,9 @@ func (j *Job) lost() bool {
 	return true
 }
 
-// step makes one step in the ledger, unless the lock is lost. A step that was
-// cancelled because the lock was lost had no effect, so its result is Lost. If
-// a transaction's end is unknown, the result is the kind of the error.
+// step runs one ledger operation, unless the lock is lost. An operation that was canceled
+// because the lock was lost had no effect, so its result is Lost. If a transaction's
+// outcome is unknown, the result is the error's kind.
 func (j *Job) step(do func() (result string, err error)) *history.Step {
 	step := &history.Step{InvokedNS: j.client.now()}
 	if j.lost() {
@@ -92,7 +92,7 @@ func (j *Job) checkLeaseOnce() {
 	}
 }
 
-// Read reads the order, and tells whether the job can go on.
+// Read reads the order, and reports whether the job can continue.
 func (j *Job) Read() bool {
 	j.Op.Read = j.step(func() (result string, err error) {
 		j.order, err = j.client.Guard.Read(j.held, j.Op.Order, j.Op.Token)
@@ -135,8 +135,7 @@ func (j *Job) Release(ctx context.Context) {
 	j.Op.Release, j.Op.NoticedNS = step, j.noticed.Load()
 }
 
-// EachGranted does something for all jobs whose locks were granted, all at once, as
-// independent clients would.
+// EachGranted calls do concurrently for every job whose lock was granted.
 func EachGranted(jobs []*Job, do func(*Job)) {
 	var wg sync.WaitGroup
 	for _, j := range jobs {

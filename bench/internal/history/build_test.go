@@ -1,11 +1,12 @@
 package history
 
-// Hand-made histories. Times are small numbers: the checkers know no unit.
+// Builders for test histories. Times are small numbers, since the checkers do not depend
+// on the unit.
 
-// never is the invocation of a release that is not recorded.
+// never, as a release time, means that there was no release.
 const never = -1
 
-// grant is a grant with the moments that the checkers of overlaps look at.
+// grant returns a granted operation.
 func grant(order, invoked, returned, ttl, release int64) Op {
 	o := Op{
 		Client: "first", Order: order, IntendedNS: invoked, TTLNS: ttl,
@@ -17,7 +18,7 @@ func grant(order, invoked, returned, ttl, release int64) Op {
 	return o
 }
 
-// attempt is an acquisition that came to something else than a grant.
+// attempt returns an acquisition that was not granted.
 func attempt(order, invoked, returned int64, result string) Op {
 	o := grant(order, invoked, returned, 100, never)
 	o.Client, o.Acquire.Result = "second", result

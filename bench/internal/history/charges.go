@@ -1,12 +1,10 @@
 package history
 
-// LostCharges counts the charges that the ledger lacks although a client was
-// told that they are done. charges has the number of charges in the ledger, by
-// order.
+// LostCharges counts the acknowledged charges that the ledger lacks. charges has the
+// number of charges in the ledger, by order.
 //
-// Each order counts alone, so that a double charge of one does not hide the
-// loss of another. Failed charges do not count, because the client was not told
-// that they are done.
+// Orders are compared one by one, so that a duplicate charge of one does not mask the loss
+// of another.
 func LostCharges(ops []Op, charges map[int64]int64) int64 {
 	reported := make(map[int64]int64)
 	for i := range ops {
@@ -21,9 +19,9 @@ func LostCharges(ops []Op, charges map[int64]int64) int64 {
 	return lost
 }
 
-// DoubleCharges counts the orders that were charged more than once. charges has
-// the number of charges in the ledger, by order. What clients were told does
-// not matter: a charge whose reply was lost is still a charge.
+// DoubleCharges counts the orders that were charged more than once. charges has the number
+// of charges in the ledger, by order. Acknowledgments do not matter: a charge whose reply
+// was lost is still a charge.
 func DoubleCharges(charges map[int64]int64) int64 {
 	var double int64
 	for _, n := range charges {

@@ -17,10 +17,11 @@ func TestRepeatedTokens(t *testing.T) {
 	}{
 		{"none", nil, 0},
 		{"all different", []Op{token(grant(1, 0, 1, 9, 5), 1), token(grant(1, 10, 11, 9, 15), 2)}, 0},
-		{"none minted", []Op{grant(1, 0, 1, 9, 5), grant(1, 10, 11, 9, 15)}, 0},
+		{"no tokens", []Op{grant(1, 0, 1, 9, 5), grant(1, 10, 11, 9, 15)}, 0},
 		{"the same order", []Op{token(grant(1, 0, 1, 9, 5), 3), token(grant(1, 10, 11, 9, 15), 3)}, 1},
 		{"equal on different orders", []Op{token(grant(1, 0, 1, 9, 5), 3), token(grant(2, 10, 11, 9, 15), 3)}, 1},
-		{"three times", []Op{token(grant(1, 0, 1, 9, 5), 3), token(grant(2, 3, 4, 9, 5), 3), token(grant(3, 6, 7, 9, 8), 3)}, 2},
+		{"three times", []Op{token(grant(1, 0, 1, 9, 5), 3), token(grant(2, 3, 4, 9, 5), 3), token(grant(3, 6, 7, 9, 8), 3)},
+			2},
 		{"two pairs", []Op{token(grant(1, 0, 1, 9, 5), 3), token(grant(2, 3, 4, 9, 5), 4),
 			token(grant(3, 6, 7, 9, 8), 3), token(grant(4, 6, 7, 9, 8), 4)}, 2},
 		{"one was no grant", []Op{token(grant(1, 0, 1, 9, 5), 3), token(attempt(1, 10, 11, Unreplicated), 3)}, 0},
@@ -33,7 +34,7 @@ func TestRepeatedTokens(t *testing.T) {
 }
 
 func TestFalseRejections(t *testing.T) {
-	// Its lease lasts from 100 to 300; it was refused from 120 to 130.
+	// The lease lasts from 100 to 300; the rejected read lasts from 120 to 130.
 	rejected := with(grant(1, 100, 110, 200, 140), func(o *Op) { o.Read = step(120, 130, Stale) })
 	charging := with(rejected, func(o *Op) { o.Read, o.Charge = step(112, 115, Unpaid), step(120, 130, Stale) })
 	tests := []struct {
@@ -45,15 +46,15 @@ func TestFalseRejections(t *testing.T) {
 		{"not refused", []Op{grant(1, 100, 110, 200, 140)}, 0},
 		{"the only holder, reading", []Op{rejected}, 1},
 		{"the only holder, charging", []Op{charging}, 1},
-		{"a repeat is no refusal", []Op{with(charging, func(o *Op) { o.Charge = step(120, 130, Duplicate) })}, 0},
+		{"a repeat is no rejection", []Op{with(charging, func(o *Op) { o.Charge = step(120, 130, Duplicate) })}, 0},
 		{"a holder before it", []Op{grant(1, 0, 99, 200, never), rejected}, 1},
 		{"a holder before it, recorded after it", []Op{rejected, grant(1, 0, 99, 200, never)}, 1},
-		{"another, returned when it was asked for", []Op{grant(1, 0, 100, 200, never), rejected}, 0},
-		{"another, asked for before, returned within", []Op{grant(1, 0, 105, 200, never), rejected}, 0},
+		{"another, returned when it was requested", []Op{grant(1, 0, 100, 200, never), rejected}, 0},
+		{"another, requested before, returned within", []Op{grant(1, 0, 105, 200, never), rejected}, 0},
 		{"another, after it", []Op{rejected, grant(1, 111, 119, 200, never)}, 0},
-		{"another, that returned after the refusal", []Op{rejected, grant(1, 120, 400, 200, never)}, 0},
-		{"another, asked for when the refusal returned", []Op{rejected, grant(1, 130, 140, 200, never)}, 0},
-		{"another, asked for after the refusal", []Op{rejected, grant(1, 131, 140, 200, never)}, 1},
+		{"another, that returned after the rejection", []Op{rejected, grant(1, 120, 400, 200, never)}, 0},
+		{"another, requested when the rejection returned", []Op{rejected, grant(1, 130, 140, 200, never)}, 0},
+		{"another, requested after the rejection", []Op{rejected, grant(1, 131, 140, 200, never)}, 1},
 		{"one before and one after", []Op{grant(1, 0, 50, 200, never), rejected, grant(1, 111, 119, 200, never)}, 0},
 		{"one before and one much later", []Op{grant(1, 0, 50, 200, never), rejected, grant(1, 150, 160, 200, never)}, 1},
 		{"another's grant of another order", []Op{rejected, grant(2, 111, 119, 200, never)}, 1},
@@ -117,7 +118,7 @@ func TestErrorsAndOutcomes(t *testing.T) {
 		with(grant(5, 0, 1, 9, 8), func(o *Op) { o.Read = step(2, 3, Stale) }),
 		with(grant(6, 0, 1, 9, 8), func(o *Op) { o.Charge = step(2, 3, Stale) }),
 		with(grant(7, 0, 1, 9, 8), func(o *Op) { o.Charge = step(2, 3, Duplicate) }),
-		with(grant(8, 0, 1, 9, 8), func(o *Op) { o.Charge = step(2, 3, Held) }), // no answer of a charge
+		with(grant(8, 0, 1, 9, 8), func(o *Op) { o.Charge = step(2, 3, Held) }), // not a valid result of a charge
 	}
 	want := map[string]int64{
 		"redis-timeout": 2, "other": 1, "read: redis-timeout": 1,
@@ -130,7 +131,7 @@ func TestErrorsAndOutcomes(t *testing.T) {
 		t.Errorf("outcomes %+v, want %+v", got, want)
 	}
 	if got := Errors(nil); got == nil || len(got) != 0 {
-		t.Errorf("errors of nothing: %#v, want an empty map", got)
+		t.Errorf("Errors(nil) = %#v, want an empty map", got)
 	}
 }
 
@@ -157,8 +158,8 @@ func TestLongestOutage(t *testing.T) {
 		{"none before the fault", at(400), 150, 450, 250, false, true},
 		{"at the fault", at(150, 400), 150, 450, 250, false, true},
 		{"the one that ends at the fault is before it", at(10, 150, 200), 150, 210, 50, false, true},
-		{"none at all, though asked for", []Op{attempt(1, 200, 210, "redis-connection")}, 150, 450, 300, true, true},
-		{"refusals are no grants", append(at(100, 400), attempt(1, 200, 210, Held)), 150, 450, 300, false, true},
+		{"none at all, though requested", []Op{attempt(1, 200, 210, "redis-connection")}, 150, 450, 300, true, true},
+		{"rejections are no grants", append(at(100, 400), attempt(1, 200, 210, Held)), 150, 450, 300, false, true},
 		{"returned after the end", at(100, 500), 150, 450, 350, true, true},
 		{"no fault", at(100, 400), -1, 450, 0, false, false},
 		{"fault at the end", at(100, 400), 450, 450, 0, false, false},
@@ -186,7 +187,7 @@ func TestFirstGrant(t *testing.T) {
 		ok     bool
 	}{
 		{"first", 0, 205, true},
-		{"first", 200, 350, true}, // not the one invoked at 200, nor the one under way
+		{"first", 200, 350, true}, // excludes the one invoked at 200 and the one in flight
 		{"first", 199, 205, true},
 		{"second", 0, 251, true},
 		{"second", 250, 0, false},

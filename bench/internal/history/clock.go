@@ -2,7 +2,7 @@ package history
 
 import "time"
 
-// Clock tells the time of a trial, in nanoseconds since Start.
+// Clock measures the time of a trial, in nanoseconds since Start.
 type Clock struct{ Start time.Time }
 
 // Now returns the current time.

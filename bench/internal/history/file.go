@@ -63,10 +63,10 @@ func encode(w io.Writer, h Header, ops []Op) error {
 	return compressed.Close()
 }
 
-// validate finds JSON that could be decoded, but is no operation.
+// validate rejects valid JSON that is not an operation.
 func (o *Op) validate() error {
 	if o.Client == "" {
-		return fmt.Errorf("an operation on order %d names no client", o.Order)
+		return fmt.Errorf("an operation on order %d has no client", o.Order)
 	}
 	return nil
 }
@@ -75,9 +75,8 @@ func (o *Op) validate() error {
 // bytes.
 const maxLineBytes = 1 << 20
 
-// Read reads a history that Write wrote. If the file is damaged, cut off or of
-// another kind, the error says so, with the file's name and the line. Read then
-// returns no operations, because the checkers need all of them.
+// Read reads a history file. If the file is corrupt or truncated, the error has its name
+// and the line, and Read returns no operations, because the checkers need all of them.
 func Read(path string) (Header, []Op, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -95,9 +94,9 @@ func decode(r io.Reader) (Header, []Op, error) {
 	plain, err := gzip.NewReader(bufio.NewReader(r))
 	switch {
 	case err == io.EOF:
-		return Header{}, nil, errors.New("it is empty")
+		return Header{}, nil, errors.New("empty file")
 	case errors.Is(err, gzip.ErrHeader):
-		return Header{}, nil, errors.New("it is not compressed by gzip, as histories are")
+		return Header{}, nil, errors.New("not a gzip file")
 	case err != nil:
 		return Header{}, nil, streamError(1, err)
 	}
@@ -106,8 +105,8 @@ func decode(r io.Reader) (Header, []Op, error) {
 	var h Header
 	var ops []Op
 	number := 1
-	// If the file was cut off in the middle of a line, the scanner returns the
-	// rest of it together with the error.
+	// If the file ends in mid-line, the scanner returns the partial line together with the
+	// error.
 	for ; lines.Scan() && lines.Err() == nil; number++ {
 		if number == 1 {
 			if h, err = readHeader(lines.Bytes()); err != nil {
@@ -121,7 +120,7 @@ func decode(r io.Reader) (Header, []Op, error) {
 			err = o.validate()
 		}
 		if err != nil {
-			return Header{}, nil, fmt.Errorf("line %d is no operation: %w", number, err)
+			return Header{}, nil, fmt.Errorf("line %d: invalid operation: %w", number, err)
 		}
 		ops = append(ops, o)
 	}
@@ -129,7 +128,7 @@ func decode(r io.Reader) (Header, []Op, error) {
 	case lines.Err() != nil:
 		return Header{}, nil, streamError(number, lines.Err())
 	case number == 1:
-		return Header{}, nil, errors.New("it has no header, nor anything else")
+		return Header{}, nil, errors.New("no header")
 	}
 	return h, ops, nil
 }
@@ -139,13 +138,13 @@ func readHeader(line []byte) (h Header, err error) {
 		Schema string `json:"schema"`
 	}
 	if err = json.Unmarshal(line, &kind); err == nil && kind.Schema != Schema {
-		return h, fmt.Errorf("it has the schema %q, not %q", kind.Schema, Schema)
+		return h, fmt.Errorf("schema is %q, want %q", kind.Schema, Schema)
 	}
 	if err == nil {
 		err = unmarshal(line, &h)
 	}
 	if err != nil {
-		return h, fmt.Errorf("line 1 is no header: %w", err)
+		return h, fmt.Errorf("line 1: invalid header: %w", err)
 	}
 	return h, nil
 }
@@ -163,13 +162,13 @@ func unmarshal(line []byte, into any) error {
 	return nil
 }
 
-// streamError says what an error in the stream means for the user.
+// streamError describes an error of the gzip stream.
 func streamError(line int, err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("it is cut off, from line %d on: %w", line, err)
+		return fmt.Errorf("truncated at line %d: %w", line, err)
 	case errors.Is(err, bufio.ErrTooLong):
-		return fmt.Errorf("line %d is longer than any operation: %w", line, err)
+		return fmt.Errorf("line %d is too long: %w", line, err)
 	}
-	return fmt.Errorf("it is damaged, from line %d on: %w", line, err)
+	return fmt.Errorf("corrupt at line %d: %w", line, err)
 }

@@ -22,8 +22,7 @@ var header = Header{
 	StartedAt: time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC), FaultNS: -1, TTLNS: 30_000_000_000,
 }
 
-// sampleOps is operations with everything that one can have, in the order in
-// which they returned.
+// sampleOps returns operations that use every field, sorted by return time.
 func sampleOps() []Op {
 	full := with(grant(1, 10, 20, 100, 90), func(o *Op) {
 		o.Token, o.Read, o.Charge = 18446744073709551615, step(21, 30, Unpaid), step(31, 40, Charged)
@@ -52,7 +51,7 @@ func TestFile_RoundTrip(t *testing.T) {
 		t.Errorf("operations\n%s\nwant\n%s", formatOps(ops), formatOps(want))
 	}
 	if shuffled[0].Acquire.ReturnedNS != 31 {
-		t.Error("Write has sorted its caller's operations")
+		t.Error("Write modified its argument")
 	}
 }
 
@@ -93,31 +92,32 @@ func TestRead_CorruptFile(t *testing.T) {
 	flipped := bytes.Clone(whole.Bytes())
 	flipped[len(flipped)-6] ^= 1 // in the checksum
 	head := strings.SplitAfter(unzip(t, whole.Bytes()), "\n")[0]
-	op := `{"client":"first","order":1,"due_ns":1,"ttl_ns":1,"acquire":{"invoked_ns":1,"returned_ns":2,"result":"held"}}` + "\n"
+	op := `{"client":"first","order":1,"due_ns":1,"ttl_ns":1,"acquire":{"invoked_ns":1,"returned_ns":2,"result":"held"}}` +
+		"\n"
 	tests := []struct {
 		name    string
 		content []byte
 		want    string
 	}{
-		{"empty", nil, "it is empty"},
-		{"plain text", []byte(head + op), "not compressed by gzip"},
-		{"only the mark of gzip", whole.Bytes()[:5], "cut off, from line 1 on"},
-		{"without its checksum", whole.Bytes()[:whole.Len()-8], "cut off, from line"},
-		{"a wrong checksum", flipped, "damaged, from line"},
-		{"something after it", append(bytes.Clone(whole.Bytes()), "more"...), "from line"},
-		{"two histories", append(bytes.Clone(whole.Bytes()), whole.Bytes()...), "line 5 is no operation"},
+		{"empty", nil, "empty file"},
+		{"plain text", []byte(head + op), "not a gzip file"},
+		{"gzip magic only", whole.Bytes()[:5], "truncated at line 1"},
+		{"without its checksum", whole.Bytes()[:whole.Len()-8], "truncated at line"},
+		{"a wrong checksum", flipped, "corrupt at line"},
+		{"trailing data", append(bytes.Clone(whole.Bytes()), "more"...), "at line"},
+		{"two histories", append(bytes.Clone(whole.Bytes()), whole.Bytes()...), "line 5: invalid operation"},
 		{"nothing in it", zip(t, ""), "no header"},
-		{"no header", zip(t, op+op), `it has the schema "", not "lockcost/history/v1"`},
-		{"another schema", zip(t, `{"schema":"lockcost/history/v2","more":1}`+"\n"), `it has the schema "lockcost/history/v2"`},
-		{"a header of no JSON", zip(t, "schema\n"), "line 1 is no header"},
-		{"an unknown key in the header", zip(t, strings.Replace(head, "{", `{"extra":1,`, 1)), "line 1 is no header"},
-		{"an operation of no JSON", zip(t, head+op+"client\n"+op), "line 3 is no operation"},
-		{"half an operation", zip(t, head+op+op[:40]), "line 3 is no operation"},
-		{"an unknown key", zip(t, head+strings.Replace(op, "{", `{"extra":1,`, 1)), "line 2 is no operation"},
-		{"an operation of nobody", zip(t, head+op+"{}\n"), "line 3 is no operation: an operation on order 0 names no client"},
-		{"two in a line", zip(t, head+strings.TrimSpace(op)+op), "line 2 is no operation: more than one value"},
-		{"a blank line", zip(t, head+"\n"+op), "line 2 is no operation"},
-		{"a line without end", zip(t, head+strings.Repeat(" ", maxLineBytes+1)), "line 2 is longer"},
+		{"no header", zip(t, op+op), `schema is "", want "lockcost/history/v1"`},
+		{"another schema", zip(t, `{"schema":"lockcost/history/v2","more":1}`+"\n"), `schema is "lockcost/history/v2"`},
+		{"a header that is not JSON", zip(t, "schema\n"), "line 1: invalid header"},
+		{"an unknown key in the header", zip(t, strings.Replace(head, "{", `{"extra":1,`, 1)), "line 1: invalid header"},
+		{"an operation that is not JSON", zip(t, head+op+"client\n"+op), "line 3: invalid operation"},
+		{"half an operation", zip(t, head+op+op[:40]), "line 3: invalid operation"},
+		{"an unknown key", zip(t, head+strings.Replace(op, "{", `{"extra":1,`, 1)), "line 2: invalid operation"},
+		{"no client", zip(t, head+op+"{}\n"), "line 3: invalid operation: an operation on order 0 has no client"},
+		{"two in a line", zip(t, head+strings.TrimSpace(op)+op), "line 2: invalid operation: more than one value"},
+		{"a blank line", zip(t, head+"\n"+op), "line 2: invalid operation"},
+		{"oversized line", zip(t, head+strings.Repeat(" ", maxLineBytes+1)), "line 2 is too long"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -133,13 +133,12 @@ func TestRead_CorruptFile(t *testing.T) {
 				t.Errorf("%v\nwant the file's name and %q", err, test.want)
 			}
 			if ops != nil {
-				t.Errorf("%d operations beside the error", len(ops))
+				t.Errorf("got %d operations, want none", len(ops))
 			}
 		})
 	}
 }
 
-// TestRead_Truncated cuts a history off after each of its bytes.
 func TestRead_Truncated(t *testing.T) {
 	var whole bytes.Buffer
 	if err := encode(&whole, header, sampleOps()); err != nil {
@@ -147,8 +146,8 @@ func TestRead_Truncated(t *testing.T) {
 	}
 	for n := 1; n < whole.Len(); n++ {
 		_, _, err := decode(bytes.NewReader(whole.Bytes()[:n]))
-		if err == nil || !strings.Contains(err.Error(), "cut off") {
-			t.Errorf("cut off after %d of %d bytes: %v", n, whole.Len(), err)
+		if err == nil || !strings.Contains(err.Error(), "truncated") {
+			t.Errorf("truncated after %d of %d bytes: %v", n, whole.Len(), err)
 		}
 	}
 	if _, _, err := decode(&whole); err != nil {
@@ -166,7 +165,7 @@ func TestRead_MissingFile(t *testing.T) {
 
 func TestWrite_ErrorNamesFile(t *testing.T) {
 	dir := t.TempDir()
-	occupied := filepath.Join(dir, "folder"+Extension)
+	occupied := filepath.Join(dir, "dir"+Extension)
 	if err := os.MkdirAll(filepath.Join(occupied, "inside"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -185,8 +184,8 @@ func TestWrite_Atomic(t *testing.T) {
 		t.Fatal(err)
 	}
 	invalid := append(sampleOps(), Op{Order: 9})
-	if err := Write(path, header, invalid); err == nil || !strings.Contains(err.Error(), "order 9 names no client") {
-		t.Errorf("%v, want an error about the operation of nobody", err)
+	if err := Write(path, header, invalid); err == nil || !strings.Contains(err.Error(), "order 9 has no client") {
+		t.Errorf("%v, want an error about the missing client", err)
 	}
 	wantOnly(t, dir, filepath.Base(path))
 	if _, ops, err := Read(path); err != nil || len(ops) != len(sampleOps()) {
@@ -207,11 +206,11 @@ func TestWrite_DiskFull(t *testing.T) {
 	}
 	defer full.Close()
 	if err := encode(full, header, sampleOps()); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("%v, want that there is no space left", err)
+		t.Errorf("%v, want ENOSPC", err)
 	}
 }
 
-// wantOnly fails where the folder has anything but the named.
+// wantOnly fails if dir contains anything but name.
 func wantOnly(t *testing.T, dir, name string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

@@ -56,10 +56,10 @@ func (o *Op) guaranteedUntil() int64 {
 	return min(o.Release.InvokedNS, o.leaseEnd())
 }
 
-// criticalSectionEnd returns how long the holder was certainly still in its critical
-// section, whether or not its lease was over. Without a release, that is until
-// its last step returned. If the holder was told that its lock is lost, it is
-// until then, or until the step in progress returned.
+// criticalSectionEnd returns until when the holder was certainly in its critical section,
+// whether or not its lease had expired. Without a release, that is the return of its last
+// step. A holder that is notified of a lost lock leaves then, or when the step in progress
+// returns.
 func (o *Op) criticalSectionEnd() int64 {
 	last := o.Acquire.ReturnedNS
 	for _, step := range []*Step{o.Read, o.Charge} {

@@ -1,31 +1,25 @@
-// Package history records what the clients of a fault experiment did and were
-// told. It finds locks that were granted twice, tokens that were given twice,
-// and holders that were refused although the lock was theirs.
+// Package history records the operations of the clients in a fault experiment, and checks
+// them for double grants, repeated fencing tokens and false rejections.
 //
-// Times are nanoseconds since the beginning of the trial, on the clock of the
-// process that recorded them. A server acted at some moment between the start
-// and the return of an operation. So a checker reports a fault only if no
-// possible order of events explains what was recorded without one.
+// Times are nanoseconds since the start of the trial, on the recorder's clock. An
+// operation takes effect at some point between its invocation and its return, so a checker
+// reports an anomaly only if no linearization explains the history.
 package history
 
-// Op is one client's attempt at one order: to take its lock, and what the
-// client then did while it held the lock.
+// Op is one client's attempt to acquire an order's lock, with the steps that it ran under
+// the lock.
 type Op struct {
 	Client     string `json:"client"`
 	Order      int64  `json:"order"` // also names the lock's key
 	IntendedNS int64  `json:"due_ns"`
-	// Acquire is the attempt to take the lock. Its result is Granted, Held,
-	// Unreplicated, or the kind of its error.
+	// The result of Acquire is Granted, Held, Unreplicated, or an error's kind.
 	Acquire Step `json:"acquire"`
-	// TTLNS is how long the lock service promises to keep the lock, from when
-	// it was written. 0 if it promises nothing, for example because the lock
-	// ends with a session that began earlier. Such a lock is never reported as
-	// granted twice.
+	// TTLNS is the guaranteed lifetime of the lock, from when it was written. It is 0 if there
+	// is no guarantee; such a lock is never reported as granted twice.
 	TTLNS int64  `json:"ttl_ns"`
 	Token uint64 `json:"token,omitempty"` // 0 if the lock has no tokens
-	// NoticedNS is when the holder was told that its lock is lost, if that was
-	// before its release; 0 if not. After that, it takes no further step of the
-	// job.
+	// NoticedNS is when the holder was notified that its lock is lost, if that was before its
+	// release; otherwise 0. The job takes no further step after that.
 	NoticedNS int64 `json:"noticed_ns,omitempty"`
 	// Retry marks an attempt after the end of the scenario, which tests whether an
 	// unpaid order can still be paid.
@@ -63,7 +57,7 @@ const (
 	Released = "released"
 	// Lost is the result of a release if the lock no longer belonged to the
 	// holder. It is also the result of a read or a charge that was not made, or
-	// was cancelled without effect, because the holder already knew that the
+	// was canceled without effect, because the holder already knew that the
 	// lock was lost.
 	Lost = "lost"
 )

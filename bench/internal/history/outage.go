@@ -2,16 +2,15 @@ package history
 
 import "slices"
 
-// LongestOutage returns the longest time without a grant to any client,
-// of all such times that include the fault or begin after it.
+// LongestOutage returns the longest gap between grants that includes the fault or follows
+// it.
 //
-// Such a time goes from the return of one grant to the return of the next. The
-// first begins at the last grant before the fault, or at the fault if there was
-// none. The last ends at endNS, which must be when clients stopped asking. If
-// the longest time is this last one, open is true: it might have gone on.
+// The first gap starts at the last grant before the fault, or at the fault if there was
+// none. The last ends at endNS, which must be when the load stopped. If that gap is the
+// longest, open is true and ns is a lower bound.
 //
-// ok is false if nothing can be said: there was no fault (faultNS below 0), it
-// came at endNS or later, or no acquisition returned after it.
+// ok is false if there was no fault (faultNS is negative), it came at endNS or later, or
+// no acquisition returned after it.
 func LongestOutage(ops []Op, faultNS, endNS int64) (ns int64, open, ok bool) {
 	if faultNS < 0 || endNS <= faultNS {
 		return 0, false, false
@@ -46,7 +45,7 @@ func LongestOutage(ops []Op, faultNS, endNS int64) (ns int64, open, ok bool) {
 	return ns, false, true
 }
 
-// FirstGrant returns when a client first got a lock that it asked for after
+// FirstGrant returns when a client first got a lock that it requested after
 // afterNS. client "" means any client. Acquisitions that were already in
 // progress at afterNS do not count, because the server may have granted them
 // before. ok is false if there is no such grant.

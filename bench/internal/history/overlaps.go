@@ -2,16 +2,14 @@ package history
 
 import "slices"
 
-// Overlap counts grants that came while another holder was still at work. Each
-// grant counts at most once, in one of the two numbers.
+// Overlap counts grants that came while another holder was in its critical section. Each
+// grant counts at most once.
 type Overlap struct {
 	// DoubleGrants are grants that the lock service must not have made, because
 	// another client's lease was still valid.
 	DoubleGrants int64
-	// OutlivedLeases are all other grants that came while another holder was
-	// still in its critical section. That holder's lease may have been over. So
-	// the lock service kept its promise, but two clients still worked on the
-	// same order.
+	// OutlivedLeases are the other overlapping grants. The earlier lease may have expired, so
+	// the lock service is correct, but two clients still worked on the same order.
 	OutlivedLeases int64
 }
 
@@ -32,8 +30,7 @@ type Overlap struct {
 //
 //	h.returned < g.end and g.returned < h.end,
 //
-// the server has granted the lock twice. This test never accuses a correct
-// server:
+// the server has granted the lock twice. This test has no false positives:
 //
 //   - A release may have taken effect as soon as it was invoked, even if it
 //     failed or its reply was lost. From then on the server may grant the lock
@@ -70,7 +67,7 @@ func Overlaps(ops []Op) Overlap {
 	return found
 }
 
-// overlaps tells whether the grant overlaps any of the others: whether each
+// overlaps reports whether the grant overlaps any of the others: whether each
 // returned before the other's end.
 func (o *Op) overlaps(others []*Op, end func(*Op) int64) bool {
 	return slices.ContainsFunc(others, func(other *Op) bool {

@@ -25,37 +25,40 @@ func TestOverlaps(t *testing.T) {
 		{"release invoked just before the other's return", []Op{grant(1, 0, 10, 100, 29), grant(1, 20, 30, 100, 40)}, 0, 0},
 		{"release invoked at the other's return", []Op{grant(1, 0, 10, 100, 30), grant(1, 20, 30, 100, 40)}, 0, 0},
 		{"release invoked just after the other's return", []Op{grant(1, 0, 10, 100, 31), grant(1, 20, 30, 100, 40)}, 1, 0},
-		{"release failed, invoked before", []Op{with(grant(1, 0, 10, 100, 25), failedRelease), grant(1, 20, 30, 100, 40)}, 0, 0},
-		{"release failed, invoked after", []Op{with(grant(1, 0, 10, 100, 35), failedRelease), grant(1, 20, 30, 100, 40)}, 1, 0},
+		{"release failed, invoked before", []Op{with(grant(1, 0, 10, 100, 25), failedRelease), grant(1, 20, 30, 100, 40)}, 0,
+			0},
+		{"release failed, invoked after", []Op{with(grant(1, 0, 10, 100, 35), failedRelease), grant(1, 20, 30, 100, 40)}, 1,
+			0},
 		{"no release recorded, within the lease", []Op{grant(1, 0, 10, 100, never), grant(1, 20, 30, 100, 40)}, 1, 0},
 		{"no release recorded, after the lease", []Op{grant(1, 0, 10, 100, never), grant(1, 90, 110, 100, 140)}, 0, 0},
 
 		{"just within the lease", []Op{grant(1, 0, 10, 100, 500), grant(1, 20, 99, 100, 120)}, 1, 0},
 		{"when the lease can have ended", []Op{grant(1, 0, 10, 100, 500), grant(1, 20, 100, 100, 120)}, 0, 1},
-		{"past the lease, at work until a step returned", []Op{
+		{"past the lease, working until a step returned", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read, o.Charge = step(11, 12, Unpaid), step(13, 131, Charged) }),
 			grant(1, 110, 130, 100, 140)}, 0, 1},
-		{"past the lease, at work reading", []Op{
+		{"past the lease, working reading", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read = step(11, 131, "connection") }),
 			grant(1, 110, 130, 100, 140)}, 0, 1},
 		{"past the lease, its last step before", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read = step(11, 130, "connection") }),
 			grant(1, 110, 130, 100, 140)}, 0, 0},
-		{"a lock without a lease that is promised", []Op{grant(1, 0, 10, 0, 50), grant(1, 20, 30, 0, 40)}, 0, 1},
-		{"a lease without end", []Op{grant(1, 5, 10, math.MaxInt64, never), grant(1, 1000, 2000, 100, 3000)}, 1, 0},
+		{"no guaranteed TTL", []Op{grant(1, 0, 10, 0, 50), grant(1, 20, 30, 0, 40)}, 0, 1},
+		{"infinite lease", []Op{grant(1, 5, 10, math.MaxInt64, never), grant(1, 1000, 2000, 100, 3000)}, 1, 0},
 
-		// The first to be granted is the last to return: its lease, to 100,
-		// was over before the other, of 112, was asked for.
+		// The first grant returns last: its lease ended at 100, before the other was requested at
+		// 112.
 		{"a reply later than its lease", []Op{grant(1, 0, 120, 100, 130), grant(1, 112, 115, 100, 150)}, 0, 1},
-		{"both under way at once", []Op{grant(1, 0, 30, 100, 50), grant(1, 10, 20, 100, 60)}, 1, 0},
+		{"both in flight at once", []Op{grant(1, 0, 30, 100, 50), grant(1, 10, 20, 100, 60)}, 1, 0},
 		{"returned at the same moment", []Op{grant(1, 0, 30, 100, 50), grant(1, 10, 30, 100, 60)}, 1, 0},
-		{"returned at the same moment, one released at once", []Op{grant(1, 0, 30, 100, 30), grant(1, 10, 30, 100, 60)}, 0, 0},
+		{"returned at the same moment, one released at once", []Op{grant(1, 0, 30, 100, 30), grant(1, 10, 30, 100, 60)}, 0,
+			0},
 
 		{"three within one hold", []Op{
 			grant(1, 0, 10, 100, 90), grant(1, 20, 30, 100, 80), grant(1, 40, 50, 100, 70)}, 2, 0},
-		{"the third meets only the first", []Op{
+		{"the third overlaps only the first", []Op{
 			grant(1, 0, 10, 100, 90), grant(1, 20, 30, 100, 35), grant(1, 40, 50, 100, 70)}, 2, 0},
-		{"the third meets nobody", []Op{
+		{"the third overlaps none", []Op{
 			grant(1, 0, 10, 100, 38), grant(1, 20, 30, 100, 35), grant(1, 40, 50, 100, 70)}, 1, 0},
 		{"double with one, past the lease of another", []Op{
 			grant(1, 0, 10, 50, 500), grant(1, 60, 70, 100, 500), grant(1, 80, 90, 100, 500)}, 1, 1},
@@ -70,9 +73,7 @@ func TestOverlaps(t *testing.T) {
 	}
 }
 
-// TestOverlaps_MatchesBruteForce tries, for pairs of grants with
-// small times, every moment at which a server can have made them. Overlaps is
-// to accuse exactly where none fits.
+// Overlaps must report a double grant exactly if no linearization exists.
 func TestOverlaps_MatchesBruteForce(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	const maxTime = 8
@@ -91,19 +92,18 @@ func TestOverlaps_MatchesBruteForce(t *testing.T) {
 		g, h := pairGrant(), pairGrant()
 		got := Overlaps([]Op{g, h}).DoubleGrants == 1
 		if want := !linearizable(g, h) && !linearizable(h, g); got != want {
-			t.Fatalf("accused: %v, want %v\n%s\n%s", got, want, formatOp(g), formatOp(h))
+			t.Fatalf("double grant = %v, want %v\n%s\n%s", got, want, formatOp(g), formatOp(h))
 		}
 		if got {
 			flagged++
 		}
 	}
 	if flagged < pairs/20 || flagged > pairs*19/20 {
-		t.Errorf("%d of %d pairs accused: the cases are one-sided", flagged, pairs)
+		t.Errorf("%d of %d pairs flagged, want a mix", flagged, pairs)
 	}
 }
 
-// linearizable tells whether a server can have granted g and then, when g's lock
-// was gone, h.
+// linearizable reports whether a correct server can have granted g and then h.
 func linearizable(g, h Op) bool {
 	for wrote := g.Acquire.InvokedNS; wrote <= g.Acquire.ReturnedNS; wrote++ {
 		gone := wrote + g.TTLNS

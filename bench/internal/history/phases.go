@@ -5,21 +5,18 @@ import (
 	"lockcost/results/hlog"
 )
 
-// History has one trial's operations, and the moments that divide the trial.
+// History is a header with its operations.
 type History struct {
 	Header
 	Ops []Op
 }
 
-// Phases returns the responses of granted acquisitions before, during and after
-// the fault. It puts the samples of all trials into one distribution, and does
-// not average percentiles. An acquisition belongs to the phase in which it was
-// invoked. The phase "during" includes the moment of the fault, but not
-// DuringEndNS. Phases without grants are missing.
+// Phases returns the latency of granted acquisitions before, during and after the fault,
+// from the merged samples of all trials. An acquisition belongs to the phase in which it
+// was invoked; "during" is [FaultNS, DuringEndNS). Phases without grants are omitted.
 //
-// A response goes from the invocation to the return. It does not begin at the
-// due time, because operations never wait for a free worker here. Operations
-// that could not start in time are counted separately, as expired.
+// Latency counts from the invocation. There is no coordinated omission, because operations
+// never wait for a worker here; those that could not start in time are counted as expired.
 func Phases(trials []History) map[results.Phase]results.Span {
 	latencies := make(map[results.Phase]*hlog.Histogram)
 	for _, t := range trials {

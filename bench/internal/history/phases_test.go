@@ -10,8 +10,7 @@ import (
 
 const ms = int64(1_000_000)
 
-// steady is n grants invoked from a moment on, one a millisecond, each with
-// the same response.
+// steady returns n grants with the same latency, one per millisecond.
 func steady(n int, from, latency int64) []Op {
 	var ops []Op
 	for i := range int64(n) {
@@ -21,7 +20,7 @@ func steady(n int, from, latency int64) []Op {
 	return ops
 }
 
-// near tells whether got is within the histogram's precision of want.
+// near reports whether got is within the histogram's precision of want.
 func near(got *int64, want int64) bool {
 	return got != nil && math.Abs(float64(*got-want)) <= float64(want)/1000
 }
@@ -35,7 +34,8 @@ func TestPhases_MergesTrials(t *testing.T) {
 		if i == 9 {
 			before = append(steady(89, 0, 2*ms), steady(11, 100*ms, 500*ms)...)
 		}
-		trials = append(trials, History{Ops: before, Header: Header{FaultNS: 200 * ms, DuringEndNS: 300 * ms, EndNS: 1000 * ms}})
+		trials = append(trials,
+			History{Ops: before, Header: Header{FaultNS: 200 * ms, DuringEndNS: 300 * ms, EndNS: 1000 * ms}})
 	}
 	got := Phases(trials)
 	before := got[results.Before]
@@ -56,7 +56,7 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 		attempt(5, 50, 60, Held), attempt(5, 150, 160, "x"), attempt(5, 250, 260, Unreplicated),
 	}
 	got := Phases([]History{{Ops: ops, Header: Header{FaultNS: 100, DuringEndNS: 200, EndNS: 1000}}})
-	want := map[results.Phase][3]int64{ // count, least and greatest response
+	want := map[results.Phase][3]int64{ // count, min and max latency
 		results.Before: {1, 301, 301}, results.During: {2, 1, 301}, results.After: {1, 3, 3},
 	}
 	for phase, w := range want {
@@ -67,18 +67,19 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 	if p := got[results.After].P50NS; p != nil {
 		t.Errorf("P50 %d of one sample", *p)
 	}
-	if got := Phases([]History{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 || got[results.Before].Count != 4 {
+	if got := Phases([]History{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 ||
+		got[results.Before].Count != 4 {
 		t.Errorf("without a fault: %+v, want all 4 before", got)
 	}
 	if got := Phases(nil); len(got) != 0 {
-		t.Errorf("of nothing: %+v", got)
+		t.Errorf("Phases(nil) = %+v, want none", got)
 	}
 }
 
 func TestTimeline_AlignedAtFault(t *testing.T) {
 	trials := []History{
 		{Header: Header{FaultNS: 150 * ms, EndNS: 350 * ms}, Ops: []Op{
-			grant(1, 0, 49*ms, 1, never),             // in the slice from −200 ms
+			grant(1, 0, 49*ms, 1, never),             // in the bucket from −200 ms
 			grant(1, 0, 50*ms, 1, never),             // −100 ms exactly
 			attempt(1, 100*ms, 150*ms-1, Held),       // just before the fault
 			attempt(1, 100*ms, 150*ms, "redis-x"),    // at the fault
@@ -100,13 +101,13 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		{AtNS: 300 * ms, Trials: 1, Granted: 1},
 	}
 	if got := Timeline(trials); !reflect.DeepEqual(got, want) {
-		t.Errorf("slices\n%+v\nwant\n%+v", got, want)
+		t.Errorf("buckets\n%+v\nwant\n%+v", got, want)
 	}
 	if got := Timeline(trials[2:]); got != nil {
-		t.Errorf("slices %+v of a trial without a fault", got)
+		t.Errorf("buckets %+v of a trial without a fault", got)
 	}
 	if got := Timeline(nil); got != nil {
-		t.Errorf("slices %+v of nothing", got)
+		t.Errorf("Timeline(nil) = %+v, want nil", got)
 	}
 }
 
@@ -115,13 +116,13 @@ func TestTimeline_MergesLatencies(t *testing.T) {
 		return History{Ops: steady(60, 101*ms-latency, latency), Header: Header{FaultNS: 0, EndNS: 300 * ms}}
 	}
 	// 120 fast ones in two trials and 60 slow ones in a third return in the
-	// same slice: the median is fast. The next slice has nothing of them.
+	// same bucket: the median is fast. The next bucket has nothing of them.
 	got := Timeline([]History{trial(2 * ms), trial(2 * ms), trial(90 * ms)})
 	if len(got) != 3 || got[1].Granted != 180 || !near(got[1].P50NS, 2*ms) || got[1].P99NS != nil {
-		t.Fatalf("slices %+v, want 180 grants in the second, P50 2 ms, too few for P99", got)
+		t.Fatalf("buckets %+v, want 180 grants in the second, P50 2 ms, too few for P99", got)
 	}
 	if got[2].P50NS != nil || got[0].P50NS != nil {
-		t.Errorf("percentiles in slices without grants: %+v", got)
+		t.Errorf("percentiles in buckets without grants: %+v", got)
 	}
 	var many []History
 	for range 10 {

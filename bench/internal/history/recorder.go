@@ -10,7 +10,7 @@ const chunkOps = 1024
 // to use. Any number of workers may use it at once; it is locked only while it
 // copies one operation.
 //
-// Add every operation, even one that was cancelled, with the steps that it
+// Add every operation, even one that was canceled, with the steps that it
 // reached. If a grant were missing, another one could wrongly look like the
 // latest.
 type Recorder struct {

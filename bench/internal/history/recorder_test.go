@@ -32,7 +32,7 @@ func TestRecorder_Concurrent(t *testing.T) {
 		t.Errorf("%d operations on %d orders, want %d", len(ops), len(orders), workers*each)
 	}
 	if !slices.IsSortedFunc(ops, func(a, b Op) int { return cmp.Compare(a.Acquire.ReturnedNS, b.Acquire.ReturnedNS) }) {
-		t.Error("not in the order of their returns")
+		t.Error("operations are not sorted by return time")
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// simulator is a lock service, a ledger that fences by tokens, and their clients.
-// A server does what it is asked at a random moment between the invocation
-// and the return, both included; times are so small that many are equal.
+// simulator models a lock service, a ledger with fencing tokens, and their clients. An
+// operation takes effect at a random time between its invocation and its return,
+// inclusive. Times are small, so that ties are common.
 type simulator struct {
 	random  *rand.Rand
 	now     int64
@@ -29,7 +29,7 @@ type lockState struct {
 // event is what happens at a server.
 type event struct {
 	at  int64
-	tie int // a random order among those of the same moment
+	tie int // random tie-breaker
 	do  func()
 }
 
@@ -51,9 +51,8 @@ func (w *simulator) at(ns int64, do func()) {
 	heap.Push(&w.events, event{ns, w.random.Int(), do})
 }
 
-// simulate returns what the clients of a service recorded. One that forgets
-// loses its locks and sets its counter back at that moment, as a replica does
-// that is promoted without having them; below 0 it never forgets.
+// simulate returns a random history. At dataLossAt, unless it is negative, the service
+// loses its locks and its counter falls back, as when a lagging replica is promoted.
 func simulate(random *rand.Rand, dataLossAt int64) []Op {
 	w := &simulator{random: random, locks: map[int64]lockState{}, fences: map[int64]uint64{}}
 	for range 4 + random.IntN(20) {
@@ -77,9 +76,7 @@ func simulate(random *rand.Rand, dataLossAt int64) []Op {
 	return ops
 }
 
-// call makes a step that is invoked at a moment, which the server does at a
-// random later one, and which returns at a random one after that. done is
-// told when it returned.
+// call schedules do at a random time after invoked, and passes the completed step to done.
 func (w *simulator) call(invoked int64, do func() string, done func(s Step)) {
 	w.at(invoked+w.delay(), func() {
 		result := do()
@@ -181,7 +178,7 @@ func TestCheckers_NoFalsePositives(t *testing.T) {
 		ops := simulate(rand.New(rand.NewPCG(seed, 1)), -1)
 		overlaps := Overlaps(ops)
 		if overlaps.DoubleGrants != 0 || RepeatedTokens(ops) != 0 || FalseRejections(ops) != 0 {
-			t.Fatalf("seed %d: double grants %d, repeated tokens %d, rightful holders refused %d, of\n%s",
+			t.Fatalf("seed %d: double grants %d, repeated tokens %d, false rejections %d, of\n%s",
 				seed, overlaps.DoubleGrants, RepeatedTokens(ops), FalseRejections(ops), formatOps(ops))
 		}
 		outlived += overlaps.OutlivedLeases
@@ -192,7 +189,7 @@ func TestCheckers_NoFalsePositives(t *testing.T) {
 		}
 	}
 	if outlived == 0 || rejected == 0 {
-		t.Errorf("%d leases outlived, %d holders refused in all: the simulation does not try the checkers", outlived, rejected)
+		t.Errorf("%d leases outlived, %d rejections; want some of each", outlived, rejected)
 	}
 }
 
@@ -210,14 +207,15 @@ func TestCheckers_DetectDataLoss(t *testing.T) {
 			rejected++
 		}
 	}
-	t.Logf("of %d: %d with double grants, %d with repeated tokens, %d with rightful holders refused", simulations, double, repeated, rejected)
+	t.Logf("of %d: %d with double grants, %d with repeated tokens, %d with false rejections",
+		simulations, double, repeated, rejected)
 	if double < simulations/20 || repeated < simulations/20 || rejected < simulations/100 {
-		t.Errorf("of %d, only %d with double grants, %d with repeated tokens, %d with rightful holders refused",
+		t.Errorf("of %d, only %d with double grants, %d with repeated tokens, %d with false rejections",
 			simulations, double, repeated, rejected)
 	}
 }
 
-// formatOp is an operation as a line of JSON.
+// formatOp formats an operation as JSON.
 func formatOp(o Op) string {
 	text, err := json.Marshal(o)
 	if err != nil {

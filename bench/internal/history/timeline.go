@@ -9,36 +9,33 @@ import (
 	"lockcost/results/hlog"
 )
 
-// sliceNS is the length of a slice of the timeline.
-const sliceNS = int64(100 * time.Millisecond)
+// bucketNS is the width of a bucket of the timeline.
+const bucketNS = int64(100 * time.Millisecond)
 
-// bucket collects the data of one slice.
+// bucket accumulates one results.Bucket.
 type bucket struct {
 	results.Bucket
 	latencies []int64 // of granted acquisitions, in nanoseconds
 }
 
-// Timeline returns how acquisitions ended in each 100 ms before and after the
-// fault. It adds up all trials, aligned at their faults: a slice begins exactly
-// at the fault. The slices go from the earliest start of a trial to the latest
-// end, without gaps. Slice.Trials is how many trials were running during the
-// slice or a part of it.
+// Timeline counts the results of acquisitions in buckets of 100 ms, summed over all trials
+// and aligned at their faults. The buckets are contiguous, from the earliest start to the
+// latest end. Bucket.Trials is how many trials overlap the bucket.
 //
-// An acquisition counts in the slice in which it returned. Its response is the
-// same as in Phases. Percentiles are those of all trials' samples together, or
-// nil if there are too few.
+// An acquisition counts in the bucket in which it returned. Percentiles are those of the
+// merged samples, or nil if there are too few.
 //
 // Trials without a fault are left out, because they cannot be aligned. So are
 // acquisitions that returned after the end of their trial.
 func Timeline(trials []History) []results.Bucket {
-	buckets := map[int64]*bucket{} // by number; slot 0 begins at the fault
+	buckets := map[int64]*bucket{} // by index; bucket 0 starts at the fault
 	for _, t := range trials {
 		if t.FaultNS < 0 || t.EndNS <= 0 {
 			continue
 		}
 		for n := t.bucket(0); n <= t.bucket(t.EndNS-1); n++ {
 			if buckets[n] == nil {
-				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * sliceNS}}
+				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * bucketNS}}
 			}
 			buckets[n].Trials++
 		}
@@ -48,8 +45,7 @@ func Timeline(trials []History) []results.Bucket {
 			}
 		}
 	}
-	// One histogram serves all slices, because each takes more memory than the
-	// samples of many slices.
+	// Reuse one histogram: it takes more memory than the samples of many buckets.
 	latency := hlog.NewHistogram()
 	var timeline []results.Bucket
 	for _, n := range slices.Sorted(maps.Keys(buckets)) {
@@ -64,13 +60,13 @@ func Timeline(trials []History) []results.Bucket {
 	return timeline
 }
 
-// bucket returns the number of the slot that contains this moment of the trial.
+// bucket returns the index of the bucket that contains a time.
 func (t *History) bucket(ns int64) int64 {
 	since := ns - t.FaultNS
 	if since < 0 {
-		since -= sliceNS - 1 // rounds down, as everywhere else
+		since -= bucketNS - 1 // rounds down, as everywhere else
 	}
-	return since / sliceNS
+	return since / bucketNS
 }
 
 func (s *bucket) add(o *Op) {

@@ -25,10 +25,10 @@ const pathName = "setnx"
 
 // Plan is one measurement of the replication window.
 type Plan struct {
-	Rate       float64       // grants a second
+	Rate       float64       // grants per second
 	ReplicaRTT time.Duration // added between primary and replica
-	Jitter     time.Duration // width of the range in which one-way delays vary, half on either side
-	Duration   time.Duration // of the measurement, after a second of warm-up
+	Jitter     time.Duration // peak-to-peak variation of the one-way delay
+	Duration   time.Duration // excludes one second of warm-up
 	TTL        time.Duration // of the locks
 	OpTimeout  time.Duration
 }
@@ -70,7 +70,8 @@ func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Win
 		return w, err
 	}
 	plan := load.Plan{
-		Rate: p.Rate, Warmup: time.Second, Duration: p.Duration, Workers: 1024, Timeout: p.OpTimeout, Sleep: stack.SharesDriverCPUs(),
+		Rate: p.Rate, Warmup: time.Second, Duration: p.Duration, Workers: 1024, Timeout: p.OpTimeout,
+		Sleep: stack.SharesDriverCPUs(),
 	}
 	warmup := load.WarmupSlots(plan)
 	var mu sync.Mutex
@@ -89,7 +90,7 @@ func (p Plan) measure(ctx context.Context, provider env.Provider) (w results.Win
 			return lease.Unlock(ctx)
 		}
 	})
-	time.Sleep(p.ReplicaRTT + p.Jitter + 500*time.Millisecond) // for writes that are still on their way
+	time.Sleep(p.ReplicaRTT + p.Jitter + 500*time.Millisecond) // for writes in flight
 	at, watchErr := watcher.close()
 	if err := errors.Join(err, watchErr); err != nil {
 		return w, err
@@ -119,28 +120,29 @@ func compare(granted, seen map[int64]time.Time) (w results.Window) {
 	return w
 }
 
-// keyWatcher listens to a replica, and notes when each key arrived.
+// keyWatcher records when each key arrives on a replica.
 type keyWatcher struct {
 	client *redis.Client
 	pubsub *redis.PubSub
 	done   chan struct{}
 	at     map[int64]time.Time
-	err    error // why it stopped listening; valid once ended is closed
+	err    error // why the subscription ended; valid once done is closed
 }
 
-// watchKeys makes the replica send a message for each key that it writes
-// (https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/). The
-// message takes as long to arrive as the primary's reply to the client that got
-// the lock, so the two times can be compared.
+// watchKeys subscribes to the replica's keyspace notifications
+// (https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/). A notification
+// takes as long to arrive as the primary's reply to the client, so the two times are
+// comparable.
 func watchKeys(ctx context.Context, stack *env.Stack, prefix string) (*keyWatcher, error) {
 	c := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
 	if err := c.ConfigSet(ctx, "notify-keyspace-events", "K$").Err(); err != nil {
-		return nil, errors.Join(fmt.Errorf("asking the replica for notifications: %w", err), c.Close())
+		return nil, errors.Join(fmt.Errorf("enabling keyspace notifications: %w", err), c.Close())
 	}
 	channel := "__keyspace@0__:" + prefix
-	s := &keyWatcher{client: c, pubsub: c.PSubscribe(ctx, channel+"*"), done: make(chan struct{}), at: map[int64]time.Time{}}
+	s := &keyWatcher{client: c, pubsub: c.PSubscribe(ctx, channel+"*"), done: make(chan struct{}),
+		at: map[int64]time.Time{}}
 	if _, err := s.pubsub.ReceiveTimeout(ctx, 5*time.Second); err != nil {
-		return nil, errors.Join(fmt.Errorf("listening to the replica: %w", err), s.pubsub.Close(), c.Close())
+		return nil, errors.Join(fmt.Errorf("subscribing to the replica: %w", err), s.pubsub.Close(), c.Close())
 	}
 	go func() {
 		defer close(s.done)
@@ -160,13 +162,13 @@ func watchKeys(ctx context.Context, stack *env.Stack, prefix string) (*keyWatche
 	return s, nil
 }
 
-// close stops listening and returns what arrived. It returns an error if
-// listening had ended before.
+// close unsubscribes and returns the arrival times. It returns an error if the
+// subscription had ended early.
 func (s *keyWatcher) close() (map[int64]time.Time, error) {
 	var err error
 	select {
 	case <-s.done:
-		err = fmt.Errorf("listening to the replica: %w", s.err)
+		err = fmt.Errorf("subscribing to the replica: %w", s.err)
 	default:
 	}
 	_ = s.pubsub.Close()

@@ -20,7 +20,7 @@ const (
 	electionTimeout = 15 * time.Second
 )
 
-var errNoLeader = errors.New("no member leads")
+var errNoLeader = errors.New("no leader")
 
 // Ensemble is a lock service whose members elect a leader, such as etcd. A single
 // server is an ensemble that always leads.
@@ -133,7 +133,7 @@ func (e *Ensemble) AwaitElection(ctx context.Context) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("nobody was elected in place of %s: %w", e.leader, err)
+		return fmt.Errorf("no leader was elected in place of %s: %w", e.leader, err)
 	}
 	e.electedNS = e.config.Clock.Now()
 	return e.awaitWrite(ctx)

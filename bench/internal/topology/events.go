@@ -55,7 +55,7 @@ func watch(ctx context.Context, r env.Redis, now func() int64) (*watcher, error)
 		open = append(open, c, s)
 		if _, err := s.ReceiveTimeout(ctx, SettleTimeout); err != nil {
 			w.close()
-			return nil, fmt.Errorf("listening to the Sentinel on %s: %w", addr, err)
+			return nil, fmt.Errorf("subscribing to the Sentinel on %s: %w", addr, err)
 		}
 		go w.listen(s.Channel())
 	}
@@ -97,14 +97,13 @@ func (w *watcher) count(name string) (n int64) {
 	return n
 }
 
-// abortReason returns the Sentinels' reason for promoting nobody, if they gave one
-// after this time.
+// abortReason returns why the Sentinels promoted no replica after a time.
 func (w *watcher) abortReason(after int64) string {
 	if e, ok := w.first(after, noGoodReplica, notElected); ok {
-		return "Sentinel said " + e.name + " " + e.text
+		return "Sentinel reported " + e.name + " " + e.text
 	}
 	if e, ok := w.first(after, objectivelyDown); ok {
-		return "the last that Sentinel said of it was " + e.name
+		return "Sentinel's last event was " + e.name
 	}
-	return "no quorum of Sentinels held the primary to be down"
+	return "no quorum of Sentinels marked the primary as down"
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// Every order must be asked for twice, by two clients, the second time within
-// the first's hold.
+// Both clients must request every order, the second while the first holds the lock.
 func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
 	for _, rate := range []float64{10, 99, 100, 1000, 1001} {
 		c := Schedule{Rate: rate, Hold: 3400 * time.Millisecond, Second: 3 * time.Second}
@@ -25,24 +24,24 @@ func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
 				seen = first
 			}
 			if _, twice := seen[a.order]; twice {
-				t.Fatalf("rate %v: order %d is asked for twice as the first, or as the second", rate, a.order)
+				t.Fatalf("rate %v: order %d has two first or two second requests", rate, a.order)
 			}
 			seen[a.order] = attempt{a.client, c.start(slot)}
 		}
 		for order, s := range second {
 			f, ok := first[order]
 			if !ok {
-				t.Fatalf("rate %v: order %d has a second ask and no first", rate, order)
+				t.Fatalf("rate %v: order %d has a second request and no first", rate, order)
 			}
 			if f.client == s.client {
-				t.Errorf("rate %v: client %d asks for order %d twice", rate, f.client, order)
+				t.Errorf("rate %v: client %d requests order %d twice", rate, f.client, order)
 			}
 			if after := s.at - f.at; after >= c.Hold || after < c.Second-time.Duration(4/rate*float64(time.Second)) {
-				t.Errorf("rate %v: the second ask comes %v after the first, which holds for %v", rate, after, c.Hold)
+				t.Errorf("rate %v: the second request comes %v after the first, which holds for %v", rate, after, c.Hold)
 			}
 		}
 		if len(second) < len(first)/2 {
-			t.Errorf("rate %v: %d orders were asked for, and %d of them twice", rate, len(first), len(second))
+			t.Errorf("rate %v: %d orders were requested, and %d of them twice", rate, len(first), len(second))
 		}
 	}
 }

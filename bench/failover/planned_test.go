@@ -10,7 +10,7 @@ import (
 	"lockcost/results"
 )
 
-// manualCell is the scenario manual, changed.
+// manualCell returns the scenario "manual", modified by change.
 func manualCell(t *testing.T, change func(*Scenario)) *cell {
 	t.Helper()
 	c := trialSpec{"manual", "setnx"}.cell(t)
@@ -18,8 +18,7 @@ func manualCell(t *testing.T, change func(*Scenario)) *cell {
 	return c
 }
 
-// An ordered failover has the times that a crash has, and the grants that it
-// loses are counted: here those of a while in which nothing was replicated.
+// A planned failover records the same stages as a crash, and counts its lost locks.
 func TestManual_TimesAndLostGrants(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -53,14 +52,14 @@ func checkPlannedFailover(t *testing.T, o *outcome) {
 		results.FirstGrant, results.FirstGrantA, results.FirstGrantB, results.Outage,
 	} {
 		if o.trial.Times[m] <= 0 {
-			t.Errorf("nothing is known of when it came to this: %s", m)
+			t.Errorf("no time recorded for %s", m)
 		}
 	}
 	if _, counted := o.trial.Events[results.LostGrant]; !counted || o.trial.Metrics["held_at_promotion"] == 0 {
-		t.Errorf("lost grants were counted: %v, of %d locks that were held", counted, o.trial.Metrics["held_at_promotion"])
+		t.Errorf("lost locks checked = %v, held = %d; want true and some", counted, o.trial.Metrics["held_at_promotion"])
 	}
 	if o.trial.FalseFailovers != 0 {
-		t.Errorf("%d failovers are called false, and it was ordered", o.trial.FalseFailovers)
+		t.Errorf("got %d false failovers, want 0", o.trial.FalseFailovers)
 	}
 	written, announced := o.ops.FaultNS+o.trial.Times[results.FirstWrite], o.ops.FaultNS+o.trial.Times[results.Announced]
 	before, between := int64(0), int64(0)
@@ -75,24 +74,22 @@ func checkPlannedFailover(t *testing.T, o *outcome) {
 		}
 	}
 	if before == 0 {
-		t.Error("it was not under load")
+		t.Error("no grants before the failover")
 	}
-	// Until clients are told, the old primary grants what the new one does not
-	// know. Whoever connects anew in that time may be led to the new one.
+	// Until the announcement, the old primary grants locks that the new one lacks. New
+	// connections may already reach the new one.
 	if lost := o.trial.Events[results.LostGrant]; lost < between/2 {
-		t.Errorf("%d lost grants, and %d were granted between the promotion and the news of it", lost, between)
+		t.Errorf("got %d lost locks, want at least half of the %d granted between promotion and announcement", lost, between)
 	}
 }
 
-// Of two replicas the one with priority 0 is never promoted, although it has
-// all that was written, and the other one lacks some of it.
+// A replica with priority 0 is never promoted, even if it has the highest offset.
 func TestCrash_SkipsPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	common := newShared(t)
 	c := trialSpec{"crash-unreplicated:two-replicas", "setnx"}.cell(t)
-	// Sentinel prefers the replica with the larger offset, and among equals
-	// the smaller run id: so the one to be passed over is ahead.
+	// Sentinel prefers the higher offset, so put the replica with priority 0 ahead.
 	c.scenario.Before = []step{
 		forbidPromotion(replicaTwo), stallReplication(firstReplica), requireMarker(secondReplica, true),
 	}
@@ -105,13 +102,13 @@ func TestCrash_SkipsPriority0(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.trial.Reason != "promoted "+replicaOne {
-		t.Errorf("%q, want %s alone", o.trial.Reason, replicaOne)
+		t.Errorf("got %q, want promoted %s", o.trial.Reason, replicaOne)
 	}
 	o.expect(t, events{results.LostGrant: some, results.DoubleGrant: some})
 }
 
-// Nor is it promoted by order: the Sentinel refuses, the trial says why, and
-// the load is none the worse for it.
+// SENTINEL FAILOVER fails if the only replica has priority 0. The trial reports why, and
+// the load is unaffected.
 func TestManual_RefusesPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -121,7 +118,7 @@ func TestManual_RefusesPriority0(t *testing.T) {
 		t.Fatalf("got %v, want Sentinel's refusal", err)
 	}
 	if _, announced := o.trial.Times[results.Announced]; announced || o.trial.FalseFailovers != 0 {
-		t.Errorf("somebody was promoted: %v, %d false failovers", o.trial.Times, o.trial.FalseFailovers)
+		t.Errorf("unexpected promotion: %v, %d false failovers", o.trial.Times, o.trial.FalseFailovers)
 	}
 	if o.trial.Granted == 0 || len(o.trial.Errors) > 0 {
 		t.Errorf("granted %d, errors %v", o.trial.Granted, o.trial.Errors)

@@ -8,10 +8,9 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Acquisitions per second in timed trials of other services than the replicated
-// Redis. They are low because all servers and their disks share a machine with
-// the driver. Independent servers are asked all at once, and the slowest counts.
-// A JVM is slow just after its start.
+// Acquisitions per second in timed trials of quorum services. They are low because all
+// servers and their disks share a machine with the driver, Redlock waits for its slowest
+// node, and a JVM needs to warm up.
 const (
 	leaderRate = 100
 	nodeRate   = 200
@@ -23,7 +22,7 @@ func leaderLosses() []Scenario {
 	return []Scenario{
 		{
 			Name: "leader-killed", Timed: true, Class: results.ClassCrash, Core: true,
-			Summary: "the leader is killed under load, and nothing else is done",
+			Summary: "the leader is killed under load",
 			For:     ensembles,
 			Needs:   Needs{Hold: 3500 * time.Millisecond, Rate: leaderRate},
 			Fault:   []step{kill(leader)},
@@ -48,14 +47,14 @@ func leaderLosses() []Scenario {
 	}
 }
 
-// nodeLosses are the scenarios that lose one of five independent Redis servers,
-// or the only server of another lock service.
+// nodeLosses are the scenarios that lose one of five Redlock nodes, or the only server of
+// another lock service.
 func nodeLosses() []Scenario {
 	redlock := []*lock.Service{workloads.RedlockNodes}
 	return []Scenario{
 		{
 			Name: "server-restarted", Class: results.ClassRestart, Core: true,
-			Summary: "the only server is killed, and started again at once",
+			Summary: "the only server is killed and restarted immediately",
 			For:     singleServers,
 			Needs:   Needs{Hold: 4 * time.Second},
 			Fault:   []step{kill(members), restart(members)},
@@ -63,7 +62,7 @@ func nodeLosses() []Scenario {
 		},
 		{
 			Name: "node-killed", Timed: true, Class: results.ClassCrash, Core: true,
-			Summary: "one of the servers is killed under load, and nothing else is done",
+			Summary: "one of the servers is killed under load",
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate},
 			Fault:   []step{kill(lostNode)},
@@ -71,7 +70,7 @@ func nodeLosses() []Scenario {
 		},
 		{
 			Name: "node-paused", Timed: true, Class: results.ClassPartition, Core: true,
-			Summary: "one of the servers is stopped under load, and goes on a while later",
+			Summary: "one of the servers is paused under load, and resumed after 3 s",
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
 			Fault:   []step{pause(lostNode)},
@@ -91,9 +90,8 @@ func nodeLosses() []Scenario {
 	}
 }
 
-// quorumLossHold is how long locks are held while a majority is away. It outlasts
-// the majority's return, which takes some seconds if two JVMs start on a busy
-// machine.
+// quorumLossHold is the hold time in scenarios that lose the quorum. It outlasts the
+// recovery, which takes seconds if two JVMs start on a busy machine.
 const quorumLossHold = 12 * time.Second
 
 // majorityLosses are the scenarios in which the servers lose their majority.
@@ -109,7 +107,7 @@ func majorityLosses() []Scenario {
 		},
 		{
 			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
-			Summary: "all members run, but the links between them are black-holed for a while",
+			Summary: "all members run, but the network between them is black-holed for 3 s",
 			For:     observableServices(func(s *lock.Service) bool { return s.PeerProxy }),
 			Needs:   Needs{Hold: quorumLossHold, Network: true},
 			Fault:   []step{network(blackHole, peers, members)},

@@ -9,15 +9,15 @@ import (
 	"lockcost/results"
 )
 
-// What becomes of a holder that stood still beyond its lock's TTL, while
-// another did its job: with tokens each of its steps is refused; without, each late write is a second charge, and counted as one.
+// A holder is paused beyond its TTL while another client does its job. With fencing tokens
+// its late steps are rejected; without, each late write is a duplicate charge.
 func TestPausedHolder_LateSteps(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	const read, write = "paused-holder:before-read", "paused-holder:between-read-and-write"
-	outcomes := map[trialSpec]string{ // of the holder's first step after the stop
+	outcomes := map[trialSpec]string{ // result of the holder's first step after the pause
 		{write, "fencing"}:    history.Stale,
-		{write, "combined"}:   history.Duplicate, // its unique key answers before its token does
+		{write, "combined"}:   history.Duplicate, // the unique key is checked before the token
 		{write, "setnx"}:      history.Charged,
 		{write, "setnx-wait"}: history.Charged,
 		{read, "fencing"}:     history.Stale,
@@ -33,7 +33,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 			for order, holder := range grantsOf(o.ops.Ops, env.Clients[0]) {
 				other, ok := grantsOf(o.ops.Ops, env.Clients[1])[order]
 				if !ok || other.Charge == nil || other.Charge.Result != history.Charged {
-					t.Errorf("order %d: the other did %+v", order, other)
+					t.Errorf("order %d: second client got %+v, want a charge", order, other)
 					continue
 				}
 				late++
@@ -52,13 +52,13 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 				}
 			}
 			if n := o.trial.Events[results.DuplicateCharge]; n != duplicates || late == 0 {
-				t.Errorf("%d double charges are counted, there were %d, of %d late holders", n, duplicates, late)
+				t.Errorf("got %d duplicate charges, want %d of %d late holders", n, duplicates, late)
 			}
 		})
 	}
 }
 
-// grantsOf is what a client did of the orders whose locks it was granted.
+// grantsOf returns a client's granted operations, by order.
 func grantsOf(ops []history.Op, client string) map[int64]history.Op {
 	byOrder := map[int64]history.Op{}
 	for _, op := range ops {

@@ -2,8 +2,8 @@ package history
 
 import "testing"
 
-// A holder that is told that its lock is lost is at work no longer, unless a
-// step of its job was under way: then until that returned.
+// A holder leaves its critical section when it is notified of a lost lock, or when the
+// step in progress returns.
 func TestOverlaps_NotifiedHolder(t *testing.T) {
 	op := func(charge *Step, noticed int64) Op {
 		return Op{
@@ -22,11 +22,11 @@ func TestOverlaps_NotifiedHolder(t *testing.T) {
 		first    Op
 		outlived int64
 	}{
-		"never told":                       {op(nil, 0), 1},
-		"told before":                      {op(nil, 9), 0},
-		"told before, and gave up":         {op(&Step{InvokedNS: 40, ReturnedNS: 40, Result: Lost}, 9), 0},
-		"told before, with a charge sent":  {op(&Step{InvokedNS: 8, ReturnedNS: 25, Result: Charged}, 9), 1},
-		"told after the second was let in": {op(nil, 25), 1},
+		"never notified":                      {op(nil, 0), 1},
+		"notified before":                     {op(nil, 9), 0},
+		"notified before, and aborted":        {op(&Step{InvokedNS: 40, ReturnedNS: 40, Result: Lost}, 9), 0},
+		"notified before, with a charge sent": {op(&Step{InvokedNS: 8, ReturnedNS: 25, Result: Charged}, 9), 1},
+		"notified after the second grant":     {op(nil, 25), 1},
 	} {
 		got := Overlaps([]Op{c.first, second})
 		if got.DoubleGrants != 0 || got.OutlivedLeases != c.outlived {
@@ -35,6 +35,6 @@ func TestOverlaps_NotifiedHolder(t *testing.T) {
 	}
 	aborted := op(&Step{InvokedNS: 40, ReturnedNS: 40, Result: Lost}, 9)
 	if kinds := Errors([]Op{aborted}); len(kinds) != 0 {
-		t.Errorf("a charge that was given up is no failure: %v", kinds)
+		t.Errorf("errors of an aborted charge = %v, want none", kinds)
 	}
 }

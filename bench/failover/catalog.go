@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Lock services that trials can break.
+// Lock services that support fault injection.
 var (
 	ensembles         = observableServices(func(s *lock.Service) bool { return s.MaxNodes > 1 })
 	quorumServices    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
@@ -21,8 +21,8 @@ var (
 	allServicesOrNone = append([]*lock.Service{nil}, allServices...)
 )
 
-// observableServices returns the lock services besides Redis that trials can break and
-// that match.
+// observableServices returns the matching lock services, other than Redis, whose locks can
+// be listed.
 func observableServices(match func(*lock.Service) bool) []*lock.Service {
 	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !match(s) })
 }
@@ -57,7 +57,7 @@ func crashes() []Scenario {
 		unreplicated, two,
 		{
 			Name: steadyName, Timed: true, Class: results.ClassCrash, Core: true,
-			Summary: "the primary is killed under load, and nothing else is done",
+			Summary: "the primary is killed under load",
 			Needs:   Needs{Replicas: 1},
 			Fault:   []step{kill(primary)},
 			After:   []step{awaitFailover, awaitGrant, awaitAgreement},
@@ -69,14 +69,13 @@ func crashes() []Scenario {
 			Before: []step{
 				network(env.RouteState{Delay: 25 * time.Millisecond}, replicas, primary), wait(replicationLag),
 			},
-			// If only the process or its machine died, data on its way would
-			// still arrive.
+			// Data in flight would still arrive if only the process or its host died.
 			Fault: []step{network(reset, replicas, primary), kill(primary)},
 			After: []step{awaitFailover, awaitAgreement},
 		},
 		{
 			Name: "crash-during-wait", Class: results.ClassCrash,
-			Summary: "the primary is killed while the replica's acknowledgements are held back",
+			Summary: "the primary is killed while the replica's acknowledgments are delayed",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 100},
 			Before:  []step{network(env.RouteState{HoldRequests: true}, replicas, primary), requireUnacknowledged},
 			Fault:   []step{kill(primary)},
@@ -88,8 +87,8 @@ func crashes() []Scenario {
 			Needs:   Needs{Replicas: 2, Network: true},
 			Before:  []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:   []step{kill(named(topology.Primary, replicaTwo))},
-			// Without a replica no lock could be granted at all, so a double
-			// grant could not show. An operator would bring the replica back too.
+			// Without a replica no lock is granted at all, which would mask a double grant. An
+			// operator would restore the replica too.
 			After: []step{
 				awaitWrite(firstReplica), recordLost, restoreReplica(replicaTwo),
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement,
@@ -133,7 +132,7 @@ func crashes() []Scenario {
 func splitBrains() []Scenario {
 	partition := Scenario{
 		Name: "partition", Class: results.ClassPartition, Core: true,
-		Summary: "the primary and the first client are cut off from all others, later the cut heals",
+		Summary: "the primary and the first client are partitioned from all others, then the network heals",
 		Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true},
 		Fault: []step{
 			network(blackHole, replicas, primary),
@@ -157,8 +156,8 @@ func splitBrains() []Scenario {
 	}
 }
 
-// replicaDowntime is how long the replica is away. Primaries took 2.0 to 2.7 s to
-// refuse writes after a replica fell silent.
+// replicaDowntime is how long the replica is down. With min-replicas-to-write, primaries
+// took 2.0 to 2.7 s to reject writes after a replica stopped responding.
 const replicaDowntime = 3200 * time.Millisecond
 
 // replicaLosses are the scenarios in which the only replica is lost, comes
@@ -171,7 +170,7 @@ func replicaLosses() []Scenario {
 		lose, restore    step
 	}{
 		{"killed", "the replica is killed", false, kill(firstReplica), restart(firstReplica)},
-		{"stopped", "the replica is stopped", false, pause(firstReplica), heal},
+		{"stopped", "the replica is paused", false, pause(firstReplica), heal},
 		{
 			"black-holed", "the replica's replication is black-holed", true,
 			network(blackHole, firstReplica, primary), heal,
@@ -216,7 +215,7 @@ func operatorActions() []Scenario {
 		manual, two,
 		{
 			Name: "replica-rejoin", Timed: true, Class: results.ClassRestart,
-			Summary: "one of two replicas comes back, and copies all of a primary of 64 MiB under load",
+			Summary: "one of two replicas restarts and does a full sync of 64 MiB under load",
 			Needs:   Needs{Replicas: 2, Dataset: 64 << 20, Hold: time.Second},
 			Before:  []step{kill(firstReplica), wait(300 * time.Millisecond)},
 			Fault:   []step{restart(firstReplica)},
