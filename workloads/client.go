@@ -15,7 +15,8 @@ import (
 
 // clientPath returns the path that locks with a library's own client.
 func clientPath(c clients.Client) Path {
-	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis, waitsForReplicas: c.Waits, client: &c}
+	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis,
+		waitsForReplicas: c.Waits, client: &c}
 	for _, service := range Services() {
 		if service.Name == c.Service {
 			p.service = service
@@ -30,11 +31,11 @@ func clientPath(c clients.Client) Path {
 	return p
 }
 
-// Client returns the library that the path locks with; nil for our own code.
+// Client returns the path's lock library, or nil for a built-in locker.
 func (p Path) Client() *clients.Client { return p.client }
 
-// StoredKey returns the name that the lock of key has in Redis. All keys begin
-// with prefix.
+// StoredKey returns the Redis key under which the lock is stored. key must start with
+// prefix.
 func (p Path) StoredKey(prefix, key string) string {
 	if p.client == nil {
 		return key
@@ -42,7 +43,7 @@ func (p Path) StoredKey(prefix, key string) string {
 	return prefix + p.client.Infix + strings.TrimPrefix(key, prefix)
 }
 
-// WithConfig returns the path with a settings file for its library.
+// WithConfig returns a copy of the path whose library reads the given config file.
 func (p Path) WithConfig(file string) Path {
 	client := *p.client
 	client.Config = file
@@ -50,7 +51,7 @@ func (p Path) WithConfig(file string) Path {
 	return p
 }
 
-// openClient starts the library's adapter, or finds the one that is running.
+// openClient starts the library's adapter, or reuses a running one.
 func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*clients.Adapter, error) {
 	target := clients.Target{
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
@@ -62,7 +63,8 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
-		return p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup, Sampled: s.Clients != nil})
+		return p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup,
+			Sampled: s.Clients != nil})
 	}
 	if s.Clients == nil {
 		a, err := start()
@@ -71,17 +73,18 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		}
 		return a, err
 	}
-	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.DialAddr(stack.Redis.Primary)+" "+strings.Join(target.Servers, ","), start)
+	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.DialAddr(stack.Redis.Primary)+" "+
+		strings.Join(target.Servers, ","), start)
 }
 
 const (
-	warmUpLocks   = 20                     // at once
-	warmUpTarget  = 100 * time.Millisecond // for all of them
-	warmUpTimeout = 10 * time.Second       // in total
+	warmUpLocks   = 20                     // concurrent locks per batch
+	warmUpTarget  = 100 * time.Millisecond // a batch this fast ends the warm-up
+	warmUpTimeout = 10 * time.Second
 )
 
-// warmUp lets a client that was just started take locks until it is quick. It
-// ignores errors, because the first real lock will show them.
+// warmUp acquires locks through a new adapter until it responds quickly. It ignores
+// errors, which the first real acquire will report.
 func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
@@ -90,7 +93,7 @@ func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 		var wg sync.WaitGroup
 		for i := range warmUpLocks {
 			wg.Go(func() {
-				if lease, err := a.TryLock(ctx, prefix+"practice:"+strconv.Itoa(i), 0); err == nil {
+				if lease, err := a.TryLock(ctx, prefix+"warmup:"+strconv.Itoa(i), 0); err == nil {
 					_ = lease.Unlock(ctx)
 				}
 			})
@@ -100,8 +103,7 @@ func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 	}
 }
 
-// Clients keeps adapters running between sessions, because a JVM needs some time
-// until it is fast.
+// Clients keeps adapters running across sessions, because a JVM is slow to warm up.
 type Clients struct {
 	mu      sync.Mutex
 	running map[string]*clients.Adapter
@@ -124,7 +126,7 @@ func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)
 	return a, nil
 }
 
-// Close ends the adapters.
+// Close stops the adapters.
 func (c *Clients) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,8 +137,7 @@ func (c *Clients) Close() error {
 	return errors.Join(errs...)
 }
 
-// Err returns why the path's client cannot be used any more. It is nil if the
-// client works, and for our own code.
+// Err returns the error that made the path's adapter unusable, if any.
 func (s *Session) Err() error {
 	if s.adapter == nil {
 		return nil

@@ -15,17 +15,17 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Every lock client takes its lock like our own paths, and tells a holder whose
-// lock has gone so when it releases it.
+// Every library excludes a second holder, and reports a lost lock on release.
 func TestLibraries_AcquireAndLoss(t *testing.T) {
 	envtest.Long(t)
 	settings := Settings{
 		Prefix: "lockcost:client:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 30 * time.Second,
 		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{"zookeeper": 1},
 	}
-	settings.Clients = new(Clients) // one JVM for each path, and not for each session
+	settings.Clients = new(Clients) // one JVM per path instead of one per session
 	defer settings.Clients.Close()
-	specs := []string{"redisson", "redisson:lock=fenced", "redisson:lease=fixed", "spring", "curator", "redis-py", "node-redlock", "rueidislock"}
+	specs := []string{"redisson", "redisson:lock=fenced", "redisson:lease=fixed", "spring", "curator", "redis-py",
+		"node-redlock", "rueidislock"}
 	need := env.Spec{Replicas: 1}
 	for _, spec := range specs {
 		need = need.Merge(mustFind(t, spec).Needs(settings))
@@ -47,32 +47,34 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 				t.Fatal(err)
 			}
 			if fenced := spec == "redisson:lock=fenced"; (lease.Token() > 0) != fenced {
-				t.Errorf("the token is %d", lease.Token())
+				t.Errorf("Token() = %d, want nonzero: %v", lease.Token(), fenced)
 			}
 			if deleted := admin.Del(t.Context(), path.StoredKey(settings.Prefix, key)).Val(); deleted != 1 {
-				t.Errorf("the lock's key is not what it is said to be")
+				t.Errorf("DEL of StoredKey removed %d keys, want 1", deleted)
 			}
-			select { // rueidislock knows it only once Redis has told it
+			select { // rueidislock learns of the loss from an invalidation message
 			case <-lease.Alive().Done():
 			case <-time.After(200 * time.Millisecond):
 			}
 			if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
-				t.Errorf("releasing a lock that has gone: %v, want ErrLost", err)
+				t.Errorf("Unlock of a deleted lock = %v, want ErrLost", err)
 			}
 		})
 	}
 }
 
-// A team's settings apply, but not the servers in them.
+// A config file applies, except for its server addresses.
 func TestLibraries_ConfigFile(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
-	settings := Settings{Prefix: "lockcost:settings:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second, WaitTimeout: 5 * time.Second}
+	settings := Settings{Prefix: "lockcost:settings:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second,
+		WaitTimeout: 5 * time.Second}
 	for spec, c := range map[string]struct {
 		text string
 		ttl  time.Duration
 	}{
-		"redisson":     {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n", 20 * time.Second},
+		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n",
+			20 * time.Second},
 		"redis-py":     {`{"client": {"host": "192.0.2.1", "port": 1}, "lock": {"timeout": 20}}`, 20 * time.Second},
 		"node-redlock": {`{"client": {"sentinels": [{"host": "192.0.2.1", "port": 1}], "name": "theirs"}}`, settings.TTL},
 	} {
@@ -87,7 +89,7 @@ func TestLibraries_ConfigFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			if ttl := lease.(interface{ Lasts() time.Duration }).Lasts(); ttl != c.ttl {
-				t.Errorf("the lock lasts %v, want %v", ttl, c.ttl)
+				t.Errorf("TTL = %v, want %v", ttl, c.ttl)
 			}
 			if err := lease.Unlock(t.Context()); err != nil {
 				t.Error(err)

@@ -12,15 +12,15 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// The two forms of Redis, which env starts itself: the replicated one, and
-// independent servers, of which a majority must grant a lock.
+// The Redis deployments that env starts itself: a replicated one, and the independent
+// nodes of Redlock.
 var (
 	Redis        = &lock.Service{Service: &env.Service{Name: "redis", Title: "Redis"}}
 	RedlockNodes = &lock.Service{Service: &env.Service{Name: "independents", Title: "independent Redis"}, Nodes: 5}
 )
 
-// Services are the other lock services. To add one, write a folder in
-// workloads/lock and add a line here.
+// Services returns the lock services other than Redis. To add one, create a package under
+// workloads/lock and list it here.
 func Services() []*lock.Service {
 	return []*lock.Service{
 		etcd.Service,
@@ -66,7 +66,8 @@ func (p Path) Needs(s Settings) env.Spec {
 		case RedlockNodes:
 			spec.RedlockNodes = cmp.Or(s.Nodes[service.Name], service.Nodes)
 		default:
-			spec = spec.Merge(env.Spec{NoRedis: true, Services: env.Services{service.Service: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
+			spec = spec.Merge(env.Spec{NoRedis: true,
+				Services: env.Services{service.Service: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
 		}
 	}
 	if p.waitsForReplicas {
@@ -75,18 +76,16 @@ func (p Path) Needs(s Settings) env.Spec {
 	return spec
 }
 
-// Durability tells how many servers have a lock, in memory and on disk, when it
-// is granted.
+// Durability describes how many servers store a lock at the time it is granted.
 type Durability struct {
 	Memory int // servers that have it, at least in memory
-	Disk   int // those of them that have synced it to disk
-	Nodes  int // servers of the service
+	Disk   int // those that have also fsynced it
+	Nodes  int // all servers of the service
 }
 
-// Durability tells from the servers' settings where a lock is when the acquire
-// returns. ok is false for a path without locks. A replica that WAIT counts has
-// the lock in memory. If it syncs its append-only file on every write, it has
-// done so before it acknowledges.
+// Durability derives the path's durability from the servers' settings. ok is false for a
+// path without locks. A replica with appendfsync always fsyncs before it acknowledges, so
+// WAIT then implies that the lock is on its disk.
 func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok bool) {
 	switch {
 	case p.Control || p.service == nil:
@@ -101,7 +100,7 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 		if p.needsFsync || all(nodes, fsyncsEachWrite) {
 			d.Disk = d.Memory
 		}
-	case p.service == RedlockNodes: // a majority of all servers, including those that are down
+	case p.service == RedlockNodes: // the quorum counts nodes that are down too
 		d = majority(withRole(servers, "independent"), s.Nodes[RedlockNodes.Name])
 	default:
 		d = majority(withRole(servers, p.service.Name), 0)
@@ -112,8 +111,7 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 	return d, true
 }
 
-// majority returns the durability if a majority of the servers must have a
-// lock. There are at least least servers, even if fewer are known.
+// majority returns the durability of a quorum write to max(len(nodes), minNodes) servers.
 func majority(nodes []env.Server, minNodes int) Durability {
 	n := max(len(nodes), minNodes)
 	d := Durability{Nodes: n, Memory: n/2 + 1}
@@ -123,7 +121,7 @@ func majority(nodes []env.Server, minNodes int) Durability {
 	return d
 }
 
-// fsyncsEachWrite tells whether a server syncs each write to disk before it answers.
+// fsyncsEachWrite reports whether a server fsyncs each write before it replies.
 func fsyncsEachWrite(v env.Server) bool {
 	if fsync, ok := v.Settings["fsync"]; ok { // all services except Redis
 		return fsync == "yes"

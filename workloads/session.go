@@ -16,11 +16,9 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// Each pool has a connection for every worker, up to these limits, because with
-// thousands of connections we would measure the connections. Waits for a
-// connection are recorded, and the verdict mentions them. Several drivers that
-// make one load share the ledger's limit, because MySQL and MariaDB accept only
-// some 150 connections by default.
+// A pool has one connection per worker, up to these limits; beyond them, connection
+// overhead would dominate. Pool waits are recorded and reported. Multiple drivers split
+// the ledger's limit, because max_connections is low by default.
 const (
 	redisPool   = 256
 	redlockPool = 128 // for each server
@@ -28,8 +26,7 @@ const (
 	maxPool     = 4096
 )
 
-// Session is a path that is open on a stack. It has its own connections, which
-// are already established.
+// Session is a path with established connections to a stack.
 type Session struct {
 	Locker lock.Locker
 	Guard  ledger.Guard // nil without a ledger
@@ -40,8 +37,8 @@ type Session struct {
 
 	connections
 	watchdog      *redis.Watchdog  // nil if no lock is renewed
-	adapter       *clients.Adapter // nil for our own code
-	sharedAdapter bool             // the adapter outlasts the session
+	adapter       *clients.Adapter // nil for a built-in locker
+	sharedAdapter bool             // the adapter outlives the session
 	ownsDB        bool
 }
 
@@ -111,7 +108,8 @@ func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...le
 }
 
 // connect connects to the services. config is for Redis only.
-func (c *connections) connect(ctx context.Context, stack *env.Stack, services []*lock.Service, config redis.Config, s Settings) (err error) {
+func (c *connections) connect(ctx context.Context, stack *env.Stack, services []*lock.Service, config redis.Config,
+	s Settings) (err error) {
 	c.services = map[*lock.Service]lock.Client{}
 	for _, service := range services {
 		switch service {
@@ -119,14 +117,15 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 			c.redis, err = redis.OpenWarm(ctx, config)
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
-				return errors.New("the stack has no independent Redis servers: give --redlock-at host:port,…")
+				return errors.New("no Redlock nodes: set --redlock-at host:port,…")
 			}
 			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
 		default:
 			access := stack.Services[service.Name]
 			access.Addrs = dialAddrs(stack, access.Addrs)
 			var client lock.Client
-			if client, err = service.Open(ctx, access, lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
+			if client, err = service.Open(ctx, access,
+				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
 				c.services[service] = client
 			}
 		}
@@ -137,7 +136,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 	return nil
 }
 
-// dialAddrs returns the addresses to dial for the servers, which may be links.
+// dialAddrs maps server addresses to the addresses to dial, which may be proxies.
 func dialAddrs(stack *env.Stack, addrs []string) []string {
 	all := make([]string, len(addrs))
 	for i, addr := range addrs {
@@ -146,8 +145,7 @@ func dialAddrs(stack *env.Stack, addrs []string) []string {
 	return all
 }
 
-// readMargin is how much longer than the longest possible wait a client waits
-// for a reply, if no deadline ends the operation earlier.
+// readMargin is added to the longest expected wait to get the socket read timeout.
 const readMargin = time.Second
 
 func (p Path) config(r env.Redis, s Settings) redis.Config {
@@ -156,7 +154,7 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 		size = min(size, redlockPool)
 	}
 	if p.client != nil {
-		size = 1 // only to look at the server
+		size = 1 // only for preflight checks
 	}
 	if given := p.value("pool"); given != "" {
 		size, _ = strconv.Atoi(given) // checked when the option was parsed
@@ -172,8 +170,8 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	}
 }
 
-// Check checks that the servers have the features and rights that the path
-// needs. Its error says what is missing and what to try.
+// Check verifies that the servers have the features and permissions that the path needs.
+// The error names what is missing and suggests a fix.
 func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 	if session.redis != nil {
 		needs := redis.Requirements{
@@ -287,8 +285,8 @@ func (s *Session) Renewals() (r redis.Renewals, ok bool) {
 	return s.watchdog.Renewals(), true
 }
 
-// SessionsLost returns how many sessions with lock services have ended unexpectedly.
-// Each one ends with all locks that it held.
+// SessionsLost returns how many lock service sessions have expired or been disconnected,
+// each losing all its locks.
 func (s *Session) SessionsLost() (n int64) {
 	for _, client := range s.services {
 		n += client.SessionsLost()

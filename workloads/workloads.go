@@ -1,6 +1,5 @@
-// Package workloads has the catalogue of paths. A path is one way to do a
-// protected job: a locker, and a guard in the ledger. Services lists the lock
-// services.
+// Package workloads is the catalog of paths. A path is one way to protect the job: a
+// locker, plus a guard in the ledger.
 package workloads
 
 import (
@@ -21,47 +20,47 @@ type Path struct {
 	Name    string
 	Summary string // one line
 	Kind    Kind   // what makes it safe
-	Control bool   // measured beside the paths, but not compared with them
+	Control bool   // measured for reference, but not ranked
 	options []option
 	chosen  map[string]string
 
 	service          *lock.Service // the service for its locks; nil for none
-	waitsForReplicas bool          // needs replicas that acknowledge
-	needsFsync       bool          // needs Redis to sync its append-only file on each write
-	tokens           bool          // can mint tokens in Redis
+	waitsForReplicas bool
+	needsFsync       bool // needs appendfsync always
+	tokens           bool // can mint tokens in Redis
 	locker           func(lockerDeps) (lock.Locker, error)
-	guard            func(*ledger.DB) ledger.Guard // nil for the plain one, which does not guard
-	schemaChange     string                        // the column that guard needs, with its article; "" for none
-	client           *clients.Client               // nil for our own code
+	guard            func(*ledger.DB) ledger.Guard // nil for no guard
+	schemaChange     string                        // what the guard needs, such as "a version column"
+	client           *clients.Client               // nil for a built-in locker
 }
 
-// Kind is what makes a path safe, if anything does.
+// Kind classifies paths by what their safety rests on.
 type Kind string
 
 const (
 	KindControl    Kind = "control"    // no lock at all
-	KindSingleNode Kind = "one-server" // one server is enough to grant a lock
-	KindReplicated Kind = "servers"    // several servers have the lock when it is granted
+	KindSingleNode Kind = "one-server" // acknowledged by one server
+	KindReplicated Kind = "servers"    // acknowledged by several servers
 	KindGuarded    Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock
 )
 
 // option is a setting of one path. It is written name:option=value.
 type option struct {
 	name   string
-	values []string // allowed values, the default first; nil for a number from 1
+	values []string // allowed values, default first; nil for a positive integer
 	help   string
 }
 
 // Settings are common to all paths of a run.
 type Settings struct {
-	Prefix         string // of keys; the tables have their own: Tables
+	Prefix         string // key prefix
 	OpTimeout      time.Duration
 	AcquireTimeout time.Duration // 0: one attempt
 	WaitReplicas   int
 	WaitTimeout    time.Duration
-	TTL            time.Duration // of locks, and of the sessions that hold them
-	Workers        int           // operations at the same time; determines the size of the pools
-	Drivers        int           // programs that together load the same servers; 0 means one
+	TTL            time.Duration // lock and session TTL
+	Workers        int           // maximum concurrent operations; sizes the pools
+	Drivers        int           // driver processes sharing the servers; 0 means 1
 	Ledger         bool
 	Tables         string // prefix of the ledger's tables
 	LedgerPool     int    // connections to the ledger; 0 for the default
@@ -73,13 +72,13 @@ type Settings struct {
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
-	// SameProcessGroup keeps lock clients in this process's group.
+	// SameProcessGroup keeps adapters in this process's group, so that they receive its
+	// signals.
 	SameProcessGroup bool
 }
 
-// Find returns the path for a name with options, such as "setnx",
-// "setnx-wait:round-trips=2" or "setnx:form=script:pool=4". own has the user's
-// lock clients, which replace ours of the same name.
+// Find parses a path spec such as "setnx", "setnx-wait:round-trips=2" or
+// "setnx:form=script:pool=4". Custom clients override built-in paths of the same name.
 func Find(spec string, custom ...clients.Client) (Path, error) {
 	name, rest, _ := strings.Cut(strings.TrimSpace(spec), ":")
 	var all []Path
@@ -112,7 +111,7 @@ func (p *Path) set(setting string) error {
 	i := slices.IndexFunc(p.options, func(o option) bool { return o.name == name })
 	switch {
 	case i < 0 && len(p.options) == 0:
-		return fmt.Errorf("path %s has no options, and so no %q", p.Name, name)
+		return fmt.Errorf("path %s has no options, got %q", p.Name, name)
 	case i < 0:
 		return fmt.Errorf("path %s has no option %q: its options are %s", p.Name, name, p.OptionsHelp())
 	case !given:
@@ -165,7 +164,8 @@ func (p Path) Options() map[string]string {
 // Label returns the path's name with its options, sorted by name.
 func (p Path) Label() string {
 	label := p.Name
-	for _, o := range slices.SortedFunc(slices.Values(p.options), func(a, b option) int { return strings.Compare(a.name, b.name) }) {
+	for _, o := range slices.SortedFunc(slices.Values(p.options),
+		func(a, b option) int { return strings.Compare(a.name, b.name) }) {
 		if value, given := p.chosen[o.name]; given {
 			label += ":" + o.name + "=" + value
 		}
@@ -186,17 +186,16 @@ func (p Path) value(name string) string {
 	return ""
 }
 
-// Guarded tells whether the ledger helps to keep the path safe.
+// Guarded reports whether the path has a guard in the ledger.
 func (p Path) Guarded() bool { return p.guard != nil || p.value("guard") == "token" }
 
-// NeedsLedger tells whether the path cannot run without a ledger, because it
-// takes no lock or gets its tokens from the ledger.
+// NeedsLedger reports whether the path cannot run without a ledger, because it has no lock
+// service or gets its tokens from the ledger.
 func (p Path) NeedsLedger() bool {
 	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
 }
 
-// SchemaChange returns what the ledger must have for the path, such as a version
-// column.
+// SchemaChange describes the schema change that the guard requires, or returns "none".
 func (p Path) SchemaChange() string {
 	switch {
 	case p.value("guard") == "token":
@@ -222,14 +221,13 @@ func (p Path) guardFunc() func(*ledger.DB) ledger.Guard {
 	return p.guard
 }
 
-// Remote tells whether the path uses a lock service, so that its cost depends
-// on the distance to the service.
+// Remote reports whether the path uses a lock service, so that its cost depends on the
+// client RTT.
 func (p Path) Remote() bool { return p.service != nil }
 
-// Synced tells whether the path needs a Redis that syncs its append-only file
-// before each reply.
+// Synced reports whether the path needs Redis to run with appendfsync always.
 func (p Path) Synced() bool { return p.needsFsync }
 
-// Replicated tells whether the path waits for replicas, so that its cost
-// depends on the distance to them.
+// Replicated reports whether the path waits for replicas, so that its cost depends on the
+// replica RTT.
 func (p Path) Replicated() bool { return p.waitsForReplicas }

@@ -12,8 +12,8 @@ import (
 	"lockcost/env"
 )
 
-// cpuTime returns the processor time of a node that runs on this machine. For a
-// container it includes all processes, if its control group tells.
+// cpuTime returns the CPU time of a local node. For a container it is that of the whole
+// cgroup, if available.
 func cpuTime(n env.Node) (time.Duration, bool) {
 	if n.PID == 0 {
 		return 0, false
@@ -33,8 +33,8 @@ func cpuTime(n env.Node) (time.Duration, bool) {
 // clockTick is the unit of the times in /proc.
 const clockTick = 10 * time.Millisecond
 
-// childrenTime returns the processor time of a process's children: PostgreSQL
-// has one for each connection. Source: proc_pid_stat(5), cutime and cstime.
+// childrenTime returns the CPU time of a process's children: PostgreSQL forks one per
+// connection. See cutime and cstime in proc_pid_stat(5).
 func childrenTime(pid int) (used time.Duration) {
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	if err != nil {
@@ -42,7 +42,7 @@ func childrenTime(pid int) (used time.Duration) {
 	}
 	_, rest, _ := strings.Cut(string(text), ") ")
 	if fields := strings.Fields(rest); len(fields) > 14 {
-		for _, field := range fields[13:15] { // children that have ended
+		for _, field := range fields[13:15] { // children that have exited
 			n, _ := strconv.Atoi(field)
 			used += time.Duration(n) * clockTick
 		}
@@ -59,9 +59,8 @@ func childrenTime(pid int) (used time.Duration) {
 	return used
 }
 
-// cgroupTime returns the processor time of a process's control group, version 2
-// or 1. Source: the kernel's documentation, "Control Group v2", cpu.stat, and
-// "CPU Accounting Controller", cpuacct.usage.
+// cgroupTime returns the CPU time of a process's cgroup, from cpu.stat (v2) or
+// cpuacct.usage (v1).
 func cgroupTime(pid int) (time.Duration, bool) {
 	groups, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cgroup"))
 	if err != nil {
@@ -70,7 +69,7 @@ func cgroupTime(pid int) (time.Duration, bool) {
 	for line := range strings.Lines(string(groups)) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(parts) != 3 || parts[2] == "/" {
-			continue // the root group has all processes of the machine
+			continue // the root cgroup covers the whole machine
 		}
 		switch {
 		case parts[1] == "":
@@ -89,7 +88,7 @@ func cgroupTime(pid int) (time.Duration, bool) {
 	return 0, false
 }
 
-// statField reads one field from a file of names and numbers.
+// statField reads one value from a file of "name value" lines.
 func statField(path, field string) (int64, bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {

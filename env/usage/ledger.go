@@ -39,11 +39,13 @@ func (l *ledger) read(ctx context.Context) (env.Reading, error) {
 	if l.err != nil {
 		return env.Reading{}, l.err
 	}
-	status, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL STATUS WHERE Variable_name IN ('"+strings.Join(ledgerStatus, "','")+"')")
+	status, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL STATUS WHERE Variable_name IN ('"+
+		strings.Join(ledgerStatus, "','")+"')")
 	if err != nil {
 		return env.Reading{}, err
 	}
-	variables, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog','version')")
+	variables, err := env.QueryMap(ctx, l.db,
+		"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog','version')")
 	if err != nil {
 		return env.Reading{}, err
 	}
@@ -53,7 +55,8 @@ func (l *ledger) read(ctx context.Context) (env.Reading, error) {
 	r.Parse(env.Commands, status["Questions"])
 	r.Parse(env.Fsyncs, status["Innodb_data_fsyncs"])
 	// env/assembly enables this counter. Reading it needs extra rights.
-	commits, err := env.QueryMap(ctx, l.db, "SELECT name, count FROM information_schema.innodb_metrics WHERE name = 'trx_rw_commits' AND time_enabled IS NOT NULL")
+	commits, err := env.QueryMap(ctx, l.db, "SELECT name, count FROM information_schema.innodb_metrics WHERE name = "+
+		"'trx_rw_commits' AND time_enabled IS NOT NULL")
 	if n, found := commits["trx_rw_commits"]; err == nil && found {
 		r.Parse(env.Commits, n)
 	}

@@ -8,7 +8,7 @@ import (
 	"lockcost/env/reexec"
 )
 
-// The links of a stack's network run in a process of their own.
+// Proxies run in a subprocess that re-executes the test binary.
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())

@@ -9,10 +9,10 @@ import (
 	"lockcost/env"
 )
 
-// redisReader is a Redis or a Sentinel.
+// redisReader reads the counters of a Redis server or a Sentinel.
 type redisReader struct {
 	client     *redis.Client
-	storesData bool // it stores data
+	storesData bool // false for a Sentinel
 }
 
 func newRedis(o *redis.Options, storesData bool) redisReader {
@@ -21,8 +21,8 @@ func newRedis(o *redis.Options, storesData bool) redisReader {
 
 func (s redisReader) close() error { return s.client.Close() }
 
-// read asks for INFO. INFO's numbers do not include its own command and reply
-// yet, so we add both. Then they cancel out between two readings.
+// read parses INFO. Its counters do not include the INFO command and reply themselves, so
+// both are added here.
 func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	text, err := s.client.Info(ctx).Result()
 	if err != nil {
@@ -34,7 +34,7 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	r.Parse(env.BytesOut, info["total_net_output_bytes"])
 	r.Parse(env.Commands, info["total_commands_processed"])
 	if _, known := r.Values[env.BytesOut]; known {
-		const frame = 9 // $, a length of four digits, and two line ends
+		const frame = 9 // RESP bulk string: "$", a four-digit length and two CRLFs
 		r.Values[env.BytesOut] += float64(len(text) + frame)
 		r.Values[env.Commands]++
 	}
@@ -53,10 +53,11 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	return r, nil
 }
 
-// readReplication separates the replicas' bytes from the clients'. Redis reports
-// them since 7.0 and includes them in its totals, so we subtract them.
+// readReplication separates replication traffic from client traffic. Since 7.0, Redis
+// reports it separately but also includes it in the totals.
 func readReplication(r env.Reading, info map[string]string) {
-	for counter, field := range map[env.Counter]string{env.BytesIn: "total_net_repl_input_bytes", env.BytesOut: "total_net_repl_output_bytes"} {
+	for counter, field := range map[env.Counter]string{env.BytesIn: "total_net_repl_input_bytes",
+		env.BytesOut: "total_net_repl_output_bytes"} {
 		v, err := strconv.ParseFloat(info[field], 64)
 		if _, known := r.Values[counter]; known && err == nil {
 			r.Values[counter] -= v
@@ -69,11 +70,10 @@ func readReplication(r env.Reading, info map[string]string) {
 	r.Parse(env.Replication, info[field])
 }
 
-// readFsyncs counts the syncs of a Redis without an append-only file: none. With
-// one, Redis does not count them.
+// readFsyncs reports zero fsyncs if AOF is off. Redis has no counter for AOF fsyncs.
 func readFsyncs(r env.Reading, info map[string]string) {
 	if info["aof_enabled"] != "0" {
-		r.Unknown[env.Fsyncs] = "Redis does not count those of its append-only file"
+		r.Unknown[env.Fsyncs] = "Redis does not count AOF fsyncs"
 		return
 	}
 	r.Values[env.Fsyncs] = 0

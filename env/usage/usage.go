@@ -1,7 +1,6 @@
-// Package usage reads what the servers of a stack have used so far: processor
-// time, bytes, commands, fsyncs. The numbers only grow, so the use in a period
-// is the difference of two readings. They come from Redis's INFO, the ledger's
-// SHOW GLOBAL STATUS, the other lock services, and this machine's kernel.
+// Package usage reads the cumulative resource counters of a stack's servers: CPU time,
+// bytes, commands and fsyncs. Usage over a period is the difference between two readings.
+// The counters come from the servers' own statistics and from the kernel.
 package usage
 
 import (
@@ -13,8 +12,7 @@ import (
 	"lockcost/env"
 )
 
-// rdbSaves is the number of snapshots that a Redis has written. It is not in
-// env.Counters.
+// rdbSaves counts RDB snapshots. It is internal and not in env.Counters.
 const rdbSaves env.Counter = "saves"
 
 // since returns the difference between two readings.
@@ -27,11 +25,11 @@ func since(before, r env.Reading) env.Reading {
 		case !hasCur && r.Unknown[c] != "":
 			used.Unknown[c] = r.Unknown[c]
 		case hasCur && !hasPrev:
-			used.Unknown[c] = cmp.Or(before.Unknown[c], "the server did not tell before")
+			used.Unknown[c] = cmp.Or(before.Unknown[c], "missing from the previous reading")
 		case c == env.Fsyncs && hasCur && r.Values[rdbSaves] != before.Values[rdbSaves]:
-			used.Unknown[c] = "Redis does not count those of its snapshots, and wrote one"
+			used.Unknown[c] = "Redis wrote a snapshot and does not count its fsyncs"
 		case hasCur && cur < prev:
-			used.Unknown[c] = "the server was started anew meanwhile"
+			used.Unknown[c] = "the server restarted"
 		case hasCur:
 			used.Values[c] = cur - prev
 		}
@@ -39,7 +37,7 @@ func since(before, r env.Reading) env.Reading {
 	return used
 }
 
-// Usage has a reading for each server, by name.
+// Usage maps node names to readings.
 type Usage map[string]env.Reading
 
 // Since returns what was used between before and u.
@@ -85,8 +83,8 @@ func NewMeter(s *env.Stack) *Meter {
 	return m
 }
 
-// Read reads every server. If a server does not answer, only its processor time
-// may be known, from the kernel.
+// Read reads all servers concurrently. For a server that does not respond, only the CPU
+// time from the kernel may be known.
 func (m *Meter) Read(ctx context.Context) Usage {
 	readings := make([]env.Reading, len(m.nodes))
 	var wg sync.WaitGroup
@@ -96,7 +94,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 			if err != nil {
 				r = env.NewReading()
 				for _, c := range env.Counters {
-					r.Unknown[c] = "it did not answer: " + err.Error()
+					r.Unknown[c] = "no response: " + err.Error()
 				}
 			}
 			if used, ok := cpuTime(n); ok {
@@ -114,7 +112,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 	return u
 }
 
-// Close closes the connections. Closing a nil Meter is harmless.
+// Close closes the connections. It is a no-op on a nil Meter.
 func (m *Meter) Close() error {
 	if m == nil {
 		return nil
@@ -126,7 +124,7 @@ func (m *Meter) Close() error {
 	return errors.Join(errs...)
 }
 
-// serviceReader is a server of a lock service.
+// serviceReader reads the counters of a lock service's server.
 type serviceReader struct {
 	env.Node
 	access env.Access

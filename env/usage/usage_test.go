@@ -15,10 +15,9 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, RedlockNodes: 1, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
+var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, RedlockNodes: 1,
+	Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
-// The readings show exactly what a known number of commands used. Reading itself
-// does not count.
 func TestMeter_Counters(t *testing.T) {
 	s := processtest.Start(t, fullSpec)
 	m := NewMeter(s)
@@ -59,7 +58,7 @@ func TestMeter_Counters(t *testing.T) {
 			t.Errorf("%s of %s: %v (%v: %q), want %v to %v", c, node, v, ok, used[node].Unknown[c], low, high)
 		}
 	}
-	between("primary", env.Commands, n, n+100) // a Sentinel and the replica ask it too
+	between("primary", env.Commands, n, n+100) // plus commands from the Sentinel and the replica
 	between("primary", env.BytesIn, n*size, n*(size+80))
 	between("primary", env.BytesOut, 5*n, 8*n)
 	between("primary", env.Replication, n*size, n*(size+80))
@@ -74,7 +73,8 @@ func TestMeter_Counters(t *testing.T) {
 		between(node.Name, env.CPU, 0, 60e9)
 	}
 	if used["primary"].Values[env.CPU] <= used["sentinel-1"].Values[env.CPU] {
-		t.Errorf("2000 writes took %v ns of the primary, and a Sentinel %v", used["primary"].Values[env.CPU], used["sentinel-1"].Values[env.CPU])
+		t.Errorf("primary CPU = %v ns, want more than the Sentinel's %v",
+			used["primary"].Values[env.CPU], used["sentinel-1"].Values[env.CPU])
 	}
 	for _, node := range []string{"etcd-1", "zookeeper-1"} {
 		for _, c := range []env.Counter{env.BytesIn, env.Commands, env.Fsyncs} {
@@ -85,8 +85,6 @@ func TestMeter_Counters(t *testing.T) {
 	}
 }
 
-// If a server has ended or restarted, its reading says so. The other servers are
-// still read.
 func TestMeter_ServerDown(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1})
 	m := NewMeter(s)
@@ -97,21 +95,21 @@ func TestMeter_ServerDown(t *testing.T) {
 	}
 	used := m.Read(t.Context()).Since(before)
 	if reason := used["replica-1"].Unknown[env.Commands]; reason == "" {
-		t.Errorf("of a dead server: %+v", used["replica-1"])
+		t.Errorf("killed replica: got %+v, want unknown commands", used["replica-1"])
 	}
 	if _, ok := used["primary"].Values[env.Commands]; !ok {
-		t.Errorf("of its primary: %+v", used["primary"])
+		t.Errorf("primary: got %+v, want a command count", used["primary"])
 	}
 	if _, err := s.Faults.Restart(t.Context(), "replica-1"); err != nil {
 		t.Fatal(err)
 	}
 	afterRestart := m.Read(context.WithoutCancel(t.Context())).Since(before)
 	if _, ok := afterRestart["replica-1"].Values[env.BytesOut]; ok && afterRestart["replica-1"].Values[env.BytesOut] < 0 {
-		t.Errorf("of one that was started anew: %+v", afterRestart["replica-1"])
+		t.Errorf("restarted replica: got %+v, want no negative counter", afterRestart["replica-1"])
 	}
 }
 
-// Only the servers themselves know their processor time if we did not start them.
+// Without a PID, CPU time is known only if the server reports it.
 func TestMeter_ExternalServers(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Services: env.Services{etcd.Servers: 1}})
 	for i := range s.Nodes {
@@ -123,15 +121,14 @@ func TestMeter_ExternalServers(t *testing.T) {
 	used := m.Read(t.Context()).Since(u)
 	for _, node := range []string{"primary", "etcd-1"} {
 		if _, ok := used[node].Values[env.CPU]; !ok {
-			t.Errorf("%s tells its own: %q", node, used[node].Unknown[env.CPU])
+			t.Errorf("%s: CPU time is unknown (%s), want the server's own figure", node, used[node].Unknown[env.CPU])
 		}
 	}
 	if _, ok := used["ledger"].Values[env.CPU]; ok || used["ledger"].Unknown[env.CPU] == "" {
-		t.Errorf("the ledger's: %+v", used["ledger"])
+		t.Errorf("ledger: got %+v, want unknown CPU time", used["ledger"])
 	}
 }
 
-// The processor time of a container is that of all its processes.
 func TestMeter_ContainerCgroup(t *testing.T) {
 	s := containertest.Start(t, env.Spec{Ledger: true})
 	m := NewMeter(s)
@@ -140,10 +137,10 @@ func TestMeter_ContainerCgroup(t *testing.T) {
 	for _, node := range s.Nodes {
 		used, ok := cgroupTime(node.PID)
 		if !ok || used <= 0 {
-			t.Errorf("%s has no control group of its own: %v, %v", node.Name, used, ok)
+			t.Errorf("cgroupTime(%s) = %v, %v, want a positive time", node.Name, used, ok)
 		}
 		if u[node.Name].Values[env.CPU] <= 0 {
-			t.Errorf("%s: %+v", node.Name, u[node.Name])
+			t.Errorf("%s: got %+v, want positive CPU time", node.Name, u[node.Name])
 		}
 	}
 }

@@ -8,30 +8,28 @@ import (
 	"time"
 )
 
-// If a COMMIT gets no reply, we ask the ledger whether it was executed. We ask
-// every resolveInterval until the ledger answers, for at most resolveGrace after
-// the operation's deadline.
+// After an unacknowledged COMMIT, the outcome is polled every resolveInterval, until
+// resolveGrace past the operation's deadline.
 const (
 	resolveGrace    = 2 * time.Second
 	resolveInterval = 50 * time.Millisecond
 )
 
-// charge is the charge for one order, with what its guard adds to the
-// transaction.
+// charge describes the transaction that charges one order.
 type charge struct {
 	order      int64
-	attempt    uint64 // the same in every try, so that a retry finds the work of an earlier one
+	attempt    uint64 // constant across retries, so that a retry can find an earlier commit
 	token      uint64
 	marker     bool   // insert a marker row first
 	unique     bool   // subject the charge to the unique key of its table
 	update     string // marks the order as paid, under the guard's conditions
-	args       []any  // of update
-	errNoMatch error  // the error if update matches no row
+	args       []any  // arguments of update
+	errNoMatch error  // returned if update matches no row
 }
 
 // newCharge returns the charge for o without any condition.
 func (d *DB) newCharge(o Order, token uint64) charge {
-	if o.attempt == 0 { // o was not read here
+	if o.attempt == 0 { // o did not come from Read
 		o.attempt = newID()
 	}
 	return charge{
@@ -100,8 +98,8 @@ func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
 // errDuplicate is returned by write if the order has been charged already.
 var errDuplicate = errors.New("the order has been charged already")
 
-// isRejection tells whether err is the guard's decision and not a fault. The
-// connection can still be used then.
+// isRejection reports whether err is a guard's decision, which leaves the connection
+// usable.
 func isRejection(err error) bool {
 	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrUnknownOrder)
 }
@@ -113,10 +111,9 @@ type commitError struct{ err error }
 func (e *commitError) Error() string { return "COMMIT not confirmed: " + e.err.Error() }
 func (e *commitError) Unwrap() error { return e.err }
 
-// transact makes the charge in one transaction. It sends the statements as
-// text, because the Commit of sql.Tx takes no context: if the ledger is silent,
-// it would block until the connection's read timeout. When transact returns nil
-// or a server's error, no transaction is open.
+// transact makes the charge in one transaction. It avoids sql.Tx, whose Commit takes no
+// context and would block on an unresponsive server. If transact returns nil or a server
+// error, no transaction is left open.
 func (d *DB) transact(ctx context.Context, conn *sql.Conn, c charge) error {
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return err
@@ -124,7 +121,7 @@ func (d *DB) transact(ctx context.Context, conn *sql.Conn, c charge) error {
 	return d.writeAndCommit(ctx, conn, c)
 }
 
-// writeAndCommit makes the charge in an open transaction, and ends the transaction.
+// writeAndCommit makes the charge in an open transaction, and commits or rolls back.
 func (d *DB) writeAndCommit(ctx context.Context, conn *sql.Conn, c charge) error {
 	if err := d.write(ctx, conn, c); err != nil {
 		// If the rollback fails, the server undoes the transaction when the
@@ -170,8 +167,8 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	return err
 }
 
-// recoverCommit returns nil if a COMMIT without a reply was executed, and lost if it
-// was not.
+// recoverCommit returns nil if an unacknowledged COMMIT took effect, and lost if it did
+// not.
 func (d *DB) recoverCommit(ctx context.Context, c charge, lost *commitError) error {
 	charged, err := d.resolve(ctx, c)
 	switch {
@@ -183,7 +180,7 @@ func (d *DB) recoverCommit(ctx context.Context, c charge, lost *commitError) err
 	return lost
 }
 
-// resolve finds out whether a COMMIT without a reply was executed.
+// resolve reports whether an unacknowledged COMMIT took effect.
 func (d *DB) resolve(ctx context.Context, c charge) (charged bool, err error) {
 	end := time.Now()
 	if deadline, ok := ctx.Deadline(); ok && deadline.After(end) {
@@ -210,10 +207,9 @@ func (d *DB) resolve(ctx context.Context, c charge) (charged bool, err error) {
 	}
 }
 
-// chargeExists tells whether the ledger has this charge. It first locks the order's
-// row. The transaction that sent the COMMIT holds that lock until it is
-// committed or rolled back, so the answer is final. It reads the charges only
-// after that, because a transaction's first consistent read fixes its snapshot.
+// chargeExists reports whether the charge was committed. It first locks the order's row,
+// which the transaction in doubt holds until it ends, so the result is final. The order
+// matters: under REPEATABLE READ, the first plain read fixes the snapshot.
 func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, error) {
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return false, err

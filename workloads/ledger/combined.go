@@ -3,7 +3,7 @@ package ledger
 import "context"
 
 // combined checks the fence and the unique key in one transaction. The fence
-// stops an overtaken holder; the unique key stops a second charge even if the
+// stops a stale holder; the unique key stops a second charge even if the
 // fence was reset, for example by restoring a backup.
 type combined struct{ fencing }
 
@@ -13,9 +13,8 @@ type combined struct{ fencing }
 // commit).
 func (d *DB) Combined() Guard { return combined{fencing{d}} }
 
-// Charge returns Duplicate if the order has been charged by anybody. Otherwise
-// it returns Stale if another reading has raised the fence since, and Charged
-// if not. If a charge is refused, its marker is rolled back.
+// Charge returns Duplicate if the order is already charged, Stale if another holder has
+// raised the fence, and Charged otherwise.
 func (g combined) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	c := g.charge(o, token)
 	c.marker = true

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A holder that has been overtaken is stale until its successor has charged,
-// and a repeat after that.
+// A superseded holder gets Stale until its successor has charged, and Duplicate
+// afterwards.
 func TestCombined_StaleHolder(t *testing.T) {
 	f := newFixture(t)
 	g := f.Combined()
@@ -14,7 +14,7 @@ func TestCombined_StaleHolder(t *testing.T) {
 	successor := mustRead(t, g, 1, 8)
 	mustCharge(t, g, old, 7, Stale)
 	if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.markers); n != 0 {
-		t.Errorf("%d markers were left of a charge that was refused", n)
+		t.Errorf("got %d markers after a rejected charge, want 0", n)
 	}
 	mustCharge(t, g, successor, 8, Charged)
 	mustCharge(t, g, old, 7, Duplicate)
@@ -28,15 +28,14 @@ func TestCombined_StaleHolder(t *testing.T) {
 	}
 }
 
-// The unique key refuses what the fence lets through: a newer holder that
-// does not look whether the order is paid.
+// The unique key rejects what fencing accepts: a newer holder that ignores Order.Paid.
 func TestCombined_DuplicateWithNewerToken(t *testing.T) {
 	f := newFixture(t)
 	g := f.Combined()
 	mustCharge(t, g, mustRead(t, g, 1, 7), 7, Charged)
 	mustCharge(t, g, mustRead(t, g, 1, 8), 8, Duplicate)
 	mustCharge(t, f.Token(), mustRead(t, f.Token(), 2, 7), 7, Charged)
-	mustCharge(t, f.Token(), mustRead(t, f.Token(), 2, 8), 8, Charged) // known: the fence alone does not
+	mustCharge(t, f.Token(), mustRead(t, f.Token(), 2, 8), 8, Charged) // fencing alone charges twice
 	if got, want := f.audit(t), (Audit{Orders: 2, Charges: 3, Duplicated: 1}); got != want {
 		t.Errorf("audit %+v, want %+v", got, want)
 	}
@@ -48,7 +47,7 @@ func TestCombined_RequiresToken(t *testing.T) {
 		t.Errorf("%v, want ErrNoToken", err)
 	}
 	held := mustRead(t, f.Combined(), 1, 3)
-	mustCharge(t, f.Combined(), Order{ID: 1, holder: newID()}, 3, Stale) // an equal token of another grant
+	mustCharge(t, f.Combined(), Order{ID: 1, holder: newID()}, 3, Stale) // same token, different holder
 	mustCharge(t, f.Combined(), held, 3, Charged)
 }
 

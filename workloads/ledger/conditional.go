@@ -2,10 +2,10 @@ package ledger
 
 import "context"
 
-// conditional charges an order only if it is still unpaid at the time of the
-// write. InnoDB's UPDATE locks the row and reads its latest version, so of two
-// concurrent charges the second matches no row. This relies on an order never
-// going back to unpaid; if it can, use Version.
+// conditional charges an order only if it is still unpaid at the time of the write. UPDATE
+// locks the row and evaluates its condition on the latest version, in InnoDB and in
+// PostgreSQL, so the second of two concurrent charges matches no row. This relies on an
+// order never going back to unpaid; if it can, use Version.
 type conditional struct{ plain }
 
 // Conditional returns the guard that adds "AND paid = 0" to the update. It needs

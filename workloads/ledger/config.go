@@ -37,7 +37,8 @@ func Config(dsn string) (*mysql.Config, error) {
 		return nil, err
 	}
 	if cfg.ClientFoundRows {
-		return nil, errors.New("ledger: clientFoundRows=true makes the server report rows matched instead of rows changed, and guards that count rows would let every repeat pass: remove it from the data source name")
+		return nil, errors.New("ledger: clientFoundRows=true makes the server report rows matched instead of rows changed, " +
+			"and guards that count rows would let every repeat pass: remove it from the data source name")
 	}
 	return cfg, nil
 }
@@ -49,7 +50,8 @@ func parse(dsn string) (*mysql.Config, error) {
 		return nil, badDSN(err)
 	}
 	if cfg.DBName == "" {
-		return nil, fmt.Errorf("ledger: the data source name for %s has no database: add its name after the slash, as in user:password@tcp(%s)/lockcost", cfg.Addr, cfg.Addr)
+		return nil, fmt.Errorf("ledger: the data source name for %s has no database: add its name after the slash, "+
+			"as in user:password@tcp(%s)/lockcost", cfg.Addr, cfg.Addr)
 	}
 	cfg.InterpolateParams = true
 	cfg.ParseTime = false

@@ -7,7 +7,8 @@ import (
 )
 
 func TestConfig_Overrides(t *testing.T) {
-	cfg, err := Config("bench:secret@tcp(127.0.0.1:3306)/lockcost?parseTime=true&multiStatements=true&autocommit=0&readTimeout=7s")
+	cfg, err := Config(
+		"bench:secret@tcp(127.0.0.1:3306)/lockcost?parseTime=true&multiStatements=true&autocommit=0&readTimeout=7s")
 	if err != nil {
 		t.Fatal(err)
 	}

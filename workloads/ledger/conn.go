@@ -41,8 +41,8 @@ type conn struct {
 	clock *timer.Clock
 	timer timer.Timer // nil without an RTT
 
-	// mu keeps Close, which the driver calls when a context ends, from closing the
-	// timer during a wait.
+	// mu keeps Close, which the driver calls on cancellation, from closing the timer during a
+	// wait.
 	mu     sync.Mutex
 	closed bool
 }

@@ -10,7 +10,7 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// beginOther opens a transaction of somebody else, and executes statement in it.
+// beginOther executes statement in a new transaction on a separate connection.
 func (f *fixture) beginOther(t *testing.T, statement string, args ...any) *sql.Tx {
 	t.Helper()
 	p, err := newPool(f.cfg, 1)
@@ -29,17 +29,16 @@ func (f *fixture) beginOther(t *testing.T, statement string, args ...any) *sql.T
 	return tx
 }
 
-// lockRow makes a rival that holds the order's row.
+// lockRow locks the order's row in a separate transaction.
 func (f *fixture) lockRow(t *testing.T, order int64) *sql.Tx {
 	t.Helper()
 	return f.beginOther(t, "SELECT id FROM "+f.DB.tables.orders+" WHERE id = ? FOR UPDATE", order)
 }
 
-// awaitTimeout only keeps a test that is wrong from hanging.
 const awaitTimeout = 20 * time.Second
 
-// awaitStatements returns the server's ids of the session's connections that
-// execute a statement which begins with text, once there are n of them.
+// awaitStatements waits until n connections are executing a statement that starts with
+// text, and returns their IDs.
 func (f *fixture) awaitStatements(t *testing.T, text string, n int) []int64 {
 	t.Helper()
 	for deadline := time.Now().Add(awaitTimeout); time.Now().Before(deadline); {
@@ -64,7 +63,7 @@ func (f *fixture) awaitStatements(t *testing.T, text string, n int) []int64 {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	t.Fatalf("the server never had %d of %q under way", n, text)
+	t.Fatalf("timed out waiting for %d running %q statements", n, text)
 	return nil
 }
 
@@ -73,7 +72,6 @@ type result struct {
 	err     error
 }
 
-// chargeAsync charges in the background.
 func chargeAsync(ctx context.Context, g Guard, o Order) <-chan result {
 	done := make(chan result, 1)
 	go func() {
@@ -108,7 +106,6 @@ func TestCharge_KilledInTransaction(t *testing.T) {
 	mustCharge(t, f.UniqueKey(), mustRead(t, f.UniqueKey(), 1, 0), 0, Charged)
 }
 
-// A connection killed while it was idle costs nothing but a new one.
 func TestCharge_IdleConnectionKilled(t *testing.T) {
 	f := newFixtureSize(t, 1)
 	for id, g := range []Guard{f.Plain(), f.Token(), f.UniqueKey(), f.Version()} {
@@ -123,9 +120,8 @@ func TestCharge_IdleConnectionKilled(t *testing.T) {
 	}
 }
 
-// Two repeats that wait for a marker which is then rolled back both hold a
-// shared lock on its place and both want it for themselves: InnoDB breaks
-// the deadlock, and that is no duplicate.
+// Two inserts that wait for a marker both get a shared lock when it is rolled back, and
+// then deadlock in InnoDB. The victim must retry, not report a duplicate.
 func TestCharge_DeadlockIsRetried(t *testing.T) {
 	f := newFixture(t)
 	g := f.UniqueKey()
@@ -146,12 +142,13 @@ func TestCharge_DeadlockIsRetried(t *testing.T) {
 			t.Errorf("order %d: %v, want one charged and one duplicate", id, counts)
 		}
 	}
-	if n := f.count(t, "SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Innodb_deadlocks'"); n == 0 {
-		t.Error("no deadlock happened: the test shows nothing")
+	if n := f.count(t,
+		"SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Innodb_deadlocks'"); n == 0 {
+		t.Error("got no deadlock, want at least one")
 	}
 }
 
-// Whoever holds the marker may yet roll back.
+// A lock wait timeout is not a duplicate: the other transaction may still roll back.
 func TestCharge_LockWaitTimeout(t *testing.T) {
 	f := newFixture(t)
 	g := f.bypass(t, "innodb_lock_wait_timeout=1").UniqueKey()
@@ -165,7 +162,7 @@ func TestCharge_LockWaitTimeout(t *testing.T) {
 			t.Errorf("order %d: %v, %v (%s), want a lock timeout", o.ID, outcome, err, Kind(err))
 		}
 		rival.Rollback()
-		mustCharge(t, g, o, 0, Charged) // no marker of ours was left
+		mustCharge(t, g, o, 0, Charged) // the failed attempt left no marker
 	}
 }
 
@@ -183,9 +180,7 @@ func TestCharge_Deadline(t *testing.T) {
 	mustCharge(t, f.UniqueKey(), o, 0, Charged)
 }
 
-// A COMMIT under way when its operation ends is not given up on before it is
-// known what became of it. BACKUP STAGE is MariaDB's own way
-// to hold commits back.
+// Charge resolves an in-flight COMMIT even after its context is canceled.
 func TestCharge_CanceledDuringCommit(t *testing.T) {
 	f := newFixture(t)
 	o := mustRead(t, f.Plain(), 1, 0)
@@ -207,7 +202,6 @@ func TestCharge_CanceledDuringCommit(t *testing.T) {
 	}
 }
 
-// What became of a COMMIT is not looked for before it is decided.
 func TestResolve_WaitsForPendingTransaction(t *testing.T) {
 	f := newFixture(t)
 	for order, end := range map[int64]func(*sql.Tx) error{1: (*sql.Tx).Commit, 2: (*sql.Tx).Rollback} {
@@ -236,8 +230,7 @@ func TestResolve_WaitsForPendingTransaction(t *testing.T) {
 	}
 }
 
-// backup returns a connection that holds all commits back until its BACKUP
-// STAGE END.
+// backup blocks all commits until BACKUP STAGE END is sent on the returned connection.
 func (f *fixture) backup(t *testing.T) *sql.Conn {
 	t.Helper()
 	p, err := newPool(f.cfg, 1)
@@ -264,7 +257,7 @@ func TestRead_TracesPoolWait(t *testing.T) {
 	ctx := pool.WithTrace(t.Context(), &trace)
 	mustRead(t, f.Plain(), 1, 0)
 	if _, err := f.Plain().Read(ctx, 1, 0); err != nil || trace.Wait != 0 {
-		t.Errorf("%v, waited %v with a connection free", err, trace.Wait)
+		t.Errorf("idle pool: got %v after waiting %v, want no error and no wait", err, trace.Wait)
 	}
 	lock := f.lockRow(t, 1)
 	done := chargeAsync(t.Context(), f.Plain(), Order{ID: 1})
@@ -273,7 +266,7 @@ func TestRead_TracesPoolWait(t *testing.T) {
 	defer cancel()
 	_, err := f.Plain().Read(short, 2, 0)
 	if Kind(err) != "ledger-pool-timeout" || trace.Wait == 0 {
-		t.Errorf("%v (%s), waited %v with the only connection in use", err, Kind(err), trace.Wait)
+		t.Errorf("exhausted pool: got %v (%s) after waiting %v, want a pool timeout", err, Kind(err), trace.Wait)
 	}
 	lock.Rollback()
 	if r := <-done; r.err != nil {

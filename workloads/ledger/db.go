@@ -15,10 +15,9 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// DB has one session's connections to the ledger, at most size of them. Each
-// stage of a job, a Read or a Charge, uses one connection until it ends. If
-// none is free, the stage waits, and the pool trace in its context records the
-// wait. DB is safe for concurrent use.
+// DB is a fixed-size connection pool to the ledger. Each Read or Charge uses one
+// connection, and time spent waiting for it is added to the context's pool.Trace. DB is
+// safe for concurrent use.
 type DB struct {
 	pool   *sql.DB
 	sem    *pool.Semaphore
@@ -35,9 +34,9 @@ type Option func(*DB)
 // WithRTT adds rtt to every round trip to the ledger.
 func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.rtt = rtt } }
 
-// Open prepares a session with at most size connections to the ledger. It uses
-// the tables that CreateTables made under prefix. It checks that the ledger
-// answers, accepts us, has the tables, and allows that many connections.
+// Open returns a pool of at most size connections, for the tables that CreateTables
+// created under prefix. It verifies the credentials, the tables and the server's
+// connection limit.
 func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) (*DB, error) {
 	cfg, err := Config(dsn)
 	if err != nil {
@@ -96,18 +95,19 @@ func (d *DB) check(ctx context.Context, size int) error {
 	if err := row.Scan(&all, &user); err != nil {
 		return explain(d.cfg, err)
 	}
-	const want = "%d connections for the session and 1 for its tables are wanted: raise it to %d or more, or use fewer workers"
+	const want = "%d connections for the session and 1 for its tables are wanted: raise it to %d or more, " +
+		"or use fewer workers"
 	if size+1 > all {
 		return fmt.Errorf("ledger at %s: max_connections is %d, and "+want, d.cfg.Addr, all, size, size+1)
 	}
 	if user > 0 && size+1 > user {
-		return fmt.Errorf("ledger at %s: max_user_connections of user %q is %d, and "+want, d.cfg.Addr, d.cfg.User, user, size, size+1)
+		return fmt.Errorf("ledger at %s: max_user_connections of user %q is %d, and "+want, d.cfg.Addr, d.cfg.User, user,
+			size, size+1)
 	}
 	return nil
 }
 
-// Fill opens all connections of the session, so that no operation has to wait
-// for a handshake. Call it before you use the session.
+// Fill opens all connections, so that no operation waits for a handshake.
 func (d *DB) Fill(ctx context.Context) error {
 	err := pool.Fill(ctx, d.sem.Size(), func(ctx context.Context) (func(), error) {
 		conn, err := d.pool.Conn(ctx)
@@ -122,10 +122,10 @@ func (d *DB) Fill(ctx context.Context) error {
 	return nil
 }
 
-// Close closes the session's connections.
+// Close closes all connections.
 func (d *DB) Close() error { return d.pool.Close() }
 
-// PoolWait returns the total time that stages have waited for a connection.
+// PoolWait returns the total time spent waiting for a connection.
 func (d *DB) PoolWait() time.Duration { return d.sem.Waited() }
 
 // PoolSize returns the number of connections.
@@ -143,8 +143,8 @@ func (d *DB) withSlot(ctx context.Context, f func() error) error {
 	return f()
 }
 
-// retryIdempotent runs a stage whose statements can be repeated without harm. If the
-// connection is lost, it tries again on another one.
+// retryIdempotent runs f, which must be idempotent, and retries after a lost connection or
+// a deadlock.
 func (d *DB) retryIdempotent(ctx context.Context, f func(*sql.Conn) error) error {
 	return d.withSlot(ctx, func() error {
 		var r retries
@@ -182,17 +182,17 @@ func discard(c *sql.Conn) {
 	_ = c.Raw(func(any) error { return driver.ErrBadConn })
 }
 
-// retries counts how often a stage has been tried again.
+// retries counts the retries of one Read or Charge.
 type retries struct{ lost, deadlocks int }
 
-// The limits. One lost connection is an accident; a second one in the same
-// stage means that the ledger is gone.
+// Retry limits. A second lost connection in one operation suggests that the server is
+// down.
 const (
 	maxReconnects = 1
 	maxDeadlocks  = 5
 )
 
-// allow tells whether to try again after err.
+// allow reports whether to retry after err.
 func (r *retries) allow(ctx context.Context, err error) bool {
 	switch {
 	case ctx.Err() != nil:
@@ -207,10 +207,8 @@ func (r *retries) allow(ctx context.Context, err error) bool {
 	return false
 }
 
-// Mint returns a fencing token from the ledger's own sequence. It is greater
-// than all earlier ones. InnoDB keeps the sequence after a restart (MySQL from
-// 8.0, MariaDB from 10.2.4), and even without that our rows would restore it.
-// If a reply is lost, that token is skipped and another one is minted.
+// Mint returns a fencing token from the ledger's sequence, greater than all earlier ones.
+// The sequence survives a restart. If a reply is lost, that token is skipped.
 func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	var token int64
 	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
@@ -227,6 +225,5 @@ func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	return uint64(token), nil
 }
 
-// newID returns 64 random bits, so that no other reading or process has the
-// same number. The runtime seeds the generator from the system.
+// newID returns a random ID that is unique across processes.
 func newID() uint64 { return rand.Uint64() }

@@ -52,7 +52,7 @@ func TestToken_StrictlyGreater(t *testing.T) {
 			t.Errorf("Read with token %d after 7: %v, want ErrStale", token, err)
 		}
 	}
-	mustCharge(t, g, held, 7, Charged) // the refused ones changed nothing
+	mustCharge(t, g, held, 7, Charged) // the rejected reads changed nothing
 	if o := mustRead(t, g, 1, 1<<63+5); !o.Paid {
 		t.Error("a greater token reads the order as unpaid after the charge")
 	}
@@ -61,7 +61,7 @@ func TestToken_StrictlyGreater(t *testing.T) {
 	}
 }
 
-// A counter that went back in a failover hands the same token out again.
+// A counter that a failover rolled back issues the same token again.
 func TestToken_Reissued(t *testing.T) {
 	f := newFixture(t)
 	mustRead(t, f.Token(), 1, 3)
@@ -93,7 +93,7 @@ func TestGuards_UnknownOrder(t *testing.T) {
 		}
 	}
 	if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.markers); n != 0 {
-		t.Errorf("%d markers were left of charges that were refused", n)
+		t.Errorf("got %d markers after rejected charges, want 0", n)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestGuards_StaleHolderRace(t *testing.T) {
 	}
 }
 
-// concurrently runs n holders side by side, and counts what became of them.
+// concurrently runs n holders at once and counts their outcomes.
 func concurrently(t *testing.T, n int, holder func(i int) (Outcome, error)) map[Outcome]int {
 	t.Helper()
 	outcomes, errs := make([]Outcome, n), make([]error, n)

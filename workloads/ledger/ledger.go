@@ -1,15 +1,13 @@
-// Package ledger is the downstream system: orders and their charges in a MySQL
-// or MariaDB database, and the guards that prevent charging an order twice, one
-// in each file. It knows SQL but no locks: a token is a number that the caller
-// passes in.
+// Package ledger stores orders and their charges in MySQL, MariaDB or PostgreSQL, and
+// implements the guards against duplicate charges, one per file. It knows nothing about
+// locks: a fencing token is a number that the caller passes in.
 //
-// All guards do the same job with transactions of the same form, so that only
-// the guard makes a difference:
+// All guards run the same job, so that their costs are comparable:
 //
 //	read the order; if it is unpaid: begin, mark it paid, insert the charge, commit
 //
-// Tables creates, fills, checks and drops the tables of a run. DB has one
-// session's connections, and returns the guards.
+// Tables creates, seeds, audits and drops the tables of a run. DB is a connection pool and
+// provides the guards.
 package ledger
 
 import (
@@ -24,7 +22,7 @@ type Outcome int
 const (
 	Charged   Outcome = iota + 1
 	Duplicate         // the order had been charged already
-	Stale             // another holder has come since, so our token or version is old
+	Stale             // another holder has superseded this token or version
 )
 
 // String returns the outcome in lower case.
@@ -48,23 +46,21 @@ var ErrStale = errors.New("token is stale: another holder has read the order sin
 // created, or the tables belong to another run.
 var ErrUnknownOrder = errors.New("no such order in the ledger")
 
-// ErrUnresolved is returned by Charge if the reply to its COMMIT was lost and
-// the ledger did not answer our question either. The order may have been
-// charged or not. After any other error of Charge it was not charged.
-var ErrUnresolved = errors.New("not known whether the order was charged")
+// ErrUnresolved is returned by Charge if its COMMIT was not acknowledged and the outcome
+// could not be read back. Any other error means that the order was not charged.
+var ErrUnresolved = errors.New("commit outcome unknown")
 
 // ErrNoToken is returned if a guard needs a fencing token and the lock came
 // without one (token 0).
-var ErrNoToken = errors.New("the lock came without a fencing token, which this guard needs")
+var ErrNoToken = errors.New("guard requires a fencing token, but the lock has none")
 
-// Order is an order as one holder read it. It has what the guard needs to
-// recognize this holder's own retry.
+// Order is the result of Guard.Read, to be passed to Guard.Charge.
 type Order struct {
 	ID      int64
 	Paid    bool
 	Version int64
-	holder  uint64     // set by a guard with a fence: the reading that raised it
-	attempt uint64     // identifies the one charge that may follow this reading
+	holder  uint64     // identifies the Read that raised the fence
+	attempt uint64     // identifies the charge across retries
 	tx      *rowLockTx // set by a guard that locks rows
 }
 
@@ -74,9 +70,8 @@ type Guard interface {
 	// returns ErrStale unless token is greater than the fence. Other guards
 	// ignore token.
 	Read(ctx context.Context, order int64, token uint64) (Order, error)
-	// Charge pays o in one transaction. If the reply to the COMMIT is lost,
-	// Charge asks the ledger whether it was executed, if necessary for a little
-	// longer than ctx lasts. So an error means that the order was not charged,
-	// or ErrUnresolved: we cannot know, because the ledger does not answer.
+	// Charge pays o in one transaction. If the reply to COMMIT is lost, it reads the outcome
+	// back, which may briefly outlast ctx. Any error other than ErrUnresolved means that the
+	// order was not charged.
 	Charge(ctx context.Context, o Order, token uint64) (Outcome, error)
 }

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// fixture is seeded tables on a real server, and a session on them.
+// fixture holds seeded tables on a real server, and a pool to them.
 type fixture struct {
 	*DB
 	dsn, prefix string
 	tables      *Tables
 }
 
-// orders are how many orders a fixture has; their ids begin at 1.
+// orders is the number of orders in a fixture. IDs start at 1.
 const orders = 100
 
 func newFixture(t *testing.T) *fixture {
@@ -40,7 +40,7 @@ func newFixtureSize(t *testing.T, size int) *fixture {
 	return f
 }
 
-// open opens a session of its own on the fixture's tables.
+// open opens another pool on the fixture's tables.
 func (f *fixture) open(t *testing.T, dsn string, size int) *DB {
 	t.Helper()
 	d, err := Open(t.Context(), dsn, f.prefix, size)
@@ -93,7 +93,6 @@ func mustCharge(t *testing.T, g Guard, o Order, token uint64, want Outcome) {
 	}
 }
 
-// guards are a session's guards by name.
 func guards(d *DB) map[string]Guard {
 	return map[string]Guard{
 		"none": d.Plain(), "token": d.Token(), "unique key": d.UniqueKey(), "version": d.Version(),

@@ -33,7 +33,7 @@ func closedAddr(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// bannerServer returns the address of a server that greets with text, and hangs up.
+// bannerServer returns the address of a server that writes text and closes the connection.
 func bannerServer(t *testing.T, text string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -54,8 +54,6 @@ func bannerServer(t *testing.T, text string) string {
 	return l.Addr().String()
 }
 
-// What stands in the way is said in one line before anything runs, by
-// whichever of the two comes first.
 func TestOpen_Errors(t *testing.T) {
 	dsn := startLedger(t)
 	for _, c := range []struct {
@@ -81,7 +79,7 @@ func TestOpen_Errors(t *testing.T) {
 	}
 }
 
-// Nobody may make tables in information_schema, and everybody may enter it.
+// Everybody can connect to information_schema, but nobody can create tables in it.
 func TestCreateTables_AccessDenied(t *testing.T) {
 	dsn := editDSN(t, startLedger(t), func(c *mysql.Config) { c.DBName = "information_schema" })
 	_, err := CreateTables(t.Context(), dsn, "right_")
@@ -118,13 +116,13 @@ func TestOpen_MaxConnections(t *testing.T) {
 		checkMessage(t, err, fmt.Sprintf("%d connections for the session", size))
 	}
 	if _, err := Open(t.Context(), f.dsn, f.prefix, 0); err == nil {
-		t.Error("a session of no connections was opened")
+		t.Error("Open with size 0 succeeded, want an error")
 	}
 }
 
 func TestFill_OpensAllConnections(t *testing.T) {
 	f := newFixtureSize(t, 1)
-	const size = 69 // more than are opened at the same time
+	const size = 69 // more than Fill dials concurrently
 	d := f.open(t, f.dsn, size)
 	stats := d.pool.Stats()
 	if stats.OpenConnections != size || stats.Idle != size {
@@ -145,6 +143,6 @@ func TestFill_OpensAllConnections(t *testing.T) {
 	}
 	defer other.Close()
 	if err := other.Fill(ctx); err == nil {
-		t.Error("filled under a context that had ended")
+		t.Error("Fill with a canceled context succeeded, want an error")
 	}
 }

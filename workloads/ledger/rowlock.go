@@ -21,7 +21,7 @@ func (d *DB) RowLock() Guard { return rowLock{d} }
 // charge, or with the context that was passed to Read.
 type rowLockTx struct {
 	conn *sql.Conn
-	stop func() bool // returns false if the transaction has ended
+	stop func() bool // detaches it from the context; false if already aborted
 }
 
 // Read returns the order. If it is unpaid, its row stays locked.
@@ -76,9 +76,8 @@ func (g rowLock) abort(conn *sql.Conn) {
 	g.db.sem.Release()
 }
 
-// Charge returns Charged. If the connection was lost, the row is no longer
-// locked. Then Charge works like Version: it returns Stale if somebody else has
-// changed the order.
+// Charge commits the transaction that Read began. If the connection and thus the row lock
+// was lost, it falls back to the check of Version and may return Stale.
 func (g rowLock) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	c := version(g).charge(o, token)
 	if o.tx == nil || !o.tx.stop() {

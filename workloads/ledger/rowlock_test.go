@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// Whoever comes while an order's row is locked waits: until the job is given up,
-// and then it is theirs, or until the order is charged, and then they find it paid.
+// A second reader blocks until the first cancels its job or charges the order.
 func TestRowLock_HeldUntilJobEnds(t *testing.T) {
 	f := newFixture(t)
 	g := f.RowLock()

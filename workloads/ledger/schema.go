@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// With the prefix, a table's name must fit into the 64 characters of an
-// identifier. The prefix may not be empty, because "orders" may be somebody
-// else's table.
+// validPrefix keeps table names within the 63 characters of an identifier. An empty prefix
+// could collide with an existing "orders" table.
 var validPrefix = regexp.MustCompile(`^[a-z0-9_]{1,40}$`)
 
 // tableNames has the tables of one prefix, quoted for use in a statement.

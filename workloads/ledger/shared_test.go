@@ -27,13 +27,14 @@ func TestShareTables_Concurrent(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	late, err := ShareTables(t.Context(), dsn, prefix) // finds orders there
+	late, err := ShareTables(t.Context(), dsn, prefix) // joins tables that are already seeded
 	if err != nil {
 		t.Fatal(err)
 	}
 	all = append(all, late)
 	var n int
-	if err := all[0].pool.QueryRow("SELECT COUNT(*) FROM " + all[0].orders + " WHERE paid = 0").Scan(&n); err != nil || n != orders {
+	if err := all[0].pool.QueryRow("SELECT COUNT(*) FROM " + all[0].orders + " WHERE paid = 0").Scan(&n); err != nil ||
+		n != orders {
 		t.Errorf("%d orders, want %d: %v", n, orders, err)
 	}
 	for _, tables := range all {

@@ -10,27 +10,24 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// Tables has the tables of one run: orders, charges, markers and tokens. Their
-// names begin with the run's prefix. It has its own connection and is safe for
-// concurrent use.
+// Tables manages the tables of one run: orders, charges, markers and tokens, all with the
+// run's prefix. It has its own connection and is safe for concurrent use.
 type Tables struct {
 	pool *sql.DB
 	cfg  *mysql.Config
 	tableNames
-	shared bool // other programs create, fill and drop the same tables
+	shared bool // other drivers use the same tables
 }
 
-// CreateTables creates the tables in the ledger's database. First it checks
-// that it may drop them again, and afterwards that it can read and write them.
-// If anything fails, it leaves no table behind and says in one line what is
-// missing. It fails if the tables exist, and does not change them.
+// CreateTables creates the tables and verifies the privileges to read, write and drop
+// them. On failure it drops those it created. Existing tables are an error and are left
+// unchanged.
 func CreateTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, false)
 }
 
-// ShareTables is CreateTables for several programs that use the same tables.
-// The first program creates them, and orders that another program has inserted
-// are kept. Any of them may drop the tables, which removes them for all.
+// ShareTables is like CreateTables, but accepts tables and orders that another driver has
+// created. Drop removes them for all drivers.
 func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, true)
 }
@@ -57,8 +54,7 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 }
 
 func (t *Tables) create(ctx context.Context) (err error) {
-	// Without the right to drop tables, this fails even if the table does not
-	// exist.
+	// In MySQL this fails without the DROP privilege, even for a nonexistent table.
 	if err := t.exec(ctx, "DROP TABLE IF EXISTS "+t.nonexistent()); err != nil {
 		return err
 	}
@@ -68,7 +64,7 @@ func (t *Tables) create(ctx context.Context) (err error) {
 			return
 		}
 		if dropErr := t.drop(context.WithoutCancel(ctx), created); dropErr != nil {
-			err = fmt.Errorf("%w; and removing the tables made so far: %w", err, dropErr)
+			err = fmt.Errorf("%w; cleaning up: %w", err, dropErr)
 		}
 	}()
 	for i, statement := range t.tableNames.create() {
@@ -80,7 +76,7 @@ func (t *Tables) create(ctx context.Context) (err error) {
 		}
 		created = append(created, t.all()[i])
 	}
-	for _, statement := range []string{ // each checks one right and changes nothing, because no order has this number
+	for _, statement := range []string{ // privilege checks that match no row
 		"SELECT 1 FROM " + t.orders + " WHERE id = -1",
 		"INSERT INTO " + t.orders + " (id) SELECT id FROM " + t.orders + " WHERE id = -1",
 		"UPDATE " + t.orders + " SET paid = 1 WHERE id = -1",
@@ -113,8 +109,7 @@ func (t *Tables) Seed(ctx context.Context, first int64, n int) error {
 	return t.insertAll(ctx, "INSERT", first, n)
 }
 
-// SeedMissing inserts only the orders that do not exist. Repeat it if you do
-// not know whether the last call worked.
+// SeedMissing is like Seed, but skips existing orders and is therefore idempotent.
 func (t *Tables) SeedMissing(ctx context.Context, first int64, n int) error {
 	return t.insertAll(ctx, "INSERT IGNORE", first, n)
 }
@@ -202,8 +197,7 @@ func (t *Tables) Charges(ctx context.Context, first, n int64) (map[int64]int64, 
 	return charges, rows.Err()
 }
 
-// Close closes the connection and keeps the tables. Closing a nil Tables is
-// harmless.
+// Close closes the connection and keeps the tables. It is a no-op on a nil Tables.
 func (t *Tables) Close() error {
 	if t == nil {
 		return nil
@@ -211,9 +205,7 @@ func (t *Tables) Close() error {
 	return t.pool.Close()
 }
 
-// Drop removes the tables and closes the connection. After an error you can
-// call it again, for example if ctx ended while somebody's transaction was
-// using a table.
+// Drop drops the tables and closes the connection. It can be retried after an error.
 func (t *Tables) Drop(ctx context.Context) error {
 	if err := t.drop(ctx, t.all()); err != nil {
 		return explain(t.cfg, err)

@@ -33,8 +33,7 @@ func TestCreateTables_AlreadyExist(t *testing.T) {
 	checkMessage(t, err, "exists already")
 	mustRead(t, f.Plain(), 1, 0) // still there
 
-	// A prefix of which only the last table is taken: what was made before
-	// it is removed, and it is not.
+	// If only the last table exists, it is kept and the others are dropped again.
 	if err := f.tables.exec(t.Context(), "CREATE TABLE "+f.prefix+"_tokens (id INT)"); err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +42,7 @@ func TestCreateTables_AlreadyExist(t *testing.T) {
 	checkMessage(t, err, "exists already")
 	const query = "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name LIKE ?"
 	if n := f.count(t, query, strings.ReplaceAll(f.prefix+"_", "_", `\_`)+"%"); n != 1 {
-		t.Errorf("%d tables of the prefix, want the one that was there", n)
+		t.Errorf("got %d tables, want only the existing one", n)
 	}
 }
 
@@ -77,31 +76,31 @@ func TestSeed(t *testing.T) {
 		t.Errorf("%d orders, want %d", got, n)
 	}
 	if got := f.count(t, "SELECT MAX(id)"+where); got != 1000+n-1 {
-		t.Errorf("the last is %d, want %d", got, 1000+n-1)
+		t.Errorf("MAX(id) = %d, want %d", got, 1000+n-1)
 	}
 	if err := f.tables.Seed(t.Context(), 999, 3); err == nil { // 1000 is there
-		t.Error("seeded an order twice")
+		t.Error("Seed of an existing order succeeded, want an error")
 	}
 	if got := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.orders+" WHERE id = 999"); got != 0 {
-		t.Error("a seeding that failed left orders behind")
+		t.Error("a failed Seed left orders behind")
 	}
 	if err := f.tables.SeedMissing(t.Context(), 999, 3); err != nil {
-		t.Errorf("seeding those that are missing: %v", err)
+		t.Errorf("SeedMissing: %v", err)
 	}
 	if got := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.orders+" WHERE id = 999"); got != 1 {
-		t.Error("the order that was missing still is")
+		t.Error("SeedMissing did not insert order 999")
 	}
 	if err := f.tables.Seed(t.Context(), 1, -1); err == nil {
-		t.Error("seeded -1 orders")
+		t.Error("Seed of -1 orders succeeded, want an error")
 	}
 }
 
 func TestAudit_Range(t *testing.T) {
 	f := newFixture(t)
 	if got := f.audit(t); got != (Audit{}) {
-		t.Errorf("audit of nothing: %+v", got)
+		t.Errorf("audit before any charge = %+v, want zero", got)
 	}
-	for id, times := range []int{0, 1, 2, 3, 1} { // order id is charged times times
+	for id, times := range []int{0, 1, 2, 3, 1} { // charges per order
 		for range times {
 			mustCharge(t, f.Plain(), mustRead(t, f.Plain(), max(int64(id), 1), 0), 0, Charged)
 		}
@@ -124,7 +123,6 @@ func TestAudit_Range(t *testing.T) {
 	}
 }
 
-// A user who lacks a right is told which before any order is charged.
 func TestCreateTables_MissingPrivilege(t *testing.T) {
 	f := newFixture(t)
 	privileges := []string{"CREATE", "DROP", "SELECT", "INSERT", "UPDATE"}
@@ -138,8 +136,9 @@ func TestCreateTables_MissingPrivilege(t *testing.T) {
 			t.Errorf("kind %q, want ledger-denied", Kind(err))
 		}
 	}
-	if n := f.count(t, "SELECT COUNT(*) FROM information_schema.tables WHERE table_name LIKE ?", f.prefix+"right_%"); n != 0 {
-		t.Errorf("%d tables were left", n)
+	if n := f.count(t, "SELECT COUNT(*) FROM information_schema.tables WHERE table_name LIKE ?",
+		f.prefix+"right_%"); n != 0 {
+		t.Errorf("got %d leftover tables, want 0", n)
 	}
 	tables, err := CreateTables(t.Context(), f.createUser(t, f.prefix+"enough", privileges), f.prefix+"right_")
 	if err != nil {
@@ -150,7 +149,7 @@ func TestCreateTables_MissingPrivilege(t *testing.T) {
 	}
 }
 
-// createUser makes a user with some rights on the database.
+// createUser creates a user with the given privileges and returns its DSN.
 func (f *fixture) createUser(t *testing.T, name string, privileges []string) string {
 	t.Helper()
 	err := f.tables.exec(t.Context(), "CREATE USER '"+name+"'@'%' IDENTIFIED BY 'secret'")

@@ -6,14 +6,13 @@ import (
 	"fmt"
 )
 
-// fencing lets the order itself refuse a holder that has been overtaken
-// (Kleppmann, "How to do distributed locking", 2016). The order stores its
-// fence: the greatest token with which it was read, and who read it. Only a
-// greater token raises the fence, not an equal one: if a failover resets the
-// counter, two holders can get the same token.
+// fencing rejects stale lock holders (Kleppmann, "How to do distributed locking", 2016).
+// Each order stores a fence: the highest token it was read with, and the reader's ID. Only
+// a strictly greater token raises the fence, because a failover can roll the counter back
+// and issue a token twice.
 //
-// Reading raises the fence, not writing. If only writes raised it, a holder
-// could still act on what it had read before its successor's charge.
+// The fence is raised on read. If only writes raised it, a stale holder could charge
+// between its successor's read and write.
 type fencing struct{ db *DB }
 
 // Token returns the guard that fences with the lock's token.
@@ -22,10 +21,9 @@ type fencing struct{ db *DB }
 // Charge 4.
 func (d *DB) Token() Guard { return fencing{d} }
 
-// Read raises the order's fence to token. A lost reply loses the row count, so
-// Read reads the order back: it is ours if it has our token and our random
-// number. So a retry recognizes our own first attempt, but not an equal token
-// of another holder.
+// Read raises the order's fence to token. It checks success by reading back the token and
+// holder ID instead of using the row count, so that a retry after a lost reply can
+// distinguish its own update from another holder's with the same token.
 func (g fencing) Read(ctx context.Context, order int64, token uint64) (Order, error) {
 	if token == 0 {
 		return Order{}, fmt.Errorf("reading order %d: %w", order, ErrNoToken)
@@ -54,14 +52,12 @@ func (g fencing) Read(ctx context.Context, order int64, token uint64) (Order, er
 	return o, nil
 }
 
-// Charge returns Charged, or Stale if another reading has raised the fence
-// since.
+// Charge returns Charged, or Stale if another holder has raised the fence.
 func (g fencing) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	return g.db.pay(ctx, g.charge(o, token))
 }
 
-// charge returns the charge of o, which is refused unless the fence is still
-// ours.
+// charge returns a charge that is conditional on an unchanged fence.
 func (g fencing) charge(o Order, token uint64) charge {
 	c := g.db.newCharge(o, token)
 	c.update = g.db.payOrder(" AND fence = ? AND fence_holder = ?")

@@ -2,12 +2,11 @@ package ledger
 
 import "context"
 
-// uniqueKey charges an order only once, however many holders there are. The
-// transaction first inserts a marker for the order, and the marker's primary
-// key refuses a second one with error 1062.
+// uniqueKey charges an order only once, however many holders there are. The transaction
+// first inserts a marker row, whose primary key rejects a duplicate.
 //
 // It uses a plain INSERT. ON DUPLICATE KEY UPDATE gives no such error, and its
-// number of affected rows is 0 or 1 for the same repeat, depending on
+// number of affected rows is 0 or 1 for the same duplicate, depending on
 // clientFoundRows (https://mariadb.com/kb/en/insert-on-duplicate-key-update/).
 type uniqueKey struct{ db *DB }
 

@@ -21,8 +21,7 @@ func (g version) Charge(ctx context.Context, o Order, token uint64) (Outcome, er
 	return g.db.pay(ctx, g.charge(o, token))
 }
 
-// charge returns the charge of o, which is refused if the order has been
-// changed.
+// charge returns a charge that is conditional on an unchanged version.
 func (g version) charge(o Order, token uint64) charge {
 	c := g.db.newCharge(o, token)
 	c.update = g.db.payOrder(" AND version = ?")

@@ -1,9 +1,9 @@
 // Package pool limits how many connections are in use at once, and measures how
 // long each operation waits for one.
 //
-// Client libraries report only the total of such waits, not the wait of each
-// operation. So we put a Gate of the same size in front of the library's pool.
-// Then callers wait only at the Gate, where we can measure it.
+// Client libraries report only the total wait. With a Semaphore of the same size in front
+// of the library's pool, callers block only on the Semaphore, where each wait can be
+// timed.
 package pool
 
 import (
@@ -16,8 +16,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// ErrTimeout: the context ended before a connection was free. Nothing was sent.
-var ErrTimeout = errors.New("no connection became free in time")
+// ErrTimeout means that the context was done before a connection became available. Nothing
+// was sent.
+var ErrTimeout = errors.New("connection pool timeout")
 
 // Trace records how long one operation waited for connections. Like a
 // net/http/httptrace.ClientTrace it is passed in a context. A worker creates
@@ -34,28 +35,28 @@ func WithTrace(ctx context.Context, t *Trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// Semaphore lets a limited number of callers in at once.
+// Semaphore is a counting semaphore that records how long callers wait.
 type Semaphore struct {
 	slots  chan struct{}
 	waited atomic.Int64 // nanoseconds, total of all callers
 }
 
-// NewSemaphore returns a gate for size callers, at least one.
+// NewSemaphore returns a semaphore with max(size, 1) slots.
 func NewSemaphore(size int) *Semaphore {
 	return &Semaphore{slots: make(chan struct{}, max(size, 1))}
 }
 
-// Size returns the limit.
+// Size returns the number of slots.
 func (s *Semaphore) Size() int { return cap(s.slots) }
 
-// InUse returns how many callers are in now.
+// InUse returns the number of slots currently held.
 func (s *Semaphore) InUse() int { return len(s.slots) }
 
 // Waited returns the total time that callers have waited.
 func (s *Semaphore) Waited() time.Duration { return time.Duration(s.waited.Load()) }
 
-// Acquire waits for a free place and adds the wait to the trace in ctx. It fails
-// only if ctx ends first, with an ErrTimeout that wraps ctx's cause.
+// Acquire waits for a slot and adds the wait to the trace in ctx. If ctx is done first,
+// the error wraps ErrTimeout and the context's cause.
 func (s *Semaphore) Acquire(ctx context.Context) error {
 	select {
 	case s.slots <- struct{}{}:
@@ -78,20 +79,17 @@ func (s *Semaphore) Acquire(ctx context.Context) error {
 	}
 }
 
-// Release frees the place.
+// Release returns a slot.
 func (s *Semaphore) Release() { <-s.slots }
 
-// fillConcurrency limits how many connections are opened at the same time. A server's
-// listen queue is short: MariaDB's back_log follows max_connections, and the
-// kernel limits it. A connection that does not fit waits a second for the next
-// SYN. PostgreSQL starts a process for each connection, and with Sentinels each
-// one needs another, to ask for the primary.
+// fillConcurrency limits concurrent dials. Overflowing a server's listen backlog costs a
+// one-second SYN retransmission, PostgreSQL forks for each connection, and a Sentinel
+// client looks up the primary for each.
 const fillConcurrency = 32
 
-// Fill opens all n connections of a pool, so that none is opened during a
-// measurement. open takes one from the pool, and returns what gives it back. Fill
-// holds all of them until the last is open, or the pool would reuse one. It
-// returns the first failure.
+// Fill opens all n connections of a pool, so that none is dialed during a measurement.
+// open checks out one connection. Fill holds them all until the last is open, so that the
+// pool cannot reuse one. It returns the first error.
 func Fill(ctx context.Context, n int, open func(context.Context) (release func(), err error)) error {
 	releases := make([]func(), n)
 	group, ctx := errgroup.WithContext(ctx)

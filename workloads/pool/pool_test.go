@@ -17,7 +17,7 @@ func TestSemaphore_TracesWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	if trace.Wait != 0 {
-		t.Errorf("wait of %v for a free place", trace.Wait)
+		t.Errorf("uncontended wait = %v, want 0", trace.Wait)
 	}
 	start := time.Now()
 	time.AfterFunc(20*time.Millisecond, sem.Release)
@@ -25,7 +25,7 @@ func TestSemaphore_TracesWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	if elapsed := time.Since(start); trace.Wait <= 0 || trace.Wait > elapsed {
-		t.Errorf("traced a wait of %v in %v", trace.Wait, elapsed)
+		t.Errorf("wait = %v, want in (0, %v]", trace.Wait, elapsed)
 	}
 }
 
@@ -39,13 +39,13 @@ func TestSemaphore_Timeout(t *testing.T) {
 	defer cancel()
 	err := sem.Acquire(ctx)
 	if !errors.Is(err, pool.ErrTimeout) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrTimeout and DeadlineExceeded", err)
 	}
 	if trace.Wait <= 0 {
-		t.Error("a wait in vain was not traced")
+		t.Error("wait = 0 after a timeout, want it traced")
 	}
 	sem.Release()
 	if err := sem.Acquire(t.Context()); err != nil {
-		t.Errorf("the place was not free again: %v", err)
+		t.Errorf("Acquire after Release: %v", err)
 	}
 }

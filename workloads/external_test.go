@@ -15,21 +15,20 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// What env/README tells to give to a user of Redis and to one of a Sentinel.
+// The minimal ACLs documented in env/README.md.
 const (
 	redisACL = "~lockcost:* +ping +info +set +setnx +get +del +unlink +pexpire +incr +eval +evalsha +script|load +wait"
-	// sentinelACL also hold the channels that tell of a failover.
+	// sentinelACL includes the channels that announce a failover.
 	sentinelACL = "+ping +info +subscribe +sentinel|master +sentinel|get-master-addr-by-name +sentinel|sentinels " +
 		"&+switch-master &+replica-reconf-done"
 )
 
-// Every path on servers of the user's own: Redis and a Sentinel of each
-// version, over TLS, with certificates on both sides, and users who may do
-// what is needed and no more. The clients follow a failover.
+// Paths work on external servers of every version, with mutual TLS and minimal ACLs, and
+// follow a failover.
 func TestPath_ExternalServers(t *testing.T) {
 	for _, v := range processtest.Versions() {
 		t.Run(v.Name, func(t *testing.T) {
-			t.Parallel() // a Sentinel takes ten seconds to look at its primary again
+			t.Parallel() // Sentinel refreshes INFO only every ten seconds
 			provider, admin := startExternalServers(t, v)
 			stack := awaitStack(t, provider)
 			settings := Settings{
@@ -41,7 +40,8 @@ func TestPath_ExternalServers(t *testing.T) {
 			} {
 				t.Run(spec, func(t *testing.T) { testAcquire(t, mustFind(t, spec), stack, settings) })
 			}
-			if err := Remove(t.Context(), stack, settings, []*lock.Service{Redis}, slices.Values([]string{"lockcost:test:fencing-counter"})); err != nil {
+			if err := Remove(t.Context(), stack, settings, []*lock.Service{Redis},
+				slices.Values([]string{"lockcost:test:fencing-counter"})); err != nil {
 				t.Error(err)
 			}
 
@@ -53,8 +53,8 @@ func TestPath_ExternalServers(t *testing.T) {
 	}
 }
 
-// startExternalServers starts a primary, its replica and a Sentinel, and says how they
-// are given to lockcost, and how an administrator reaches them.
+// startExternalServers starts a primary, a replica and a Sentinel. It returns a provider
+// with restricted users, and admin credentials.
 func startExternalServers(t *testing.T, v processtest.Version) (provider external.Provider, admin env.Redis) {
 	t.Helper()
 	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
@@ -73,7 +73,8 @@ func startExternalServers(t *testing.T, v processtest.Version) (provider externa
 		Sentinels: []string{"rediss://watcher:of-watcher@" + sentinel},
 		TLS:       external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
 	}
-	return provider, env.Redis{Sentinels: []string{sentinel}, Replicas: []string{replica}, Password: "of-admin", SentinelPassword: "of-admin"}
+	return provider, env.Redis{Sentinels: []string{sentinel}, Replicas: []string{replica}, Password: "of-admin",
+		SentinelPassword: "of-admin"}
 }
 
 func hostSpacePort(t *testing.T, addr string) string {
@@ -85,10 +86,9 @@ func hostSpacePort(t *testing.T, addr string) string {
 	return host + " " + port
 }
 
-// waitTimeout bounds what a test waits for; nothing depends on how long it took.
 const waitTimeout = time.Minute
 
-// awaitStack takes the servers for a stack once they know of each other.
+// awaitStack retries until the servers have discovered each other.
 func awaitStack(t *testing.T, provider external.Provider) *env.Stack {
 	t.Helper()
 	var stack *env.Stack
@@ -112,7 +112,7 @@ func eventually(t *testing.T, try func() error) {
 	}
 }
 
-// failOver has the Sentinel promote the replica, once it knows of it.
+// failOver retries SENTINEL FAILOVER until the Sentinel has discovered the replica.
 func failOver(t *testing.T, admin env.Redis) {
 	t.Helper()
 	sentinel := redis.NewSentinelClient(admin.SentinelOptions(admin.Sentinels[0]))
@@ -120,7 +120,6 @@ func failOver(t *testing.T, admin env.Redis) {
 	eventually(t, func() error { return sentinel.Failover(t.Context(), "mymaster").Err() })
 }
 
-// awaitLockOnPromoted takes locks until one is on the server that was the replica.
 func awaitLockOnPromoted(t *testing.T, session *Session, admin env.Redis) {
 	t.Helper()
 	const key = "lockcost:test:followed"
@@ -137,7 +136,7 @@ func awaitLockOnPromoted(t *testing.T, session *Session, admin env.Redis) {
 			return err
 		}
 		if exists == 0 || env.ParseInfo(role)["role"] != "master" {
-			return errors.New("locks are not taken on the promoted replica")
+			return errors.New("the lock is not on the promoted replica")
 		}
 		return nil
 	})

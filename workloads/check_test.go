@@ -14,18 +14,17 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Servers on which a path would measure nothing, or something else than it
-// says, are refused before the run, whatever the path's options are; paths
-// that do without what is missing are not.
+// Check rejects a server that lacks a feature, but only for the paths that need it.
 func TestCheck_UnsupportedServers(t *testing.T) {
-	settings := Settings{Prefix: "lockcost:refused:", Workers: 4, OpTimeout: 10 * time.Second, WaitReplicas: 1, WaitTimeout: 5 * time.Second}
+	settings := Settings{Prefix: "lockcost:refused:", Workers: 4, OpTimeout: 10 * time.Second, WaitReplicas: 1,
+		WaitTimeout: 5 * time.Second}
 	waiting := []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"}
 	others := []string{"setnx", "setnx:form=script", "watchdog", "fencing", "idempotent"}
 	standalone := processtest.Redis(t)
 	cluster := processtest.Redis(t, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
 	for name, c := range map[string]struct {
 		addr   string
-		others bool // run there
+		others bool // whether paths without WAIT are accepted
 		words  []string
 	}{
 		"no replicas": {standalone, true, []string{"needs 1", "has 0", "start more"}},
@@ -50,12 +49,11 @@ func TestCheck_UnsupportedServers(t *testing.T) {
 			mustHaveNoKeys(t, c.addr)
 		})
 	}
-	// One such node among independent ones is as bad.
+	// A Cluster node cannot be a Redlock node.
 	nodes := []string{standalone, processtest.Redis(t), cluster}
 	mustReject(t, mustFind(t, "redlock"), &env.Stack{RedlockNodes: nodes}, settings, "Redis Cluster", cluster)
 }
 
-// Redlock is there to go on without a minority of its servers.
 func TestRedlock_NodeDown(t *testing.T) {
 	down, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -74,7 +72,8 @@ func TestRedlock_NodeDown(t *testing.T) {
 	if _, err := session.Locker.TryLock(t.Context(), key, time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if err := Remove(t.Context(), stack, settings, []*lock.Service{RedlockNodes}, slices.Values([]string{key})); err != nil {
+	if err := Remove(t.Context(), stack, settings, []*lock.Service{RedlockNodes},
+		slices.Values([]string{key})); err != nil {
 		t.Error(err)
 	}
 	mustHaveNoKeys(t, nodes[0])
@@ -82,26 +81,25 @@ func TestRedlock_NodeDown(t *testing.T) {
 
 	stack.RedlockNodes = []string{nodes[0], nodes[1], "127.0.0.1:1"}
 	if session, err := p.Open(t.Context(), stack, settings); err == nil {
-		t.Errorf("opened without a majority: %v", session.Close())
+		t.Errorf("Open succeeded without a quorum, want an error (Close: %v)", session.Close())
 	}
 }
 
-// mustReject checks that the path's check fails, in one line that has all the
-// words.
+// mustReject checks that p.Check returns a one-line error containing all words.
 func mustReject(t *testing.T, p Path, stack *env.Stack, s Settings, words ...string) {
 	t.Helper()
 	err := p.Check(t.Context(), mustOpen(t, p, stack, s), s)
 	if err == nil {
-		t.Errorf("%s: accepted, want a refusal with %q", p.Label(), words)
+		t.Errorf("%s: got nil, want an error containing %q", p.Label(), words)
 		return
 	}
 	for _, word := range words {
 		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%s: %q does not say %q", p.Label(), err, word)
+			t.Errorf("%s: got %q, want it to contain %q", p.Label(), err, word)
 		}
 	}
 	if strings.Contains(err.Error(), "\n") {
-		t.Errorf("%s: %q is more than a line", p.Label(), err)
+		t.Errorf("%s: got %q, want one line", p.Label(), err)
 	}
 }
 
@@ -110,6 +108,6 @@ func mustHaveNoKeys(t *testing.T, addr string) {
 	c := redis.NewClient(&redis.Options{Addr: addr, DisableIdentity: true, Protocol: 2})
 	defer c.Close()
 	if n, err := c.DBSize(t.Context()).Result(); err != nil || n != 0 {
-		t.Errorf("%d keys are left: %v", n, err)
+		t.Errorf("DBSIZE = %d, %v, want 0", n, err)
 	}
 }

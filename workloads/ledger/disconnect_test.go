@@ -11,7 +11,7 @@ import (
 	"lockcost/env/proxy/proxytest"
 )
 
-// openProxied puts a link between a new session and the ledger.
+// openProxied opens a pool through a proxy that can drop messages.
 func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Proxy) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
@@ -27,9 +27,8 @@ func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Proxy) {
 	return f.open(t, cfg.FormatDSN(), size), l
 }
 
-// Whichever message of a job is lost, the order is charged once and its
-// holder is told so. A session of one connection has to open a new one, one
-// of two goes on with the other.
+// Whichever message is lost, the order is charged once and Charge reports it. A pool of
+// one has to reconnect; a pool of two uses its other connection.
 func TestGuards_MessageLost(t *testing.T) {
 	for size := 1; size <= 2; size++ {
 		f, id := newFixture(t), int64(0)
@@ -61,14 +60,12 @@ func TestGuards_MessageLost(t *testing.T) {
 	}
 }
 
-// roundTrips is the length of a job, Read and Charge, by guard.
+// roundTrips is the documented count for Read + Charge, by guard.
 var roundTrips = map[string]int{
 	"none": 1 + 4, "token": 2 + 4, "unique key": 1 + 5, "version": 1 + 4, "combined": 2 + 5, "row lock": 2 + 3,
 	"conditional": 1 + 4, "unique charge": 1 + 4,
 }
 
-// A job makes the round trips that its guard's documentation says: the last
-// of them can be lost, and there is no further one.
 func TestGuards_RoundTrips(t *testing.T) {
 	f := newFixture(t)
 	d, l := f.openProxied(t, 1)
@@ -94,7 +91,7 @@ func TestResolve_ConnectionLost(t *testing.T) {
 	f := newFixture(t)
 	d, l := f.openProxied(t, 3)
 	g := d.Plain()
-	for n := 1; n <= 4; n++ { // begin, lock, look, roll back
+	for n := 1; n <= 4; n++ { // begin, lock, select, rollback
 		id := int64(n)
 		o := mustRead(t, g, id, 0)
 		commit, again := l.CutReply(4), l.CutReply(4+n)
@@ -107,8 +104,7 @@ func TestResolve_ConnectionLost(t *testing.T) {
 	}
 }
 
-// openKillable is a session whose ledger goes away for good: once it is dead no
-// new connection is made.
+// openKillable is like openProxied, but dials fail while dead is set.
 func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Proxy, dead *atomic.Bool) {
 	t.Helper()
 	cfg, err := parse(f.dsn)
@@ -143,9 +139,9 @@ func TestCharge_ServerDownAtCommit(t *testing.T) {
 	if !errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-unresolved" {
 		t.Errorf("%v (%s), want ErrUnresolved", err, Kind(err))
 	}
-	dead.Store(false) // the session lives on
+	dead.Store(false) // the pool recovers
 	if o := mustRead(t, d.Plain(), 1, 0); !o.Paid {
-		t.Error("the COMMIT was executed, and the order reads as unpaid")
+		t.Error("got an unpaid order, want it paid by the unacknowledged COMMIT")
 	}
 }
 
@@ -164,7 +160,7 @@ func TestCharge_ClientCrash(t *testing.T) {
 		if err == nil || errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-connection" {
 			t.Errorf("reply %d lost: %v (%s), want a lost connection", n, err, Kind(err))
 		}
-		// Another holder finds nothing in its way.
+		// Another holder can still charge the order.
 		o = mustRead(t, f.UniqueKey(), id, 0)
 		if o.Paid {
 			t.Errorf("reply %d lost: the order reads as paid", n)
@@ -192,7 +188,7 @@ func TestMint_ReplyLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		if token <= last {
-			t.Fatalf("token %d after %d", token, last)
+			t.Fatalf("got token %d, want more than %d", token, last)
 		}
 		last = token
 	}

@@ -2,9 +2,8 @@ package ledger
 
 import "context"
 
-// plain does not guard. If two holders have the lock at the same time, both
-// read the order as unpaid and both charge it. This shows what a lock is worth
-// that was granted twice.
+// plain is the absence of a guard: after a double grant, both holders read the order as
+// unpaid and both charge it.
 type plain struct{ db *DB }
 
 // Plain returns the guard that does nothing.

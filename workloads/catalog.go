@@ -13,10 +13,10 @@ import (
 
 // Options that several paths share.
 var (
-	poolOption  = option{name: "pool", help: "connections of the lock client, 256 or one a worker by default"}
+	poolOption  = option{name: "pool", help: "connection pool size; default: one per worker, up to 256"}
 	guardOption = option{
 		name: "guard", values: []string{"none", "token"},
-		help: "of the ledger: none, or the lock's own token as in fencing",
+		help: "whether the ledger checks the lock's fencing token",
 	}
 )
 
@@ -26,7 +26,7 @@ const fenceColumn = "a fence column"
 func tokenOption() option {
 	o := option{
 		name: "token", values: []string{"redis", "ledger"},
-		help: "minted by the lock's script, by the ledger's sequence, or by another lock service as it numbers its writes",
+		help: "source of fencing tokens",
 	}
 	for _, service := range Services() {
 		if service.Tokens {
@@ -41,20 +41,21 @@ func Catalog() []Path {
 	all := []Path{
 		{
 			Name: "null", Kind: KindControl, Control: true,
-			Summary: "no lock: the driver's own floor",
+			Summary: "no lock: the overhead of the load driver",
 			locker:  noLock,
 		},
 		{
 			Name: "ping", Kind: KindControl, Control: true,
-			Summary: "one PING instead of a lock: the floor of a round trip",
+			Summary: "one PING instead of a lock: the cost of a round trip",
 			service: Redis,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
 		},
 		{
 			Name: "setnx", Kind: KindSingleNode,
-			Summary: "SET NX PX, released by compare-and-delete; nothing guards the ledger",
+			Summary: "SET NX PX, released by compare-and-delete; no guard in the ledger",
 			options: []option{
-				{name: "form", values: []string{string(redis.FormCommand), string(redis.FormScript)}, help: "one command, or SETNX and PEXPIRE in a script"},
+				{name: "form", values: []string{string(redis.FormCommand), string(redis.FormScript)},
+					help: "one command, or SETNX and PEXPIRE in a script"},
 				poolOption,
 			},
 			service: Redis,
@@ -62,16 +63,16 @@ func Catalog() []Path {
 		},
 		{
 			Name: "redislock", Kind: KindSingleNode,
-			Summary: "the lock of bsm/redislock, a library for Go",
+			Summary: "the Go library bsm/redislock",
 			options: []option{poolOption},
 			service: Redis,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewRedislock(p.redis), nil },
 		},
 		{
 			Name: "watchdog", Kind: KindSingleNode,
-			Summary: "the lock of setnx with the TTL as a lease that is renewed each third of it, as Redisson does",
+			Summary: "setnx with a lease renewed every TTL/3, as in Redisson",
 			options: []option{
-				{name: "notify", values: []string{"no", "yes"}, help: "stop in silence when the lock is lost, or end the holder's context"},
+				{name: "notify", values: []string{"no", "yes"}, help: "cancel the holder's context when the lock is lost"},
 				poolOption,
 			},
 			service: Redis,
@@ -81,9 +82,9 @@ func Catalog() []Path {
 		},
 		{
 			Name: "setnx-wait", Kind: KindReplicated,
-			Summary: "setnx, granted once WAIT has counted enough replicas, else undone",
+			Summary: "setnx, granted once enough replicas acknowledge (WAIT), else rolled back",
 			options: []option{
-				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or one after the other"},
+				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or sequential"},
 				poolOption,
 			},
 			service: Redis, waitsForReplicas: true,
@@ -95,7 +96,7 @@ func Catalog() []Path {
 		},
 		{
 			Name: "waitaof", Kind: KindReplicated,
-			Summary: "setnx, granted once WAITAOF has counted the disks of the primary and of enough replicas (Redis 7.2)",
+			Summary: "setnx, granted once primary and replicas have fsynced (WAITAOF, Redis 7.2)",
 			options: []option{poolOption},
 			service: Redis, waitsForReplicas: true, needsFsync: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
@@ -104,9 +105,9 @@ func Catalog() []Path {
 		},
 		{
 			Name: "redlock", Kind: KindReplicated,
-			Summary: "a lock on a majority of independent Redis servers, by redsync",
+			Summary: "a lock on a quorum of independent Redis servers (redsync)",
 			options: []option{
-				{name: "fail-fast", values: []string{"no", "yes"}, help: "wait for every server's answer, or for a majority's"},
+				{name: "fail-fast", values: []string{"no", "yes"}, help: "return as soon as a quorum has replied"},
 				poolOption,
 			},
 			service: RedlockNodes,
@@ -116,7 +117,7 @@ func Catalog() []Path {
 		},
 		{
 			Name: "fencing", Kind: KindGuarded,
-			Summary: "lock and token in one script; the ledger refuses a holder with an old token",
+			Summary: "lock and token in one script; the ledger rejects stale tokens",
 			options: []option{tokenOption(), poolOption},
 			service: Redis, tokens: true,
 			locker: newFencing,
@@ -124,7 +125,7 @@ func Catalog() []Path {
 		},
 		{
 			Name: "idempotent", Kind: KindGuarded,
-			Summary: "the lock of setnx; the ledger ignores a repeat by a unique key",
+			Summary: "setnx; a unique key in the ledger rejects duplicate charges",
 			options: []option{
 				{
 					name: "key", values: []string{"marker", "charge"},
@@ -138,7 +139,7 @@ func Catalog() []Path {
 		},
 		{
 			Name: "conditional", Kind: KindGuarded,
-			Summary: "the lock of setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
+			Summary: "setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
 			options: []option{poolOption},
 			service: Redis,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
@@ -146,19 +147,19 @@ func Catalog() []Path {
 		},
 		{
 			Name: "optimistic", Kind: KindGuarded,
-			Summary: "no lock at all: the ledger refuses a charge whose order has changed since it was read",
+			Summary: "no lock; the ledger rejects a charge if the order's version has changed",
 			locker:  noLock,
 			guard:   (*ledger.DB).Version, schemaChange: "a version column",
 		},
 		{
 			Name: "row-lock", Kind: KindGuarded,
-			Summary: "no lock service: the ledger locks the order's row while it is read and charged (SELECT … FOR UPDATE)",
+			Summary: "no lock service; the ledger locks the order's row (SELECT … FOR UPDATE)",
 			locker:  noLock,
 			guard:   (*ledger.DB).RowLock,
 		},
 		{
 			Name: "combined", Kind: KindGuarded,
-			Summary: "lock, token and WAIT; the ledger refuses an old token and ignores a repeat",
+			Summary: "lock, token and WAIT; the ledger rejects stale tokens and duplicate charges",
 			options: []option{tokenOption(), poolOption},
 			service: Redis, waitsForReplicas: true, tokens: true,
 			locker: newCombined,
@@ -191,8 +192,8 @@ func servicePath(service *lock.Service) Path {
 	return p
 }
 
-// lockerDeps has what a path needs to build its locker. The clients include only
-// those that the path uses.
+// lockerDeps holds what a path needs to build its locker. Only the connections that the
+// path uses are set.
 type lockerDeps struct {
 	Path
 	Settings
@@ -238,14 +239,12 @@ func (p lockerDeps) withMinter(locker lock.Locker) (lock.Locker, error) {
 	return lock.WithMinter(locker, p.db), nil
 }
 
-// DefaultControls returns the paths that run beside all others in every round: only
-// ping, a single round trip.
+// DefaultControls returns the controls that are measured in every round.
 func DefaultControls() []Path {
 	return filterCatalog(func(p Path) bool { return p.Name == "ping" })
 }
 
-// All returns all paths except the controls and the lock clients of other
-// languages.
+// All returns all paths except the controls and the libraries that need an adapter.
 func All() []Path {
 	return filterCatalog(func(p Path) bool { return !p.Control && p.client == nil })
 }

@@ -12,9 +12,8 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Every path, with each of its options, opens on the stack that it says it
-// needs and nothing else, for one worker too. It takes its lock, is refused a
-// second time where there is a lock, and waits for it where that is asked for.
+// Every path opens on the stack that Needs describes, excludes a second holder, and waits
+// for the lock if there is an acquire timeout.
 func TestPath_Acquire(t *testing.T) {
 	settings := Settings{
 		Prefix: "lockcost:every:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 10 * time.Second,
@@ -64,7 +63,7 @@ func testAcquire(t *testing.T, p Path, stack *env.Stack, s Settings) {
 		return
 	}
 	if _, err := session.Locker.TryLock(t.Context(), key, s.TTL); !errors.Is(err, lock.ErrHeld) {
-		t.Errorf("a lock that is held: %v, want ErrHeld", err)
+		t.Errorf("TryLock on a held lock = %v, want ErrHeld", err)
 	}
 	s.AcquireTimeout = 5 * time.Second
 	waiter := mustOpen(t, p, stack, s)
@@ -76,12 +75,12 @@ func testAcquire(t *testing.T, p Path, stack *env.Stack, s Settings) {
 		}
 		waited <- err
 	}()
-	time.Sleep(50 * time.Millisecond) // so that it has begun to wait
+	time.Sleep(50 * time.Millisecond) // lets the waiter contend; the test also holds if it is late
 	if err := lease.Unlock(t.Context()); err != nil {
 		t.Error(err)
 	}
 	if err := <-waited; err != nil {
-		t.Errorf("who waited for the lock did not get it: %v", err)
+		t.Errorf("waiter: got %v, want the lock", err)
 	}
 }
 
