@@ -1,7 +1,6 @@
-# Three drivers on three nodes make one load, and each leaves its part on a volume
-# that they share. Tell them where your Redis is, and when to begin: the same
-# moment for all of them, late enough for three pods to start and half a minute of
-# preparation. A driver that comes later than that refuses, and the job fails.
+# Three drivers on three nodes generate one load and write their results to a shared
+# volume. START_AT must leave time for the pods to start, plus 30 s of setup. A driver
+# that misses it fails the job.
 #
 #   make -C ../.. driver-image DRIVER_IMAGE=registry.example/lockcost:1
 #   docker push registry.example/lockcost:1
@@ -10,12 +9,11 @@
 #   kubectl wait --for=condition=complete --timeout=1h job/lockcost-load
 #   kubectl apply -f merge.yaml
 #
-# Put your registry for registry.example, in this file and in merge.yaml too. Give
-# each build a tag of its own: a node does not pull again what it has.
+# Replace registry.example here and in merge.yaml. Use a new tag for each build, because
+# nodes cache images.
 #
-# For another number of drivers change it in completions, parallelism and --shard,
-# and name their folders in merge.yaml. For another load delete both jobs, and
-# name another folder in --out and there.
+# To change the number of drivers, edit completions, parallelism, --shard and the
+# directories in merge.yaml. To run again, delete both jobs and change --out.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -34,14 +32,14 @@ spec:
   completionMode: Indexed
   completions: 3
   parallelism: 3
-  backoffLimit: 0 # a driver that begins anew is too late
+  backoffLimit: 0 # a restarted driver would miss the start
   template:
     metadata:
       labels:
         app: lockcost-load
     spec:
       restartPolicy: Never
-      affinity: # each on a node of its own: they would measure each other
+      affinity: # one driver per node, so that they do not compete for CPU
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
           - topologyKey: kubernetes.io/hostname
@@ -56,20 +54,18 @@ spec:
         image: registry.example/lockcost:1
         args:
         - run
-        - --env=external
-        - --redis=$(REDIS)
         - --paths=setnx,setnx-wait
         - --rate=30000
         - --shard=job/3
         - --start-at=START_AT
         - --out=/results/load/$(JOB_COMPLETION_INDEX)
         env:
-        - name: REDIS
+        - name: LOCKCOST_REDIS
           valueFrom:
             secretKeyRef:
               name: lockcost
               key: redis
-        resources: # whole CPUs, and as much as is asked for: with the static CPU manager they are its own
+        resources: # Guaranteed QoS with whole CPUs, which the static CPU manager makes exclusive
           requests: {cpu: "2", memory: 2Gi}
           limits: {cpu: "2", memory: 2Gi}
         securityContext:

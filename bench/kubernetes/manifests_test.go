@@ -21,10 +21,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// enumValues has the values that each enumerated type of Kubernetes allows, by
-// the type's package and name. They are the constants of its source: the schemas
-// that come with its Go modules lack them, and the server's own validation takes
-// minutes to build.
+// enumValues maps each Kubernetes enum type to its values. They are parsed from the
+// source, because the schemas in the Go modules lack them and the API server's validation
+// takes minutes to build.
 func enumValues(t *testing.T) map[string][]string {
 	t.Helper()
 	enumerated := map[string][]string{}
@@ -50,7 +49,7 @@ func enumValues(t *testing.T) map[string][]string {
 	return enumerated
 }
 
-// constantsByType has the texts that a file declares as constants of a named type.
+// constantsByType returns a file's string constants by type name.
 func constantsByType(file *ast.File) map[string][]string {
 	constants := map[string][]string{}
 	ast.Inspect(file, func(n ast.Node) bool {
@@ -67,8 +66,8 @@ func constantsByType(file *ast.File) map[string][]string {
 	return constants
 }
 
-// violations are what Kubernetes would refuse an object for although it decodes: a
-// required field that is missing, and a value that its type does not allow.
+// violations lists missing required fields and invalid enum values, which decoding
+// accepts.
 func violations(object reflect.Value, path string, values map[string][]string) []string {
 	var found []string
 	switch object.Kind() {
@@ -83,8 +82,8 @@ func violations(object reflect.Value, path string, values map[string][]string) [
 	case reflect.Struct:
 		for i := range object.NumField() {
 			name, options, _ := strings.Cut(object.Type().Field(i).Tag.Get("json"), ",")
-			inside := strings.TrimSuffix(path+"."+name, ".") // an embedded struct's fields are its owner's
-			// What may be left out is also left out of JSON when it is empty.
+			inside := strings.TrimSuffix(path+"."+name, ".") // embedded structs are inlined
+			// Optional fields are tagged omitempty.
 			if name != "" && object.Field(i).IsZero() && !strings.Contains(options, "omit") {
 				found = append(found, inside+" is missing")
 			}
@@ -99,8 +98,8 @@ func violations(object reflect.Value, path string, values map[string][]string) [
 	return found
 }
 
-// validate tells what in a manifest does not fit the types of Kubernetes. Its server
-// has more rules than they tell.
+// validate checks a manifest against the Kubernetes API types. The API server enforces
+// further rules.
 func validate(manifest []byte, values map[string][]string) error {
 	var errs []error
 	for document := range bytes.SplitSeq(manifest, []byte("\n---\n")) {
@@ -115,7 +114,7 @@ func validate(manifest []byte, values map[string][]string) error {
 		case "v1 PersistentVolumeClaim":
 			object = &core.PersistentVolumeClaim{}
 		default:
-			return fmt.Errorf("%s %s is not known here", kind.APIVersion, kind.Kind)
+			return fmt.Errorf("unexpected kind %s %s", kind.APIVersion, kind.Kind)
 		}
 		errs = append(errs, yaml.UnmarshalStrict(document, object))
 		for _, violation := range violations(reflect.ValueOf(object), kind.Kind, values) {
@@ -145,7 +144,7 @@ func TestValidate_InvalidManifests(t *testing.T) {
 	} {
 		err := validate([]byte(strings.Replace(manifest, c.old, c.new, 1)), values)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q for %q: %v; want %s", c.new, c.old, err, c.want)
+			t.Errorf("with %q instead of %q: got %v, want %s", c.new, c.old, err, c.want)
 		}
 	}
 }

@@ -1,7 +1,6 @@
-# Makes one record of what the drivers of load.yaml have left. Its table is in
-# kubectl logs job/lockcost-merge, also where the job failed with status 3: then
-# some runs are invalid or saturated, as the table says. The record is beside the
-# drivers' folders on the volume, for lockcost plot and report.
+# Merges the results of load.yaml on the volume, for lockcost plot and report.
+# kubectl logs job/lockcost-merge shows the summary, even if the job failed with exit
+# status 3 (saturated or inconclusive).
 apiVersion: batch/v1
 kind: Job
 metadata:

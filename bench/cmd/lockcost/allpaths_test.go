@@ -10,8 +10,8 @@ import (
 	"lockcost/results/store"
 )
 
-// All paths, contending for two hot orders: each has done something, is in the
-// table with where its lock is, and what the servers cannot run is said.
+// Every path makes progress under contention, and unsupported ones are recorded as
+// skipped.
 func TestRun_AllPathsOnHotOrders(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -31,13 +31,14 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 	for _, p := range record.Paths {
 		seen[p.Path] = true
 		if p.Kind == "" || !p.Control && !strings.Contains(table, p.Path) {
-			t.Errorf("%s: kind %q, or not in the table", p.Label(), p.Kind)
+			t.Errorf("%s: got kind %q, want a kind and a row in the summary", p.Label(), p.Kind)
 		}
 		if run := p.Runs[0]; run.Granted == 0 {
-			t.Errorf("%s was granted nothing: %+v", p.Label(), run.Errors)
+			t.Errorf("%s: got no grants, want some; errors: %v", p.Label(), run.Errors)
 		}
 		lockless := p.Control || p.Lockless()
-		if p.Control != (p.Durability == nil) || lockless != (p.Durability.String() == "no lock") || !p.Control && p.Durability.Ledger == "" {
+		if p.Control != (p.Durability == nil) || lockless != (p.Durability.String() == "no lock") ||
+			!p.Control && p.Durability.Ledger == "" {
 			t.Errorf("%s: durability %+v", p.Label(), p.Durability)
 		}
 		if failure := p.Runs[0].AuditFailure; failure != "" {
@@ -50,12 +51,11 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 		}
 	}
 	if !seen["waitaof"] && (len(record.Plan.NotRun) != 1 || !strings.Contains(record.Plan.NotRun[0], "WAITAOF")) {
-		t.Errorf("waitaof was not run, and the record says: %q", record.Plan.NotRun)
+		t.Errorf("waitaof was not run, but the skipped paths are %q", record.Plan.NotRun)
 	}
 }
 
-// On a Redis that has WAITAOF its append-only file is switched on for the path
-// that needs it, and for no other.
+// AOF is enabled only for the path that needs it.
 func TestRun_WaitAOF(t *testing.T) {
 	t.Parallel()
 	needServers(t)
@@ -77,7 +77,8 @@ func TestRun_WaitAOF(t *testing.T) {
 		for _, p := range record.Paths {
 			want := map[string]int{"setnx": 0, "waitaof": 2}
 			if disks, owned := want[p.Path]; owned && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {
-				t.Errorf("%s: %s was granted %d times, on %d disks", v.Name, p.Path, p.Runs[0].Granted, p.Durability.Disk)
+				t.Errorf("%s: %s: got %d grants on %d disks, want some on %d",
+					v.Name, p.Path, p.Runs[0].Granted, p.Durability.Disk, disks)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,44 +14,46 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// clientsRate is what a small machine has CPU for that also runs the servers, per
-// second.
+// clientsRate is the default --rate with out-of-process lock clients: what a small machine
+// sustains while it also runs the servers.
 const clientsRate = 200
 
-// clientFlags are about the lock clients that teams use.
+// clientFlags select and configure out-of-process lock clients.
 type clientFlags struct {
 	custom []string
 	config string
 }
 
 func (f *clientFlags) flags(set *pflag.FlagSet) {
-	set.StringArrayVar(&f.custom, "client", nil, "measure a lock client of your own too, NAME='COMMAND': workloads/clients/README.md says what it must do")
-	set.StringVar(&f.config, "client-config", "", "your team's settings of the lock client among the paths, such as redisson.yaml")
+	set.StringArrayVar(&f.custom, "client", nil, "also measure a custom lock client, as `NAME=COMMAND`; repeatable")
+	markSecret(set.Lookup("client"))
+	set.StringVar(&f.config, "client-config", "",
+		"configuration `file` of the lock library in --paths, such as redisson.yaml")
 }
 
-// paths reads --paths, and adds the user's own clients to them.
-func (f *clientFlags) paths(list string) (paths []workloads.Path, lenient bool, err error) {
+// paths parses --paths and appends the custom clients. See findPaths.
+func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err error) {
 	var custom []clients.Client
 	for _, arg := range f.custom {
 		name, command, ok := strings.Cut(arg, "=")
 		if !ok || name == "" || command == "" || strings.ContainsAny(name, ":, /") {
-			return nil, false, fmt.Errorf("--client %q: must be NAME='COMMAND'", arg)
+			return nil, false, errors.New("--client: must be NAME=COMMAND")
 		}
 		if _, err := workloads.Find(name); err == nil {
-			return nil, false, fmt.Errorf("--client %s: there is a path of that name", name)
+			return nil, false, fmt.Errorf("--client %s: a built-in path has that name", name)
 		}
 		custom = append(custom, clients.Custom(name, command))
 		if !slices.Contains(strings.Split(list, ","), name) {
 			list += "," + name
 		}
 	}
-	if paths, lenient, err = findPaths(list, custom...); err != nil || f.config == "" {
-		return paths, lenient, err
+	if paths, all, err = findPaths(list, custom...); err != nil || f.config == "" {
+		return paths, all, err
 	}
-	return paths, lenient, f.configure(paths)
+	return paths, all, f.configure(paths)
 }
 
-// configure has the lock client among the paths use the team's settings.
+// configure applies --client-config to the one lock library among paths.
 func (f *clientFlags) configure(paths []workloads.Path) error {
 	file, err := filepath.Abs(f.config)
 	if err == nil {
@@ -63,15 +66,15 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 	for i, path := range paths {
 		client := path.Client()
 		switch {
-		case client == nil || client.Language == "": // a program of their own knows its settings
+		case client == nil || client.Language == "": // a custom client configures itself
 		case name != "" && name != client.Name:
-			return fmt.Errorf("--client-config: it cannot be for both %s and %s: measure one of them at a time", name, client.Name)
+			return fmt.Errorf("--client-config: cannot apply to both %s and %s: measure them separately", name, client.Name)
 		default:
 			name, paths[i] = client.Name, path.WithConfig(file)
 		}
 	}
 	if name == "" {
-		return fmt.Errorf("--client-config: there is no lock client among the paths, such as redisson")
+		return errors.New("--client-config: --paths has no lock client, such as redisson")
 	}
 	return nil
 }

@@ -7,8 +7,6 @@ import (
 	"testing"
 )
 
-// A lock client of the user's is a path beside the others, and a file of settings
-// is for one library.
 func TestClientFlags(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "redisson.yaml")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -21,8 +19,8 @@ func TestClientFlags(t *testing.T) {
 	}{
 		{clientFlags{custom: []string{"mine=java -jar ours.jar x=1"}}, "setnx", "setnx,mine"},
 		{clientFlags{custom: []string{"mine=ours"}}, "mine,setnx", "mine,setnx"},
-		{clientFlags{custom: []string{"mine"}}, "setnx", "NAME='COMMAND'"},
-		{clientFlags{custom: []string{"setnx=ours"}}, "setnx", "there is a path of that name"},
+		{clientFlags{custom: []string{"mine"}}, "setnx", "NAME=COMMAND"},
+		{clientFlags{custom: []string{"setnx=ours"}}, "setnx", "a built-in path"},
 		{clientFlags{config: file}, "setnx,redisson,redisson:lease=fixed", "setnx,redisson,redisson:lease=fixed"},
 		{clientFlags{config: file}, "redisson,redis-py", "both redisson and redis-py"},
 		{clientFlags{config: file}, "setnx", "no lock client"},
@@ -33,7 +31,7 @@ func TestClientFlags(t *testing.T) {
 		for _, path := range paths {
 			got = append(got, path.Label())
 			if client := path.Client(); client != nil && err == nil && client.Config != c.flags.config {
-				t.Errorf("%s has the settings of %q", path.Label(), client.Config)
+				t.Errorf("%s: got config %q, want %q", path.Label(), client.Config, c.flags.config)
 			}
 		}
 		if err == nil && strings.Join(got, ",") != c.want || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -12,7 +12,7 @@ import (
 	"lockcost/env"
 )
 
-// contents is every key and table that the stack's servers hold.
+// contents describes the keys and tables on the stack's servers.
 func contents(t *testing.T, stack *env.Stack) string {
 	t.Helper()
 	client := redis.NewClient(&redis.Options{Addr: stack.Redis.Primary})

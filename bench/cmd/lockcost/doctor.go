@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench"
 	"lockcost/bench/internal/doctor"
@@ -28,23 +29,22 @@ func newDoctor() *cobra.Command {
 	f := &doctorFlags{}
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Measure the instrument itself, beside the machine's own floor",
-		Long: `Doctor compares lockcost's load generator with the fastest that this machine can
-do: how late operations start, what it adds to a PING and a SET, whether it adds
-the same to slow answers as to fast ones, and how its throughput compares with
-redis-benchmark's. It starts a Redis for that.
-
-Exit status 3 says that it missed a target.`,
-		Example: `  lockcost doctor                  # some 80 seconds
+		Short: "Check the accuracy of the load generator on this machine",
+		Long: `Doctor measures the load generator against a local Redis: its scheduling lag, its overhead on PING
+and SET, whether that overhead depends on the server's latency, and its throughput compared with
+redis-benchmark. Exit status 3 means that it missed a target.`,
+		Example: `  lockcost doctor                  # about 80 seconds
   lockcost doctor --quick          # 15 seconds: no throughput, fewer samples
   lockcost doctor --format json`,
 		Args: noArguments,
 		RunE: f.run,
 	}
 	f.output.flags(c)
-	f.envFlag(c.Flags(), "where its Redis runs: process or container")
-	f.redisImageFlags(c.Flags())
-	c.Flags().BoolVar(&f.quick, "quick", false, "no throughput, fewer samples and delays")
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.BoolVar(&f.quick, "quick", false, "take fewer samples and skip the throughput test")
+		f.envFlag(set, "process or container")
+		f.redisImageFlags(set)
+	})
 	return c
 }
 
@@ -65,14 +65,13 @@ func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	if slices.ContainsFunc(found.Targets(), func(t results.Target) bool { return !t.Met }) {
-		return inconclusive("the driver misses a target on this machine at the moment")
+		return inconclusive("the load generator missed an accuracy target on this machine")
 	}
 	return nil
 }
 
-// examine tests the driver with a Redis that it starts.
 func (f *doctorFlags) examine(ctx context.Context, p *progress) (found results.Doctor, err error) {
-	p.show(bench.Progress{Step: "starting a Redis"})
+	p.show(bench.Progress{Step: "starting Redis"})
 	cpus := placement.Current().Pin()
 	stack, err := f.provider(p.show).Start(ctx, env.Spec{Pin: cpus})
 	if err != nil {
@@ -82,7 +81,8 @@ func (f *doctorFlags) examine(ctx context.Context, p *progress) (found results.D
 	return doctor.Run(ctx, doctor.Options{
 		Redis: stack.Redis, CPUs: cpus, Full: !f.quick,
 		Progress: func(done, total int) {
-			p.show(bench.Progress{Step: fmt.Sprintf("measuring the instrument: %d %% done", 100*done/total/10*10), Done: done, Total: total})
+			p.show(bench.Progress{Step: fmt.Sprintf("measuring the load generator: %d %% done", 100*done/total/10*10),
+				Done: done, Total: total})
 		},
 	})
 }

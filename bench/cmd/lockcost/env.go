@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench"
 	"lockcost/env"
@@ -35,42 +36,30 @@ func newEnv() *cobra.Command {
 	f := &envFlags{}
 	c := &cobra.Command{
 		Use:   "env [flags] [-- COMMAND ARGUMENT...]",
-		Short: "Start real servers and run a command on them",
-		Long: `Env starts a replicated Redis with Sentinel, a ledger, and other lock services
-if you ask for them. It runs the command with their addresses in its
-environment: LOCKCOST_REDIS, LOCKCOST_LEDGER and so on, which go test -bench
-reads too. When the command ends, the servers end, and env exits with the
-command's status.
+		Short: "Start servers and run a command against them",
+		Long: `Env starts a replicated Redis with Sentinel, a ledger and, on request, other lock services. It runs
+the command with their addresses in LOCKCOST_REDIS, LOCKCOST_LEDGER and so on, then stops the
+servers and exits with the command's status.
 
-Without a command, env prints the addresses and waits for Ctrl-C.`,
-		Example: `  # the benchmarks
-  lockcost env -- go test -run '^$' -bench Acquire ./bench
-
-  # a shell to try things in; exit ends the servers
-  lockcost env -- bash
-
-  # the replica a millisecond away: that is what WAIT then costs
+Without a command, env prints the variables and waits for Ctrl-C.`,
+		Example: `  lockcost env -- bash                  # a shell; exit stops the servers
+  lockcost env -- lockcost run          # run reads the variables
   lockcost env --replica-rtt 1ms -- sh -c 'redis-cli -u redis://$LOCKCOST_REDIS'
-
-  # the servers for redlock, etcd and zookeeper too
-  lockcost env --redlock-nodes 5 --etcd-nodes 3 --zookeeper-nodes 3 -- make bench
-
-  # for other terminals, until Ctrl-C
-  lockcost env`,
+  lockcost env --redlock-nodes 5 --etcd-nodes 3`,
 		RunE: f.run,
 	}
 	f.output.flags(c)
-	set := c.Flags()
-	set.SortFlags = false
-	f.envFlag(set, "how the servers run: process or container")
-	set.IntVar(&f.spec.Replicas, "replicas", 1, "replicas to start")
-	set.IntVar(&f.spec.Sentinels, "sentinels", 3, "Sentinels to start")
-	set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "round trip to add between the primary and its replicas")
-	set.StringVar(&f.ledger, "ledger", "", "none: start no ledger")
-	f.nodes = newNodeFlags(set, func(*lock.Service) int { return 0 })
-	set.StringVar((*string)(&f.spec.Durability), "durability", "", "relaxed (no server waits for a disk) or strict (every server does); left out, each server's default")
-	f.programFlag(set)
-	f.imageFlags(set)
+	group(c, groupStarted, func(set *pflag.FlagSet) {
+		f.envFlag(set, "process or container")
+		set.IntVar(&f.spec.Replicas, "replicas", 1, "number of Redis replicas")
+		set.IntVar(&f.spec.Sentinels, "sentinels", 3, "number of Sentinels")
+		set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "RTT to add between the primary and its replicas")
+		set.StringVar(&f.ledger, "ledger", "", "set to `none` to start no ledger")
+		f.nodes = newNodeFlags(set, func(*lock.Service) int { return 0 })
+		set.StringVar((*string)(&f.spec.Durability), "durability", "", durabilityHelp)
+		f.programFlag(set)
+		f.imageFlags(set)
+	})
 	return c
 }
 
@@ -78,7 +67,7 @@ Without a command, env prints the addresses and waits for Ctrl-C.`,
 const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
-	f.spec.Ledger = f.ledger != "none"
+	f.spec.Ledger = f.ledger != noLedger
 	f.spec.Delays = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
 	nodes := f.nodes.counts()
@@ -86,11 +75,14 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),
-		bench.ErrorIf(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d", f.spec.Replicas, assembly.MaxReplicas),
-		bench.ErrorIf(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
-		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v", f.replicaRTT, maxRTT),
-		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica: leave out --replicas 0"),
-		bench.ErrorIf(f.ledger != "" && f.ledger != "none", "--ledger must be none or left out: env starts its own"),
+		bench.ErrorIf(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d",
+			f.spec.Replicas, assembly.MaxReplicas),
+		bench.ErrorIf(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels,
+			"--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
+		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
+			f.replicaRTT, maxRTT),
+		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
+		bench.ErrorIf(f.ledger != "" && f.ledger != noLedger, "--ledger: must be none; env starts its own ledger"),
 	); err != nil {
 		return err
 	}
@@ -130,7 +122,7 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 		if err == nil {
 			err = stack.Close()
 		} else {
-			err = nil // it was interrupted
+			err = nil // the error is the interruption itself
 		}
 		return &statusError{exitInterrupted, errors.Join(errors.New("interrupted before the servers were ready"), err)}
 	}
@@ -147,14 +139,14 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 	err = f.printStack(c, stack)
 	if err == nil {
 		if !f.quiet {
-			fmt.Fprintln(stderr, "Ready. Ctrl-C ends the servers.")
+			fmt.Fprintln(stderr, "Ready. Ctrl-C stops the servers.")
 		}
 		<-ctx.Done()
 	}
 	return errors.Join(err, stack.Close())
 }
 
-// start starts the servers and sets the distance to the replicas.
+// start starts the servers and applies --replica-rtt.
 func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, error) {
 	progress := newProgress(stderr, f.quiet)
 	defer progress.close()
@@ -169,8 +161,8 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	return stack, nil
 }
 
-// variables returns the environment variables in which the benchmarks find the
-// servers. A variable is empty if the stack has no such server.
+// variables returns the LOCKCOST_* variables that describe the stack. A variable is empty
+// if the stack has no such server.
 func variables(s *env.Stack) map[string]string {
 	var via []string
 	for announced, dial := range s.Redis.Via {

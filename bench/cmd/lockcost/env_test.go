@@ -15,21 +15,22 @@ func TestEnv_Command(t *testing.T) {
 	needServers(t)
 	t.Setenv("LOCKCOST_ETCD", "of-another-stack:1")
 	status, stdout, stderr := call(t, "env", "--quiet", "--sentinels", "1", "--",
-		"sh", "-c", `redis-cli -u "redis://$LOCKCOST_REDIS" set key value; echo "$LOCKCOST_LEDGER ${LOCKCOST_ETCD-none}"; exit 7`)
+		"sh", "-c",
+		`redis-cli -u "redis://$LOCKCOST_REDIS" set key value; echo "$LOCKCOST_LEDGER ${LOCKCOST_ETCD-none}"; exit 7`)
 	if status != 7 || stderr != "" {
-		t.Errorf("status %d, want the command's, 7: %s", status, stderr)
+		t.Errorf("got status %d, want 7: %s", status, stderr)
 	}
 	if !strings.HasPrefix(stdout, "OK\nlockcost:") || !strings.HasSuffix(stdout, "/lockcost none\n") {
 		t.Errorf("the command printed %q", stdout)
 	}
 }
 
-// However env is ended, its command and its servers end too.
+// No signal may leave the command or the servers running.
 func TestEnv_Signals(t *testing.T) {
 	program := build(t)
 	for name, c := range map[string]struct {
 		signal syscall.Signal
-		group  bool // as a terminal's Ctrl-C
+		group  bool // signal the process group, as a terminal does
 		status int
 	}{
 		"Ctrl-C":    {syscall.SIGINT, true, exitInterrupted},
@@ -56,7 +57,7 @@ func TestEnv_Signals(t *testing.T) {
 			}
 			checkNoProcesses(t, filepath.Dir(file))
 			if c.signal == syscall.SIGKILL {
-				checkNoProcesses(t, temp) // the next start removes the folder
+				checkNoProcesses(t, temp) // the next start removes the directory
 				return
 			}
 			checkNoLeftovers(t, "", temp)
@@ -64,7 +65,7 @@ func TestEnv_Signals(t *testing.T) {
 	}
 }
 
-// cancelingWriter is an output that cancels a context once there is a word in it.
+// cancelingWriter calls cancel once its output contains word.
 type cancelingWriter struct {
 	text   bytes.Buffer
 	word   string
@@ -81,12 +82,15 @@ func (c *cancelingWriter) Write(p []byte) (int, error) {
 
 func TestEnv_NoCommand(t *testing.T) {
 	needServers(t)
-	for format, word := range map[string]string{"text": "export LOCKCOST_REDIS='127.0.0.1:", "json": `"LOCKCOST_REDIS": "127.0.0.1:`} {
+	for format, word := range map[string]string{"text": "export LOCKCOST_REDIS='127.0.0.1:",
+		"json": `"LOCKCOST_REDIS": "127.0.0.1:`} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		out, errs := &cancelingWriter{word: word, cancel: cancel}, new(bytes.Buffer)
-		status := run(ctx, []string{"env", "--replicas", "0", "--sentinels", "0", "--ledger", "none", "--format", format}, out, errs)
-		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) || strings.Contains(text, "LOCKCOST_LEDGER") {
+		status := run(ctx, []string{"env", "--replicas", "0", "--sentinels", "0", "--ledger", "none", "--format", format},
+			out, errs)
+		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) ||
+			strings.Contains(text, "LOCKCOST_LEDGER") {
 			t.Errorf("status %d: %s%s", status, text, errs)
 		}
 	}

@@ -66,8 +66,8 @@ func environment(stack *env.Stack) []string {
 	return all
 }
 
-// inForeground tells whether Ctrl-C in a terminal reaches this process. It then
-// also reaches the command, which must not get it twice.
+// inForeground reports whether this process is in the terminal's foreground process group.
+// Ctrl-C then reaches the command directly and must not be forwarded.
 func inForeground() bool {
 	terminal, err := os.Open("/dev/tty")
 	if err != nil {

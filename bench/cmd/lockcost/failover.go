@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench/failover"
 	"lockcost/results"
@@ -33,40 +34,22 @@ func newFailover() *cobra.Command {
 	f := &failoverFlags{plan: failover.DefaultPlan()}
 	c := &cobra.Command{
 		Use:   "failover",
-		Short: "Make failovers that lose locks, and count what each path lets through",
-		Long: `Failover makes the faults that lose locks, on real servers that it starts, and
-counts what each path lets through: locks granted twice, orders charged twice and
-more. It also measures how long each step of a failover takes. Two clients want
-every order, so that a lost lock shows. Every trial has fresh servers.
+		Short: "Inject faults and count each path's anomalies",
+		Long: `Failover injects the faults that lose locks and counts each path's anomalies, such as double grants
+and duplicate charges. It also times each phase of the failover. Two clients compete for every
+order, so a lost lock is detected. Each path gets the scenarios of its own lock service; see
+"lockcost list scenarios".
 
-Each path gets the scenarios of its own lock service: by default the replicated
-Redis.
-
-` + scenariosHelp(),
-		Example: `  # every scenario for the four paths, ten trials each: about 35 minutes
-  lockcost failover
-
-  # a quick look: under five minutes
-  lockcost failover --quick
-
-  # one scenario, or one of its variants
+Every trial starts fresh servers. Failover never connects to yours, even if LOCKCOST_REDIS is set.`,
+		Example: `  lockcost failover --quick             # one trial of each scenario: under 5 minutes
+  lockcost failover                     # ten trials each: about 35 minutes
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
 
-  # how long a failover takes, and how much of that Sentinel waits
-  lockcost failover --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s
-
-  # every path, each with the faults of its own lock service
+  # only the safety matrix, for every path
   lockcost failover --paths all --scenario core --untimed --quick
 
-  # one crash at your own numbers: 200 orders per second, locks held for 50 ms
-  lockcost failover --scenario crash-steady --rate 400 --hold 50ms
-
-  # who is told, and when, that a lock is lost
-  lockcost failover --scenario holder-cut-off \
-      --paths setnx,watchdog,watchdog:notify=yes,redlock,etcd,zookeeper
-
-  # what a crash loses, and the replication window, at several distances
-  lockcost failover --scenario crash-steady --replica-rtt 0,1ms,10ms`,
+  # failover time as a function of Sentinel's down-after
+  lockcost failover --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s`,
 		Args: noArguments,
 		RunE: f.run,
 	}
@@ -75,62 +58,44 @@ Redis.
 	return c
 }
 
-// scenariosHelp lists the scenarios and their variants.
-func scenariosHelp() string {
-	text := "Scenarios, variants as name:variant (* core):\n"
-	for _, s := range failover.Catalog() {
-		label := s.Label()
-		if s.Core {
-			label += " *"
-		}
-		text += fmt.Sprintf("  %-37s %s%s\n", label, s.Summary, servicesHelp(s))
-	}
-	return strings.TrimRight(text, "\n")
-}
-
-// servicesHelp says which lock services a scenario is for. It returns nothing
-// if that is the replicated Redis only.
-func servicesHelp(s failover.Scenario) string {
-	var names []string
-	for _, service := range s.For {
-		if service != nil {
-			names = append(names, service.Name)
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return " (" + strings.Join(names, ", ") + ")"
-}
-
 func (f *failoverFlags) flags(c *cobra.Command) {
-	p, set := &f.plan, c.Flags()
-	set.SortFlags = false
-	set.StringVar(&f.scenarios, "scenario", "all", "scenarios to run; all; or core: those that decide the safety matrix")
-	set.StringVar(&f.paths, "paths", "setnx,setnx-wait,fencing,idempotent", "paths to try, with options as in lockcost run; or all: every path that the servers can run")
-	set.IntVar(&p.Trials, "trials", p.Trials, "trials of each scenario and path")
-	set.BoolVar(&p.Quick, "quick", false, fmt.Sprintf("%d trial of each, unless --trials says more", quickTrials))
-	set.Float64Var(&p.Rate, "rate", p.Rate, "acquisitions per second, two for each order; about 30 in untimed scenarios")
-	set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond}, "`times` after which Sentinel takes a silent server for down (down-after-milliseconds); crash-steady runs at each, the others at the first")
-	set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0}, "round `trips` to add between primary and replica; crash-steady and the replication window are measured at each")
-	set.DurationSliceVar(&p.Holds, "hold", p.Holds,
-		"lock hold `times`; crash-steady runs with each, other scenarios never with less than 0 gives (0: down-after + 2.1s)")
-	set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate: faster, but without latencies")
-	set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, unless the scenario lets them expire")
-	set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "time after which an attempt to get a lock is given up")
-	set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "of WAIT; whole milliseconds, at least 1ms (a lone WAITAOF gets at least 2s)")
-	set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "Sentinels of each trial")
-	set.BoolVar(&f.windows, "windows", true, "measure the replication window too")
-	set.IntVar(&p.Parallel, "side-by-side", p.Parallel, "trials at once, if nothing is timed (0: 7 for each CPU); those of slower lock services count for several")
-	set.Uint64Var(&p.Seed, "seed", p.Seed, "of the random order (0: a new one, which is recorded)")
-	f.clients.flags(set)
-	f.envFlag(set, "where the servers come from: process or container")
-	f.programFlag(set)
-	f.imageFlags(set)
-	set.StringVar(&f.out, "out", "", "folder of the trials (default results/<UTC time>)")
+	p := &f.plan
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.StringVar(&f.scenarios, "scenario", "all", "`list` of scenarios, all, or core for those of the safety matrix")
+		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
+		set.IntVar(&p.Trials, "trials", p.Trials, "number of trials per scenario and path")
+		set.BoolVar(&p.Quick, "quick", false, "run one trial per scenario and path, unless --trials is set")
+		set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate, without latencies")
+		f.outFlag(set)
+	})
+	group(c, groupLoad, func(set *pflag.FlagSet) {
+		set.Float64Var(&p.Rate, "rate", p.Rate, "acquires per second in timed scenarios, two per order")
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
+		set.BoolVar(&f.windows, "replication-window", true, "also measure how long a granted lock is unreplicated")
+		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
+		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
+	})
+	group(c, groupLock, func(set *pflag.FlagSet) {
+		set.DurationSliceVar(&p.Holds, "hold", p.Holds,
+			"`list` of lock hold times for crash-steady; 0 means --down-after + 2.1s, the minimum in other scenarios")
+		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, except in scenarios that test expiry")
+		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout,
+			"WAIT timeout in whole milliseconds; WAITAOF alone gets at least 2s")
+		f.clients.flags(set)
+	})
+	group(c, groupStarted, func(set *pflag.FlagSet) {
+		f.envFlag(set, "process or container")
+		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
+		set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond},
+			"`list` of Sentinel down-after times; crash-steady runs with each, other scenarios with the first")
+		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
+			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
+		f.programFlag(set)
+		f.imageFlags(set)
+	})
 }
 
-// check turns the flags into a plan, or says what is wrong with them.
+// check validates the flags and completes the plan.
 func (f *failoverFlags) check(c *cobra.Command) error {
 	p := &f.plan
 	if err := f.serverFlags.check(c, envProcess, envContainer); err != nil {
@@ -149,7 +114,7 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 
-// checkUnusedFlags refuses flags that would have no effect.
+// checkUnusedFlags rejects flags that would have no effect.
 func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	p := &f.plan
 	redis := p.Uses(workloads.Redis)
@@ -159,27 +124,27 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		applies bool
 		to      string
 	}{
-		{"down-after", redis, "a path with a replicated Redis"},
-		{"sentinels", redis, "a path with a replicated Redis"},
-		{"windows", redis || !f.windows, "a path with a replicated Redis"},
+		{"down-after", redis, "paths on a replicated Redis"},
+		{"sentinels", redis, "paths on a replicated Redis"},
+		{"replication-window", redis || !f.windows, "paths on a replicated Redis"},
 		{"replica-rtt", redis && (p.HasVariations() || p.Windows), "crash-steady and the replication window"},
-		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "a path that waits for replicas"},
-		{"rate", timed || p.Windows || p.Rate < 30, "scenarios that are timed"},
-		{"side-by-side", !onlyTimed, "scenarios that are not timed"},
-		{"hold", p.UsesHold(), "scenarios whose locks are held for no time of their own"},
-		{"ttl", p.UsesTTL(), "scenarios whose locks do not run out"},
+		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "paths that wait for replicas"},
+		{"rate", timed || p.Windows || p.Rate < 30, "timed scenarios"},
+		{"parallel", !onlyTimed, "untimed scenarios"},
+		{"hold", p.UsesHold(), "scenarios without a fixed hold time"},
+		{"ttl", p.UsesTTL(), "scenarios whose locks do not expire"},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
-			return fmt.Errorf("--%s: it is for %s, and there is none among the scenarios and paths", flag.name, flag.to)
+			return fmt.Errorf("--%s has no effect: it applies only to %s", flag.name, flag.to)
 		}
 	}
 	if len(p.DownAfter) > 1 && !p.HasVariations() {
-		return errors.New("--down-after: only crash-steady is run at several, and it is not among the scenarios")
+		return errors.New("--down-after: multiple values require the scenario crash-steady")
 	}
 	return nil
 }
 
-// parseSelection reads the paths, and the scenarios that are made for them.
+// parseSelection parses --paths and --scenario.
 func (f *failoverFlags) parseSelection() (err error) {
 	p := &f.plan
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
@@ -188,7 +153,7 @@ func (f *failoverFlags) parseSelection() (err error) {
 	named := map[string]bool{}
 	for _, path := range p.Paths {
 		if named[path.Label()] {
-			return fmt.Errorf("--paths: %s is named twice", path.Label())
+			return fmt.Errorf("--paths: %s is listed twice", path.Label())
 		}
 		named[path.Label()] = true
 	}
@@ -207,14 +172,16 @@ func (f *failoverFlags) parseSelection() (err error) {
 		}
 		for _, s := range found {
 			if named[s.Label()] {
-				return fmt.Errorf("--scenario: %s is named twice", s.Label())
+				return fmt.Errorf("--scenario: %s is listed twice", s.Label())
 			}
 			named[s.Label()] = true
 		}
 		p.Scenarios = append(p.Scenarios, found...)
 	}
 	if p.SkipUnsupported {
-		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return !failover.AnyApplies(p.Scenarios, path) })
+		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool {
+			return !failover.AnyApplies(p.Scenarios, path)
+		})
 	}
 	return nil
 }
@@ -232,7 +199,8 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 			if r.Inconclusive() == 0 {
 				return ""
 			}
-			return fmt.Sprintf("in %d of %d rows every trial was void and shows nothing: the reasons are in the table and in failover.json", r.Inconclusive(), len(r.Scenarios))
+			return fmt.Sprintf("in %d of %d rows every trial was inconclusive: see the table and failover.json",
+				r.Inconclusive(), len(r.Scenarios))
 		},
 	})
 }

@@ -17,7 +17,7 @@ func TestFailover_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "experiments")
-	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--windows=false",
+	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--replication-window=false",
 		"--scenario", "paused-holder:between-read-and-write,crash-steady", "--paths", "setnx,idempotent", "--rate", "200")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
@@ -27,23 +27,24 @@ func TestFailover_SavedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(record.Scenarios) != 4 || record.Count() != 4 || record.Interrupted || record.Plan.Env != "process" {
-		t.Errorf("%d entries with %d trials, interrupted %v, servers by %s", len(record.Scenarios), record.Count(), record.Interrupted, record.Plan.Env)
+		t.Errorf("%d entries with %d trials, interrupted %v, servers by %s",
+			len(record.Scenarios), record.Count(), record.Interrupted, record.Plan.Env)
 	}
 	for _, s := range record.Scenarios {
 		checkTrials(t, dir, s)
 	}
 	checkPlot(t, dir, table, "safety")
 	if status, _, stderr := call(t, "failover", "--out", dir); status != exitUsage || !strings.Contains(stderr, dir) {
-		t.Errorf("a folder that is in use: status %d: %s", status, stderr)
+		t.Errorf("reusing the directory: status %d: %s", status, stderr)
 	}
 }
 
-// checkTrials holds a scenario's trials against their histories.
+// checkTrials compares the recorded counts with the trials' histories.
 func checkTrials(t *testing.T, dir string, s results.Scenario) {
 	t.Helper()
 	for _, trial := range s.Runs {
 		if trial.Inconclusive != "" {
-			t.Logf("%s %s is void: %s", s.Label(), s.Path, trial.Inconclusive)
+			t.Logf("%s %s is inconclusive: %s", s.Label(), s.Path, trial.Inconclusive)
 			continue
 		}
 		_, ops, err := history.Read(filepath.Join(dir, trial.History))
@@ -62,20 +63,21 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 			t.Errorf("%s %s: %d grants in the record, %d in the history", s.Label(), s.Path, trial.Granted, granted)
 		}
 		if n := history.Overlaps(ops).DoubleGrants; n != trial.Events[results.DoubleGrant] {
-			t.Errorf("%s %s: %d double grants in the record, %d by the history", s.Label(), s.Path, trial.Events[results.DoubleGrant], n)
+			t.Errorf("%s %s: %d double grants in the record, %d by the history",
+				s.Label(), s.Path, trial.Events[results.DoubleGrant], n)
 		}
 	}
 }
 
-// stopped tells whether a process is, as SIGSTOP does it.
+// stopped reports whether a process is suspended by SIGSTOP.
 func stopped(pid string) bool {
 	text, err := os.ReadFile(filepath.Join("/proc", pid, "stat"))
 	_, after, found := strings.Cut(string(text), ") ")
 	return err == nil && found && strings.HasPrefix(after, "T")
 }
 
-// A driver that ends in the middle of trials leaves no process, stopped or
-// not, however it ends, and keeps what had ended.
+// A signal in mid-trial leaves no process behind, not even a suspended one, and completed
+// trials are saved.
 func TestFailover_Signals(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -84,14 +86,17 @@ func TestFailover_Signals(t *testing.T) {
 		t.Run(signal.String(), func(t *testing.T) {
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "experiments"), t.TempDir()
-			midway := func() bool { // a server stopped, another behind broken links
+			midway := func() bool { // one server is suspended, another partitioned
 				record, err := store.Failovers.Load(dir)
 				return err == nil && record.Count() > 0 &&
-					slices.ContainsFunc(runningFrom(temp), func(path string) bool { return stopped(filepath.Base(filepath.Dir(path))) })
+					slices.ContainsFunc(runningFrom(temp), func(path string) bool {
+						return stopped(filepath.Base(filepath.Dir(path)))
+					})
 			}
-			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--windows=false", "--paths", "setnx",
-				"--scenario", "zombie-primary,partition", "--trials", "6", "--side-by-side", "3",
-				"--seed", "30") // its order has a zombie and partitions side by side from the first to the last
+			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--replication-window=false",
+				"--paths", "setnx",
+				"--scenario", "zombie-primary,partition", "--trials", "6", "--parallel", "3",
+				"--seed", "30") // with this order, both scenarios overlap throughout
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			record, err := store.Failovers.Load(dir)
@@ -99,12 +104,12 @@ func TestFailover_Signals(t *testing.T) {
 				t.Fatal(err)
 			}
 			if record.Count() == 0 {
-				t.Errorf("%v: no trial was kept", signal)
+				t.Errorf("%v: no trial was saved", signal)
 			}
 			if signal == os.Kill {
-				// The servers end with it. Their folders are the next start's to sweep.
+				// The servers die with the driver. The next start removes their directories.
 				if left, _ := filepath.Glob(filepath.Join(temp, "*")); len(left) == 0 {
-					t.Error("the killed driver had no folder")
+					t.Error("got no temporary directory, want one")
 				}
 				checkNoProcesses(t, temp)
 				return
@@ -113,11 +118,13 @@ func TestFailover_Signals(t *testing.T) {
 				t.Errorf("status %d, interrupted %v: %s", status, record.Interrupted, stderr.String())
 			}
 			checkNoLeftovers(t, dir, temp)
-			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
-				t.Fatalf("continued: status %d: %s", status, stderr)
+			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitOK &&
+				status != exitInconclusive {
+				t.Fatalf("resumed: status %d: %s", status, stderr)
 			}
-			if record, err = store.Failovers.Load(dir); err != nil || record.Interrupted || record.Count() != 6*len(record.Scenarios) {
-				t.Errorf("continued: %d trials, interrupted %v, %v", record.Count(), record.Interrupted, err)
+			if record, err = store.Failovers.Load(dir); err != nil || record.Interrupted ||
+				record.Count() != 6*len(record.Scenarios) {
+				t.Errorf("resumed: %d trials, interrupted %v, %v", record.Count(), record.Interrupted, err)
 			}
 		})
 	}

@@ -24,7 +24,7 @@ import (
 
 const manifests = "../../kubernetes/"
 
-// job reads the Job of a manifest, which may come after the claim of a volume.
+// job reads the Job, which is the last document of a manifest.
 func job(t *testing.T, name string) batch.Job {
 	t.Helper()
 	text, err := os.ReadFile(manifests + name)
@@ -48,7 +48,7 @@ func job(t *testing.T, name string) batch.Job {
 	return found
 }
 
-// arguments are a container's, with what stands in them for something else.
+// arguments returns the container's arguments with old, new pairs substituted.
 func arguments(j batch.Job, values ...string) []string {
 	var args []string
 	for _, arg := range j.Spec.Template.Spec.Containers[0].Args {
@@ -57,18 +57,18 @@ func arguments(j batch.Job, values ...string) []string {
 	return args
 }
 
-// TestManifests_RunAndMerge runs the commands of the manifests as
-// processes, on one stack.
+// The commands of the manifests run as local processes against one stack.
 func TestManifests_RunAndMerge(t *testing.T) {
 	envtest.Long(t)
 	loadJob, mergeJob := job(t, "load.yaml"), job(t, "merge.yaml")
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
 	program, before := build(t), contents(t, stack)
 
-	// Each driver's own operations come 10 ms apart, and those of all three 3.3 ms:
-	// that most find the lock held is the others' doing.
+	// One driver's arrivals are 10 ms apart, longer than the hold time, so any contention
+	// comes from the other drivers.
 	const rate, seconds = 300, 1
-	extra := []string{"--ledger=" + stack.Ledger, fmt.Sprint("--rate=", rate), fmt.Sprint("--duration=", seconds, "s"), "--keys=1", "--hold=5ms",
+	extra := []string{"--ledger=" + stack.Ledger, fmt.Sprint("--rate=", rate), fmt.Sprint("--duration=", seconds, "s"),
+		"--keys=1", "--hold=5ms",
 		"--rounds=1", "--warmup=100ms", "--gap=3s", "--paths=setnx", "--quiet"}
 	var volume string
 	for lead := 10 * time.Second; ; lead *= 2 { // a busy machine may need longer to prepare
@@ -76,10 +76,11 @@ func TestManifests_RunAndMerge(t *testing.T) {
 		at := time.Now().Add(lead).UTC().Format(time.RFC3339)
 		var drivers sync.WaitGroup
 		for index := range int(*loadJob.Spec.Completions) {
-			args := arguments(loadJob, "$(REDIS)", stack.Redis.Primary, "START_AT", at, "$(JOB_COMPLETION_INDEX)", fmt.Sprint(index), "/results", volume)
+			args := arguments(loadJob, "START_AT", at, "$(JOB_COMPLETION_INDEX)", fmt.Sprint(index), "/results", volume)
 			c := exec.CommandContext(t.Context(), program, append(args, extra...)...)
 			// Drivers that were pinned to the same CPU would keep each other waiting.
-			c.Env = append(os.Environ(), fmt.Sprint(jobIndex, "=", index), placement.PinEnv+"=off")
+			c.Env = append(os.Environ(), "LOCKCOST_REDIS="+stack.Redis.Primary, fmt.Sprint(jobIndex, "=", index),
+				placement.PinEnv+"=off")
 			drivers.Go(func() {
 				if out, err := c.CombinedOutput(); err != nil {
 					t.Errorf("driver %d: %v\n%s", index, err, out)
@@ -113,10 +114,10 @@ func TestManifests_RunAndMerge(t *testing.T) {
 				t.Errorf("%s: %d offered, %d completed, %d expired", p.Label(), r.Offered, r.Completed, r.Expired)
 			}
 			if p.Path == "setnx" && r.Held < r.Offered/4 {
-				t.Errorf("only %d of %d found the one lock held: the drivers do not ask for the same", r.Held, r.Offered)
+				t.Errorf("%d of %d acquires found the lock held, want at least a quarter", r.Held, r.Offered)
 			}
 			if r.Clock == nil || r.Clock.OffsetNS > int64(time.Second) {
-				t.Errorf("%s: the clocks of one machine are apart: %+v", p.Label(), r.Clock)
+				t.Errorf("%s: got clock %+v, want an offset under 1s", p.Label(), r.Clock)
 			}
 			if r.AuditFailure != "" {
 				t.Errorf("%s: %v", p.Label(), r.AuditFailure)
@@ -129,7 +130,7 @@ func TestManifests_RunAndMerge(t *testing.T) {
 	}
 }
 
-// missed tells whether a driver came too late for a run.
+// missed reports whether a driver missed the start of a slice.
 func missed(t *testing.T, load string) bool {
 	t.Helper()
 	dirs, _ := filepath.Glob(filepath.Join(load, "*"))
@@ -151,17 +152,18 @@ func missed(t *testing.T, load string) bool {
 
 func TestManifests_Consistent(t *testing.T) {
 	load, merge := job(t, "load.yaml").Spec, job(t, "merge.yaml")
-	if load.CompletionMode == nil || *load.CompletionMode != batch.IndexedCompletion || *load.Completions != *load.Parallelism {
-		t.Errorf("the drivers must all run at once, each with its number: %+v", load)
+	if load.CompletionMode == nil || *load.CompletionMode != batch.IndexedCompletion ||
+		*load.Completions != *load.Parallelism {
+		t.Errorf("got %+v, want an Indexed Job with full parallelism", load)
 	}
-	// Without a tag the nodes would ask the registry each time, and without a
-	// registry they would ask Docker's.
+	// An untagged image is pulled on every start, and one without a registry comes from Docker
+	// Hub.
 	image := load.Template.Spec.Containers[0].Image
 	if registry, tagged, _ := strings.Cut(image, "/"); !strings.Contains(registry, ".") || !strings.Contains(tagged, ":") {
 		t.Errorf("image %s: want a registry and a tag", image)
 	}
 	if other := merge.Spec.Template.Spec.Containers[0].Image; other != image {
-		t.Errorf("the drivers are %s, and the merging job %s", image, other)
+		t.Errorf("the load job uses image %s, the merge job %s", image, other)
 	}
 	args := strings.Join(load.Template.Spec.Containers[0].Args, " ")
 	if want := fmt.Sprintf("--shard=job/%d ", *load.Completions); !strings.Contains(args, want) {
@@ -169,7 +171,7 @@ func TestManifests_Consistent(t *testing.T) {
 	}
 	for index := range *load.Completions {
 		if dir := fmt.Sprintf("/results/load/%d ", index); !strings.Contains(strings.Join(arguments(merge), " "), dir) {
-			t.Errorf("the merging job does not name %s", dir)
+			t.Errorf("the merge job lacks %s", dir)
 		}
 	}
 }

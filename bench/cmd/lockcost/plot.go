@@ -23,15 +23,15 @@ func newPlot() *cobra.Command {
 	f := &plotFlags{}
 	c := &cobra.Command{
 		Use:   "plot DIR",
-		Short: "Draw the figures of a run, of failovers or of a sweep, and print its answer",
-		Long: `Plot draws the figures of a run, of failovers or of a sweep as PNG and SVG, and
-prints the answer again. It needs only the folder.`,
+		Short: "Draw the figures of saved results and print their summary",
+		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. It needs no
+servers, and also works on a run in progress.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
   lockcost plot results/20260131T120000Z --out figures`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usage(fmt.Errorf("plot takes one run's folder, got %d arguments", len(args)))
+				return usage(fmt.Errorf("plot takes one results directory, got %d arguments", len(args)))
 			}
 			return nil
 		},
@@ -39,7 +39,7 @@ prints the answer again. It needs only the folder.`,
 	}
 	f.output.flags(c)
 	detailsFlag(c, &f.details)
-	c.Flags().StringVar(&f.out, "out", "", "folder for the figures (default the run's own)")
+	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR)")
 	return c
 }
 
@@ -56,12 +56,15 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	case store.Sweeps.ExistsIn(dir):
 		return plot(c, f, dir, store.Sweeps, plots.DrawCapacity, text.WriteSweep)
 	case store.Claims.ExistsIn(dir):
-		return usage(fmt.Errorf("%s holds tests of claims, which are described in %s and have no figures: name one of the folders in it, with the runs behind a claim", dir, filepath.Join(dir, store.ClaimsPage)))
+		return usage(fmt.Errorf("%s contains claims, which have no figures: read %s, or plot a subdirectory",
+			dir, filepath.Join(dir, store.ClaimsPage)))
 	}
-	return plot(c, f, dir, store.Runs, plots.Draw, func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) })
+	return plot(c, f, dir, store.Runs, plots.Draw, func(w io.Writer, r *results.Record) error {
+		return writeRun(w, r, f.details)
+	})
 }
 
-// plot draws the figures of a folder, and prints its answer.
+// plot draws the figures of a results directory and prints its summary.
 func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 	draw func(dir, out string) ([]plots.Figure, error), write func(io.Writer, *R) error) error {
 	record, err := kind.Load(dir)
@@ -74,7 +77,7 @@ func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 	}
 	for _, figure := range figures {
 		for _, path := range figure.Files {
-			f.log(c, "drew", path)
+			f.log(c, "wrote", path)
 		}
 	}
 	return f.print(c, figures, func(w io.Writer) error { return write(w, record) })

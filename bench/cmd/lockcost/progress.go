@@ -13,15 +13,14 @@ import (
 	"lockcost/results/units"
 )
 
-// progress shows on stderr what is going on: as a bar on a terminal, or else as
-// lines of text.
+// progress reports to stderr: with a bar on a terminal, otherwise with log lines.
 type progress struct {
 	out   io.Writer
 	quiet bool
 	bar   *progressbar.ProgressBar // nil if there is no terminal
 	// What the last line showed:
 	last     string
-	counting bool // something was counted
+	counting bool // it included a count
 	done     int
 }
 

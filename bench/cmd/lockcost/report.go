@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench"
 	"lockcost/plots/report"
@@ -24,9 +25,9 @@ type reportFlags struct {
 func newReport() *cobra.Command {
 	f := &reportFlags{options: report.Options{Describe: describePath}}
 	c := &cobra.Command{
-		Use:   "report DIR…",
-		Short: "The page for a capacity review, from measured folders alone",
-		Long: `Report makes one page from any folders of lockcost run, failover, sweep and
+		Use:   "report DIR...",
+		Short: "Write a one-page report for a capacity review",
+		Long: `Report makes one page from the results of lockcost run, failover, sweep and
 claims. It recommends the cheapest path that kept the ledger correct in every
 fault class, and says what to do about effects outside the database. Then come
 the safety matrix with the costs, and one failover at your --rate and --hold.
@@ -40,20 +41,21 @@ within one run and one network: name the run that is most like production first.
   lockcost report results/run --format json > summary.json`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usage(errors.New("name at least one folder of lockcost run, failover, sweep or claims"))
+				return usage(errors.New("report takes at least one results directory"))
 			}
 			return nil
 		},
 		RunE: f.run,
 	}
 	f.output.flags(c)
-	set := c.Flags()
-	set.SortFlags = false
-	set.StringVar(&f.out, "out", "", "the page, FILE.html (default report.html in the first folder)")
-	set.BoolVar(&f.force, "force", false, "replace an existing report")
-	set.Float64Var(&f.options.RatePerS, "rate", 0, "jobs per second to plan for (default the first run's)")
-	set.DurationVar(&f.options.Hold, "hold", report.DefaultHold, "how long a job holds its lock, for the failover estimate")
-	set.StringVar(&f.options.Title, "title", "", "page title")
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.StringVar(&f.out, "out", "", "HTML `file` to write (default report.html in the first DIR)")
+		set.BoolVar(&f.force, "force", false, "replace an existing report")
+		set.Float64Var(&f.options.RatePerS, "rate", 0, "jobs per second to plan for (default the rate of the first run)")
+		set.DurationVar(&f.options.Hold, "hold", report.DefaultHold,
+			"how long a job holds its lock, for the failover estimate")
+		set.StringVar(&f.options.Title, "title", "", "page title")
+	})
 	return c
 }
 
@@ -69,7 +71,7 @@ func (f *reportFlags) run(c *cobra.Command, dirs []string) error {
 			return usage(err)
 		}
 		if i := slices.IndexFunc(sources, source.Same); i >= 0 {
-			return usage(fmt.Errorf("%s and %s hold the same measurement: name one of them", sources[i].Dir, dir))
+			return usage(fmt.Errorf("%s and %s contain the same measurement", sources[i].Dir, dir))
 		}
 		sources = append(sources, source)
 	}
@@ -88,13 +90,14 @@ func (f *reportFlags) complete(dirs []string) error {
 	f.out = cmp.Or(f.out, filepath.Join(dirs[0], "report.html"))
 	for i, dir := range dirs {
 		if slices.ContainsFunc(dirs[:i], func(other string) bool { return filepath.Clean(other) == filepath.Clean(dir) }) {
-			return fmt.Errorf("%s is named twice", dir)
+			return fmt.Errorf("%s is listed twice", dir)
 		}
 	}
 	if err := cmp.Or(
 		f.check(),
-		bench.ErrorIf(!strings.HasSuffix(f.out, ".html"), "--out %s: name a file that ends in .html", f.out),
-		bench.ErrorIf(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9", f.options.RatePerS),
+		bench.ErrorIf(!strings.HasSuffix(f.out, ".html"), "--out %s: must end in .html", f.out),
+		bench.ErrorIf(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9",
+			f.options.RatePerS),
 		bench.ErrorIf(f.options.Hold <= 0, "--hold %v: must be above 0", f.options.Hold),
 	); err != nil || f.force {
 		return err
@@ -102,8 +105,8 @@ func (f *reportFlags) complete(dirs []string) error {
 	return report.CheckNotExist(f.out)
 }
 
-// describePath says what a path does, and which schema change it needs. Both are
-// empty for a user's own lock client.
+// describePath returns a path's summary and the schema change it requires. Both are empty
+// for a custom lock client.
 func describePath(label string) (summary, schemaChange string) {
 	path, err := workloads.Find(label)
 	if err != nil {

@@ -20,7 +20,8 @@ const (
 func TestReport_Formats(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "review.html")
 	status, stdout, stderr := call(t, "report", referenceRun, referenceSweep, "--out", out, "--title", "Orders & locks")
-	if status != exitOK || !strings.Contains(stdout, "lockcost failover --paths") || !strings.Contains(stdout, "baseline: ") {
+	if status != exitOK || !strings.Contains(stdout, "lockcost failover --paths") ||
+		!strings.Contains(stdout, "baseline: ") {
 		t.Errorf("status %d: %s%s", status, stdout, stderr)
 	}
 	for line := range strings.Lines(stdout) {
@@ -34,10 +35,12 @@ func TestReport_Formats(t *testing.T) {
 		}
 	}
 
-	if status, _, stderr := call(t, "report", referenceSweep, "--out", out); status != exitUsage || !strings.Contains(stderr, "review.html exists already") {
+	if status, _, stderr := call(t, "report", referenceSweep, "--out", out); status != exitUsage ||
+		!strings.Contains(stderr, "review.html exists already") {
 		t.Errorf("status %d over a report that is there: %s", status, stderr)
 	}
-	status, stdout, stderr = call(t, "report", referenceSweep, "--out", out, "--force", "--quiet", "--format", "json", "--rate", "500")
+	status, stdout, stderr = call(t, "report", referenceSweep, "--out", out, "--force", "--quiet", "--format", "json",
+		"--rate", "500")
 	var summary report.Report
 	if err := json.Unmarshal([]byte(stdout), &summary); err != nil || status != exitOK || stderr != "" {
 		t.Fatalf("status %d, %v: %s", status, err, stderr)
@@ -76,7 +79,8 @@ func TestReportRefuses(t *testing.T) {
 		{[]string{referenceRun, "--out", "report.pdf"}, "ends in .html"},
 	} {
 		args := append([]string{"report", "--out", out}, c.args...)
-		if status, stdout, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, c.want) || stdout != "" {
+		if status, stdout, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, c.want) ||
+			stdout != "" {
 			t.Errorf("%v: status %d: %s", c.args, status, stderr)
 		}
 	}
@@ -105,7 +109,8 @@ func TestMakeReport_NewestFirst(t *testing.T) {
 		{"OUT=", "for dir in results/20260103T000000Z results/20260104T000000Z;"},
 		{"DIRS=results/a", "for dir in ;"},
 	} {
-		out, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir, "-f", makefile, "report", c.given).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir, "-f", makefile, "report",
+			c.given).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), c.want) {
 			t.Errorf("make report %s, want %q (%v): %s", c.given, c.want, err, out)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,11 +24,12 @@ const (
 	exitOK           = 0
 	exitFailed       = 1
 	exitUsage        = 2
-	exitInconclusive = 3 // done, but a result is not valid, or the system was saturated
+	exitInconclusive = 3 // done, but a result is missing or the system was saturated
+	exitViolation    = 4 // an SLO was missed, or a drill found an anomaly
 	exitInterrupted  = 130
 )
 
-// statusError ends the command with its own exit status.
+// statusError carries an exit status. A nil error exits silently.
 type statusError struct {
 	status int
 	error
@@ -43,8 +45,8 @@ func usage(err error) error {
 	return &statusError{exitUsage, err}
 }
 
-// run is the whole command as a function, so that tests can call it. Results go
-// to stdout, everything else to stderr.
+// run executes the command line and returns the exit status. Results go to stdout,
+// everything else to stderr.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := newRoot()
 	root.SetArgs(args)
@@ -61,15 +63,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if status.error != nil {
 		fmt.Fprintf(stderr, "lockcost: %s\n", oneLine(status.error))
 	}
-	if status.status == exitUsage && status.error != nil { // not if it is the status of a command that env ran
+	if status.status == exitUsage && status.error != nil { // a child of lockcost env may exit with 2 too
 		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
 	}
 	return status.status
 }
 
-// oneLine puts the lines of a joined error into one line, without repetitions.
-// Text that a line announces, such as a server's log, follows directly after
-// the colon.
+// oneLine flattens a multi-line or joined error and drops duplicate lines.
 func oneLine(err error) string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.TrimSpace(err.Error()), "\n") {
@@ -80,85 +80,69 @@ func oneLine(err error) string {
 	return strings.ReplaceAll(strings.Join(lines, "; "), ":; ", ": ")
 }
 
+func init() { cobra.EnableCommandSorting = false }
+
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
-		Use:   "lockcost",
+		Use:   "lockcost COMMAND",
 		Short: "What it costs to make a Redis lock safe",
-		// Commands to run next begin with the program as the user called it.
+		// Suggested commands name the program as it was invoked.
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: os.Args[0]},
-		Long: `lockcost measures what it costs to make a Redis lock safe, and what each remedy
-still lets through. It compares plain SETNX with SETNX + WAIT, fencing tokens and
-idempotent inserts, on real servers.`,
-		Example: `  # the four paths at 1000 a second, on servers that lockcost starts
-  lockcost run
+		Long: `lockcost measures what it costs to make a Redis lock safe, and which anomalies each remedy still
+allows. It compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts, on real
+servers. A path is a lock together with its check in the ledger, the SQL database with the orders.
 
-  # what each path lets through when the primary dies
-  lockcost failover --quick
-
-  # the highest rate that keeps an SLO
-  lockcost sweep --slo p99=5ms
-
-  # is it true what people say about these locks?
-  lockcost claims
-
-  # the figures of a run, from its folder
-  lockcost plot results/20260131T120000Z
-
-  # a page for the review: can we afford it at 3000 a second?
-  lockcost report results/20260131T120000Z results/failovers results/sweep --rate 3000
-
-  # one load that three machines made together
-  lockcost merge shard-1 shard-2 shard-3 --out results/together
-
-  # does lockcost measure well on this machine?
-  lockcost doctor
-
-  # a command on real servers, which end with it
-  lockcost env -- go test -run '^$' -bench Acquire ./bench`,
-		Version:       bench.Revision(),
+Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
+system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 interrupted.`,
+		Example: `  lockcost run                          # what does each remedy cost?
+  lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
+  lockcost failover --quick             # what goes wrong when the primary dies?
+  lockcost sweep --slo p99=5ms          # how much load can it take?
+  lockcost report results/2026*         # one page for the capacity review`,
+		Version:       cmp.Or(version, bench.Revision()),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noArguments,
-		PersistentPreRunE: func(*cobra.Command, []string) error {
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			for _, name := range []string{placement.PinEnv, load.PollEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
-					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or absent", name, v))
+					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}
 			}
-			return nil
+			return usage(loadSettings(c))
 		},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := c.Help(); err != nil {
 				return err
 			}
-			return usage(errors.New("name a subcommand"))
+			return usage(errors.New("missing subcommand"))
 		},
 	}
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usage(err) })
+	root.SetFlagErrorFunc(flagError)
+	root.SetUsageFunc(printUsage)
+	root.SetGlobalNormalizationFunc(normalizeFlag)
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
-	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(newRun(), newFailover(), newSweep(), newClaims(), newPlot(), newMerge(), newReport(), newDoctor(), newEnv())
+	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
+	root.AddCommand(
+		newRun(),
+		newFailover(),
+		newSweep(),
+		newReport(),
+		newPlot(),
+		newMerge(),
+		newClaims(),
+		newList(),
+		newDoctor(),
+		newEnv(),
+	)
 	for _, c := range root.Commands() {
 		c.Flags().VisitAll(allowSpaces)
+		registerCompletions(c)
 	}
 	return root
 }
 
-// allowSpaces lets a list of durations have blanks after its commas: "0, 1ms".
-func allowSpaces(flag *pflag.Flag) {
-	if flag.Value.Type() == "durationSlice" {
-		flag.Value = spacedList{flag.Value, flag.Value.(pflag.SliceValue)}
-	}
-}
-
-type spacedList struct {
-	pflag.Value
-	pflag.SliceValue
-}
-
-func (s spacedList) Set(text string) error { return s.Value.Set(strings.ReplaceAll(text, " ", "")) }
-
-// noArguments refuses arguments of a subcommand that takes none.
+// noArguments is cobra.NoArgs with the usage exit status.
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -169,34 +153,39 @@ func noArguments(c *cobra.Command, args []string) error {
 	return usage(fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0]))
 }
 
-// output has the flags that most subcommands have.
+// output holds the output flags that all subcommands share.
 type output struct {
 	formats []string
 	format  string
 	quiet   bool
-	out     string // file or folder to write
+	out     string // file or directory to write
 }
 
 // flags defines --format and --quiet. more are formats besides text and JSON.
 func (o *output) flags(c *cobra.Command, more ...string) {
 	o.formats = append([]string{"text", "json"}, more...)
-	c.Flags().StringVar(&o.format, "format", "text", "of the results on stdout: "+strings.Join(o.formats, " or "))
-	c.Flags().BoolVar(&o.quiet, "quiet", false, "no progress on stderr")
+	c.Flags().StringVar(&o.format, "format", "text", "output format: "+strings.Join(o.formats, " or "))
+	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
+}
+
+// outFlag defines --out for a command that saves a resumable measurement.
+func (o *output) outFlag(set *pflag.FlagSet) {
+	set.StringVar(&o.out, "out", "", "results `directory` to create or resume (default results/<UTC time>)")
 }
 
 func (o *output) check() error {
-	return bench.ErrorIf(!slices.Contains(o.formats, o.format), "--format %q: must be %s", o.format, strings.Join(o.formats, " or "))
+	return bench.ErrorIf(!slices.Contains(o.formats, o.format), "--format %q: must be %s",
+		o.format, strings.Join(o.formats, " or "))
 }
 
-// log says on stderr what happened to a file or an address, unless --quiet is
-// given.
+// log prints a line to stderr unless --quiet is set.
 func (o *output) log(c *cobra.Command, what, name string) {
 	if !o.quiet {
 		fmt.Fprintln(c.ErrOrStderr(), what, name)
 	}
 }
 
-// print writes a result to stdout, as JSON or with text.
+// print writes result to stdout as JSON, or calls text for any other format.
 func (o *output) print(c *cobra.Command, result any, text func(io.Writer) error) error {
 	if o.format != "json" {
 		return text(c.OutOrStdout())
@@ -206,8 +195,7 @@ func (o *output) print(c *cobra.Command, result any, text func(io.Writer) error)
 	return encoder.Encode(result)
 }
 
-// inconclusive ends the command with the status for an answer in doubt, if there is
-// a reason for that.
+// inconclusive returns an error with exit status 3, or nil if reason is empty.
 func inconclusive(reason string) error {
 	if reason == "" {
 		return nil

@@ -10,6 +10,6 @@ func TestOneLine(t *testing.T) {
 	other := errors.New("another")
 	want := "zookeeper-3 ended: exit status 3; last lines of its log: Error: no JVM here; giving up; another"
 	if got := oneLine(errors.Join(ended, other, other)); got != want {
-		t.Errorf("%q, not %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

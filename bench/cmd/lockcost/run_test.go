@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -23,8 +25,7 @@ import (
 	"lockcost/results/store"
 )
 
-// needServers skips the test, or fails it where CI is set, if the servers'
-// programs are missing.
+// needServers skips the test if the servers are not installed, or fails it in CI.
 func needServers(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"redis-server", "mariadbd"} {
@@ -40,7 +41,8 @@ func TestRun_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2", "--duration", "1s", "--warmup", "200ms", "--quiet")
+	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
+		"--duration", "1s", "--warmup", "200ms", "--quiet")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -57,7 +59,7 @@ func TestRun_SavedResults(t *testing.T) {
 	checkPlot(t, dir, table, "cost", "percentiles", "stages", "timeseries")
 }
 
-// checkPlot draws the figures from the folder alone, and prints the same table.
+// checkPlot checks that plot reproduces the summary and draws the named figures.
 func checkPlot(t *testing.T, dir, table string, figures ...string) {
 	t.Helper()
 	for line := range strings.Lines(table) {
@@ -67,7 +69,7 @@ func checkPlot(t *testing.T, dir, table string, figures ...string) {
 	}
 	status, again, stderr := call(t, "plot", dir, "--out", filepath.Join(dir, "figures"))
 	if status != exitOK || again != table {
-		t.Errorf("status %d, and the table made from the folder differs:\n%s\n%s\n%s", status, stderr, table, again)
+		t.Errorf("plot: status %d: %s\nsummary (-want +got):\n%s", status, stderr, cmp.Diff(table, again))
 	}
 	for _, figure := range figures {
 		for _, kind := range []string{".png", ".svg"} {
@@ -78,8 +80,8 @@ func checkPlot(t *testing.T, dir, table string, figures ...string) {
 	}
 }
 
-// matchesGrants tells whether n is the number of grants whose times were recorded:
-// all but those that were set aside, as the driver had stood still.
+// matchesGrants reports whether n is the number of grants, less those excluded after
+// driver stalls.
 func matchesGrants(r results.Run, n int64) bool {
 	return n <= r.Granted && n >= r.Granted-r.Driver.Excluded
 }
@@ -99,7 +101,7 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 			errors += n
 		}
 		if r.Offered != 100 || r.Offered != r.Completed+r.Expired || r.Completed != r.Granted+r.Held+r.Unreplicated+errors {
-			t.Errorf("%s: the sums are wrong: %+v", p.Label(), r)
+			t.Errorf("%s: the outcomes do not add up to 100: %+v", p.Label(), r)
 		}
 		if r.Granted < 90 {
 			t.Errorf("%s: only %d of 100 granted: %v", p.Label(), r.Granted, r.Errors)
@@ -121,7 +123,8 @@ func TestRun_JSON(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing", "--ledger", "none",
+	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
+		"--ledger", "none",
 		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas", "0", "--quiet")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
@@ -139,7 +142,7 @@ func TestRun_JSON(t *testing.T) {
 		}
 	}
 	if !strings.Contains(stderr, "without the ledger's guard: fencing") {
-		t.Errorf("it is not said that the guard is left out: %s", stderr)
+		t.Errorf("got %q, want a warning about the missing guard", stderr)
 	}
 }
 
@@ -148,8 +151,8 @@ func TestRun_ExternalServersUnchanged(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
 	before := contents(t, stack)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, _, stderr := call(t, "run", "--out", dir, "--env", "external", "--redis", stack.Redis.Primary,
-		"--replicas-at", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
+	status, _, stderr := call(t, "run", "--out", dir, "--redis", stack.Redis.Primary,
+		"--replica-addrs", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
 		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
@@ -171,13 +174,13 @@ func TestRun_ExternalServersUnchanged(t *testing.T) {
 func TestRun_MissingReplica(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	t.Chdir(t.TempDir())
-	status, _, stderr := call(t, "run", "--env", "external", "--redis", stack.Redis.Primary, "--paths", "setnx-wait", "--quiet")
+	status, _, stderr := call(t, "run", "--redis", stack.Redis.Primary, "--paths", "setnx-wait", "--quiet")
 	if status != exitFailed || !strings.Contains(stderr, "replica") || !strings.Contains(stderr, stack.Redis.Primary) {
 		t.Errorf("status %d: %s", status, stderr)
 	}
 }
 
-// build makes the program, for tests that must kill it: once for all of them.
+// build compiles the command once, for tests that send it signals.
 func build(t *testing.T) string {
 	t.Helper()
 	needServers(t)
@@ -199,23 +202,22 @@ var built = sync.OnceValues(func() (string, error) {
 	return program, nil
 })
 
-// start has the program measure until it has kept n runs, and returns it still
-// running.
+// start starts a run and returns once it has saved n rounds of any path.
 func start(t *testing.T, program, dir, temp string, n int) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	return startUntil(t, temp, func() bool { return savedRuns(dir) >= n },
 		program, "run", "--out", dir, "--rounds", "12", "--duration", "500ms", "--warmup", "0s", "--paths", "setnx")
 }
 
-// startUntil starts a command and waits until it has come so far.
+// startUntil starts a command and waits until ready reports true.
 func startUntil(t *testing.T, temp string, ready func() bool, command ...string) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
-	// The ledger's server runs as another user, who must be let in.
+	// The ledger runs as another user, who needs access.
 	if err := os.Chmod(filepath.Dir(temp), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	c := exec.Command(command[0], command[1:]...)
-	// Its numbers are not judged, so it needs no CPU for itself.
+	// Latencies are not checked, so the driver needs no dedicated CPU.
 	c.Env = append(os.Environ(), "TMPDIR="+temp, placement.PinEnv+"=off", load.PollEnv+"=off")
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var stderr bytes.Buffer
@@ -228,7 +230,7 @@ func startUntil(t *testing.T, temp string, ready func() bool, command ...string)
 		if time.Now().After(until) {
 			_ = c.Process.Kill()
 			_ = c.Wait()
-			t.Fatalf("not so far within a minute: %s", stderr.String())
+			t.Fatalf("not ready after a minute: %s", stderr.String())
 		}
 	}
 	return c, &stderr
@@ -256,35 +258,37 @@ func TestRun_Resume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !record.Interrupted || savedRuns(dir) < 4 {
-		t.Errorf("interrupted %v, %d runs kept", record.Interrupted, savedRuns(dir))
+		t.Errorf("interrupted %v, %d runs saved", record.Interrupted, savedRuns(dir))
 	}
 	checkNoLeftovers(t, dir, temp)
 	runs, before := savedRuns(dir), record.Paths[0].Runs[0]
-	if status, _, stderr := call(t, "run", "--out", dir, "--rate", "500"); status != exitUsage || !strings.Contains(stderr, "other flags (--rounds=12") {
+	if status, _, stderr := call(t, "run", "--out", dir, "--rounds", "5"); status != exitUsage ||
+		!strings.Contains(stderr, "cannot resume: --rounds was 12, now 5") {
 		t.Errorf("with other flags: status %d: %s", status, stderr)
 	}
 	failing := exec.Command(program, "run", "--out", dir, "--quiet")
 	failing.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
 	if out, _ := failing.CombinedOutput(); failing.ProcessState.ExitCode() != exitFailed || savedRuns(dir) != runs {
-		t.Errorf("without servers: %v, and %d of %d runs are kept: %s", failing.ProcessState, savedRuns(dir), runs, out)
+		t.Errorf("without servers: %v, and %d of %d runs are saved: %s", failing.ProcessState, savedRuns(dir), runs, out)
 	}
 	if status, _, stderr := call(t, "run", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
-		t.Fatalf("continued: status %d: %s", status, stderr)
+		t.Fatalf("resumed: status %d: %s", status, stderr)
 	}
 	if record, err = store.Runs.Load(dir); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range record.Paths {
 		if len(p.Runs) < record.Plan.Rounds {
-			t.Errorf("continued: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)
+			t.Errorf("resumed: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)
 		}
 	}
 	if record.Interrupted || record.Paths[0].Runs[0].StartedAt != before.StartedAt {
-		t.Errorf("continued: interrupted %v, and the first run began at %v", record.Interrupted, record.Paths[0].Runs[0].StartedAt)
+		t.Errorf("resumed: interrupted %v, and the first run began at %v",
+			record.Interrupted, record.Paths[0].Runs[0].StartedAt)
 	}
 }
 
-// checkNoLeftovers looks for servers and temporary files.
+// checkNoLeftovers fails the test if servers or temporary files remain.
 func checkNoLeftovers(t *testing.T, dir, temp string) {
 	t.Helper()
 	for _, place := range []string{filepath.Join(temp, "*"), filepath.Join(dir, "*.tmp")} {
@@ -295,7 +299,7 @@ func checkNoLeftovers(t *testing.T, dir, temp string) {
 	checkNoProcesses(t, temp)
 }
 
-// checkNoProcesses waits until no process is left of those that were started there.
+// checkNoProcesses waits until all processes started in temp have exited.
 func checkNoProcesses(t *testing.T, temp string) {
 	t.Helper()
 	for until := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
@@ -309,8 +313,8 @@ func checkNoProcesses(t *testing.T, temp string) {
 	}
 }
 
-// runningFrom lists the processes whose command line names the folder, or that
-// work in it: a Redis writes something else over its command line.
+// runningFrom lists the processes that have dir in their command line or, because Redis
+// overwrites that, as their working directory.
 func runningFrom(dir string) (running []string) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range lines {

@@ -2,124 +2,123 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench"
 	"lockcost/env"
 	"lockcost/env/assembly"
 	"lockcost/env/placement"
 	"lockcost/workloads"
-	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 )
 
-// checkServers checks that the flags about servers fit together.
+// checkServers decides between the user's servers and ones that lockcost starts, and
+// rejects flags that apply only to the other kind.
 func (f *runFlags) checkServers(c *cobra.Command) error {
+	named := f.external.named()
+	if named != "" && !c.Flags().Changed("env") {
+		f.env = envExternal
+	}
 	if err := f.serverFlags.check(c, envProcess, envContainer, envExternal); err != nil {
 		return err
 	}
-	p, owned := f.plan, f.env != envExternal
+	if f.env == envExternal {
+		return f.checkExternal(c)
+	}
+	p := f.plan
+	p.Ledger = f.external.ledger != noLedger
 	f.explicitTopology = firstSet(c, "replicas", "sentinels") != ""
-	p.Ledger = f.ledger != "none" && (owned || f.ledger != "")
-	yours := []string{"redis", "replicas-at", "sentinel", "master-name", "via", "redlock-at", "tls-ca", "tls-cert", "tls-key"}
-	started := []string{"replicas", "sentinels", "redlock-nodes", "durability"}
-	for _, s := range workloads.Services() {
-		yours, started = append(yours, s.Name), append(started, s.Name+"-nodes")
-	}
-	if !owned {
-		started, far := firstSet(c, started...), firstSet(c, "replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter")
-		return cmp.Or(
-			bench.ErrorIf(far != "", "--%s needs servers that lockcost starts: it cannot add distance between your own", far),
-			bench.ErrorIf(started != "", "--%s is about servers to start: with --env external give the addresses of yours, as they are", started),
-			bench.ErrorIf(f.servers.Redis == "" && len(f.servers.Sentinels) == 0,
-				"--env external: give --redis, or --sentinel and --master-name: every run also measures PING, so it always needs a Redis"),
-			f.checkExternal(),
-		)
-	}
 	if err := f.skipUnsupported(nil); err != nil {
 		return err
 	}
-	outside, need := firstSet(c, yours...), p.Spec().Replicas
+	need := p.Spec().Replicas
 	return cmp.Or(
-		bench.ErrorIf(outside != "", "--%s is about servers of yours: add --env external", outside),
-		bench.ErrorIf(f.ledger != "" && f.ledger != "none", "--ledger names a server of yours: add --env external, or use --ledger none"),
+		bench.ErrorIf(named != "", "%s cannot be used with --env %s", named, f.env),
 		bench.ErrorIf(f.replicas < 0 || max(f.replicas, p.WaitReplicas) > assembly.MaxReplicas,
 			"--replicas %d, --wait-replicas %d: must be from 0 to %d", f.replicas, p.WaitReplicas, assembly.MaxReplicas),
-		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need, "--replicas %d: a path waits for %d: start as many, or leave it out", f.replicas, need),
-		bench.ErrorIf(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
+		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
+			"--replicas %d: a path waits for %d", f.replicas, need),
+		bench.ErrorIf(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels,
+			"--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
 	)
 }
 
-// checkExternal checks the addresses of the user's servers.
-func (f *runFlags) checkExternal() error {
-	if f.plan.Ledger {
-		if _, err := ledger.Config(f.ledger); err != nil {
-			return fmt.Errorf("--ledger: %w", err)
-		}
-		f.servers.Ledger = f.ledger
+// checkExternal fits the plan to the user's servers.
+func (f *runFlags) checkExternal(c *cobra.Command) error {
+	servers, err := f.external.provider()
+	if err != nil {
+		return err
 	}
-	f.servers.Services = map[*env.Service][]string{}
+	startedOnly := []string{"replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter", "vary"}
+	c.Flags().VisitAll(func(flag *pflag.Flag) {
+		if annotation(flag, keyGroup) == groupStarted && flag.Name != "env" {
+			startedOnly = append(startedOnly, flag.Name)
+		}
+	})
+	if name := firstSet(c, startedOnly...); name != "" {
+		return fmt.Errorf("--%s applies only to servers that lockcost starts (--env process), but %s is set",
+			name, f.external.named())
+	}
+	f.plan.Ledger = servers.Ledger != ""
 	missing := map[*lock.Service]string{}
-	if n := len(f.servers.RedlockNodes); n > 0 {
-		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n} // one for each address
+	if n := len(servers.RedlockNodes); n > 0 {
+		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n}
 	} else {
-		missing[workloads.RedlockNodes] = "--redlock-at"
+		missing[workloads.RedlockNodes] = "--redlock"
 	}
 	for _, s := range workloads.Services() {
-		if addrs := *f.addresses[s.Service]; len(addrs) > 0 {
-			f.servers.Services[s.Service] = addrs
-		} else {
+		if servers.Services[s.Service] == nil {
 			missing[s] = "--" + s.Name
 		}
 	}
-	if err := f.skipUnsupported(missing); err != nil {
-		return err
-	}
-	return f.servers.Check()
+	return f.skipUnsupported(missing)
 }
 
-// skipUnsupported leaves out the paths that the servers cannot run, if --paths has
-// "all". missing are the services without an address, each with its flag.
+// skipUnsupported drops the paths that the servers cannot run, if the plan allows that.
+// missing maps each service without an address to its flag.
 func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 	p, supported := f.plan, []workloads.Path{}
 	for _, path := range p.Paths {
 		reason := ""
 		if path.NeedsLedger() && !p.Ledger {
-			reason = "it needs a ledger"
+			reason = "needs a ledger"
 		}
 		if path.Synced() && p.Durability == env.Relaxed {
-			reason = fmt.Sprintf("it waits for disks, and with --durability %s no server does", env.Relaxed)
+			reason = fmt.Sprintf("needs fsync, which --durability %s disables", env.Relaxed)
 		}
 		for _, service := range path.Services() {
 			if flag := missing[service]; flag != "" {
 				reason = fmt.Sprintf("no %s was given", flag)
 				if !p.SkipUnsupported {
-					return fmt.Errorf("--paths %s: give %s host:port,… of your servers, or leave the path out", path.Label(), flag)
+					return fmt.Errorf("--paths %s: needs the addresses of its servers in %s", path.Label(), flag)
 				}
 			}
 		}
 		if reason != "" && p.SkipUnsupported {
 			p.Skipped = append(p.Skipped, fmt.Sprintf("path %s: %s", path.Label(), reason))
 		} else {
-			supported = append(supported, path) // the plan's own check says what is wrong with it
+			supported = append(supported, path) // if it is unsupported, Plan.Check reports why
 		}
 	}
 	p.Paths = supported
 	return nil
 }
 
-// start starts the servers, or connects to the user's. need has those that are
-// needed. show is called at steps that take long.
-func (f *runFlags) start(ctx context.Context, need env.Spec, show func(bench.Progress)) (*env.Stack, error) {
-	provider, step := f.provider(show), "starting the servers"
+// start starts the servers in need, or connects to the user's.
+func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progress)) (stack *env.Stack, err error) {
+	provider := f.provider(show)
 	if f.env == envExternal {
-		provider, step = f.servers, "looking for your servers"
+		if provider, err = f.external.provider(); err != nil {
+			return nil, err
+		}
+		f.external.announce(c, f.quiet)
+	} else {
+		show(bench.Progress{Step: "starting the servers"})
 	}
-	show(bench.Progress{Step: step})
-	stack, err := provider.Start(ctx, f.stackSpec(need))
+	stack, err = provider.Start(c.Context(), f.stackSpec(need))
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +130,7 @@ func (f *runFlags) start(ctx context.Context, need env.Spec, show func(bench.Pro
 	return stack, nil
 }
 
-// stackSpec adds what the flags ask for to the servers that are needed.
+// stackSpec adds the servers that the flags request to those that the paths need.
 func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	if f.env == envExternal {
 		return need

@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads"
 )
 
-// planOf is the plan that flags of run come to, without starting anything.
+// planOf returns the plan for the flags of run, without starting anything.
 func planOf(t *testing.T, args ...string) (bench.Plan, error) {
 	t.Helper()
 	plan := bench.DefaultPlan()
@@ -25,20 +25,19 @@ func planOf(t *testing.T, args ...string) (bench.Plan, error) {
 	return plan, err
 }
 
-// Of all paths the one that waits for disks is left out where nobody is to wait
-// for one; asked for by its name, it is refused.
+// Without fsync, waitaof is skipped by "all" and rejected if it is named.
 func TestRunFlags_RelaxedDurability(t *testing.T) {
 	plan, err := planOf(t, "--paths", "all", "--durability", "relaxed")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if slices.ContainsFunc(plan.Paths, workloads.Path.Synced) || len(plan.Paths) < 5 {
-		t.Errorf("%d paths, with one that waits for disks", len(plan.Paths))
+		t.Errorf("got %d paths, want at least 5 and none that needs fsync", len(plan.Paths))
 	}
-	if len(plan.Skipped) != 1 || !strings.HasPrefix(plan.Skipped[0], "path waitaof: it waits for disks") {
+	if len(plan.Skipped) != 1 || !strings.HasPrefix(plan.Skipped[0], "path waitaof: needs fsync") {
 		t.Errorf("not run: %q", plan.Skipped)
 	}
 	if _, err := planOf(t, "--paths", "setnx,waitaof", "--durability", "relaxed"); err == nil {
-		t.Error("waitaof was accepted by its name")
+		t.Error("--paths waitaof: got no error, want one")
 	}
 }

@@ -25,22 +25,29 @@ const (
 	envExternal  = "external"
 )
 
-// serverFlags are the flags for how servers are started.
+const (
+	defaultPaths   = "setnx,setnx-wait,fencing,idempotent"
+	durabilityHelp = "fsync `mode`: relaxed (no server syncs) or strict (all do); " +
+		"by default each server keeps its own setting"
+)
+
+// serverFlags select how lockcost starts servers.
 type serverFlags struct {
 	env        string
 	containers container.Provider
-	images     map[string]*string // images of lock services in containers, by their names
-	redis      string             // path of the program
+	images     map[string]*string // by lock service name
+	redis      string             // path of redis-server
 }
 
-// nodeFlags say how many servers to start for each lock service, by its name.
+// nodeFlags maps a lock service's name to the number of servers to start.
 type nodeFlags map[string]*int
 
 func newNodeFlags(set *pflag.FlagSet, defaultCount func(*lock.Service) int) nodeFlags {
-	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultCount(workloads.RedlockNodes), "independent Redis servers to start for redlock")}
+	f := nodeFlags{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultCount(workloads.RedlockNodes),
+		"number of Redlock nodes")}
 	for _, s := range workloads.Services() {
 		if s.MaxNodes > 1 {
-			f[s.Name] = set.Int(s.Name+"-nodes", defaultCount(s), "servers of "+s.Title+" to start for paths that need them")
+			f[s.Name] = set.Int(s.Name+"-nodes", defaultCount(s), "number of "+s.Title+" servers")
 		}
 	}
 	return f
@@ -55,31 +62,33 @@ func (f nodeFlags) counts() map[string]int {
 }
 
 func (s *serverFlags) envFlag(set *pflag.FlagSet, help string) {
-	set.StringVar(&s.env, "env", envProcess, help)
+	set.StringVar(&s.env, "env", envProcess, "server `provider`: "+help)
 }
 
 func (s *serverFlags) programFlag(set *pflag.FlagSet) {
-	set.StringVar(&s.redis, "redis-server", "", "process: program to run instead of the installed redis-server")
+	set.StringVar(&s.redis, "redis-server", "", "`path` of the Redis or Valkey binary (default redis-server)")
 }
 
 func (s *serverFlags) imageFlags(set *pflag.FlagSet) {
 	s.redisImageFlags(set)
-	set.StringVar(&s.containers.LedgerImage, "ledger-image", "", fmt.Sprintf("container: image of MySQL or MariaDB (default $%s, else %s)", container.LedgerImageVariable, container.DefaultLedgerImage))
+	set.StringVar(&s.containers.LedgerImage, "ledger-image", "",
+		fmt.Sprintf("container `image` of the ledger (default $%s, else %s)",
+			container.LedgerImageVariable, container.DefaultLedgerImage))
 	s.images = map[string]*string{}
 	for _, service := range workloads.Services() {
-		s.images[service.Name] = set.String(service.Name+"-image", "", fmt.Sprintf("container: image of %s (default $%s, else %s)",
-			service.Title, service.Variable("_IMAGE"), service.Image))
+		s.images[service.Name] = set.String(service.Name+"-image", "",
+			fmt.Sprintf("container `image` of %s (default $%s, else %s)",
+				service.Title, service.Variable("_IMAGE"), service.Image))
 	}
 }
 
-// redisImageFlags defines the flags for a Redis in a container, without a
-// ledger.
 func (s *serverFlags) redisImageFlags(set *pflag.FlagSet) {
-	set.StringVar(&s.containers.RedisImage, "redis-image", "", fmt.Sprintf("container: image of Redis or Valkey (default $%s, else %s)", container.RedisImageVariable, container.DefaultRedisImage))
+	set.StringVar(&s.containers.RedisImage, "redis-image", "",
+		fmt.Sprintf("container `image` of Redis or Valkey (default $%s, else %s)",
+			container.RedisImageVariable, container.DefaultRedisImage))
 }
 
-// check checks that the flags fit together. allowed are the possible values of
-// --env.
+// check validates the flags. allowed lists the command's values for --env.
 func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 	containerFlags := []string{"redis-image", "ledger-image"}
 	for name := range s.images {
@@ -88,13 +97,12 @@ func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 	name := firstSet(c, containerFlags...)
 	return cmp.Or(
 		bench.ErrorIf(!slices.Contains(allowed, s.env), "--env %q: must be %s", s.env, strings.Join(allowed, " or ")),
-		bench.ErrorIf(name != "" && s.env != envContainer, "--%s is about containers: add --env container", name),
-		bench.ErrorIf(s.redis != "" && s.env != envProcess, "--redis-server is a program of this machine: it needs --env %s", envProcess),
+		bench.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
+		bench.ErrorIf(s.redis != "" && s.env != envProcess, "--redis-server requires --env %s", envProcess),
 	)
 }
 
-// provider returns what starts the servers. It calls show at steps that take
-// long.
+// provider returns the provider that --env selects. It reports slow steps to show.
 func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
 	if s.env == envProcess {
 		return process.Provider{RedisServer: s.redis}
@@ -108,12 +116,12 @@ func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
 	return p
 }
 
-// findPaths reads --paths, which may name the user's own lock clients. lenient means
-// that "all" is in the list: paths that the servers cannot run may then be left out.
-func findPaths(list string, custom ...clients.Client) (paths []workloads.Path, lenient bool, err error) {
+// findPaths parses --paths. all reports whether the list contains "all", in which case
+// unsupported paths are skipped instead of rejected.
+func findPaths(list string, custom ...clients.Client) (paths []workloads.Path, all bool, err error) {
 	for name := range strings.SplitSeq(list, ",") {
 		if strings.TrimSpace(name) == "all" {
-			lenient = true
+			all = true
 			paths = append(paths, workloads.All()...)
 			continue
 		}
@@ -123,13 +131,5 @@ func findPaths(list string, custom ...clients.Client) (paths []workloads.Path, l
 		}
 		paths = append(paths, path)
 	}
-	return paths, lenient, nil
-}
-
-// firstSet returns the first of these flags that the user gave, or "".
-func firstSet(c *cobra.Command, names ...string) string {
-	if i := slices.IndexFunc(names, c.Flags().Changed); i >= 0 {
-		return names[i]
-	}
-	return ""
+	return paths, all, nil
 }

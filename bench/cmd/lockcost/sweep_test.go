@@ -15,9 +15,10 @@ import (
 	"lockcost/results/store"
 )
 
-// smallSweep are the flags of a sweep whose numbers mean nothing.
+// smallSweep returns the arguments of a minimal sweep.
 func smallSweep(dir string, more ...string) []string {
-	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "400", "--repeat", "1", "--step", "500ms",
+	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--start-rate", "200", "--max-rate", "400",
+		"--repeat", "1", "--step", "500ms",
 		"--warmup", "100ms", "--slo", "p50=500ms", "--duration", "500ms", "--rounds", "1", "--rate", "200"}, more...)
 }
 
@@ -25,7 +26,8 @@ func TestSweep_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms", "--vary", "client-rtt=0,1ms", "--quiet")...)
+	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms",
+		"--vary", "client-rtt=0,1ms", "--quiet")...)
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -34,7 +36,7 @@ func TestSweep_SavedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if record.Interrupted || len(record.Limits) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
-		t.Errorf("%d answers, interrupted %v, SLOs %v", len(record.Limits), record.Interrupted, record.Search.SLOs)
+		t.Errorf("%d limits, interrupted %v, SLOs %v", len(record.Limits), record.Interrupted, record.Search.SLOs)
 	}
 	for _, a := range record.Limits {
 		if !a.Confirmed {
@@ -43,15 +45,15 @@ func TestSweep_SavedResults(t *testing.T) {
 	}
 	checkPlot(t, dir, table, "knee", "rtt", "rtt-2")
 	if status, _, stderr := call(t, smallSweep(dir)...); status != exitUsage || !strings.Contains(stderr, "finished") {
-		t.Errorf("a folder that is finished: status %d: %s", status, stderr)
+		t.Errorf("resuming a finished sweep: status %d: %s", status, stderr)
 	}
-	if status, _, stderr := call(t, "run", "--out", dir); status != exitUsage || !strings.Contains(stderr, "holds a sweep") {
-		t.Errorf("a run into a sweep's folder: status %d: %s", status, stderr)
+	if status, _, stderr := call(t, "run", "--out", dir); status != exitUsage ||
+		!strings.Contains(stderr, "holds a sweep") {
+		t.Errorf("a run into a sweep's directory: status %d: %s", status, stderr)
 	}
 }
 
-// What was known before a sweep was ended is still known when it goes on, by
-// its folder alone, however it was ended.
+// A sweep resumes from its directory alone, after SIGINT and after SIGKILL.
 func TestSweep_Resume(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
@@ -73,8 +75,9 @@ func TestSweep_Resume(t *testing.T) {
 			}
 			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--repeat", "6")...)
 			c, stderr := startUntil(t, temp, func() bool { return known() >= 3 }, command...)
-			if status, _, errs := call(t, smallSweep(dir)...); status != exitUsage || !strings.Contains(errs, "another lockcost") {
-				t.Errorf("two at once: status %d: %s", status, errs)
+			if status, _, errs := call(t, smallSweep(dir)...); status != exitUsage ||
+				!strings.Contains(errs, "another lockcost") {
+				t.Errorf("concurrent sweep: status %d: %s", status, errs)
 			}
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
@@ -83,27 +86,29 @@ func TestSweep_Resume(t *testing.T) {
 				t.Fatal(err)
 			}
 			if signal == os.Interrupt {
-				if status := c.ProcessState.ExitCode(); status != exitInterrupted || !strings.Contains(stderr.String(), "go on with") {
+				if status := c.ProcessState.ExitCode(); status != exitInterrupted ||
+					!strings.Contains(stderr.String(), "resume with") {
 					t.Errorf("status %d: %s", status, stderr.String())
 				}
 				checkNoLeftovers(t, "", temp)
 			}
 			if !before.Interrupted {
-				t.Error("it does not say that it was interrupted")
+				t.Error("Interrupted = false, want true")
 			}
-			if status, _, errs := call(t, smallSweep(dir, "--paths", "setnx", "--repeat", "5")...); status != exitUsage || !strings.Contains(errs, "begun with other flags") {
-				t.Errorf("gone on with otherwise: status %d: %s", status, errs)
+			if status, _, errs := call(t, smallSweep(dir, "--paths", "setnx", "--repeat", "5")...); status != exitUsage ||
+				!strings.Contains(errs, "--repeat was 6, now 5") {
+				t.Errorf("resuming with other flags: status %d: %s", status, errs)
 			}
 			status, _, errs := call(t, "sweep", "--out", dir, "--quiet")
 			if status != exitOK && status != exitInconclusive {
-				t.Fatalf("going on: status %d: %s", status, errs)
+				t.Fatalf("resuming: status %d: %s", status, errs)
 			}
 			after, err := store.Sweeps.Load(dir)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if after.Interrupted || !after.Limits[0].Confirmed {
-				t.Errorf("after it went on: interrupted %v, %+v", after.Interrupted, after.Limits[0])
+				t.Errorf("after resuming: interrupted %v, %+v", after.Interrupted, after.Limits[0])
 			}
 			for _, p := range before.Points {
 				var same *results.Point
@@ -113,27 +118,29 @@ func TestSweep_Resume(t *testing.T) {
 					}
 				}
 				if same == nil || len(same.Runs) < len(p.Runs) || same.Probes[0].StartedAt != p.Probes[0].StartedAt {
-					t.Errorf("%s at %v/s was not kept", p.Label(), p.RatePerS)
+					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)
 				}
 			}
 		})
 	}
 }
 
-// A lock that waits for a replica is worth nothing while that is down: no rate
-// meets any SLO, and that is what is reported.
+// While the only replica is down, setnx-wait meets the SLO at no rate.
 func TestSweep_NodeDown(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, "sweep", "--out", dir, "--ledger", "none", "--from", "200", "--to", "200", "--min", "150", "--repeat", "1", "--step", "2s",
+	status, table, stderr := call(t, "sweep", "--out", dir, "--ledger", "none", "--start-rate", "200", "--max-rate", "200",
+		"--min-rate", "150", "--repeat", "1", "--step", "2s",
 		"--warmup", "100ms", "--slo", "p50=500ms", "--paths", "setnx,setnx-wait", "--down", "replica-1", "--quiet")
 	record, err := store.Sweeps.Load(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	busy := slices.ContainsFunc(record.Limits, func(a results.Limit) bool { return a.Bottleneck == results.BottleneckDriver })
+	busy := slices.ContainsFunc(record.Limits, func(a results.Limit) bool {
+		return a.Bottleneck == results.BottleneckDriver
+	})
 	if status != exitInconclusive || !busy && !strings.Contains(stderr, "no rate met") {
 		t.Errorf("status %d: %s\n%s", status, stderr, table)
 	}
@@ -147,7 +154,8 @@ func TestSweep_NodeDown(t *testing.T) {
 	}
 }
 
-// interruptingWriter is a reader who interrupts the command and goes, rather than read.
+// interruptingWriter acts like Ctrl-C in a pager: it interrupts the command and fails the
+// write.
 type interruptingWriter struct{ interrupt func() }
 
 func (l interruptingWriter) Write([]byte) (int, error) {
@@ -163,9 +171,9 @@ func TestSweep_ClosedStdout(t *testing.T) {
 	var stderr bytes.Buffer
 	dir := filepath.Join(t.TempDir(), "sweep")
 	status := run(ctx, smallSweep(dir, "--paths", "setnx", "--quiet"), interruptingWriter{interrupt}, &stderr)
-	for _, want := range []string{"Results saved to " + dir, "go on with", io.ErrClosedPipe.Error()} {
+	for _, want := range []string{"Results saved to " + dir, "resume with", io.ErrClosedPipe.Error()} {
 		if !strings.Contains(stderr.String(), want) {
-			t.Errorf("it does not tell %q: %s", want, stderr.String())
+			t.Errorf("stderr lacks %q: %s", want, stderr.String())
 		}
 	}
 	if status != exitInterrupted {

@@ -11,8 +11,7 @@ import (
 	"lockcost/results/store"
 )
 
-// firstRun is the first run of a folder, as far as it is known; the zero Run
-// where there is none.
+// firstRun returns the first run saved in dir so far, or the zero Run.
 func firstRun(dir string) results.Run {
 	record, err := store.Runs.Load(dir)
 	if err != nil {
@@ -26,7 +25,7 @@ func firstRun(dir string) results.Run {
 	return results.Run{}
 }
 
-// A run of a minute is stopped after some seconds: by a kill, and by Ctrl-C.
+// A partial round survives both SIGKILL and SIGINT.
 func TestRun_SignalMidRound(t *testing.T) {
 	envtest.Long(t)
 	program := build(t)
@@ -42,8 +41,9 @@ func TestRun_SignalMidRound(t *testing.T) {
 			_ = c.Wait()
 
 			after := firstRun(dir)
-			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanJob].Count != after.Granted || !after.Interrupted {
-				t.Errorf("%d operations were logged, and of the run is kept: %+v", during.Offered, after)
+			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanJob].Count != after.Granted ||
+				!after.Interrupted {
+				t.Errorf("want an interrupted run of at least %d operations, got %+v", during.Offered, after)
 			}
 			killed := strings.Contains(strings.Join(after.Warnings, ""), "had not ended")
 			if killed != (signal == syscall.SIGKILL) {

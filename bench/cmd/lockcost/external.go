@@ -1,0 +1,127 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"lockcost/env"
+	"lockcost/env/external"
+	"lockcost/workloads"
+	"lockcost/workloads/ledger"
+)
+
+// noLedger is the value of --ledger that measures the locks alone.
+const noLedger = "none"
+
+// redisAddressFlags together locate one replicated Redis.
+var redisAddressFlags = []string{"redis", "sentinel", "replica-addrs", "nat-map"}
+
+// externalFlags name servers that the user runs. Each flag can also be set by an
+// environment variable, which keeps passwords out of the process list.
+type externalFlags struct {
+	set      *pflag.FlagSet
+	servers  external.Provider
+	services map[*env.Service]*[]string
+	ledger   string
+}
+
+func (f *externalFlags) flags(c *cobra.Command) {
+	group(c, "Your own servers", func(set *pflag.FlagSet) {
+		f.set = set
+		s := &f.servers
+		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port or redis[s]://user:password@host:port/db")
+		set.StringVar(&f.ledger, "ledger", "", "ledger `DSN`, or none to measure only the locks")
+		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
+		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
+		set.StringSliceVar(&s.ReplicasAt, "replica-addrs", nil, "`list` of replicas whose settings to record")
+		set.StringSliceVar(&s.Via, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
+		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
+		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
+		set.StringVar(&s.TLS.Key, "tls-key", "", "PEM `file` of the client's private key")
+		set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
+		f.services = map[*env.Service]*[]string{}
+		for _, service := range workloads.Services() {
+			f.services[service.Service] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
+		}
+		set.VisitAll(bindVariable)
+	})
+}
+
+// bindVariable ties a flag to the variable that `lockcost env` sets for it.
+func bindVariable(flag *pflag.Flag) {
+	irregular := map[string]string{"replica-addrs": "replicas", "nat-map": "via"}
+	name := "LOCKCOST_" + strings.ToUpper(strings.ReplaceAll(cmp.Or(irregular[flag.Name], flag.Name), "-", "_"))
+	annotate(flag, keyVariable, name)
+	flag.Usage += " [$" + name + "]"
+}
+
+// namesServer reports whether setting flag to value refers to a user's server.
+func namesServer(flag *pflag.Flag, value string) bool {
+	return annotation(flag, keyVariable) != "" && (flag.Name != "ledger" || value != noLedger)
+}
+
+// named returns the origin of the first flag that refers to a user's server, or "".
+func (f *externalFlags) named() (first string) {
+	f.set.VisitAll(func(flag *pflag.Flag) {
+		if first == "" && flag.Changed && namesServer(flag, flag.Value.String()) {
+			first = origin(flag)
+		}
+	})
+	return first
+}
+
+// provider validates the addresses without connecting to them.
+func (f *externalFlags) provider() (external.Provider, error) {
+	p := f.servers
+	if p.Redis == "" && len(p.Sentinels) == 0 {
+		err := errors.New("no Redis address: set --redis, --sentinel or $LOCKCOST_REDIS")
+		if named := f.named(); named != "" {
+			err = fmt.Errorf("%s is set, but there is %w", named, err)
+		}
+		return p, err
+	}
+	if f.ledger != "" && f.ledger != noLedger {
+		if _, err := ledger.Config(f.ledger); err != nil {
+			return p, fmt.Errorf("%s: %w", origin(f.set.Lookup("ledger")), err)
+		}
+		p.Ledger = f.ledger
+	}
+	p.Services = map[*env.Service][]string{}
+	for service, addrs := range f.services {
+		if len(*addrs) > 0 {
+			p.Services[service] = *addrs
+		}
+	}
+	return p, p.Check()
+}
+
+// describe returns one line with the servers and where each address came from, without
+// passwords. The addresses must have been validated.
+func (f *externalFlags) describe() string {
+	names := []string{"redis", "sentinel", "ledger", "redlock"}
+	for _, service := range workloads.Services() {
+		names = append(names, service.Name)
+	}
+	var servers []string
+	for _, name := range names {
+		flag := f.set.Lookup(name)
+		if value := strings.Join(safeValues(flag), ","); value != "" && namesServer(flag, value) {
+			servers = append(servers, fmt.Sprintf("%s (%s)", value, origin(flag)))
+		}
+	}
+	return "Using " + strings.Join(servers, ", ")
+}
+
+// announce prints the servers to stderr. If any came from a variable or a file, it does
+// so even when quiet: the user may have forgotten that setting.
+func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
+	f.set.VisitAll(func(flag *pflag.Flag) { quiet = quiet && annotation(flag, keyOrigin) == "" })
+	if !quiet {
+		fmt.Fprintln(c.ErrOrStderr(), f.describe())
+	}
+}

@@ -1,0 +1,127 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Keys of flag annotations.
+const (
+	keyGroup    = "group"    // heading in the help
+	keyVariable = "variable" // environment variable; only flags of existing servers have one
+	keyOrigin   = "origin"   // the variable or file that set the flag
+	keySecret   = "secret"   // the whole value is confidential
+)
+
+func annotate(flag *pflag.Flag, key, value string) {
+	if flag.Annotations == nil {
+		flag.Annotations = map[string][]string{}
+	}
+	flag.Annotations[key] = []string{value}
+}
+
+func annotation(flag *pflag.Flag, key string) string { return strings.Join(flag.Annotations[key], "") }
+
+// origin names a flag the way the user set it, for messages.
+func origin(flag *pflag.Flag) string { return cmp.Or(annotation(flag, keyOrigin), "--"+flag.Name) }
+
+// markSecret keeps a flag's value, such as a shell command, out of records and errors.
+func markSecret(flag *pflag.Flag) { annotate(flag, keySecret, "true") }
+
+// sensitive reports whether a flag's value may contain a password.
+func sensitive(flag *pflag.Flag) bool {
+	return annotation(flag, keySecret) != "" || annotation(flag, keyVariable) != ""
+}
+
+// redacted replaces secrets, as in url.URL.Redacted.
+const redacted = "xxxxx"
+
+// safeValues returns the values of a flag with secrets redacted.
+func safeValues(flag *pflag.Flag) []string {
+	if annotation(flag, keySecret) != "" {
+		return []string{redacted}
+	}
+	values := []string{flag.Value.String()}
+	if list, ok := flag.Value.(pflag.SliceValue); ok {
+		values = slices.Clone(list.GetSlice())
+	}
+	if sensitive(flag) {
+		for i, value := range values {
+			values[i] = redact(value)
+		}
+	}
+	return values
+}
+
+var urlScheme = regexp.MustCompile(`^\w+://`)
+
+// redact hides the credentials and the parameters of a URL or a MySQL DSN. It does not
+// use net/url, because a DSN is not a URL and its password is not escaped.
+func redact(address string) string {
+	prefix := urlScheme.FindString(address)
+	rest := address[len(prefix):]
+	if at := strings.LastIndex(rest, "@"); at >= 0 {
+		if strings.Contains(rest[:at], "?") {
+			return prefix + redacted // the @ may be part of a password parameter
+		}
+		rest = redacted + rest[at:]
+	}
+	if base, _, found := strings.Cut(rest, "?"); found {
+		rest = base + "?" + redacted
+	}
+	return prefix + rest
+}
+
+// flagError makes a parse error a usage error that does not quote a sensitive value.
+func flagError(_ *cobra.Command, err error) error {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
+		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
+	}
+	return usage(err)
+}
+
+// formerFlags maps names that existing scripts may use to the current ones.
+var formerFlags = map[string]string{
+	"from":         "start-rate",
+	"min":          "min-rate",
+	"redlock-at":   "redlock",
+	"replicas-at":  "replica-addrs",
+	"runs":         "rounds",
+	"side-by-side": "parallel",
+	"to":           "max-rate",
+	"via":          "nat-map",
+	"windows":      "replication-window",
+}
+
+func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	return pflag.NormalizedName(cmp.Or(formerFlags[name], name))
+}
+
+// allowSpaces lets a list of durations have spaces after its commas: "0, 1ms".
+func allowSpaces(flag *pflag.Flag) {
+	if flag.Value.Type() == "durationSlice" {
+		flag.Value = spacedList{flag.Value, flag.Value.(pflag.SliceValue)}
+	}
+}
+
+type spacedList struct {
+	pflag.Value
+	pflag.SliceValue
+}
+
+func (s spacedList) Set(text string) error { return s.Value.Set(strings.ReplaceAll(text, " ", "")) }
+
+// firstSet returns the first of the named flags that is set, or "".
+func firstSet(c *cobra.Command, names ...string) string {
+	if i := slices.IndexFunc(names, c.Flags().Changed); i >= 0 {
+		return names[i]
+	}
+	return ""
+}

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const helpWidth = 100
+
+// Help headings that several commands share.
+const (
+	groupCommon  = "Common flags"
+	groupLoad    = "Load"
+	groupLock    = "Lock"
+	groupStarted = "Servers that lockcost starts"
+	groupGeneral = "General flags" // flags without a group; always last
+)
+
+// group lists the flags that define adds under a heading in the help. Headings appear
+// in the order of their first use.
+func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
+	set := &pflag.FlagSet{}
+	define(set)
+	set.VisitAll(func(flag *pflag.Flag) { annotate(flag, keyGroup, heading) })
+	c.Flags().AddFlagSet(set)
+}
+
+// flagHelp formats the flags of a command by group.
+func flagHelp(c *cobra.Command) string {
+	var headings []string
+	groups := map[string]*pflag.FlagSet{groupGeneral: {}}
+	c.Flags().SortFlags = false
+	c.Flags().VisitAll(func(flag *pflag.Flag) {
+		heading := cmp.Or(annotation(flag, keyGroup), groupGeneral)
+		if groups[heading] == nil {
+			groups[heading] = &pflag.FlagSet{}
+			headings = append(headings, heading)
+		}
+		groups[heading].AddFlag(flag)
+	})
+	var help strings.Builder
+	for _, heading := range append(headings, groupGeneral) {
+		fmt.Fprintf(&help, "\n%s:\n%s", heading, groups[heading].FlagUsagesWrapped(helpWidth))
+	}
+	return help.String()
+}
+
+// printUsage replaces cobra's usage text, which lists all flags in one block.
+func printUsage(c *cobra.Command) error {
+	var help strings.Builder
+	fmt.Fprintf(&help, "Usage:\n  %s\n", c.UseLine())
+	if c.HasAvailableSubCommands() {
+		help.WriteString("\nCommands:\n")
+		for _, sub := range c.Commands() {
+			if sub.IsAvailableCommand() {
+				fmt.Fprintf(&help, "  %-11s %s\n", sub.Name(), sub.Short)
+			}
+		}
+	}
+	if c.HasExample() {
+		fmt.Fprintf(&help, "\nExamples:\n%s\n", c.Example)
+	}
+	_, err := fmt.Fprint(c.OutOrStderr(), help.String(), flagHelp(c))
+	return err
+}

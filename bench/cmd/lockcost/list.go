@@ -1,0 +1,140 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockcost/bench/claims"
+	"lockcost/bench/failover"
+	"lockcost/results/text"
+	"lockcost/workloads"
+)
+
+// catalogEntry is one item of `lockcost list` and of shell completion.
+type catalogEntry struct {
+	Name    string   `json:"name"`
+	Summary string   `json:"summary"`
+	Details []string `json:"details,omitempty"`
+}
+
+var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios, "claims": listClaims}
+
+func newList() *cobra.Command {
+	var o output
+	c := &cobra.Command{
+		Use:   "list paths|scenarios|claims",
+		Short: "List the paths, failover scenarios or claims",
+		Long: `List prints the values of --paths, failover --scenario and claims --only.
+A path takes options as name:option=value. Core scenarios decide the safety matrix.`,
+		Example: `  lockcost list paths
+  lockcost list scenarios --format json`,
+		ValidArgs: slices.Sorted(maps.Keys(catalogs)),
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) != 1 || catalogs[args[0]] == nil {
+				return usage(errors.New("list takes one argument: paths, scenarios or claims"))
+			}
+			if err := o.check(); err != nil {
+				return usage(err)
+			}
+			entries := catalogs[args[0]]()
+			return o.print(c, entries, func(w io.Writer) error { return writeCatalog(w, entries) })
+		},
+	}
+	o.flags(c)
+	return c
+}
+
+func writeCatalog(w io.Writer, entries []catalogEntry) error {
+	width := 0
+	for _, e := range entries {
+		width = max(width, len(e.Name)+2)
+	}
+	indent := strings.Repeat(" ", width)
+	var lines []string
+	for _, e := range entries {
+		lines = append(lines, text.Wrap(e.Name+indent[len(e.Name):], indent, e.Summary)...)
+		for _, detail := range e.Details {
+			lines = append(lines, text.Wrap(indent+"  ", indent+"    ", detail)...)
+		}
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+func listPaths() (entries []catalogEntry) {
+	for _, p := range workloads.Catalog() {
+		entries = append(entries, catalogEntry{p.Name, p.Summary, []string{p.OptionsHelp()}})
+	}
+	return entries
+}
+
+func listScenarios() (entries []catalogEntry) {
+	for _, s := range failover.Catalog() {
+		var tags []string
+		if s.Core {
+			tags = append(tags, "core")
+		}
+		for _, service := range s.For {
+			if service != nil {
+				tags = append(tags, service.Name)
+			}
+		}
+		e := catalogEntry{Name: s.Label(), Summary: s.Summary}
+		if tags != nil {
+			e.Summary += " [" + strings.Join(tags, ", ") + "]"
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+func listClaims() (entries []catalogEntry) {
+	for _, c := range claims.Catalog() {
+		needs := fmt.Sprintf("Needs: about %v", c.Estimate)
+		for _, need := range c.Needs {
+			needs += ", " + string(need)
+		}
+		entries = append(entries, catalogEntry{c.ID, c.Statement, []string{"Method: " + c.Method, needs + "."}})
+	}
+	return entries
+}
+
+// registerCompletions adds shell completion for the values of a command's flags.
+func registerCompletions(c *cobra.Command) {
+	oneOf := func(values ...string) cobra.CompletionFunc {
+		return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
+	}
+	for name, complete := range map[string]cobra.CompletionFunc{
+		"paths":      completeList(listPaths, "all"),
+		"scenario":   completeList(listScenarios, "all", "core"),
+		"only":       completeList(listClaims),
+		"arrivals":   oneOf("constant", "poisson"),
+		"durability": oneOf("relaxed", "strict"),
+		"env":        oneOf(envProcess, envContainer),
+		"format":     oneOf("text", "json"),
+	} {
+		_ = c.RegisterFlagCompletionFunc(name, complete) // fails if c has no such flag
+	}
+}
+
+// completeList completes the last item of a comma-separated list. keywords are offered
+// only as the first item.
+func completeList(catalog func() []catalogEntry, keywords ...string) cobra.CompletionFunc {
+	return func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		head := typed[:strings.LastIndex(typed, ",")+1]
+		matches := slices.Clone(keywords)
+		for _, e := range catalog() {
+			if !slices.Contains(strings.Split(head, ","), e.Name) {
+				matches = append(matches, cobra.CompletionWithDesc(head+e.Name, e.Summary))
+			}
+		}
+		matches = slices.DeleteFunc(matches, func(m string) bool { return !strings.HasPrefix(m, typed) })
+		return matches, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+	}
+}
