@@ -25,7 +25,7 @@ const (
 	maxWorkers = 4096
 )
 
-// Plan says what to measure. Rates are per second.
+// Plan describes what to measure. Rates are per second.
 type Plan struct {
 	Paths     []workloads.Path // without ping, which is always measured as well
 	Rate      float64
@@ -34,7 +34,7 @@ type Plan struct {
 	Warmup    time.Duration // before each schedule
 	Rounds    int           // on each network
 	Arrivals  load.Arrivals
-	Workers   int // highest number of operations in flight; 0 to derive it from the rate
+	Workers   int // maximum operations in flight; 0 derives it from the rate
 	OpTimeout time.Duration
 	Seed      uint64 // for the order of the paths and for Poisson arrivals
 	TTL       time.Duration
@@ -59,10 +59,10 @@ type Plan struct {
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
 	Nodes map[string]int
-	// SkipUnsupported leaves out paths that the servers cannot run, and notes them in
-	// the record. At least one path must remain.
+	// SkipUnsupported skips paths that the servers cannot run, and lists them in the record.
+	// At least one path must remain.
 	SkipUnsupported bool
-	Skipped         []string // paths that were already left out, each with the reason
+	Skipped         []string // paths that the caller has already skipped, each with the reason
 	Shard           Shard    // this driver's part, if several drivers share the load
 }
 
@@ -110,7 +110,7 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 	return c
 }
 
-// usesWait tells whether a path of the plan uses WAIT.
+// usesWait reports whether any path sends WAIT.
 func (p Plan) usesWait() bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Needs(p.settings()).Replicas > 0 })
 }
@@ -127,7 +127,8 @@ func (p Plan) load(s Schedule) load.Plan {
 
 // Spec returns the servers that the plan's paths need.
 func (p Plan) Spec() env.Spec {
-	spec := env.Spec{Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger} // with a Redis, because ping always runs
+	// with a Redis, because ping always runs
+	spec := env.Spec{Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger}
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.settings()))
 	}
@@ -155,8 +156,8 @@ func (p Plan) withControl() []workloads.Path {
 	return paths
 }
 
-// UnguardedNote says which paths run without their guard because there is no
-// ledger; "" if none does.
+// UnguardedNote lists the paths that run without their guard because there is no ledger.
+// It is empty if there are none.
 func (p Plan) UnguardedNote() string {
 	var labels []string
 	for _, path := range p.Paths {
@@ -167,5 +168,6 @@ func (p Plan) UnguardedNote() string {
 	if labels == nil {
 		return ""
 	}
-	return fmt.Sprintf("There is no ledger, so only the locks are measured, without the ledger's guard: %s.", strings.Join(labels, ", "))
+	return fmt.Sprintf("There is no ledger, so only the locks are measured, without the ledger's guard: %s.",
+		strings.Join(labels, ", "))
 }

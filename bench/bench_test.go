@@ -25,7 +25,8 @@ import (
 	"lockcost/workloads"
 )
 
-var benchPaths = flag.String("paths", "", "comma-separated paths to benchmark instead of the four, each on servers of its own")
+var benchPaths = flag.String("paths", "",
+	"comma-separated paths to benchmark instead of the default four, each on fresh servers")
 
 // defaultBenchtime has enough arrivals for a P99.9.
 const defaultBenchtime = "4000x"
@@ -67,7 +68,8 @@ func benchmark(b *testing.B, span results.SpanName) {
 func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 	plan := DefaultPlan()
 	plan.Ledger, plan.RelaxedLedger, plan.SkipUnsupported = span == results.SpanJob, true, true
-	if plan.Ledger && os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") != "" && os.Getenv("LOCKCOST_LEDGER") == "" {
+	if plan.Ledger && os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") != "" &&
+		os.Getenv("LOCKCOST_LEDGER") == "" {
 		b.Skip("LOCKCOST_LEDGER is not set")
 	}
 	for _, name := range names {
@@ -124,7 +126,8 @@ func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) result
 
 func report(b *testing.B, run results.Run, span results.SpanName) {
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
-	for p, unit := range map[results.Percentile]string{results.P50: "p50-ns", results.P99: "p99-ns", results.P999: "p99.9-ns"} {
+	for p, unit := range map[results.Percentile]string{results.P50: "p50-ns", results.P99: "p99-ns",
+		results.P999: "p99.9-ns"} {
 		if ns, enough := run.Spans[span].At(p); enough {
 			b.ReportMetric(float64(ns), unit)
 		}
@@ -139,7 +142,8 @@ func report(b *testing.B, run results.Run, span results.SpanName) {
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
 	provider := external.Provider{
-		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicasAt: getenvList("LOCKCOST_REPLICAS"), Sentinels: getenvList("LOCKCOST_SENTINEL"),
+		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicasAt: getenvList("LOCKCOST_REPLICAS"),
+		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
 		Via:          getenvList("LOCKCOST_VIA"),
 		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
@@ -155,7 +159,7 @@ func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
 	if provider.Redis != "" || len(provider.Sentinels) > 0 {
 		stack, err := provider.Start(ctx, plan.Spec())
 		if err == nil {
-			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // of lockcost env
+			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // set by lockcost env
 		}
 		return stack, err
 	}

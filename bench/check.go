@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads"
 )
 
-// ErrorIf returns an error with this text if something is wrong, or else nil.
+// ErrorIf returns a formatted error if cond is true. Combine several with cmp.Or.
 func ErrorIf(cond bool, format string, args ...any) error {
 	if !cond {
 		return nil
@@ -26,36 +26,39 @@ const (
 	// shortHold is a hold so short that the locks held at the end cannot look
 	// like a backlog.
 	shortHold = 100 * time.Millisecond
-	// minSessionTTL and maxSession limit a session's TTL. Lock services
-	// with default settings grant no others.
+	// The range of session TTLs that lock services grant by default.
 	minSessionTTL = 4 * time.Second
 	maxSessionTTL = 40 * time.Second
 )
 
-// Check returns what is wrong with the plan, in terms of the command's flags.
+// Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
 	err := cmp.Or(
 		ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
 		ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
-		ErrorIf(p.Slice <= 0, "--slice %v: must be above 0", p.Slice),
+		ErrorIf(p.Slice <= 0, "--slice %v: must be positive", p.Slice),
 		ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
-		ErrorIf(p.Keys < 0, "--keys %d: must be 0, for a fresh key each time, or above", p.Keys),
-		ErrorIf(p.Orders < 0, "--orders %d: must be 0, for a fresh order each time, or above", p.Orders),
+		ErrorIf(p.Keys < 0, "--keys %d: must not be negative", p.Keys),
+		ErrorIf(p.Orders < 0, "--orders %d: must not be negative", p.Orders),
 		ErrorIf(max(p.Keys, p.Orders) > maxDistinct, "--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
-		ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: an order has a key of its own, so give only one of them", p.Orders, p.Keys),
-		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: orders are in a ledger, and there is none", p.Orders),
-		ErrorIf(p.OpTimeout <= 0, "--op-timeout %v: must be above 0", p.OpTimeout),
-		ErrorIf(p.Workers < 0, "--workers %d: must be 0, for a number that follows from the rate, or above", p.Workers),
+		ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: mutually exclusive, since each order has its own key",
+			p.Orders, p.Keys),
+		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
+		ErrorIf(p.OpTimeout <= 0, "--op-timeout %v: must be positive", p.OpTimeout),
+		ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
-		ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v, after which the operation is given up on", p.AcquireTimeout, p.OpTimeout),
+		ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v",
+			p.AcquireTimeout, p.OpTimeout),
 		ErrorIf(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
 		ErrorIf(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
-			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever", p.WaitTimeout),
-		ErrorIf(p.WaitTimeout >= p.OpTimeout && p.usesWait(), "--wait-timeout %v: must be below --op-timeout %v, at which the operation is given up on", p.WaitTimeout, p.OpTimeout),
+			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
+			p.WaitTimeout),
+		ErrorIf(p.WaitTimeout >= p.OpTimeout && p.usesWait(), "--wait-timeout %v: must be below --op-timeout %v",
+			p.WaitTimeout, p.OpTimeout),
 		ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
-			"--warmup %v: must be at least --hold %v, or more and more locks are held while it is measured, which looks like a system that does not keep up", p.Warmup, p.Hold),
+			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
 		ErrorIf(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
-			"--durability %q: must be %s or %s, or be left out to keep the servers' own settings", p.Durability, env.Relaxed, env.Strict),
+			"--durability %q: must be %s or %s", p.Durability, env.Relaxed, env.Strict),
 		p.checkPaths(),
 		p.checkNodes(),
 		p.checkNetworks(),
@@ -68,7 +71,8 @@ func (p Plan) Check() error {
 	if err := p.load(first).Check(); err != nil {
 		return fmt.Errorf("--%w", err)
 	}
-	return ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: not one operation would be due", p.Rate, p.Duration)
+	return ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: no operation would be scheduled",
+		p.Rate, p.Duration)
 }
 
 func (p Plan) checkPaths() error {
@@ -76,11 +80,13 @@ func (p Plan) checkPaths() error {
 	for _, path := range p.Paths {
 		label, service := path.Label(), path.Service()
 		if err := cmp.Or(
-			ErrorIf(seen[label], "--paths: %s is named twice", label),
-			ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: it cannot do without a ledger: give --ledger, or leave the path out", label),
-			ErrorIf(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s waits for disks; leave the path out", p.Durability, path.Name),
+			ErrorIf(seen[label], "--paths: %s is listed twice", label),
+			ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: requires a ledger: set --ledger, or remove the path", label),
+			ErrorIf(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s requires fsync; remove the path",
+				p.Durability, path.Name),
 			ErrorIf(service != nil && service.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL),
-				"--ttl %v: %s holds its locks by a session of that length, which its servers grant from %v to %v", p.TTL, path.Name, minSessionTTL, maxSessionTTL),
+				"--ttl %v: %s uses it as the session timeout, which must be from %v to %v",
+				p.TTL, path.Name, minSessionTTL, maxSessionTTL),
 		); err != nil {
 			return err
 		}
@@ -97,11 +103,11 @@ func (p Plan) checkNodes() error {
 	}
 	redlock := workloads.RedlockNodes.Name
 	if invalid(redlock, 3, 9) {
-		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9, as a majority decides", p.Nodes[redlock])
+		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9", p.Nodes[redlock])
 	}
 	for _, s := range workloads.Services() {
 		if invalid(s.Name, 1, s.MaxNodes) {
-			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d, as a majority decides", s.Name, p.Nodes[s.Name], s.MaxNodes)
+			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d", s.Name, p.Nodes[s.Name], s.MaxNodes)
 		}
 	}
 	return nil
@@ -113,13 +119,15 @@ func (p Plan) checkNetworks() error {
 	for _, hop := range results.Hops {
 		rtts := *p.RTTs(hop)
 		if len(rtts) > 1 && len(rtts) < len(networks) {
-			return fmt.Errorf("--%s has %d values for %d networks: give one for each, or one for all", hop, len(rtts), len(networks))
+			return fmt.Errorf("--%s has %d values for %d networks: give one for each, or one for all",
+				hop, len(rtts), len(networks))
 		}
 		for _, rtt := range rtts {
 			if err := cmp.Or(
 				ErrorIf(rtt < 0, "--%s %v: must not be negative", hop, rtt),
 				ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
-				ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v", p.RTTJitter, hop, rtt),
+				ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v",
+					p.RTTJitter, hop, rtt),
 			); err != nil {
 				return err
 			}
@@ -128,20 +136,24 @@ func (p Plan) checkNetworks() error {
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
-			ErrorIf(slices.Contains(networks[:i], n), "--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
+			ErrorIf(slices.Contains(networks[:i], n),
+				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
 			ErrorIf(replica > 0 && ledger == 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
-			ErrorIf(replica >= p.WaitTimeout && p.usesWait(), "--replica-rtt %v: must be below --wait-timeout %v", replica, p.WaitTimeout),
+			ErrorIf(replica >= p.WaitTimeout && p.usesWait(), "--replica-rtt %v: must be below --wait-timeout %v",
+				replica, p.WaitTimeout),
 			ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
 			ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,
-				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v", ledger, maxLedgerRoundTrips, p.OpTimeout),
+				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v",
+				ledger, maxLedgerRoundTrips, p.OpTimeout),
 		); err != nil {
 			return err
 		}
 	}
 	return cmp.Or(
 		ErrorIf(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
-		ErrorIf(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary", p.RTTJitter),
+		ErrorIf(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary",
+			p.RTTJitter),
 	)
 }
 
@@ -153,7 +165,7 @@ func (p Plan) checkShard() error {
 	}
 	return cmp.Or(
 		ErrorIf(s.Count < 0 || s.Count > load.MaxShards || s.Number < 1 || s.Number > s.Count,
-			"--shard %d/%d: the first of four is 1/4 and the last 4/4, and there may be %d", s.Number, s.Count, load.MaxShards),
+			"--shard %d/%d: want I/N with 1 <= I <= N <= %d", s.Number, s.Count, load.MaxShards),
 		ErrorIf(s.Gap != 0 && s.Gap < 2*startupTime, "--gap %v: must be at least %v", s.Gap, 2*startupTime),
 	)
 }

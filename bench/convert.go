@@ -32,7 +32,8 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 }
 
 func toPath(p workloads.Path) results.Path {
-	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control, Runs: []results.Run{}}
+	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
+		Runs: []results.Run{}}
 }
 
 func (p Plan) record() results.Plan {

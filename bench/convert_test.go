@@ -7,21 +7,21 @@ import (
 	"lockcost/workloads"
 )
 
-// results knows some paths by their names alone, as it is to know nothing of
-// workloads.
+// Package results must not import workloads, so it classifies paths by name. The two must
+// agree.
 func TestToPath_MatchesCatalog(t *testing.T) {
 	baseline := false
 	for _, path := range workloads.Catalog() {
 		recorded := toPath(path)
 		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
-			t.Errorf("%s takes no lock: %v, and results says %v", path.Name, lockless, recorded.Lockless())
+			t.Errorf("%s: Lockless() = %v, want %v", path.Name, recorded.Lockless(), lockless)
 		}
 		if recorded.Replicated() != path.Replicated() {
-			t.Errorf("%s waits for replicas: %v, and results says %v", path.Name, path.Replicated(), recorded.Replicated())
+			t.Errorf("%s: Replicated() = %v, want %v", path.Name, recorded.Replicated(), path.Replicated())
 		}
 		baseline = baseline || path.Name == results.Baseline
 	}
 	if !baseline {
-		t.Errorf("there is no path %s to compare the others with", results.Baseline)
+		t.Errorf("the catalog lacks the baseline %s", results.Baseline)
 	}
 }

@@ -29,8 +29,7 @@ type dataset struct {
 	seeded     int64 // how many of the orders the ledger has
 }
 
-// keyIndex returns the number of a slot's key. Keys taken in turn would hardly ever collide,
-// so they are drawn at random, as a function of the slot.
+// keyIndex hashes a slot to a key. Round-robin keys would hardly ever collide.
 func (d *dataset) keyIndex(slot int64) int64 {
 	if d.distinct == 0 {
 		return slot

@@ -10,8 +10,7 @@ import (
 	"lockcost/results"
 )
 
-// An order that two holders found unpaid is reported, also where it is a hot
-// one, which is paid in the warm-up.
+// The audit must also cover hot orders, which are paid during the warm-up.
 func TestAudit_DuplicateCharge(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Ledger: true})
 	for _, c := range []struct {
@@ -61,12 +60,13 @@ func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for range attempts {
 		if _, err := openTestbed(t.Context(), Plan{Ledger: true}, stack); err == nil {
-			t.Fatal("there is a ledger where nobody listens")
+			t.Fatal("got no error for an unreachable ledger")
 		}
 	}
-	for until := time.Now().Add(3 * time.Second); runtime.NumGoroutine() >= before+attempts; time.Sleep(10 * time.Millisecond) {
+	for until := time.Now().Add(3 * time.Second); runtime.NumGoroutine() >= before+
+		attempts; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(until) {
-			t.Fatalf("%d goroutines of %d tries are left", runtime.NumGoroutine()-before, attempts)
+			t.Fatalf("%d goroutines leaked in %d attempts", runtime.NumGoroutine()-before, attempts)
 		}
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"lockcost/results"
 )
 
-// Describe records where a run takes place: the machine, the servers and
-// their settings, and what limits the numbers.
+// Describe records the machine, the servers and their settings, and any caveats about the
+// measurement.
 func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error) {
 	e := results.Environment{
 		OS: runtime.GOOS, Arch: runtime.GOARCH, Go: runtime.Version(), Lockcost: Revision(),
@@ -34,7 +34,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	}
 	servers, err := env.Inspect(ctx, stack)
 	if err != nil {
-		return e, fmt.Errorf("asking the servers for their versions and settings: %w", err)
+		return e, fmt.Errorf("inspecting the servers: %w", err)
 	}
 	for _, s := range servers {
 		e.Servers = append(e.Servers, results.Server{
@@ -46,9 +46,9 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	return e, nil
 }
 
-// describeMachine leaves out what the system does not tell.
+// describeMachine leaves fields empty if the OS does not report them.
 func describeMachine(ctx context.Context, e *results.Environment) {
-	e.CPUs, _ = cpu.CountsWithContext(ctx, true) // all, not only those that we may use
+	e.CPUs, _ = cpu.CountsWithContext(ctx, true) // regardless of CPU affinity
 	e.Kernel, _ = host.KernelVersionWithContext(ctx)
 	if memory, err := mem.VirtualMemoryWithContext(ctx); err == nil {
 		e.MemoryBytes = int64(memory.Total)
@@ -128,19 +128,20 @@ func topology(servers []env.Server) string {
 func notes(stack *env.Stack, layout placement.Placement) []string {
 	notes := slices.Concat(stack.Warnings, stack.Notes)
 	if !stack.Owned {
-		notes = append(notes, "The servers were not started by lockcost: what else they were doing is not known.")
+		notes = append(notes, "The servers were not started by lockcost, so they may have had other load.")
 	}
 	if stack.Redis.TLS != nil {
-		notes = append(notes, "Redis was reached over TLS: its cost is in every figure. What the driver adds to a round trip was not measured, as raw system calls do not speak TLS.")
+		notes = append(notes, "Redis was reached over TLS, which is included in every latency.")
 	}
 	if layout.Pinned && stack.SharesDriverCPUs() {
-		notes = append(notes, "Placement: servers run on this machine, where nothing keeps them off the driver's CPUs, so the driver sleeps between operations and is late by a wake-up; confine them (taskset, cpuset), or let lockcost start them.")
+		notes = append(notes, "Placement: local servers share the driver's CPUs, so latencies include its wake-up time; "+
+			"pin them (taskset, cpuset), or let lockcost start them.")
 	}
 	if layout.Note != "" {
 		notes = append(notes, "Placement: "+layout.Note+".")
 	}
 	if !timer.HighResolution {
-		notes = append(notes, "This system has no timer finer than a millisecond for the driver: expect lag, and invalid runs.")
+		notes = append(notes, "This system has no sub-millisecond timer: expect driver lag and invalid runs.")
 	}
 	return notes
 }

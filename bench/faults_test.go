@@ -26,8 +26,7 @@ func mustFind(t testing.TB, spec string) workloads.Path {
 	return p
 }
 
-// beforeRun and during say when a fault is injected: just before the run, or
-// after the first second of its window.
+// When to inject a fault: just before the run, or after its first second.
 const (
 	beforeRun = iota
 	duringRun
@@ -39,7 +38,8 @@ func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, injec
 	return measureOnNetwork(t, stack, plan, results.Network{}, when, inject)
 }
 
-func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int, inject func()) results.Run {
+func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int,
+	inject func()) results.Run {
 	t.Helper()
 	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
@@ -83,12 +83,11 @@ func faultPlan(path workloads.Path) Plan {
 	return plan
 }
 
-// Redis stands still for 200 ms of 3 s. The 200 arrivals of that time are
-// answered when it is back, after 200, 199, …, 1 ms. Of 3000 samples the
-// 31st largest is P99, which is 170 ms; the 301st, P90, is next to nothing.
+// Redis stalls for 200 ms of 3 s. The 200 arrivals in that time wait 200, 199, …, 1 ms.
+// The P99 of 3000 samples is the 31st largest, 170 ms; the P90 is unaffected.
 func TestMeasure_ServerStall(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
-	var frozen time.Duration // 200 ms, and what a busy machine adds
+	var frozen time.Duration // 200 ms plus scheduling delays
 	var run results.Run
 	for range 3 { // a busy machine may disturb the driver just then
 		run = measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
@@ -105,45 +104,45 @@ func TestMeasure_ServerStall(t *testing.T) {
 		if run.Verdict != results.Invalid {
 			break
 		}
-		t.Logf("again: %v", run.Reasons)
+		t.Logf("retrying: %v", run.Reasons)
 	}
 	if run.Verdict == results.Invalid {
 		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
 	acquire := run.Spans[results.SpanAcquire]
-	// Of 3000 operations 30 are slower than P99: those of the first 30 ms.
 	want := frozen - 30*time.Millisecond
 	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
-		t.Errorf("P99 is %v, want %v as computed by hand", p99, want)
+		t.Errorf("P99 = %v, want about %v", p99, want)
 	}
 	if p90 := time.Duration(*acquire.P90NS); p90 > 50*time.Millisecond {
-		t.Errorf("P90 is %v: the freeze is charged to operations that it did not meet", p90)
+		t.Errorf("P90 = %v, want it unaffected by the stall", p90)
 	}
 	if run.Offered != 3000 || run.Granted != 3000 {
 		t.Errorf("offered %d, granted %d, want all 3000", run.Offered, run.Granted)
 	}
 }
 
-// The child of this test is stopped for 200 ms while it measures.
+// The test re-executes itself, and the child gets SIGSTOP for 200 ms while it measures.
 func TestMeasure_DriverStall(t *testing.T) {
 	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
 		stack := processtest.Start(t, env.Spec{})
 		run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
-			// The shell stops us and lets us go on; we could not do both.
+			// A stopped process cannot resume itself, so a shell sends both signals.
 			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
 		})
 		if run.Verdict != results.Valid || run.Driver.Excluded == 0 {
-			t.Errorf("verdict %s, %v; %d operations were set aside", run.Verdict, run.Reasons, run.Driver.Excluded)
+			t.Errorf("verdict %s, %v; %d operations excluded; want a valid run with exclusions",
+				run.Verdict, run.Reasons, run.Driver.Excluded)
 		}
 		if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
-			t.Errorf("the longest pause found is %v, of 200 ms", pause)
+			t.Errorf("longest driver stall = %v, want about 200ms", pause)
 		}
 		if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
-			t.Errorf("acquire P90 is %v: the driver's freeze is charged to Redis", p90)
+			t.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
 		}
 		return
 	}
-	child := exec.Command(os.Args[0], "-test.run=^TestFrozenDriverIsNotChargedToTheServer$", "-test.v")
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	child.Env = append(os.Environ(), "LOCKCOST_TEST_FROZEN=1")
 	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := child.CombinedOutput()
@@ -155,8 +154,8 @@ func TestMeasure_DriverStall(t *testing.T) {
 	}
 }
 
-// With the replica stopped each WAIT takes its whole timeout, 100 ms; four
-// workers can then do 40 operations a second of the 200 that are due.
+// With the replica stopped, each WAIT takes its full 100 ms timeout, so four workers
+// complete 40 of the 200 operations a second.
 func TestMeasure_TooFewWorkers(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
@@ -166,8 +165,7 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	// Where the machine stops the driver for a tenth of the time, that is
-	// found too, and outranks it.
+	// On a noisy machine the verdict may be invalid, which outranks saturated.
 	if run.Verdict == results.Valid {
 		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
@@ -175,12 +173,12 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
 	}
 	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
-		t.Errorf("queued %d, offered %d, completed %d, expired %d", run.Driver.Queued, run.Offered, run.Completed, run.Expired)
+		t.Errorf("queued %d, offered %d, completed %d, expired %d",
+			run.Driver.Queued, run.Offered, run.Completed, run.Expired)
 	}
 }
 
-// A Redis that is gone for good answers nothing: every operation is given up
-// on at its timeout, which no number of workers hides.
+// With an unresponsive Redis every operation times out, however many workers there are.
 func TestMeasure_UnresponsiveRedis(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
@@ -194,11 +192,12 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict == results.Valid || !slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
+	if run.Verdict == results.Valid ||
+		!slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
 		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
 	if run.Censored() < run.Offered/3 {
-		t.Errorf("%d of %d operations are counted as given up on: %v", run.Censored(), run.Offered, run.Errors)
+		t.Errorf("%d of %d operations timed out, want at least a third: %v", run.Censored(), run.Offered, run.Errors)
 	}
 }
 
@@ -211,7 +210,7 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 		if err := stack.Faults.Kill("replica-1"); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(300 * time.Millisecond) // it would be back within a WAIT's timeout
+		time.Sleep(300 * time.Millisecond) // outlast the WAIT timeout
 		if _, err := stack.Faults.Restart(t.Context(), "replica-1"); err != nil {
 			t.Error(err)
 		}
@@ -220,7 +219,8 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 		t.Errorf("granted %d, unreplicated %d, errors %v of %d", run.Granted, run.Unreplicated, run.Errors, run.Offered)
 	}
 	if run.Completed != run.Granted+run.Held+run.Unreplicated {
-		t.Errorf("completed %d is not granted %d + held %d + unreplicated %d", run.Completed, run.Granted, run.Held, run.Unreplicated)
+		t.Errorf("completed %d is not granted %d + held %d + unreplicated %d",
+			run.Completed, run.Granted, run.Held, run.Unreplicated)
 	}
 }
 
@@ -235,7 +235,8 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 		}
 	})
 	if run.Spans[results.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
-		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms", time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
+		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms",
+			time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
 	}
 	if !anyHasPrefix(run.Reasons, "pool") {
 		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
@@ -251,12 +252,13 @@ func TestMeasure_Contention(t *testing.T) {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
 	}
 	if run.Spans[results.SpanAcquire].Count != run.Granted || run.Spans[results.SpanRefused].Count != run.Held {
-		t.Errorf("acquire has %d samples and refused %d", run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count)
+		t.Errorf("acquire has %d samples and refused %d",
+			run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count)
 	}
 
 	plan.AcquireTimeout = 500 * time.Millisecond
 	plan.Rate, plan.Hold = 20, 10*time.Millisecond
 	if retrying := measureWithFault(t, stack, plan, beforeRun, func() {}); retrying.Held > 0 {
-		t.Errorf("%d of %d refused although each tried for 500 ms", retrying.Held, retrying.Offered)
+		t.Errorf("%d of %d refused despite retries, want none", retrying.Held, retrying.Offered)
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"lockcost/results/hlog"
 )
 
-// intervalLog passes a run to its log, second by second. Without a log it does
-// nothing.
+// intervalLog forwards each interval of a run to its HDR log, if it has one.
 type intervalLog struct {
 	log   *logwriter.Log
 	total hlog.Counts
@@ -34,5 +33,6 @@ func (d *intervalLog) add(in load.Interval) error {
 		}
 		total.Errors = errors
 	}
-	return d.log.Add(in.WindowStart, hlog.Second{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples), Counts: d.total})
+	return d.log.Add(in.WindowStart, hlog.Second{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples),
+		Counts: d.total})
 }

@@ -13,8 +13,8 @@ import (
 	"lockcost/results"
 )
 
-// The primary is killed a second into the run, and Sentinel promotes the
-// replica: the run goes on, and says so.
+// The primary is killed after one second. The run must continue on the promoted replica
+// and record the failover.
 func TestMeasure_SentinelFailover(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond})
@@ -29,7 +29,7 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 		t.Errorf("%d of 1600 operations were offered, with the errors %v", run.Offered, run.Errors)
 	}
 	if run.Granted < 600 {
-		t.Errorf("%d operations were granted: none after the failover?", run.Granted)
+		t.Errorf("%d locks granted, want at least 600", run.Granted)
 	}
 	want := "the primary changed from " + stack.Redis.Primary + " to " + stack.Redis.Replicas[0] + " at "
 	if !anyHasPrefix(run.Failovers, want) {
@@ -41,7 +41,7 @@ func TestWatchPrimary_WithoutSentinel(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	w := watchPrimary(t.Context(), stack.Redis)
 	if warnings := w.end(t.Context()); len(warnings) > 0 {
-		t.Errorf("nothing happened, and it warns of %q", warnings)
+		t.Errorf("got %q without a failover, want nothing", warnings)
 	}
 	w = watchPrimary(t.Context(), stack.Redis)
 	if err := stack.Faults.Kill("primary"); err != nil {
@@ -52,7 +52,6 @@ func TestWatchPrimary_WithoutSentinel(t *testing.T) {
 	}
 }
 
-// What the driver holds does not follow from how many operations there were.
 func TestMeasure_BoundedMemory(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{})
@@ -84,22 +83,22 @@ func TestMeasure_BoundedMemory(t *testing.T) {
 func TestDataset_SeedAhead(t *testing.T) {
 	d := &dataset{plan: load.Plan{Rate: 1000, Timeout: time.Second}, orders: 7_000}
 	if n := d.initialOrders(); n != 7_000 {
-		t.Errorf("of a short run %d of 7000 orders are seeded at first", n)
+		t.Errorf("short run: initialOrders() = %d, want 7000", n)
 	}
 	d.orders = 7_200_000
 	d.seeded = d.initialOrders()
 	if d.seeded != 60_000 {
-		t.Errorf("of two hours %d orders are seeded at first, want a minute's", d.seeded)
+		t.Errorf("two-hour run: initialOrders() = %d, want 60000", d.seeded)
 	}
 	for since := time.Duration(0); since < 10*time.Minute; since += seedInterval {
-		due := d.arrivalsWithin(since)
+		arrivals := d.arrivalsWithin(since)
 		from, n := d.nextOrders(since)
-		if from != d.seeded || n > 101 || from+n < due+58_900 {
+		if from != d.seeded || n > 101 || from+n < arrivals+58_900 {
 			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, d.seeded)
 		}
 		d.seeded = from + n
 	}
-	// The ledger did not answer for two minutes: what is past is left out.
+	// After a ledger outage of two minutes, the orders of expired slots are skipped.
 	from, n := d.nextOrders(12 * time.Minute)
 	if from != 718_000 || n != 6_200 {
 		t.Errorf("after an outage: %d orders from %d on", n, from)

@@ -87,7 +87,8 @@ func (n *namespace) remove(ctx context.Context, plan Plan, stack *env.Stack) (er
 		return err
 	}
 	if removeErr := workloads.Remove(ctx, stack, settings, plan.services(), n.keys(settings.Prefix)); removeErr != nil {
-		err = errors.Join(err, fmt.Errorf("removing the keys %s*, which expire in %v: %w", settings.Prefix, plan.TTL, removeErr))
+		err = errors.Join(err, fmt.Errorf("removing the keys %s*, which expire in %v: %w",
+			settings.Prefix, plan.TTL, removeErr))
 	}
 	return err
 }

@@ -36,7 +36,9 @@ func (p Plan) Networks() []results.Network {
 
 // proxied reports whether any network needs a proxy.
 func (p Plan) proxied() bool {
-	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return n.ReplicaRTTNS > 0 || n.ClientRTTNS > 0 })
+	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool {
+		return n.ReplicaRTTNS > 0 || n.ClientRTTNS > 0
+	})
 }
 
 // setProxies sets the replica's and the client's RTT. The ledger's is added by its pool.

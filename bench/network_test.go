@@ -31,8 +31,10 @@ func TestMeasure_ProxyRTTs(t *testing.T) {
 		if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT) {
 			t.Errorf("%+v: acquire P50 = %v, want just over %v", n, time.Duration(p50), time.Duration(added))
 		}
-		for hop, got := range map[results.Hop]*results.MeasuredRTT{results.ReplicaRTT: run.ReplicaRTT, results.ClientRTT: run.ClientRTT} {
-			if want := int64(n.RTT(hop)); (got != nil) != (want > 0) || got != nil && (got.TargetNS != want || got.P50NS < want/2) {
+		for hop, got := range map[results.Hop]*results.MeasuredRTT{results.ReplicaRTT: run.ReplicaRTT,
+			results.ClientRTT: run.ClientRTT} {
+			if want := int64(n.RTT(hop)); (got != nil) != (want > 0) ||
+				got != nil && (got.TargetNS != want || got.P50NS < want/2) {
 				t.Errorf("%+v: measured %s = %+v", n, hop, got)
 			}
 		}
@@ -65,14 +67,22 @@ func TestSetProxies_NoProxy(t *testing.T) {
 
 func TestPlanCheck_InvalidRTT(t *testing.T) {
 	for want, change := range map[string]func(*Plan){
-		"--replica-rtt -1ms: must not be negative":    func(p *Plan) { p.ReplicaRTTs = []time.Duration{-time.Millisecond} },
-		"has 2 values for 3 networks":                 func(p *Plan) { p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, 1}, []time.Duration{0, 1, 2} },
-		"raise --op-timeout":                          func(p *Plan) { p.LedgerRTTs = []time.Duration{200 * time.Millisecond} },
-		"network 2 repeats":                           func(p *Plan) { p.ClientRTTs = []time.Duration{time.Millisecond, time.Millisecond} },
+		"--replica-rtt -1ms: must not be negative": func(p *Plan) { p.ReplicaRTTs = []time.Duration{-time.Millisecond} },
+		"has 2 values for 3 networks": func(p *Plan) {
+			p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, 1}, []time.Duration{0, 1, 2}
+		},
+		"raise --op-timeout": func(p *Plan) {
+			p.LedgerRTTs = []time.Duration{200 * time.Millisecond}
+		},
+		"network 2 repeats": func(p *Plan) {
+			p.ClientRTTs = []time.Duration{time.Millisecond, time.Millisecond}
+		},
 		"--client-rtt 1s: must be below --op-timeout": func(p *Plan) { p.ClientRTTs = []time.Duration{time.Second} },
-		"below --wait-timeout 100ms":                  func(p *Plan) { p.ReplicaRTTs = []time.Duration{100 * time.Millisecond} },
-		"--rtt-jitter -1ns":                           func(p *Plan) { p.RTTJitter = -1 },
-		"--replica-rtt -2ns": func(p *Plan) { // of two, the same is named each time
+		"below --wait-timeout 100ms": func(p *Plan) {
+			p.ReplicaRTTs = []time.Duration{100 * time.Millisecond}
+		},
+		"--rtt-jitter -1ns": func(p *Plan) { p.RTTJitter = -1 },
+		"--replica-rtt -2ns": func(p *Plan) { // the first error is deterministic
 			p.ReplicaRTTs, p.ClientRTTs = []time.Duration{-2}, []time.Duration{-2}
 		},
 	} {

@@ -47,8 +47,8 @@ type task struct {
 	session *workloads.Session
 }
 
-// caller does operations one after the other. Its context carries the traces,
-// which say where an operation's time went.
+// caller is one worker's view of a task. Its context carries the traces that break down an
+// operation's latency.
 type caller struct {
 	*task
 	pool   pool.Trace
@@ -124,12 +124,12 @@ func (t *task) effect(ctx context.Context, order int64, token uint64) error {
 	return nil // charged now, or by an earlier holder
 }
 
-// effectError marks an error of the ledger, to tell it from one of the lock.
+// effectError distinguishes ledger errors from lock errors.
 type effectError struct{ error }
 
 func (e *effectError) Unwrap() error { return e.error }
 
-// classify says how the record counts an operation's error.
+// classify maps an operation's error to an outcome and an error kind.
 func classify(err error) (load.Outcome, string) {
 	var effect *effectError
 	switch {
@@ -148,18 +148,17 @@ func classify(err error) (load.Outcome, string) {
 	return load.Failed, kind
 }
 
-// runOnce does one operation before any measurement, to find out whether the path
-// works.
+// runOnce runs one operation without timing it.
 func (t *task) runOnce(ctx context.Context, slot int64) error {
 	lease, err := t.session.Locker.TryLock(ctx, t.key(slot), t.ttl)
 	if err != nil {
-		return fmt.Errorf("taking a lock: %w", err)
+		return fmt.Errorf("acquire: %w", err)
 	}
 	if t.session.Guard != nil {
 		err = t.underLock(ctx, t.order(slot), lease)
 	}
 	if unlockErr := lease.Unlock(ctx); unlockErr != nil {
-		err = errors.Join(err, fmt.Errorf("releasing it: %w", unlockErr))
+		err = errors.Join(err, fmt.Errorf("release: %w", unlockErr))
 	}
 	return err
 }

@@ -16,19 +16,19 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// How spinning and sleeping are compared.
+// Parameters of the calibration that compares spinning with sleeping.
 const (
 	referenceDelay = 300 * time.Microsecond // about as long as a lock's round trip
 	pacingWindow   = 200 * time.Millisecond
 	pacingWarmup   = 50 * time.Millisecond
-	pacingRate     = 1000 // highest rate, per second
-	pacingTrials   = 3    // for each way: some trials meet a stall that has other causes
+	pacingRate     = 1000 // maximum, per second
+	pacingTrials   = 3    // per mode, since an unrelated stall can spoil a trial
 )
 
-// choosePacing finds out whether the driver should spin or sleep while it
-// waits. Spinning is more exact if the machine has a CPU to spare, and worse by
-// milliseconds if it has not. So both ways measure a known delay under the load
-// of the real job. The driver spins unless that is clearly worse.
+// choosePacing decides whether the driver spins or sleeps between arrivals. Spinning is
+// more accurate if the machine has a CPU to spare, and worse by milliseconds otherwise.
+// Both modes measure a reference delay under the load of the real job, and the driver
+// spins unless that is clearly worse.
 func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	conditions := s.plan.Conditions(results.Network{})
 	plan := s.plan.load(Schedule{Conditions: conditions})
@@ -60,7 +60,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 		plan.Sleep = trial%2 == 1
 		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker(0))
 		if err != nil {
-			return results.Driver{}, fmt.Errorf("finding out how the driver waits best: %w", err)
+			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
 		}
 		measured[plan.Sleep] = append(measured[plan.Sleep], referenceError(latencies))
 	}
@@ -75,9 +75,10 @@ func median(values []int64) int64 {
 	return values[len(values)/2]
 }
 
-// measureReference does jobs, starting with the order first. After each job it asks a
-// server that takes a known time. It returns how long that seemed to take.
-func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64, server lock.Locker) (*hlog.Histogram, error) {
+// measureReference runs jobs from slot first on, each followed by a request to a server
+// that takes referenceDelay. It returns the latencies of those requests.
+func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64,
+	server lock.Locker) (*hlog.Histogram, error) {
 	recording, err := load.Run(ctx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
 		if err := t.runOnce(ctx, first+o.Slot); err != nil {
 			return err
@@ -93,12 +94,10 @@ func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64
 	return recording.Spans[results.SpanAcquireService], ctx.Err()
 }
 
-// referenceError returns how far the measured P50 and P99 are from the known time,
-// added up, in nanoseconds. It returns the highest value if nothing was
-// measured.
+// referenceError returns the sum of the absolute errors of P50 and P99, in nanoseconds.
 func referenceError(h *hlog.Histogram) (ns int64) {
 	if h == nil || h.Count() == 0 {
-		return math.MaxInt64 // the driver stood still all the time
+		return math.MaxInt64 // every sample was excluded
 	}
 	for _, p := range []results.Percentile{results.P50, results.P99} {
 		diff := h.Quantile(p.Quantile()) - int64(referenceDelay)

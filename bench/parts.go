@@ -7,8 +7,8 @@ import (
 	"lockcost/env/reexec"
 )
 
-// Parts returns the parts of a run that are separate processes. A program that
-// calls Run must first pass them to reexec.Main.
+// Parts returns the helper processes of a run. A program that calls Run must first pass
+// them to reexec.Main.
 func Parts() []reexec.Worker {
 	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Part(), idlePart()}
 }

@@ -12,9 +12,8 @@ import (
 	"lockcost/env"
 )
 
-// primaryWatch finds out whether another server became the primary during a
-// run. Sentinels say when that happened. Without Sentinels, it compares the
-// servers' roles before and after the run.
+// primaryWatch detects failovers during a run, from Sentinel events or else by comparing
+// roles before and after.
 type primaryWatch struct {
 	redis env.Redis
 	stop  context.CancelFunc
@@ -50,13 +49,12 @@ func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
 	return w
 }
 
-// listen records what a Sentinel announces. It reconnects if the Sentinel was
-// away.
+// listen records a Sentinel's events, reconnecting after errors.
 func (w *primaryWatch) listen(ctx context.Context, addr string) {
 	sentinel := redis.NewSentinelClient(w.redis.SentinelOptions(addr))
 	defer sentinel.Close()
 	pubsub := sentinel.Subscribe(ctx, switchMasterChannel)
-	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // only closing ends a wait for news
+	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // unblocks ReceiveMessage
 	for ctx.Err() == nil {
 		m, err := pubsub.ReceiveMessage(ctx)
 		if err != nil {
@@ -81,7 +79,7 @@ func (w *primaryWatch) add(s primarySwitch) {
 	}
 }
 
-// primary returns the server that says it is the primary, or "" if none does.
+// primary returns the address of the server whose role is master, or "".
 func (w *primaryWatch) primary(ctx context.Context) string {
 	if len(w.redis.Replicas) == 0 {
 		return ""
@@ -111,9 +109,11 @@ func (w *primaryWatch) end(ctx context.Context) (changes []string) {
 		return changes
 	}
 	if now := w.primary(ctx); now == "" {
-		changes = append(changes, fmt.Sprintf("the primary was %s when the run began, and none of the servers was when it ended", w.role))
+		changes = append(changes,
+			fmt.Sprintf("the primary was %s when the run began, and none of the servers was when it ended", w.role))
 	} else if now != w.role {
-		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s while the run went on, by their roles before and after", w.role, now))
+		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s while the run went on, "+
+			"by their roles before and after", w.role, now))
 	}
 	return changes
 }

@@ -6,20 +6,18 @@ import (
 	"lockcost/results"
 )
 
-// Progress says what is going on in a run, a sweep, failovers or tests of
-// claims.
+// Progress is a status update from a long-running command.
 type Progress struct {
-	Step string // what is being done, in words
-	// Warning is a sentence that the user must see; "" for none. It comes in a
-	// Progress of its own.
+	Step string // the current activity
+	// Warning is a sentence that the user must see. If it is set, the other fields are empty.
 	Warning string
 
 	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
 	Done, Total int
-	Last        string        // what ended last, in words; "" if nothing has
-	Remaining   time.Duration // estimated time to the end
+	Last        string        // the most recently finished item, if any
+	Remaining   time.Duration // an estimate
 
-	Path     string       // label of the path that the next two are about
+	Path     string       // label of the path that Interval and Finished refer to
 	Interval *Interval    // its latest interval, or nil; valid only during the call
 	Finished *results.Run // its run that has just ended, or nil
 }

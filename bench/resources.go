@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads/ledger"
 )
 
-// resourceWatch measures what a long slice uses of the servers and the pools.
+// resourceWatch measures server and connection pool usage while one path runs alone.
 type resourceWatch struct {
 	meter      *usage.Meter
 	before     usage.Usage
@@ -40,10 +40,9 @@ func (w *resourceWatch) end(ctx context.Context, recording *load.Recording, driv
 	}
 }
 
-// toResources returns what a run used per operation, including the warm-up.
-// What the driver sent and received is taken from the servers' counters. Those
-// include a little traffic of Sentinels and replicas. drivers is how many
-// drivers share the load, because servers count what all of them do.
+// toResources returns resource usage per operation, including the warm-up. The driver's
+// traffic is derived from the servers' counters, which include a little Sentinel and
+// replica traffic, and the load of all drivers.
 func toResources(used usage.Usage, recording *load.Recording, drivers int) map[string]results.Resources {
 	if recording.Slots == 0 {
 		return nil
@@ -95,8 +94,8 @@ func perOperation(reading env.Reading, n float64) results.Resources {
 	return r
 }
 
-// maxIdleCommands is how many commands per operation a server handles at most if
-// operations do not use it.
+// maxIdleCommands is the number of commands per operation up to which a server counts as
+// unused.
 const maxIdleCommands = 0.05
 
 // addTraffic adds a server's traffic to the driver's: what the server received,
@@ -123,7 +122,7 @@ func addTraffic(driver *results.Resources, name string, server results.Resources
 	sum(&driver.Commands, server.Commands, commands, commands)
 }
 
-// pools counts how many connections of each pool are in use, at random times.
+// pools samples the connections in use of each pool.
 type pools []poolUsage
 
 type poolUsage struct {
@@ -149,7 +148,7 @@ func (all pools) sample() {
 	}
 }
 
-// results sums up the samples, by the names of the pools.
+// results summarizes the samples by pool name.
 func (all pools) results() map[string]results.Connections {
 	found := map[string]results.Connections{}
 	for _, p := range all {
@@ -175,8 +174,6 @@ func (all pools) results() map[string]results.Connections {
 	return found
 }
 
-// quantile returns the lowest number of connections that covers this share of
-// the samples.
 func (p poolUsage) quantile(q results.Percentile, samples int64) int {
 	need, seen := int64(math.Ceil(q.Quantile()*float64(samples))), int64(0)
 	for n, count := range p.counts {

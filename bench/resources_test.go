@@ -11,31 +11,31 @@ import (
 	"lockcost/results"
 )
 
-// What a run used is stored with it, for each operation.
 func TestMeasure_ResourceUsage(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx-wait"))
-	plan.Ledger, plan.Rate = true, 200 // a rate that a busy machine keeps, too
+	plan.Ledger, plan.Rate = true, 200 // sustainable on a busy machine
 	stack := processtest.Start(t, plan.Spec())
-	// Little's law: a ledger's connection is in use for the effect.
+	// Little's law: connections in use = rate × time in the ledger.
 	var run results.Run
 	var inUse, predicted float64
-	for range 3 { // where the machine stood still, jobs are not done, and nobody counted meanwhile
+	for range 3 { // a driver stall loses jobs and samples
 		run = measureWithFault(t, stack, plan, beforeRun, func() {})
 		inUse = run.Connections[results.LedgerPool].Mean
 		predicted = plan.Rate * float64(run.Spans[results.SpanEffect].MeanNS) / 1e9
 		if run.Granted == run.Offered && inUse > predicted/2 && inUse < 1.5*predicted+0.2 {
 			break
 		}
-		t.Logf("again: %d of %d granted, %v connections in use, by Little's law %v", run.Granted, run.Offered, inUse, predicted)
+		t.Logf("retrying: %d of %d granted, %v connections in use, by Little's law %v",
+			run.Granted, run.Offered, inUse, predicted)
 	}
 	if inUse < predicted/2 || inUse > 1.5*predicted+0.2 {
-		t.Errorf("%v connections to the ledger were in use, and by Little's law %v", inUse, predicted)
+		t.Errorf("%v ledger connections in use, want about %v by Little's law", inUse, predicted)
 	}
 	at := func(server string, of func(results.Resources) *float64) float64 {
 		t.Helper()
 		v := of(run.Resources[server])
 		if v == nil {
-			t.Errorf("of %s it is not known: %v", server, run.Resources[server].Unknown)
+			t.Errorf("%s: unknown counters: %v", server, run.Resources[server].Unknown)
 			return math.NaN()
 		}
 		return *v
@@ -46,20 +46,20 @@ func TestMeasure_ResourceUsage(t *testing.T) {
 		"ledger":  {4, 9}, // a read, and a transaction
 	} {
 		if v := at(server, commands); v < want[0] || v > want[1] {
-			t.Errorf("%s: %v commands for each operation", server, v)
+			t.Errorf("%s: %v commands per operation", server, v)
 		}
 	}
 	if v := at("ledger", func(r results.Resources) *float64 { return r.Fsyncs }); v <= 0 || v > 10 {
-		t.Errorf("the ledger synced %v times for each operation", v)
+		t.Errorf("the ledger synced %v times per operation", v)
 	}
 	sent := at("primary", func(r results.Resources) *float64 { return r.ReplicationBytes })
 	received := at("replica-1", func(r results.Resources) *float64 { return r.ReplicationBytes })
 	if sent < 50 || math.Abs(sent-received) > 0.1*sent {
-		t.Errorf("the primary sent %v bytes to the replica for each operation, and that received %v", sent, received)
+		t.Errorf("the primary sent %v bytes to the replica per operation, which received %v", sent, received)
 	}
 	for _, server := range []string{results.DriverResources, "primary", "replica-1", "ledger"} {
 		if v := at(server, func(r results.Resources) *float64 { return r.CPUNS }); v <= 0 {
-			t.Errorf("%s took %v ns for each operation", server, v)
+			t.Errorf("%s took %v ns per operation", server, v)
 		}
 	}
 	for _, pool := range []string{results.LockPool, results.LedgerPool} {
@@ -70,27 +70,31 @@ func TestMeasure_ResourceUsage(t *testing.T) {
 	}
 }
 
-// Made-up readings: the driver's share is what the servers that it asks say,
-// and what one of them does not tell is not known.
+// The driver's traffic is the sum over the servers it talks to, and unknown if one of them
+// lacks the counter.
 func TestToResources_DriverTraffic(t *testing.T) {
 	reading := func(in, out, commands float64) env.Reading {
 		return env.Reading{Values: map[env.Counter]float64{env.BytesIn: in, env.BytesOut: out, env.Commands: commands}}
 	}
 	partial := reading(10, 0, 500)
 	delete(partial.Values, env.BytesOut)
-	partial.Unknown = map[env.Counter]string{env.BytesOut: "it does not count"}
+	partial.Unknown = map[env.Counter]string{env.BytesOut: "no such counter"}
 	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.DriverStats{CPUNS: 5000}}
-	all := toResources(usage.Usage{"primary": reading(1000, 500, 200), "replica-1": reading(7, 7, 7), "ledger": reading(300, 100, 400)}, recording, 1)
+	all := toResources(usage.Usage{"primary": reading(1000, 500, 200), "replica-1": reading(7, 7, 7),
+		"ledger": reading(300, 100, 400)}, recording, 1)
 	driver := all[results.DriverResources]
 	if *driver.CPUNS != 100 || *driver.BytesOut != 13 || *driver.BytesIn != 6 || *driver.Commands != 6 {
-		t.Errorf("%v ns, %v bytes out, %v in, %v commands", *driver.CPUNS, *driver.BytesOut, *driver.BytesIn, *driver.Commands)
+		t.Errorf("%v ns, %v bytes out, %v in, %v commands", *driver.CPUNS, *driver.BytesOut, *driver.BytesIn,
+			*driver.Commands)
 	}
-	driver = toResources(usage.Usage{"primary": reading(1000, 500, 200), "zookeeper-1": partial}, recording, 1)[results.DriverResources]
-	if driver.Unknown["bytes_in_per_op"] != "zookeeper-1: it does not count" || driver.BytesIn != nil || driver.BytesOut == nil {
+	driver = toResources(usage.Usage{"primary": reading(1000, 500, 200), "zookeeper-1": partial}, recording,
+		1)[results.DriverResources]
+	if driver.Unknown["bytes_in_per_op"] != "zookeeper-1: no such counter" || driver.BytesIn != nil ||
+		driver.BytesOut == nil {
 		t.Errorf("%+v", driver)
 	}
 	if toResources(usage.Usage{}, &load.Recording{}, 1) != nil {
-		t.Error("a run without operations used something")
+		t.Error("got resources for a run without operations, want nil")
 	}
 }
 

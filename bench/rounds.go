@@ -31,11 +31,11 @@ func (p Plan) slice(c results.Conditions) time.Duration {
 	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
-// isolated reports whether a path would disturb its neighbours. It then gets one long
+// isolated reports whether a path would disturb its neighbors. It then gets one long
 // slice in each round, with a warm-up before it and a drain after it.
 func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
-	return background || path.Client() != nil || // servers and runtimes that go on working after a reply
+	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs other server settings
 		saturated(entry) || // would leave a backlog
 		p.Keys > 0 || p.Orders > 0 || // would contend for the next path's locks

@@ -16,11 +16,11 @@ import (
 )
 
 // Run measures the plan's paths and the control on each network, and saves the record in
-// the folder after every schedule.
+// dir after every schedule.
 //
-// before is the record of an unfinished Run in the same folder, to be resumed; nil for none.
-// When ctx ends, Run saves what it has measured and marks the record as interrupted. With an
-// error it also returns what was measured, or nil if there is nothing.
+// If previous is not nil, Run resumes that unfinished record. When ctx ends, Run saves
+// what it has measured and marks the record as interrupted. With an error it also returns
+// the partial record, if any.
 func Run(
 	ctx context.Context, plan Plan, stack *env.Stack,
 	dir *store.Dir[results.Record], previous *results.Record, watch func(Progress),
@@ -76,8 +76,8 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 	return record, nil
 }
 
-// ResumeConflict says why a record cannot be resumed with another plan or on another machine. It
-// returns "" if it can.
+// ResumeConflict describes the change of plan or environment that prevents resuming a
+// record, or returns "".
 func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
 	switch {
 	case !EqualJSON(oldPlan, newPlan):
@@ -102,7 +102,7 @@ func changedField(oldPlan, newPlan results.Plan) string {
 	return ""
 }
 
-// EqualJSON tells whether two values are stored as the same JSON.
+// EqualJSON reports whether a and b have the same JSON encoding.
 func EqualJSON(a, b any) bool {
 	first, errA := json.Marshal(a)
 	second, errB := json.Marshal(b)

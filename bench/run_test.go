@@ -122,7 +122,8 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 	if err == nil || !record.Interrupted {
 		t.Fatalf("error = %v, want an interrupted run", err)
 	}
-	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), dir, record, func(Progress) {}); err != nil {
+	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), dir, record,
+		func(Progress) {}); err != nil {
 		t.Fatal(err)
 	}
 	if setnx := &record.Paths[1]; len(setnx.Runs) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
@@ -168,7 +169,8 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := results.Comparisons(record.Paths)
-	if len(c) != 2 || c[0].RatePerS != 300 || c[0].Effect != results.EffectNone || c[1].RatePerS > 150 || c[1].Effect != results.EffectCharge {
+	if len(c) != 2 || c[0].RatePerS != 300 || c[0].Effect != results.EffectNone || c[1].RatePerS > 150 ||
+		c[1].Effect != results.EffectCharge {
 		t.Errorf("comparisons = %+v, want the lock at 300/s and the job at half of that or less", c)
 	}
 }
@@ -176,7 +178,8 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 func TestPlan_Isolated(t *testing.T) {
 	plan := DefaultPlan()
 	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
-	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true, "waitaof": true} {
+	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
+		"waitaof": true} {
 		if got := plan.isolated(mustFind(t, path), entry); got != want {
 			t.Errorf("isolated(%s) = %v, want %v", path, got, want)
 		}

@@ -89,7 +89,8 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 	}
 	settings := s.settings(c)
 	if settings.Ledger {
-		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings, ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
+		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings,
+			ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
 			return nil, err
 		}
 	}
@@ -160,10 +161,9 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 	return nil
 }
 
-// prioritizeRedis gives Redis a higher priority than the ledger and the Sentinels,
-// which run on the same CPUs. Otherwise the P99 of Redis would mostly be time
-// that the ledger took. It does so only for servers that lockcost placed on
-// CPUs of their own.
+// prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the
+// Sentinels, which share its CPUs. Otherwise its P99 would mostly measure the ledger. It
+// applies only to servers that lockcost has pinned.
 func prioritizeRedis(stack *env.Stack) placement.PriorityMode {
 	if len(stack.Pinned) == 0 { // the servers may be on the driver's CPUs
 		return ""

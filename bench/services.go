@@ -9,22 +9,23 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Uses tells whether a path of the plan uses a service. ping does not count,
-// although it always uses Redis.
+// Uses reports whether any path other than the control uses the service.
 func (p Plan) Uses(service *lock.Service) bool {
-	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return slices.Contains(path.Services(), service) })
+	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
+		return slices.Contains(path.Services(), service)
+	})
 }
 
-// services returns all services that the plan and its floors use.
+// services returns the services used by the paths and the control.
 func (p Plan) services() []*lock.Service {
 	others := append(workloads.Services(), workloads.RedlockNodes)
 	unused := func(service *lock.Service) bool { return !p.Uses(service) }
 	return append(slices.DeleteFunc(others, unused), workloads.Redis)
 }
 
-// durability says, from the servers' real settings, how many servers have a
-// lock in memory and on disk when it is granted, and how the ledger commits. It
-// returns nil if the path has neither a lock nor a ledger.
+// durability derives from the servers' settings how many of them hold a granted lock in
+// memory and on disk, and how the ledger commits. It returns nil if the path has neither a
+// lock nor a ledger.
 func durability(path workloads.Path, e results.Environment, settings workloads.Settings) *results.Durability {
 	servers := make([]env.Server, len(e.Servers))
 	ledger := ""
@@ -41,7 +42,7 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 	return &results.Durability{Memory: d.Memory, Disk: d.Disk, Nodes: d.Nodes, Ledger: ledger}
 }
 
-// commitDurability says whether a ledger syncs its commits.
+// commitDurability describes whether the ledger fsyncs its commits.
 func commitDurability(settings map[string]string) string {
 	binlog := settings["log_bin"] == "ON" || settings["log_bin"] == "1"
 	switch {
@@ -53,7 +54,7 @@ func commitDurability(settings map[string]string) string {
 	return "synced"
 }
 
-// toRenewals returns what a watchdog did during a run, or nil if there is none.
+// toRenewals returns the session's watchdog statistics, or nil if it has no watchdog.
 func toRenewals(session *workloads.Session) *results.Renewals {
 	r, ok := session.Renewals()
 	if !ok {

@@ -10,7 +10,7 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// A run says that a session was lost, whatever became of its operations.
+// A lost session is reported even if no operation failed.
 func TestMeasure_SessionLost(t *testing.T) {
 	const ttl = time.Second
 	stack := processtest.Start(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, MinSession: ttl})
@@ -27,7 +27,7 @@ func TestMeasure_SessionLost(t *testing.T) {
 				}
 			})
 			if anyHasPrefix(run.Warnings, "sessions lost: ") != lose {
-				t.Errorf("%s, its session lost: %v, and yet the warnings are %q", path, lose, run.Warnings)
+				t.Errorf("%s, session lost = %v: got warnings %q", path, lose, run.Warnings)
 			}
 		}
 	}

@@ -16,22 +16,20 @@ import (
 	"lockcost/workloads/ledger"
 )
 
-// Shard is one driver's part of a load that several drivers make together. Each
-// driver is a command of its own, with the same plan. The plan gives all of
-// them the same timetable: runs begin at StartAt and then at equal distances.
-// No driver waits for another. With the zero Shard, a driver makes the whole
-// load.
+// Shard is one driver's share of a distributed load. The drivers are separate processes
+// that do not communicate: each derives the same timetable from the same plan. The zero
+// Shard is the whole load.
 type Shard struct {
-	Number, Count int           // from 1
+	Number, Count int           // Number starts at 1
 	StartAt       time.Time     // when the first run's warm-up begins
 	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
 }
 
-// What a driver does between two runs, and how long it takes.
+// Time budget for the work between two runs.
 const (
 	setupTime   = 5 * time.Second // audit the ledger and open sessions
 	seedingPerS = 20_000          // orders per second
-	startupTime = time.Second     // read what the servers have used so far, and start workers
+	startupTime = time.Second     // read the servers' counters and start workers
 )
 
 // DefaultGap is long enough to let operations end, open sessions and write the
@@ -44,7 +42,6 @@ func (p Plan) DefaultGap() time.Duration {
 	return time.Duration(math.Ceil(gap.Seconds())) * time.Second
 }
 
-// toLoad returns this driver's part of the schedule.
 func (s Shard) toLoad() load.Shard {
 	if s.Count == 0 {
 		return load.Shard{}
@@ -80,13 +77,14 @@ func missedRun(p load.Plan, round int) *results.Run {
 	return &results.Run{
 		Round: round, Interleaved: 1, StartedAt: start.Add(p.Warmup).UTC(), Verdict: results.Invalid,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
-		Reasons: []string{fmt.Sprintf("this driver was ready %s too late for the run, and left it out: begin later (--start-at), or leave more time between runs (--gap)",
+		Reasons: []string{fmt.Sprintf("this driver was ready %s too late for the run, and skipped it: "+
+			"use a later --start-at or a longer --gap",
 			units.Duration(int64(-remaining)))},
 	}
 }
 
-// awaitShards waits until just before the run begins. It returns how far this driver's
-// clock is off, or nil for a single driver.
+// awaitShards waits until just before the run starts. It returns this driver's clock
+// offset, or nil for a single driver.
 func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*results.Clock, error) {
 	if start.IsZero() {
 		return nil, nil
@@ -96,10 +94,10 @@ func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*resul
 		return nil, err
 	}
 
-	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)}, sleepUntil(ctx, start.Add(-startupTime))
+	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)},
+		sleepUntil(ctx, start.Add(-startupTime))
 }
 
-// sleepUntil waits for a time of the wall clock.
 func sleepUntil(ctx context.Context, at time.Time) error {
 	select {
 	case <-ctx.Done():
@@ -128,8 +126,7 @@ func sharedNamespace(ctx context.Context, plan Plan, stack *env.Stack) (*namespa
 	return n, err
 }
 
-// sharedID returns a name that follows from the plan. So drivers with the
-// same plan use the same keys and tables, and others do not.
+// sharedID hashes the plan, so that only drivers with the same plan share keys and tables.
 func (p Plan) sharedID() (id []byte, err error) {
 	plan := p.record()
 	plan.Shard = 0

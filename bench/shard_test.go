@@ -51,8 +51,7 @@ func TestShard_MissedStart(t *testing.T) {
 	}
 }
 
-// TestShard_KeysAndOrders holds what drivers lock and charge against
-// each other: fresh keys and orders are nobody else's, and others everybody's.
+// Fresh keys and orders are disjoint between drivers; hot ones are shared.
 func TestShard_KeysAndOrders(t *testing.T) {
 	const drivers, slots = 3, 20
 	for _, c := range []struct {
@@ -74,7 +73,8 @@ func TestShard_KeysAndOrders(t *testing.T) {
 			if c.hot {
 				first = 0
 			}
-			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}}, distinct: c.distinct, hot: c.hot, firstOrder: first}
+			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}},
+				distinct: c.distinct, hot: c.hot, firstOrder: first}
 			removed := slices.Collect(one.liveKeys())
 			for n := range int64(slots) {
 				slot := one.plan.Shard.Slot(n)

@@ -13,7 +13,8 @@ import (
 const (
 	minSolo = 500 * time.Millisecond
 	maxSolo = 5 * time.Second
-	// soloAttempts is how often a path may try to sustain the rate: one stall fails a try.
+	// soloAttempts is how often a path may try to sustain the rate: one stall fails an
+	// attempt.
 	soloAttempts = 3
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
@@ -37,7 +38,9 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 	lockOnly.Effect = results.EffectNone
 	locks, err := MeasureSolo(ctx, t, lockOnly)
 	ledgerBound := func(job results.Path) bool {
-		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool { return l.Name() == job.Name() && saturated(l) })
+		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool {
+			return l.Name() == job.Name() && saturated(l)
+		})
 	}
 	if err != nil || !slices.ContainsFunc(jobs, ledgerBound) {
 		return jobs, err
@@ -86,5 +89,6 @@ func MeasureSolo(ctx context.Context, t *Testbed, c results.Conditions) ([]resul
 // saturated reports whether the path did not sustain the rate alone. An overload that
 // makes operations time out can also swamp the driver, and so invalidate the run.
 func saturated(p results.Path) bool {
-	return p.Solo != nil && (p.Solo.Verdict == results.Saturated || p.Solo.Verdict == results.Invalid && p.Solo.Censored() > 0)
+	return p.Solo != nil && (p.Solo.Verdict == results.Saturated || p.Solo.Verdict == results.Invalid &&
+		p.Solo.Censored() > 0)
 }

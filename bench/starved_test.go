@@ -31,7 +31,7 @@ func starvedPart() reexec.Worker {
 			return err
 		}
 		defer func() { _ = loop.Process.Kill(); _ = loop.Wait() }()
-		// Every thread of ours: we are a process group of our own.
+		// This process has its own group, so PRIO_PGRP covers exactly its threads.
 		if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 10); err != nil {
 			return err
 		}
@@ -66,14 +66,15 @@ func TestMeasure_StarvedDriver(t *testing.T) {
 	cpus := placementtest.RequireTwoCPUs(t)
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
 	var run results.Run
-	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]}, &run)
+	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]},
+		&run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Close()
 	if run.Verdict != results.Invalid {
 		text, _ := json.Marshal(run)
-		t.Errorf("a driver with a tenth of a CPU made a run that is %s: %v\n%s", run.Verdict, run.Reasons, text)
+		t.Errorf("verdict = %s, want invalid: %v\n%s", run.Verdict, run.Reasons, text)
 	}
 	t.Log(run.Reasons)
 }

@@ -8,8 +8,8 @@ import (
 	"lockcost/results"
 )
 
-// WAIT alone is told where it is a round trip of its own: it takes the
-// replica's distance, and the acquire takes that and the SET besides.
+// Without pipelining, WAIT has its own span, which takes the replica's RTT and is part of
+// the acquire.
 func TestMeasure_WaitSpan(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx-wait:round-trips=2"))
 	plan.Rate, plan.Duration = 200, time.Second
@@ -19,6 +19,6 @@ func TestMeasure_WaitSpan(t *testing.T) {
 	run := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
 	wait, acquire := run.Spans[results.SpanWait], run.Spans[results.SpanAcquireService]
 	if wait.Count < run.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
-		t.Errorf("WAIT alone %+v, inside %+v", wait, acquire)
+		t.Errorf("WAIT span = %+v, want one RTT and less than the acquire %+v", wait, acquire)
 	}
 }

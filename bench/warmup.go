@@ -12,8 +12,7 @@ import (
 	"lockcost/workloads"
 )
 
-// A JVM first interprets code, and compiles what runs often. So a ZooKeeper
-// that has just started takes several times the CPU that it takes in
+// Until its JIT compiler has run, a JVM uses several times the CPU that it does in
 // production.
 const (
 	maxWarmUp         = 20 * time.Second
@@ -22,7 +21,8 @@ const (
 
 // warmUp warms up the JVMs among the servers that lockcost started, and every lock client
 // in another language. It returns notes for the record.
-func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(step string)) (notes []string, err error) {
+func warmUp(ctx context.Context, s servers, paths []workloads.Path,
+	watch func(step string)) (notes []string, err error) {
 	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.Warmup+s.plan.Duration))
 	for _, service := range workloads.Services() {
 		if service.WarmupTarget == "" || !s.stack.Owned || !s.plan.Uses(service) {
@@ -56,10 +56,11 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path, watch func(s
 	if place := placement.Current(); place.Pinned {
 		where = "with the driver on CPU " + placement.Format(place.Driver)
 	}
-	return append(notes, fmt.Sprintf("The lock clients ran %s and were warmed up for %v. The driver did not spin.", where, length)), nil
+	return append(notes, fmt.Sprintf("The lock clients ran %s and were warmed up for %v. The driver did not spin.",
+		where, length)), nil
 }
 
-// hasClients tells whether a path of the plan locks with a library's own client.
+// hasClients reports whether any path uses an out-of-process lock client.
 func (p Plan) hasClients() bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil })
 }

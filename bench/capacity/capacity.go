@@ -17,8 +17,8 @@ import (
 	"lockcost/workloads"
 )
 
-// Plan says what to find out. The embedded plan has the conditions. It also has
-// the rate, the rounds and the duration for Vary.
+// Plan describes a sweep. The embedded plan supplies the conditions, and the rate, rounds
+// and duration for Vary.
 type Plan struct {
 	bench.Plan
 	SLOs []results.SLO // none: no search for the highest rate
@@ -27,7 +27,7 @@ type Plan struct {
 	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
-	Repeat int // such runs at each end of a range
+	Repeat int // confirming runs at each end of the bracket
 	Vary   []Variation
 	Down   []string // nodes to kill before the first measurement
 }
@@ -40,25 +40,29 @@ func DefaultPlan() Plan {
 	return p
 }
 
-// Check returns what is wrong with the plan, in terms of the command's flags.
+// Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
 	isControl := func(path workloads.Path) bool { return path.Control }
 	err := cmp.Or(
 		bench.ErrorIf(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
-		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to find out: give --slo, such as p99=5ms, or --vary"),
-		bench.ErrorIf(!(p.From >= 1 && p.From <= load.MaxRate), "--from %v: must be from 1 to %d per second", p.From, load.MaxRate),
-		bench.ErrorIf(!(p.To >= p.From && p.To <= load.MaxRate), "--to %v: must be from --from %v to %d per second", p.To, p.From, load.MaxRate),
-		bench.ErrorIf(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second", p.Min, p.From),
+		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to measure: give --slo, such as p99=5ms, or --vary"),
+		bench.ErrorIf(!(p.From >= 1 && p.From <= load.MaxRate), "--from %v: must be from 1 to %d per second",
+			p.From, load.MaxRate),
+		bench.ErrorIf(!(p.To >= p.From && p.To <= load.MaxRate), "--to %v: must be from --from %v to %d per second",
+			p.To, p.From, load.MaxRate),
+		bench.ErrorIf(!(p.Min >= 0.1 && p.Min <= p.From), "--min %v: must be from 0.1 to --from %v per second",
+			p.Min, p.From),
 		bench.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
-		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl), "--paths: the controls null and ping have no lock, and so no limit to find"),
+		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
+			"--paths: the controls null and ping have no lock, and so no limit to find"),
 	)
 	for i, slo := range p.SLOs {
 		err = cmp.Or(err,
 			bench.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo %s: is given twice", slo),
 			bench.ErrorIf(slo.Span != results.SpanAcquire && slo.Span != results.SpanRelease && !p.Ledger,
-				"--slo %s: without a ledger there is no whole job and no effect", slo),
-			bench.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v, at which an operation is given up on", slo, p.OpTimeout),
+				"--slo %s: requires a ledger", slo),
+			bench.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
 		)
 	}
 	for i, v := range p.Vary {
@@ -68,7 +72,7 @@ func (p Plan) Check() error {
 	for _, node := range p.Down {
 		role := results.RoleOf(node)
 		err = cmp.Or(err, bench.ErrorIf(role == "primary" || role == "ledger",
-			"--down %s: without it there is nothing to measure; what becomes of locks then is for lockcost failover to tell", node))
+			"--down %s: the sweep needs this node; to kill it, use lockcost failover", node))
 	}
 	first := p.Plan
 	if err == nil && len(p.SLOs) > 0 {
@@ -83,8 +87,7 @@ const minStep = 500 * time.Millisecond
 // high percentile would need more, but is not worth the wait.
 const maxStep = 2 * time.Minute
 
-// sampleFactor is how many times the samples that a percentile needs a step
-// should have.
+// sampleFactor is the margin over the minimum sample count of a percentile.
 const sampleFactor = 2
 
 // runDuration returns the measured time of a probe or of a long run at a rate.

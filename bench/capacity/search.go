@@ -44,7 +44,7 @@ func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) 
 	return 0, false, false
 }
 
-// grid is the R10 series of preferred numbers (ISO 3), rounded to two digits. Neighbours are
+// grid is the R10 series of preferred numbers (ISO 3), rounded to two digits. Neighbors are
 // about 25 % apart. A limit does not repeat more closely than that on a shared machine.
 var grid = []float64{10, 13, 16, 20, 25, 32, 40, 50, 63, 80}
 

@@ -16,11 +16,11 @@ import (
 	"lockcost/workloads"
 )
 
-// Sweep measures what the plan asks for, and saves the record in the folder after every run.
+// Sweep executes the plan and saves the record in dir after every run.
 //
-// before is the record of an unfinished sweep in the same folder, to be resumed; nil for
-// none. When ctx ends, Sweep saves what it knows and marks the record as interrupted. With
-// an error it also returns what was measured, or nil if there is nothing.
+// If previous is not nil, Sweep resumes that unfinished record. When ctx ends, Sweep saves
+// its results and marks the record as interrupted. With an error it also returns the
+// partial record, if any.
 func Sweep(
 	ctx context.Context, plan Plan, stack *env.Stack,
 	dir *store.Dir[results.Capacity], previous *results.Capacity, watch func(bench.Progress),
@@ -52,7 +52,7 @@ func Sweep(
 	return record, errors.Join(err, s.save())
 }
 
-// resumeConflict says why a sweep cannot be resumed as another, or returns "".
+// resumeConflict describes the change that prevents resuming, or returns "".
 func resumeConflict(previous, current *results.Capacity) string {
 	switch {
 	case !bench.EqualJSON(previous.Search, current.Search):
@@ -104,13 +104,12 @@ func (s *sweep) save() error {
 // failureDetectionTime is how long the other servers have to notice that one is gone.
 const failureDetectionTime = 3 * time.Second
 
-// killNodes kills the nodes that should be down.
 func (s *sweep) killNodes(ctx context.Context, stack *env.Stack) error {
 	if len(s.plan.Down) == 0 {
 		return nil
 	}
 	for _, node := range s.plan.Down {
-		s.watch(bench.Progress{Step: "ending " + node})
+		s.watch(bench.Progress{Step: "killing " + node})
 		if err := stack.Faults.Kill(node); err != nil {
 			return fmt.Errorf("--down %s: %w", node, err)
 		}

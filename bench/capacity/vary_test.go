@@ -59,7 +59,7 @@ func TestPlanCheck_Invalid(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, change := range map[string]func(*Plan){
-		"nothing to find out": func(p *Plan) { p.SLOs = nil },
+		"nothing to measure":  func(p *Plan) { p.SLOs = nil },
 		"--from":              func(p *Plan) { p.From = 0 },
 		"--to 100":            func(p *Plan) { p.To = 100 },
 		"--step":              func(p *Plan) { p.Step = time.Millisecond },
@@ -67,15 +67,18 @@ func TestPlanCheck_Invalid(t *testing.T) {
 		"controls":            func(p *Plan) { p.Paths = paths(t, "ping") },
 		"below --op-timeout":  func(p *Plan) { p.SLOs[0].LimitNS = 1e9 },
 		"is given twice":      func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
-		"no whole job":        func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },
+		"requires a ledger":   func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },
 		"at least two values": func(p *Plan) { p.Vary = []Variation{variation(t, "client-rtt=1ms")} },
-		"none depends on it":  func(p *Plan) { p.Paths = paths(t, "setnx"); p.Vary = []Variation{variation(t, "replica-rtt=0,1ms")} },
+		"none depends on it": func(p *Plan) {
+			p.Paths = paths(t, "setnx")
+			p.Vary = []Variation{variation(t, "replica-rtt=0,1ms")}
+		},
 		"--vary client-rtt: is given": func(p *Plan) {
 			p.Vary = []Variation{variation(t, "client-rtt=0,1ms"), variation(t, "client-rtt=0,2ms")}
 		},
-		"repeats an earlier one":    func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,0ms")} },
-		"--replica-rtt 200ms":       func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,200ms")} },
-		"lockcost failover to tell": func(p *Plan) { p.Down = []string{"primary"} },
+		"repeats an earlier one": func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,0ms")} },
+		"--replica-rtt 200ms":    func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,200ms")} },
+		"use lockcost failover":  func(p *Plan) { p.Down = []string{"primary"} },
 	} {
 		p := valid()
 		change(&p)
@@ -85,7 +88,6 @@ func TestPlanCheck_Invalid(t *testing.T) {
 	}
 }
 
-// A step is long enough for the percentile that it is to have.
 func TestPlan_RunDuration(t *testing.T) {
 	p := DefaultPlan()
 	p.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}

@@ -5,32 +5,28 @@ import (
 	"time"
 )
 
-// minBacklogLag is the shortest standstill of the driver that causes a
-// backlog.
+// minBacklogLag is the shortest driver stall that causes a backlog.
 const minBacklogLag = time.Millisecond
 
-// backlog finds bursts that only the driver caused. After a standstill, all
-// operations that were due meanwhile start at once. Nobody asked for that load,
-// and it would make the server look slow. So these operations are set aside,
-// and so are all others until the server has had time to work off the burst.
+// backlog detects bursts caused by the driver itself. After a driver stall, all overdue
+// operations start at once, which would make the server look slow. They are excluded, as
+// are all others until the server has had time to absorb the burst.
 //
-// This decision uses only times that are known before an operation starts. So
-// slow and fast operations are set aside alike.
+// The decision is made before an operation starts, so it is not biased against slow
+// operations.
 type backlog struct {
 	minLag time.Duration // the shortest lag that means a backlog
 	until  atomic.Int64  // when the backlog ends, since the start of the run
 }
 
-// newBacklog sets the standstill so that one overdue operation alone is no
-// burst, however long it waited.
+// newBacklog chooses minLag so that a single overdue operation is not a burst.
 func newBacklog(p Plan) backlog {
 	return backlog{minLag: max(minBacklogLag, time.Duration(2/p.shardRate()*float64(time.Second)))}
 }
 
-// includes tells whether an operation that starts now, with this lag, belongs to
-// the backlog. A lag that shows a standstill also extends the backlog by its own
-// length. That is long enough: a server that keeps up is at most half busy, so
-// it works off the burst in the time that the standstill lasted.
+// includes reports whether an operation that starts now with this lag belongs to the
+// backlog. A stall extends the backlog by its own length, which is enough for a server at
+// up to 50 % utilization.
 func (b *backlog) includes(now, lag time.Duration) bool {
 	if lag < b.minLag {
 		return int64(now) < b.until.Load()

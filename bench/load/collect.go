@@ -9,10 +9,9 @@ import (
 	"lockcost/results"
 )
 
-// At 1000 operations a second, sorting one second's samples takes the driver's
-// CPU for a millisecond. An operation that is due meanwhile starts late, and
-// one in a thousand is enough to change P99.9. So sorting is done in steps,
-// with the CPU free in between.
+// At 1000 operations a second, recording one second's samples takes a millisecond of the
+// driver's CPU. That delays one operation in a thousand, enough to move P99.9. So the
+// collector works in steps and yields in between.
 const (
 	stepSamples = 1000
 	stepPause   = 200 * time.Microsecond
@@ -29,7 +28,7 @@ type collector struct {
 	recorders []*recorder
 	spacing   spacing
 
-	// Of the whole schedule:
+	// Totals over all jobs:
 	offered, inWindow int64
 	instrument        results.DriverStats
 }
@@ -79,7 +78,7 @@ func (c *collector) drain(until time.Duration) (err error) {
 	for _, w := range workers {
 		w.drain()
 	}
-	stalls := d.stalls.list() // only now, so that no pause is missing that a sample has met
+	stalls := d.stalls.list() // after the drain, so that it includes every stall that a sample overlapped
 	for _, w := range workers {
 		for _, s := range w.drained {
 			c.add(s, stalls)
@@ -125,9 +124,9 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	c.recorders[s.job].add(s, lag, queueing, stalls)
 }
 
-// delays splits the time before the operation began into lag, which the driver
-// caused, and queueing, which the system caused. If the driver stood still
-// while the operation waited for a worker, that part is lag.
+// delays splits the time from the intended to the actual start into lag, caused by the
+// driver, and queueing, caused by the system. Driver stalls during the wait for a worker
+// count as lag.
 func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
 	delay := s.started - s.intended
 	if s.late != lateBySystem {
@@ -137,7 +136,7 @@ func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
 	return lag, delay - lag
 }
 
-// stallOverlap returns for how long the driver stood still between two moments.
+// stallOverlap returns how long the driver was stalled between from and to.
 func stallOverlap(stalls []driverStall, from, to time.Duration) (sum time.Duration) {
 	for _, p := range stalls {
 		if overlap := min(p.to, to) - max(p.from, from); overlap > 0 {
@@ -154,7 +153,7 @@ func (c *collector) finalDrain() error {
 	c.snapshotInstrument()
 	err := c.drain(max(d.clock.Now(), c.from))
 	if planned := Slots(d.plan) - WarmupSlots(d.plan); !d.stopped.Load() && c.offered != planned {
-		err = errors.Join(err, fmt.Errorf("%d slots were planned, and %d accounted for: this is a bug of the load generator", planned, c.offered))
+		err = errors.Join(err, fmt.Errorf("load generator bug: %d slots planned, %d accounted for", planned, c.offered))
 	}
 	return errors.Join(err, c.timer.Close())
 }

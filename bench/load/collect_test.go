@@ -17,9 +17,9 @@ func TestSample_Delays(t *testing.T) {
 		{"timer woke late", onTime, 10 * ms, 12 * ms, 2 * ms, 0},
 		{"a worker was free", lateByDriver, 10 * ms, 12 * ms, 2 * ms, 0},
 		{"no worker was free", lateBySystem, 310 * ms, 400 * ms, 0, 90 * ms},
-		{"the driver stood still all the while", lateBySystem, 150 * ms, 300 * ms, 150 * ms, 0},
-		{"a short pause in a long queue", lateBySystem, 310 * ms, 910 * ms, 10 * ms, 590 * ms},
-		{"two pauses", lateBySystem, 0, 1000 * ms, 210 * ms, 790 * ms},
+		{"driver stalled throughout", lateBySystem, 150 * ms, 300 * ms, 150 * ms, 0},
+		{"a short stall in a long queue", lateBySystem, 310 * ms, 910 * ms, 10 * ms, 590 * ms},
+		{"two stalls", lateBySystem, 0, 1000 * ms, 210 * ms, 790 * ms},
 	} {
 		lag, queueing := sample{intended: c.intended, started: c.started, late: c.late}.delays(stalls)
 		if lag != c.lag || queueing != c.queueing {

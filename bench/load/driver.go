@@ -12,21 +12,19 @@ import (
 	"lockcost/env/timer"
 )
 
-// The driver begins with initialWorkers. It starts another whenever fewer than
-// spareWorkers are waiting for a due time. So a limit of thousands costs
-// nothing until the system stalls, and the few active workers stay in the CPU's
-// cache.
+// The driver starts with initialWorkers and adds one whenever fewer than spareWorkers are
+// idle. A limit of thousands therefore costs nothing until the system stalls, and the
+// active workers stay in the CPU cache.
 const (
 	initialWorkers = 64
 	spareWorkers   = 32
 )
 
-// drainMargin is how long pauses are kept after an operation's deadline. In
-// that time the operation finds out what became of it, and its sample is
-// drained.
+// drainMargin is how long driver stalls are retained past an operation's deadline, so that
+// its sample can still be matched against them.
 const drainMargin = 5 * time.Second
 
-// driver is one run.
+// driver holds the state of one run.
 type driver struct {
 	plan     Plan
 	jobs     []Job
@@ -58,13 +56,14 @@ func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 		clock = clock.Shift(plan.Start.Sub(clock.Base))
 	}
 	return &driver{
-		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan), backlog: newBacklog(plan),
-		stalls: &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
+		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan),
+		backlog: newBacklog(plan),
+		stalls:  &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
 	}
 }
 
-// startPacing starts what wakes the workers and looks for pauses: a poller, which
-// takes a whole CPU, or kernel timers.
+// startPacing starts the mechanism that wakes workers and detects driver stalls: a busy
+// poller or kernel timers.
 func (d *driver) startPacing() (stop func(), err error) {
 	if d.plan.NewTimer != nil || d.plan.Sleep || !Spins(d.plan) {
 		if d.plan.NewTimer == nil {
@@ -155,11 +154,9 @@ func (d *driver) startWorker() {
 	d.wg.Go(w.run)
 }
 
-// exhausted tells whether all allowed workers were started. Then a worker that
-// claims a slot late, straight after an operation, proves that the system is to
-// blame. Slots are claimed in order, so nobody is waiting for a later one. All
-// workers have been busy since the slot was due, or were themselves late for an
-// earlier slot.
+// exhausted reports whether the worker limit has been reached. From then on, a slot
+// claimed late straight after an operation is the system's fault: slots are claimed in
+// order, so all workers have been busy since its intended start.
 func (d *driver) exhausted() bool { return d.started.Load() >= int64(d.plan.Workers) }
 
 // stop starts no further slots. Operations in flight run until they finish or
@@ -182,7 +179,7 @@ func (d *driver) stop(failure error) {
 // inFlight counts the operations in flight. Each of them keeps a worker busy.
 type inFlight struct{ now, peak atomic.Int64 }
 
-// reset forgets the highest count of the warm-up.
+// reset discards the peak of the warm-up.
 func (f *inFlight) reset() { f.peak.Store(f.now.Load()) }
 
 // begin counts one more operation, and returns how many are in flight.

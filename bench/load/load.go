@@ -1,23 +1,21 @@
-// Package load is an open-loop load generator. Operations start on a schedule,
-// whether or not earlier ones have finished. So if a server stalls, every
-// operation that was due meanwhile counts its wait. This avoids coordinated omission.
+// Package load is an open-loop load generator. Operations start on a schedule, whether or
+// not earlier ones have finished, so a server stall counts against every operation
+// scheduled during it. This avoids coordinated omission.
 //
-// A schedule says when each slot is due. An idle worker claims the next slot,
-// waits until it is due, and runs the operation itself. If the driver has a CPU
-// to itself, it never sleeps: it looks for replies and at the clock in turns
-// (see poller). Otherwise kernel timers wake the workers. Each worker keeps its
-// samples in its own buffer. They are drained each second and sorted later,
-// outside of the measured code. Every slot is accounted for.
+// The schedule gives each slot an intended start time. An idle worker claims the next
+// slot, waits for that time, and runs the operation. With a dedicated CPU the driver
+// busy-polls the network and the clock (see poller); otherwise kernel timers wake the
+// workers. Samples go to per-worker buffers, which are drained once a second. Every slot
+// is accounted for.
 //
-// An operation can be delayed for two reasons, which are measured apart:
+// An operation can be delayed for two reasons, which are measured separately:
 //
-//   - Lag is caused by the driver. Its timer woke late, or it stood still.
+//   - Lag is caused by the driver. Its timer woke late, or it stalled.
 //   - Queueing is caused by the system. Every worker was still busy with an
-//     operation when the slot was due.
+//     operation at the intended start time.
 //
-// A response time begins when the operation starts, or at its due time if it
-// waited for a worker. If the driver stood still during that wait, only that
-// part is lag.
+// Latency is service time plus queueing. Latency from the intended start time, which also
+// includes lag, is recorded alongside.
 package load
 
 import (
@@ -49,35 +47,32 @@ const (
 	MaxStages  = 7
 )
 
-// Plan says what arrives, for how long, and how many operations may be in
-// flight.
+// Plan describes the arrival schedule and the concurrency limit.
 type Plan struct {
 	Rate     float64       // arrivals per second, MinRate to MaxRate
 	Arrivals Arrivals      // "" means Constant
 	Seed     uint64        // for Poisson arrivals and the order of slices
 	Warmup   time.Duration // before the measured window; its operations run, but are not recorded
 	Duration time.Duration // the measured window
-	Workers  int           // highest number of operations in flight, 1 to MaxWorkers
-	Timeout  time.Duration // an operation is given up this long after its due time
+	Workers  int           // maximum operations in flight, 1 to MaxWorkers
+	Timeout  time.Duration // measured from the intended start time
 	// Slice is the minimum length of a job's turn in Interleave. With 0, each job has
 	// a single turn.
 	Slice time.Duration
 
-	// Shard says which of the arrivals belong to this driver, if several share
-	// the schedule. Rate and Seed are those of the whole schedule.
+	// Shard selects this driver's arrivals if several share the schedule. Rate and Seed apply
+	// to the whole schedule.
 	Shard Shard
-	// Start is when the schedule begins, by the wall clock, so that several
-	// drivers can begin together. The zero time means at once. If Start has
-	// passed, the schedule does not move: operations that were due since then
-	// are late.
+	// Start is the wall-clock start of the schedule; zero means now. If it has passed, the
+	// schedule does not shift, and the first operations are late.
 	Start time.Time
 	// Hold is how long each operation holds its lock on purpose. It extends the
 	// operation's deadline, but not the time within which a slot must start.
 	Hold time.Duration
 	// Stages names the parts of an operation that Op.End marks, in order. The
-	// response of the first is reported as results.SpanAcquire.
+	// latency of the first is reported as results.SpanAcquire.
 	Stages []results.SpanName
-	// Classify says what an operation's error means. If it is nil, every error
+	// Classify maps an operation's error to an outcome and a kind. If it is nil, every error
 	// is a failure of kind "error".
 	Classify func(error) (Outcome, string)
 	// Observe gets each job's samples after each Interval, on one of the driver's goroutines. It
@@ -85,10 +80,9 @@ type Plan struct {
 	// may be nil.
 	Observe func(Interval) error
 
-	// Sample, if it is not nil, is called about once per millisecond of the
-	// window, at random times. It must return in well under a microsecond,
-	// because it runs on the goroutine that keeps the driver's time. It is not
-	// called if both Unwatched and Sleep are set.
+	// Sample, if not nil, is called about once a millisecond during the window, at random
+	// times. It runs on the pacing goroutine and must return in well under a microsecond. It
+	// is not called if both NoStallDetection and Sleep are set.
 	Sample func()
 
 	// Sleep makes the driver sleep whenever it has nothing to do. That is
@@ -96,39 +90,39 @@ type Plan struct {
 	// would starve them.
 	Sleep bool
 
-	// NoStallDetection turns off the search for pauses of the driver, which wakes each
-	// millisecond. It is for runs whose latencies do not matter.
+	// NoStallDetection turns off the millisecond ticker that detects driver stalls, for runs
+	// whose latencies do not matter.
 	NoStallDetection bool
 
-	// NewTimer makes the timer that wakes a worker for its slot. If it is nil,
-	// the driver chooses one. Tests use it to put in a worse timer.
+	// NewTimer overrides the timer that wakes a worker. Tests use it to inject an inaccurate
+	// one.
 	NewTimer func(*timer.Clock) (timer.Timer, error)
 }
 
 // shardRate is this driver's part of the rate.
 func (p Plan) shardRate() float64 { return p.Rate / float64(p.Shard.stride()) }
 
-// Outcome says how an operation ended.
+// Outcome is how an operation ended.
 type Outcome uint8
 
 const (
-	Done     Outcome = iota // it succeeded
-	Refused                 // the answer was no
-	Failed                  // it broke
-	TimedOut                // its time was over: it took at least that long
+	Done     Outcome = iota // success
+	Refused                 // an expected rejection, such as a held lock
+	Failed                  // any other error
+	TimedOut                // deadline exceeded: the latency is a lower bound
 )
 
 // Operation does the work of one slot. Its context carries the deadline.
 type Operation func(ctx context.Context, o *Op) error
 
-// Job makes a Job of an operation that keeps nothing between its calls.
+// Job adapts a stateless operation to a Job.
 func (o Operation) Job(ctx context.Context) (context.Context, Operation) { return ctx, o }
 
 // Job is called once for each worker. It returns the worker's context and
 // operation, so that operations can reuse data without a lock.
 type Job func(ctx context.Context) (context.Context, Operation)
 
-// Op is one arrival. A worker reuses it, so it must not be kept.
+// Op is one arrival. Workers reuse it, so an operation must not retain it.
 type Op struct {
 	Slot int64 // its number in the schedule, from 0, including the warm-up
 	// PoolWait is how long the operation waited for connections. The operation
@@ -153,8 +147,7 @@ func (o *Op) End(stage int) {
 	o.marked = now
 }
 
-// Record records the time of a stage that is part of another stage. It does not
-// end the current one.
+// Record sets the duration of a nested stage without ending the current one.
 func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 
 // Skip leaves the time since the last mark out of every stage. The time of the
@@ -195,9 +188,8 @@ type Recording struct {
 	Failed    map[string]int64 // by kind
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64
-	// InWindow counts the operations that completed inside the measured window,
-	// whenever they were due. If the system keeps up, it is close to Offered;
-	// the rest was in flight when the window ended.
+	// InWindow counts operations that completed inside the measured window, whatever their
+	// intended start. It is close to Offered unless the system is saturated.
 	InWindow int64
 	// Window is the planned length of the measured window, or its real length
 	// if the run was cut short. Rates refer to it.
@@ -212,8 +204,7 @@ type Recording struct {
 	Instrument results.DriverStats
 }
 
-// Check returns what is wrong with the plan, if anything. It names the fields as
-// the flags of the command lockcost do.
+// Check validates the plan. Its errors name fields by their command-line flags.
 func (p Plan) Check() error {
 	switch {
 	case math.IsNaN(p.Rate) || p.Rate < MinRate || p.Rate > MaxRate:
@@ -225,9 +216,9 @@ func (p Plan) Check() error {
 	case p.Warmup < 0:
 		return fmt.Errorf("warmup %v: must not be negative", p.Warmup)
 	case p.Duration <= 0:
-		return fmt.Errorf("duration %v: must be above 0", p.Duration)
+		return fmt.Errorf("duration %v: must be positive", p.Duration)
 	case p.Timeout <= 0:
-		return fmt.Errorf("op-timeout %v: must be above 0", p.Timeout)
+		return fmt.Errorf("op-timeout %v: must be positive", p.Timeout)
 	case p.Hold < 0:
 		return fmt.Errorf("hold %v: must not be negative", p.Hold)
 	case len(p.Stages) > MaxStages:
@@ -236,7 +227,7 @@ func (p Plan) Check() error {
 	return p.Shard.check()
 }
 
-// Run drives job as the plan says, and returns when every operation has ended.
+// Run drives job on the plan's schedule, and returns when every operation has ended.
 // When ctx ends, Run starts no further slot, lets operations in flight finish,
 // and marks the recording as interrupted; that is no error. If Run returns both
 // an error and a recording, the recording ends where the error occurred.

@@ -51,7 +51,8 @@ func TestRun_Accounting(t *testing.T) {
 		o.End(1)
 		return nil
 	})
-	if r.Offered != 500 || r.Completed != 500 || r.Expired != 0 || r.Done != 300 || r.Refused["held"] != 100 || r.Failed["broken"] != 100 {
+	if r.Offered != 500 || r.Completed != 500 || r.Expired != 0 || r.Done != 300 || r.Refused["held"] != 100 ||
+		r.Failed["broken"] != 100 {
 		t.Errorf("offered %d, completed %d, expired %d, done %d, refused %v, failed %v",
 			r.Offered, r.Completed, r.Expired, r.Done, r.Refused, r.Failed)
 	}
@@ -66,7 +67,7 @@ func TestRun_Accounting(t *testing.T) {
 	}
 }
 
-// samples is how many there are in spans.
+// samples returns the total sample count of the spans.
 func samples(r *Recording, spans ...results.SpanName) (n int64) {
 	for _, span := range spans {
 		if h := r.Spans[span]; h != nil {
@@ -111,7 +112,7 @@ func TestRun_EvenArrivals(t *testing.T) {
 		starts = append(starts, o.clock.Now())
 		return nil
 	})
-	// In a burst each 20 ms, 19 of 20 gaps would be next to nothing.
+	// With a burst every 20 ms, 19 of 20 gaps would be near zero.
 	tiny := 0
 	for i := 1; i < len(starts); i++ {
 		if starts[i]-starts[i-1] < 100*time.Microsecond {
@@ -123,7 +124,7 @@ func TestRun_EvenArrivals(t *testing.T) {
 	}
 }
 
-// earlyTimer wakes long before its time.
+// earlyTimer fires a millisecond early.
 type earlyTimer struct{ timer.Timer }
 
 func (h earlyTimer) Wait(until time.Duration) error { return h.Timer.Wait(until - time.Millisecond) }
@@ -146,11 +147,9 @@ func TestRun_EarlyTimer(t *testing.T) {
 	}
 }
 
-// A server that stands still for 300 ms of a second delays each arrival of
-// that time until it is back: at 1000/s the delays are 300, 299, …, 1 ms, so
-// of 1000 samples the 11th largest, which is P99, is 290 ms, and the 101st,
-// P90, is 200 ms. With enough workers all of it is service, with one worker
-// all but one is queueing; the response must show it in full either way.
+// A 300 ms server stall at 1000/s delays arrivals by 300, 299, …, 1 ms, so in one second
+// P99 is 290 ms and P90 is 200 ms. With enough workers that is service time, and with one
+// it is queueing; the latency must include it either way.
 func TestRun_NoCoordinatedOmission(t *testing.T) {
 	for _, workers := range []int{1, 2000} {
 		var frozen sync.RWMutex
@@ -170,12 +169,11 @@ func TestRun_NoCoordinatedOmission(t *testing.T) {
 			return nil
 		})
 		acquire := r.Spans[results.SpanAcquire]
-		// On a machine that is busy with other things the driver is stopped
-		// too, which is not the server's, and the freeze lasts longer.
+		// On a busy machine, driver stalls add to the error.
 		slack := 25e6 + float64(r.Instrument.Stalls*r.Instrument.StallMaxNS)
 		for q, want := range map[float64]float64{0.99: 290e6, 0.90: 200e6} {
 			if got := float64(acquire.Quantile(q)); math.Abs(got-want) > slack {
-				t.Errorf("%d workers: response P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
+				t.Errorf("%d workers: latency P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
 			}
 		}
 		if workers == 1 {
@@ -186,13 +184,13 @@ func TestRun_NoCoordinatedOmission(t *testing.T) {
 				t.Errorf("one worker: service P99 is %.0f ms, but only one operation met the stall", float64(service)/1e6)
 			}
 		} else if r.Instrument.Queued > 0 {
-			t.Errorf("%d slots queued although there were workers enough", r.Instrument.Queued)
+			t.Errorf("%d slots queued despite idle workers, want 0", r.Instrument.Queued)
 		}
 	}
 }
 
-// A server that can do 900 operations a second of the 1000 that are due falls
-// behind by a hundred each second. All of them are done in the end.
+// A server with half the needed throughput completes every operation eventually, but only
+// half of them in the window.
 func TestRun_InFlightAtEnd(t *testing.T) {
 	var mu sync.Mutex
 	p := plan()
@@ -212,18 +210,17 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 			in.InFlightAtStart, r.Offered, r.InWindow, in.InFlightAtEnd)
 	}
 	if in.LateAtEnd > 5 {
-		t.Errorf("%d slots are said to be late by the driver", in.LateAtEnd)
+		t.Errorf("LateAtEnd = %d, want at most 5", in.LateAtEnd)
 	}
 }
 
-// With one worker and arrivals closer together than a timer's lag, each slot
-// but the first has to queue: none of it is the instrument's.
+// Waiting for the only worker is queueing, not driver lag.
 func TestRun_QueueingIsNotLag(t *testing.T) {
 	p := plan()
 	p.Workers, p.Arrivals, p.Rate, p.Seed, p.Duration = 1, Poisson, 500, 3, time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
 	if r.Instrument.LateByDriver > 1 {
-		t.Errorf("%d slots that queued for the only worker are called late by the driver", r.Instrument.LateByDriver)
+		t.Errorf("LateByDriver = %d, want at most 1", r.Instrument.LateByDriver)
 	}
 	if r.Instrument.Queued < r.Offered/3 {
 		t.Errorf("%d of %d slots queued, with the worker busy three quarters of the time", r.Instrument.Queued, r.Offered)
@@ -240,7 +237,7 @@ func TestRun_LostSample(t *testing.T) {
 		return nil
 	}).Job)
 	if err == nil || !strings.Contains(err.Error(), "199") {
-		t.Errorf("one of 200 slots was lost, and the error is %v", err)
+		t.Errorf("got %v, want an error about 199 of 200 slots", err)
 	}
 }
 
@@ -249,7 +246,7 @@ func TestRun_ExpiredSlots(t *testing.T) {
 	p.Workers, p.Timeout, p.Duration = 4, 100*time.Millisecond, time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
 		if o.Slot >= 200 && o.Slot < 204 {
-			time.Sleep(400 * time.Millisecond) // deaf to its deadline
+			time.Sleep(400 * time.Millisecond) // ignores its deadline
 		}
 		o.End(0)
 		return nil
@@ -272,13 +269,13 @@ func TestRun_Timeout(t *testing.T) {
 	if r.Failed["deadline"]+r.Expired != 200 {
 		t.Errorf("failures %v and %d expired, want 200 of kind deadline", r.Failed, r.Expired)
 	}
-	// From the due time: an operation that began late has less.
+	// The timeout runs from the intended start, so a late operation has less time.
 	if got := r.Spans[results.SpanFailed].Max(); got < int64(150*time.Millisecond) {
-		t.Errorf("given up on after %v at most, want 200 ms", time.Duration(got))
+		t.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
 	}
 	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
 		if samples(r, span) == 0 || r.Recorded[span].TimedOutNS == 0 {
-			t.Errorf("%s leaves out what timed out", span)
+			t.Errorf("%s omits timed-out operations", span)
 		}
 	}
 }
@@ -302,7 +299,7 @@ func TestRun_Interrupted(t *testing.T) {
 		t.Errorf("interrupted %v, done %d, failed %v", r.Interrupted, r.Done, r.Failed)
 	}
 	if r.Window >= time.Minute {
-		t.Errorf("window is %v, want the part that took place", r.Window)
+		t.Errorf("window is %v, want only the elapsed part", r.Window)
 	}
 }
 
@@ -320,8 +317,7 @@ func TestRun_Observe(t *testing.T) {
 	if int64(seen) != r.Done || seen != 2500 {
 		t.Errorf("observed %d of %d samples", seen, r.Done)
 	}
-	// Where the machine stood still at the end, what was in flight then has an
-	// interval of its own.
+	// Operations still in flight at the end may add a fourth interval.
 	if len(lengths) < 3 || len(lengths) > 4 || lengths[0] != time.Second || lengths[1] != time.Second ||
 		len(lengths) == 4 && lengths[2] != p.Duration-2*time.Second {
 		t.Errorf("intervals of %v, want two of 1 s and the rest", lengths)

@@ -15,11 +15,11 @@ import (
 // sleeps while it waits.
 const PollEnv = "LOCKCOST_POLL"
 
-// maxPollRate is the highest rate, per second, that one CPU can drive. Above
-// it the driver uses all of its CPUs, and sleeps when it has nothing to do.
+// maxPollRate is the highest rate, per second, that one CPU can drive. Above it the driver
+// uses all its CPUs and sleeps when idle.
 const maxPollRate = 20_000
 
-// poller keeps the driver awake while it has a CPU to itself.
+// poller busy-polls so that a driver with a dedicated CPU never sleeps.
 //
 // A sleeping thread is woken by an interrupt. On a virtual machine that takes
 // 40 to 100 µs, for timers and replies alike. A reply that arrives before the
@@ -27,14 +27,13 @@ const maxPollRate = 20_000
 // that takes 100 µs longer would seem to take 150 µs longer. A reply that
 // arrives during a timer's interrupt has to wait, too.
 //
-// A loop that only watches the clock would start slots on time, but delay
-// replies. The poller does both. Some 200,000 times a second it lets Go's
-// scheduler run everything that can run and ask the network for replies. Then
-// it looks at the clock and wakes the workers whose slots are due. So nothing
-// ever waits for an interrupt.
+// Spinning on the clock alone would start slots on time but delay replies. So, about
+// 200,000 times a second, the poller yields to the Go scheduler, which runs all runnable
+// goroutines and polls the network, and then fires the expired timers. Nothing waits for
+// an interrupt.
 type poller struct {
 	clock   *timer.Clock
-	poll    func() // lets everything run that can run, and asks the network
+	poll    func() // runs all runnable goroutines and polls the network
 	close   func() error
 	stopped atomic.Bool
 	done    chan struct{}
@@ -42,23 +41,23 @@ type poller struct {
 	mu      sync.Mutex
 	waiting waiters
 	times   pollTimes
-	last    time.Duration // end of the last turn
+	last    time.Duration // end of the last iteration
 	stalls  *stallTracker
 }
 
-// pollTimes says how the poller spent its time.
+// pollTimes separates idle polling from real work.
 type pollTimes struct {
-	shortest time.Duration // the shortest turn, in which nothing else ran
-	busy     time.Duration // total of the turns in which something ran
+	shortest time.Duration // an iteration in which nothing else ran
+	busy     time.Duration // total of the iterations in which something ran
 }
 
-// Spins tells whether the driver will spin instead of sleeping. It needs a CPU
-// that no server shares, and a plan that allows it.
+// Spins reports whether the driver can busy-poll at the plan's rate. That takes a CPU that
+// no server shares.
 func Spins(p Plan) bool {
 	return p.shardRate() <= maxPollRate && placement.Current().Pinned && os.Getenv(PollEnv) != "off"
 }
 
-// start begins the turns, which go on until stop is called.
+// start polls until stop is called.
 func (p *poller) start() {
 	p.done = make(chan struct{})
 	p.last = p.clock.Now()
@@ -71,7 +70,7 @@ func (p *poller) start() {
 	}()
 }
 
-// wake notes how long the turn took, and wakes the workers whose slots are due.
+// wake accounts for the last iteration and fires the expired timers.
 func (p *poller) wake(now time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,14 +88,14 @@ func (p *poller) wake(now time.Duration) {
 	}
 }
 
-// busy returns for how long anything else ran so far.
+// busy returns the time spent outside of idle polling.
 func (p *poller) busy() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.times.busy
 }
 
-// stop ends the turns. Call it when no worker waits any more.
+// stop ends the polling. No worker may be waiting.
 func (p *poller) stop() {
 	p.stopped.Store(true)
 	<-p.done
@@ -138,7 +137,7 @@ func (t *polledTimer) Stop() {
 
 func (t *polledTimer) Close() error { return nil }
 
-// fire ends a wait. A stopped timer may be released twice.
+// fire ends a wait. A stopped timer may fire twice.
 func (t *polledTimer) fire() {
 	select {
 	case t.fired <- struct{}{}:
@@ -146,7 +145,7 @@ func (t *polledTimer) fire() {
 	}
 }
 
-// waiters is a heap with the earliest due time on top.
+// waiters is a min-heap ordered by deadline.
 type waiters []*polledTimer
 
 func (w waiters) Len() int           { return len(w) }

@@ -10,10 +10,9 @@ import (
 	"lockcost/env/timer"
 )
 
-// newPoller makes a poller from an event counter (eventfd(2)) that Go's runtime
-// watches. The poller raises the counter and waits for it. While it waits, the
-// scheduler runs everything that can run. If nothing can, it asks the network
-// what is ready, and finds the counter.
+// newPoller builds a poller on an eventfd(2) registered with Go's netpoller. Each
+// iteration signals the eventfd and waits for it. The scheduler first runs all runnable
+// goroutines, then polls the network and finds the eventfd ready.
 func newPoller(c *timer.Clock) (*poller, error) {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
@@ -35,9 +34,8 @@ func pollFunc(conn syscall.RawConn) func() {
 			return true
 		}
 		raised = true
-		// Raise the counter only once Read has been called, because Read
-		// forgets earlier events.
-		_, _ = unix.Write(int(fd), one) // it would take 2^64 turns to fill the counter
+		// Signal only from within Read, which discards earlier readiness.
+		_, _ = unix.Write(int(fd), one) // cannot overflow in practice
 		return false
 	}
 	return func() {

@@ -15,7 +15,7 @@ import (
 	"lockcost/results/hlog"
 )
 
-// The tests run as a driver does, with a CPU to itself where there are two.
+// Like the real driver, the tests run on a dedicated CPU if there is one.
 func TestMain(m *testing.M) {
 	if err := placement.Enter(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -23,7 +23,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// withoutPolling has f run by a driver that sleeps.
 func withoutPolling(t *testing.T, f func()) {
 	t.Setenv(PollEnv, "off")
 	f()
@@ -32,7 +31,7 @@ func withoutPolling(t *testing.T, f func()) {
 	}
 }
 
-// echo is a server that repeats what it is sent, and connections to it.
+// echo starts an echo server and returns n connections to it.
 func echo(t *testing.T, n int) []net.Conn {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -61,10 +60,9 @@ func echo(t *testing.T, n int) []net.Conn {
 	return conns
 }
 
-// A poller that kept the scheduler to itself would leave replies to the
-// runtime's watchdog, which looks for them every 10 ms.
+// A poller that never yielded would leave replies to sysmon, which polls every 10 ms.
 func TestPoller_ReducesLag(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t)
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
 		p := plan()
@@ -105,7 +103,7 @@ func TestPoller_ReducesLag(t *testing.T) {
 }
 
 func TestPoller_CPUAccounting(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t)
 	busy := func(work time.Duration) float64 {
 		p := plan()
 		p.Rate = 500
@@ -118,31 +116,31 @@ func TestPoller_CPUAccounting(t *testing.T) {
 	}
 	idle, half := busy(0), busy(time.Millisecond)
 	if idle > 0.4 || half < idle+0.2 || half > 1 {
-		t.Errorf("busy %.2f with nothing to do, and %.2f with half of the time's work", idle, half)
+		t.Errorf("utilization = %.2f idle and %.2f at half load, want about 0 and 0.5", idle, half)
 	}
 }
 
 func TestPoller_DetectsStall(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate = 100
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
-		if o.Slot == 20 { // the only CPU of the driver's is taken away
+		if o.Slot == 20 { // hog the driver's only CPU
 			for start := time.Now(); time.Since(start) < 8*time.Millisecond; {
 			}
 		}
 		return nil
 	})
 	if in := r.Instrument; in.Stalls == 0 || in.StallMaxNS < int64(7*time.Millisecond) {
-		t.Errorf("%d pauses, the longest %d ns, of one of 8 ms", in.Stalls, in.StallMaxNS)
+		t.Errorf("%d stalls, the longest %d ns; want one of 8 ms", in.Stalls, in.StallMaxNS)
 	}
 }
 
 func TestPoller_DisabledAtHighRate(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t) // without, a driver never polls
+	placementtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
 	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Instrument.Polled {
-		t.Error("polled on one CPU, at a rate that may take several")
+		t.Error("the driver polled above maxPollRate")
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 // schedule hands out slots in order. It is safe for use by many workers.
 type schedule interface {
-	// next claims the next slot. due is counted from the start of the run. ok
-	// is false if there are no more slots.
+	// next claims the next slot and returns its intended start, relative to the start of the
+	// run. ok is false if there are no more slots.
 	next() (slot int64, intended time.Duration, ok bool)
 	// taken returns how many slots have been claimed.
 	taken() int64
@@ -32,13 +32,13 @@ func newSchedule(p Plan) schedule {
 	return c
 }
 
-// constant computes each due time from the slot's number, so that errors do not
-// add up in a long run.
+// constant computes each intended start from the slot number, so rounding errors do not
+// accumulate.
 type constant struct {
 	rateMilli uint64 // arrivals per 1000 s
 	slots     int64  // of the whole schedule
 	shard     Shard
-	claimed   atomic.Int64 // of this driver's part
+	claimed   atomic.Int64 // of this shard
 }
 
 func rateMilli(rate float64) uint64 { return uint64(math.Round(rate * 1000)) }
@@ -61,8 +61,8 @@ func (c *constant) intendedStart(slot int64) time.Duration {
 	return time.Duration(ns)
 }
 
-// countBefore returns the number of slots that are due before t. These have slot ×
-// 10¹² < t × rateMilli, because due rounds down.
+// countBefore returns the number of slots that start before t: those with slot × 10¹² < t
+// × rateMilli.
 func (c *constant) countBefore(t time.Duration) int64 {
 	high, low := bits.Mul64(uint64(t), c.rateMilli)
 	n, rest := bits.Div64(high, low, 1e12)
@@ -108,7 +108,7 @@ func (p *poisson) taken() int64 {
 	return p.shard.countBelow(p.slot)
 }
 
-// Slots returns the number of arrivals in this driver's part, including the
+// Slots returns the number of arrivals in this shard, including the
 // warm-up.
 func Slots(p Plan) int64 {
 	s := newSchedule(p)

@@ -54,12 +54,12 @@ func TestConstant_NoDriftOrOverflow(t *testing.T) {
 	for _, hours := range []int64{1, 24, 24 * 365} {
 		slot := hours * 3600 * 1000
 		if got, want := c.intendedStart(slot), time.Duration(hours)*time.Hour; got != want {
-			t.Errorf("slot %d is due at %v, want %v", slot, got, want)
+			t.Errorf("slot %d starts at %v, want %v", slot, got, want)
 		}
 	}
 	third := &constant{rateMilli: rateMilli(3)}
 	if got, want := third.intendedStart(3_000_000_001), 1_000_000_000*time.Second+333333333; got != want {
-		t.Errorf("slot 3000000001 at 3/s is due at %v, want %v", got, want)
+		t.Errorf("slot 3000000001 at 3/s starts at %v, want %v", got, want)
 	}
 }
 

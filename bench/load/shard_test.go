@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestShard_PartitionsSchedule draws schedules of any kind, and holds
-// what all parts have together against the whole.
+// For random schedules, every slot belongs to exactly one shard and keeps its intended
+// start.
 func TestShard_PartitionsSchedule(t *testing.T) {
 	const seed = 1
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -24,7 +24,8 @@ func TestShard_PartitionsSchedule(t *testing.T) {
 			s, claimed := newSchedule(part), int64(0)
 			for slot, intended, ok := s.next(); ok; slot, intended, ok = s.next() {
 				if slot >= int64(len(starts)) || intended != starts[slot] {
-					t.Fatalf("%+v: slot %d is due at %v in part %d of %d, and not so in the whole of %d", whole, slot, intended, index, count, len(starts))
+					t.Fatalf("%+v: slot %d starts at %v in shard %d of %d, unlike in the full schedule of %d slots",
+						whole, slot, intended, index, count, len(starts))
 				}
 				if part.Shard.Nth(slot) != claimed {
 					t.Fatalf("slot %d is number %d of part %d of %d, not %d", slot, claimed, index, count, part.Shard.Nth(slot))
@@ -43,12 +44,13 @@ func TestShard_PartitionsSchedule(t *testing.T) {
 			}
 		}
 		if warmup != WarmupSlots(whole) || all != Slots(whole) {
-			t.Fatalf("%+v: %d slots, %d before the window; the parts have %d and %d", whole, Slots(whole), WarmupSlots(whole), all, warmup)
+			t.Fatalf("%+v: %d slots, %d before the window; the parts have %d and %d",
+				whole, Slots(whole), WarmupSlots(whole), all, warmup)
 		}
 	}
 }
 
-// randomPlan is a schedule of up to some thousand slots, at any rate.
+// randomPlan returns a schedule of up to about a thousand slots.
 func randomPlan(random *rand.Rand) Plan {
 	p := Plan{Rate: MinRate * float64(1+random.IntN(1000)), Seed: random.Uint64(), Arrivals: Constant}
 	for p.Rate < MaxRate/10 && random.IntN(4) > 0 {
@@ -65,7 +67,8 @@ func randomPlan(random *rand.Rand) Plan {
 }
 
 func TestShard_SynchronizedStart(t *testing.T) {
-	for _, in := range []time.Duration{300 * time.Millisecond, -100 * time.Millisecond} { // one is late, and shifts nothing
+	for _, in := range []time.Duration{300 * time.Millisecond, -100 * time.Millisecond} {
+		// a late driver must not shift the schedule
 		start := time.Now().Add(in)
 		plan := Plan{
 			Rate: 200, Warmup: 200 * time.Millisecond, Duration: 200 * time.Millisecond, Workers: 4, Timeout: time.Second,
@@ -73,7 +76,7 @@ func TestShard_SynchronizedStart(t *testing.T) {
 		}
 		recording := mustRun(t, plan, func(context.Context, *Op) error { return nil })
 		if off := recording.WindowStart.Sub(start.Add(plan.Warmup)).Abs(); off > time.Microsecond {
-			t.Errorf("the window began %v from when it was to", off)
+			t.Errorf("the window start is off by %v", off)
 		}
 		if recording.Offered != 20 {
 			t.Errorf("%d operations, want half of 40", recording.Offered)

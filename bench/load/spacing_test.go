@@ -24,7 +24,7 @@ func TestSpacing_Variation(t *testing.T) {
 			at += c.gap(i) * 1e6
 			starts = append(starts, time.Duration(at))
 		}
-		// They come by worker, not in order, and a second at a time.
+		// Samples arrive unordered, one interval at a time.
 		for from := 0; from < len(starts); from += 1000 {
 			for _, i := range random.Perm(1000) {
 				g.add(int64(from+i), starts[from+i])

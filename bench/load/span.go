@@ -9,8 +9,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// span has the samples of one span: those of the interval, and all of them. Each sample
-// is there twice: as the driver saw it, and without the driver stalls that it overlapped.
+// span holds the current interval's samples and the cumulative histograms. Each sample is
+// stored as observed, and adjusted for the driver stalls that it overlapped.
 type span struct {
 	name              results.SpanName
 	samples, adjusted []int64
@@ -20,7 +20,7 @@ type span struct {
 	stalls            []results.Stall
 }
 
-// add records a latency, during which the driver was stalled for unseen.
+// add records a latency and how much of it the driver was stalled.
 func (s *span) add(latency, stalled time.Duration) {
 	s.samples = append(s.samples, int64(latency))
 	s.adjusted = append(s.adjusted, int64(max(latency-stalled, 0)))
@@ -36,7 +36,7 @@ func (s *span) addTimeout(latency time.Duration) {
 // candidate for a stall. The analysis decides later which candidates are stalls.
 const minStall = 500 * time.Microsecond
 
-// trackStall keeps the slowest operation of each cluster of slow ones, and of those the
+// trackStall keeps the slowest operation of each burst of slow ones, and of those the
 // results.MaxStalls slowest.
 func (s *span) trackStall(start, latency, stalled time.Duration) {
 	s.fastest = min(latency, cmp.Or(s.fastest, latency))

@@ -10,8 +10,7 @@ import (
 	"lockcost/results"
 )
 
-// usage is a reading of what the driver and the Go runtime have used so far.
-// Results are the difference between two readings.
+// usage is a snapshot of the driver's cumulative resource counters.
 type usage struct {
 	at      time.Time     // zero if there was no reading
 	cpu     time.Duration // the driver's CPU time (getrusage(2)), without the time it spent polling

@@ -16,7 +16,7 @@ type worker struct {
 	rotation rotation
 	jobs     []boundJob
 	op       Op
-	busy     bool // counted in driver.inFlight, without a break if the next slot is due already
+	busy     bool // counted in driver.inFlight; stays set if the next slot is overdue
 
 	mu      sync.Mutex // protects the samples from the drain, once a second
 	samples []sample
@@ -29,7 +29,7 @@ type boundJob struct {
 	operation Operation
 }
 
-// sample is what is kept of a slot until the next drain.
+// sample is the result of one slot, buffered until the next drain.
 type sample struct {
 	slot                    int64
 	job                     int
@@ -43,11 +43,11 @@ type sample struct {
 	stages, ends            [MaxStages]time.Duration
 }
 
-// lateness says why a slot did not start at its due time.
+// lateness is the reason why a slot missed its intended start.
 type lateness uint8
 
 const (
-	onTime       lateness = iota // claimed before it was due: only the timer can be late
+	onTime       lateness = iota // claimed in advance: only the timer can be late
 	lateByDriver                 // claimed late, although a worker was free
 	lateBySystem                 // claimed late, because all workers were busy
 )
@@ -102,8 +102,8 @@ func (w *worker) run() {
 	}
 }
 
-// claim takes the next slot and waits until it is due. ok is false if there are
-// no more slots or the run is stopped.
+// claim takes the next slot and waits for its intended start. ok is false if there are no
+// more slots or the run is stopped.
 func (w *worker) claim() (s sample, ok bool) {
 	d := w.driver
 	if !d.stopped.Load() {
@@ -137,8 +137,8 @@ func (w *worker) claim() (s sample, ok bool) {
 	return s, true
 }
 
-// store stores a sample for the next drain. Samples of the warm-up are dropped,
-// but it counts those operations that complete inside the window.
+// store buffers a sample for the next drain. Warm-up samples are dropped, but counted if
+// they complete inside the window.
 func (w *worker) store(s sample) {
 	if warmup := w.driver.plan.Warmup; s.intended < warmup {
 		if s.done >= warmup && !s.expired {

@@ -12,12 +12,12 @@ import (
 	"lockcost/env"
 )
 
-// addressFormat says how the addresses of one kind of server are written: host:port, or
-// a URL with a user, a password and TLS.
+// addressFormat is the address syntax of one kind of server: host:port, or a URL with
+// credentials.
 type addressFormat struct {
-	scheme, tlsScheme string // the URL's schemes, without and with TLS; "" for none
+	scheme, tlsScheme string // empty if unsupported
 	port              string // the default
-	databases         bool   // the URL may end with the number of a database
+	databases         bool   // the URL path may be a database number
 }
 
 var (
@@ -33,17 +33,17 @@ type endpoint struct {
 	tls, plain         bool // from the URL; both false for host:port
 }
 
-// parse reads an address. Its errors never quote s, because a misspelt address
-// may have a password anywhere.
+// parse never quotes s in its errors, because a malformed address may have a password
+// anywhere.
 func (f addressFormat) parse(s string) (e endpoint, err error) {
 	want := errors.New("want host:port")
 	if f.scheme != "" {
-		want = fmt.Errorf("want host:port, or %s://user:password@host:port, with special characters of the password as %%XX", f.scheme)
+		want = fmt.Errorf("want host:port, or %s://user:password@host:port with the password percent-encoded", f.scheme)
 	}
 	scheme, rest, isURL := strings.Cut(s, "://")
 	switch {
 	case s == "" || s[0] == ':':
-		return e, errors.New("there is no host in it: want host:port")
+		return e, errors.New("missing host: want host:port")
 	case !isURL && strings.ContainsAny(s, "@/"):
 		return e, want
 	case !isURL:
@@ -57,7 +57,8 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	if err != nil || u.Hostname() == "" || u.RawQuery != "" {
 		return e, want
 	}
-	e = endpoint{addr: withPort(u.Host, f.port), username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
+	e = endpoint{addr: withPort(u.Host, f.port), username: u.User.Username(), tls: scheme == f.tlsScheme,
+		plain: scheme == f.scheme}
 	e.password, _ = u.User.Password()
 	if path := strings.Trim(u.Path, "/"); path != "" {
 		if e.db, err = strconv.Atoi(path); err != nil || !f.databases {
@@ -67,13 +68,11 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	return e, nil
 }
 
-// errUnescaped shows how to write a password without showing the password.
-var errUnescaped = errors.New("its user or password has characters that mean something else in a URL. " +
-	"Write % as %25, / as %2F, ? as %3F, # as %23, @ as %40, : as %3A, a comma as %2C and a space as %20")
+var errUnescaped = errors.New("the user and password must be percent-encoded: " +
+	"write % as %25, / as %2F, ? as %3F, # as %23, @ as %40, : as %3A, a comma as %2C and a space as %20")
 
-// unescaped tells whether the user or password in a URL has characters that
-// must be written as %XX. Some of them would end the password, and the rest
-// would be read as the host. rest is the URL without its scheme.
+// unescaped reports whether the userinfo needs percent-encoding. Without it, part of the
+// password could be parsed as the host. rest is the URL without its scheme.
 func unescaped(rest string) bool {
 	end := strings.LastIndex(rest, "@")
 	if end < 0 {
@@ -95,15 +94,14 @@ func withPort(addr, port string) string {
 	return net.JoinHostPort(strings.Trim(addr, "[]"), port)
 }
 
-// group is servers that share user, password, TLS and database.
+// group is a set of servers that share credentials, TLS settings and database.
 type group struct {
 	env.Access
 	db       int
-	tlsKnown bool // whether they use TLS
+	tlsKnown bool // the first address decides
 }
 
-// add parses the addresses of some servers and adds them to a group. It returns
-// them as host:port. what names the servers in errors.
+// add parses addresses into g and returns them as host:port. server names them in errors.
 func (p Provider) add(g *group, server string, f addressFormat, inputs []string) (addrs []string, err error) {
 	before := len(g.Addrs)
 	for i, s := range inputs {
@@ -168,11 +166,11 @@ func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 		return r, nil, err
 	}
 	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
-	if redlockNodes, err = p.add(&data, "independent Redis", redisFormat, p.RedlockNodes); err != nil {
+	if redlockNodes, err = p.add(&data, "Redlock node", redisFormat, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}
 	if p.Redis != "" && data.Password != password {
-		return r, nil, errors.New("all Redis servers have the primary's password: give it with the primary's address")
+		return r, nil, errors.New("all Redis servers share one password: put it in the primary's address")
 	}
 	if len(p.Sentinels) > 0 {
 		r.MasterName = p.MasterName
@@ -185,6 +183,7 @@ func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 // access parses the addresses of a service's servers.
 func (p Provider) access(service *env.Service) (env.Access, error) {
 	var g group
-	_, err := p.add(&g, service.Title, addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme, port: service.Port}, p.Services[service])
+	_, err := p.add(&g, service.Title, addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme,
+		port: service.Port}, p.Services[service])
 	return g.Access, err
 }

@@ -15,21 +15,20 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// errorReplies are the errors with which Redis and compatible servers refuse a
-// client, with advice.
+// errorReplies maps the replies with which Redis rejects a client to advice.
 var errorReplies = []struct{ contains, advice string }{
-	{"NOAUTH", "wants a password: give its address as redis://user:password@host:port"},
-	{"WRONGPASS", "refuses the user or the password that was given"},
-	{"invalid password", "refuses the password that was given"},
-	{"without any password configured", "has no password: give its address without one"},
+	{"NOAUTH", "requires a password: use redis://user:password@host:port"},
+	{"WRONGPASS", "rejects the user or password"},
+	{"invalid password", "rejects the password"},
+	{"without any password configured", "has no password: remove it from the address"},
 	{"DB index is out of range", "has no database of that number"},
-	{"LOADING", "is still loading its data: wait until it has"},
-	{"protected mode", "runs in protected mode and admits only its own machine: give it a password"},
-	{"max number of clients", "has as many clients as it admits: see its maxclients"},
+	{"LOADING", "is still loading its dataset: try again later"},
+	{"protected mode", "runs in protected mode and accepts only local clients: set a password"},
+	{"max number of clients", "has reached maxclients"},
 }
 
-// checkDial checks that we can connect, with TLS if o says so. The Redis client
-// could do that too, but it logs each failure.
+// checkDial connects and completes the TLS handshake, if any. It bypasses go-redis, which
+// would log each failure.
 func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	ctx, cancel := context.WithTimeout(ctx, o.DialTimeout)
 	defer cancel()
@@ -44,7 +43,7 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	s := tls.Client(c, o.TLSConfig)
 	err = s.HandshakeContext(ctx)
 	if isTimeout(err) || err != nil && isClosed(err) {
-		return fmt.Errorf("%s does not begin TLS: if it has none, give its address as redis://", server)
+		return fmt.Errorf("%s did not answer the TLS handshake: for plaintext, use redis://", server)
 	}
 	if err != nil {
 		return explainNetwork(server, err, o.TLSConfig)
@@ -76,8 +75,7 @@ func closeReason(ctx context.Context, o *redis.Options, err error) error {
 	return err
 }
 
-// explain turns a Redis client's error into a line that says what to try. what
-// names the server.
+// explain turns a go-redis error into one line of advice about the named server.
 func explain(server string, err error, tlsConfig *tls.Config) error {
 	for _, r := range errorReplies {
 		if strings.Contains(err.Error(), r.contains) {
@@ -85,17 +83,16 @@ func explain(server string, err error, tlsConfig *tls.Config) error {
 		}
 	}
 	if rule := missingACLRule(err); rule != "" {
-		return fmt.Errorf("%s does not allow the user that was given all that is needed: try ACL SETUSER <user> %s", server, rule)
+		return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, rule)
 	}
 	var reply redis.Error
 	if errors.As(err, &reply) && !errors.Is(err, redis.Nil) {
-		return fmt.Errorf("%s answers %q", server, firstLine(reply.Error()))
+		return fmt.Errorf("%s replied %q", server, firstLine(reply.Error()))
 	}
 	return explainNetwork(server, err, tlsConfig)
 }
 
-// explainNetwork explains why a server gave no usable answer. secure has the TLS
-// settings that were used; nil for none.
+// explainNetwork explains a connection error. tlsConfig is nil for plaintext.
 func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
 	var (
 		name  *net.DNSError
@@ -111,21 +108,23 @@ func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("%s: %w", server, err)
 	case errors.As(err, &name):
-		return unreachableError{fmt.Errorf("%s: no address is known for %s: correct the name", server, name.Name)}
+		return unreachableError{fmt.Errorf("%s: cannot resolve %s", server, name.Name)}
 	case errors.As(err, &plain):
-		return fmt.Errorf("%s does not speak TLS: give its address as redis://", server)
+		return fmt.Errorf("%s does not speak TLS: use redis://", server)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return unreachableError{fmt.Errorf("%s: nothing answers there (connection refused): start it, or correct the address", server)}
+		return unreachableError{fmt.Errorf("%s is unreachable (connection refused): check the address and that it is running",
+			server)}
 	case isTimeout(err):
-		return unreachableError{fmt.Errorf("%s: nothing answers there (timed out): see that it runs, that it is what it is taken for, and that no firewall is between", server)}
+		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address and the firewall", server)}
 	case errors.As(err, &dial) && dial.Op == "dial":
-		return unreachableError{fmt.Errorf("%s: nothing answers there (%w)", server, dial.Err)}
+		return unreachableError{fmt.Errorf("%s is unreachable (%w)", server, dial.Err)}
 	case isClosed(err) && tlsConfig == nil:
-		return fmt.Errorf("%s closes the connection: if it wants TLS, give its address as rediss://; if the port is forwarded, as Docker does, see that a server runs behind it", server)
+		return fmt.Errorf("%s closed the connection: if it requires TLS, use rediss://; if it is a proxy, check its backend",
+			server)
 	case isClosed(err):
-		return fmt.Errorf("%s closes the connection", server)
+		return fmt.Errorf("%s closed the connection", server)
 	}
-	return fmt.Errorf("%s does not answer as it should: %s", server, firstLine(err.Error()))
+	return fmt.Errorf("%s sent an unexpected reply: %s", server, firstLine(err.Error()))
 }
 
 func isTimeout(err error) bool {

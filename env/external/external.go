@@ -1,9 +1,8 @@
-// Package external uses servers that the user already runs. It starts and
-// changes nothing, and only reads: INFO of each Redis, a Sentinel's view of its
-// primary, a ping of the ledger. Each error is one line that names the server
-// and says what to try.
+// Package external connects to servers that the user already runs, and validates them
+// without changing anything. Each error is one line that names the server and suggests a
+// fix.
 //
-// No error and no node's address contains a password.
+// Errors and node addresses never contain passwords.
 package external
 
 import (
@@ -22,15 +21,14 @@ const DefaultMasterName = "mymaster"
 type Provider struct {
 	// Redis is the primary. If it is "", the Sentinels are asked for it.
 	Redis string
-	// ReplicasAt has the addresses of replicas that the stack should know. They
-	// have the primary's user, password and TLS.
+	// ReplicasAt lists replicas to inspect. They share the primary's credentials and TLS
+	// settings.
 	ReplicasAt []string
 	// Sentinels watch the primary. If they need a password, give it in their
 	// URLs.
 	Sentinels []string
-	// RedlockNodes are Redis servers that know neither each other nor the
-	// primary. They have the primary's user, password and TLS, or those of the
-	// first independent server if there is no primary.
+	// RedlockNodes are standalone Redis servers. They share the credentials and TLS settings
+	// of the primary or, without one, of the first node.
 	RedlockNodes []string
 	// Services has the addresses of other lock services: host:port, or a URL
 	// such as http://user:password@host:port if the service has users.
@@ -44,15 +42,14 @@ type Provider struct {
 	// TLS verifies the servers with rediss:// addresses, and a ledger whose
 	// data source name says tls=true.
 	TLS TLSFiles
-	// Via says where to dial if an address that Sentinels announce cannot be
-	// reached from here. Each entry is ANNOUNCED=DIAL, both host:port.
+	// Via remaps addresses that Sentinels announce but that are unreachable from here. Each
+	// entry is ANNOUNCED=DIAL, both host:port.
 	Via []string
 }
 
 var _ env.Provider = Provider{}
 
-// Check checks everything that needs no server: the addresses, the TLS files,
-// and whether they fit together.
+// Check validates the addresses and TLS files without connecting.
 func (p Provider) Check() error {
 	r, _, err := p.redis()
 	if err != nil {
@@ -70,17 +67,15 @@ func (p Provider) Check() error {
 		usesTLS = usesTLS || a.TLS != nil
 	}
 	if p.TLS.isSet() && !usesTLS {
-		return errors.New("files for TLS were given and no server uses it: give addresses as rediss://, etcd's as https://, or the ledger's with tls=true")
+		return errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
+			"or tls=true for the ledger")
 	}
 	return nil
 }
 
-// Start checks every server and returns the stack. spec.Replicas is how many
-// replicas the primary must have online, whether their addresses were given or
-// not. spec.Independents is how many independent servers must be given.
-// spec.NoRedis, spec.Sentinels, spec.Ledger and spec.Services say which other
-// servers must be given. The rest of spec applies only to servers that lockcost
-// starts.
+// Start checks every server and returns the stack. spec lists the servers that must be
+// given, and how many replicas the primary must have online. Its server settings are
+// ignored.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if p.MasterName == "" {
 		p.MasterName = DefaultMasterName
@@ -102,7 +97,8 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err := addReplicated(ctx, s, spec.Replicas); err != nil {
 		return nil, err
 	}
-	for _, add := range []func(context.Context, *env.Stack) error{addLedger, addRedlockNodes, p.addServices, warnEviction} {
+	for _, add := range []func(context.Context, *env.Stack) error{addLedger, addRedlockNodes, p.addServices,
+		warnEviction} {
 		if err := add(ctx, s); err != nil {
 			return nil, err
 		}
@@ -110,8 +106,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return s, nil
 }
 
-// addReplicated checks the replicated Redis, if one was given, and adds its
-// nodes. needed is how many replicas it must have online.
+// addReplicated checks the primary, replicas and Sentinels, if any, and adds their nodes.
 func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) {
 	if s.Redis.Primary == "" && len(s.Redis.Sentinels) == 0 {
 		return nil
@@ -124,7 +119,9 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 		return err
 	}
 	if online != len(s.Redis.Replicas) {
-		s.Notes = append(s.Notes, fmt.Sprintf("The primary had %s online; the record knows of those that --replicas-at names.", formatReplicas(online)))
+		s.Notes = append(s.Notes,
+			fmt.Sprintf("The primary had %s online; the record knows of those that --replicas-at names.",
+				formatReplicas(online)))
 	}
 	return nil
 }
@@ -145,9 +142,8 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 	return nil
 }
 
-// addRedlockNodes checks the independent Redis servers and adds their nodes.
-// s.Independents keeps those that are down, because Redlock needs a majority of
-// all.
+// addRedlockNodes checks and adds the Redlock nodes. s.RedlockNodes keeps unreachable
+// ones, which count toward the quorum size.
 func addRedlockNodes(ctx context.Context, s *env.Stack) error {
 	if len(s.RedlockNodes) == 0 {
 		return nil
@@ -191,7 +187,7 @@ func (p Provider) checkRequired(spec env.Spec) error {
 	case spec.Ledger && p.Ledger == "":
 		return errors.New("no ledger: give its data source name, " + dsnFormat)
 	case spec.RedlockNodes > len(p.RedlockNodes):
-		return fmt.Errorf("%d independent Redis servers and %d are needed: give the addresses of more", len(p.RedlockNodes), spec.RedlockNodes)
+		return fmt.Errorf("got %d Redlock nodes, need %d", len(p.RedlockNodes), spec.RedlockNodes)
 	}
 	for _, service := range spec.Services.Enabled() {
 		if len(p.Services[service]) == 0 {

@@ -17,10 +17,10 @@ import (
 )
 
 // secret is the password in these tests. No error may contain it.
-const secret = "Geheim%sss"
+const secret = "Secret%sss"
 
 // escaped is secret as it is written in a URL.
-const escaped = "Geheim%25sss"
+const escaped = "Secret%25sss"
 
 // wantError checks that p does not start, and that the error is one line with all
 // of want and without a password.
@@ -28,23 +28,22 @@ func wantError(t *testing.T, p external.Provider, spec env.Spec, want ...string)
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
 	if err == nil {
-		t.Fatalf("accepted as %+v", s)
+		t.Fatalf("got stack %+v, want an error", s)
 	}
 	text := err.Error()
 	for _, w := range want {
 		if !strings.Contains(text, w) {
-			t.Errorf("%q is not in: %s", w, text)
+			t.Errorf("got %q, want it to contain %q", text, w)
 		}
 	}
 	if strings.Contains(text, "\n") {
-		t.Errorf("more than a line: %s", text)
+		t.Errorf("got %q, want one line", text)
 	}
-	if strings.Contains(text, "Geheim") || strings.Contains(text, "sss") {
-		t.Errorf("a password is in: %s", text)
+	if strings.Contains(text, "Secret") || strings.Contains(text, "sss") {
+		t.Errorf("the error leaks the password: %s", text)
 	}
 }
 
-// unusedAddr returns an address at which nobody listens.
 func unusedAddr(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -104,11 +103,11 @@ func TestStart_MissingServers(t *testing.T) {
 func TestStart_MalformedAddress(t *testing.T) {
 	for _, p := range []external.Provider{
 		{Redis: "user:" + secret + "@h:1"},
-		{Redis: "redis://:" + secret + "@h:1"},           // %ss is no escape
+		{Redis: "redis://:" + secret + "@h:1"},           // invalid escape
 		{Redis: "redis://:x" + secret + "/@h:1"},         // a slash ends the host
 		{Redis: "http://:" + escaped + "@h:1"},           // another service
 		{Redis: "unix://:" + escaped + "@/tmp/r.sock"},   // no host and port
-		{Redis: "redis://:" + escaped + "@h:1/first"},    // a database that is no number
+		{Redis: "redis://:" + escaped + "@h:1/first"},    // non-numeric database
 		{Redis: "redis://:" + escaped + "@h:1?pool=sss"}, // settings
 		{Redis: "h:1", ReplicasAt: []string{"redis://:" + escaped + "@h:2"}},
 		{Redis: "h:1", Sentinels: []string{"rediss://h:2"}},
@@ -119,7 +118,8 @@ func TestStart_MalformedAddress(t *testing.T) {
 }
 
 func TestCheck_SharedCredentials(t *testing.T) {
-	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1", ReplicasAt: []string{"redis://:" + escaped + "@h:2", "h:3"}}
+	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1",
+		ReplicasAt: []string{"redis://:" + escaped + "@h:2", "h:3"}}
 	if err := p.Check(); err != nil {
 		t.Error(err)
 	}
@@ -128,7 +128,8 @@ func TestCheck_SharedCredentials(t *testing.T) {
 }
 
 func TestStart_UnescapedPassword(t *testing.T) {
-	for _, password := range []string{"Geheim/sss", "Geheim?sss", "Geheim#sss", "Ge@heim/w?sss", "Geheim%sss", "6379#sss"} {
+	for _, password := range []string{"Secret/sss", "Secret?sss", "Secret#sss", "Ge@heim/w?sss", "Secret%sss",
+		"6379#sss"} {
 		url := "://:" + password + "@h:1"
 		for _, p := range []external.Provider{
 			{Redis: "redis" + url},
@@ -143,9 +144,9 @@ func TestStart_UnescapedPassword(t *testing.T) {
 
 func TestStart_Unreachable(t *testing.T) {
 	addr := unusedAddr(t)
-	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "nothing answers there")
-	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr}, env.Spec{}, addr, "nothing answers there")
-	wantError(t, external.Provider{Sentinels: []string{addr}}, env.Spec{}, "Sentinel at "+addr, "nothing answers there")
+	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "is unreachable")
+	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr}, env.Spec{}, addr, "is unreachable")
+	wantError(t, external.Provider{Sentinels: []string{addr}}, env.Spec{}, "Sentinel at "+addr, "is unreachable")
 	wantError(t, external.Provider{Redis: "no-such-host.invalid:1"}, env.Spec{}, "no-such-host.invalid")
 }
 
@@ -153,8 +154,8 @@ func TestStart_Password(t *testing.T) {
 	s := processtest.Start(t, env.Spec{})
 	addr := s.Redis.Primary
 	do(t, addr, "CONFIG", "SET", "requirepass", secret)
-	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "wants a password")
-	wantError(t, external.Provider{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "refuses")
+	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "requires a password")
+	wantError(t, external.Provider{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "rejects")
 	wantError(t, external.Provider{Redis: "rediss://:" + escaped + "@" + addr}, env.Spec{}, addr, "TLS")
 	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/99"}, env.Spec{}, addr, "no database")
 	found, err := external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/3"}.Start(t.Context(), env.Spec{})
@@ -179,7 +180,7 @@ func TestStart_RestrictedUser(t *testing.T) {
 		t.Errorf("inspected without CONFIG: %+v, %v", servers, err)
 	}
 	do(t, addr, "ACL", "SETUSER", "clerk", "-info")
-	wantError(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{}, addr, "does not allow")
+	wantError(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{}, addr, "denies")
 }
 
 func TestStart_WrongRole(t *testing.T) {
@@ -190,14 +191,14 @@ func TestStart_WrongRole(t *testing.T) {
 	wantError(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
 	wantError(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
 	wantError(t, external.Provider{Redis: primary, ReplicasAt: []string{primary}}, env.Spec{},
-		"replica at "+primary, "is no replica")
+		"replica at "+primary, "is a primary")
 	wantError(t, external.Provider{Redis: primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
-		other.Redis.Replicas[0], other.Redis.Primary, "another primary than "+primary)
+		other.Redis.Replicas[0], other.Redis.Primary, "not of "+primary)
 	wantError(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
-		other.Redis.Sentinels[0], "another primary than "+primary)
-	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is no Sentinel")
+		other.Redis.Sentinels[0], ", not "+primary)
+	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is not a Sentinel")
 	wantError(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
-		sentinel, "no primary called orders", "it watches mymaster")
+		sentinel, "no primary named orders", "it monitors mymaster")
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
@@ -218,11 +219,11 @@ func TestStart_LedgerErrors(t *testing.T) {
 		change(c)
 		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
 	}
-	try(func(c *mysql.Config) { c.Passwd = secret }, "refuses user \"lockcost\"")
+	try(func(c *mysql.Config) { c.Passwd = secret }, "rejects user \"lockcost\"")
 	try(func(c *mysql.Config) { c.DBName = "" }, "names no database")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
 	addr := unusedAddr(t)
-	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "nothing answers there")
+	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "is unreachable")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
 	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db", "mysql://user:" + secret + "@h:1/db"} {
 		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "cannot be read")
@@ -240,6 +241,6 @@ func TestStart_Canceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := (external.Provider{Redis: l.Addr().String()}).Start(ctx, env.Spec{}); err == nil {
-		t.Error("accepted")
+		t.Error("got no error")
 	}
 }

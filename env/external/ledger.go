@@ -23,8 +23,8 @@ const (
 	errTLSRequired        = 3159
 )
 
-// checkLedger checks that the ledger accepts us, and returns its address. Its
-// errors quote only address, user and database from the data source name.
+// checkLedger pings the ledger and returns its address. Its errors never quote the
+// password.
 func checkLedger(ctx context.Context, dsn string) (addr string, err error) {
 	c, err := mysql.ParseDSN(dsn)
 	if err != nil {
@@ -59,28 +59,28 @@ func explainLedger(server string, c *mysql.Config, err error) error {
 	switch serverErr.Number {
 	case errAccessDenied:
 		if c.TLS == nil { // MariaDB, and every server for a user with REQUIRE SSL
-			return fmt.Errorf("%s refuses user %q or the password that was given, or admits them only over TLS: "+
+			return fmt.Errorf("%s rejects user %q or the password, or accepts them only over TLS: "+
 				"then add ?tls=true to its data source name", server, c.User)
 		}
-		return fmt.Errorf("%s refuses user %q or the password that was given", server, c.User)
+		return fmt.Errorf("%s rejects user %q or the password", server, c.User)
 	case errDatabaseDenied:
-		return fmt.Errorf("%s does not allow user %q database %q: see GRANT", server, c.User, c.DBName)
+		return fmt.Errorf("%s denies user %q access to database %q: see GRANT", server, c.User, c.DBName)
 	case errUnknownDatabase:
 		return fmt.Errorf("%s has no database %q: CREATE DATABASE %s, or name another", server, c.DBName, c.DBName)
 	case errHostDenied:
-		return fmt.Errorf("%s does not admit user %q from this machine: see CREATE USER", server, c.User)
+		return fmt.Errorf("%s does not accept user %q from this machine: see CREATE USER", server, c.User)
 	case errTLSRequired:
-		return fmt.Errorf("%s admits only TLS: add ?tls=true to its data source name", server)
+		return fmt.Errorf("%s requires TLS: add ?tls=true to its data source name", server)
 	case errTooManyConnections:
-		return fmt.Errorf("%s has as many connections as it admits: see its max_connections", server)
+		return fmt.Errorf("%s has reached max_connections", server)
 	}
-	return fmt.Errorf("%s answers %q", server, firstLine(serverErr.Error()))
+	return fmt.Errorf("%s replied %q", server, firstLine(serverErr.Error()))
 }
 
 // tlsConfigName is the name of our TLS settings in the driver.
 const tlsConfigName = "lockcost"
 
-// verifiesTLS tells whether a data source name asks for TLS that verifies the
+// verifiesTLS reports whether a data source name asks for TLS that verifies the
 // server.
 func verifiesTLS(dsn string) bool {
 	c, err := mysql.ParseDSN(dsn)
@@ -111,7 +111,7 @@ func (p Provider) secureLedger() (dsn string, err error) {
 	return c.FormatDSN(), nil
 }
 
-// ledgerUsesTLS tells whether a data source name asks for TLS.
+// ledgerUsesTLS reports whether a data source name asks for TLS.
 func ledgerUsesTLS(dsn string) bool {
 	c, err := mysql.ParseDSN(dsn)
 	return err == nil && (c.TLS != nil || c.TLSConfig != "")

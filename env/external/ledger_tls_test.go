@@ -42,8 +42,8 @@ func TestLedger_TLS(t *testing.T) {
 			t.Errorf("%s: inspected %+v, %v", c.setting, servers, err)
 		}
 	}
-	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "does not know", "--tls-ca FILE")
-	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "has not signed")
+	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
+	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "not signed")
 	wantError(t, provider("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
 
 	clientCert, clientKey := ca.Issue(t, certExpiry()) // for Redis; this ledger has no CA to verify it with
@@ -55,7 +55,8 @@ func TestLedger_TLS(t *testing.T) {
 	}
 
 	plain := startLedger(t)
-	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain, "has no TLS")
+	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
+		"has no TLS")
 }
 
 // startLedger starts a MariaDB that needs no password, and creates a database.

@@ -12,12 +12,12 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// The primary and the replica have one password, the Sentinel another one, for
-// its default user or for a user with a name.
+// Sentinel has its own password, either for its default user or for an ACL user.
 func TestSentinel_SeparatePassword(t *testing.T) {
 	primary := processtest.Redis(t, "requirepass "+secret, "repl-diskless-sync-delay 0")
 	replica := processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+configAddr(t, primary))
-	watch := []string{"sentinel monitor mymaster " + configAddr(t, primary) + " 1", "sentinel auth-pass mymaster " + secret}
+	watch := []string{"sentinel monitor mymaster " + configAddr(t, primary) + " 1",
+		"sentinel auth-pass mymaster " + secret}
 	for name, c := range map[string]struct {
 		setting, user string
 	}{
@@ -42,12 +42,12 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 
 			without, wrong := provider, provider
 			without.Sentinels = []string{sentinel}
-			wantError(t, without, env.Spec{}, "Sentinel at "+sentinel, "wants a password")
+			wantError(t, without, env.Spec{}, "Sentinel at "+sentinel, "requires a password")
 			wrong.Sentinels = []string{"redis://" + c.user + ":" + escaped + "@" + sentinel}
-			wantError(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "refuses the user or the password")
+			wantError(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "rejects the user or password")
 			without = provider
 			without.Redis = primary
-			wantError(t, without, env.Spec{}, "Redis at "+primary, "wants a password")
+			wantError(t, without, env.Spec{}, "Redis at "+primary, "requires a password")
 		})
 	}
 }
@@ -75,7 +75,7 @@ func mustStart(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
 			t.Fatal(err)
 		}
 		if text := fmt.Sprint(err); strings.Contains(text, "sss") {
-			t.Fatalf("a password is in: %s", text)
+			t.Fatalf("the error leaks the password: %s", text)
 		}
 	}
 }

@@ -15,7 +15,7 @@ type identity struct {
 	addr   string
 	runID  string // of the process
 	replID string // of its replication history, which its replicas share
-	online int    // how many replicas it has
+	online int    // number of online replicas
 }
 
 // checkPrimary checks that r.Primary is a primary, is not part of a cluster,
@@ -57,18 +57,18 @@ func checkReplica(ctx context.Context, r env.Redis, addr string, primary identit
 	upstream := info["master_host"] + ":" + info["master_port"]
 	switch {
 	case info["role"] != "slave":
-		return fmt.Errorf("%s is no replica but a primary: give the address of a replica of %s", server, primary.addr)
+		return fmt.Errorf("%s is a primary: give the address of a replica of %s", server, primary.addr)
 	case info["master_link_status"] != "up":
-		return fmt.Errorf("%s has lost its primary %s (its link is %s): see that the two reach each other",
+		return fmt.Errorf("%s has lost its primary %s (master_link_status is %s)",
 			server, upstream, info["master_link_status"])
 	case info["master_replid"] != primary.replID:
-		return fmt.Errorf("%s is a replica of %s, which is another primary than %s", server, upstream, primary.addr)
+		return fmt.Errorf("%s is a replica of %s, not of %s", server, upstream, primary.addr)
 	}
 	return nil
 }
 
-// serverInfo returns INFO of a Redis. It fails for a Sentinel and for a member of
-// a cluster. what names the server in errors.
+// serverInfo returns the parsed INFO of a Redis. It fails for a Sentinel or a cluster
+// node.
 func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[string]string, error) {
 	o := r.Options(addr)
 	if err := checkDial(ctx, server, o); err != nil {
@@ -83,7 +83,7 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 	info := env.ParseInfo(text)
 	switch {
 	case info["redis_mode"] == "sentinel":
-		return nil, fmt.Errorf("%s is a Sentinel: give it as one, and here the primary that it watches", server)
+		return nil, fmt.Errorf("%s is a Sentinel: pass it with --sentinel", server)
 	case info["cluster_enabled"] == "1":
 		return nil, fmt.Errorf("%s is part of a Redis Cluster, which has no one primary to measure: "+
 			"give a Redis with cluster-enabled no", server)
@@ -104,17 +104,17 @@ func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err erro
 		seen[info["run_id"]] = s.Redis.Primary
 	}
 	return checkQuorum(s, s.RedlockNodes, func(addr string) error {
-		server := "independent Redis at " + addr
+		server := "Redlock node at " + addr
 		info, err := serverInfo(ctx, s.Redis, server, addr)
 		if err != nil {
 			return err
 		}
 		if info["role"] != "master" {
-			return fmt.Errorf("%s is a replica of %s:%s: give servers that know nothing of each other",
+			return fmt.Errorf("%s is a replica of %s:%s: Redlock needs standalone primaries",
 				server, info["master_host"], info["master_port"])
 		}
 		if other, duplicate := seen[info["run_id"]]; duplicate {
-			return fmt.Errorf("%s is the same server as the one at %s: give servers of their own", server, other)
+			return fmt.Errorf("%s is the same server as the one at %s: Redlock needs distinct servers", server, other)
 		}
 		seen[info["run_id"]] = addr
 		return nil
@@ -138,7 +138,8 @@ func warnEviction(ctx context.Context, s *env.Stack) error {
 			continue
 		}
 		s.Warnings = append(s.Warnings, fmt.Sprintf("%s has maxmemory-policy %s: when its memory is full (maxmemory %s), "+
-			"it can evict a lock that is still held, and another client then gets it. Keep locks on a server with maxmemory-policy noeviction.",
+			"it can evict a lock that is still held, and another client then gets it. Keep locks on a server with "+
+			"maxmemory-policy noeviction.",
 			server, policy, info["maxmemory_human"]))
 	}
 	return nil

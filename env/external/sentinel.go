@@ -27,7 +27,7 @@ func currentPrimary(ctx context.Context, r env.Redis) (string, error) {
 	if checkDial(ctx, server, r.Options(r.Primary)) == nil {
 		var err error
 		if configured, err = serverInfo(ctx, r, server, r.Primary); err != nil || configured["role"] == "master" {
-			return r.Primary, nil // checkPrimary will say what is wrong, if anything
+			return r.Primary, nil // checkPrimary reports any error
 		}
 	}
 	announced, err := discoverPrimary(ctx, r)
@@ -74,7 +74,7 @@ func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identi
 	}
 	server := "Sentinel at " + addr
 	if m["runid"] != primary.runID {
-		return fmt.Errorf("%s watches %s as %s, which is another primary than %s",
+		return fmt.Errorf("%s monitors %s as %s, not %s",
 			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, primary.addr)
 	}
 	if m["flags"] != "master" {
@@ -86,7 +86,7 @@ func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identi
 	return checkAnnounced(ctx, r, addr, net.JoinHostPort(m["ip"], m["port"]), primary)
 }
 
-// sentinelMaster returns what a Sentinel knows about the primary.
+// sentinelMaster returns the reply to SENTINEL MASTER.
 func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]string, error) {
 	server := "Sentinel at " + addr
 	o := r.SentinelOptions(addr)
@@ -100,14 +100,14 @@ func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]s
 	case err == nil:
 		return m, nil
 	case strings.Contains(err.Error(), "No such master"):
-		return nil, fmt.Errorf("%s watches no primary called %s%s", server, r.MasterName, monitoredNames(ctx, c))
+		return nil, fmt.Errorf("%s monitors no primary named %s%s", server, r.MasterName, monitoredNames(ctx, c))
 	case strings.Contains(err.Error(), "unknown command"):
-		return nil, fmt.Errorf("%s is no Sentinel: give the address of one (their port is %s by default)", server, sentinelFormat.port)
+		return nil, fmt.Errorf("%s is not a Sentinel (the default Sentinel port is %s)", server, sentinelFormat.port)
 	}
 	return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 }
 
-// monitoredNames says which other primaries a Sentinel watches; "" if none.
+// monitoredNames returns an error suffix that lists the Sentinel's primaries, if any.
 func monitoredNames(ctx context.Context, c *redis.SentinelClient) string {
 	list, err := c.Masters(ctx).Result()
 	if err != nil {
@@ -122,5 +122,5 @@ func monitoredNames(ctx context.Context, c *redis.SentinelClient) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "; it watches " + strings.Join(names, ", ")
+	return "; it monitors " + strings.Join(names, ", ")
 }

@@ -15,10 +15,10 @@ import (
 	"lockcost/env/proxy/proxytest"
 )
 
-// sentinelACL are the rights that README gives to a Sentinel's user.
-const sentinelACL = "+ping +info +subscribe +sentinel|master +sentinel|get-master-addr-by-name +sentinel|sentinels &+switch-master &+replica-reconf-done"
+// sentinelACL is the minimal ACL that env/README.md documents for Sentinel.
+const sentinelACL = "+ping +info +subscribe +sentinel|master +sentinel|get-master-addr-by-name +sentinel|sentinels " +
+	"&+switch-master &+replica-reconf-done"
 
-// All servers use TLS with client certificates, and ACL users with few rights.
 func TestSentinel_MutualTLSAndACL(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		ca := processtest.NewAuthority(t, certExpiry())
@@ -28,8 +28,10 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			"user app on >" + secret + " ~lockcost:* -@all +info",
 		}
 		primary := processtest.RedisOf(t, v, append(tlsConfig, users...)...)
-		replica := processtest.RedisOf(t, v, slices.Concat(tlsConfig, users, []string{"replicaof " + configAddr(t, primary)})...)
-		watch := append(tlsConfig, "sentinel monitor orders "+configAddr(t, primary)+" 1", "sentinel auth-pass orders "+secret)
+		replica := processtest.RedisOf(t, v,
+			slices.Concat(tlsConfig, users, []string{"replicaof " + configAddr(t, primary)})...)
+		watch := append(tlsConfig, "sentinel monitor orders "+configAddr(t, primary)+" 1",
+			"sentinel auth-pass orders "+secret)
 		sentinel := processtest.SentinelOf(t, v, append(watch,
 			"user watcher on >sss-Sentinel resetchannels -@all "+sentinelACL, "user default off")...)
 		cert, key := ca.Issue(t, certExpiry())
@@ -53,11 +55,10 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			t.Errorf("inspected: %+v", servers[2])
 		}
 		provider.MasterName = "bills"
-		wantError(t, provider, env.Spec{}, sentinel, "no primary called bills")
+		wantError(t, provider, env.Spec{}, sentinel, "no primary named bills")
 	})
 }
 
-// If the Sentinel's user lacks a right, the error names it.
 func TestSentinel_MissingACLRule(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		primary := processtest.RedisOf(t, v)
@@ -83,8 +84,6 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 	})
 }
 
-// We reach the primary at another address than the one that its Sentinel
-// announces.
 func TestVia_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	l, err := proxytest.New(s.Redis.Primary)
@@ -108,7 +107,7 @@ func TestVia_RemapsPrimary(t *testing.T) {
 	provider.Via = []string{s.Redis.Primary + "=" + absent}
 	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--via")
 	provider.Via = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
-	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "another server", "--via")
+	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is not the primary", "--via")
 	provider.Redis = ""
 	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
 
@@ -116,31 +115,32 @@ func TestVia_RemapsPrimary(t *testing.T) {
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, provider, env.Spec{}, "nothing answers there", "announces it there", "--via "+s.Redis.Primary+"=")
+	wantError(t, provider, env.Spec{}, "is unreachable", "announces this address", "--via "+s.Redis.Primary+"=")
 }
 
 func TestVia_Malformed(t *testing.T) {
 	for _, c := range []struct{ via, want string }{
-		{"h:1", "host:port=host:port"}, {"h=h:1", `"h" is no host:port`}, {"h:1=", "no host:port"}, {"h:1=:2", "no host:port"},
+		{"h:1", "host:port=host:port"}, {"h=h:1", `"h" is not host:port`}, {"h:1=", "not host:port"},
+		{"h:1=:2", "not host:port"},
 		{"h:1=h:0", "no port"}, {"h:1=h:65536", "no port"}, {"h:1=h:x", "no port"},
 	} {
 		wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{c.via}}, env.Spec{}, "--via", c.want)
 	}
 	wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{}, "twice")
 	wantError(t, external.Provider{Redis: "h:1", Via: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
-	wantError(t, external.Provider{Redis: "h:1", Sentinels: []string{"h:1", ""}}, env.Spec{}, "Sentinel 2", "no host")
+	wantError(t, external.Provider{Redis: "h:1", Sentinels: []string{"h:1", ""}}, env.Spec{}, "Sentinel 2", "missing host")
 }
 
 // Without a port in its address, a Sentinel is expected at the default port.
 func TestStart_DefaultPorts(t *testing.T) {
 	for _, provider := range []string{"127.0.0.9", "127.0.0.9:", "redis://127.0.0.9", "redis://:sss@127.0.0.9"} {
-		wantError(t, external.Provider{Sentinels: []string{provider}}, env.Spec{}, net.JoinHostPort("127.0.0.9", "26379"), "nothing answers")
-		wantError(t, external.Provider{Redis: provider}, env.Spec{}, net.JoinHostPort("127.0.0.9", "6379"), "nothing answers")
+		wantError(t, external.Provider{Sentinels: []string{provider}}, env.Spec{}, net.JoinHostPort("127.0.0.9", "26379"),
+			"is unreachable")
+		wantError(t, external.Provider{Redis: provider}, env.Spec{}, net.JoinHostPort("127.0.0.9", "6379"), "is unreachable")
 	}
 }
 
-// After a failover, the Sentinels know the primary. --redis then only has the user
-// and the password.
+// After a failover the Sentinels supply the address, and --redis only the credentials.
 func TestSentinel_StalePrimaryAddress(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
@@ -151,7 +151,7 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 	another := func() error {
 		s, err := p.Start(t.Context(), env.Spec{})
 		if err == nil && s.Redis.Primary == stack.Redis.Primary {
-			err = errors.New("the primary is the one that was given")
+			err = errors.New("still the old primary")
 		}
 		return err
 	}

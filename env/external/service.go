@@ -9,8 +9,8 @@ import (
 	"lockcost/env"
 )
 
-// checkService checks that the servers serve and belong to one cluster. It
-// returns those that do.
+// checkService checks that the servers are healthy members of one ensemble, and returns
+// the reachable ones.
 func checkService(ctx context.Context, s *env.Stack, service *env.Service, access env.Access) (up []string, err error) {
 	first, ensemble, leader := "", "", ""
 	return checkQuorum(s, access.Addrs, func(addr string) error {
@@ -20,11 +20,11 @@ func checkService(ctx context.Context, s *env.Stack, service *env.Service, acces
 		case err != nil:
 			return explainService(server, service, access, err)
 		case m.Standalone && len(access.Addrs) > 1:
-			return fmt.Errorf("%s is in no cluster with others: give it alone, or servers of one cluster", server)
+			return fmt.Errorf("%s is standalone: list it alone, or list the members of one ensemble", server)
 		case ensemble != "" && m.Ensemble != ensemble:
-			return fmt.Errorf("%s is of another cluster than the one at %s", server, first)
+			return fmt.Errorf("%s is not in the same ensemble as %s", server, first)
 		case m.Leader && leader != "":
-			return fmt.Errorf("%s is of another cluster than the one at %s: both are leaders", server, leader)
+			return fmt.Errorf("%s is not in the same ensemble as %s: both are leaders", server, leader)
 		case m.Leader:
 			leader = addr
 		}
@@ -32,7 +32,7 @@ func checkService(ctx context.Context, s *env.Stack, service *env.Service, acces
 			first, ensemble = addr, m.Ensemble
 		}
 		if err := service.Health(ctx, access, addr); err != nil {
-			return fmt.Errorf("%s does not serve: %s", server, firstLine(err.Error()))
+			return fmt.Errorf("%s is unhealthy: %s", server, firstLine(err.Error()))
 		}
 		return nil
 	})
@@ -46,13 +46,15 @@ func explainService(server string, service *env.Service, access env.Access, err 
 	}
 	switch {
 	case errors.Is(err, env.ErrNoLeader):
-		return fmt.Errorf("%s has no quorum: %w; see that a majority of its cluster runs", server, err)
+		return fmt.Errorf("%s has no quorum: %w; check that a majority of its members are running", server, err)
 	case isTimeout(err):
-		return unreachableError{fmt.Errorf("%s does not answer (timed out): see that it runs, that a majority of its cluster does, and that no firewall is between", server)}
+		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address, the firewall and its quorum",
+			server)}
 	case isClosed(err) && access.TLS != nil:
-		return fmt.Errorf("%s closes the connection: if it has no TLS, give its address as %s://", server, service.Scheme)
+		return fmt.Errorf("%s closed the connection: for plaintext, use %s://", server, service.Scheme)
 	case isClosed(err) && service.TLSScheme != "":
-		return fmt.Errorf("%s closes the connection: is it %s? If it wants TLS, give its address as %s://", server, service.Title, service.TLSScheme)
+		return fmt.Errorf("%s closed the connection: is it %s? If it requires TLS, use %s://",
+			server, service.Title, service.TLSScheme)
 	}
 	return explainNetwork(server, err, access.TLS)
 }

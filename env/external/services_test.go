@@ -31,7 +31,8 @@ func TestServices_WithoutRedis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(stack.RedlockNodes, stack.Services) {
+	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(stack.RedlockNodes,
+		stack.Services) {
 		t.Errorf("%+v", s)
 	}
 	servers, err := env.Inspect(t.Context(), s)
@@ -43,7 +44,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 			t.Errorf("%+v", v)
 		}
 		if fsync, known := v.Settings["fsync"]; known {
-			t.Errorf("%s is somebody else's, and its fsync is said to be %s", v.Name, fsync)
+			t.Errorf("%s: fsync = %s, want unknown for an external server", v.Name, fsync)
 		}
 	}
 	required := spec
@@ -62,18 +63,19 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 			}
 		}
 	}
-	for service, names := range map[*env.Service][]string{etcd.Servers: {"etcd-3", "etcd-2"}, zookeeper.Servers: {"zookeeper-3", "zookeeper-2"}} {
+	for service, names := range map[*env.Service][]string{etcd.Servers: {"etcd-3", "etcd-2"},
+		zookeeper.Servers: {"zookeeper-3", "zookeeper-2"}} {
 		addrs := p.Services[service]
 		kill(names[0])
-		envtest.Eventually(t, "there is a leader, and another may have to be found", func() error {
+		envtest.Eventually(t, "a leader is elected", func() error {
 			return errors.Join(service.Health(t.Context(), env.Access{}, addrs[0]), checkLeader(t, service, addrs[:2]))
 		})
-		wantWarning(t, p, spec, service.Title+" at "+addrs[2], "nothing answers there")
+		wantWarning(t, p, spec, service.Title+" at "+addrs[2], "is unreachable")
 		kill(names[1])
 		alone := external.Provider{Services: serviceAddrs{service: addrs[:1]}}
 		envtest.Eventually(t, "there is no leader", func() error {
 			if _, err := service.Status(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
-				return fmt.Errorf("it says %v", err)
+				return fmt.Errorf("got %v, want ErrNoLeader", err)
 			}
 			return nil
 		})
@@ -82,9 +84,9 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		delete(spec.Services, service)
 	}
 	kill("independent-2")
-	wantWarning(t, p, spec, "independent Redis at "+p.RedlockNodes[1], "nothing answers there", "other 2 of 3")
+	wantWarning(t, p, spec, "Redlock node at "+p.RedlockNodes[1], "is unreachable", "other 2 of 3")
 	kill("independent-1")
-	wantError(t, p, spec, "independent Redis at "+p.RedlockNodes[0], "nothing answers there", "only 1 of 3")
+	wantError(t, p, spec, "Redlock node at "+p.RedlockNodes[0], "is unreachable", "only 1 of 3")
 }
 
 // checkLeader checks that all the servers know a leader, and that it is one of them. For a
@@ -120,7 +122,7 @@ func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...stri
 	}
 	for _, word := range words {
 		if !strings.Contains(s.Warnings[0], word) {
-			t.Errorf("%q is not in: %s", word, s.Warnings[0])
+			t.Errorf("got %q, want it to contain %q", s.Warnings[0], word)
 		}
 	}
 }
@@ -130,7 +132,8 @@ func TestStart_EvictionWarning(t *testing.T) {
 		addr := processtest.Redis(t, "maxmemory 100mb", "maxmemory-policy "+policy)
 		wantWarning(t, external.Provider{Redis: addr}, env.Spec{}, addr, policy, "evict")
 	}
-	for _, settings := range [][]string{{"maxmemory-policy allkeys-lru"}, {"maxmemory 100mb", "maxmemory-policy noeviction"}} {
+	for _, settings := range [][]string{{"maxmemory-policy allkeys-lru"},
+		{"maxmemory 100mb", "maxmemory-policy noeviction"}} {
 		s, err := external.Provider{Redis: processtest.Redis(t, settings...)}.Start(t.Context(), env.Spec{})
 		if err != nil || len(s.Warnings) > 0 {
 			t.Errorf("%v: %v, %+v", settings, err, s)
@@ -139,30 +142,45 @@ func TestStart_EvictionWarning(t *testing.T) {
 }
 
 func TestServices_Mismatched(t *testing.T) {
-	a := processtest.Start(t, env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
+	a := processtest.Start(t,
+		env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
 	for name, c := range map[string]struct {
 		p    external.Provider
 		want []string
 	}{
-		"two clusters":          {external.Provider{Services: serviceAddrs{etcd.Servers: slices.Concat(a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}}, []string{b.Services["etcd"].Addrs[0], "another cluster"}},
-		"two ensembles":         {external.Provider{Services: serviceAddrs{zookeeper.Servers: slices.Concat(a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}}, []string{a.Services["zookeeper"].Addrs[0], "in no cluster"}},
-		"a replica":             {external.Provider{RedlockNodes: a.Redis.Replicas}, []string{a.Redis.Replicas[0], "is a replica"}},
-		"one server twice":      {external.Provider{RedlockNodes: []string{a.RedlockNodes[0], a.RedlockNodes[0]}}, []string{"the same server"}},
-		"the primary again":     {external.Provider{Redis: a.Redis.Primary, RedlockNodes: []string{a.Redis.Primary}}, []string{"the same server"}},
-		"a Redis as etcd":       {external.Provider{Services: serviceAddrs{etcd.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
-		"a Redis for ZooKeeper": {external.Provider{Services: serviceAddrs{zookeeper.Servers: a.RedlockNodes[:1]}}, []string{a.RedlockNodes[0]}},
-		"etcd as a Redis":       {external.Provider{RedlockNodes: a.Services["etcd"].Addrs}, []string{a.Services["etcd"].Addrs[0]}},
-		"TLS with plain etcd":   {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"https://" + a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
-		"a user of none":        {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://me:" + escaped + "@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
-		"a strange scheme":      {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"ftp://" + a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
-		"no host":               {external.Provider{Services: serviceAddrs{zookeeper.Servers: []string{""}}}, []string{"ZooKeeper 1", "host:port"}},
+		"two clusters": {external.Provider{Services: serviceAddrs{etcd.Servers: slices.Concat(
+			a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}},
+			[]string{b.Services["etcd"].Addrs[0], "not in the same ensemble"}},
+		"two ensembles": {external.Provider{Services: serviceAddrs{zookeeper.Servers: slices.Concat(
+			a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}},
+			[]string{a.Services["zookeeper"].Addrs[0], "standalone"}},
+		"a replica": {external.Provider{RedlockNodes: a.Redis.Replicas},
+			[]string{a.Redis.Replicas[0], "is a replica"}},
+		"one server twice": {external.Provider{RedlockNodes: []string{a.RedlockNodes[0], a.RedlockNodes[0]}},
+			[]string{"the same server"}},
+		"the primary again": {external.Provider{Redis: a.Redis.Primary, RedlockNodes: []string{a.Redis.Primary}},
+			[]string{"the same server"}},
+		"a Redis as etcd": {external.Provider{Services: serviceAddrs{etcd.Servers: a.RedlockNodes[:1]}},
+			[]string{a.RedlockNodes[0]}},
+		"a Redis for ZooKeeper": {external.Provider{Services: serviceAddrs{zookeeper.Servers: a.RedlockNodes[:1]}},
+			[]string{a.RedlockNodes[0]}},
+		"etcd as a Redis": {external.Provider{RedlockNodes: a.Services["etcd"].Addrs},
+			[]string{a.Services["etcd"].Addrs[0]}},
+		"TLS with plain etcd": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"https://" +
+			a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
+		"user without auth": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://me:" + escaped +
+			"@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
+		"unknown scheme": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"ftp://" +
+			a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
+		"no host": {external.Provider{Services: serviceAddrs{zookeeper.Servers: []string{""}}},
+			[]string{"ZooKeeper 1", "host:port"}},
 	} {
 		t.Run(name, func(t *testing.T) { wantError(t, c.p, spec, c.want...) })
 	}
 	few := external.Provider{RedlockNodes: a.RedlockNodes}
-	wantError(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 independent", "3 are needed")
+	wantError(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 Redlock nodes", "need 3")
 	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
 	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "no ZooKeeper")
 }
@@ -183,7 +201,8 @@ func TestServices_EtcdAuth(t *testing.T) {
 		}
 	}
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}
-	s, err := external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:" + escaped + "@" + addr}}}.Start(t.Context(), spec)
+	s, err := external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:" + escaped + "@" +
+		addr}}}.Start(t.Context(), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,6 +212,7 @@ func TestServices_EtcdAuth(t *testing.T) {
 	if _, err := env.Inspect(t.Context(), s); err != nil {
 		t.Error(err)
 	}
-	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec, addr, "refuses the user or the password")
+	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec,
+		addr, "refuses the user or the password")
 	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr, "wants a user")
 }

@@ -14,12 +14,11 @@ import (
 // TLSFiles names PEM files for TLS. They apply to every Redis and Sentinel that
 // uses TLS. The CA applies to the ledger too.
 type TLSFiles struct {
-	CA   string // authorities to trust instead of the system's; "" for the system's
+	CA   string // replaces the system roots, if set
 	Cert string // our client certificate, for Redis only; "" for none
 	Key  string // the certificate's key
 }
 
-// isSet tells whether any file is given.
 func (f TLSFiles) isSet() bool { return f != TLSFiles{} }
 
 // load reads the files. Its error names the file and what is wrong with it.
@@ -77,7 +76,7 @@ func loadCAs(file string) (*x509.CertPool, error) {
 	case invalid != nil:
 		return nil, invalid
 	}
-	return nil, errors.New("there is no PEM certificate in it")
+	return nil, errors.New("no PEM certificate found")
 }
 
 // loadClientCert reads a client certificate and its key.
@@ -91,7 +90,8 @@ func loadClientCert(cert, key string) (pair tls.Certificate, err error) {
 		return pair, fmt.Errorf("the key in %s: %w", key, err)
 	}
 	if pair, err = tls.X509KeyPair(certText, keyText); err != nil {
-		return pair, fmt.Errorf("the certificate in %s with the key in %s: %s", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
+		return pair, fmt.Errorf("the certificate in %s with the key in %s: %s",
+			cert, key, strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	if err := checkValidity(pair.Leaf); err != nil {
 		return pair, fmt.Errorf("the certificate in %s: %w", cert, err)

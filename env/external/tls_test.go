@@ -11,7 +11,6 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// certExpiry is when the certificates of these tests expire.
 func certExpiry() time.Time { return time.Now().Add(time.Hour) }
 
 func TestTLS_Certificates(t *testing.T) {
@@ -31,28 +30,32 @@ func TestTLS_Certificates(t *testing.T) {
 		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 1 || servers[0].Version == "" {
 			t.Errorf("inspected: %+v, %v", servers, err)
 		}
-		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "does not know", "--tls-ca FILE")
-		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "has not signed")
+		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
+		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "not signed")
 		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "rediss://")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "not for 127.0.0.1", "redis.example")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "not valid for 127.0.0.1",
+			"redis.example")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
-		if _, err := provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}).Start(t.Context(), env.Spec{}); err != nil {
+		if _, err := provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}).Start(t.Context(),
+			env.Spec{}); err != nil {
 			t.Error(err)
 		}
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "wants a certificate of ours", "--tls-cert")
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr, "--tls-cert")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
+			"--tls-cert")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
+			"--tls-cert")
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
-		wantError(t, provider(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "wants a certificate of ours")
+		wantError(t, provider(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
 		plain := processtest.RedisOf(t, v)
 		wantError(t, provider(plain, external.TLSFiles{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
 }
 
-// Files are checked before any server is asked. Here there is no server.
+// The files are validated before connecting, so no server is needed.
 func TestTLS_InvalidFiles(t *testing.T) {
 	ca := processtest.NewAuthority(t, certExpiry())
 	clientCert, key := ca.Issue(t, certExpiry())
@@ -68,16 +71,17 @@ func TestTLS_InvalidFiles(t *testing.T) {
 		files external.TLSFiles
 		want  []string
 	}{
-		"absent":            {external.TLSFiles{CA: "absent.pem"}, []string{"absent.pem", "cannot be read"}},
-		"a folder":          {external.TLSFiles{CA: filepath.Dir(empty)}, []string{"cannot be read"}},
-		"no certificate":    {external.TLSFiles{CA: empty}, []string{empty, "no PEM certificate"}},
-		"a key for a CA":    {external.TLSFiles{CA: key}, []string{key, "no PEM certificate"}},
-		"an expired CA":     {external.TLSFiles{CA: expired.File}, []string{expired.File, "expired"}},
-		"without key":       {external.TLSFiles{Cert: clientCert}, []string{"--tls-key"}},
-		"without cert":      {external.TLSFiles{Key: key}, []string{"--tls-cert"}},
-		"another's key":     {external.TLSFiles{Cert: clientCert, Key: otherKey}, []string{clientCert, otherKey, "does not match"}},
+		"absent":         {external.TLSFiles{CA: "absent.pem"}, []string{"absent.pem", "cannot be read"}},
+		"a directory":    {external.TLSFiles{CA: filepath.Dir(empty)}, []string{"cannot be read"}},
+		"no certificate": {external.TLSFiles{CA: empty}, []string{empty, "no PEM certificate"}},
+		"a key for a CA": {external.TLSFiles{CA: key}, []string{key, "no PEM certificate"}},
+		"an expired CA":  {external.TLSFiles{CA: expired.File}, []string{expired.File, "expired"}},
+		"without key":    {external.TLSFiles{Cert: clientCert}, []string{"--tls-key"}},
+		"without cert":   {external.TLSFiles{Key: key}, []string{"--tls-cert"}},
+		"wrong key": {external.TLSFiles{Cert: clientCert, Key: otherKey},
+			[]string{clientCert, otherKey, "does not match"}},
 		"an expired cert":   {external.TLSFiles{Cert: expiredCert, Key: expiredKey}, []string{expiredCert, "expired"}},
-		"exchanged":         {external.TLSFiles{Cert: key, Key: clientCert}, []string{clientCert, key}},
+		"swapped":           {external.TLSFiles{Cert: key, Key: clientCert}, []string{clientCert, key}},
 		"absent key":        {external.TLSFiles{Cert: clientCert, Key: "absent.pem"}, []string{"absent.pem"}},
 		"absent cert":       {external.TLSFiles{Cert: "absent.pem", Key: key}, []string{"absent.pem"}},
 		"an empty cert":     {external.TLSFiles{Cert: empty, Key: key}, []string{empty}},

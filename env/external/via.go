@@ -16,13 +16,14 @@ func (p Provider) via() (map[string]string, error) {
 		return nil, nil
 	}
 	if len(p.Sentinels) == 0 {
-		return nil, errors.New("it is about the addresses that Sentinels announce, and none is given")
+		return nil, errors.New("applies only to addresses that Sentinels announce: set --sentinel")
 	}
 	via := make(map[string]string, len(p.Via))
 	for _, pair := range p.Via {
 		announced, dial, ok := strings.Cut(pair, "=")
 		if !ok {
-			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port", pair)
+			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port",
+				pair)
 		}
 		for _, addr := range []string{announced, dial} {
 			if err := checkHostPort(addr); err != nil {
@@ -30,7 +31,7 @@ func (p Provider) via() (map[string]string, error) {
 			}
 		}
 		if _, duplicate := via[announced]; duplicate {
-			return nil, fmt.Errorf("%q: %s is there twice", pair, announced)
+			return nil, fmt.Errorf("%q: %s is listed twice", pair, announced)
 		}
 		via[announced] = dial
 	}
@@ -41,7 +42,7 @@ func (p Provider) via() (map[string]string, error) {
 func checkHostPort(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host == "" {
-		return fmt.Errorf("%q is no host:port", addr)
+		return fmt.Errorf("%q is not host:port", addr)
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
 		return fmt.Errorf("%q has no port from 1 to 65535", addr)
@@ -58,7 +59,7 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 	}
 	info, err := serverInfo(ctx, r, "Redis at "+dial, dial)
 	if err == nil && info["run_id"] != primary.runID {
-		err = fmt.Errorf("the Redis at %s is another server than the primary at %s", dial, primary.addr)
+		err = fmt.Errorf("the Redis at %s is not the primary at %s", dial, primary.addr)
 	}
 	if err != nil {
 		return explainAnnounced(err, r, sentinel, announced)
@@ -69,8 +70,9 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 // explainAnnounced adds to an error where the announced address came from.
 func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
 	if other, ok := r.Via[announced]; ok {
-		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --via replaces by %s", err, sentinel, announced, other)
+		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --via replaces by %s",
+			err, sentinel, announced, other)
 	}
-	return fmt.Errorf("%w; Sentinel at %s announces it there: if from here it has another address, add --via %s=HOST:PORT",
+	return fmt.Errorf("%w; Sentinel at %s announces this address: to dial a different one, add --via %s=HOST:PORT",
 		err, sentinel, announced)
 }

@@ -1,8 +1,7 @@
-// Package metrics shows a run to Prometheus while it goes on.
+// Package metrics exports a running benchmark to Prometheus.
 //
-// It gets each second's samples from the run, and does nothing for single
-// operations. Scrapes are answered on the driver's CPUs. That takes a
-// millisecond, usually every 15 s.
+// Metrics are updated once per interval, not per operation. A scrape takes about a
+// millisecond of the driver's CPU.
 package metrics
 
 import (
@@ -22,8 +21,8 @@ import (
 	"lockcost/results"
 )
 
-// Server has the metrics of one `lockcost run`, and answers scrapes. The label
-// of a path includes its options and its network.
+// Server serves the metrics of one `lockcost run`. The path label includes options and
+// network.
 type Server struct {
 	registry *prometheus.Registry
 	http     *http.Server
@@ -37,11 +36,11 @@ type Server struct {
 
 // buckets are the upper bounds of the histograms' buckets, in seconds.
 var buckets = []float64{
-	5e-6, 10e-6, 20e-6, 50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 200e-3, 500e-3, 1, 2, 5, 10,
+	5e-6, 10e-6, 20e-6, 50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 200e-3,
+	500e-3, 1, 2, 5, 10,
 }
 
-// Serve listens on the address and answers scrapes of /metrics until Close. It
-// returns an error if it cannot listen there. revision is the program's.
+// Serve serves /metrics on address until Close. revision goes into lockcost_build_info.
 func Serve(address, revision string) (*Server, error) {
 	address, err := parse(address)
 	if err != nil {
@@ -49,22 +48,22 @@ func Serve(address, revision string) (*Server, error) {
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, fmt.Errorf("cannot listen on %s: %w: name a port that is free", address, errors.Unwrap(err))
+		return nil, fmt.Errorf("cannot listen on %s: %w", address, errors.Unwrap(err))
 	}
 	s := &Server{
 		registry: prometheus.NewPedanticRegistry(), listener: listener,
 		spans: map[results.SpanName]*prometheus.HistogramVec{
-			results.SpanAcquire: histogram("acquire", "Time until a lock was granted, as the caller waits for it, or until the operation timed out."),
-			results.SpanJob:     histogram("job", "Time of the whole operation, or until it timed out."),
-			results.SpanLag:     histogram("lag", "How late operations start: the instrument's own error."),
+			results.SpanAcquire: histogram("acquire", "Acquire latency, including timeouts."),
+			results.SpanJob:     histogram("job", "Job latency, including timeouts."),
+			results.SpanLag:     histogram("lag", "Driver lag behind the intended start time."),
 		},
-		operations: counter("operations", "Operations of measured windows by how they ended.", "outcome"),
-		errors:     counter("errors", "Failed operations by the kind of error.", "kind"),
-		runs:       counter("runs", "Finished runs by their verdict.", "verdict"),
+		operations: counter("operations", "Measured operations by outcome.", "outcome"),
+		errors:     counter("errors", "Failed operations by error kind.", "kind"),
+		runs:       counter("runs", "Finished runs by verdict.", "verdict"),
 
 		remaining: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Rounds that remain."}),
 	}
-	build := gauge("build_info", "1, with the revision of the program and the version of Go.", "revision", "goversion")
+	build := gauge("build_info", "Always 1; labeled with the build's versions.", "revision", "goversion")
 	build.WithLabelValues(revision, runtime.Version()).Set(1)
 	s.registry.MustRegister(s.operations, s.errors, s.runs, s.remaining, build)
 	for _, h := range s.spans {
@@ -78,11 +77,13 @@ func Serve(address, revision string) (*Server, error) {
 }
 
 func histogram(name, help string) *prometheus.HistogramVec {
-	return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "lockcost_" + name + "_seconds", Help: help, Buckets: buckets}, []string{"path"})
+	return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "lockcost_" + name + "_seconds", Help: help,
+		Buckets: buckets}, []string{"path"})
 }
 
 func counter(name, help, label string) *prometheus.CounterVec {
-	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "lockcost_" + name + "_total", Help: help}, []string{"path", label})
+	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "lockcost_" + name + "_total", Help: help},
+		[]string{"path", label})
 }
 
 func gauge(name, help string, labels ...string) *prometheus.GaugeVec {
@@ -97,10 +98,10 @@ func parse(text string) (string, error) {
 	}
 	host, port, err := net.SplitHostPort(text)
 	if err != nil {
-		return "", fmt.Errorf("%q is no address: give host:port, or a port for loopback alone", text)
+		return "", fmt.Errorf("invalid address %q: want host:port, or a port on loopback", text)
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
-		return "", fmt.Errorf("%q is no port: give one from 1 to 65535", port)
+		return "", fmt.Errorf("invalid port %q: want 1 to 65535", port)
 	}
 	if host == "" {
 		host = "127.0.0.1"
@@ -108,7 +109,7 @@ func parse(text string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// Watch updates the metrics from the run's progress. A nil Server has none.
+// Watch updates the metrics. It is a no-op on a nil Server.
 func (s *Server) Watch(p bench.Progress) {
 	if s == nil {
 		return

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// families are what a scrape finds, by name.
+// families is a parsed scrape.
 type families map[string]*dto.MetricFamily
 
 func scrape(t *testing.T, url string) families {
@@ -49,7 +49,7 @@ func scrape(t *testing.T, url string) families {
 	return found
 }
 
-// find is the metric of a family with these values of its labels.
+// find returns the family's metric with these label values.
 func (f families) find(name string, values ...string) *dto.Metric {
 	for _, m := range f[name].GetMetric() {
 		var have []string
@@ -127,26 +127,31 @@ func TestServer_MatchesRecord(t *testing.T) {
 		if n := now.find("lockcost_runs_total", p.Path, string(r.Verdict)).GetCounter().GetValue(); n != 1 {
 			t.Errorf("%s: %v runs with the verdict %s", p.Path, n, r.Verdict)
 		}
-		for span, name := range map[results.SpanName]string{results.SpanAcquire: "lockcost_acquire_seconds", results.SpanLag: "lockcost_lag_seconds"} {
+		for span, name := range map[results.SpanName]string{results.SpanAcquire: "lockcost_acquire_seconds",
+			results.SpanLag: "lockcost_lag_seconds"} {
 			h := now.find(name, p.Path).GetHistogram()
 			want := r.Spans[span]
-			if h.GetSampleCount() != uint64(want.Count) || h.GetSampleSum() > 1e-9*float64(want.Count)*(float64(want.MeanNS)+1) || h.GetSampleSum() < 1e-9*float64(want.Count)*(float64(want.MeanNS)-1) {
-				t.Errorf("%s, %s: %d samples of %v s, and in the record %d of mean %d ns", p.Path, span, h.GetSampleCount(), h.GetSampleSum(), want.Count, want.MeanNS)
+			if h.GetSampleCount() != uint64(want.Count) || h.GetSampleSum() > 1e-9*float64(want.Count)*(float64(want.MeanNS)+
+				1) || h.GetSampleSum() < 1e-9*float64(want.Count)*(float64(want.MeanNS)-1) {
+				t.Errorf("%s, %s: %d samples of %v s, and in the record %d of mean %d ns",
+					p.Path, span, h.GetSampleCount(), h.GetSampleSum(), want.Count, want.MeanNS)
 			}
 		}
 	}
 	if remaining := now.find("lockcost_rounds_left").GetGauge().GetValue(); remaining != 0 {
 		t.Errorf("%v runs are left", remaining)
 	}
-	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil || len(problems) > 0 {
-		t.Errorf("against Prometheus's conventions: %v %v", problems, err)
+	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil ||
+		len(problems) > 0 {
+		t.Errorf("promlint: %v %v", problems, err)
 	}
 }
 
-// Made-up samples: each is in the bucket that Prometheus has it in, bounds
-// included.
+// Upper bucket bounds are inclusive.
 func TestServer_Buckets(t *testing.T) {
-	in := bench.Interval{Interval: load.Interval{Completed: 7, Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}}, Failed: map[string]int64{"redis-timeout": 2}}}
+	in := bench.Interval{Interval: load.Interval{Completed: 7,
+		Samples: map[results.SpanName][]int64{results.SpanAcquire: {1, 50_000, 50_001, 100_000, 20_000_000_000}},
+		Failed:  map[string]int64{"redis-timeout": 2}}}
 	server, err := metrics.Serve("127.0.0.1:0", "abc")
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +160,8 @@ func TestServer_Buckets(t *testing.T) {
 	server.Watch(bench.Progress{Path: "setnx", Interval: &in})
 	now := scrape(t, server.URL())
 	h := now.find("lockcost_acquire_seconds", "setnx").GetHistogram()
-	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 || h.GetBucket()[4].GetCumulativeCount() != 4 {
+	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 ||
+		h.GetBucket()[4].GetCumulativeCount() != 4 {
 		t.Errorf("%v", h)
 	}
 	if n := now.find("lockcost_errors_total", "setnx", "redis-timeout").GetCounter().GetValue(); n != 2 {
@@ -164,7 +170,8 @@ func TestServer_Buckets(t *testing.T) {
 }
 
 func TestServe_Addresses(t *testing.T) {
-	for text, want := range map[string]string{"0": "http://127.0.0.1:", ":0": "http://127.0.0.1:", "127.0.0.2:0": "http://127.0.0.2:"} {
+	for text, want := range map[string]string{"0": "http://127.0.0.1:", ":0": "http://127.0.0.1:",
+		"127.0.0.2:0": "http://127.0.0.2:"} {
 		server, err := metrics.Serve(text, "")
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
@@ -181,7 +188,8 @@ func TestServe_Addresses(t *testing.T) {
 	}
 	defer taken.Close()
 	for text, want := range map[string]string{
-		"": "no port", "host": "no port", "1.2.3.4:": "no port", "1.2.3.4:99999": "no port", "::1:5:x": "no address",
+		"": "invalid port", "host": "invalid port", "1.2.3.4:": "invalid port", "1.2.3.4:99999": "invalid port",
+		"::1:5:x":             "invalid address",
 		taken.Addr().String(): "address already in use",
 	} {
 		if _, err := metrics.Serve(text, ""); err == nil || !strings.Contains(err.Error(), want) {

@@ -36,14 +36,16 @@ func begin(t *testing.T, dir string) (*Writer, *Log) {
 	return w, l
 }
 
-// add logs ten operations of a second.
+// add logs an interval with ten operations.
 func add(t *testing.T, l *Log, second int) error {
 	t.Helper()
-	samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanJob: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
-	return l.Add(time.Unix(1e9, 0), hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
+	samples := hlog.PackSamples(
+		map[results.SpanName][]int64{results.SpanJob: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
+	return l.Add(time.Unix(1e9, 0), hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second,
+		Samples: samples})
 }
 
-// count is how many operations the folder's log has, and the longest.
+// count returns the number of logged operations and their maximum latency.
 func count(t *testing.T, dir string) (int64, int64) {
 	t.Helper()
 	intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir, time.Hour)
@@ -54,7 +56,7 @@ func count(t *testing.T, dir string) (int64, int64) {
 	return pooled.Count(), pooled.Max()
 }
 
-// await waits until so many operations can be read.
+// await waits until n operations are logged.
 func await(t *testing.T, dir string, n int64) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
@@ -68,7 +70,7 @@ func await(t *testing.T, dir string, n int64) {
 	}
 }
 
-// killChild kills the process that writes.
+// killChild kills the helper process.
 func killChild(t *testing.T) {
 	t.Helper()
 	out, err := exec.Command("pgrep", "-P", strconv.Itoa(os.Getpid()), "-f", "^lockcost "+partName).Output()
@@ -84,8 +86,8 @@ func killChild(t *testing.T) {
 	}
 }
 
-// The log can be read while the run goes on, and whoever writes it may be
-// killed: nothing is lost, and nothing is there twice.
+// The log is readable during the run, and killing the writer neither loses nor duplicates
+// an interval.
 func TestWriter_ProcessKilled(t *testing.T) {
 	dir := t.TempDir()
 	_, l := begin(t, dir)
@@ -118,9 +120,9 @@ func TestWriter_WriteError(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	if err == nil || !strings.Contains(err.Error(), "setnx.hlog") {
-		t.Errorf("a log that cannot be written: %v", err)
+		t.Errorf("got %v, want an error that names the file", err)
 	}
 	if err := l.End(); err != nil {
-		t.Errorf("what was told already is told again: %v", err)
+		t.Errorf("End() = %v, want nil after Add has returned the error", err)
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"lockcost/results/hlog"
 )
 
-const partName = "scribe"
+const partName = "log writer"
 
-// Part returns the part of the program that New starts as a process.
+// Part returns the helper process that New starts.
 func Part() reexec.Worker { return reexec.Worker{Name: partName, Run: run} }
 
-// request asks the process to write a second, or to finish the run. The process
-// answers with the new end of the log.
+// request asks the process to write an interval or to finish the run. The reply is the
+// log's new end offset.
 type request struct {
 	Log     hlog.RunLog
 	Second  *hlog.Second // nil to finish the run
-	Backlog int          // how many more seconds are waiting
+	Backlog int          // intervals still queued
 }
 
-// maxIdleBacklog is how many seconds may wait before the process no longer yields to
-// the servers. If they use all of their CPUs, it would otherwise never run.
+// maxIdleBacklog is the backlog at which the process leaves idle priority, so that busy
+// servers cannot starve it.
 const maxIdleBacklog = 10
 
 func (req request) do() (end int64, err error) {

@@ -1,11 +1,9 @@
 // Package logwriter writes the interval logs of runs in progress.
 //
-// Encoding a second's histograms takes some milliseconds. On the driver's CPU
-// it would delay operations. So a separate process does it on the servers'
-// CPUs, where it yields to the servers. Each order contains everything that is
-// needed to go on with the log. If the process ends, another one repeats the
-// order. If that fails too, the driver writes the log itself. So no measurement
-// is lost.
+// Encoding an interval's histograms takes milliseconds, which would delay operations on
+// the driver's CPU. A helper process does it instead, at idle priority on the servers'
+// CPUs. Requests are self-contained and idempotent: if the process dies, a new one
+// retries, and as a last resort the driver writes the log itself.
 package logwriter
 
 import (
@@ -20,17 +18,15 @@ import (
 )
 
 const (
-	// writeTimeout is how long writing one second may take. Servers that use all of
-	// their CPUs leave the process little time.
+	// writeTimeout is generous because busy servers leave the process little CPU time.
 	writeTimeout = time.Minute
-	// maxBacklog is how many seconds can wait to be written.
+	// maxBacklog is how many intervals can be queued before Add blocks.
 	maxBacklog = 600
 )
 
-// Writer writes the logs of runs. The program must pass
-// Part to reexec.Main.
+// Writer writes interval logs. The program must pass Part to reexec.Main.
 type Writer struct {
-	mu      sync.Mutex // the logs of interleaved runs take turns
+	mu      sync.Mutex // serializes the logs of interleaved runs
 	process *reexec.Process
 }
 
@@ -55,7 +51,7 @@ func (w *Writer) Close() error {
 	return w.process.Close()
 }
 
-// do carries out an order, in the process or, if that fails, here.
+// do executes a request in the helper process, falling back to this one.
 func (w *Writer) do(req request) (end int64, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -74,14 +70,14 @@ func (w *Writer) do(req request) (end int64, err error) {
 		if err == nil {
 			return end, nil
 		}
-		_ = w.process.Close() // err already says what went wrong
+		_ = w.process.Close() // it has already failed
 		w.process = nil
 	}
 	return req.do()
 }
 
-// Log is the log of one run. Only one goroutine may use it. A nil Log can be
-// ended.
+// Log is the log of one run. It is not safe for concurrent use. End may be called on a nil
+// Log.
 type Log struct {
 	writer  *Writer
 	run     hlog.RunLog
@@ -98,8 +94,7 @@ func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 	return &Log{writer: w, run: run, failed: make(chan error, 1)}, nil
 }
 
-// Add passes a second on to be written soon. began is the start of the run's
-// measured window. An error is about an earlier second.
+// Add queues an interval for writing. An error refers to an earlier interval.
 func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
 	if l.seconds == nil {
 		l.seconds, l.done = make(chan hlog.Second, maxBacklog), make(chan struct{})
@@ -132,8 +127,7 @@ func (l *Log) write(run hlog.RunLog) {
 	}
 }
 
-// End waits until the whole run is written and synced to disk. It can be called
-// again.
+// End waits until the run is written and fsynced. It is idempotent.
 func (l *Log) End() error {
 	if l == nil || l.seconds == nil {
 		return nil
@@ -146,7 +140,7 @@ func (l *Log) End() error {
 	}
 	select {
 	case err := <-l.failed:
-		return fmt.Errorf("the interval log is not whole: %w", err)
+		return fmt.Errorf("the interval log is incomplete: %w", err)
 	default:
 		return nil
 	}

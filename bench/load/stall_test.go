@@ -13,9 +13,9 @@ import (
 	"lockcost/results"
 )
 
-// The child of this test is stopped for 300 ms, twice, while it drives a server
-// of which one answer in 25 is slow. It must report the P50 and the P99 that it
-// reports when nobody stops it, and say how many operations it did not see.
+// A child process gets SIGSTOP twice for 300 ms while it drives a server with a slow tail.
+// Its P50 and P99 must match an undisturbed run, and it must count the excluded
+// operations.
 func TestRun_DriverStall(t *testing.T) {
 	if os.Getenv("LOCKCOST_TEST_STOPPED") != "" {
 		baseline := driveSlowServer(t)
@@ -28,7 +28,7 @@ func TestRun_DriverStall(t *testing.T) {
 			}
 		}
 		if in := stopped.Instrument; in.StallMaxNS < int64(250*time.Millisecond) || in.Excluded < 600 {
-			t.Errorf("longest standstill %v, %d operations set aside, want 300 ms and those that were due in two of them",
+			t.Errorf("longest stall %v, %d operations excluded; want 300ms and at least 600",
 				time.Duration(in.StallMaxNS), in.Excluded)
 		}
 		return
@@ -52,8 +52,7 @@ func TestRun_DriverStall(t *testing.T) {
 	}
 }
 
-// driveSlowServer asks a server that takes 2 ms, and 10 ms for one operation in
-// 25.
+// driveSlowServer simulates a latency of 2 ms, and 10 ms for every 25th operation.
 func driveSlowServer(t *testing.T) *Recording {
 	p := plan()
 	p.Duration = 3 * time.Second
@@ -68,7 +67,7 @@ func driveSlowServer(t *testing.T) *Recording {
 	})
 }
 
-// childOutput keeps what a child prints, and tells when it says that it is running.
+// childOutput collects a child's output and signals when it prints "running".
 type childOutput struct {
 	text  strings.Builder
 	start chan struct{}

@@ -12,15 +12,13 @@ type unreachableError struct{ error }
 
 func (e unreachableError) Unwrap() error { return e.error }
 
-// checkQuorum checks each server and returns those that answer. If only a
-// minority is silent, the service still works, so we continue with a warning
-// for each silent server. It fails if no majority answers, and for every other
-// error.
+// checkQuorum checks each server and returns the reachable ones. An unreachable minority
+// only adds warnings. Any other error is fatal.
 func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (up []string, err error) {
 	var down []error
 	for _, addr := range addrs {
 		err := check(addr)
-		_, isDown := err.(unreachableError) // a wrapped unreachableError is about another server
+		_, isDown := err.(unreachableError) // if wrapped, it refers to another server
 		switch {
 		case isDown:
 			down = append(down, err)
@@ -35,9 +33,9 @@ func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (u
 			return nil, err
 		}
 		if 2*len(up) <= len(addrs) {
-			return nil, fmt.Errorf("%w; only %d of %d answer, and a majority must", err, len(up), len(addrs))
+			return nil, fmt.Errorf("%w; no quorum: only %d of %d are reachable", err, len(up), len(addrs))
 		}
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%v. The run goes on with the other %d of %d.", err, len(up), len(addrs)))
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%v. Continuing with the other %d of %d.", err, len(up), len(addrs)))
 	}
 	return up, nil
 }

@@ -28,16 +28,15 @@ func checkClientCert(server string, c *tls.Conn, tlsConfig *tls.Config) error {
 	return nil
 }
 
-// tlsAlerts are the TLS errors that servers report about our certificate, with
-// advice.
+// tlsAlerts maps the TLS alerts that servers send to advice.
 var tlsAlerts = []struct{ contains, advice string }{
-	{"tls: certificate required", "wants a certificate of ours: give it with --tls-cert FILE and --tls-key FILE"},
-	{"tls: unknown certificate authority", "does not know the authority of the certificate given with --tls-cert"},
-	{"tls: error decrypting message", "does not accept the certificate given with --tls-cert, or whoever signed it"},
-	{"tls: bad certificate", "does not accept the certificate given with --tls-cert"},
-	{"tls: expired certificate", "says that the certificate given with --tls-cert has expired"},
-	{"tls: unsupported certificate", "does not accept the certificate given with --tls-cert for this purpose"},
-	{"tls: protocol version not supported", "speaks no TLS from version 1.2 on"},
+	{"tls: certificate required", "requires a client certificate: set --tls-cert FILE and --tls-key FILE"},
+	{"tls: unknown certificate authority", "does not trust the CA of --tls-cert"},
+	{"tls: error decrypting message", "rejects --tls-cert or its issuer"},
+	{"tls: bad certificate", "rejects --tls-cert"},
+	{"tls: expired certificate", "rejects --tls-cert as expired"},
+	{"tls: unsupported certificate", "rejects --tls-cert for client authentication"},
+	{"tls: protocol version not supported", "does not support TLS 1.2 or later"},
 }
 
 // explainTLS explains why one side rejects the other's certificate. It returns
@@ -51,11 +50,11 @@ func explainTLS(server string, err error, tlsConfig *tls.Config) error {
 	)
 	switch {
 	case errors.As(err, &unknown) && tlsConfig.RootCAs == nil:
-		return fmt.Errorf("%s has a certificate by an authority that this machine does not know: give its CA with --tls-ca FILE", server)
+		return fmt.Errorf("%s has a certificate from an unknown authority: set --tls-ca FILE", server)
 	case errors.As(err, &unknown):
-		return fmt.Errorf("%s has a certificate that the CA given with --tls-ca has not signed: give the one that has", server)
+		return fmt.Errorf("%s has a certificate that is not signed by --tls-ca", server)
 	case errors.As(err, &host):
-		return fmt.Errorf("%s has a certificate that is not for %s: give its address by a name that it is for (%s)",
+		return fmt.Errorf("%s has a certificate that is not valid for %s: use one of its names (%s)",
 			server, host.Host, strings.Join(subjectAltNames(host.Certificate), ", "))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Errorf("%s has a certificate that has expired or is not valid yet: renew it", server)
@@ -69,9 +68,10 @@ func explainTLS(server string, err error, tlsConfig *tls.Config) error {
 	}
 	if strings.Contains(err.Error(), "tls: handshake failure") {
 		if len(tlsConfig.Certificates) == 0 {
-			return fmt.Errorf("%s breaks off the TLS handshake: if it wants a certificate of ours, give it with --tls-cert FILE and --tls-key FILE", server)
+			return fmt.Errorf("%s aborted the TLS handshake: if it requires a client certificate, "+
+				"set --tls-cert FILE and --tls-key FILE", server)
 		}
-		return fmt.Errorf("%s breaks off the TLS handshake: see its log", server)
+		return fmt.Errorf("%s aborted the TLS handshake: see its log", server)
 	}
 	return nil
 }

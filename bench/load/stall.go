@@ -10,25 +10,23 @@ import (
 	"lockcost/results"
 )
 
-// The poller or the ticker finds out when the driver stood still. The poller
-// notices that one of its turns took long. The ticker, used when the driver
-// sleeps, wakes each millisecond in the same way as the workers. Whatever
-// delays workers delays these too: a stopped process, a CPU that was taken
-// away, a stall of Go's runtime.
+// Driver stalls are detected by the poller, when an iteration takes too long, or else by a
+// ticker that wakes the same way as the workers. Both see whatever delays the workers:
+// SIGSTOP, CPU steal, a runtime pause.
 const (
 	stallTick = time.Millisecond
-	// minDriverStall is the shortest delay that counts as a pause. Shorter ones are
-	// ordinary lag. A pause may be measured up to one tick too short.
+	// minDriverStall is the shortest delay that counts as a stall rather than lag. A stall may
+	// be underestimated by up to one tick.
 	minDriverStall = time.Millisecond
 
 	sampleInterval = time.Millisecond // on average
 )
 
-// driverStall is a time in which the driver stood still.
+// driverStall is an interval in which the driver did not run.
 type driverStall struct{ from, to time.Duration }
 
-// stallTracker keeps each pause until all operations that overlapped it must have
-// been drained.
+// stallTracker retains each driver stall until all operations that overlapped it have been
+// drained.
 type stallTracker struct {
 	retention time.Duration
 	clock     *timer.Clock
@@ -36,13 +34,13 @@ type stallTracker struct {
 
 	mu       sync.Mutex
 	next     time.Duration // time of the next sample; 0 outside the window
-	observed time.Duration // pauses are known up to this time
+	observed time.Duration // stalls are known up to this time
 	recent   []driverStall
 	count    int64         // since the window began
-	longest  time.Duration // of those that are counted
+	longest  time.Duration // since the window began
 }
 
-// observe records a time in which nobody looked at the clock.
+// observe records a gap between two clock readings.
 func (p *stallTracker) observe(from, to time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -58,8 +56,7 @@ func (p *stallTracker) observe(from, to time.Duration) {
 	}
 }
 
-// list returns the pauses that are kept, and the current one if the driver may
-// be standing still now.
+// list returns the retained stalls, including one that may be in progress.
 func (p *stallTracker) list() []driverStall {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,7 +69,7 @@ func (p *stallTracker) list() []driverStall {
 	return listed
 }
 
-// reset starts the count again at the measured window, and begins to sample.
+// reset clears the counters and starts sampling.
 func (p *stallTracker) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,14 +86,14 @@ func (p *stallTracker) endWindow() {
 	p.next = 0
 }
 
-// record reports how often and how long the driver stood still in the window.
+// record stores the window's stall statistics.
 func (p *stallTracker) record(in *results.DriverStats) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
 }
 
-// ticker looks for pauses when the driver sleeps.
+// ticker detects stalls when the driver sleeps.
 type ticker struct {
 	timer timer.Timer
 	done  chan struct{}

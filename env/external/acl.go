@@ -22,9 +22,8 @@ func sentinelCommands(master string) [][]any {
 	}
 }
 
-// checkSentinelACL checks that a Sentinel's user may run all commands that
-// following the primary needs, and names the missing ones. Without them the
-// lock client would still work, but would notice a failover late.
+// checkSentinelACL names the ACL rules that the Sentinel user lacks. Without them the lock
+// client would still work, but would notice a failover late.
 func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	c := redis.NewClient(r.SentinelOptions(addr))
 	defer c.Close()
@@ -48,12 +47,11 @@ func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	if aclRules == nil {
 		return nil
 	}
-	return fmt.Errorf("%s does not allow the user that was given all that is needed: try ACL SETUSER <user> %s",
+	return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s",
 		server, strings.Join(aclRules, " "))
 }
 
-// subscribe subscribes to the messages that tell the lock client about a
-// failover.
+// subscribe subscribes to the failover events that go-redis uses.
 func subscribe(ctx context.Context, c *redis.Client) error {
 	s := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done")
 	defer s.Close()
@@ -63,8 +61,7 @@ func subscribe(ctx context.Context, c *redis.Client) error {
 
 var deniedCommand = regexp.MustCompile(`'([^']+)' command`)
 
-// missingACLRule returns the ACL rule that would allow what err says is
-// forbidden. It is "" if err is about something else.
+// missingACLRule returns the rule that would fix a NOPERM error, or "" for other errors.
 func missingACLRule(err error) string {
 	if !redis.IsPermissionError(err) {
 		return ""
@@ -75,5 +72,5 @@ func missingACLRule(err error) string {
 	if strings.Contains(err.Error(), "channel") {
 		return "&+switch-master &+replica-reconf-done"
 	}
-	return "and what it says: " + firstLine(err.Error())
+	return "with a rule for: " + firstLine(err.Error())
 }
