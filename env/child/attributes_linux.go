@@ -2,11 +2,11 @@ package child
 
 import "syscall"
 
-// diesWithParent tells whether the kernel ends a child when we end.
+// diesWithParent reports whether the kernel can kill a child when its parent exits.
 const diesWithParent = true
 
-// attributes make the kernel kill the child when we end. This stops working if
-// the program changes its own user, so start it as the right user.
+// attributes sets the parent-death signal. The kernel clears it on setuid, so the child
+// must start as its final user.
 func attributes(o Options) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: o.NewGroup, Pdeathsig: syscall.SIGKILL, Credential: o.Credential}
 }

@@ -4,8 +4,7 @@ package child
 
 import "syscall"
 
-// diesWithParent tells whether the kernel ends a child when we end. This system
-// has no signal for that.
+// diesWithParent is false because only Linux has a parent-death signal.
 const diesWithParent = false
 
 func attributes(o Options) *syscall.SysProcAttr {

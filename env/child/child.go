@@ -1,5 +1,4 @@
-// Package child starts processes that end when this process ends, even if it
-// crashes.
+// Package child starts processes that never outlive this one, even if it crashes.
 package child
 
 import (
@@ -12,18 +11,17 @@ import (
 	"lockcost/env/placement"
 )
 
-// Options say how a child runs.
+// Options configure a child process.
 type Options struct {
-	CPUs   []int // pins the child; empty means all CPUs that this process had at first
+	CPUs   []int // CPU affinity; empty means this process's original affinity
 	Policy placement.Policy
-	// NewGroup gives the child its own process group, so that Ctrl-C in a
-	// terminal does not reach it.
+	// NewGroup gives the child its own process group, so that Ctrl-C does not reach it.
 	NewGroup   bool
-	Credential *syscall.Credential // the child's user; nil for ours
+	Credential *syscall.Credential // nil means the current user
 }
 
-// Start starts cmd. The channel is closed when the child has ended; then
-// cmd.ProcessState says how. Do not call cmd.Wait.
+// Start starts cmd. The channel is closed once the child has exited and cmd.ProcessState
+// is set. Do not call cmd.Wait.
 func Start(cmd *exec.Cmd, o Options) (exited <-chan struct{}, err error) {
 	cmd.SysProcAttr = attributes(o)
 	started, done := make(chan error, 1), make(chan struct{})
@@ -31,14 +29,13 @@ func Start(cmd *exec.Cmd, o Options) (exited <-chan struct{}, err error) {
 	return done, <-started
 }
 
-// supervise starts the child and waits for its end on the same thread. On Linux a
-// child inherits this thread's CPUs and priority, and is killed when the thread
-// ends.
+// supervise starts the child and waits for it on the same thread. On Linux a child
+// inherits that thread's affinity and priority, and is killed when the thread exits.
 func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struct{}) {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
 	defer close(done)
 	if err := placement.ConfigureThread(o.CPUs, o.Policy); err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		started <- fmt.Errorf("placing it: %w", err)
+		started <- fmt.Errorf("setting CPU affinity and priority: %w", err)
 		return
 	}
 	if err := cmd.Start(); err != nil {

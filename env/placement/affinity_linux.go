@@ -13,8 +13,8 @@ import (
 // Allowed returns the CPUs that the calling thread may run on, ascending.
 func Allowed() ([]int, error) { return Affinity(0) }
 
-// Affinity returns the CPUs that a thread may run on, ascending. A process's id means
-// its first thread; 0 means the calling thread.
+// Affinity returns the CPUs that a thread may run on, ascending. A process ID means its
+// main thread; 0 means the calling thread.
 func Affinity(pid int) ([]int, error) {
 	var set unix.CPUSet
 	if err := unix.SchedGetaffinity(pid, &set); err != nil {
@@ -29,10 +29,9 @@ func Affinity(pid int) ([]int, error) {
 	return cpus, nil
 }
 
-// ConfigureThread pins the calling thread to cpus and sets its priority. Without cpus
-// the thread gets all CPUs that this process had at first. Threads and
-// processes that it starts inherit both. The goroutine must have locked its
-// thread. If we may not set the priority, it stays ordinary.
+// ConfigureThread sets the affinity and priority of the calling thread, which must be
+// locked. Its children inherit both. Empty cpus means the process's original affinity. A
+// priority that is not permitted falls back to Normal.
 func ConfigureThread(cpus []int, policy Policy) error {
 	if p := Current(); len(cpus) == 0 && p.Pinned {
 		cpus = append(slices.Clone(p.Driver), p.Servers...)
@@ -53,14 +52,14 @@ func ConfigureThread(cpus []int, policy Policy) error {
 		return nil
 	case policy == Idle:
 		if err := setScheduler(unix.SCHED_IDLE, 0); err != nil {
-			return fmt.Errorf("sched_setattr to the lowest priority: %w", err)
+			return fmt.Errorf("sched_setattr to SCHED_IDLE: %w", err)
 		}
 		return nil
 	case !hasHighPriority() && !hasPolicy(unix.SCHED_RR) && !hasPolicy(unix.SCHED_IDLE):
 		return nil
 	}
 	if err := setScheduler(unix.SCHED_NORMAL, 0); err != nil {
-		return fmt.Errorf("sched_setattr to ordinary priority: %w", err)
+		return fmt.Errorf("sched_setattr to SCHED_NORMAL: %w", err)
 	}
 	return nil
 }
@@ -70,25 +69,25 @@ func setScheduler(policy, priority uint32) error {
 	return unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0)
 }
 
-// raisePriority gives the calling thread the highest ordinary priority.
+// raisePriority gives the calling thread the lowest nice value.
 func raisePriority() error { return unix.Setpriority(unix.PRIO_PROCESS, 0, minNice) }
 
 const minNice = -20
 
-// hasHighPriority tells whether the calling thread has that priority.
+// hasHighPriority reports whether raisePriority is in effect.
 func hasHighPriority() bool {
 	attr, err := unix.SchedGetAttr(0, 0)
 	return err == nil && attr.Policy == unix.SCHED_NORMAL && attr.Nice == minNice
 }
 
-// hasPolicy tells whether the calling thread has a scheduling policy.
+// hasPolicy reports whether the calling thread has the scheduling policy.
 func hasPolicy(policy uint32) bool {
 	attr, err := unix.SchedGetAttr(0, 0)
 	return err == nil && attr.Policy == policy
 }
 
-// execPinned executes this program again on cpus, with mark added to its
-// environment. It returns only if that fails.
+// execPinned re-executes this program on cpus, with envVar added to its environment. It
+// returns only on failure.
 func execPinned(cpus []int, envVar string) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -99,17 +98,16 @@ func execPinned(cpus []int, envVar string) error {
 	if err := ConfigureThread(cpus, Normal); err != nil {
 		return err
 	}
-	// The kernel's own threads, above all the file system's, run on every CPU.
-	// We have seen them delay the driver's operations by 3 to 7 ms. If we may
-	// not have priority over them, Current says so. We do not use real-time
-	// priority, because a driver that polls would use up its share: the kernel
-	// then takes the CPU away for 50 ms of each second (sched_rt_runtime_us).
+	// Kernel threads, mainly the file system's, run on every CPU and can delay the driver by 3
+	// to 7 ms. Current reports a failure to raise the priority. Real-time priority would be
+	// worse: a polling driver would be throttled for 50 ms of every second
+	// (sched_rt_runtime_us).
 	_ = raisePriority()
-	// Do not use os.Args[0], which may be relative to another folder, or
-	// os.Executable, whose file may be gone after go run or a rebuild.
+	// os.Args[0] may be relative to another directory, and os.Executable may have been deleted
+	// by go run or a rebuild.
 	err = syscall.Exec("/proc/self/exe", os.Args, append(os.Environ(), envVar))
 	if restoreErr := ConfigureThread(before, Normal); restoreErr != nil {
-		return fmt.Errorf("executing again: %w; and then %w", err, restoreErr)
+		return fmt.Errorf("re-executing: %w; restoring the affinity: %w", err, restoreErr)
 	}
-	return fmt.Errorf("executing again: %w", err)
+	return fmt.Errorf("re-executing: %w", err)
 }

@@ -1,10 +1,8 @@
-// Package placement divides the CPUs between the driver and the servers, and
-// moves the driver to its own.
+// Package placement pins the driver and the servers to disjoint CPUs.
 //
-// The scheduler's choice of CPUs decides the smallest time that we can measure.
-// A PING takes only a fifth of the time if the server happens to run on the
-// driver's CPU, and this changes from minute to minute. So the driver and the
-// servers get different CPUs if there are at least two.
+// Without pinning, the scheduler dominates small latencies: a PING is five times faster
+// while the server happens to share the driver's CPU, and that changes from minute to
+// minute.
 package placement
 
 import (
@@ -16,24 +14,20 @@ import (
 )
 
 const (
-	// PinEnv is the environment variable that disables placement if it is
-	// "off".
+	// PinEnv is the environment variable that disables pinning when set to "off".
 	PinEnv = "LOCKCOST_PIN"
-	// placementEnv is the environment variable that carries the division to the
-	// second execution: the driver's CPUs, a slash, the servers' CPUs. If it is
-	// set, this is the second execution.
+	// placementEnv passes "driver CPUs/server CPUs" to the re-executed process.
 	placementEnv = "LOCKCOST_PLACED"
 )
 
-// Placement says where the driver and the servers should run.
+// Placement is the assignment of CPUs to the driver and the servers.
 type Placement struct {
 	Pinned bool // the driver runs only on Driver, and no server does
-	// HighPriority tells whether the driver's threads have priority over all
-	// ordinary threads on its CPUs (nice -20). The servers never have it.
+	// HighPriority reports whether the driver runs at nice -20.
 	HighPriority bool
 	Driver       []int  // CPUs of the driver, ascending
 	Servers      []int  // CPUs of the servers, ascending; the same as Driver if not Pinned
-	Note         string // what is not pinned, and why; "" if everything is
+	Note         string // why pinning or priority is unavailable, if it is
 }
 
 // Pin returns the CPUs for the servers, or none if the driver is not pinned.
@@ -44,14 +38,14 @@ func (p Placement) Pin() []int {
 	return p.Servers
 }
 
-// Policy is a thread's priority over others on its CPUs.
+// Policy is a thread's scheduling policy.
 type Policy int
 
 // The policies (sched(7)).
 const (
 	Normal       Policy = iota // SCHED_OTHER
 	HighPriority               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
-	Realtime                   // SCHED_RR: before all of those, but not for long; needs the same rights
+	Realtime                   // SCHED_RR; needs the same privileges
 	Idle                       // SCHED_IDLE: runs only while no other thread wants the CPU
 )
 
@@ -72,15 +66,12 @@ func Split(cpus []int) (driver, servers []int) {
 	return cpus[:n:n], cpus[n:]
 }
 
-// Enter pins this process to the driver's CPUs. It executes the program again,
-// with the same arguments, from a thread that is already pinned. So all threads
-// of Go's runtime inherit the CPUs, and GOMAXPROCS fits them. If permitted, it
-// also gives the driver priority there.
+// Enter pins this process to the driver's CPUs and raises its priority if permitted. It
+// re-executes the program from a pinned thread, so that all runtime threads inherit the
+// affinity and GOMAXPROCS matches it.
 //
-// Call it first in main or TestMain, before you open files or start goroutines.
-// It returns nil in the second execution, and if there is nothing to do: one
-// CPU, LOCKCOST_PIN=off, or a system that cannot pin. After an error the
-// process continues unpinned.
+// Call it first in main or TestMain. It returns nil in the re-executed process and when
+// pinning is disabled or impossible. After an error the process continues unpinned.
 func Enter() error {
 	if disabled() || os.Getenv(placementEnv) != "" {
 		return nil
@@ -91,12 +82,12 @@ func Enter() error {
 	}
 	driver, servers := Split(cpus)
 	if err := execPinned(driver, placementEnv+"="+Format(driver)+"/"+Format(servers)); err != nil {
-		return fmt.Errorf("confining the driver to CPU %s: %w", Format(driver), err)
+		return fmt.Errorf("pinning the driver to CPU %s: %w", Format(driver), err)
 	}
 	return nil
 }
 
-// Current tells where this process runs, and where its servers should run.
+// Current returns the placement that is in effect.
 func Current() Placement {
 	cpus, err := Allowed()
 	if err != nil {
@@ -110,23 +101,23 @@ func Current() Placement {
 	case placed && slices.Equal(driver, cpus):
 		p = Placement{Pinned: true, Driver: driver, Servers: servers, HighPriority: hasHighPriority()}
 		if !p.HighPriority {
-			p.Note = "the driver has no priority on its CPUs, which needs root or CAP_SYS_NICE: the kernel's own work may delay it for milliseconds"
+			p.Note = "cannot raise the driver's priority without CAP_SYS_NICE: kernel threads may stall it"
 		}
 		return p
 	case placed:
-		p.Note = fmt.Sprintf("driver and servers are not pinned: the driver was placed on CPU %s and is now on %s",
+		p.Note = fmt.Sprintf("driver and servers are not pinned: the affinity changed from CPU %s to %s",
 			Format(driver), Format(cpus))
 	case len(cpus) < 2:
 		p.Note = "driver and servers are not pinned: they share the only CPU"
 	default:
-		p.Note = "driver and servers are not pinned: the process was not placed when it started"
+		p.Note = "driver and servers are not pinned: no affinity was set at startup"
 	}
 	return p
 }
 
 func disabled() bool { return os.Getenv(PinEnv) == "off" }
 
-// Format writes CPU numbers for taskset: 0,2,3. No CPUs give "".
+// Format formats a CPU list as taskset does: 0,2,3.
 func Format(cpus []int) string {
 	var s []string
 	for _, c := range cpus {
@@ -135,7 +126,7 @@ func Format(cpus []int) string {
 	return strings.Join(s, ",")
 }
 
-// Parse reads what Format writes.
+// Parse is the inverse of Format.
 func Parse(s string) ([]int, error) {
 	var cpus []int
 	if s == "" {

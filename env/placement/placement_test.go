@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// helperEnv makes this test binary behave as a program that places itself.
+// helperEnv makes the test binary call Enter and print its placement.
 const helperEnv = "PLACEMENT_TEST_HELPER"
 
 func TestMain(m *testing.M) {
@@ -81,8 +81,9 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 		}
 		return
 	}
-	if !out.Pinned || (out.Note == "") != out.HighPriority || !slices.Equal(out.Driver, driver) || !slices.Equal(out.Servers, servers) {
-		t.Errorf("placed as %+v, want driver %v and servers %v", out.Placement, driver, servers)
+	if !out.Pinned || (out.Note == "") != out.HighPriority || !slices.Equal(out.Driver, driver) ||
+		!slices.Equal(out.Servers, servers) {
+		t.Errorf("got %+v, want driver %v and servers %v", out.Placement, driver, servers)
 	}
 	if out.Procs > len(driver) {
 		t.Errorf("GOMAXPROCS is %d on %d CPUs", out.Procs, len(driver))
@@ -97,7 +98,7 @@ func TestEnter_Disabled(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out.Pinned || len(out.Pin()) != 0 || !strings.Contains(out.Note, PinEnv) {
-		t.Errorf("switched off: %+v", out.Placement)
+		t.Errorf("got %+v, want unpinned", out.Placement)
 	}
 }
 
@@ -106,7 +107,7 @@ func TestCurrent_StalePlacement(t *testing.T) {
 	t.Setenv(placementEnv, "9998/9999")
 	p := Current()
 	if p.Pinned || !slices.Equal(p.Driver, cpus) || !strings.Contains(p.Note, "9998") {
-		t.Errorf("a foreign marker gave %+v", p)
+		t.Errorf("got %+v, want unpinned with a note on the stale CPUs", p)
 	}
 }
 

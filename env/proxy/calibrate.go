@@ -13,53 +13,50 @@ import (
 
 const (
 	maxCalibrationRounds = 4
-	calibrationTolerance = 15 * time.Microsecond // no further round
+	calibrationTolerance = 15 * time.Microsecond
 
-	roundTrips = 160                    // in a round, unless they take too long
-	roundTime  = 500 * time.Millisecond // for a round, or for one trip on each connection
-	// Long trips run on several connections at once: one more for each
-	// probeSpacing of the round trip.
+	roundTrips = 160                    // per round, capped by roundTime
+	roundTime  = 500 * time.Millisecond // exceeded only to probe once per connection
+	// Long RTTs are probed concurrently, with one connection per probeSpacing.
 	probeSpacing   = time.Millisecond
 	maxConnections = 16
 
-	// There is a pause between two trips, as between real requests, because an
-	// idle CPU takes longer to answer.
+	// Probes are spaced like real requests, because an idle CPU responds more slowly.
 	probeInterval = 200 * time.Microsecond
 	probeJitter   = 400 * time.Microsecond
 )
 
-// calibrate finds and sets the delay with which a round trip through the first
-// link takes rtt longer than one around it.
-func (h *controller) calibrate(ctx context.Context, rtt time.Duration) (Calibration, error) {
+// calibrate finds and applies the one-way delay that adds rtt to the median round trip to
+// the first target.
+func (ctl *controller) calibrate(ctx context.Context, rtt time.Duration) (Calibration, error) {
 	c := Calibration{RTT: rtt}
-	h.relay.SetDelay(0, 0)
+	ctl.relay.SetDelay(0, 0)
 	var err error
-	if c.Overhead, err = h.measure(ctx, 0); err != nil {
+	if c.Overhead, err = ctl.measure(ctx, 0); err != nil {
 		return c, err
 	}
 	if rtt < c.Overhead {
-		return c, h.tooShort(rtt, c.Overhead)
+		return c, ctl.tooShort(rtt, c.Overhead)
 	}
-	minimum, err := h.converge(ctx, &c)
+	minimum, err := ctl.converge(ctx, &c)
 	if err != nil {
 		return c, err
 	}
 	if rtt < minimum {
-		return c, h.tooShort(rtt, minimum)
+		return c, ctl.tooShort(rtt, minimum)
 	}
-	h.relay.SetDelay(c.OneWay, 0)
+	ctl.relay.SetDelay(c.OneWay, 0)
 	return c, nil
 }
 
-// converge tries several delays, each corrected by the result of the previous
-// one, and keeps the best in c. It returns the shortest possible round trip:
-// what a trip takes beyond its two delays. That is more than without any delay,
-// because then the link does not wait for a timer.
-func (h *controller) converge(ctx context.Context, c *Calibration) (minimum time.Duration, err error) {
+// converge iteratively corrects the delay and stores the best one in c. It returns the
+// minimum achievable RTT: the proxy's overhead including its timer wake-ups, which
+// c.Overhead does not contain.
+func (ctl *controller) converge(ctx context.Context, c *Calibration) (minimum time.Duration, err error) {
 	oneWay := (c.RTT - c.Overhead) / 2
 	for round := range maxCalibrationRounds {
-		h.relay.SetDelay(oneWay, 0)
-		seen, err := h.measure(ctx, c.RTT)
+		ctl.relay.SetDelay(oneWay, 0)
+		seen, err := ctl.measure(ctx, c.RTT)
 		if err != nil {
 			return 0, err
 		}
@@ -72,7 +69,7 @@ func (h *controller) converge(ctx context.Context, c *Calibration) (minimum time
 		if c.deviation() <= calibrationTolerance {
 			break
 		}
-		// A delay below 0 may be due to noise, so try the same one again.
+		// A negative delay may be noise, so repeat the current one.
 		if next := oneWay + (c.RTT-seen)/2; next > 0 {
 			oneWay = next
 		}
@@ -80,14 +77,14 @@ func (h *controller) converge(ctx context.Context, c *Calibration) (minimum time
 	return minimum, nil
 }
 
-func (h *controller) tooShort(rtt, minimum time.Duration) error {
-	return fmt.Errorf("a round trip of %v is less than the %v that the link to %s takes by itself: ask for no less than that, or for 0, which goes without a link",
-		rtt, minimum.Round(time.Microsecond), h.targets.direct)
+func (ctl *controller) tooShort(rtt, minimum time.Duration) error {
+	return fmt.Errorf("RTT %v is below the %v overhead of the proxy to %s: use at least that, or 0 for no proxy",
+		rtt, minimum.Round(time.Microsecond), ctl.targets.direct)
 }
 
-// measure returns how much longer a round trip of about rtt takes through the
-// first link than around it (medians).
-func (h *controller) measure(ctx context.Context, rtt time.Duration) (time.Duration, error) {
+// measure returns the median proxied RTT minus the median direct RTT. rtt is the expected
+// result, which sizes the sample.
+func (ctl *controller) measure(ctx context.Context, rtt time.Duration) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the connections
 	connections := min(max(rtt/probeSpacing, 1), maxConnections)
@@ -100,8 +97,8 @@ func (h *controller) measure(ctx context.Context, rtt time.Duration) (time.Durat
 	for i := range connections {
 		g.Go(func() error {
 			p := proberPair{
-				proxied: prober{addr: h.targets.proxied, probe: h.targets.probe},
-				direct:  prober{addr: h.targets.direct, probe: h.targets.probe},
+				proxied: prober{addr: ctl.targets.proxied, probe: ctl.targets.probe},
+				direct:  prober{addr: ctl.targets.direct, probe: ctl.targets.probe},
 			}
 			return p.run(ctx, int(trips), rtt*i/connections, &proxied, &direct)
 		})
@@ -110,7 +107,7 @@ func (h *controller) measure(ctx context.Context, rtt time.Duration) (time.Durat
 	return proxied.quantiles().P50 - direct.quantiles().P50, err
 }
 
-// proberPair asks through the link and directly, in turn.
+// proberPair alternates proxied and direct probes.
 type proberPair struct{ proxied, direct prober }
 
 func (p *proberPair) run(ctx context.Context, trips int, begin time.Duration, proxied, direct *reservoir) error {

@@ -7,9 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// conn is a forwarded connection: its two ends, and a way in each direction.
-// When one side stops sending, both ways close after its data has arrived,
-// because neither Redis nor MySQL closes only one direction.
+// conn is a proxied connection. Half-close is not propagated, because neither Redis nor
+// MySQL uses it: EOF on one stream closes both, once that stream has drained.
 type conn struct {
 	relay      *relay
 	listener   *listener
@@ -19,25 +18,24 @@ type conn struct {
 	streams    [2]stream   // request and reply
 }
 
-// endpoint is one side of a connection.
+// endpoint is one socket of a conn.
 type endpoint struct {
 	conn       *conn
 	fd         int     // none if the server is not connected
 	watched    uint32  // the events that the poller watches
-	peerClosed bool    // it has closed, but we may not have read all its data
-	out, in    *stream // the way that starts here, and the one that ends here
+	peerClosed bool    // unread data may remain
+	out, in    *stream // the streams from and to this socket
 }
 
-// forward accepts a client's connection, and forwards it once the server is
-// connected.
-func (d *listener) forward(client int) {
-	c := &conn{relay: d.relay, listener: d, connecting: true}
+// forward starts proxying an accepted connection.
+func (l *listener) forward(client int) {
+	c := &conn{relay: l.relay, listener: l, connecting: true}
 	for i, fd := range []int{client, none} {
 		c.streams[i] = stream{conn: c, direction: direction(i), from: &c.endpoints[i], to: &c.endpoints[1-i], heapIndex: none}
 		c.endpoints[i] = endpoint{conn: c, fd: fd, out: &c.streams[i], in: &c.streams[1-i]}
 	}
-	d.relay.register(client, &c.endpoints[0])
-	d.conns[c] = struct{}{}
+	l.relay.register(client, &c.endpoints[0])
+	l.conns[c] = struct{}{}
 	if setNoDelay(client) != nil {
 		c.close()
 		return
@@ -45,10 +43,10 @@ func (d *listener) forward(client int) {
 	c.dial()
 }
 
-// pending tells whether we have not begun to connect to the server.
+// pending reports whether the server has not been dialed yet.
 func (c *conn) pending() bool { return c.connecting && c.endpoints[1].fd == none }
 
-// dial begins to connect to the server, unless requests are held back.
+// dial starts connecting to the server, unless requests are held.
 func (c *conn) dial() {
 	if c.streams[request].held() {
 		c.watch()
@@ -113,25 +111,25 @@ func (e *endpoint) ready(events uint32, at time.Duration) error {
 	return nil
 }
 
-// finished tells whether an end will send nothing more than it has sent already.
+// finished reports whether the peer will send no more data.
 func (e *endpoint) finished() bool { return e.peerClosed || e.out.eof || e.in.discarding }
 
-// closeIfFinished closes the connection if both its ends are gone and no data on its
-// way would close it later.
+// closeIfFinished closes the connection if both peers are finished and no queued EOF would
+// close it later.
 func (c *conn) closeIfFinished() {
 	if c.pending() && c.endpoints[0].peerClosed {
 		c.close()
 		return
 	}
 	for i := range c.endpoints {
-		if w := &c.streams[i]; !c.endpoints[i].finished() || !w.held() && (!w.eof || w.chunks.length > 0) {
+		if s := &c.streams[i]; !c.endpoints[i].finished() || !s.held() && (!s.eof || s.chunks.length > 0) {
 			return
 		}
 	}
 	c.close()
 }
 
-// watch tells the poller which events both ends need.
+// watch updates the poller's interest set for both sockets.
 func (c *conn) watch() {
 	for i := range c.endpoints {
 		e := &c.endpoints[i]
@@ -147,7 +145,7 @@ func (c *conn) watch() {
 	}
 }
 
-// wantedEvents returns the events that an end needs now.
+// wantedEvents returns the epoll events to wait for.
 func (e *endpoint) wantedEvents() (events uint32) {
 	switch c := e.conn; {
 	case c.pending():
@@ -159,7 +157,7 @@ func (e *endpoint) wantedEvents() (events uint32) {
 	}
 	switch {
 	case e.out.eof:
-	case e.out.held() && !e.peerClosed: // leave what it sends in the socket's buffer
+	case e.out.held() && !e.peerClosed: // leave the data in the socket buffer
 		events |= unix.EPOLLRDHUP
 	case !e.out.held() && !e.out.full:
 		events |= unix.EPOLLIN
@@ -170,16 +168,16 @@ func (e *endpoint) wantedEvents() (events uint32) {
 	return events
 }
 
-// unschedule removes both ways from the waiting queue. Call adapt afterwards.
+// unschedule removes both streams from the heap. Call applyState afterwards.
 func (c *conn) unschedule() {
 	for i := range c.streams {
-		if w := &c.streams[i]; w.heapIndex != none {
-			heap.Remove(&c.relay.scheduled, w.heapIndex)
+		if s := &c.streams[i]; s.heapIndex != none {
+			heap.Remove(&c.relay.scheduled, s.heapIndex)
 		}
 	}
 }
 
-// applyState applies the door's new state.
+// applyState applies the listener's new state.
 func (c *conn) applyState() {
 	if c.listener.state.HoldFrom == "" {
 		c.streams[request].matched = false
@@ -203,8 +201,7 @@ func (c *conn) reset() {
 	c.close()
 }
 
-// close closes both sides at once and discards the data on its way. Closing
-// twice is harmless.
+// close closes both sockets and discards in-flight data. It is idempotent.
 func (c *conn) close() {
 	if c.closed {
 		return

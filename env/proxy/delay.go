@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// delay is how long chunks are held back: oneWay, or with jitter a random time
-// between oneWay-jitter/2 and oneWay+jitter/2, but never below 0.
+// delay is uniformly distributed in oneWay ± jitter/2, clamped at 0.
 type delay struct {
 	oneWay, jitter time.Duration
 }

@@ -1,10 +1,9 @@
 package proxy
 
-// initialCapacity is the first size of a ring. It doubles when it is full.
 const initialCapacity = 64
 
-// fifo is a ring that grows. When it is empty it starts again from the
-// beginning, so that little traffic uses little memory.
+// fifo is a growable ring buffer. It rewinds when empty, so that light traffic touches
+// little memory.
 type fifo[T any] struct {
 	ring          []T
 	first, length int
@@ -27,7 +26,7 @@ func (f *fifo[T]) push(items ...T) {
 
 func (f *fifo[T]) head() *T { return &f.ring[f.first] }
 
-// front returns the first n items, or fewer if the ring's end comes first.
+// front returns the first n items, or fewer if they wrap around.
 func (f *fifo[T]) front(n int) []T { return f.ring[f.first:min(f.first+n, len(f.ring))] }
 
 // drop removes the first n items.

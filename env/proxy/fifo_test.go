@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A fifo is compared with a slice that does the same.
+// A slice serves as the model.
 func TestFIFO_Order(t *testing.T) {
 	var f fifo[int]
 	var want []int
@@ -22,7 +22,7 @@ func TestFIFO_Order(t *testing.T) {
 		for range rand.N(4) {
 			front := f.front(rand.N(f.length + 1))
 			if !slices.Equal(front, want[:len(front)]) {
-				t.Fatalf("in front are %v, want %v", front, want[:len(front)])
+				t.Fatalf("front = %v, want %v", front, want[:len(front)])
 			}
 			f.drop(len(front))
 			want = want[len(front):]

@@ -12,15 +12,15 @@ import (
 )
 
 func TestHold_BlocksOneDirection(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-		b.set(t, d.hold)
+	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+		f.set(t, d.hold)
 		send(t, from, "first ")
-		send(t, to, "the other way")
-		expect(t, from, "the other way")
+		send(t, to, "reverse")
+		expect(t, from, "reverse")
 		expectSilence(t, to)
-		b.control.mustEcho(t, "is the other link whole?")
+		f.control.mustEcho(t, "unaffected")
 		send(t, from, "second")
-		b.set(t, proxy.State{})
+		f.set(t, proxy.State{})
 		expect(t, to, "first second")
 		send(t, from, " third")
 		expect(t, to, " third")
@@ -28,27 +28,27 @@ func TestHold_BlocksOneDirection(t *testing.T) {
 }
 
 func TestHoldFrom_DeliversAfterClientCloses(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-		b.set(t, proxy.State{HoldFrom: "COMMIT"})
+	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+		f.set(t, proxy.State{HoldFrom: "COMMIT"})
 		send(t, from, "UPDATE")
 		expect(t, to, "UPDATE")
 		send(t, from, "COMMIT")
 		if d.hold.HoldRequests { // replies are never held
 			from.Close()
 			expectSilence(t, to)
-			b.set(t, proxy.State{})
+			f.set(t, proxy.State{})
 		}
 		expect(t, to, "COMMIT")
 	})
 }
 
 func TestHold_KeepsInFlightData(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-		b.sendInFlight(t, from, "under way")
-		b.set(t, d.hold)
+	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+		f.sendInFlight(t, from, "in flight")
+		f.set(t, d.hold)
 		expectSilence(t, to)
-		b.set(t, proxy.State{})
-		expect(t, to, "under way")
+		f.set(t, proxy.State{})
+		expect(t, to, "in flight")
 	})
 }
 
@@ -61,68 +61,68 @@ func TestHold_DelaysEOF(t *testing.T) {
 		{"reset", func(from *net.TCPConn) error { return errors.Join(from.SetLinger(0), from.Close()) }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-				b.sendInFlight(t, from, "under way, ")
-				b.set(t, d.hold)
+			eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+				f.sendInFlight(t, from, "in flight, ")
+				f.set(t, d.hold)
 				send(t, from, "held, ")
 				if tc.name == "reset" {
-					b.sync(t) // it has arrived in the relay's socket
+					f.sync(t) // it has arrived in the relay's socket
 				}
 				if err := tc.end(from); err != nil {
 					t.Fatal(err)
 				}
-				b.sync(t)
+				f.sync(t)
 				expectSilence(t, to)
-				send(t, to, "to nobody") // the answer is a reset
-				b.sync(t)
-				send(t, to, "to nobody")
+				send(t, to, "discarded") // triggers a reset
+				f.sync(t)
+				send(t, to, "discarded")
 				expectSilence(t, to)
-				b.set(t, proxy.State{})
-				expect(t, to, "under way, held, ")
+				f.set(t, proxy.State{})
+				expect(t, to, "in flight, held, ")
 				if n, err := to.Read(make([]byte, 1)); n > 0 || err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-					t.Errorf("after the end: %d bytes, %v", n, err)
+					t.Errorf("got %d bytes, %v, want a closed connection", n, err)
 				}
 			})
 		})
 	}
 }
 
-// The end of a direction that is not held arrives, after the last data.
 func TestHold_EOFInOppositeDirection(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-		b.set(t, d.hold)
+	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+		f.set(t, d.hold)
 		send(t, from, "lost")
-		send(t, to, "farewell")
+		send(t, to, "bye")
 		to.Close()
-		expect(t, from, "farewell")
+		expect(t, from, "bye")
 		if n, err := from.Read(make([]byte, 1)); err == nil {
-			t.Errorf("after the end: %d bytes, %v", n, err)
+			t.Errorf("got %d bytes, %v, want a closed connection", n, err)
 		}
 	})
 }
 
 func TestHold_FreesClosedConnections(t *testing.T) {
 	both := proxy.State{HoldRequests: true, HoldReplies: true}
-	for name, hold := range map[string]proxy.State{"requests": directions[0].hold, "replies": directions[1].hold, "both": both} {
+	for name, hold := range map[string]proxy.State{"requests": directions[0].hold, "replies": directions[1].hold,
+		"both": both} {
 		for _, first := range []string{"client", "server"} {
 			t.Run(name+" "+first+" first", func(t *testing.T) {
-				b := newFixture(t)
-				b.sync(t)
+				f := newFixture(t)
+				f.sync(t)
 				before := openFiles(t)
 				for range 10 {
-					client, server := b.connect(t)
-					b.set(t, hold)
+					client, server := f.connect(t)
+					f.set(t, hold)
 					ends := map[string]net.Conn{"client": client, "server": server}
 					send(t, client, "request")
 					send(t, server, "reply")
-					b.sync(t)
+					f.sync(t)
 					ends[first].Close()
-					b.sync(t)
+					f.sync(t)
 					client.Close()
 					server.Close()
-					b.set(t, hold) // changes nothing
+					f.set(t, hold) // changes nothing
 					awaitOpenFiles(t, before)
-					b.set(t, proxy.State{})
+					f.set(t, proxy.State{})
 				}
 			})
 		}
@@ -130,23 +130,23 @@ func TestHold_FreesClosedConnections(t *testing.T) {
 }
 
 func TestHold_NewConnection(t *testing.T) {
-	b := newFixture(t)
-	b.sync(t)
+	f := newFixture(t)
+	f.sync(t)
 	before := openFiles(t)
-	b.set(t, directions[0].hold)
-	open, closed := dial(t, b.relay.Addrs()[0]).conn, dial(t, b.relay.Addrs()[0]).conn
+	f.set(t, directions[0].hold)
+	open, closed := dial(t, f.relay.Addrs()[0]).conn, dial(t, f.relay.Addrs()[0]).conn
 	send(t, open, "request")
-	send(t, closed, "of one who has left")
-	b.sync(t)
+	send(t, closed, "abandoned")
+	f.sync(t)
 	closed.Close()
-	awaitOpenFiles(t, before+2) // the two of the connection that stays
-	b.expectNoConnection(t)
+	awaitOpenFiles(t, before+2) // both sockets of the open connection
+	f.expectNoConnection(t)
 	expectSilence(t, open)
-	b.set(t, proxy.State{})
-	if err := b.listener.SetDeadline(time.Time{}); err != nil {
+	f.set(t, proxy.State{})
+	if err := f.listener.SetDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	server, err := b.listener.Accept()
+	server, err := f.listener.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,18 +154,18 @@ func TestHold_NewConnection(t *testing.T) {
 	expect(t, server, "request")
 	send(t, server, "reply")
 	expect(t, open, "reply")
-	b.expectNoConnection(t)
+	f.expectNoConnection(t)
 }
 
 func TestHold_ConnectionRefused(t *testing.T) {
-	b := newFixture(t)
-	b.listener.Close()
-	b.set(t, directions[1].hold)
-	conn := dial(t, b.relay.Addrs()[0]).conn
+	f := newFixture(t)
+	f.listener.Close()
+	f.set(t, directions[1].hold)
+	conn := dial(t, f.relay.Addrs()[0]).conn
 	send(t, conn, "request")
-	b.sync(t)
+	f.sync(t)
 	expectSilence(t, conn)
-	b.set(t, proxy.State{})
+	f.set(t, proxy.State{})
 	if err := conn.SetReadDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
@@ -175,20 +175,20 @@ func TestHold_ConnectionRefused(t *testing.T) {
 }
 
 func TestHold_Backpressure(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn) {
-		b.set(t, d.hold)
+	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+		f.set(t, d.hold)
 		if err := from.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
 		}
 		const size = 128 << 20
 		n, err := from.Write(make([]byte, size))
 		if err == nil || n > size/2 {
-			t.Errorf("%d bytes are in a hole (%v)", n, err)
+			t.Errorf("wrote %d bytes, %v, want backpressure", n, err)
 		}
 		from.Close()
-		b.set(t, proxy.State{})
+		f.set(t, proxy.State{})
 		if got, err := io.Copy(io.Discard, to); got != int64(n) || err != nil {
-			t.Errorf("%d of %d bytes came out of it: %v", got, n, err)
+			t.Errorf("got %d bytes, want %d: %v", got, n, err)
 		}
 	})
 }

@@ -18,10 +18,8 @@ type poller struct {
 
 const none = -1
 
-// maxRawWait is how long the poller waits without telling Go's scheduler. If the
-// scheduler knew about each wait, it would check on it every 20 µs while there
-// is traffic. But a wait that the scheduler does not know about keeps it from
-// stopping the world, so it must be short.
+// maxRawWait limits a wait in a raw system call. Raw calls keep sysmon from waking every
+// 20 µs, but they delay stop-the-world, so they must be short.
 const maxRawWait = 5 * time.Millisecond
 
 // kernelTimespec is struct __kernel_timespec, which is the same on all
@@ -35,7 +33,7 @@ func newPoller() (*poller, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: a filter of system calls forbids it
+	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: seccomp
 		err = p.addTimer()
 	} else if errno != 0 {
 		err = fmt.Errorf("epoll_pwait2: %w", errno)
@@ -81,8 +79,8 @@ func (p *poller) watch(fd int, before, events uint32) error {
 	return nil
 }
 
-// wait returns the events. There may be none, after the timeout or earlier. A
-// negative timeout means none.
+// wait waits for events and may return early with none. A negative timeout waits
+// indefinitely.
 func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
 	wait := p.waitPwait2
 	if p.timer != none {
@@ -109,8 +107,7 @@ func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
 	return nil, fmt.Errorf("waiting for events: %w", errno)
 }
 
-// waitPwait2 waits with epoll_pwait2. With aside, Go's scheduler does not know
-// about the wait.
+// waitPwait2 waits with epoll_pwait2. raw bypasses the Go scheduler.
 func (p *poller) waitPwait2(timeout time.Duration, raw bool) (int, unix.Errno) {
 	var at unsafe.Pointer
 	if timeout >= 0 {
@@ -129,7 +126,7 @@ func (p *poller) waitPwait2(timeout time.Duration, raw bool) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// waitTimer is waitPwait2 with a timerfd.
+// waitTimer emulates waitPwait2 with a timerfd.
 func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
 	var spec unix.ItimerSpec // zero: never
 	if timeout >= 0 {

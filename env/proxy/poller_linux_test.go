@@ -41,14 +41,14 @@ func TestPoller_EventsAndTimeouts(t *testing.T) {
 						seen = seen || int(e.Fd) == event
 					}
 					if err != nil || seen {
-						t.Fatalf("before its time: %v, %v", events, err)
+						t.Fatalf("got %v, %v, want a timeout", events, err)
 					}
 				}
 			}
 			if _, err := unix.Write(event, []byte{7: 1}); err != nil {
 				t.Fatal(err)
 			}
-			for seen := false; !seen; { // if no event comes, the test does not end
+			for seen := false; !seen; { // hangs on failure
 				events, err := p.wait(none)
 				if err != nil {
 					t.Fatal(err)

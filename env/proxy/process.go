@@ -1,10 +1,8 @@
-// Package proxy relays connections between a client and a server. It knows only
-// bytes, not protocols.
+// Package proxy is a TCP proxy that injects latency and network faults.
 //
-// A Process relays them in a separate process, away from this one's CPUs, and
-// delays the data as a distance would. It measures the round trips through its
-// links, and can set the delay for a given round trip. Each link can also be
-// broken separately, like a network: see State.
+// It runs in a separate process, off the driver's CPUs, with one listener per target. It
+// can calibrate its delay to a requested RTT and monitor the RTT that it actually adds.
+// Faults are set per target: see State.
 package proxy
 
 import (
@@ -16,34 +14,31 @@ import (
 	"lockcost/env/reexec"
 )
 
-// Options say which links to start, and where.
+// Options configure Start.
 type Options struct {
-	Targets []string // host:port; each gets one link
-	CPUs    []int    // pins the links' process; empty means all CPUs
+	Targets []string // host:port; each gets a listener
+	CPUs    []int    // CPU affinity; empty means all CPUs
 	// Probe is sent to the first target to measure round trips. Calibrate and
 	// Watch need it.
 	Probe Probe
 }
 
-// Probe is a request that costs a server almost nothing.
+// Probe is a cheap request. The server must answer each message with one short reply.
 type Probe struct {
-	Handshake []byte // sent once on each connection; nil for none
-	Request   []byte // sent again and again
-	// The server must answer each of them with one short reply.
+	Handshake []byte // sent once per connection; optional
+	Request   []byte
 }
 
-// Process has links in a separate process. If permitted, it has priority over
-// all ordinary threads on its CPUs, because a server's load does not slow down
-// a real network. It uses little CPU unless there is much traffic.
+// Process is a running proxy. It has real-time priority if permitted, because server load
+// does not slow down a real network.
 type Process struct {
 	process    *reexec.Process
 	addrs      []string
 	calibrated map[time.Duration]Calibration
 }
 
-// Start starts the links without delay. Their process ends with Close, or when
-// this process ends. The program must pass Part to reexec.Main. On systems
-// other than Linux the error is errors.ErrUnsupported.
+// Start starts a proxy with no delay. The program must pass Worker to reexec.Main. Except
+// on Linux, Start returns errors.ErrUnsupported.
 func Start(ctx context.Context, o Options) (*Process, error) {
 	if err := Supported(); err != nil {
 		return nil, err
@@ -62,65 +57,54 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 // Addr returns the host:port that clients of the i-th target dial.
 func (p *Process) Addr(i int) string { return p.addrs[i] }
 
-// PID returns the id of the links' process.
+// PID returns the proxy's process ID.
 func (p *Process) PID() int { return p.process.PID }
 
-// Done returns a channel that is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.process.Done() }
 
-// Close ends the process and every connection through its links. It is safe to
-// call more than once.
+// Close stops the proxy and closes all its connections. It is idempotent.
 func (p *Process) Close() error { return p.process.Close() }
 
-// SetDelay forwards each new chunk oneWay after it arrived, in both directions
-// and on every connection. A chunk is what one read returns. With jitter each
-// chunk's delay is a random time between oneWay-jitter/2 and oneWay+jitter/2,
-// but never below 0, and chunks keep their order. Throughput is not limited. 0
-// forwards at once.
+// SetDelay delays all data that is read from now on by oneWay ± jitter/2 (uniform, clamped
+// at 0) in each direction. Order is preserved and throughput is not limited.
 func (p *Process) SetDelay(ctx context.Context, oneWay, jitter time.Duration) error {
 	return p.process.Call(ctx, command{Op: opDelay, OneWay: oneWay, Jitter: jitter}, nil)
 }
 
-// stateTimeout limits SetState.
 const stateTimeout = 10 * time.Second
 
-// SetState changes the state of one link, given by its target's number. It
-// returns when the state applies to open connections and to data on its way
-// too. ctx is checked only at the start, because the call takes almost no time.
-// It fails for an unknown target, an impossible State, and links that have
-// ended.
+// SetState sets the faults for the target with this index. When it returns, they apply to
+// open connections and in-flight data too. ctx is checked only on entry.
 func (p *Process) SetState(ctx context.Context, target int, s State) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	// Do not use ctx, because a cancelled call ends the process.
+	// Detach from ctx, because a canceled call kills the process.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateTimeout)
 	defer cancel()
 	return p.process.Call(ctx, command{Op: opState, Target: target, State: s}, nil)
 }
 
-// Calibration is the one-way delay that gives a certain round trip.
+// Calibration is the one-way delay that produces a requested RTT.
 type Calibration struct {
-	RTT      time.Duration // the round trip that was asked for
+	RTT      time.Duration // requested
 	OneWay   time.Duration
-	Overhead time.Duration // extra time of a round trip through a link without delay
-	Measured time.Duration // median extra time of a round trip with OneWay
+	Overhead time.Duration // RTT added by the proxy with no delay
+	Measured time.Duration // median RTT added with OneWay
 }
 
-// deviation returns the difference between the measured and the requested round trip.
 func (c Calibration) deviation() time.Duration { return (c.Measured - c.RTT).Abs() }
 
-// maxCachedDeviation is the largest error of a calibration that is remembered.
+// maxCachedDeviation keeps a noisy calibration out of the cache.
 const maxCachedDeviation = 50 * time.Microsecond
 
-// Calibrate sets every link to the delay with which a round trip through the
-// first one takes rtt longer than one around it (medians). It adds jitter as
-// SetDelay does, which does not change the median. It remembers the result for
-// each rtt, unless the error is more than 50 µs. It takes a second, or two for
-// a long rtt.
+// Calibrate sets the delay of all targets so that the proxy adds rtt to the median round
+// trip to the first one. jitter is as for SetDelay. It takes one or two seconds; results
+// that are within 50 µs are cached.
 //
-// It fails if rtt is shorter than the link's own time, or if jitter would need
-// delays below 0.
+// It fails if rtt is below the proxy's overhead or if jitter would require negative
+// delays.
 func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Calibration, error) {
 	c, known := p.calibrated[rtt]
 	if !known {
@@ -132,25 +116,22 @@ func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Cal
 		}
 	}
 	if limit := 2 * c.OneWay; jitter > limit {
-		return c, fmt.Errorf("a link with a round trip of %v: its delay of %v each way cannot vary within %v: %v is the most",
+		return c, fmt.Errorf("RTT %v (one-way delay %v): jitter %v exceeds the maximum of %v",
 			rtt, c.OneWay, jitter, limit)
 	}
 	return c, p.SetDelay(ctx, c.OneWay, jitter)
 }
 
-// RTTStats are the measurements of a Watch.
+// RTTStats is the result of a Watch.
 type RTTStats struct {
-	Proxied, Direct Quantiles // round trips through the first link, and around it
-	Failed          int64     // without a reply, through the link or around it
-	// Upstream and Back are how long all chunks on all links were held back, to the
-	// servers and from them.
+	Proxied, Direct Quantiles // RTT to the first target
+	Failed          int64     // probes without a reply
+	// Upstream and Downstream are the delays applied to all traffic to and from the servers.
 	Upstream, Downstream Quantiles
 }
 
-// Watch measures round trips until stop is called: about 40 a second through
-// the first link and 13 around it, or fewer if they are long. An extra trip
-// before each one is not counted. Call stop once, and run only one Watch at a
-// time.
+// Watch samples the RTT to the first target until stop is called: up to 40 times a second
+// through the proxy and 13 times directly. Only one Watch may run at a time.
 func (p *Process) Watch(ctx context.Context) (stop func(context.Context) (RTTStats, error), err error) {
 	if err := p.process.Call(ctx, command{Op: opWatch}, nil); err != nil {
 		return nil, err

@@ -11,8 +11,7 @@ import (
 	"lockcost/env/proxy"
 )
 
-// startProcess starts a process with a link to each target. The targets are line
-// servers.
+// startProcess starts a proxy for line servers.
 func startProcess(t *testing.T, targets ...string) *proxy.Process {
 	t.Helper()
 	p, err := proxy.Start(t.Context(), proxy.Options{Targets: targets, Probe: proxy.Probe{Request: []byte("x\n")}})
@@ -25,7 +24,7 @@ func startProcess(t *testing.T, targets ...string) *proxy.Process {
 			t.Error(err)
 		}
 		if err := syscall.Kill(p.PID(), 0); !errors.Is(err, syscall.ESRCH) {
-			t.Errorf("process %d is still there: %v", p.PID(), err)
+			t.Errorf("process %d is still running: %v", p.PID(), err)
 		}
 	})
 	return p
@@ -38,7 +37,7 @@ func TestProcess_MultipleTargets(t *testing.T) {
 	a.mustEcho(t, "one")
 	b.mustEcho(t, "two")
 	if got := append(first.lines(), second.lines()...); strings.Join(got, " ") != "one two" {
-		t.Errorf("received %q", got)
+		t.Errorf("servers received %q, want one, two", got)
 	}
 	const oneWay = 20 * time.Millisecond
 	if err := p.SetDelay(t.Context(), oneWay, 0); err != nil {
@@ -46,7 +45,7 @@ func TestProcess_MultipleTargets(t *testing.T) {
 	}
 	for _, c := range []*client{a, b} {
 		if elapsed := median(t, c); elapsed < 2*oneWay {
-			t.Errorf("a round trip at %v each way took %v", oneWay, elapsed)
+			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, elapsed)
 		}
 	}
 }
@@ -68,13 +67,13 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 			t.Errorf("%v: %+v", rtt, trips)
 		}
 		if trips.Upstream.P10 < c.OneWay || trips.Downstream.P10 < c.OneWay {
-			t.Errorf("%v: held back less than %v: %+v", rtt, c.OneWay, trips)
+			t.Errorf("%v: applied delay is below %v: %+v", rtt, c.OneWay, trips)
 		}
 		seen[rtt] = trips.Proxied.P50 - trips.Direct.P50
 		t.Logf("%v: %+v, then %v", rtt, c, seen[rtt])
 	}
 	if r := float64(seen[20*time.Millisecond]) / float64(seen[10*time.Millisecond]); r < 1.6 || r > 2.4 {
-		t.Errorf("twice the round trip was %.2f times as long: %v", r, seen)
+		t.Errorf("RTT ratio = %.2f, want about 2: %v", r, seen)
 	}
 }
 
@@ -102,7 +101,7 @@ func TestCalibrate_Cached(t *testing.T) {
 	p := startProcess(t, server.listener.Addr().String())
 	const rtt, jitter = 10 * time.Millisecond, 4 * time.Millisecond
 	known := false
-	for range 10 { // the result of a noisy moment is not remembered
+	for range 10 { // noisy results are not cached
 		first, err := p.Calibrate(t.Context(), rtt, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -120,22 +119,22 @@ func TestCalibrate_Cached(t *testing.T) {
 		}
 	}
 	if !known {
-		t.Error("never remembered")
+		t.Error("the calibration was never cached")
 	}
 	if elapsed := median(t, dial(t, p.Addr(0))); elapsed < rtt/2 {
-		t.Errorf("a round trip took %v", elapsed)
+		t.Errorf("RTT = %v, want about %v", elapsed, rtt)
 	}
 }
 
 func TestCalibrate_UnreachableRTT(t *testing.T) {
 	p := startProcess(t, startLineServer(t).listener.Addr().String())
 	_, err := p.Calibrate(t.Context(), time.Nanosecond, 0)
-	if err == nil || !strings.Contains(err.Error(), "1ns is less than the ") {
-		t.Errorf("no time at all: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "1ns is below the ") {
+		t.Errorf("got %v, want an error about the overhead", err)
 	}
 	_, err = p.Calibrate(t.Context(), 10*time.Millisecond, 20*time.Millisecond)
-	if err == nil || !strings.Contains(err.Error(), "cannot vary within 20ms") {
-		t.Errorf("more jitter than delay: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "jitter 20ms exceeds") {
+		t.Errorf("got %v, want an error about the jitter", err)
 	}
 }
 
@@ -148,14 +147,14 @@ func TestWatch_ServerDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := p.Watch(t.Context()); err == nil {
-		t.Error("watched twice at once")
+		t.Error("second Watch succeeded, want an error")
 	}
 	time.Sleep(200 * time.Millisecond)
 	if seen, err := stop(t.Context()); err != nil || seen.Failed == 0 || seen.Proxied.Count+seen.Direct.Count > 0 {
-		t.Errorf("%+v, %v", seen, err)
+		t.Errorf("got %+v, %v, want only failed probes", seen, err)
 	}
 	if _, err := stop(t.Context()); err == nil {
-		t.Error("stopped twice")
+		t.Error("second stop succeeded, want an error")
 	}
 }
 
@@ -163,7 +162,7 @@ func TestStart_InvalidTargets(t *testing.T) {
 	probe := proxy.Probe{Request: []byte("x")}
 	for _, o := range []proxy.Options{{Probe: probe}, {Targets: []string{"nowhere"}, Probe: probe}} {
 		if p, err := proxy.Start(t.Context(), o); err == nil {
-			t.Errorf("%+v: started", o)
+			t.Errorf("Start(%+v) succeeded, want an error", o)
 			_ = p.Close()
 		}
 	}
@@ -188,13 +187,13 @@ func TestSetState_PerTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, b.conn, "four\n")
-	if err := p.SetState(t.Context(), 2, proxy.State{}); err == nil || !strings.Contains(err.Error(), "no link 2") {
-		t.Errorf("a link that there is not: %v", err)
+	if err := p.SetState(t.Context(), 2, proxy.State{}); err == nil || !strings.Contains(err.Error(), "2 out of range") {
+		t.Errorf("got %v, want out of range", err)
 	}
 	canceled, end := context.WithCancel(t.Context())
 	end()
 	if err := p.SetState(canceled, 0, proxy.State{Cut: true}); !errors.Is(err, context.Canceled) {
-		t.Errorf("with a context that is over: %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 	a.mustEcho(t, "five")
 }

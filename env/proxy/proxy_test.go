@@ -11,7 +11,7 @@ import (
 	"lockcost/env/proxy/proxytest"
 )
 
-// lineServer answers each line with the same line, and remembers it.
+// lineServer echoes and records each line.
 type lineServer struct {
 	listener net.Listener
 	mu       sync.Mutex
@@ -83,7 +83,7 @@ func (c *client) roundTrip(line string) (string, error) {
 func (c *client) mustEcho(t *testing.T, line string) {
 	t.Helper()
 	if got, err := c.roundTrip(line); err != nil || got != line+"\n" {
-		t.Fatalf("asked %q: got %q, %v", line, got, err)
+		t.Fatalf("sent %q: got %q, %v", line, got, err)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestHeal_CancelsCuts(t *testing.T) {
 	dial(t, l.Addr()).mustEcho(t, "one")
 	select {
 	case <-fired:
-		t.Error("happened all the same")
+		t.Error("the cut fired after Heal")
 	default:
 	}
 }
@@ -197,7 +197,7 @@ func TestProxy_Close(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := a.roundTrip("two"); err == nil {
-		t.Error("connection outlived its link")
+		t.Error("connection survived Close")
 	}
 	if err := l.Close(); err != nil {
 		t.Errorf("second Close: %v", err)
@@ -206,6 +206,6 @@ func TestProxy_Close(t *testing.T) {
 
 func TestNew_MissingPort(t *testing.T) {
 	if _, err := proxytest.New("localhost"); err == nil {
-		t.Error("accepted")
+		t.Error("New succeeded, want an error")
 	}
 }

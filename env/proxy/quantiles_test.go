@@ -9,13 +9,13 @@ import (
 func TestReservoir_Uniform(t *testing.T) {
 	var r reservoir
 	if q := r.quantiles(); q != (Quantiles{}) {
-		t.Errorf("an empty one: %+v", q)
+		t.Errorf("got %+v, want zero", q)
 	}
 	for range 3 {
 		r.add(7)
 	}
 	if q := r.quantiles(); q != (Quantiles{7, 7, 7, 7, 7, 3}) {
-		t.Errorf("of three: %+v", q)
+		t.Errorf("got %+v, want three samples of 7", q)
 	}
 	r.reset()
 	const n = 20 * reservoirSize
@@ -24,7 +24,7 @@ func TestReservoir_Uniform(t *testing.T) {
 	}
 	q := r.quantiles()
 	if q.Count != n || q.Max != n {
-		t.Errorf("of %d: %+v", n, q)
+		t.Errorf("want count and max %d, got %+v", n, q)
 	}
 	for p, got := range map[float64]time.Duration{0.10: q.P10, 0.50: q.P50, 0.90: q.P90, 0.99: q.P99} {
 		if off := float64(got)/n - p; off < -0.06 || off > 0.06 { // 8 standard errors

@@ -18,26 +18,24 @@ import (
 // errors.ErrUnsupported.
 func Supported() error { return nil }
 
-// errClosed means that the relay has stopped.
-var errClosed = errors.New("the links have ended")
+var errClosed = errors.New("proxy is closed")
 
-// relay forwards connections to its targets and delays the data. It is one loop
-// on one thread, so that each chunk costs a server's CPU as little as possible:
-// two wake-ups, a read and a write.
+// relay is the proxy's event loop. It is single-threaded to minimize the CPU that it takes
+// from the servers: two wake-ups, a read and a write per chunk.
 type relay struct {
 	addrs   []string
 	delay   atomic.Pointer[delay]
-	applied [2]reservoir // how long chunks were held back, for each direction
+	applied [2]reservoir // actual delays, by direction
 
 	wakeMu  sync.Mutex
-	wakeFD  int         // an eventfd that ends the loop's wait; none after closing
+	wakeFD  int         // eventfd that interrupts the poller; none after Close
 	tasks   chan func() // functions to run on the loop's thread
 	closing atomic.Bool
 	close   sync.Once
-	done    chan struct{} // closed when the loop has ended
-	err     error         // why it ended; valid once ended is closed
+	done    chan struct{} // closed when the loop has exited
+	err     error         // valid once done is closed
 
-	// Only the loop uses the rest.
+	// Owned by the event loop.
 	clock     *timer.Clock
 	poller    *poller
 	watchers  []watcher // by their file descriptor
@@ -48,9 +46,8 @@ type relay struct {
 
 // watcher handles the events of a file descriptor.
 type watcher interface {
-	// ready is called with the events and the time when we saw them. They may
-	// belong to an older file descriptor of the same number, which has been
-	// closed. An error ends the relay.
+	// ready handles events observed at the given time. They may be stale if the descriptor
+	// number was reused. An error stops the relay.
 	ready(events uint32, at time.Duration) error
 }
 
@@ -88,11 +85,11 @@ func (r *relay) open(targets []string) (err error) {
 	for _, target := range targets {
 		d := &listener{relay: r, name: target, conns: make(map[*conn]struct{})}
 		if d.target, err = resolve(target); err != nil {
-			return fmt.Errorf("link to %q: %w", target, err)
+			return fmt.Errorf("proxy to %q: %w", target, err)
 		}
 		var addr string
 		if d.fd, addr, err = listen(); err != nil {
-			return fmt.Errorf("link to %s: %w", target, err)
+			return fmt.Errorf("proxy to %s: %w", target, err)
 		}
 		r.addrs = append(r.addrs, addr)
 		r.listeners = append(r.listeners, d)
@@ -112,13 +109,12 @@ func (r *relay) SetDelay(oneWay, jitter time.Duration) {
 	r.delay.Store(&delay{max(oneWay, 0), max(jitter, 0)})
 }
 
-// Delays returns how long chunks were held back, to the servers and from them,
-// since the start or the last ResetDelays.
+// Delays returns the delays applied upstream and downstream since the last ResetDelays.
 func (r *relay) Delays() (out, back Quantiles) {
 	return r.applied[request].quantiles(), r.applied[reply].quantiles()
 }
 
-// ResetDelays starts the statistics of Delays again.
+// ResetDelays clears the statistics of Delays.
 func (r *relay) ResetDelays() {
 	for i := range r.applied {
 		r.applied[i].reset()
@@ -129,9 +125,8 @@ func (r *relay) ResetDelays() {
 // Close, or after an error.
 func (r *relay) Done() <-chan struct{} { return r.done }
 
-// Close closes every connection, discards the data on its way, and stops
-// listening. It returns when everything has ended, with the error if the relay
-// had failed before. It is safe to call more than once.
+// Close closes all sockets, discards in-flight data and returns the loop's error, if any.
+// It is idempotent.
 func (r *relay) Close() error {
 	r.close.Do(func() {
 		r.closing.Store(true)
@@ -146,7 +141,7 @@ func (r *relay) Close() error {
 	return r.err
 }
 
-// wakeUp ends the loop's wait.
+// wakeUp interrupts the poller.
 func (r *relay) wakeUp() {
 	r.wakeMu.Lock()
 	defer r.wakeMu.Unlock()
@@ -172,10 +167,10 @@ func (r *relay) do(task func()) error {
 	}
 }
 
-// runTasks runs the functions that wait for the loop.
+// runTasks runs the functions queued by do.
 func (r *relay) runTasks() {
 	var count [8]byte
-	_, _ = read(r.wakeFD, count[:]) // otherwise it would wake the loop again
+	_, _ = read(r.wakeFD, count[:]) // drain the eventfd
 	for {
 		select {
 		case task := <-r.tasks:
@@ -197,7 +192,7 @@ func (r *relay) loop() error {
 			return err
 		}
 		at := r.clock.Now()
-		r.forward() // first, because these chunks are due
+		r.forward() // deadlines take precedence over new events
 		for _, e := range events {
 			if int(e.Fd) == r.wakeFD {
 				r.runTasks()
@@ -213,8 +208,8 @@ func (r *relay) loop() error {
 	}
 }
 
-// forward forwards the chunks that are due. It returns the time until the next
-// one is due, or a negative time if none is waiting.
+// forward sends the chunks whose delay has elapsed. It returns the time until the next
+// one, or none.
 func (r *relay) forward() time.Duration {
 	for len(r.scheduled) > 0 {
 		w := r.scheduled[0]
@@ -226,7 +221,7 @@ func (r *relay) forward() time.Duration {
 	return none
 }
 
-// register registers w for the events of a file descriptor; nil removes it.
+// register sets the watcher of a file descriptor; nil removes it.
 func (r *relay) register(fd int, w watcher) {
 	for fd >= len(r.watchers) {
 		r.watchers = append(r.watchers, nil)
@@ -234,7 +229,7 @@ func (r *relay) register(fd int, w watcher) {
 	r.watchers[fd] = w
 }
 
-// release closes everything except wake.
+// release closes everything except wakeFD.
 func (r *relay) release() {
 	for fd, w := range r.watchers {
 		if w != nil {
@@ -246,8 +241,7 @@ func (r *relay) release() {
 	}
 }
 
-// streamHeap is a heap of the ways that have a chunk to forward. The next one due
-// comes first.
+// streamHeap is a min-heap of the streams with queued data, ordered by send time.
 type streamHeap []*stream
 
 var _ heap.Interface = (*streamHeap)(nil)

@@ -10,7 +10,7 @@ import (
 
 // Supported always returns errors.ErrUnsupported on this system.
 func Supported() error {
-	return fmt.Errorf("links between servers need Linux: %w", errors.ErrUnsupported)
+	return fmt.Errorf("network delay and fault injection require Linux: %w", errors.ErrUnsupported)
 }
 
 // relay does not exist on this system.

@@ -61,12 +61,12 @@ func TestRelay_Delay(t *testing.T) {
 		r.ResetDelays()
 		rtts[oneWay] = median(t, proxied)
 		if rtts[oneWay] < 2*oneWay {
-			t.Errorf("a round trip at %v each way took %v", oneWay, rtts[oneWay])
+			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, rtts[oneWay])
 		}
 		out, back := r.Delays()
 		for name, q := range map[string]time.Duration{"out": out.P10, "back": back.P10} {
 			if q < oneWay {
-				t.Errorf("%s: held back %v of %v", name, q, oneWay)
+				t.Errorf("%s: delay = %v, want at least %v", name, q, oneWay)
 			}
 		}
 		if out.Count != 15 || back.Count != 15 {
@@ -74,11 +74,11 @@ func TestRelay_Delay(t *testing.T) {
 		}
 	}
 	if ratio := float64(rtts[20*time.Millisecond]) / float64(rtts[10*time.Millisecond]); ratio < 1.6 || ratio > 2.2 {
-		t.Errorf("twice the delay took %.2f times as long: %v", ratio, rtts)
+		t.Errorf("RTT ratio = %.2f, want about 2: %v", ratio, rtts)
 	}
 	r.SetDelay(0, 0)
 	if after := median(t, proxied) - median(t, direct); after > 5*time.Millisecond+2*before {
-		t.Errorf("without delay again it takes %v, before %v", after, before)
+		t.Errorf("overhead after removing the delay = %v, want about %v", after, before)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestRelay_Jitter(t *testing.T) {
 	}
 	out, _ := r.Delays()
 	if out.P10 < oneWay-jitter/2 || out.P10 > oneWay || out.P90 < oneWay || out.P90-out.P10 < jitter/4 {
-		t.Errorf("%v, varied within %v: %+v", oneWay, jitter, out)
+		t.Errorf("delay %v, jitter %v: unexpected distribution: %+v", oneWay, jitter, out)
 	}
 }
 
@@ -121,8 +121,8 @@ func startEcho(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// echoBytes sends this many bytes to an echo server, checks what comes back, and
-// returns how long it took.
+// echoBytes round-trips size random bytes through an echo server and returns the elapsed
+// time.
 func echoBytes(t *testing.T, addr string, size int) time.Duration {
 	t.Helper()
 	sent := make([]byte, size)
@@ -142,7 +142,7 @@ func echoBytes(t *testing.T, addr string, size int) time.Duration {
 	elapsed := time.Since(start)
 	sending.Wait()
 	if err != nil || !bytes.Equal(sent, received) {
-		t.Fatalf("%d bytes did not come back as they were sent: %v", size, err)
+		t.Fatalf("echo of %d bytes is corrupt: %v", size, err)
 	}
 	return elapsed
 }
@@ -150,7 +150,7 @@ func echoBytes(t *testing.T, addr string, size int) time.Duration {
 func TestRelay_JitterPreservesOrder(t *testing.T) {
 	r := startRelay(t, startEcho(t))
 	r.SetDelay(time.Millisecond, 2*time.Millisecond)
-	echoBytes(t, r.Addrs()[0], 20<<20) // more than a queue can take
+	echoBytes(t, r.Addrs()[0], 20<<20) // exceeds the queue
 }
 
 func TestRelay_DelayPreservesThroughput(t *testing.T) {
@@ -159,6 +159,6 @@ func TestRelay_DelayPreservesThroughput(t *testing.T) {
 	r.SetDelay(oneWay, 0)
 	serial := size / chunk * oneWay
 	if elapsed := echoBytes(t, r.Addrs()[0], size); elapsed < 2*oneWay || elapsed > serial/2 {
-		t.Errorf("took %v; chunk after chunk it would have been %v", elapsed, serial)
+		t.Errorf("took %v, want far less than the %v of serial delays", elapsed, serial)
 	}
 }

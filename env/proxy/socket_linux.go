@@ -8,8 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// synRetries limits the wait for a server to accept a connection to some 7 s.
-// On loopback the answer comes at once.
+// synRetries limits the connect timeout to about 7 s.
 const synRetries = 2
 
 // listen listens on a free loopback port.
@@ -67,8 +66,7 @@ func connect(to unix.Sockaddr) (fd int, err error) {
 	return fd, nil
 }
 
-// connected tells whether a connection is ready. If it has failed, it returns
-// the reason.
+// connected reports whether a non-blocking connect has completed, or why it failed.
 func connected(fd int) (bool, error) {
 	code, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 	if err == nil && code != 0 {
@@ -81,7 +79,7 @@ func connected(fd int) (bool, error) {
 	return err == nil, nil
 }
 
-// setNoDelay sends every write at once, however small it is.
+// setNoDelay disables Nagle's algorithm.
 func setNoDelay(fd int) error { return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) }
 
 // read and write never block, so Go's scheduler need not know about them.
@@ -96,7 +94,7 @@ func write(fd int, bytes []byte) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// disableLinger makes closing a connection reset it.
+// disableLinger makes close send RST instead of FIN.
 func disableLinger(fd int) {
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 }
@@ -107,7 +105,7 @@ func reset(fd int) {
 	_ = unix.Close(fd)
 }
 
-// hungUp tells whether the other side has closed a connection.
+// hungUp reports whether the other side has closed a connection.
 func hungUp(fd int) bool {
 	polled := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}
 	n, err := unix.Poll(polled, 0)

@@ -7,7 +7,6 @@ import (
 	"lockcost/env"
 )
 
-// direction is the way a chunk travels.
 type direction int
 
 const (
@@ -15,22 +14,20 @@ const (
 	reply                    // from the server to the client
 )
 
-// State is what one link of a Process does to the data, in addition to the delay
-// that SetDelay has set for all links.
+// State is the set of faults for one target. Its delay adds to that of SetDelay.
 type State env.RouteState
 
-// burstTime is how much data a limited link passes at once, as a time.
+// burstTime is the burst size of the bandwidth limit, as transfer time.
 const burstTime = 10 * time.Millisecond
 
-// check returns an error for an impossible state.
 func (s State) check() error {
 	if s.Delay < 0 || s.BytesPerS < 0 {
-		return fmt.Errorf("a link with a delay of %v and %d bytes a second: neither can be below 0", s.Delay, s.BytesPerS)
+		return fmt.Errorf("delay (%v) and bandwidth (%d B/s) must not be negative", s.Delay, s.BytesPerS)
 	}
 	return nil
 }
 
-// holds tells whether the state holds back all data in a direction.
+// holds reports whether the state holds back all data in a direction.
 func (s State) holds(d direction) bool {
 	if d == request {
 		return s.HoldRequests
@@ -38,7 +35,7 @@ func (s State) holds(d direction) bool {
 	return s.HoldReplies
 }
 
-// burst returns how many of n bytes may pass at once.
+// burst returns how many of n bytes may be sent at once.
 func (s State) burst(n int) int {
 	if s.BytesPerS == 0 {
 		return n
@@ -47,7 +44,7 @@ func (s State) burst(n int) int {
 	return int(min(int64(n), max(limit, 1)))
 }
 
-// transferTime returns how long n bytes take.
+// transferTime returns the time to send n bytes at the bandwidth limit.
 func (s State) transferTime(n int) time.Duration {
 	if s.BytesPerS == 0 {
 		return 0

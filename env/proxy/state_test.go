@@ -12,9 +12,8 @@ import (
 	"lockcost/env/proxy"
 )
 
-// fixture is a relay whose first link the test breaks. The second link stays
-// whole: an answer through it shows that the relay has read everything that was
-// sent before.
+// fixture is a relay with two targets. Faults apply to the first; a round trip to the
+// second proves that the relay has processed all earlier events.
 type fixture struct {
 	relay    *proxy.Relay
 	listener *net.TCPListener
@@ -32,29 +31,29 @@ func newFixture(t *testing.T) *fixture {
 	return &fixture{r, listener, dial(t, r.Addrs()[1])}
 }
 
-func (b *fixture) set(t *testing.T, s proxy.State) {
+func (f *fixture) set(t *testing.T, s proxy.State) {
 	t.Helper()
-	if err := b.relay.SetState(0, s); err != nil {
+	if err := f.relay.SetState(0, s); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// sync returns when the relay has seen everything that happened before.
-func (b *fixture) sync(t *testing.T) {
+// sync waits until the relay has processed all earlier events.
+func (f *fixture) sync(t *testing.T) {
 	t.Helper()
 	for range 2 {
-		b.control.mustEcho(t, "?")
+		f.control.mustEcho(t, "?")
 	}
 }
 
-// connect opens a connection through the first link.
-func (b *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
+// connect opens a connection to the first target.
+func (f *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
 	t.Helper()
-	client = dial(t, b.relay.Addrs()[0]).conn.(*net.TCPConn)
-	if err := b.listener.SetDeadline(time.Time{}); err != nil {
+	client = dial(t, f.relay.Addrs()[0]).conn.(*net.TCPConn)
+	if err := f.listener.SetDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	server, err := b.listener.AcceptTCP()
+	server, err := f.listener.AcceptTCP()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +64,6 @@ func (b *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
 // silenceWindow is how long a test waits for data that must not arrive.
 const silenceWindow = 100 * time.Millisecond
 
-// send writes a text to a connection.
 func send(t *testing.T, conn net.Conn, text string) {
 	t.Helper()
 	if _, err := io.WriteString(conn, text); err != nil {
@@ -73,7 +71,6 @@ func send(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// expect checks the next text from a connection.
 func expect(t *testing.T, conn net.Conn, text string) {
 	t.Helper()
 	got := make([]byte, len(text))
@@ -85,7 +82,7 @@ func expect(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// expectSilence checks that neither data arrives nor the end.
+// expectSilence checks that neither data nor EOF arrives.
 func expectSilence(t *testing.T, conn net.Conn) {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(silenceWindow)); err != nil {
@@ -110,65 +107,65 @@ var directions = []direction{
 }
 
 // eachDirection runs a test for each direction, with a new connection.
-func eachDirection(t *testing.T, test func(t *testing.T, b *fixture, d direction, from, to *net.TCPConn)) {
+func eachDirection(t *testing.T, test func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn)) {
 	for _, d := range directions {
 		t.Run(d.name, func(t *testing.T) {
-			b := newFixture(t)
-			client, server := b.connect(t)
+			f := newFixture(t)
+			client, server := f.connect(t)
 			from, to := d.pick(client, server)
-			test(t, b, d, from, to)
+			test(t, f, d, from, to)
 		})
 	}
 }
 
-// sendInFlight writes a text that the relay reads but does not pass on yet.
-func (b *fixture) sendInFlight(t *testing.T, from net.Conn, text string) {
+// sendInFlight writes text and leaves it queued in the relay.
+func (f *fixture) sendInFlight(t *testing.T, from net.Conn, text string) {
 	t.Helper()
-	b.set(t, proxy.State{Delay: time.Hour})
+	f.set(t, proxy.State{Delay: time.Hour})
 	send(t, from, text)
-	b.sync(t)
+	f.sync(t)
 }
 
 func TestSetState_DelayAppliesToInFlightData(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
-		b.sendInFlight(t, from, "one")
-		b.set(t, proxy.State{Delay: time.Millisecond})
+	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
+		f.sendInFlight(t, from, "one")
+		f.set(t, proxy.State{Delay: time.Millisecond})
 		expect(t, to, "one")
 		const delay = 50 * time.Millisecond
-		b.set(t, proxy.State{Delay: delay})
+		f.set(t, proxy.State{Delay: delay})
 		start := time.Now()
 		send(t, from, "two")
 		expect(t, to, "two")
 		if elapsed := time.Since(start); elapsed < delay {
-			t.Errorf("took %v at a delay of %v", elapsed, delay)
+			t.Errorf("took %v, want at least %v", elapsed, delay)
 		}
 	})
 }
 
 func TestCut_ResetsOpenConnections(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
-		b.sync(t)
+	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
+		f.sync(t)
 		before := openFiles(t)
-		b.sendInFlight(t, from, "dropped")
-		b.set(t, proxy.State{Cut: true, HoldRequests: true, HoldReplies: true})
+		f.sendInFlight(t, from, "dropped")
+		f.set(t, proxy.State{Cut: true, HoldRequests: true, HoldReplies: true})
 		for _, conn := range []*net.TCPConn{from, to} {
 			if n, err := conn.Read(make([]byte, 1)); !isReset(err) {
 				t.Errorf("got %d bytes, %v, want a reset", n, err)
 			}
 		}
-		awaitOpenFiles(t, before-2) // the relay's
-		b.set(t, proxy.State{})
-		client, server := b.connect(t)
-		send(t, client, "anew")
-		expect(t, server, "anew")
+		awaitOpenFiles(t, before-2) // the relay's two sockets
+		f.set(t, proxy.State{})
+		client, server := f.connect(t)
+		send(t, client, "again")
+		expect(t, server, "again")
 	})
 }
 
 func TestCut_ResetsNewConnections(t *testing.T) {
-	b := newFixture(t)
-	b.set(t, proxy.State{Cut: true})
+	f := newFixture(t)
+	f.set(t, proxy.State{Cut: true})
 	for range 3 {
-		conn, err := net.Dial("tcp", b.relay.Addrs()[0])
+		conn, err := net.Dial("tcp", f.relay.Addrs()[0])
 		if err == nil {
 			_, err = conn.Read(make([]byte, 1))
 			conn.Close()
@@ -177,25 +174,24 @@ func TestCut_ResetsNewConnections(t *testing.T) {
 			t.Errorf("got %v, want a reset", err)
 		}
 	}
-	b.expectNoConnection(t)
-	b.set(t, proxy.State{})
-	client, server := b.connect(t)
+	f.expectNoConnection(t)
+	f.set(t, proxy.State{})
+	client, server := f.connect(t)
 	send(t, server, "reply")
 	expect(t, client, "reply")
 }
 
-// expectNoConnection checks that no connection to the server is made.
-func (b *fixture) expectNoConnection(t *testing.T) {
+func (f *fixture) expectNoConnection(t *testing.T) {
 	t.Helper()
-	if err := b.listener.SetDeadline(time.Now().Add(silenceWindow)); err != nil {
+	if err := f.listener.SetDeadline(time.Now().Add(silenceWindow)); err != nil {
 		t.Fatal(err)
 	}
-	if conn, err := b.listener.Accept(); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("the server was connected to: %v, %v", conn, err)
+	if conn, err := f.listener.Accept(); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("Accept = %v, %v, want a timeout", conn, err)
 	}
 }
 
-// timeTransfer sends this many bytes and returns how long they take.
+// timeTransfer returns how long size bytes take to arrive.
 func timeTransfer(t *testing.T, from, to net.Conn, size int) time.Duration {
 	t.Helper()
 	start := time.Now()
@@ -206,49 +202,49 @@ func timeTransfer(t *testing.T, from, to net.Conn, size int) time.Duration {
 	}()
 	n, err := io.CopyN(io.Discard, to, int64(size))
 	if err := errors.Join(err, <-failed); err != nil {
-		t.Fatalf("%d of %d bytes came: %v", n, size, err)
+		t.Fatalf("got %d bytes, want %d: %v", n, size, err)
 	}
 	return time.Since(start)
 }
 
 func TestSetState_BandwidthLimit(t *testing.T) {
-	eachDirection(t, func(t *testing.T, b *fixture, _ direction, from, to *net.TCPConn) {
+	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
 		const size, slow, fast = 300_000, 400_000, 1_600_000
 		elapsed := map[int64]time.Duration{}
 		for _, rate := range []int64{slow, fast} {
-			b.set(t, proxy.State{BytesPerS: rate})
+			f.set(t, proxy.State{BytesPerS: rate})
 			elapsed[rate] = timeTransfer(t, from, to, size)
-			// After a pause, two pieces pass at once.
+			// Allow for two initial bursts.
 			minimum := time.Duration(float64(size)/float64(rate)*float64(time.Second)) - 20*time.Millisecond
 			if elapsed[rate] < minimum {
 				t.Errorf("%d bytes at %d/s took %v, less than %v", size, rate, elapsed[rate], minimum)
 			}
 		}
 		if ratio := float64(elapsed[slow]) / float64(elapsed[fast]); ratio < 2 {
-			t.Errorf("at a quarter of the rate it takes %.2f times as long: %v", ratio, elapsed)
+			t.Errorf("time ratio = %.2f, want about 4: %v", ratio, elapsed)
 		}
-		b.set(t, proxy.State{BytesPerS: 1})
+		f.set(t, proxy.State{BytesPerS: 1})
 		send(t, from, "a sentence of more than ten seconds")
-		b.sync(t)
-		b.set(t, proxy.State{})
+		f.sync(t)
+		f.set(t, proxy.State{})
 		start := time.Now()
 		expect(t, to, "a sentence of more than ten seconds")
 		if elapsed := time.Since(start); elapsed > 10*time.Second {
-			t.Errorf("a bound that is gone held bytes back for %v", elapsed)
+			t.Errorf("took %v after the limit was removed", elapsed)
 		}
 	})
 }
 
 func TestSetState_Invalid(t *testing.T) {
-	b := newFixture(t)
+	f := newFixture(t)
 	for target, s := range map[int]proxy.State{-1: {}, 2: {}, 0: {Delay: -1}, 1: {BytesPerS: -1}} {
-		if err := b.relay.SetState(target, s); err == nil {
-			t.Errorf("link %d was put into %+v", target, s)
+		if err := f.relay.SetState(target, s); err == nil {
+			t.Errorf("SetState(%d, %+v) succeeded, want an error", target, s)
 		}
 	}
-	b.relay.Close()
-	if err := b.relay.SetState(0, proxy.State{}); err == nil {
-		t.Error("a closed relay was put into a state")
+	f.relay.Close()
+	if err := f.relay.SetState(0, proxy.State{}); err == nil {
+		t.Error("SetState succeeded after Close")
 	}
 }
 

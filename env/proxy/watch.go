@@ -10,71 +10,68 @@ import (
 	"time"
 )
 
-// probeTimeout limits the wait for a reply.
 const probeTimeout = 5 * time.Second
 
-// The pauses between two round trips of a watch vary from half to one and a
-// half of these times, so that the trips do not coincide with other periodic
-// work. Fewer trips go around the link, because we need only their median.
+// Mean probe intervals. They are jittered by ±50 % to avoid aliasing with periodic work.
+// Direct probes are rarer because only their median is needed.
 const (
 	proxiedInterval = 25 * time.Millisecond
 	directInterval  = 75 * time.Millisecond
 )
 
-// prober makes round trips to one address, on one connection.
+// prober measures the RTT to one address over one connection.
 type prober struct {
 	addr  string
 	probe Probe
-	conn  net.Conn // nil before the first trip
+	conn  net.Conn // dialed lazily
 	reply [4 << 10]byte
 }
 
-// probeTargets has the addresses to probe, through the link and around it.
+// probeTargets are the two addresses of the probed server.
 type probeTargets struct {
 	proxied, direct string
 	probe           Probe
 }
 
-// roundTrip makes one round trip. One read must return the whole reply, which is
-// short. If there is no connection, trip makes one that closes when ctx ends,
-// and sends one extra request that is not counted.
-func (a *prober) roundTrip(ctx context.Context) (time.Duration, error) {
-	if a.conn == nil {
-		conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", a.addr)
+// roundTrip times one request, whose reply must fit in one read. A new connection is
+// warmed up first, and closes when ctx is done.
+func (p *prober) roundTrip(ctx context.Context) (time.Duration, error) {
+	if p.conn == nil {
+		conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", p.addr)
 		if err != nil {
 			return 0, err
 		}
 		context.AfterFunc(ctx, func() { _ = conn.Close() })
-		a.conn = conn
-		if len(a.probe.Handshake) > 0 {
-			if _, err := a.send(a.probe.Handshake); err != nil {
+		p.conn = conn
+		if len(p.probe.Handshake) > 0 {
+			if _, err := p.send(p.probe.Handshake); err != nil {
 				return 0, err
 			}
 		}
-		if _, err := a.send(a.probe.Request); err != nil {
+		if _, err := p.send(p.probe.Request); err != nil {
 			return 0, err
 		}
 	}
-	return a.send(a.probe.Request)
+	return p.send(p.probe.Request)
 }
 
-func (a *prober) send(payload []byte) (_ time.Duration, err error) {
+func (p *prober) send(payload []byte) (_ time.Duration, err error) {
 	defer func() {
 		if err != nil {
-			_ = a.conn.Close()
-			a.conn = nil
-			err = fmt.Errorf("a round trip to %s: %w", a.addr, err)
+			_ = p.conn.Close()
+			p.conn = nil
+			err = fmt.Errorf("probing %s: %w", p.addr, err)
 		}
 	}()
 	start := time.Now()
-	if err := a.conn.SetDeadline(start.Add(probeTimeout)); err != nil {
+	if err := p.conn.SetDeadline(start.Add(probeTimeout)); err != nil {
 		return 0, err
 	}
 	start = time.Now()
-	if _, err := a.conn.Write(payload); err != nil {
+	if _, err := p.conn.Write(payload); err != nil {
 		return 0, err
 	}
-	if _, err := a.conn.Read(a.reply[:]); err != nil {
+	if _, err := p.conn.Read(p.reply[:]); err != nil {
 		return 0, err
 	}
 	return time.Since(start), nil
@@ -88,21 +85,20 @@ type watch struct {
 	failed          atomic.Int64
 }
 
-func newWatch(ctx context.Context, a probeTargets) *watch {
+func newWatch(ctx context.Context, p probeTargets) *watch {
 	w := &watch{}
 	ctx, w.cancel = context.WithCancel(ctx)
-	w.wg.Go(func() { w.sample(ctx, &prober{addr: a.proxied, probe: a.probe}, &w.proxied, proxiedInterval) })
-	w.wg.Go(func() { w.sample(ctx, &prober{addr: a.direct, probe: a.probe}, &w.direct, directInterval) })
+	w.wg.Go(func() { w.sample(ctx, &prober{addr: p.proxied, probe: p.probe}, &w.proxied, proxiedInterval) })
+	w.wg.Go(func() { w.sample(ctx, &prober{addr: p.direct, probe: p.probe}, &w.direct, directInterval) })
 	return w
 }
 
-func (w *watch) sample(ctx context.Context, a *prober, seen *reservoir, pause time.Duration) {
+func (w *watch) sample(ctx context.Context, p *prober, seen *reservoir, pause time.Duration) {
 	for {
-		d, err := a.roundTrip(ctx)
+		d, err := p.roundTrip(ctx)
 		if err == nil {
-			// The first trip woke up everything on the way, as real traffic
-			// does.
-			d, err = a.roundTrip(ctx)
+			// Discard the first probe: it wakes up idle CPUs, as real traffic would have.
+			d, err = p.roundTrip(ctx)
 		}
 		switch {
 		case ctx.Err() != nil:

@@ -1,14 +1,11 @@
-// Package reexec runs parts of this program as separate processes, by executing
-// the same binary again. The links and the exact-delay server are such parts,
-// because they must not share the driver's CPUs.
+// Package reexec runs worker processes by re-executing this binary. The proxy and the
+// fixed-delay server are workers because they must not share the driver's CPUs.
 //
-// A program passes its parts to Main, first thing in main or TestMain. Start
-// runs one of them. The two processes exchange JSON values over the child's
-// standard input and output: first a configuration, then a message that the
-// part is ready, and after that a reply to each request.
+// A program passes its workers to Main, first thing in main or TestMain. Parent and worker
+// exchange JSON over the worker's stdin and stdout: a configuration, a ready message, then
+// one reply per request.
 //
-// A part ends when its input is closed, so it never outlives the process that
-// started it.
+// A worker exits when its stdin is closed, so it never outlives its parent.
 package reexec
 
 import (
@@ -22,50 +19,48 @@ import (
 	"syscall"
 )
 
-// workerEnv is the environment variable with the name of the part to run.
-const workerEnv = "LOCKCOST_PART"
+// workerEnv names the worker to run.
+const workerEnv = "LOCKCOST_WORKER"
 
-// Worker is a piece of the program that can run as a separate process.
+// Worker is an entry point that runs in its own process.
 type Worker struct {
 	Name string
-	// Run does the part's work until ctx ends, which happens when the input is
-	// closed.
+	// Run is the worker's main function. ctx is canceled when stdin is closed.
 	Run func(ctx context.Context, c *Child) error
 }
 
-// Child is the part's side of the conversation.
+// Child is the worker's connection to its parent.
 type Child struct {
 	in     *json.Decoder
 	out    *json.Encoder
 	cancel context.CancelFunc
 }
 
-// Main runs the part that this process was started for, and exits. In an
-// ordinary process it does nothing.
+// Main runs the requested worker and exits. It returns at once if this process is not a
+// worker.
 func Main(workers ...Worker) {
 	name := os.Getenv(workerEnv)
 	if name == "" {
 		return
 	}
-	_ = os.Unsetenv(workerEnv) // processes that the part starts are ordinary again
-	for _, p := range workers {
-		if p.Name == name {
-			os.Exit(p.run())
+	_ = os.Unsetenv(workerEnv) // the worker's own children are not workers
+	for _, w := range workers {
+		if w.Name == name {
+			os.Exit(w.run())
 		}
 	}
-	fmt.Fprintf(os.Stderr, "this program has no part %q\n", name)
+	fmt.Fprintf(os.Stderr, "unknown worker %q\n", name)
 	os.Exit(2)
 }
 
-func (p Worker) run() int {
+func (w Worker) run() int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	// The process that started us handles these signals, and may still need us.
+	// The parent handles these signals and may need the worker while it shuts down.
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	c := &Child{in: json.NewDecoder(os.Stdin), out: json.NewEncoder(os.Stdout), cancel: cancel}
-	if err := p.Run(ctx, c); err != nil && ctx.Err() == nil {
-		// If the other process does not read any more, stderr is the only way
-		// to report the error.
+	if err := w.Run(ctx, c); err != nil && ctx.Err() == nil {
+		// Fall back to stderr if the parent has stopped reading.
 		if c.out.Encode(message{Error: err.Error()}) != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
@@ -88,12 +83,11 @@ func (c *Child) Config(v any) error {
 	return nil
 }
 
-// Ready tells the other process that the part is ready, and sends it v.
+// Ready sends v to the parent, which lets Start return.
 func (c *Child) Ready(v any) error { return c.send(v, nil) }
 
-// Serve calls answer for each request, one at a time, until the input is
-// closed. Then it ends the part's context. The caller receives the errors of
-// answer.
+// Serve handles requests sequentially until stdin is closed, then cancels the worker's
+// context. Errors from handle are returned by the parent's Call.
 func (c *Child) Serve(handle func(request json.RawMessage) (any, error)) error {
 	for {
 		var request json.RawMessage

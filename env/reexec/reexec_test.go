@@ -15,8 +15,8 @@ import (
 func TestMain(m *testing.M) {
 	Main(
 		Worker{"echo", echo},
-		Worker{"broken", func(context.Context, *Child) error { return errors.New("the cellar is flooded") }},
-		Worker{"crash", func(context.Context, *Child) error { panic("out of coffee") }},
+		Worker{"broken", func(context.Context, *Child) error { return errors.New("bad config") }},
+		Worker{"crash", func(context.Context, *Child) error { panic("boom") }},
 		Worker{"mute", func(context.Context, *Child) error { time.Sleep(time.Minute); return nil }},
 	)
 	os.Exit(m.Run())
@@ -34,7 +34,7 @@ func echo(_ context.Context, c *Child) error {
 	return c.Serve(func(request json.RawMessage) (any, error) {
 		var text string
 		if err := json.Unmarshal(request, &text); err != nil {
-			return nil, fmt.Errorf("not a text: %s", request)
+			return nil, fmt.Errorf("not a string: %s", request)
 		}
 		return text + "!", nil
 	})
@@ -47,14 +47,14 @@ func TestProcess_Call(t *testing.T) {
 		t.Fatal(err)
 	}
 	if greeting != "hello world" || p.PID == os.Getpid() {
-		t.Errorf("process %d said %q", p.PID, greeting)
+		t.Errorf("process %d: got %q, want hello world from a child", p.PID, greeting)
 	}
 	var reply string
 	if err := p.Call(t.Context(), "again", &reply); err != nil || reply != "again!" {
-		t.Errorf("got %q, %v", reply, err)
+		t.Errorf("got %q, %v, want again!", reply, err)
 	}
-	if err := p.Call(t.Context(), 7, &reply); err == nil || !strings.Contains(err.Error(), "echo: not a text: 7") {
-		t.Errorf("a request it cannot answer: %v", err)
+	if err := p.Call(t.Context(), 7, &reply); err == nil || !strings.Contains(err.Error(), "echo: not a string: 7") {
+		t.Errorf("got %v, want the handler's error", err)
 	}
 	for range 2 {
 		if err := p.Close(); err != nil {
@@ -62,18 +62,18 @@ func TestProcess_Call(t *testing.T) {
 		}
 	}
 	if err := syscall.Kill(p.PID, 0); !errors.Is(err, syscall.ESRCH) {
-		t.Errorf("process %d is still there: %v", p.PID, err)
+		t.Errorf("process %d is still running: %v", p.PID, err)
 	}
 	if err := p.Call(t.Context(), "too late", nil); err == nil {
-		t.Error("an ended part took a request")
+		t.Error("Call succeeded after Close")
 	}
 }
 
 func TestStart_Errors(t *testing.T) {
 	for worker, want := range map[string]string{
-		"broken":  "starting the broken: the cellar is flooded",
-		"crash":   "out of coffee",
-		"unknown": `no part "unknown"`,
+		"broken":  "starting the broken: bad config",
+		"crash":   "boom",
+		"unknown": `unknown worker "unknown"`,
 	} {
 		_, err := Start(t.Context(), Options{Worker: worker}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -86,6 +86,6 @@ func TestStart_Canceled(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if _, err := Start(ctx, Options{Worker: "mute"}, nil); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want DeadlineExceeded", err)
 	}
 }

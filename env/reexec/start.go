@@ -18,18 +18,18 @@ import (
 	"lockcost/env/placement"
 )
 
-// exitTimeout is how long a part may take to end when its input is closed.
+// exitTimeout is how long a worker may take to exit after its stdin is closed.
 const exitTimeout = 5 * time.Second
 
-// Options say which part to start, and how.
+// Options configure Start.
 type Options struct {
 	Worker string // its name
-	Config any    // as JSON
-	CPUs   []int  // pins the process; empty means all CPUs that this process had at first
+	Config any    // sent as JSON
+	CPUs   []int  // CPU affinity; empty means this process's original affinity
 	Policy placement.Policy
 }
 
-// Process is a running part.
+// Process is a running worker.
 type Process struct {
 	PID int
 
@@ -38,15 +38,14 @@ type Process struct {
 	in     io.WriteCloser
 	out    *json.Decoder
 	pipe   io.Closer       // what out reads
-	stderr *bytes.Buffer   // valid once ended is closed
-	done   <-chan struct{} // closed when the process has ended
+	stderr *bytes.Buffer   // valid once done is closed
+	done   <-chan struct{} // closed when the process has exited
 	callMu sync.Mutex      // one request at a time
 	close  sync.Once
 }
 
-// Start starts a part and waits until it is ready. It decodes the part's first
-// message into ready, which may be nil. An error names the part, with the
-// part's reason if it gave one.
+// Start starts a worker and waits for its ready message, which it decodes into ready
+// unless that is nil.
 func Start(ctx context.Context, o Options, ready any) (*Process, error) {
 	p, err := launch(o)
 	if err != nil {
@@ -95,8 +94,8 @@ func (p *Process) Call(ctx context.Context, request, reply any) error {
 	return nil
 }
 
-// exchange writes one value and reads the answer. If ctx ends first, it ends
-// the process, because the conversation would be out of step.
+// exchange is roundTrip with cancellation, which kills the worker because requests and
+// replies would be out of sync.
 func (p *Process) exchange(ctx context.Context, value, reply any) error {
 	p.callMu.Lock()
 	defer p.callMu.Unlock()
@@ -113,7 +112,7 @@ func (p *Process) exchange(ctx context.Context, value, reply any) error {
 }
 
 func (p *Process) roundTrip(value, reply any) error {
-	// After EPIPE the part has ended, but its message may say why.
+	// After EPIPE the worker has exited, but may have left an error message.
 	if err := json.NewEncoder(p.in).Encode(value); err != nil && !errors.Is(err, syscall.EPIPE) {
 		return p.exitError(err)
 	}
@@ -130,7 +129,7 @@ func (p *Process) roundTrip(value, reply any) error {
 	return json.Unmarshal(m.Value, reply)
 }
 
-// exitError explains why a part does not answer.
+// exitError replaces an I/O error with the reason that the worker exited, if it has.
 func (p *Process) exitError(err error) error {
 	select {
 	case <-p.done:
@@ -141,15 +140,14 @@ func (p *Process) exitError(err error) error {
 	if detail == "" {
 		detail = p.cmd.ProcessState.String()
 	}
-	return fmt.Errorf("its process %d has ended: %s", p.PID, detail)
+	return fmt.Errorf("process %d exited: %s", p.PID, detail)
 }
 
-// Done returns a channel that is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Close ends the process and returns when it is gone. It first closes the
-// input, and kills the process if that does not help. It is safe to call more
-// than once.
+// Close closes the worker's stdin and waits for it to exit, killing it after a timeout. It
+// is idempotent.
 func (p *Process) Close() error {
 	p.close.Do(func() {
 		_ = p.in.Close()
@@ -164,7 +162,7 @@ func (p *Process) Close() error {
 		_ = p.pipe.Close()
 		return nil
 	case <-time.After(exitTimeout):
-		return fmt.Errorf("the %s, process %d, does not end", p.worker, p.PID)
+		return fmt.Errorf("%s (pid %d) did not exit", p.worker, p.PID)
 	}
 }
 

@@ -1,5 +1,4 @@
-// Package timer wakes a goroutine as exactly as the kernel can, without keeping
-// a CPU busy.
+// Package timer provides sub-millisecond timers that do not busy-wait.
 package timer
 
 import (
@@ -19,8 +18,7 @@ type Clock struct {
 // Now returns the time since Base.
 func (c *Clock) Now() time.Duration { return time.Since(c.Base) }
 
-// Shift returns a clock whose Base is later by the given time, or earlier if
-// that is negative. Before its Base, a clock's time is negative.
+// Shift returns a clock whose Base is moved by offset. Times before Base are negative.
 func (c *Clock) Shift(offset time.Duration) *Clock {
 	return &Clock{Base: c.Base.Add(offset), mono: c.mono + int64(offset)}
 }
@@ -35,7 +33,7 @@ type Timer interface {
 	Close() error
 }
 
-// NeverEarly returns a timer that never wakes too early, even if t does.
+// NeverEarly wraps t to absorb early wake-ups.
 func NeverEarly(t Timer, c *Clock) Timer { return neverEarly{t, c} }
 
 type neverEarly struct {

@@ -75,5 +75,5 @@ func (t *timerfd) Stop() { _ = t.file.SetReadDeadline(time.Unix(1, 0)) }
 
 func (t *timerfd) Close() error { return t.file.Close() }
 
-// HighResolution tells whether the timer is more exact than a millisecond.
+// HighResolution reports whether timers have sub-millisecond resolution.
 const HighResolution = true

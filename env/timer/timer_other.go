@@ -32,5 +32,5 @@ func (s *sleeper) Stop() { close(s.stopped) }
 
 func (s *sleeper) Close() error { return nil }
 
-// HighResolution tells whether the timer is more exact than a millisecond.
+// HighResolution reports whether timers have sub-millisecond resolution.
 const HighResolution = false

@@ -1,9 +1,7 @@
 #!/bin/sh
-# Fetches the lock libraries of other languages, and puts the adapters beside
-# them, in the cache. Each language's own file has the versions: pom.xml,
-# requirements.txt, package.json, and lockcost's go.mod. A language that nothing
-# has changed in is left alone. What cannot be fetched is left out; where CI is
-# set, that is a failure.
+# Installs the lock libraries and their adapters in the user's cache directory.
+# Versions are pinned in pom.xml, requirements.txt, package.json and go.mod.
+# Unchanged languages are skipped. A failed installation is fatal only in CI.
 set -u
 cd "$(dirname "$0")"
 here=$PWD
@@ -31,7 +29,7 @@ go() {
 	command go build -C "$here/go" -o "$PWD/rueidislock" . && cp "$here/../../go.mod" built-with
 }
 
-# An installation appears when it is complete, and replaces the one before.
+# Build in a temporary directory, so that a failure leaves the old installation.
 missing=""
 for language in java python node go; do
 	new=$cache/$language.$$
@@ -39,7 +37,7 @@ for language in java python node go; do
 	for file in "$language"/*; do
 		cmp -s "$file" "$cache/$file" || changed=yes
 	done
-	# For Go, the library's version is in go.mod, which is not in that folder.
+	# For Go, the library's version is in go.mod, which is not in that directory.
 	[ "$language" != go ] || cmp -s ../../go.mod "$cache/go/built-with" || changed=yes
 	[ -n "$changed" ] || continue
 	echo "Installing the lock clients in $language" >&2

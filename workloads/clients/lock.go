@@ -13,9 +13,8 @@ import (
 
 var _ lock.Locker = (*Adapter)(nil)
 
-// TryLock asks a worker of the adapter to take the lock. It ignores its TTL,
-// because the adapter got one when it started. If the lock is granted after ctx has
-// ended, it is released.
+// TryLock acquires the lock on an idle worker. The TTL is fixed when the adapter starts. A
+// lock that is granted after ctx is done is released.
 func (a *Adapter) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
 	l := &lease{adapter: a, worker: a.acquireWorker(), key: key}
 	l.alive, l.cancel = context.WithCancelCause(context.Background())
@@ -37,7 +36,7 @@ func (a *Adapter) TryLock(ctx context.Context, key string, _ time.Duration) (loc
 	}
 }
 
-// releaseLateGrant waits for the reply, and releases the lock if it was granted after all.
+// releaseLateGrant finishes an acquisition whose caller has given up.
 func (l *lease) releaseLateGrant(granted <-chan reply) {
 	select {
 	case r := <-granted:
@@ -50,7 +49,7 @@ func (l *lease) releaseLateGrant(granted <-chan reply) {
 	}
 }
 
-// replyError converts a reply that is not a success into an error.
+// replyError converts an unsuccessful reply into an error.
 func (a *Adapter) replyError(r reply, op string) error {
 	switch r.status {
 	case "held":
@@ -59,7 +58,7 @@ func (a *Adapter) replyError(r reply, op string) error {
 		return lock.ErrLost
 	case "error":
 	default:
-		err := fmt.Errorf("answered %q to %s", r.status, op)
+		err := fmt.Errorf("replied %q while %s", r.status, op)
 		a.fail(err)
 		return a.Err()
 	}
@@ -70,11 +69,12 @@ func (a *Adapter) replyError(r reply, op string) error {
 	if strings.Contains(strings.ToLower(kind), "timeout") {
 		kind = "timeout"
 	}
-	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s", op, a.options.Name, strings.Join(r.args, " "))}
+	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s",
+		op, a.options.Name, strings.Join(r.args, " "))}
 }
 
-// acquireWorker returns a worker without a lock. In many libraries a lock belongs to a
-// thread, so each worker has one lock at a time.
+// acquireWorker returns an idle worker. Many libraries tie a lock to a thread, so a worker
+// holds one lock at a time.
 func (a *Adapter) acquireWorker() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -111,8 +111,8 @@ func (l *lease) Alive() context.Context { return l.alive }
 // ever.
 func (l *lease) Lasts() time.Duration { return l.ttl }
 
-// Unlock asks the worker that took the lock to release it. If ctx ends first, the
-// worker still releases it.
+// Unlock releases the lock on the worker that acquired it. The release continues if ctx is
+// done first.
 func (l *lease) Unlock(ctx context.Context) error {
 	a := l.adapter
 	a.mu.Lock()
@@ -143,11 +143,10 @@ func (l *lease) Unlock(ctx context.Context) error {
 	}
 }
 
-// Trace has the parts of the time that one operation needed for its lock. A part is
-// 0 if it was not measured at that time.
+// Trace breaks down the latency of one acquisition. A field is 0 if it was not sampled.
 type Trace struct {
-	Call  time.Duration // the library's own call, as its caller sees it
-	IPC   time.Duration // time to reach the adapter and come back
+	Call  time.Duration // the library call, timed inside the adapter
+	IPC   time.Duration // round trip to the adapter
 	Plain time.Duration // a plain SET NX PX through the same client, without a lock
 }
 
@@ -158,8 +157,7 @@ func WithTrace(ctx context.Context, t *Trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// samples has the latest measurements that were made between the operations. The
-// next operation takes them and resets them to 0.
+// samples holds the latest background measurements until an operation consumes them.
 type samples struct{ ipc, plain atomic.Int64 }
 
 func (s *samples) fillTrace(ctx context.Context, call int64) {
@@ -168,7 +166,7 @@ func (s *samples) fillTrace(ctx context.Context, call int64) {
 	}
 }
 
-// sample uses a worker of its own to write plain keys, one after the other.
+// sample periodically times a plain write on a dedicated worker.
 func (a *Adapter) sample() {
 	worker, prefix := strconv.Itoa(a.acquireWorker()), fmt.Sprintf("lockcost:plain:%d:", a.cmd.Process.Pid)
 	for i := 0; a.sleep(); i++ {

@@ -20,38 +20,36 @@ import (
 )
 
 const (
-	// defaultHangTimeout is how long an adapter may leave the simplest request unanswered.
-	// After that, we treat it as hung. Even a long garbage collection is shorter.
+	// defaultHangTimeout is how long a heartbeat may go unanswered. It exceeds even a long GC
+	// pause.
 	defaultHangTimeout = 10 * time.Second
-	// startTimeoutFactor is how many times as long it may take to start, because many
-	// JVMs may start at the same time.
+	// startTimeoutFactor scales the hang timeout at startup, when many JVMs may start at once.
 	startTimeoutFactor = 6
 	exitTimeout        = 5 * time.Second
 )
 
-// Options say how an adapter runs.
+// Options configure an adapter process.
 type Options struct {
 	Name    string
 	Command []string
-	Dir     string   // working folder of the adapter; "" for ours
-	Env     []string // added to our environment
-	// SameGroup keeps the adapter in our process group, so that a signal to the
-	// group stops both.
+	Dir     string   // working directory; empty means the current one
+	Env     []string // added to the environment
+	// SameGroup keeps the adapter in this process group, so that SIGSTOP to the group pauses
+	// both.
 	SameGroup bool
 	// Sampled turns on the measurements for Trace.
 	Sampled     bool
 	HangTimeout time.Duration // 0 for ten seconds
 }
 
-// Adapter is a running program around a lock library. It takes and releases locks
-// for us. README.md explains the lines that we exchange.
+// Adapter is a running adapter process. See README.md for the protocol.
 type Adapter struct {
 	options Options
 	cmd     *exec.Cmd
 	in      io.WriteCloser
 	writeMu sync.Mutex
 	stderr  *tailBuffer
-	exited  <-chan struct{} // closed when the process has ended
+	exited  <-chan struct{} // closed when the process has exited
 	ready   chan struct{}   // closed when it is ready for requests
 
 	mu      sync.Mutex
@@ -64,7 +62,7 @@ type Adapter struct {
 	closing bool
 
 	failed     chan struct{} // closed when failure is set
-	heartbeats atomic.Int64  // number of answers to the simplest request
+	heartbeats atomic.Int64  // heartbeats answered
 	samples    samples
 }
 
@@ -85,9 +83,9 @@ func Start(ctx context.Context, o Options) (*Adapter, error) {
 	case <-a.ready:
 	case <-a.failed:
 	case <-time.After(timeout):
-		a.fail(fmt.Errorf(`did not write "- ready" within %v: check that it reaches its servers, and flushes its output after each line`, timeout))
+		a.fail(fmt.Errorf(`did not write "- ready" within %v: check that it can connect and flushes stdout`, timeout))
 	case <-ctx.Done():
-		a.fail(fmt.Errorf("was stopped before it was ready: %w", context.Cause(ctx)))
+		a.fail(fmt.Errorf("was interrupted during startup: %w", context.Cause(ctx)))
 	}
 	if err := a.Err(); err != nil {
 		return nil, errors.Join(err, a.Close())
@@ -117,9 +115,8 @@ func (a *Adapter) launch() (err error) {
 	}
 	defer w.Close()
 	a.cmd.Stdout = w
-	// The adapter runs on the driver's CPUs: in production, a lock client is not on
-	// the machine of the servers either. It has the driver's priority there. With
-	// less, it gets no CPU while a driver is busy: a JVM was silent for ten seconds.
+	// The adapter runs on the driver's CPUs, since a production client does not share the
+	// servers' machine either. It needs the driver's priority, or a busy driver starves it.
 	opts := child.Options{NewGroup: !a.options.SameGroup}
 	if place := placement.Current(); place.Pinned {
 		opts.CPUs, opts.Policy = place.Driver, placement.HighPriority
@@ -136,8 +133,8 @@ func (a *Adapter) launch() (err error) {
 	return nil
 }
 
-// send sends a request. The reply arrives on the channel. You do not have to read
-// it. l is the lease that an acquire asks for; nil for other requests.
+// send writes a request and returns a buffered channel for its reply. l is the lease being
+// acquired, or nil.
 func (a *Adapter) send(l *lease, fields ...string) <-chan reply {
 	replies := make(chan reply, 1)
 	a.mu.Lock()
@@ -148,12 +145,11 @@ func (a *Adapter) send(l *lease, fields ...string) <-chan reply {
 	line := strconv.FormatUint(id, 10) + " " + strings.Join(fields, " ") + "\n"
 	a.writeMu.Lock()
 	defer a.writeMu.Unlock()
-	_, _ = io.WriteString(a.in, line) // if the adapter does not read, it has ended or hangs, and we notice both elsewhere
+	_, _ = io.WriteString(a.in, line) // read detects an exit, and watchdog a hang
 	return replies
 }
 
-// heartbeat sends the simplest request again and again. This measures the time to the
-// adapter and back, and shows that the adapter is alive.
+// heartbeat sends no-op requests, which prove liveness and measure the IPC overhead.
 func (a *Adapter) heartbeat() {
 	for {
 		start := time.Now()
@@ -170,11 +166,10 @@ func (a *Adapter) heartbeat() {
 	}
 }
 
-// sampleInterval is the time between two measurements of each part of a lock.
+// sampleInterval is the interval between background measurements.
 const sampleInterval = 20 * time.Millisecond
 
-// sleep waits until the next measurement is due. It returns false if the adapter has
-// failed.
+// sleep waits for the next sample time and reports whether the adapter is still running.
 func (a *Adapter) sleep() bool {
 	interval := sampleInterval
 	if !a.options.Sampled {
@@ -188,8 +183,8 @@ func (a *Adapter) sleep() bool {
 	}
 }
 
-// watchdog kills an adapter that no longer answers. It counts ticks instead of
-// measuring time, because a signal may have stopped both of us for a while.
+// watchdog kills a hung adapter. It counts ticks rather than elapsed time, because both
+// processes may have been paused.
 func (a *Adapter) watchdog() {
 	const ticks = 10
 	tick := time.NewTicker(a.options.HangTimeout / ticks)
@@ -205,14 +200,13 @@ func (a *Adapter) watchdog() {
 			missed, last = 0, heartbeats
 		}
 		if missed > ticks {
-			a.fail(fmt.Errorf("has not answered for %v", a.options.HangTimeout))
+			a.fail(fmt.Errorf("has not responded for %v", a.options.HangTimeout))
 			return
 		}
 	}
 }
 
-// fail kills the adapter and wakes everybody who waits for it. Only the first
-// reason is kept.
+// fail kills the adapter and fails all pending requests. The first reason wins.
 func (a *Adapter) fail(reason error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -221,7 +215,7 @@ func (a *Adapter) fail(reason error) {
 	}
 	a.kill()
 	select {
-	case <-a.exited: // so that we have all that it wrote to its standard error
+	case <-a.exited: // stderr is now complete
 	case <-time.After(exitTimeout):
 	}
 	a.failure = &lock.Error{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
@@ -232,8 +226,7 @@ func (a *Adapter) fail(reason error) {
 	close(a.failed)
 }
 
-// Err returns the reason why the adapter cannot be used any more, or nil if it
-// still works.
+// Err returns the error that made the adapter unusable, or nil.
 func (a *Adapter) Err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -249,8 +242,8 @@ func (a *Adapter) kill() {
 	_ = a.cmd.Process.Kill()
 }
 
-// Close closes the adapter's input so that it exits, and kills it if it does not.
-// It returns when the process has ended. You can call it more than once.
+// Close closes the adapter's stdin and waits for it to exit, killing it after a timeout.
+// It is idempotent.
 func (a *Adapter) Close() error {
 	a.mu.Lock()
 	a.closing = true
@@ -265,17 +258,17 @@ func (a *Adapter) Close() error {
 	case <-a.exited:
 		return nil
 	case <-time.After(exitTimeout):
-		return fmt.Errorf("the lock client %s, process %d, does not end", a.options.Name, a.cmd.Process.Pid)
+		return fmt.Errorf("lock client %s (pid %d) did not exit", a.options.Name, a.cmd.Process.Pid)
 	}
 }
 
-// tailBuffer keeps the end of an adapter's standard error.
+// tailBuffer retains the end of an adapter's stderr.
 type tailBuffer struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-const maxTailBytes = 2000 // bytes
+const maxTailBytes = 2000
 
 func (w *tailBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
@@ -290,7 +283,7 @@ func (w *tailBuffer) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if text := strings.TrimSpace(string(w.text)); text != "" {
-		return ". Its last words:\n" + text
+		return "; stderr:\n" + text
 	}
-	return ". It wrote nothing to its standard error."
+	return " (stderr is empty)"
 }

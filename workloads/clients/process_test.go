@@ -19,7 +19,7 @@ import (
 func start(t *testing.T, script string) (*clients.Adapter, error) {
 	t.Helper()
 	a, err := clients.Start(t.Context(), clients.Options{
-		Name: "odd", Command: []string{"sh", "-c", script}, HangTimeout: 500 * time.Millisecond,
+		Name: "test", Command: []string{"sh", "-c", script}, HangTimeout: 500 * time.Millisecond,
 	})
 	if a != nil {
 		t.Cleanup(func() { _ = a.Close() })
@@ -27,30 +27,32 @@ func start(t *testing.T, script string) (*clients.Adapter, error) {
 	return a, err
 }
 
-// An adapter that does not do what it should ends with an error that says so and
-// quotes it, and takes along what it has started.
+// A misbehaving adapter is killed with its children, and the error quotes its stderr.
 func TestAdapter_ProtocolViolations(t *testing.T) {
 	for _, c := range []struct{ name, script, want string }{
-		{"ends at once", `exit 2`, "has ended: exit status 2"},
+		{"exits at startup", `exit 2`, "exited: exit status 2"},
 		{"never ready", `sleep 1000`, `did not write "- ready" within 3s`},
-		{"dies", `echo "- ready"; read -r line; exit 3`, "has ended: exit status 3"},
-		{"hangs", `echo "- ready"; sleep 1000`, "has not answered for 500ms"},
-		{"never ends a line", `echo "- ready"; exec tr '\0' x </dev/zero`, "wrote a line that cannot be read"},
-		{"talks nonsense", `echo "- ready"; echo Hello, world; sleep 1000`, `wrote "Hello, world", which is no reply`},
-		{"counts in words", `echo "- ready"; read -r id line; echo "$id done soon"; sleep 1000`, `"soon" is to be a number`},
-		{"answers twice", `echo "- ready"; while read -r id line; do echo "$id held"; echo "$id held"; done`, "twice, the second time with"},
-		{"answers what nobody asked", `echo "- ready"; echo "999 done"; sleep 1000`, "answered request 999, which it was never sent"},
-		{"confuses requests", `echo "- ready"; while read -r id line; do echo "$id released"; done`, `answered "released" to locking`},
+		{"dies", `echo "- ready"; read -r line; exit 3`, "exited: exit status 3"},
+		{"hangs", `echo "- ready"; sleep 1000`, "has not responded for 500ms"},
+		{"endless line", `echo "- ready"; exec tr '\0' x </dev/zero`, "wrote an unreadable line"},
+		{"malformed reply", `echo "- ready"; echo Hello, world; sleep 1000`, `malformed reply "Hello, world"`},
+		{"malformed number", `echo "- ready"; read -r id line; echo "$id done soon"; sleep 1000`, `"soon" is not a number`},
+		{"duplicate reply", `echo "- ready"; while read -r id line; do echo "$id held"; echo "$id held"; done`,
+			"duplicate reply"},
+		{"unknown request", `echo "- ready"; echo "999 done"; sleep 1000`, "unknown request 999"},
+		{"wrong status", `echo "- ready"; while read -r id line; do echo "$id released"; done`,
+			`replied "released" while locking`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			pids := filepath.Join(t.TempDir(), "pids")
-			a, err := start(t, fmt.Sprintf(`sleep 1000 & echo $$ $! >%s; echo "these are my last words" >&2; %s`, pids, c.script))
-			for deadline := time.Now().Add(20 * time.Second); (err == nil || errors.Is(err, lock.ErrHeld)) && time.Now().Before(deadline); {
+			a, err := start(t, fmt.Sprintf(`sleep 1000 & echo $$ $! >%s; echo "stderr marker" >&2; %s`, pids, c.script))
+			for deadline := time.Now().Add(20 * time.Second); (err == nil || errors.Is(err, lock.ErrHeld)) &&
+				time.Now().Before(deadline); {
 				_, err = a.TryLock(t.Context(), "key", time.Second)
 			}
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "these are my last words") {
-				t.Errorf("the error is %q: it is to say %q, and to quote the adapter", err, c.want)
+			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "stderr marker") {
+				t.Errorf("got %q, want %q and the adapter's stderr", err, c.want)
 			}
 			text, err := os.ReadFile(pids)
 			if err != nil {
@@ -69,7 +71,7 @@ func TestAdapter_ProtocolViolations(t *testing.T) {
 	}
 }
 
-// exited tells whether a process has ended, within some seconds.
+// exited reports whether a process exits within five seconds.
 func exited(pid int) bool {
 	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		if errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) || isZombie(pid) {
@@ -79,14 +81,12 @@ func exited(pid int) bool {
 	return false
 }
 
-// isZombie tells whether only the entry of an ended process is left, which the
-// process that inherited it has not read yet.
 func isZombie(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && strings.Contains(string(stat), ") Z ")
 }
 
-// The news that a lock is gone can come together with its grant.
+// The lost event can arrive in the same read as the grant.
 func TestAdapter_LostRightAfterGrant(t *testing.T) {
 	a, err := start(t, `echo "- ready"
 		while read -r id what rest; do
@@ -105,13 +105,12 @@ func TestAdapter_LostRightAfterGrant(t *testing.T) {
 	select {
 	case <-lease.Alive().Done():
 	case <-time.After(5 * time.Second):
-		t.Error("the holder was not told that its lock is gone")
+		t.Error("the lease is still alive")
 	}
 }
 
-// A lock that is granted when nobody waits for it any more is released.
 func TestAdapter_ReleasesLateGrant(t *testing.T) {
-	logFile := filepath.Join(t.TempDir(), "told")
+	logFile := filepath.Join(t.TempDir(), "released")
 	a, err := start(t, `echo "- ready"
 		while read -r id what rest; do
 			case $what in
@@ -126,7 +125,7 @@ func TestAdapter_ReleasesLateGrant(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := a.TryLock(ctx, "late", time.Second); lock.Kind(err) != "timeout" {
-		t.Errorf("the attempt ended with %v, not as timed out", err)
+		t.Errorf("got %v, want a timeout", err)
 	}
 	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		if text, _ := os.ReadFile(logFile); strings.HasSuffix(strings.TrimSpace(string(text)), "late") {

@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// request is a request without a reply.
+// request is a request that awaits its reply.
 type request struct {
 	replies chan reply
 	lease   *lease
@@ -24,16 +24,16 @@ type reply struct {
 	args   []string
 }
 
-// number returns the number at this position of the reply, or 0 if there is none.
+// number returns the i-th argument, or 0 if it is absent.
 func (r reply) number(i int) int64 {
 	if i >= len(r.args) {
 		return 0
 	}
-	n, _ := strconv.ParseInt(r.args[i], 10, 64) // hear has checked that it is a number
+	n, _ := strconv.ParseInt(r.args[i], 10, 64) // validated by handleLine
 	return n
 }
 
-// read passes every line to hear, until the output ends.
+// read handles the adapter's stdout until EOF.
 func (a *Adapter) read(out io.ReadCloser) {
 	defer out.Close()
 	lines := bufio.NewScanner(out)
@@ -44,26 +44,26 @@ func (a *Adapter) read(out io.ReadCloser) {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		a.fail(fmt.Errorf("wrote a line that cannot be read: %w", err)) // it is too long
+		a.fail(fmt.Errorf("wrote an unreadable line: %w", err)) // it is too long
 		return
 	}
 	select {
 	case <-a.exited:
-		a.fail(fmt.Errorf("has ended: %v", a.cmd.ProcessState))
+		a.fail(fmt.Errorf("exited: %v", a.cmd.ProcessState))
 	case <-time.After(exitTimeout):
-		a.fail(errors.New("has closed its standard output"))
+		a.fail(errors.New("closed its stdout"))
 	}
 }
 
-// maxArgs says how many numbers may follow each reply. An error is followed by
-// text.
+// maxArgs is the maximum number of numeric arguments per status. An error is followed by
+// text instead.
 var maxArgs = map[string]int{"granted": 3, "held": 1, "released": 1, "lost": 1, "done": 1, "error": 0}
 
-// handleLine handles a line from the adapter: a reply, or news about a lock.
+// handleLine handles a reply or an event.
 func (a *Adapter) handleLine(line string) error {
 	fields := strings.Fields(line)
 	if len(fields) < 2 {
-		return fmt.Errorf("wrote %q, which is no reply", line)
+		return fmt.Errorf("sent the malformed reply %q", line)
 	}
 	if fields[0] == "-" {
 		return a.handleEvent(line, fields[1:])
@@ -72,11 +72,11 @@ func (a *Adapter) handleLine(line string) error {
 	r := reply{fields[1], fields[2:]}
 	limit, known := maxArgs[r.status]
 	if err != nil || !known || len(r.args) > limit && r.status != "error" {
-		return fmt.Errorf("wrote %q, which is no reply", line)
+		return fmt.Errorf("sent the malformed reply %q", line)
 	}
 	for _, field := range r.args[:min(len(r.args), limit)] {
 		if n, err := strconv.ParseInt(field, 10, 64); err != nil || n < 0 {
-			return fmt.Errorf("wrote %q, where %q is to be a number", line, field)
+			return fmt.Errorf("sent the malformed reply %q: %q is not a number", line, field)
 		}
 	}
 	a.mu.Lock()
@@ -86,14 +86,14 @@ func (a *Adapter) handleLine(line string) error {
 	case ok:
 		delete(a.pending, id)
 		if pending.lease != nil && r.status == "granted" {
-			a.held[pending.lease.key] = pending.lease // now, because the next line may say that it is lost
+			a.held[pending.lease.key] = pending.lease // before the next line can report it lost
 		}
 		pending.replies <- r
 		return nil
 	case id <= a.lastID && id > 0:
-		return fmt.Errorf("answered request %d twice, the second time with %q", id, line)
+		return fmt.Errorf("sent a duplicate reply to request %d: %q", id, line)
 	}
-	return fmt.Errorf("answered request %d, which it was never sent, with %q", id, line)
+	return fmt.Errorf("replied to unknown request %d: %q", id, line)
 }
 
 func (a *Adapter) handleEvent(line string, fields []string) error {
@@ -101,7 +101,7 @@ func (a *Adapter) handleEvent(line string, fields []string) error {
 	case "ready":
 		select {
 		case <-a.ready:
-			return errors.New("said twice that it is ready")
+			return errors.New("sent the ready event twice")
 		default:
 			close(a.ready)
 		}
@@ -115,7 +115,7 @@ func (a *Adapter) handleEvent(line string, fields []string) error {
 		}
 	case "unsure": // the lock may still exist
 	default:
-		return fmt.Errorf("wrote %q, which is no news", line)
+		return fmt.Errorf("sent the unknown event %q", line)
 	}
 	return nil
 }

@@ -1,10 +1,9 @@
-// Package doctor tests how well the driver measures on this machine, so that
-// its own part in a result is known.
+// Package doctor measures the load driver's own overhead and timing accuracy on this
+// machine.
 //
-// It measures two things in turns of a second or less, on the same CPUs and at
-// the same rate: what the kernel can do with blocking system calls on one
-// thread, and what the driver achieves. A server that answers after an exact
-// time shows whether the driver adds the same to fast answers as to slow ones.
+// Short probes of the driver are interleaved with a baseline of blocking system calls on
+// one thread, on the same CPUs and at the same rate. A fixed-delay server checks
+// linearity: the driver's overhead must not depend on the server's latency.
 package doctor
 
 import (
@@ -17,29 +16,29 @@ import (
 	"lockcost/results"
 )
 
-// baseRate is the rate of everything except the throughput, per second.
+// baseRate is the operations per second of every probe except peak throughput.
 const baseRate = 1000
 
-// Options say what to examine.
+// Options configure Run.
 type Options struct {
-	// Redis is the server for round trips, without a password or TLS. They are
-	// left out if it is zero.
+	// Redis is the server for the round-trip probes, which are skipped if it is zero. It must
+	// not require a password or TLS.
 	Redis env.Redis
-	// CPUs are the servers' CPUs. The exact-delay server runs there.
+	// CPUs are the servers' CPUs, where the fixed-delay server runs.
 	CPUs []int
-	// Full takes more samples, tests more delays, and measures the throughput.
-	// It takes some 80 seconds instead of 15, and drives Redis at full speed.
+	// Full takes more samples, tests more delays, and saturates Redis to measure peak
+	// throughput. It takes about 80 seconds instead of 15.
 	Full bool
-	// Progress is called with the progress.
+	// Progress is called before each probe.
 	Progress func(done, total int)
 }
 
-// profile says how much to measure.
+// profile sets the sample sizes.
 type profile struct {
 	rounds       int
-	lagSamples   int           // timers in each round, and also slots
-	roundTrips   int           // round trips of each kind in each round
-	timePerDelay time.Duration // time at each delay in each round
+	lagSamples   int           // timer and pacer wake-ups per round
+	roundTrips   int           // per command and round
+	timePerDelay time.Duration // per round
 	delays       []time.Duration
 }
 
@@ -50,44 +49,45 @@ var (
 	}
 	fullProfile = profile{
 		rounds: 8, lagSamples: 1000, roundTrips: 500, timePerDelay: 250 * time.Millisecond,
-		delays: []time.Duration{0, 50 * us, 100 * us, 150 * us, 200 * us, 300 * us, 500 * us, 800 * us, 1200 * us, 1600 * us, 2000 * us, 2500 * us, 3000 * us},
+		delays: []time.Duration{0, 50 * us, 100 * us, 150 * us, 200 * us, 300 * us, 500 * us, 800 * us, 1200 * us, 1600 * us,
+			2000 * us, 2500 * us, 3000 * us},
 	}
 )
 
 const us = time.Microsecond
 
-// Run tests the driver. Call it before runs, not during them.
+// Run calibrates the driver. It must not run concurrently with a measurement.
 func Run(ctx context.Context, o Options) (results.Doctor, error) {
-	e, err := newSuite(ctx, o)
+	s, err := newSuite(ctx, o)
 	if err != nil {
-		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
+		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
 	}
-	defer e.close()
-	if err := e.run(ctx); err != nil {
-		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
+	defer s.close()
+	if err := s.run(ctx); err != nil {
+		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
 	}
-	if err := e.delayServer.stop(ctx); err != nil {
-		return results.Doctor{}, fmt.Errorf("examining the instrument: %w", err)
+	if err := s.delayServer.stop(ctx); err != nil {
+		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
 	}
-	return e.report(), nil
+	return s.report(), nil
 }
 
-// run makes the rounds, each in random order.
-func (e *suite) run(ctx context.Context) error {
-	probes := e.probes()
-	total := e.rounds * len(probes)
-	if e.Full {
+// run runs the probes, in a new random order each round.
+func (s *suite) run(ctx context.Context) error {
+	probes := s.probes()
+	total := s.rounds * len(probes)
+	if s.Full {
 		total += ceilingRounds
 	}
 	done := 0
-	for range e.rounds {
+	for range s.rounds {
 		for _, i := range rand.Perm(len(probes)) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			e.Progress(done, total)
+			s.Progress(done, total)
 			err := probes[i].run(ctx)
-			if err != nil && ctx.Err() == nil { // try again, since a machine may stand still for a second
+			if err != nil && ctx.Err() == nil { // retry once: a VM can stall for a second
 				err = probes[i].run(ctx)
 			}
 			if err != nil {
@@ -96,12 +96,12 @@ func (e *suite) run(ctx context.Context) error {
 			done++
 		}
 	}
-	if !e.Full || e.client == nil {
+	if !s.Full || s.client == nil {
 		return nil
 	}
 	for range ceilingRounds {
-		e.Progress(done, total)
-		if err := e.ceiling(ctx); err != nil {
+		s.Progress(done, total)
+		if err := s.ceiling(ctx); err != nil {
 			return fmt.Errorf("throughput: %w", err)
 		}
 		done++

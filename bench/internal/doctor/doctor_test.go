@@ -35,28 +35,30 @@ func TestRun_ShortProfile(t *testing.T) {
 		Redis: stack.Redis, CPUs: placement.Current().Pin(),
 		Progress: func(done, total int) {
 			if steps++; done >= total {
-				t.Errorf("step %d of %d", done, total)
+				t.Errorf("Progress(%d, %d), want done < total", done, total)
 			}
 		},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A slot that had to queue has no lag.
-	if d.TimerSamples != int64(shortProfile.rounds*shortProfile.lagSamples) || d.PacerSamples < d.TimerSamples*9/10 || steps == 0 {
-		t.Errorf("%d timers, %d slots, %d steps", d.TimerSamples, d.PacerSamples, steps)
+	// Queued operations record no pacer lag.
+	if d.TimerSamples != int64(shortProfile.rounds*shortProfile.lagSamples) || d.PacerSamples < d.TimerSamples*9/10 ||
+		steps == 0 {
+		t.Errorf("too few samples: %d timer, %d pacer, %d progress calls", d.TimerSamples, d.PacerSamples, steps)
 	}
-	if d.TimerLagP50NS <= 0 || d.TimerLagP50NS > d.TimerLagP90NS || d.TimerLagP90NS > d.TimerLagP99NS || d.TimerLagP99NS > d.TimerLagP999NS {
+	if d.TimerLagP50NS <= 0 || d.TimerLagP50NS > d.TimerLagP90NS || d.TimerLagP90NS > d.TimerLagP99NS ||
+		d.TimerLagP99NS > d.TimerLagP999NS {
 		t.Errorf("percentiles are out of order: %+v", d)
 	}
 	if d.RawPingP50NS == nil || d.RawSetP50NS == nil || *d.PingOverheadRatio <= 0 || *d.SetOverheadRatio <= 0 {
 		t.Errorf("no round trips: %+v", d)
 	}
 	if d.DriverThroughputPerS != nil || d.ThroughputRatio != nil {
-		t.Error("the short form drove Redis as fast as it goes")
+		t.Error("the short profile measured peak throughput")
 	}
 	if len(d.Linearity) != len(shortProfile.delays) {
-		t.Fatalf("linearity at %d of %d delays", len(d.Linearity), len(shortProfile.delays))
+		t.Fatalf("got linearity for %d delays, want %d", len(d.Linearity), len(shortProfile.delays))
 	}
 	for i, l := range d.Linearity {
 		if l.InjectedNS != int64(shortProfile.delays[i]) || l.Samples < 400 || l.ExcessP50NS <= 0 || l.ServerLateP50NS < 0 {
@@ -69,12 +71,12 @@ func TestRun_Canceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := Run(ctx, Options{Progress: func(int, int) {}}); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-// spinTimer is the pacer that the linearity test is for: it wakes before the
-// slot and spends the rest in a loop, during which no reply is read.
+// spinTimer has the defect that the linearity probe must detect: it wakes early and
+// busy-waits, and no reply is read meanwhile.
 type spinTimer struct {
 	timer.Timer
 	clock *timer.Clock
@@ -91,9 +93,8 @@ func (s spinTimer) Wait(until time.Duration) error {
 	return nil
 }
 
-// Replies that fall due while the next slot's spin holds the CPU are late by
-// up to its whole length. At 1000 a second those are the ones after 800 to
-// 1000 µs, less what a round trip takes.
+// A reply that arrives during the spin is delayed by up to the spin's length. At 1000/s
+// that affects latencies between 800 and 1000 µs.
 func TestLinearity_DetectsSpinningPacer(t *testing.T) {
 	envtest.Long(t)
 	placementtest.RequireDedicatedCPU(t)
@@ -103,21 +104,21 @@ func TestLinearity_DetectsSpinningPacer(t *testing.T) {
 		return spinTimer{inner, c}, err
 	})
 	if bad < 60*us || bad < 3*good/2 {
-		t.Errorf("the spread is %v with a spin of %v before each slot, and %v without", bad, spin, good)
+		t.Errorf("spread = %v with a %v spin, want well above the %v without it", bad, spin, good)
 	}
 }
 
-// linearity is the spread of the excess with that timer.
+// linearity returns the spread of the driver's overhead across delays.
 func linearity(t *testing.T, newTimer func(*timer.Clock) (timer.Timer, error)) time.Duration {
 	t.Helper()
-	e, err := newSuite(t.Context(), Options{CPUs: placement.Current().Pin()})
+	s, err := newSuite(t.Context(), Options{CPUs: placement.Current().Pin()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer e.close()
-	e.plan.NewTimer = newTimer
+	defer s.close()
+	s.plan.NewTimer = newTimer
 	for range 4 {
-		for _, probe := range e.probes() {
+		for _, probe := range s.probes() {
 			if !strings.HasPrefix(probe.name, "linearity") {
 				continue
 			}
@@ -126,10 +127,10 @@ func linearity(t *testing.T, newTimer func(*timer.Clock) (timer.Timer, error)) t
 			}
 		}
 	}
-	if err := e.delayServer.stop(t.Context()); err != nil {
+	if err := s.delayServer.stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	found := e.report()
+	found := s.report()
 	t.Logf("%+v", found.Linearity)
 	return time.Duration(*found.LinearitySpreadNS)
 }

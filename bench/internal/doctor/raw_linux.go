@@ -13,8 +13,7 @@ import (
 	"lockcost/results/hlog"
 )
 
-// timerLag records how late n sleeps until a given time end
-// (clock_nanosleep(2)).
+// timerLag records the wake-up lag of n calls to clock_nanosleep(2).
 func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
 	return onThread(func() error {
 		return paced(ctx, n, func(late int64) error {
@@ -24,9 +23,8 @@ func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
 	})
 }
 
-// interruptions runs a thread that only reads the clock, for the time busy. It
-// records each time that the thread lost its CPU: to the kernel's ticks, to
-// other threads, or to the host of a virtual machine.
+// interruptions spins on the clock for busy and records each time the thread lost its CPU
+// to an interrupt, another thread or the hypervisor.
 func interruptions(ctx context.Context, dst *hlog.Histogram, busy time.Duration) error {
 	return onThread(func() error {
 		clock := timer.NewClock()
@@ -56,12 +54,10 @@ func onThread(f func() error) error {
 	return <-done
 }
 
-// paced calls f n times, at exact times that are 1/pace apart. It tells f how
-// many nanoseconds late each call is.
+// paced calls f n times at baseRate, passing each call's lag in nanoseconds.
 func paced(ctx context.Context, n int, f func(late int64) error) error {
 	const gap = time.Second / baseRate
-	// This clock needs no system call. For each system call, Go's watchdog
-	// would check every 20 µs whether it blocks.
+	// Reading this clock makes no system call, which would wake sysmon every 20 µs.
 	clock := timer.NewClock()
 	deadline := clock.Now()
 	for range n {
@@ -97,15 +93,15 @@ func sleepUntil(deadline int64) error {
 }
 
 // raw measures round trips with blocking write(2) and read(2).
-func (e *suite) raw(dst *hlog.Histogram, command func() [][]byte) func(context.Context) error {
+func (s *suite) raw(dst *hlog.Histogram, command func() [][]byte) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return onThread(func() error {
-			c, err := dialRaw(e.Redis.Primary)
+			c, err := dialRaw(s.Redis.Primary)
 			if err != nil {
 				return err
 			}
 			defer c.file.Close()
-			return paced(ctx, e.roundTrips, func(int64) error {
+			return paced(ctx, s.roundTrips, func(int64) error {
 				c.prepare(command()...)
 				start := time.Now()
 				err := c.roundTrip()

@@ -32,6 +32,6 @@ func timerLag(ctx context.Context, lag *hlog.Histogram, n int) error {
 func interruptions(context.Context, *hlog.Histogram, time.Duration) error { return nil }
 
 // raw measures nothing on this system.
-func (e *suite) raw(*hlog.Histogram, func() [][]byte) func(context.Context) error {
+func (s *suite) raw(*hlog.Histogram, func() [][]byte) func(context.Context) error {
 	return func(context.Context) error { return nil }
 }

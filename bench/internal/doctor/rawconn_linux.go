@@ -19,14 +19,14 @@ type rawConn struct {
 	reply   [512]byte
 }
 
-// dialRaw connects. Each call of the connection may take three seconds.
+// dialRaw opens a blocking connection with three-second I/O timeouts.
 func dialRaw(addr string) (*rawConn, error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	file, err := conn.(*net.TCPConn).File() // a connection of its own, as far as Go knows
+	file, err := conn.(*net.TCPConn).File() // a duplicate descriptor
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +51,7 @@ func (c *rawConn) prepare(args ...[]byte) {
 	}
 }
 
-// roundTrip sends the command and reads a reply of one line. An error reply is
-// an error.
+// roundTrip sends the prepared command and reads a one-line reply.
 func (c *rawConn) roundTrip() error {
 	if _, err := unix.Write(c.fd, c.request); err != nil {
 		return fmt.Errorf("write: %w", err)
@@ -63,7 +62,7 @@ func (c *rawConn) roundTrip() error {
 		case errors.Is(err, unix.EINTR):
 			continue
 		case errors.Is(err, unix.EAGAIN):
-			return errors.New("the server has not answered in time: has it been stopped?")
+			return errors.New("read timed out")
 		case err != nil:
 			return fmt.Errorf("read: %w", err)
 		case more == 0:
@@ -72,7 +71,7 @@ func (c *rawConn) roundTrip() error {
 		n += more
 		if line, _, complete := bytes.Cut(c.reply[:n], []byte("\r\n")); complete {
 			if line[0] == '-' {
-				return fmt.Errorf("the server says %q", line)
+				return fmt.Errorf("error reply %q", line)
 			}
 			return nil
 		}

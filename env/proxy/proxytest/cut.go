@@ -2,7 +2,6 @@ package proxytest
 
 import "slices"
 
-// direction is the way a chunk travels.
 type direction int
 
 const (
@@ -10,23 +9,18 @@ const (
 	reply                    // from the server to the client
 )
 
-// cut is a fault that will happen at a certain chunk.
+// cut is an armed fault.
 type cut struct {
 	direction direction
 	remaining int // chunks until the fault; the last one is lost
 	fired     chan struct{}
 }
 
-// CutReply loses the n-th reply from now, counted over all connections, and
-// closes both sides of that connection. The server executed the command; only
-// the answer is lost. The returned channel is closed when that has happened. n
-// below 1 counts as 1.
+// CutReply drops the n-th reply from now, counted over all connections, and closes that
+// connection. The returned channel is closed when the cut fires. n below 1 counts as 1.
 //
-// A reply is what one read from the server returns. With one short command at a
-// time, that is the command's reply. Replies that the server writes together,
-// such as those of a pipeline, count as one. On a busy machine, so may replies
-// that it writes shortly after each other. The cut waits until n replies have
-// come, or until Mend.
+// A reply is one read from the server, so pipelined or coalesced replies count as one. The
+// cut stays armed until it fires or Heal is called.
 func (p *Proxy) CutReply(n int) <-chan struct{} { return p.arm(reply, n) }
 
 // CutRequest is like CutReply, but loses the n-th request before it reaches the
@@ -34,7 +28,7 @@ func (p *Proxy) CutReply(n int) <-chan struct{} { return p.arm(reply, n) }
 // difference.
 func (p *Proxy) CutRequest(n int) <-chan struct{} { return p.arm(request, n) }
 
-// Heal cancels the cuts that have not happened. Their channels stay open.
+// Heal disarms all cuts. Their channels stay open.
 func (p *Proxy) Heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,9 +43,8 @@ func (p *Proxy) arm(d direction, n int) <-chan struct{} {
 	return c.fired
 }
 
-// count counts a chunk for every waiting cut of its direction. If a cut is due,
-// count removes it and returns its channel. If two are due at once, the second
-// waits for the next chunk.
+// count advances the armed cuts of a direction by one chunk and returns the channel of the
+// one that fires, if any. At most one fires per chunk.
 func (p *Proxy) count(d direction) chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()

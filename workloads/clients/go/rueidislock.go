@@ -1,5 +1,4 @@
-// The adapter of rueidislock. The lines that it reads and writes are explained in
-// ../README.md.
+// Command rueidislock is the adapter for rueidislock. See ../README.md for the protocol.
 package main
 
 import (
@@ -21,7 +20,7 @@ import (
 	"github.com/redis/rueidis/rueidislock"
 )
 
-// connection returns what the environment says about the servers.
+// connection builds the client options from the environment.
 func connection() rueidis.ClientOption {
 	database, _ := strconv.Atoi(os.Getenv("LOCKCOST_DB"))
 	option := rueidis.ClientOption{
@@ -46,7 +45,7 @@ func connection() rueidis.ClientOption {
 	return option
 }
 
-// adapter has the locks that are held, by worker.
+// adapter tracks the held lock of each worker.
 type adapter struct {
 	locker rueidislock.Locker
 	prefix string // of all keys
@@ -57,7 +56,7 @@ type adapter struct {
 }
 
 type held struct {
-	alive   context.Context // ends when the library learns that the lock is lost
+	alive   context.Context // canceled when the lock is lost
 	release context.CancelFunc
 }
 
@@ -79,7 +78,7 @@ func (a *adapter) acquire(worker, key string) string {
 	return fmt.Sprint("granted ", elapsed, " 0 ", a.ttlMS)
 }
 
-// lost tells lockcost that a lock is gone, unless we are releasing it.
+// lost reports a lost lock, unless it is being released.
 func (a *adapter) lost(worker, key string, alive context.Context) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -88,8 +87,8 @@ func (a *adapter) lost(worker, key string, alive context.Context) {
 	}
 }
 
-// release returns the reply. The library does not say whether the lock was still
-// ours, except by the context that it gave us.
+// release unlocks and returns the reply. The library reports a lost lock only through its
+// context.
 func (a *adapter) release(worker string) string {
 	a.mu.Lock()
 	lock := a.held[worker]
@@ -104,7 +103,7 @@ func (a *adapter) release(worker string) string {
 	return fmt.Sprint(result, time.Since(start).Nanoseconds())
 }
 
-// plain writes a key by the same client, without a lock.
+// plain sends a bare SET NX PX through the same client.
 func (a *adapter) plain(key string) string {
 	c, start := a.locker.Client(), time.Now()
 	err := c.Do(context.Background(), c.B().Set().Key(key).Value("1").Nx().PxMilliseconds(1000).Build()).Error()
@@ -114,7 +113,7 @@ func (a *adapter) plain(key string) string {
 	return fmt.Sprint("done ", time.Since(start).Nanoseconds())
 }
 
-// errorReply returns the reply for an error, with its type as the kind.
+// errorReply uses the error's type as its kind.
 func errorReply(err error) string {
 	kind := strings.TrimPrefix(fmt.Sprintf("%T", err), "*")
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -141,7 +140,7 @@ func main() {
 	a := &adapter{locker: locker, prefix: prefix, ttlMS: os.Getenv("LOCKCOST_TTL_MS"), held: map[string]held{}}
 	fmt.Println("- ready")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		request := strings.Fields(lines.Text()) // id, what, worker, key
+		request := strings.Fields(lines.Text()) // id, command, worker, key
 		go func() {
 			reply := "done"
 			switch request[1] {

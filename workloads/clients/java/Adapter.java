@@ -9,8 +9,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * The part that all adapters in Java share. It reads requests, gives each to its
- * worker's own thread, and writes the replies. ../README.md explains the lines.
+ * The protocol loop of all Java adapters. It reads requests, gives each to its
+ * worker's own thread, and writes the replies. ../README.md describes the protocol.
  */
 final class Adapter {
 	/** A lock library. Its locks belong to the thread that takes them. */
@@ -44,14 +44,14 @@ final class Adapter {
 
 	/** Serves requests until the input ends. A lock lasts for leaseMillis if nobody renews it. */
 	static void serve(Library library, long leaseMillis) throws Exception {
-		System.setOut(System.err); // so that nothing that a library prints is taken for a reply
+		System.setOut(System.err); // keep library output out of the protocol
 		var adapter = new Adapter(library, leaseMillis);
-		say("- ready");
+		send("- ready");
 		var in = new BufferedReader(new InputStreamReader(System.in));
 		for (String line; (line = in.readLine()) != null;) {
-			String[] request = line.split(" "); // id, what, worker, key
+			String[] request = line.split(" "); // id, command, worker, key
 			if (request[1].equals("nothing")) {
-				say(request[0] + " done");
+				send(request[0] + " done");
 			} else {
 				adapter.queue(request[2]).add(request);
 			}
@@ -71,11 +71,11 @@ final class Adapter {
 		return via;
 	}
 
-	static synchronized void say(String line) {
+	static synchronized void send(String line) {
 		try {
 			OUT.write((line + "\n").getBytes());
 		} catch (IOException e) {
-			System.exit(1); // lockcost has ended
+			System.exit(1); // lockcost has exited
 		}
 	}
 
@@ -92,9 +92,9 @@ final class Adapter {
 	private synchronized void forget(String worker) { workers.remove(worker); }
 
 	/**
-	 * Carries out a worker's requests. If a lock may still be there after an error,
-	 * the thread ends and the worker gets a new one, because libraries grant a
-	 * thread again what it already holds.
+	 * Executes a worker's requests. If a lock may still be there after an error,
+	 * the thread ends and the worker gets a new one, because the locks are
+     * reentrant.
 	 */
 	private void work(String worker, BlockingQueue<String[]> requests) {
 		Held held = null;
@@ -106,31 +106,31 @@ final class Adapter {
 				return;
 			}
 			String reply;
-			long begun = System.nanoTime();
+			long start = System.nanoTime();
 			try {
 				switch (request[1]) {
 					case "acquire" -> {
 						held = library.tryLock(request[3]);
-						long took = System.nanoTime() - begun;
-						reply = held == null ? "held " + took : "granted " + took + " " + held.token() + " " + leaseMillis;
+						long elapsed = System.nanoTime() - start;
+						reply = held == null ? "held " + elapsed : "granted " + elapsed + " " + held.token() + " " + leaseMillis;
 					}
 					case "release" -> {
 						clean = held.unlock();
-						reply = (clean ? "released " : "lost ") + (System.nanoTime() - begun);
+						reply = (clean ? "released " : "lost ") + (System.nanoTime() - start);
 					}
 					default -> {
 						library.plain(request[3]);
-						reply = "done " + (System.nanoTime() - begun);
+						reply = "done " + (System.nanoTime() - start);
 					}
 				}
-			} catch (Throwable e) { // also a class that is missing, or lockcost would wait for the reply
+			} catch (Throwable e) { // including NoClassDefFoundError: every request needs a reply
 				clean = false;
 				reply = "error " + e.getClass().getSimpleName() + " " + String.valueOf(e.getMessage()).replace('\n', ' ');
 			}
 			if (!clean) {
 				forget(worker); // before the reply, after which the next request may come
 			}
-			say(request[0] + " " + reply);
+			send(request[0] + " " + reply);
 		}
 	}
 }

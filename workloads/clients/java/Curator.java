@@ -24,9 +24,9 @@ final class Curator implements Adapter.Library {
 		var client = CuratorFrameworkFactory.newClient(env.get("LOCKCOST_SERVERS"), session, 15_000, new ExponentialBackoffRetry(1000, 3));
 		client.getConnectionStateListenable().addListener((c, state) -> {
 			if (state == ConnectionState.LOST) {
-				Adapter.say("- lost"); // every lock of the session
+				Adapter.send("- lost"); // every lock of the session
 			} else if (state == ConnectionState.SUSPENDED) {
-				Adapter.say("- unsure");
+				Adapter.send("- unsure");
 			}
 		});
 		client.start();

@@ -32,8 +32,8 @@ final class Spring implements Adapter.Library {
 		Map<String, String> env = System.getenv();
 		Map<String, String> via = Adapter.via();
 		var addresses = MappingSocketAddressResolver.create((HostAndPort announced) -> {
-			String dialled = via.get(announced.getHostText() + ":" + announced.getPort());
-			return dialled == null ? announced : HostAndPort.parse(dialled);
+			String dialed = via.get(announced.getHostText() + ":" + announced.getPort());
+			return dialed == null ? announced : HostAndPort.parse(dialed);
 		});
 		var connections = new LettuceConnectionFactory(servers(env), LettuceClientConfiguration.builder()
 			.clientResources(ClientResources.builder().socketAddressResolver(addresses).build()).build());
@@ -50,19 +50,19 @@ final class Spring implements Adapter.Library {
 		String sentinels = env.get("LOCKCOST_SENTINELS");
 		if (sentinels == null) {
 			HostAndPort primary = HostAndPort.parse(env.get("LOCKCOST_REDIS"));
-			var one = new RedisStandaloneConfiguration(primary.getHostText(), primary.getPort());
-			one.setUsername(username);
-			one.setPassword(password);
-			one.setDatabase(database);
-			return one;
+			var standalone = new RedisStandaloneConfiguration(primary.getHostText(), primary.getPort());
+			standalone.setUsername(username);
+			standalone.setPassword(password);
+			standalone.setDatabase(database);
+			return standalone;
 		}
-		var watched = new RedisSentinelConfiguration(env.get("LOCKCOST_MASTER"), Set.of(sentinels.split(",")));
-		watched.setUsername(username);
-		watched.setPassword(password);
-		watched.setDatabase(database);
-		watched.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME"));
-		watched.setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"));
-		return watched;
+		var sentinel = new RedisSentinelConfiguration(env.get("LOCKCOST_MASTER"), Set.of(sentinels.split(",")));
+		sentinel.setUsername(username);
+		sentinel.setPassword(password);
+		sentinel.setDatabase(database);
+		sentinel.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME"));
+		sentinel.setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"));
+		return sentinel;
 	}
 
 	@Override

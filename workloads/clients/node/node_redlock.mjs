@@ -1,5 +1,5 @@
 // node-redlock's using(), which holds a lock and extends it until its routine
-// ends. The lines that this reads and writes are explained in ../README.md.
+// ends. The protocol is described in ../README.md.
 
 import { readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -8,15 +8,15 @@ import { ExecutionError, ResourceLockedError, Redlock } from "@sesamecare-oss/re
 
 const env = process.env;
 const ttl = Number(env.LOCKCOST_TTL_MS);
-const own = env.LOCKCOST_CONFIG ? JSON.parse(readFileSync(env.LOCKCOST_CONFIG, "utf8")) : {};
+const config = env.LOCKCOST_CONFIG ? JSON.parse(readFileSync(env.LOCKCOST_CONFIG, "utf8")) : {};
 const address = (text) => ({ host: text.slice(0, text.lastIndexOf(":")), port: Number(text.slice(text.lastIndexOf(":") + 1)) });
 const via = Object.fromEntries((env.LOCKCOST_VIA ?? "").split(",").filter(Boolean).map((pair) => {
-	const [announced, dialled] = pair.split("=");
-	return [announced, address(dialled)];
+	const [announced, dialed] = pair.split("=");
+	return [announced, address(dialed)];
 }));
 
 const client = new Redis({
-	...own.client,
+	...config.client,
 	...(env.LOCKCOST_SENTINELS
 		? { sentinels: env.LOCKCOST_SENTINELS.split(",").map(address), name: env.LOCKCOST_MASTER, natMap: via }
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
@@ -25,45 +25,45 @@ const client = new Redis({
 });
 client.on("error", (e) => console.error(e.message));
 const redlock = new Redlock([client], {
-	...own.lock,
+	...config.lock,
 	db: Number(env.LOCKCOST_DB), // it selects the database itself
 	retryCount: 0, // lockcost asks for one attempt
 });
 redlock.on("error", (e) => e instanceof ResourceLockedError || console.error(e.message));
 
-const say = (...words) => writeSync(1, words.join(" ").replaceAll("\n", " ") + "\n"); // an error may have several lines
-const since = (begun) => process.hrtime.bigint() - begun;
-const held = new Map(); // by worker: what ends the routine that holds its lock
+const send = (...fields) => writeSync(1, fields.join(" ").replaceAll("\n", " ") + "\n"); // an error may have several lines
+const since = (start) => process.hrtime.bigint() - start;
+const held = new Map(); // by worker: the function that ends the routine that holds its lock
 
 function acquire(id, worker, key) {
-	const begun = process.hrtime.bigint();
+	const start = process.hrtime.bigint();
 	let releasing;
 	redlock.using([key], ttl, async (signal) => {
-		say(id, "granted", since(begun), 0, ttl);
-		signal.onabort = () => say("-", "lost", key);
+		send(id, "granted", since(start), 0, ttl);
+		signal.onabort = () => send("-", "lost", key);
 		releasing = await new Promise((release) => held.set(worker, release));
 	}).then(
-		() => say(releasing.id, "released", since(releasing.begun)),
+		() => send(releasing.id, "released", since(releasing.start)),
 		async (e) => {
 			const votes = e instanceof ExecutionError ? await Promise.all(e.attempts) : [];
 			const against = votes.flatMap((vote) => [...vote.votesAgainst.values()]);
 			const gone = against.length > 0 && against.every((reason) => reason instanceof ResourceLockedError);
 			e = against.find((reason) => !(reason instanceof ResourceLockedError)) ?? e;
-			if (releasing && gone) say(releasing.id, "lost", since(releasing.begun));
-			else if (gone) say(id, "held", since(begun));
-			else say((releasing ?? { id }).id, "error", e.name, e.message);
+			if (releasing && gone) send(releasing.id, "lost", since(releasing.start));
+			else if (gone) send(id, "held", since(start));
+			else send((releasing ?? { id }).id, "error", e.name, e.message);
 		},
 	);
 }
 
 await client.ping();
-say("-", "ready");
+send("-", "ready");
 for await (const line of createInterface({ input: process.stdin })) {
-	const [id, what, worker, key] = line.split(" ");
-	const begun = process.hrtime.bigint();
-	if (what === "nothing") say(id, "done");
-	else if (what === "acquire") acquire(id, worker, key);
-	else if (what === "release") held.get(worker)({ id, begun });
-	else client.set(key, 1, "PX", 1000, "NX").then(() => say(id, "done", since(begun)), (e) => say(id, "error", e.name, e.message));
+	const [id, command, worker, key] = line.split(" ");
+	const start = process.hrtime.bigint();
+	if (command === "nothing") send(id, "done");
+	else if (command === "acquire") acquire(id, worker, key);
+	else if (command === "release") held.get(worker)({ id, start });
+	else client.set(key, 1, "PX", 1000, "NX").then(() => send(id, "done", since(start)), (e) => send(id, "error", e.name, e.message));
 }
 process.exit(0);

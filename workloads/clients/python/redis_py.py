@@ -1,6 +1,6 @@
 """redis-py's Lock, as Redis(...).lock(name, timeout=...) returns it.
 
-The lines that this reads and writes are explained in ../README.md.
+The protocol is described in ../README.md.
 """
 
 import json
@@ -16,7 +16,7 @@ from redis.sentinel import Sentinel
 
 env = os.environ
 ttl = int(env["LOCKCOST_TTL_MS"]) / 1000
-sys.stdout = sys.stderr  # so that nothing that a library prints is taken for a reply
+sys.stdout = sys.stderr  # keep library output out of the protocol
 
 
 def address(text):
@@ -24,8 +24,8 @@ def address(text):
     return host, int(port)
 
 
-class Reached(Sentinel):
-    """A Sentinel client that reaches the servers where lockcost says."""
+class MappedSentinel(Sentinel):
+    """A Sentinel client that applies the address map in LOCKCOST_VIA."""
 
     via = dict(pair.split("=") for pair in env.get("LOCKCOST_VIA", "").split(",") if pair)
 
@@ -36,43 +36,43 @@ class Reached(Sentinel):
 
 def connect():
     """Returns the client and the lock's options, from the team's own file if there is one."""
-    own = {}
+    config = {}
     if "LOCKCOST_CONFIG" in env:
         with open(env["LOCKCOST_CONFIG"]) as file:
-            own = json.load(file)
+            config = json.load(file)
     options = {
-        **own.get("client", {}), "db": int(env["LOCKCOST_DB"]),
+        **config.get("client", {}), "db": int(env["LOCKCOST_DB"]),
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
-    lock = own.get("lock", {"timeout": ttl})
+    lock = config.get("lock", {"timeout": ttl})
     if "LOCKCOST_SENTINELS" not in env:
         options["host"], options["port"] = address(env["LOCKCOST_REDIS"])
         return redis.Redis(**options), lock
     sentinels = [address(at) for at in env["LOCKCOST_SENTINELS"].split(",")]
-    theirs = {"username": env.get("LOCKCOST_SENTINEL_USERNAME"), "password": env.get("LOCKCOST_SENTINEL_PASSWORD")}
-    return Reached(sentinels, sentinel_kwargs=theirs, **options).master_for(env["LOCKCOST_MASTER"]), lock
+    credentials = {"username": env.get("LOCKCOST_SENTINEL_USERNAME"), "password": env.get("LOCKCOST_SENTINEL_PASSWORD")}
+    return MappedSentinel(sentinels, sentinel_kwargs=credentials, **options).master_for(env["LOCKCOST_MASTER"]), lock
 
 
 client, lock_options = connect()
 client.ping()
 
 
-def say(line):
-    os.write(1, f"{line}\n".encode())  # at once, and whole: many threads call this
+def send(line):
+    os.write(1, f"{line}\n".encode())  # one unbuffered write, so that threads do not interleave
 
 
 def work(requests):
-    """Carries out a worker's requests. The token of a Lock belongs to its thread."""
+    """Executes a worker's requests. The token of a Lock belongs to its thread."""
     lock = None
     while True:
-        id, what, _, key = requests.get()
-        begun = time.perf_counter_ns()
+        id, command, _, key = requests.get()
+        start = time.perf_counter_ns()
         try:
-            if what == "acquire":
+            if command == "acquire":
                 lock = client.lock(key, **lock_options)
                 granted = lock.acquire(blocking=False)
                 result = "granted" if granted else "held"
-            elif what == "release":
+            elif command == "release":
                 lock.release()
                 result = "released"
             else:
@@ -81,19 +81,19 @@ def work(requests):
         except LockNotOwnedError:
             result = "lost"
         except Exception as e:
-            say(" ".join([id, "error", type(e).__name__, *str(e).split()]))
+            send(" ".join([id, "error", type(e).__name__, *str(e).split()]))
             continue
-        took = time.perf_counter_ns() - begun
+        elapsed = time.perf_counter_ns() - start
         lease = f" 0 {int(1000 * (lock_options.get('timeout') or 0))}" if result == "granted" else ""
-        say(f"{id} {result} {took}{lease}")
+        send(f"{id} {result} {elapsed}{lease}")
 
 
 workers = {}
-say("- ready")
+send("- ready")
 for line in sys.stdin:
     request = line.split()
     if request[1] == "nothing":
-        say(f"{request[0]} done")
+        send(f"{request[0]} done")
         continue
     if request[2] not in workers:
         workers[request[2]] = queue.SimpleQueue()

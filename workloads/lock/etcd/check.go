@@ -13,15 +13,14 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// minter writes one key again and again. The revision of each write is greater
-// than all earlier ones.
+// minter issues the revisions of writes to one key as fencing tokens.
 type minter struct{ client *Client }
 
-// Minter returns a minter that takes one round trip for each token. A quorum
-// has the token on disk. Its key has no lease and stays until RemoveAll.
+// Minter returns a minter that costs one quorum write per token. Its key persists until
+// RemoveAll.
 func (c *Client) Minter() lock.Minter { return minter{c} }
 
-// Mint writes the counter's key. If a reply is lost, nobody gets that token.
+// Mint returns the next token. A lost reply leaves a gap in the sequence.
 func (m minter) Mint(ctx context.Context) (uint64, error) {
 	c := m.client
 	ctx, cancel := c.RequestContext(ctx)
@@ -33,8 +32,8 @@ func (m minter) Mint(ctx context.Context) (uint64, error) {
 	return uint64(reply.Header.Revision), nil
 }
 
-// Check tells whether the cluster has a quorum, and whether the user has the
-// rights that the locker and the minter need. It leaves no key behind.
+// Check verifies quorum and the permissions needed for locks and tokens. It leaves no keys
+// behind.
 func (c *Client) Check(ctx context.Context) error {
 	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
@@ -62,19 +61,20 @@ func (c *Client) Check(ctx context.Context) error {
 	return held.Unlock(ctx)
 }
 
-// explain explains why a request of Check failed.
+// explain adds advice to an error from Check.
 func (c *Client) explain(op string, err error) error {
 	switch kind := kindOf(err); {
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
-		return fmt.Errorf("user %s lacks the right to %s keys %s* on etcd at %s; try etcdctl role grant-permission ROLE readwrite --prefix %s: %w",
+		return fmt.Errorf("user %s may not %s keys %s* on etcd at %s; try etcdctl role grant-permission ROLE readwrite "+
+			"--prefix %s: %w",
 			c.user, op, c.prefix, c.name, c.prefix, classify(err))
 	case errors.Is(err, rpctypes.ErrUserEmpty):
-		return fmt.Errorf("etcd at %s asks for a user and a password: %w", c.name, classify(err))
+		return fmt.Errorf("etcd at %s requires a username and password: %w", c.name, classify(err))
 	case kind == "etcd-timeout" || kind == "etcd-no-leader" || kind == "etcd-unavailable":
-		return fmt.Errorf("etcd at %s did not %s within %v: have most of its members started, and have they found each other? %w",
+		return fmt.Errorf("etcd at %s: %s timed out after %v; check that it has a quorum: %w",
 			c.name, op, session.DialTimeout, classify(err))
 	default:
-		return fmt.Errorf("etcd at %s does not %s keys %s*: %w", c.name, op, c.prefix, classify(err))
+		return fmt.Errorf("etcd at %s: cannot %s keys %s*: %w", c.name, op, c.prefix, classify(err))
 	}
 }
 

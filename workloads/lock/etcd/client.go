@@ -1,10 +1,8 @@
-// Package etcd takes locks in etcd. Each attempt creates a key with the
-// client's lease below the lock's own key. The oldest of these keys holds the
-// lock, as in etcd's concurrency.Mutex.
+// Package etcd implements locks on etcd. As in concurrency.Mutex, each attempt creates a
+// leased key under the lock's prefix, and the oldest key holds the lock.
 //
-// Mutex names its key only by the lease. If two callers use the same session,
-// they share a key, and both believe that they hold the lock. We add a number
-// for each attempt, so that callers of one session exclude each other too.
+// Mutex names its key after the lease alone, so it does not exclude callers that share a
+// session. This package adds an attempt number to the key.
 package etcd
 
 import (
@@ -27,16 +25,14 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// Config says which etcd to use, and how.
+// Config configures a Client.
 type Config struct {
-	Endpoints          []string // host:port of each member; the client does not look for others
+	Endpoints          []string // host:port of each member; there is no discovery
 	Username, Password string   // both "" for none
 	TLS                *tls.Config
-	Prefix             string // of every key
-	// TTL is the length of the lease: how long locks survive when the cluster
-	// no longer hears from the client. It is rounded up to whole seconds. The
-	// cluster's minimum is one and a half election timeouts. 0 means
-	// session.DefaultTTL.
+	Prefix             string // key prefix
+	// TTL is the lease TTL, rounded up to whole seconds. etcd enforces a minimum of 1.5
+	// election timeouts. 0 means session.DefaultTTL.
 	TTL time.Duration
 }
 
@@ -53,26 +49,24 @@ type Client struct {
 	cancel  context.CancelFunc
 }
 
-// The library sends pings to notice a member that is silent but not gone. gRPC
-// does not allow shorter intervals.
+// Keepalive pings detect an unresponsive member. The interval is gRPC's minimum.
 const (
 	pingInterval = 10 * time.Second
 	pingTimeout  = 3 * time.Second
 )
 
-// reconnectBackoff sets gRPC's pauses between two attempts to connect to a member.
-// The default pauses grow to two minutes. We would notice a restarted member
-// that much later, and count the time as part of the failover.
-var reconnectBackoff = backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
+// reconnectBackoff replaces gRPC's default, which grows to two minutes and would inflate
+// the measured failover time.
+var reconnectBackoff = backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
+	MaxDelay: time.Second}
 
-// Open connects, logs in if there is a user, and opens a session. All of it
-// takes at most session.DialTimeout.
+// Open connects, authenticates and opens a session, within session.DialTimeout.
 func Open(ctx context.Context, config Config) (*Client, error) {
 	switch {
 	case len(config.Endpoints) == 0:
 		return nil, errors.New("etcd client: no endpoints")
 	case config.TTL < 0:
-		return nil, errors.New("etcd client: a TTL below 0")
+		return nil, errors.New("etcd client: negative TTL")
 	}
 	c := &Client{
 		name: strings.Join(config.Endpoints, ", "), user: config.Username, prefix: config.Prefix,
@@ -96,7 +90,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	c.Client = session.New(first, session.Service{
 		Name: "etcd at " + c.name,
 		Open: func(ctx context.Context) (session.Session, error) {
-			// If this reaches a stopped member, the next try can use another.
+			// Time out early, so that a retry can avoid a paused member.
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			return c.openSession(ctx)
@@ -107,8 +101,8 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	return c, nil
 }
 
-// unreachable says which endpoints refuse a connection, and why. The library
-// reports only that the time is over. It is "" if all accept.
+// unreachable describes the endpoints that cannot be dialed, because the library only
+// reports a timeout.
 func unreachable(endpoints []string) string {
 	reasons := make([]string, len(endpoints))
 	var wg sync.WaitGroup
@@ -141,7 +135,7 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 	}
 	var err error
 	done := make(chan struct{})
-	go func() { // logging in does not accept our context
+	go func() { // clientv3.New takes no deadline for authentication
 		defer close(done)
 		c.etcd, err = clientv3.New(clientv3.Config{
 			Endpoints:            endpoints,
@@ -162,7 +156,7 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		c.cancel() // ends the login
+		c.cancel() // aborts authentication
 		<-done
 	}
 	if err != nil {
@@ -171,9 +165,8 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 	return nil
 }
 
-// Close ends the session with all its locks, and closes the connections. It
-// takes at most the ResolveTimeout. If the cluster does not answer, the lease
-// stays until its TTL is over.
+// Close revokes the lease, which releases all locks, and closes the connections. If etcd
+// does not respond within session.ResolveTimeout, the lease is left to expire.
 func (c *Client) Close() error {
 	last, alive := c.Stop()
 	defer c.cancel()
@@ -182,11 +175,10 @@ func (c *Client) Close() error {
 		ctx, cancel := context.WithTimeout(context.Background(), session.ResolveTimeout)
 		defer cancel()
 		if _, err := c.etcd.Revoke(ctx, last.(*lease).id); err != nil && !leaseGone(err) {
-			revokeErr = fmt.Errorf("giving up the lease on etcd at %s, which stays until its TTL: %w", c.name, classify(err))
+			revokeErr = fmt.Errorf("revoking the lease on etcd at %s (it will expire): %w", c.name, classify(err))
 		}
 	}
-	// The library reports the end of its own context, but that may be our
-	// doing.
+	// The library returns context.Canceled from a normal Close.
 	if err := c.etcd.Close(); err != nil && !errors.Is(err, context.Canceled) {
 		return errors.Join(revokeErr, fmt.Errorf("closing connections to etcd at %s: %w", c.name, err))
 	}

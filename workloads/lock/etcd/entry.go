@@ -19,7 +19,7 @@ type entry struct {
 	name         string // our key
 	tombstone    string // if this key exists, ours cannot be written
 	revision     int64  // at which our key was created; 0 if unknown
-	readRevision int64  // the cluster's revision when Before was answered
+	readRevision int64  // revision of the last Predecessor read
 }
 
 // Entry chooses the keys for an attempt. It escapes the lock's key, so that no
@@ -30,18 +30,14 @@ func (s *lease) Entry(key string, number uint64) session.Entry {
 	return &entry{lease: s, dir: dir, name: dir + id, tombstone: s.client.tombstones() + id}
 }
 
-// tombstones and counter are outside all escaped keys.
+// tombstones and counter cannot collide with an escaped key.
 func (c *Client) tombstones() string { return c.prefix + "/abandoned/" }
 func (c *Client) counter() string    { return c.prefix + "/counter" }
 
-// Token returns the create revision of our key, because etcd numbers its
-// writes.
+// Token returns the key's create revision.
 func (e *entry) Token() uint64 { return uint64(e.revision) }
 
-// Enqueue makes one round trip. Its transaction writes our key, unless the
-// attempt has been abandoned. With alone, it writes the key only if the lock
-// has no holder and no waiter. A quorum has the key on disk before etcd
-// answers.
+// Enqueue creates the key in one transaction, unless the attempt has a tombstone.
 func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err error) {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(e.tombstone), "=", 0)}
 	if ifEmpty {
@@ -70,7 +66,7 @@ func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err erro
 	return false, session.ErrEntryGone
 }
 
-// Predecessor makes one round trip.
+// Predecessor takes one round trip.
 func (e *entry) Predecessor(ctx context.Context) (string, error) {
 	earlier := append(clientv3.WithLastCreate(), clientv3.WithMaxCreateRev(e.revision-1))
 	reply, err := e.client.etcd.Txn(ctx).Then(clientv3.OpGet(e.name), clientv3.OpGet(e.dir, earlier...)).Commit()
@@ -88,8 +84,7 @@ func (e *entry) Predecessor(ctx context.Context) (string, error) {
 	return string(others[0].Key), nil
 }
 
-// Watch waits until name is deleted or the watch fails. It starts at the
-// revision that Before has seen.
+// Watch waits until name is deleted or the watch fails, starting at readRevision.
 func (e *entry) Watch(ctx context.Context, name string) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
@@ -100,7 +95,7 @@ func (e *entry) Watch(ctx context.Context, name string) {
 	}
 }
 
-// Dequeue makes one round trip.
+// Dequeue takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
 	reply, err := e.client.etcd.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(e.name), "=", e.revision)).
@@ -138,7 +133,7 @@ func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
 		// If one of the leases is gone, the whole transaction fails, so try
 		// each entry alone.
 		if _, errs[i] = c.etcd.Txn(ctx).Then(ops[2*i], ops[2*i+1]).Commit(); leaseGone(errs[i]) {
-			item.Expire(errors.New("etcd says that the lease is gone"))
+			item.Expire(errors.New("etcd lease not found"))
 			errs[i] = nil
 		}
 	}

@@ -28,14 +28,14 @@ var Servers = &env.Service{
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
 	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Usage: usage,
 	Hints: map[string]string{
-		"user name is empty":                             "wants a user: give its address as http://user:password@host:port",
-		"authentication failed":                          "refuses the user or the password that was given",
-		"authentication is not enabled":                  "has no users: give its address without one",
-		"permission denied":                              "does not allow the user that was given to look at its cluster",
-		"server gave HTTP response to HTTPS client":      "does not speak TLS: give its address as http://",
-		"Client sent an HTTP request to an HTTPS server": "wants TLS: give its address as https://",
-		"404 Not Found":                                  "is no etcd, or one before 3.4: it has no JSON gateway",
-		"malformed HTTP":                                 "is no etcd: it does not speak HTTP",
+		"user name is empty":                             "requires authentication: use http://user:password@host:port",
+		"authentication failed":                          "rejected the username or password",
+		"authentication is not enabled":                  "has authentication disabled: omit the credentials",
+		"permission denied":                              "denies this user access to its status",
+		"server gave HTTP response to HTTPS client":      "does not use TLS: use http://",
+		"Client sent an HTTP request to an HTTPS server": "requires TLS: use https://",
+		"404 Not Found":                                  "is not etcd 3.4 or later: no JSON gateway",
+		"malformed HTTP":                                 "is not etcd: it does not speak HTTP",
 	},
 }
 
@@ -61,11 +61,9 @@ func program() (string, error) {
 	return path, err
 }
 
-// raftTimeouts returns the heartbeat interval and the election timeout that allow
-// sessions of this length. etcd extends each lease to at least one and a half
-// election timeouts, rounded up to whole seconds. So for sessions below 2 s we
-// use shorter times, which allow leases of one second, the shortest possible.
-// Otherwise we use etcd's defaults.
+// raftTimeouts returns timeouts that permit leases of minSession. etcd's minimum lease is
+// 1.5 election timeouts, rounded up to whole seconds, so its defaults permit only 2 s or
+// more.
 func raftTimeouts(minSession time.Duration) (heartbeat, election time.Duration) {
 	if minSession > 0 && minSession < 2*time.Second {
 		return 50 * time.Millisecond, 500 * time.Millisecond
@@ -73,8 +71,8 @@ func raftTimeouts(minSession time.Duration) (heartbeat, election time.Duration) 
 	return 100 * time.Millisecond, time.Second
 }
 
-// config returns a member's configuration. It advertises the address at which
-// other members reach it, which is a link if the network can be broken.
+// config returns a member's configuration. With fault injection, the advertised peer
+// address is a proxy.
 func config(v env.Instance, c env.Ensemble) string {
 	var members []string
 	for _, m := range c.Servers {
@@ -112,12 +110,12 @@ func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 	}
 	// This request works without a quorum too.
 	if err := Call(ctx, env.Access{}, v.Addr, "/v3/cluster/member/list", struct{}{}, &list); err != nil {
-		return fmt.Errorf("it has joined no cluster yet: %w", err)
+		return fmt.Errorf("listing members: %w", err)
 	}
 	if !slices.ContainsFunc(list.Members, func(m struct{ PeerURLs []string }) bool {
 		return slices.Contains(m.PeerURLs, "http://"+v.Via)
 	}) {
-		return fmt.Errorf("%s is answered by a member of another cluster", v.Addr)
+		return fmt.Errorf("%s belongs to a member of another cluster", v.Addr)
 	}
 	if _, err := memberStatus(ctx, env.Access{}, v.Addr); err != nil {
 		return err
@@ -139,7 +137,7 @@ func memberStatus(ctx context.Context, access env.Access, addr string) (m env.Me
 	}
 	m.Ensemble, m.Leader = status.Header.Cluster_ID, status.Leader == status.Header.Member_ID
 	if m.Epoch, err = strconv.ParseUint(status.RaftTerm, 10, 64); err != nil {
-		return m, fmt.Errorf("its raft term is %q", status.RaftTerm)
+		return m, fmt.Errorf("invalid raft term %q", status.RaftTerm)
 	}
 	return m, nil
 }
@@ -150,7 +148,7 @@ func checkHealth(ctx context.Context, access env.Access, addr string) error {
 		return err
 	}
 	if health.Health != "true" {
-		return errors.New("it is not healthy: " + health.Reason)
+		return errors.New("unhealthy: " + health.Reason)
 	}
 	return nil
 }
@@ -204,7 +202,7 @@ func usage(ctx context.Context, access env.Access, addr string) (env.Reading, er
 			if v, ok := sums[name]; ok {
 				r.Values[counter] += v
 			} else {
-				r.Unknown[counter] = "this member does not count it"
+				r.Unknown[counter] = "not reported by this member"
 			}
 		}
 	}
@@ -219,10 +217,9 @@ const (
 	maxReplyBytes = 8 << 20 // maximum size of a reply
 )
 
-// Call sends a request to the member at addr, through its JSON gateway. path is
-// a call such as /v3/maintenance/status, and the answer is decoded into reply.
-// A nil request means GET, which /version and /health need. It takes at most 3
-// s. Do not use it for measurements.
+// Call sends a request to path on a member's JSON gateway and decodes the response into
+// reply. A nil request means GET. It times out after 3 s and opens a new connection, so it
+// is not for measurements.
 //
 // Source: etcd's documentation, "gRPC gateway".
 func Call(ctx context.Context, access env.Access, addr, path string, request, reply any) error {

@@ -13,11 +13,12 @@ import (
 // Service describes etcd as a lock service.
 var Service = &lock.Service{
 	Service: Servers, Nodes: 3, Weight: 2. / 3,
-	Path: "etcd", Summary: "a key with a lease in etcd, which a session keeps alive",
+	Path: "etcd", Summary: "an etcd key attached to the session's lease",
 	Sessions: true, Tokens: true,
 	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, Config{
-			Endpoints: access.Addrs, Username: access.Username, Password: access.Password, TLS: access.TLS, Prefix: o.Prefix, TTL: o.TTL,
+			Endpoints: access.Addrs, Username: access.Username, Password: access.Password, TLS: access.TLS,
+			Prefix: o.Prefix, TTL: o.TTL,
 		})
 	},
 	Write: func(ctx context.Context, access env.Access, addr, prefix string) error {
@@ -40,7 +41,7 @@ type observer struct {
 
 func (o observer) Close() { _ = o.client.Close() }
 
-// Locks returns the names of the keys. A quorum confirms that they are current.
+// Locks lists the keys with a linearizable read.
 func (o observer) Locks(ctx context.Context) ([]string, error) {
 	reply, err := o.client.Get(ctx, o.prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {

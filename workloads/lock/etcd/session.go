@@ -11,19 +11,15 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// minBackoff is the pause between two requests to a cluster that does not
-// answer.
+// minBackoff is the initial delay between retries.
 const minBackoff = 20 * time.Millisecond
 
-// lease is a session: a lease that we renew three times in each TTL.
+// lease is a session backed by an etcd lease, renewed three times per TTL.
 //
-// The library could do that too, but its concurrency.Session learns of the end
-// too late or too early. Too late, because it counts from the arrival of the last
-// answer, checks only once a second, and waits DialTimeout + 1 s for the first
-// answer instead of the TTL (deadlineLoop and KeepAlive in the library's
-// lease.go). Too early, because it uses one stream to one member. If that member
-// is stopped, the library notices only by its pings, after 13 s, although other
-// members would answer.
+// concurrency.Session detects expiry too late: it counts from the arrival of the last
+// reply, checks once a second, and waits DialTimeout + 1 s for the first reply (see
+// deadlineLoop in the library's lease.go). It also loses leases needlessly: it renews over
+// a single stream, and takes 13 s to notice that this member is paused.
 type lease struct {
 	*session.Lifetime
 	client *Client
@@ -43,7 +39,7 @@ func (c *Client) openSession(ctx context.Context) (session.Session, error) {
 	return s, nil
 }
 
-// keepAlive renews the lease until the session ends.
+// keepAlive renews the lease until the session expires.
 func (c *Client) keepAlive(s *lease, ttl time.Duration) {
 	defer c.revoke(s, ttl)
 	ticker := time.NewTicker(ttl / 3)
@@ -60,9 +56,8 @@ func (c *Client) keepAlive(s *lease, ttl time.Duration) {
 	}
 }
 
-// revoke cleans up after a session has ended. If only our own clock ended it,
-// the cluster may still have the lease with locks that nobody holds. So revoke
-// tries to delete the lease until its TTL is over.
+// revoke retries revoking an expired session's lease for one TTL. If only the local clock
+// expired the session, etcd may still hold its orphaned locks.
 func (c *Client) revoke(s *lease, ttl time.Duration) {
 	if errors.Is(context.Cause(s.Alive()), lock.ErrClosed) {
 		return // Close revokes the lease
@@ -80,9 +75,8 @@ func (c *Client) revoke(s *lease, ttl time.Duration) {
 	}
 }
 
-// renew renews the lease and tells whether that worked. The answer comes from the
-// leader, which first makes sure that it still is the leader. ask waits only a
-// sixth of the TTL, because the next request goes to another member.
+// renew reports whether the leader renewed the lease. Its short timeout leaves time to
+// retry on another member.
 func (c *Client) renew(s *lease, ttl time.Duration) bool {
 	ctx, cancel := context.WithTimeout(s.Alive(), ttl/6)
 	defer cancel()
@@ -92,7 +86,7 @@ func (c *Client) renew(s *lease, ttl time.Duration) bool {
 	case err == nil:
 		s.Renew(sentAt)
 	case leaseGone(err):
-		s.Expire(errors.New("etcd says that the lease is gone"))
+		s.Expire(errors.New("etcd lease not found"))
 	}
 	return err == nil
 }

@@ -21,26 +21,25 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// The statements. An advisory lock has no TTL, but a connection can have one:
-// the server closes it, and releases its lock, if it receives nothing for that
-// long. The application's name shows the lock in pg_stat_activity; it is cut
-// off after 63 bytes.
+// statements are prepared on each connection. Advisory locks have no TTL, so
+// idle_session_timeout emulates one. application_name exposes the first 63 bytes of the
+// key in pg_stat_activity.
 var statements = map[string]string{
 	"try": `SELECT CASE WHEN pg_try_advisory_lock(hashtextextended($1, 0))
 		THEN set_config('idle_session_timeout', $2, false) || set_config('application_name', $1, false) END`,
 	"wait": `SELECT set_config('lock_timeout', $3, true), pg_advisory_lock(hashtextextended($1, 0)),
 		set_config('idle_session_timeout', $2, false), set_config('application_name', $1, false)`,
-	"unlock": `SELECT pg_advisory_unlock(hashtextextended($1, 0)) AND set_config('idle_session_timeout', '0', false) = '0'`,
+	"unlock": `SELECT pg_advisory_unlock(hashtextextended($1, 0))
+		AND set_config('idle_session_timeout', '0', false) = '0'`,
 }
 
 const (
 	maxConnections = 128
-	// resolveTimeout is the extra time for cleaning up when an operation's time
-	// is over.
+	// resolveTimeout limits cleanup after an operation's deadline.
 	resolveTimeout = time.Second
 )
 
-// Client has the connections to one PostgreSQL.
+// Client is a connection pool for advisory locks.
 type Client struct {
 	pool *pgxpool.Pool
 	gate *pool.Semaphore
@@ -89,7 +88,6 @@ func dsn(addr string) string {
 	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
 }
 
-// setCredentials sets user, password and TLS of a connection.
 func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
 	c.User, c.Password = access.Username, access.Password
 	if access.TLS != nil {
@@ -127,7 +125,7 @@ func (c *Client) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 // Lock waits in the server's queue. It uses a connection while it waits.
 func (c *Client) Lock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	return c.acquire(ctx, key, func(conn *pgxpool.Conn) error {
-		wait := time.Duration(0) // for ever
+		wait := time.Duration(0) // no limit
 		if deadline, ok := ctx.Deadline(); ok {
 			wait = max(time.Until(deadline), time.Millisecond)
 			var cancel context.CancelFunc
@@ -144,7 +142,7 @@ func (c *Client) Lock(ctx context.Context, key string, ttl time.Duration) (lock.
 
 func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
-// acquire asks for a lock on a free connection.
+// acquire runs query on a free connection, which the lease then owns.
 func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Conn) error) (lock.Lease, error) {
 	if err := c.gate.Acquire(ctx); err != nil {
 		return nil, err
@@ -155,7 +153,7 @@ func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Co
 			return &lease{c, conn, key}, nil
 		}
 		if !errors.Is(err, lock.ErrHeld) {
-			_ = conn.Conn().Close(ctx) // it may have the lock, which outlasts a failed statement
+			_ = conn.Conn().Close(ctx) // an advisory lock survives a failed statement
 		}
 		conn.Release()
 	}
@@ -211,7 +209,7 @@ const (
 	undefinedObject  = "42704"
 )
 
-// classify adds the kind to an error.
+// classify wraps an error with its kind.
 func classify(err error) error {
 	kind := "postgres-connection"
 	if reply := (*pgconn.PgError)(nil); errors.As(err, &reply) {
@@ -230,7 +228,7 @@ func (c *Client) Minter() lock.Minter { return nil }
 func (c *Client) Check(ctx context.Context) error {
 	lease, err := c.TryLock(ctx, "lockcost check "+c.name, resolveTimeout)
 	if pgErr := (*pgconn.PgError)(nil); errors.As(err, &pgErr) && pgErr.Code == undefinedObject {
-		return fmt.Errorf("PostgreSQL at %s has no idle_session_timeout: it takes version 14 or later: %w", c.name, err)
+		return fmt.Errorf("PostgreSQL at %s has no idle_session_timeout: version 14 or later is required: %w", c.name, err)
 	}
 	if errors.Is(err, lock.ErrHeld) { // another client is checking at the same time
 		return nil

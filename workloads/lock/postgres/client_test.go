@@ -11,8 +11,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// A lock ends when the server has heard nothing from its holder for the TTL, and
-// a failed attempt leaves none behind.
+// Neither an idle holder nor a failed attempt leaves an orphaned lock.
 func TestLock_NoOrphans(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{Servers: 1}})
 	var clients [2]*Client
@@ -43,7 +42,7 @@ func TestLock_NoOrphans(t *testing.T) {
 
 	// The server grants the lock before it refuses the TTL.
 	if _, err := one.TryLock(t.Context(), "refused", 30*24*time.Hour); err == nil {
-		t.Fatal("a TTL that PostgreSQL cannot have was accepted")
+		t.Fatal("an out-of-range TTL was accepted")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()

@@ -28,19 +28,18 @@ var Servers = &env.Service{
 	Scheme: "postgres", TLSScheme: "postgres+tls",
 	Program: program, Script: script, Unprivileged: true, QuitSignal: syscall.SIGQUIT,
 	Image: "postgres:17", Volume: "/var/lib/postgresql/data",
-	// The greeting logs in as a user without any rights. The question is an
-	// empty statement.
+	// The RTT probe logs in as an unprivileged user and sends empty queries.
 	Handshake: message("", "\x00\x03\x00\x00user\x00probe\x00database\x00postgres\x00\x00"),
 	Ping:      message("Q", "\x00"),
 	User:      user,
 	Config:    config, Ready: ready, Status: memberStatus,
-	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
+	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
 	Inspect: inspect, Usage: usage,
 	Hints: map[string]string{
-		"password authentication failed": "refuses the user or the password that was given",
-		"no password":                    "wants a user: give its address as postgres://user:password@host:port",
-		"server refused TLS connection":  "has no TLS: give its address as postgres://",
-		"pg_hba.conf":                    "does not admit the user that was given, or not from here",
+		"password authentication failed": "rejected the username or password",
+		"no password":                    "requires authentication: use postgres://user:password@host:port",
+		"server refused TLS connection":  "does not use TLS: use postgres://",
+		"pg_hba.conf":                    "has no pg_hba.conf entry for this user and host",
 	},
 }
 
@@ -50,7 +49,7 @@ func message(kind, text string) []byte {
 	return slices.Concat([]byte(kind), binary.BigEndian.AppendUint32(nil, uint32(4+len(text))), []byte(text))
 }
 
-// program returns the server. Debian installs it in a folder for each version.
+// program locates the server binary. Debian has one directory per version.
 func program() (string, error) {
 	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	return env.FindProgram("postgres", "postgresql", dirs...)
@@ -70,7 +69,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	}, "\n") + "\n"
 }
 
-// queryRow reads one row from the server at addr.
+// queryRow reads one row over a new connection.
 func queryRow(ctx context.Context, access env.Access, addr, query string, dest ...any) error {
 	config, err := pgx.ParseConfig(dsn(addr))
 	if err != nil {
@@ -85,7 +84,7 @@ func queryRow(ctx context.Context, access env.Access, addr, query string, dest .
 	return conn.QueryRow(ctx, query).Scan(dest...)
 }
 
-// ready checks that the server is the one we started, by its folder.
+// ready identifies the server by its data directory, in case another one took the port.
 func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	dir := ""
 	access := env.Access{Username: user, Password: c.Secret}
@@ -93,13 +92,12 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 		return err
 	}
 	if filepath.Dir(dir) != v.Dir {
-		return fmt.Errorf("%s is answered by a server of the folder %s, not of one in %s", v.Addr, dir, v.Dir)
+		return fmt.Errorf("%s belongs to another server: data directory %s is not in %s", v.Addr, dir, v.Dir)
 	}
 	return nil
 }
 
-// memberStatus treats each start of the server as a new leader, because no lock
-// survives a restart.
+// memberStatus treats each restart as a new epoch, because no lock survives one.
 func memberStatus(ctx context.Context, access env.Access, addr string) (env.Member, error) {
 	var started int64
 	err := queryRow(ctx, access, addr, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint", &started)
@@ -117,13 +115,14 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
 	r := env.NewReading()
 	var transactions float64
-	if err := queryRow(ctx, access, addr, "SELECT sum(xact_commit + xact_rollback)::float8 FROM pg_stat_database", &transactions); err != nil {
+	if err := queryRow(ctx, access, addr, "SELECT sum(xact_commit + xact_rollback)::float8 FROM pg_stat_database",
+		&transactions); err != nil {
 		return r, err
 	}
 	r.Values[env.Commands] = transactions
 	r.Unknown[env.CPU] = env.NoCPU
 	for _, c := range []env.Counter{env.BytesIn, env.BytesOut} {
-		r.Unknown[c] = "PostgreSQL does not count it"
+		r.Unknown[c] = "not reported by PostgreSQL"
 	}
 	return r, nil
 }

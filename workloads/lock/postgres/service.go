@@ -10,7 +10,7 @@ import (
 // Service describes PostgreSQL's advisory locks as a lock service.
 var Service = &lock.Service{
 	Service: Servers, Nodes: 1, Weight: 1. / 3,
-	Path: "postgres-advisory", Summary: "an advisory lock in PostgreSQL, which ends with its holder's connection",
+	Path: "postgres-advisory", Summary: "a session-level advisory lock in PostgreSQL",
 	InMemory: true,
 	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, access, o.Workers)

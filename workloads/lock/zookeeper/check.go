@@ -13,18 +13,17 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// minter writes one node again and again. The zxid of each write is greater
-// than all earlier ones.
+// minter issues the zxids of writes to one znode as fencing tokens.
 type minter struct{ client *Client }
 
-// Minter returns a minter that takes one round trip for each token. A quorum
-// has the token on disk. Its node stays until RemoveAll.
+// Minter returns a minter that costs one quorum write per token. Its znode persists until
+// RemoveAll.
 func (c *Client) Minter() lock.Minter { return minter{c} }
 
 // counter returns a path that no escaped key can have.
 func (c *Client) counter() string { return c.config.Root + "/%counter" }
 
-// Mint writes the counter's node. If a reply is lost, nobody gets that token.
+// Mint returns the next token. A lost reply leaves a gap in the sequence.
 func (m minter) Mint(ctx context.Context) (uint64, error) {
 	c := m.client
 	ctx, cancel := c.RequestContext(ctx)
@@ -74,9 +73,8 @@ func (c *Client) connection(ctx context.Context) (*connection, error) {
 	return s.(*connection), nil
 }
 
-// Check tells whether the ensemble has a quorum, and whether we have the rights
-// that the locker and the minter need. It creates the root and the counter, and
-// leaves nothing else.
+// Check verifies quorum and the permissions needed for locks and tokens. It creates the
+// root and the counter.
 func (c *Client) Check(ctx context.Context) error {
 	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
@@ -93,13 +91,13 @@ func (c *Client) Check(ctx context.Context) error {
 	return c.explain(lease.Unlock(ctx))
 }
 
-// explain adds what to try.
+// explain adds advice to an error from Check.
 func (c *Client) explain(err error) error {
 	switch lock.Kind(err) {
 	case "zookeeper-noperm":
-		return fmt.Errorf("we lack a right to what is below %s; it takes cdrw there: see getAcl %s: %w", c.config.Root, c.config.Root, err)
+		return fmt.Errorf("%s requires the permissions cdrw (see getAcl %s): %w", c.config.Root, c.config.Root, err)
 	case "zookeeper-timeout", "zookeeper-unavailable":
-		return fmt.Errorf("no answer within %v: have most of the servers started, and have they found each other? %w", session.DialTimeout, err)
+		return fmt.Errorf("timed out after %v; check that the ensemble has a quorum: %w", session.DialTimeout, err)
 	}
 	return err
 }
@@ -117,11 +115,9 @@ func (c *Client) RemoveAll(ctx context.Context) error {
 	return nil
 }
 
-// removeConcurrency is how many of a node's children are deleted at the same time.
 const removeConcurrency = 32
 
-// removeTree deletes path and everything below it. Others may add or delete
-// nodes at the same time.
+// removeTree deletes path recursively, tolerating concurrent deletions.
 func (c *Client) removeTree(ctx context.Context, s *connection, path string) error {
 	children, err := await(ctx, s, func() ([]string, error) {
 		children, _, err := s.conn.Children(path)

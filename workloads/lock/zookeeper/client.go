@@ -22,13 +22,12 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// Config says which ZooKeeper to use, and how.
+// Config configures a Client.
 type Config struct {
-	Servers []string // host:port; names are resolved when they are dialled
-	Root    string   // path of the node above all others
-	// SessionTimeout is how long locks survive when the servers no longer hear
-	// from the client. The servers may change it: by default they allow 2 to 20
-	// of their ticks. 0 means session.DefaultTTL.
+	Servers []string // host:port, resolved on every dial
+	Root    string   // parent of all znodes
+	// SessionTimeout is the requested timeout. By default, servers clamp it to between 2 and
+	// 20 ticks. 0 means session.DefaultTTL.
 	SessionTimeout time.Duration
 }
 
@@ -43,7 +42,6 @@ type Client struct {
 
 var _ lock.Client = (*Client)(nil)
 
-// openACL may access our nodes.
 var openACL = zk.WorldACL(zk.PermAll)
 
 // Open opens a session. It takes at most session.DialTimeout.
@@ -52,9 +50,9 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	case len(config.Servers) == 0:
 		return nil, errors.New("ZooKeeper client: no servers")
 	case config.SessionTimeout < 0:
-		return nil, errors.New("ZooKeeper client: a timeout below 0")
+		return nil, errors.New("ZooKeeper client: negative session timeout")
 	case !strings.HasPrefix(config.Root, "/") || strings.HasSuffix(config.Root, "/"):
-		return nil, fmt.Errorf("ZooKeeper client: root %q is no path of a node below /, such as /lockcost", config.Root)
+		return nil, fmt.Errorf("ZooKeeper client: invalid root %q, want a path such as /lockcost", config.Root)
 	}
 	config.SessionTimeout = cmp.Or(config.SessionTimeout, session.DefaultTTL)
 	var seed [12]byte
@@ -84,6 +82,7 @@ func (c *Client) Close() error {
 	case <-last.(*connection).closed:
 		return nil
 	case <-time.After(session.ResolveTimeout):
-		return fmt.Errorf("closing the session with ZooKeeper at %s: no answer within %v; it stays until its timeout", c.name, session.ResolveTimeout)
+		return fmt.Errorf("closing the session with ZooKeeper at %s: timed out after %v (it will expire)",
+			c.name, session.ResolveTimeout)
 	}
 }

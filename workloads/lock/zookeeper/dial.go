@@ -11,17 +11,14 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// hostProvider gives the library one server after another, in the given order, and
-// dials them.
+// hostProvider dials the servers round-robin.
 //
-// The library's own way has three problems. It resolves names only once. After
-// each round it pauses for a second, and notices a restarted server that much
-// later. And if a server accepts a connection but sends no greeting, it waits
-// for seven times the session timeout.
+// The library's default would inflate failover times: it resolves names only once, sleeps
+// for a second after each round, and waits seven session timeouts for a handshake.
 type hostProvider struct {
 	session *connection
 	servers []string
-	timeout time.Duration // the session's
+	timeout time.Duration // session timeout
 
 	mu      sync.Mutex
 	next    int
@@ -29,7 +26,7 @@ type hostProvider struct {
 	backoff time.Duration // after the next round
 }
 
-// The pauses between two rounds of all servers.
+// Backoff between rounds over all servers.
 const (
 	minDialBackoff = 20 * time.Millisecond
 	maxDialBackoff = 500 * time.Millisecond
@@ -68,7 +65,7 @@ func (h *hostProvider) Connected() {
 	h.tried, h.backoff = 0, minDialBackoff
 }
 
-// nextBackoff returns how long to wait before the next server is dialled.
+// nextBackoff returns the delay before the next dial.
 func (h *hostProvider) nextBackoff() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -81,7 +78,6 @@ func (h *hostProvider) nextBackoff() time.Duration {
 	return backoff
 }
 
-// dial opens a connection.
 func (h *hostProvider) dial(network, address string, timeout time.Duration) (net.Conn, error) {
 	select {
 	case <-time.After(h.nextBackoff()):
@@ -99,21 +95,18 @@ func (h *hostProvider) dial(network, address string, timeout time.Duration) (net
 	}, nil
 }
 
-// handshakeConn is a connection that reads along the server's greeting, which is
-// the first thing that the server sends: the length, the protocol's version,
-// the session timeout in ms, and the session's id, which is 0 if the session
-// has expired. The library knows this timeout but does not report it.
+// handshakeConn sniffs the server's ConnectResponse for the negotiated session timeout,
+// which the library does not expose. Its fields are length, protocol version, timeout in
+// ms, and session ID (0 if expired).
 type handshakeConn struct {
 	net.Conn
 	session *connection
-	// A server may be silent for unheard before its greeting, and for silence
-	// later. Then the next one is tried. The library would allow almost seven
-	// times the session timeout, and later two thirds of it. It sends pings every
-	// third of the timeout.
+	// These shorten the library's timeouts of almost 7 and 2/3 session timeouts. It pings
+	// every 1/3.
 	handshakeTimeout, readTimeout time.Duration
 
-	sentAt    time.Time // when the request for a session was sent; only the writer uses it
-	handshake []byte    // what has arrived of the greeting; only the reader uses it
+	sentAt    time.Time // of the ConnectRequest; owned by the writer
+	handshake []byte    // received so far; owned by the reader
 }
 
 const handshakeBytes = 4 + 4 + 4 + 8
@@ -126,7 +119,7 @@ func (c *handshakeConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// Read also copies the greeting.
+// Read captures the handshake.
 func (c *handshakeConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if missing := handshakeBytes - len(c.handshake); missing > 0 {

@@ -17,14 +17,14 @@ import (
 // entry is a node in a lock's queue.
 type entry struct {
 	*connection
-	dir     string                // the lock's node, above those of holders and waiters
+	dir     string                // parent znode of the lock's queue
 	prefix  string                // first part of our node's name, with a GUID; the server adds a number
 	node    string                // our node's name; "" if unknown
 	czxid   uint64                // zxid of the write that created our node; 0 if unknown
-	created <-chan result[string] // receives the result of the creation if we stopped waiting for it
+	created <-chan result[string] // result of an abandoned Create
 }
 
-// lockInfix is the text before a node's number, as in Curator.
+// lockInfix precedes the sequence number, as in Curator.
 const lockInfix = "-lock-"
 
 // Entry chooses the node's name for an attempt. It escapes the lock's key, so
@@ -38,17 +38,15 @@ func (s *connection) Entry(key string, number uint64) session.Entry {
 	return &entry{connection: s, dir: s.client.config.Root + "/" + name, prefix: "_c_" + guid + lockInfix}
 }
 
-// Token returns the czxid of our node, because ZooKeeper numbers its writes.
+// Token returns the znode's czxid.
 func (e *entry) Token() uint64 { return e.czxid }
 
-// maxCreateAttempts limits how often we create our node again because its parent has
-// disappeared. ZooKeeper removes a container some time after its last child.
+// maxCreateAttempts limits the retries when ZooKeeper deletes the empty parent container
+// concurrently.
 const maxCreateAttempts = 5
 
-// Enqueue makes one round trip, which creates our node. If the lock's own node
-// does not exist yet, there are two more: the first creation fails, and then we
-// create the lock's node. A quorum has each write on disk before ZooKeeper
-// answers.
+// Enqueue creates the znode in one quorum write. If the parent is missing, it takes two
+// more round trips to create the parent and retry.
 func (e *entry) Enqueue(ctx context.Context, _ bool) (first bool, err error) {
 	for range maxCreateAttempts {
 		if err := e.awaitConnected(ctx); err != nil {
@@ -71,12 +69,11 @@ func (e *entry) Enqueue(ctx context.Context, _ bool) (first bool, err error) {
 			return false, err
 		}
 	}
-	return false, fmt.Errorf("%s went %d times before a node could be created below it: %w", e.dir, maxCreateAttempts, zk.ErrNoNode)
+	return false, fmt.Errorf("parent %s disappeared %d times: %w", e.dir, maxCreateAttempts, zk.ErrNoNode)
 }
 
-// Predecessor makes one round trip, which reads the names of all the lock's nodes.
-// The first time, it asks for our node's czxid at the same time, because the
-// library's create does not return it.
+// Predecessor lists the queue in one round trip. The first call also fetches the czxid
+// concurrently, because the library's Create does not return it.
 func (e *entry) Predecessor(ctx context.Context) (before string, err error) {
 	var wg sync.WaitGroup
 	var czxidErr error
@@ -130,7 +127,7 @@ func (e *entry) Watch(ctx context.Context, name string) {
 	}
 }
 
-// Dequeue makes one round trip, which deletes our node.
+// Dequeue takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
 	_, err := await(ctx, e.connection, func() (struct{}, error) {
 		return struct{}{}, e.conn.Delete(e.dir+"/"+e.node, -1)
@@ -144,8 +141,7 @@ func (e *entry) Dequeue(ctx context.Context) error {
 // undoBatch is how many entries are undone at the same time.
 const undoBatch = 32
 
-// undo deletes the nodes of attempts. All of it takes at most the
-// ResolveTimeout.
+// undo deletes the entries' znodes concurrently, within session.ResolveTimeout.
 func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
 	ctx, cancel := context.WithTimeout(ctx, session.ResolveTimeout)
 	defer cancel()
@@ -222,8 +218,7 @@ func (c *Client) makeParents(ctx context.Context, s *connection, dir string) err
 	return container()
 }
 
-// makeRoot creates the root and the nodes above it. We need no right to create
-// nodes that exist already.
+// makeRoot creates the root and its ancestors. Existing ones need no create permission.
 func (c *Client) makeRoot(ctx context.Context, s *connection) error {
 	root := c.config.Root
 	for i := 1; i <= len(root); i++ {
@@ -246,7 +241,7 @@ func (c *Client) makeRoot(ctx context.Context, s *connection) error {
 	return nil
 }
 
-// ignore returns err, or nil if it is the harmless one.
+// ignore returns nil if err matches target, and err otherwise.
 func ignore(err, target error) error {
 	if errors.Is(err, target) {
 		return nil
@@ -259,7 +254,7 @@ func ignore(err, target error) error {
 func nodeBefore(children []string, own string) (string, error) {
 	number, ok := nodeNumber(own)
 	if !ok {
-		return "", fmt.Errorf("ZooKeeper gave our node the name %s, which ends in no number", own)
+		return "", fmt.Errorf("znode %s has no sequence number", own)
 	}
 	var before string
 	var nearest int32 // distance to ours, negative
@@ -280,10 +275,8 @@ func nodeBefore(children []string, own string) (string, error) {
 	return before, nil
 }
 
-// nodeNumber returns the number at the end of a node's name. It is the parent's
-// signed 32-bit counter, in ten digits. After its greatest value it continues
-// with its smallest. So we compare numbers by their difference, which works
-// unless two existing nodes are 2^31 apart.
+// nodeNumber parses a znode's sequence number. The signed 32-bit counter wraps, so numbers
+// must be compared by their difference.
 func nodeNumber(name string) (int32, bool) {
 	at := strings.LastIndex(name, lockInfix)
 	if at < 0 {

@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// The number at the end of a node's name wraps to its least value.
+// Sequence numbers wrap around.
 func TestNodeBefore(t *testing.T) {
 	const own = "_c_me-lock-"
 	for _, c := range []struct {
@@ -20,8 +20,10 @@ func TestNodeBefore(t *testing.T) {
 		want     string
 	}{
 		{[]string{own + "0000000007"}, own + "0000000007", ""},
-		{[]string{"_c_x-lock-0000000009", own + "0000000007", "_c_z-lock-0000000005", "_c_y-lock-0000000006"}, own + "0000000007", "_c_y-lock-0000000006"},
-		{[]string{"_c_x-lock-2147483646", "_c_y-lock-2147483647", own + "-2147483648"}, own + "-2147483648", "_c_y-lock-2147483647"},
+		{[]string{"_c_x-lock-0000000009", own + "0000000007", "_c_z-lock-0000000005", "_c_y-lock-0000000006"},
+			own + "0000000007", "_c_y-lock-0000000006"},
+		{[]string{"_c_x-lock-2147483646", "_c_y-lock-2147483647", own + "-2147483648"}, own + "-2147483648",
+			"_c_y-lock-2147483647"},
 		{[]string{"_c_x-lock--2147483648", own + "2147483647"}, own + "2147483647", ""},
 		{[]string{"_c_x-lock--000000001", own + "0000000000"}, own + "0000000000", "_c_x-lock--000000001"},
 		{[]string{"other", "lease-0000000001", own + "0000000002"}, own + "0000000002", ""},
@@ -31,7 +33,7 @@ func TestNodeBefore(t *testing.T) {
 		}
 	}
 	if _, err := nodeBefore([]string{"_c_x-lock-0000000001"}, own+"0000000002"); !errors.Is(err, session.ErrEntryGone) {
-		t.Errorf("our node is gone: %v", err)
+		t.Errorf("got %v, want ErrEntryGone", err)
 	}
 }
 

@@ -26,13 +26,13 @@ var Servers = &env.Service{
 	PeerPorts: 2, // for the quorum and for elections
 	Program:   program, Script: script,
 	Image: "zookeeper:3.9", Volume: "/data",
-	// The greeting requests a session: its length, version, last zxid, a
-	// timeout of 30 s, id, the length of the password, and the password. The
-	// question is a ping in this session: its length, xid -2, type 11.
-	Handshake: slices.Concat([]byte{0, 0, 0, 44, 0, 0, 0, 0}, make([]byte, 8), []byte{0, 0, 0x75, 0x30}, make([]byte, 8), []byte{0, 0, 0, 16}, make([]byte, 16)),
-	Ping:      []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
-	Config:    config, Ready: ready, Status: memberStatus,
-	Health:  func(context.Context, env.Access, string) error { return nil }, // Look has checked that
+	// The RTT probe sends a ConnectRequest (length, version, last zxid, 30 s timeout, session
+	// ID, password length, password) and then pings (length, xid -2, type 11).
+	Handshake: slices.Concat([]byte{0, 0, 0, 44, 0, 0, 0, 0}, make([]byte, 8), []byte{0, 0, 0x75, 0x30}, make([]byte, 8),
+		[]byte{0, 0, 0, 16}, make([]byte, 16)),
+	Ping:   []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
+	Config: config, Ready: ready, Status: memberStatus,
+	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
 	Inspect: inspect, Usage: usage,
 }
 
@@ -59,12 +59,10 @@ const (
 	// defaultTick is the tick of ZooKeeper's sample configuration. The shortest
 	// session is two ticks.
 	defaultTick = 2 * time.Second
-	// initTimeout is how long a follower may take to join. It is also from the
-	// sample, and does not depend on our tick.
+	// initTimeout is the sample configuration's initLimit as a duration.
 	initTimeout = 20 * time.Second
-	// syncTicks is how many ticks a follower may be behind the leader, as in
-	// the sample. If a leader does not hear from a majority for so long, it
-	// gives up. So does a follower that does not hear from a leader.
+	// syncTicks is the sample configuration's syncLimit: leader and followers give up on each
+	// other after this many ticks of silence.
 	syncTicks = 5
 	// maxSession is ZooKeeper's default: 20 ticks of 2 s. We use it with
 	// shorter ticks too.
@@ -126,18 +124,17 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 		return err
 	}
 	if dir := v.Dir + "/version-2"; conf["dataDir"] != dir {
-		return fmt.Errorf("%s is answered by a server of the folder %q, not of %s", v.Addr, conf["dataDir"], dir)
+		return fmt.Errorf("%s belongs to another server: dataDir is %q, want %s", v.Addr, conf["dataDir"], dir)
 	}
 	for key, at := range members(c) {
 		if !strings.HasPrefix(conf[key], at) {
-			return fmt.Errorf("%s is answered by a server whose %s is %q, not %s", v.Addr, key, conf[key], at)
+			return fmt.Errorf("%s belongs to another server: %s is %q, want %s", v.Addr, key, conf[key], at)
 		}
 	}
 	return nil
 }
 
-// memberStatus asks a server for its role. The first half of its last zxid is the
-// leader's epoch; a follower may still have an older one.
+// memberStatus returns a server's role. The epoch is the high half of the leader's zxid.
 func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member, err error) {
 	fields, err := status(ctx, addr)
 	if err != nil {
@@ -145,15 +142,15 @@ func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member,
 	}
 	switch mode := fields["Mode"]; {
 	case mode == "" && fields[""] == "":
-		return m, errors.New("srvr: its reply is none of ZooKeeper's")
+		return m, errors.New("srvr: not a ZooKeeper reply")
 	case mode == "":
-		return m, fmt.Errorf("%w: it says %q", env.ErrNoLeader, fields[""])
+		return m, fmt.Errorf("%w: %q", env.ErrNoLeader, fields[""])
 	case mode != "leader":
 		return env.Member{Standalone: mode == "standalone"}, nil
 	}
 	zxid, err := strconv.ParseUint(strings.TrimPrefix(fields["Zxid"], "0x"), 16, 64)
 	if err != nil {
-		return m, fmt.Errorf("its zxid is %q", fields["Zxid"])
+		return m, fmt.Errorf("invalid zxid %q", fields["Zxid"])
 	}
 	return env.Member{Leader: true, Epoch: zxid >> 32}, nil
 }
@@ -167,7 +164,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 	// "3.9.3-c26634f…, built on …".
 	version, _, _ = strings.Cut(fields["Zookeeper version"], "-")
 	if version == "" {
-		return "", nil, errors.New("it tells no version: " + fields[""])
+		return "", nil, errors.New("srvr reports no version: " + fields[""])
 	}
 	conf, err := settings(ctx, n.Addr)
 	if errors.Is(err, errNotWhitelisted) {
@@ -190,9 +187,9 @@ func usage(ctx context.Context, _ env.Access, addr string) (env.Reading, error) 
 	r := env.NewReading()
 	r.Unknown[env.CPU] = env.NoCPU
 	r.Parse(env.BytesIn, fields["zk_bytes_received_count"])
-	r.Unknown[env.BytesOut] = "ZooKeeper does not count it"
+	r.Unknown[env.BytesOut] = "not reported by ZooKeeper"
 	r.Parse(env.Commands, fields["zk_packets_received"])
-	r.Unknown[env.Replication] = "ZooKeeper does not count it"
+	r.Unknown[env.Replication] = "not reported by ZooKeeper"
 	r.Parse(env.Fsyncs, fields["zk_cnt_fsynctime"])
 	return r, nil
 }
@@ -224,17 +221,15 @@ func parse(text, separator string) map[string]string {
 	return fields
 }
 
-// errNotWhitelisted is why a server does not answer a four-letter word.
-var errNotWhitelisted = errors.New("it is not in the server's 4lw.commands.whitelist")
+var errNotWhitelisted = errors.New("not in the server's 4lw.commands.whitelist")
 
 const (
 	commandTimeout = 3 * time.Second
 	maxReplyBytes  = 8 << 20 // maximum size of a reply
 )
 
-// FourLetterWord sends one of ZooKeeper's four-letter words, such as srvr, to the server
-// at addr and returns the reply. It fails if the word is not in the server's
-// 4lw.commands.whitelist, which contains srvr by default. It takes at most 3 s.
+// FourLetterWord sends a command such as srvr and returns the reply. The command must be
+// in the server's 4lw.commands.whitelist. It times out after 3 s.
 //
 // Source: ZooKeeper's administrator's guide, "The Four Letter Words".
 func FourLetterWord(ctx context.Context, addr, word string) (string, error) {

@@ -3,14 +3,14 @@
 # server's myid.
 set -eu
 file=$1
-folder=${file%/*}
+dir=${file%/*}
 java=$(command -v java) || {
 	echo java >&2
 	exit 96
 }
 
 # Debian's jar names the jars that it needs, except for one for logging.
-# Apache's has all of them in the same folder.
+# Apache's has all of them in the same directory.
 if [ -e /usr/share/java/zookeeper.jar ]; then
 	jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
 else
@@ -26,12 +26,12 @@ else
 fi
 
 umask 077
-mkdir -p "$folder"
+mkdir -p "$dir"
 printf '%s' "$LOCKCOST_TEXT" >"$file"
-echo "$2" >"$folder/myid"
+echo "$2" >"$dir/myid"
 unset LOCKCOST_TEXT
 # Otherwise ZooKeeper would log each session during the measurement.
-cat >"$folder/logback.xml" <<'END'
+cat >"$dir/logback.xml" <<'END'
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5p [%t] %c{0}: %m%n</pattern></encoder>
@@ -44,8 +44,8 @@ END
 # each server. A lock service has only a few hundred nodes, and a heap of fixed
 # size does not grow during a measurement. If a JVM is killed, the file of
 # UsePerfData and the native libraries would stay in /tmp.
-exec "$java" -Xms256m -Xmx256m -XX:-UsePerfData -Djava.io.tmpdir="$folder" \
-	-Dlogback.configurationFile="$folder/logback.xml" \
+exec "$java" -Xms256m -Xmx256m -XX:-UsePerfData -Djava.io.tmpdir="$dir" \
+	-Dlogback.configurationFile="$dir/logback.xml" \
 	-Dorg.slf4j.simpleLogger.defaultLogLevel=warn -Dorg.slf4j.simpleLogger.showDateTime=true \
 	-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS \
 	-cp "$jars" org.apache.zookeeper.server.quorum.QuorumPeerMain "$file"

@@ -17,9 +17,9 @@ import (
 // Service describes ZooKeeper as a lock service.
 var Service = &lock.Service{
 	Service: Servers, Nodes: 3, Weight: 3, WarmupTarget: "ZooKeeper's JVMs",
-	Path: "zookeeper", Summary: "an ephemeral sequential node in ZooKeeper, as Curator's InterProcessMutex has it",
+	Path: "zookeeper", Summary: "an ephemeral sequential znode, as in Curator's InterProcessMutex",
 	Sessions: true, Tokens: true,
-	FailoverSession: time.Second, // makes ticks of 500 ms, so that a leader is missed after 2.5 s instead of 10
+	FailoverSession: time.Second, // 500 ms ticks detect a failed leader after 2.5 s instead of 10
 	Open: func(ctx context.Context, at env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, Config{Servers: at.Addrs, Root: root(o.Prefix), SessionTimeout: o.TTL})
 	},
@@ -29,7 +29,7 @@ var Service = &lock.Service{
 	},
 }
 
-// root returns the path of the node above all keys with a prefix.
+// root returns the parent znode for a key prefix.
 func root(prefix string) string { return "/" + strings.TrimSuffix(prefix, ":") }
 
 // observerSession is the session timeout for clients that only observe or test
@@ -43,8 +43,8 @@ func connect(addr string) *zk.Conn {
 	return conn
 }
 
-// runContext waits for a function that accepts no context. If ctx ends first, the
-// function continues in the background.
+// runContext waits for do or for ctx. If ctx is done first, do continues in the
+// background.
 func runContext(ctx context.Context, do func() error) error {
 	select {
 	case o := <-async(func() (struct{}, error) { return struct{}{}, do() }):
@@ -54,8 +54,7 @@ func runContext(ctx context.Context, do func() error) error {
 	}
 }
 
-// write opens a session with one server and creates a node that disappears with
-// it.
+// write creates an ephemeral znode through one server.
 func write(ctx context.Context, _ env.Access, addr, _ string) error {
 	conn := connect(addr)
 	defer func() { go conn.Close() }()
@@ -74,11 +73,9 @@ type observer struct {
 // Close does not wait, because that takes a second if the server is silent.
 func (o *observer) Close() { go o.conn.Close() }
 
-// readConcurrency is how many nodes are read at the same time.
 const readConcurrency = 32
 
-// Locks returns the locks that have nodes of holders or waiters. The lock's own
-// node stays for a while after the last of them is gone.
+// Locks lists the locks with a non-empty queue. Empty containers linger for a while.
 func (o *observer) Locks(ctx context.Context) (held []string, err error) {
 	var names []string
 	err = runContext(ctx, func() (err error) {

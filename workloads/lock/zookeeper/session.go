@@ -15,13 +15,9 @@ import (
 
 // connection is one session with the library's connection for it.
 //
-// If the connection breaks, the library connects to another server and keeps
-// the session. If a server says that the session has expired, the library opens
-// a new one on the same zk.Conn. But until it can connect again, it never
-// reports that the session must have expired, as Curator does (LOST, when
-// SUSPENDED has lasted for the session timeout). So we also end the session by
-// our own clock. And we close the zk.Conn when its session has ended, so that
-// no request can reach another session.
+// The library reconnects within a session and silently replaces an expired one. Unlike
+// Curator, it never reports expiry while disconnected. So the session also expires by the
+// local clock, and the zk.Conn is then closed so that no request runs in a later session.
 type connection struct {
 	*session.Lifetime
 	client *Client
@@ -61,12 +57,12 @@ func (c *Client) openSession(ctx context.Context) (session.Session, error) {
 	return s, nil
 }
 
-// nopLogger drops the library's log, because its errors say the same.
+// nopLogger discards the library's log, which only repeats its errors.
 type nopLogger struct{}
 
 func (nopLogger) Printf(string, ...any) {}
 
-// handleEvent handles the library's events. The library waits until it returns.
+// handleEvent must not block, because the library calls it synchronously.
 func (s *connection) handleEvent(event zk.Event) {
 	if event.Type != zk.EventSession {
 		return
@@ -79,7 +75,7 @@ func (s *connection) handleEvent(event zk.Event) {
 			close(s.connected)
 		}
 	case zk.StateExpired:
-		s.Expire(errors.New("ZooKeeper says that the session has expired"))
+		s.Expire(errors.New("ZooKeeper session expired"))
 	default:
 		if isClosed(s.connected) {
 			s.connected = make(chan struct{})
@@ -96,9 +92,8 @@ func isClosed(c chan struct{}) bool {
 	}
 }
 
-// awaitConnected waits until there is a connection. Without this the library would store
-// requests and send them after it has connected, long after the caller has
-// given up.
+// awaitConnected waits for a connection. Otherwise the library would buffer requests and
+// send them long after the caller has given up.
 func (s *connection) awaitConnected(ctx context.Context) error {
 	s.mu.Lock()
 	connected := s.connected
@@ -120,8 +115,7 @@ func (s *connection) awaitConnected(ctx context.Context) error {
 	}
 }
 
-// notConnectedError means that there was no connection until a context ended, so
-// nothing was sent.
+// notConnectedError means that the request was never sent.
 type notConnectedError struct{ cause, dialErr error }
 
 func (e *notConnectedError) Error() string {
@@ -132,29 +126,24 @@ func (e *notConnectedError) Error() string {
 }
 func (e *notConnectedError) Unwrap() error { return e.cause }
 
-// setDialError stores why there is no connection.
 func (s *connection) setDialError(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dialErr = err
 }
 
-// closeOnExpiry closes the connection when the session has ended. This also tells the
-// servers to end the session, if they still have it.
+// closeOnExpiry also ends the session on the servers, if they still have it.
 func (s *connection) closeOnExpiry() {
 	<-s.Alive().Done()
 	s.conn.Close()
 	close(s.closed)
 }
 
-// keepAlive makes a majority confirm the session again and again. The library's
-// pings do not do that. A server answers pings itself, even if it is cut off
-// from the leader, which will soon expire the session. And a leader that has
-// lost its majority still answers a sync for some ticks, while the others elect
-// a new one. But a write is answered only when a majority has it. That is true
-// even for a write that fails, like this one, which deletes a node that does
-// not exist. A small error remains: the leader may hear of a client half a tick
-// late, and rounds the timeout up to a whole tick.
+// keepAlive renews the local lifetime with quorum writes. Pings would not do: a
+// partitioned follower still answers them, and a deposed leader answers sync for a few
+// ticks. A write needs a quorum even if it fails, like this delete of a missing znode. A
+// small error remains: the leader may hear from a client half a tick late, and rounds the
+// timeout up to a whole tick.
 func (s *connection) keepAlive(interval time.Duration) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -167,7 +156,7 @@ func (s *connection) keepAlive(interval time.Duration) {
 		case errors.Is(err, zk.ErrNoNode), errors.Is(err, zk.ErrNoAuth):
 			s.Renew(sentAt)
 		case errors.Is(err, zk.ErrSessionExpired):
-			s.Expire(errors.New("ZooKeeper says that the session has expired"))
+			s.Expire(errors.New("ZooKeeper session expired"))
 		}
 		select {
 		case <-s.Alive().Done():
@@ -191,13 +180,12 @@ func await[T any](ctx context.Context, s *connection, f func() (T, error)) (valu
 	}
 }
 
-// result is the result of a request.
 type result[T any] struct {
 	value T
 	err   error
 }
 
-// async calls f in the background.
+// async calls f in a new goroutine.
 func async[T any](f func() (T, error)) <-chan result[T] {
 	done := make(chan result[T], 1)
 	go func() {

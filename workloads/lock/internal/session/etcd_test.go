@@ -17,14 +17,14 @@ import (
 	"lockcost/workloads/lock/etcd"
 )
 
-// The library's Mutex grants one lock twice to two callers of one session,
-// which is why ours names its keys in another way.
+// concurrency.Mutex grants the same lock to two callers of one session; this package must
+// not.
 func TestEtcd_ExclusionWithinSession(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
 	session := must(concurrency.NewSession(rawEtcd(t, s.servers, "", "")))(t)
 	for range 2 {
 		if err := concurrency.NewMutex(session, prefix+"mutex").TryLock(testContext(t)); err != nil {
-			t.Fatalf("the library's Mutex excludes within one session now, and ours needs no names of its own: %v", err)
+			t.Fatalf("concurrency.Mutex now excludes within a session and could replace ours: %v", err)
 		}
 	}
 	locker := s.open(t, longSession)
@@ -37,7 +37,7 @@ func TestEtcd_ExclusionWithinSession(t *testing.T) {
 	}
 }
 
-// What a lock costs is one transaction, and one more to release it.
+// Acquire and release take one transaction each.
 func TestEtcd_RequestCount(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	locker := s.open(t, longSession)
@@ -54,15 +54,15 @@ func TestEtcd_RequestCount(t *testing.T) {
 		txns int
 		do   func() error
 	}{
-		{"a lock", 1, func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }},
-		{"a lock that is held", 1, func() error {
+		{"TryLock", 1, func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }},
+		{"contended TryLock", 1, func() error {
 			if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
 				return err
 			}
 			return nil
 		}},
-		{"a release", 1, func() error { return lease.Unlock(testContext(t)) }},
-		{"a lock by the queue", 1, func() (err error) { lease, err = locker.Lock(testContext(t), t.Name(), 0); return err }},
+		{"Unlock", 1, func() error { return lease.Unlock(testContext(t)) }},
+		{"Lock", 1, func() (err error) { lease, err = locker.Lock(testContext(t), t.Name(), 0); return err }},
 	} {
 		txns, others := count()
 		if err := c.do(); err != nil {
@@ -70,20 +70,21 @@ func TestEtcd_RequestCount(t *testing.T) {
 		}
 		txnsAfter, othersAfter := count()
 		if txnsAfter-txns != c.txns || othersAfter != others {
-			t.Errorf("%s: %d transactions and %d other requests, want %d and none", c.name, txnsAfter-txns, othersAfter-others, c.txns)
+			t.Errorf("%s: %d transactions and %d other requests, want %d and none",
+				c.name, txnsAfter-txns, othersAfter-others, c.txns)
 		}
 	}
 }
 
-// etcdRequests is how many transactions and other requests on keys a member
-// has answered.
+// etcdRequests returns how many transactions and other KV requests a member has handled.
 func etcdRequests(t *testing.T, addr string) (txns, others int) {
 	t.Helper()
 	reply := must(http.Get("http://" + addr + "/metrics"))(t)
 	defer reply.Body.Close()
 	for lines := bufio.NewScanner(reply.Body); lines.Scan(); {
 		name, value, _ := strings.Cut(lines.Text(), "} ")
-		if !strings.HasPrefix(name, "grpc_server_handled_total{") || !strings.Contains(name, `grpc_service="etcdserverpb.KV"`) {
+		if !strings.HasPrefix(name, "grpc_server_handled_total{") ||
+			!strings.Contains(name, `grpc_service="etcdserverpb.KV"`) {
 			continue
 		}
 		n := must(strconv.ParseFloat(value, 64))(t)
@@ -96,7 +97,7 @@ func etcdRequests(t *testing.T, addr string) (txns, others int) {
 	return txns, others
 }
 
-// A user who lacks a right is told which one, and a wrong password is told.
+// Errors name the missing permission.
 func TestEtcd_Permissions(t *testing.T) {
 	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
 	raw := rawEtcd(t, s.servers, "", "")
@@ -114,8 +115,8 @@ func TestEtcd_Permissions(t *testing.T) {
 		}
 	}
 	for user, c := range map[string]struct{ kind, want string }{
-		"reader": {"etcd-noperm", "lacks the right to write"},
-		"nobody": {"etcd-noperm", "lacks the right to read"},
+		"reader": {"etcd-noperm", "may not write"},
+		"nobody": {"etcd-noperm", "may not read"},
 		"locker": {},
 	} {
 		client, err := etcd.Open(ctx, etcd.Config{Endpoints: s.servers, Username: user, Password: "secret", Prefix: prefix})
@@ -150,7 +151,7 @@ func TestEtcd_Permissions(t *testing.T) {
 	}
 }
 
-// addEtcdUser adds a user with one right to the tests' keys, or none.
+// addEtcdUser adds a user with a permission on the test prefix; a negative one means none.
 func addEtcdUser(ctx context.Context, raw *clientv3.Client, name string, permission clientv3.PermissionType) error {
 	_, err := raw.UserAdd(ctx, name, "secret")
 	_, err2 := raw.RoleAdd(ctx, name)

@@ -13,12 +13,11 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// What happens to locks in etcd and ZooKeeper when servers fail.
 func TestLock_ServerFaults(t *testing.T) {
 	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
 		t.Run("leader killed", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Kill, s.restart) })
 		t.Run("leader paused", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Pause, s.Faults.Resume) })
-		t.Run("no majority", func(t *testing.T) { testQuorumLoss(t, s) })
+		t.Run("quorum lost", func(t *testing.T) { testQuorumLoss(t, s) })
 	})
 }
 
@@ -29,14 +28,13 @@ func (s *fixture) restart(node string) error {
 	return err
 }
 
-// A lock outlives the leader, and is nobody else's as long as its holder is
-// not told that it is lost.
+// A lock and its queue survive a leader failure.
 func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) error) {
 	holder := s.open(t, longSession)
 	other := s.open(t, longSession)
 	lease := must(holder.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := lockAsync(testContext(t), other, t.Name())
-	eventually(t, "another waits", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
 	var leader string
 	eventually(t, "there is a leader", func() bool { leader = s.leader(t); return leader != "" })
 	if err := fail(leader); err != nil {
@@ -46,7 +44,7 @@ func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) 
 	eventually(t, "locks are granted again", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		attempt++ // one that was given up may be released later
+		attempt++ // use a new key: a timed-out attempt is undone asynchronously
 		other, err := other.TryLock(ctx, fmt.Sprint(t.Name(), "/", attempt), 0)
 		if err == nil {
 			err = other.Unlock(ctx)
@@ -59,18 +57,18 @@ func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) 
 		if g.err == nil && lease.Alive().Err() == nil {
 			t.Error("the waiter got the lock, and the holder still has it")
 		}
-		t.Fatalf("the waiter ended with %v; the holder was told %v", g.err, context.Cause(lease.Alive()))
+		t.Fatalf("Lock returned early with %v; holder's lease: %v", g.err, context.Cause(lease.Alive()))
 	default:
 	}
 	if err := lease.Alive().Err(); err != nil {
 		t.Errorf("the session was lost with the leader: %v", context.Cause(lease.Alive()))
 	}
-	// Its connection may still be to the leader that is stopped.
+	// The holder may still be connected to the paused leader.
 	for {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		err := lease.Unlock(ctx)
 		cancel()
-		if err == nil || errors.Is(err, lock.ErrLost) { // by an earlier one that went on
+		if err == nil || errors.Is(err, lock.ErrLost) { // an earlier attempt succeeded
 			break
 		}
 		if time.Since(start) > testTimeout {
@@ -87,12 +85,11 @@ func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) 
 		t.Fatal(err)
 	}
 	eventually(t, "all agree on a leader", func() bool { return s.leader(t) != "" })
-	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
+	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
 }
 
-// Without a majority attempts fail, in bounded time and with the reason, and
-// holders are told by their own clock; a new client is refused. With one, all
-// goes on.
+// Without a quorum, attempts fail promptly, holders expire by their local clock, and no
+// session can be opened. The client recovers when the quorum returns.
 func testQuorumLoss(t *testing.T, s *fixture) {
 	client := s.open(t, shortSession)
 	locker := client
@@ -105,23 +102,24 @@ func testQuorumLoss(t *testing.T, s *fixture) {
 	start := time.Now()
 	select {
 	case <-lease.Alive().Done():
-		t.Logf("the holder learns it after %v: %v", time.Since(start), context.Cause(lease.Alive()))
+		t.Logf("the holder was notified after %v: %v", time.Since(start), context.Cause(lease.Alive()))
 	case <-time.After(testTimeout):
-		t.Error("the holder is not told")
+		t.Error("the holder was not notified")
 	}
 	for range 3 {
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		_, err := locker.TryLock(ctx, t.Name()+"/another", 0)
 		cancel()
 		kind := lock.Kind(err)
-		if err == nil || kind != "session-lost" && !strings.HasPrefix(kind, s.node+"-") || !strings.Contains(err.Error(), s.servers[0]) {
+		if err == nil || kind != "session-lost" && !strings.HasPrefix(kind, s.node+"-") ||
+			!strings.Contains(err.Error(), s.servers[0]) {
 			t.Errorf("got %v (%s), want a failure that names %s", err, kind, s.servers[0])
 		}
 		t.Log(kind, err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	if err := client.Check(ctx); err == nil {
-		t.Error("the check passes")
+		t.Error("Check succeeded without a quorum")
 	} else {
 		t.Log(err)
 	}
@@ -141,7 +139,7 @@ func testQuorumLoss(t *testing.T, s *fixture) {
 	if err := again.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()+"/another") == 0 })
+	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()+"/another") == 0 })
 }
 
 // silentServer accepts connections and never answers.

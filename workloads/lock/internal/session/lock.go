@@ -14,7 +14,7 @@ import (
 type Session interface {
 	Alive() context.Context // ends with the session
 	Expired() bool
-	AttemptError() error // the error for an attempt whose session ended before the lock was granted
+	AttemptError() error // see Lifetime.AttemptError
 	Expire(reason error)
 	// Entry prepares a new entry in a lock's queue. It sends nothing. number is
 	// different for each entry of this client.
@@ -25,35 +25,30 @@ type Session interface {
 // session.
 type Entry interface {
 	Session
-	// Enqueue creates the entry. first tells that our entry is known to be the
-	// first, so that we hold the lock; otherwise Before must be asked. With
-	// alone, Enter may return ErrHeld without creating an entry if there are
-	// others.
+	// Enqueue creates the entry. first reports that it is known to hold the lock; otherwise
+	// call Predecessor. With ifEmpty, Enqueue may return ErrHeld instead of joining a
+	// non-empty queue.
 	Enqueue(ctx context.Context, ifEmpty bool) (first bool, err error)
-	// Predecessor returns the entry just before ours, or "" if ours is the first. It
-	// returns ErrEntryGone if ours is gone.
+	// Predecessor returns the preceding entry, "" if this one is first, or ErrEntryGone.
 	Predecessor(ctx context.Context) (string, error)
-	// Watch returns when that entry is gone, or when there is another reason to
-	// call Before again.
+	// Watch blocks until the given entry is deleted. It may return spuriously.
 	Watch(ctx context.Context, before string)
-	// Dequeue deletes the entry. It returns ErrEntryGone if the entry is gone.
+	// Dequeue deletes the entry or returns ErrEntryGone.
 	Dequeue(ctx context.Context) error
-	// Token returns a number that is greater for each later entry. It is known
-	// when the entry is the first.
+	// Token returns the fencing token. It is valid once the entry is first.
 	Token() uint64
 }
 
-// ErrEntryGone: our entry is gone. Either the session has ended and we do not
-// know it yet, or somebody deleted the entry.
-var ErrEntryGone error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("our entry in the queue is gone, so the session has ended")}
+// ErrEntryGone means that the entry was deleted or expired with its session.
+var ErrEntryGone error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("queue entry expired or was deleted")}
 
 const (
-	DefaultTTL = 10 * time.Second // of a session
+	DefaultTTL = 10 * time.Second // session TTL
 	// DialTimeout limits the opening of a session, and each request whose
 	// context does not end earlier.
 	DialTimeout = 5 * time.Second
-	// ResolveTimeout limits the extra time for undoing a request whose reply
-	// was lost. This time is available even if the request's context is over.
+	// ResolveTimeout limits undoing a request whose reply was lost. It applies even after the
+	// request's context is done.
 	ResolveTimeout = time.Second
 )
 
@@ -67,12 +62,12 @@ type Service struct {
 	// entry; those with an error are tried again.
 	Undo  func(ctx context.Context, entries []Entry) []error
 	Batch int
-	// MayHaveWritten tells whether a failed request may have been executed, or
+	// MayHaveWritten reports whether a failed request may have been executed, or
 	// may still be executed later.
 	MayHaveWritten func(err error) bool
-	// Classify adds the kind to an error of the service.
+	// Classify wraps a service error with its kind.
 	Classify func(err error) error
-	// SessionGone tells whether an error says that the session has ended.
+	// SessionGone reports whether an error says that the session has ended.
 	SessionGone func(err error) bool
 }
 
@@ -104,11 +99,10 @@ func (c *Client) Session(ctx context.Context) (Session, error) {
 	return c.manager.get(ctx)
 }
 
-// SessionsLost returns how many sessions have ended. Each one ends with all
-// locks that it held.
+// SessionsLost returns the number of sessions that have expired.
 func (c *Client) SessionsLost() int64 { return c.manager.lost.Load() }
 
-// Stop ends the current session and returns it. alive tells whether it was
+// Stop ends the current session and returns it. alive reports whether it was
 // still alive.
 func (c *Client) Stop() (last Session, alive bool) {
 	c.close()
@@ -120,12 +114,12 @@ func (c *Client) Stop() (last Session, alive bool) {
 	return last, alive
 }
 
-// RequestContext returns ctx with the limit for one request.
+// RequestContext limits ctx to the timeout of one request.
 func (c *Client) RequestContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, DialTimeout)
 }
 
-// cleanupContext returns a context for cleaning up after ctx.
+// cleanupContext returns a short-lived context that survives the cancellation of ctx.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), ResolveTimeout)
 }
@@ -154,13 +148,13 @@ func (c *Client) Lock(ctx context.Context, key string, _ time.Duration) (lock.Le
 	return c.granted(ctx, key, e)
 }
 
-// acquire returns an entry that is the first in its queue.
+// acquire returns an entry that holds the lock.
 func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
 	if key == "" {
-		return nil, errors.New("an empty key cannot be locked")
+		return nil, errors.New("empty lock key")
 	}
 	s, err := c.Session(ctx)
 	if err != nil {
@@ -193,8 +187,7 @@ func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (Entry, 
 	return nil, lock.ErrHeld
 }
 
-// retryInterval is the pause between two requests to a service that does not
-// answer.
+// retryInterval is the delay between requests to an unresponsive service.
 const retryInterval = 100 * time.Millisecond
 
 // wait returns when our entry is the first. If it returns an error, our entry
@@ -213,12 +206,12 @@ func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 		case err == nil && before == "":
 			return nil
 		case err == nil:
-			watchCtx, cancel := context.WithTimeout(ctx, DialTimeout) // a stopped server never reports anything
+			watchCtx, cancel := context.WithTimeout(ctx, DialTimeout) // a paused server sends no events
 			stop := context.AfterFunc(e.Alive(), cancel)
 			e.Watch(watchCtx, before)
 			stop()
 			cancel()
-		case !c.MayHaveWritten(err): // refused, and would be refused again
+		case !c.MayHaveWritten(err): // a permanent error
 			return c.abandon(ctx, key, e, err, true)
 		default:
 			Sleep(ctx, retryInterval)
@@ -235,12 +228,11 @@ func (c *Client) granted(ctx context.Context, key string, e Entry) (lock.Lease, 
 	return &lease{Entry: e, client: c, key: key}, nil
 }
 
-// abandon undoes an attempt that failed with cause, and returns the error to
-// report. made tells whether there may be an entry. If the session has ended,
-// there is nothing to undo.
+// abandon undoes a failed attempt, if its entry may exist, and returns the error to
+// report.
 func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, mayExist bool) error {
 	if c.SessionGone(cause) {
-		e.Expire(errors.New("the service says so"))
+		e.Expire(errors.New("session expired on the server"))
 	}
 	if e.Expired() {
 		return c.wrapError(key, e.AttemptError())
@@ -250,13 +242,13 @@ func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, 
 		cause = c.Classify(cause)
 	}
 	if mayExist && !c.undo(ctx, e) && !lock.Expired(ctx) {
-		cause = lock.WithCleanupError(cause, fmt.Errorf("it could not be undone within %v, and is tried again as long as its session lasts", ResolveTimeout))
+		cause = lock.WithCleanupError(cause, fmt.Errorf("not undone within %v; retrying in the background", ResolveTimeout))
 	}
 	return c.wrapError(key, cause)
 }
 
-// undo undoes an entry. It tells whether that was done within the
-// ResolveTimeout and before ctx ended.
+// undo reports whether the entry was removed within ResolveTimeout and before ctx was
+// done.
 func (c *Client) undo(ctx context.Context, e Entry) bool {
 	ctx, cancel := context.WithTimeout(ctx, ResolveTimeout)
 	defer cancel()
@@ -268,7 +260,6 @@ func (c *Client) undo(ctx context.Context, e Entry) bool {
 	}
 }
 
-// wrapError adds the lock and the service to the error of a failed attempt.
 func (c *Client) wrapError(key string, err error) error {
 	return fmt.Errorf("locking %s on %s: %w", key, c.Name, err)
 }
@@ -280,11 +271,9 @@ type lease struct {
 	key    string
 }
 
-// Unlock makes one round trip. It returns ErrLost if the session is over or our
-// entry is gone. If the reply is lost, it tries again within the client's
-// ResolveTimeout. If the entry is gone then, that is no ErrLost, because our
-// first attempt may have deleted it. If even that fails, it continues in the
-// background.
+// Unlock takes one round trip. It returns ErrLost if the session has expired or the entry
+// is gone. After a lost reply it retries for ResolveTimeout and then in the background; a
+// missing entry then counts as success, because the first request may have deleted it.
 func (l *lease) Unlock(ctx context.Context) error {
 	c := l.client
 	if l.Expired() {
@@ -309,10 +298,10 @@ func (l *lease) Unlock(ctx context.Context) error {
 	case l.Expired():
 		return lock.ErrLost
 	}
-	return fmt.Errorf("unlocking %s on %s, which is tried again as long as its session lasts: %w", l.key, c.Name, c.Classify(err))
+	return fmt.Errorf("unlocking %s on %s (retrying in the background): %w", l.key, c.Name, c.Classify(err))
 }
 
-// Sleep waits for d, or until ctx ends.
+// Sleep waits for d or until ctx is done.
 func Sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():

@@ -11,20 +11,19 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// What holds for locks in etcd and ZooKeeper alike while all servers are well.
 func TestLock_HealthyEnsemble(t *testing.T) {
 	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
 		for name, test := range map[string]func(*testing.T, *fixture){
-			"lock and unlock":              testLockUnlock,
-			"keys within keys":             testKeyEscaping,
-			"one at a time":                testMutualExclusion,
-			"in the order of the queue":    testFIFO,
-			"leaving the queue":            testCanceledWaiter,
-			"over before it begins":        testAlreadyCanceled,
-			"released when ctx is over":    testCanceledMidAttempt,
-			"tokens of the minter":         testMinter,
-			"check and remove":             testCheckAndRemoveAll,
-			"closing gives up the session": testClose,
+			"lock and unlock":      testLockUnlock,
+			"key escaping":         testKeyEscaping,
+			"mutual exclusion":     testMutualExclusion,
+			"FIFO":                 testFIFO,
+			"canceled waiter":      testCanceledWaiter,
+			"already canceled":     testAlreadyCanceled,
+			"canceled mid-attempt": testCanceledMidAttempt,
+			"minter":               testMinter,
+			"check and remove":     testCheckAndRemoveAll,
+			"close":                testClose,
 		} {
 			t.Run(name, func(t *testing.T) { test(t, s) })
 		}
@@ -39,7 +38,7 @@ func testLockUnlock(t *testing.T, s *fixture) {
 	for range 5 {
 		lease := must(locker.TryLock(testContext(t), key, 0))(t)
 		if lease.Token() <= last {
-			t.Errorf("token %d after %d", lease.Token(), last)
+			t.Errorf("token = %d, want above %d", lease.Token(), last)
 		}
 		last = lease.Token()
 		for who, l := range map[string]lock.Locker{"our own session": locker, "another session": other} {
@@ -48,7 +47,7 @@ func testLockUnlock(t *testing.T, s *fixture) {
 			}
 		}
 		if n := s.queueLen(t, key); n != 1 {
-			t.Errorf("%d are there beside attempts that were refused, want only the holder's", n)
+			t.Errorf("queue length after rejected attempts = %d, want 1", n)
 		}
 		if lease.Alive() == nil || lease.Alive().Err() != nil {
 			t.Error("the lease is not alive")
@@ -60,7 +59,7 @@ func testLockUnlock(t *testing.T, s *fixture) {
 			t.Errorf("second unlock: %v, want ErrLost", err)
 		}
 		if n := s.queueLen(t, key); n != 0 {
-			t.Errorf("%d are there after unlock", n)
+			t.Errorf("queue length after Unlock = %d, want 0", n)
 		}
 	}
 	if _, err := locker.TryLock(testContext(t), "", 0); err == nil {
@@ -68,8 +67,7 @@ func testLockUnlock(t *testing.T, s *fixture) {
 	}
 }
 
-// A key may have any characters, and none is below another in the services'
-// trees.
+// Keys may contain any character and never nest.
 func testKeyEscaping(t *testing.T, s *fixture) {
 	locker := s.open(t, longSession)
 	for _, key := range []string{"a", "a/b", "a/b/", "/a", "a%2Fb", ".", "..", "%counter", "/counter", "ü \x00\n"} {
@@ -82,12 +80,10 @@ func testKeyEscaping(t *testing.T, s *fixture) {
 	}
 }
 
-// Many callers of two sessions take turns at one lock, some in its queue and
-// some by single attempts, and never two at the same time; the tokens are in
-// the order of the grants.
+// Callers in two sessions contend for one lock. Tokens must increase in grant order.
 func testMutualExclusion(t *testing.T, s *fixture) {
 	const callers, iterations = 16, 8
-	var holders, grants int // no lock of Go's guards these
+	var holders, grants int // protected only by the lock under test
 	var last uint64
 	var wg sync.WaitGroup
 	ctx := testContext(t)
@@ -103,7 +99,7 @@ func testMutualExclusion(t *testing.T, s *fixture) {
 					}
 					holders++
 					if holders != 1 || lease.Token() <= last {
-						t.Errorf("%d hold the lock; token %d after %d", holders, lease.Token(), last)
+						t.Errorf("%d hold the lock; token = %d, want above %d", holders, lease.Token(), last)
 					}
 					last = lease.Token()
 					grants++
@@ -121,11 +117,11 @@ func testMutualExclusion(t *testing.T, s *fixture) {
 		t.Errorf("%d grants, want %d", grants, 2*callers*iterations)
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("%d are left", n)
+		t.Errorf("queue length = %d, want 0", n)
 	}
 }
 
-// acquire locks by the queue, with single attempts before it, or without.
+// acquire calls Lock, after up to three calls to TryLock if try is set.
 func acquire(ctx context.Context, locker lock.Queuer, key string, try bool) (lock.Lease, error) {
 	for range 3 {
 		if !try {
@@ -138,13 +134,13 @@ func acquire(ctx context.Context, locker lock.Queuer, key string, try bool) (loc
 	return locker.Lock(ctx, key, 0)
 }
 
-// addWaiters has n wait for a lock that is held, one behind the other.
+// addWaiters queues n waiters behind the holder, in order.
 func (s *fixture) addWaiters(t *testing.T, lockers []lock.Queuer, key string, n int) []<-chan grant {
 	t.Helper()
 	var waiting []<-chan grant
 	for i := range n {
 		waiting = append(waiting, lockAsync(testContext(t), lockers[i%len(lockers)], key))
-		eventually(t, "the next one waits", func() bool { return s.queueLen(t, key) == i+2 })
+		eventually(t, "the next waiter is queued", func() bool { return s.queueLen(t, key) == i+2 })
 	}
 	return waiting
 }
@@ -155,7 +151,7 @@ func testFIFO(t *testing.T, s *fixture) {
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	for i, next := range s.addWaiters(t, []lock.Queuer{one, two}, t.Name(), 6) {
 		if _, err := two.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-			t.Errorf("an attempt past the queue: %v, want ErrHeld", err)
+			t.Errorf("TryLock with waiters: %v, want ErrHeld", err)
 		}
 		token := lease.Token()
 		if err := lease.Unlock(testContext(t)); err != nil {
@@ -166,10 +162,10 @@ func testFIFO(t *testing.T, s *fixture) {
 			t.Fatalf("waiter %d: %v", i, g.err)
 		}
 		if lease = g.lease; lease.Token() <= token {
-			t.Errorf("token %d after %d", lease.Token(), token)
+			t.Errorf("token = %d, want above %d", lease.Token(), token)
 		}
 		if n := s.queueLen(t, t.Name()); n != 6-i {
-			t.Errorf("%d are there, want the holder and %d waiters: another was granted too", n, 5-i)
+			t.Errorf("queue length = %d, want the holder and %d waiters", n, 5-i)
 		}
 	}
 	if err := lease.Unlock(testContext(t)); err != nil {
@@ -177,26 +173,25 @@ func testFIFO(t *testing.T, s *fixture) {
 	}
 }
 
-// One who leaves the queue leaves nothing in it, and who waited behind is
-// next, but not before the holder has gone.
+// A canceled waiter leaves the queue, and its successor still waits for the holder.
 func testCanceledWaiter(t *testing.T, s *fixture) {
 	one := s.open(t, longSession)
 	two := s.open(t, longSession)
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	ctx, leave := context.WithCancel(testContext(t))
 	leaver := lockAsync(ctx, two, t.Name())
-	eventually(t, "the first one waits", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	eventually(t, "the first waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
 	next := lockAsync(testContext(t), two, t.Name())
-	eventually(t, "the next one waits", func() bool { return s.queueLen(t, t.Name()) == 3 })
+	eventually(t, "the next waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 3 })
 	leave()
 	g := awaitGrant(t, leaver)
 	if !errors.Is(g.err, lock.ErrHeld) || !errors.Is(g.err, context.Canceled) || lock.Kind(g.err) != "held" {
-		t.Errorf("who left got %v, want ErrHeld and %v", g.err, context.Canceled)
+		t.Errorf("the canceled waiter got %v, want ErrHeld and %v", g.err, context.Canceled)
 	}
-	eventually(t, "nothing is left of it", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	eventually(t, "the entry is removed", func() bool { return s.queueLen(t, t.Name()) == 2 })
 	select {
 	case g := <-next:
-		t.Fatalf("who waited behind got %v while another held the lock", g)
+		t.Fatalf("the successor got %v while the lock was held", g)
 	case <-time.After(50 * time.Millisecond):
 	}
 	if err := lease.Unlock(testContext(t)); err != nil {
@@ -210,9 +205,9 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 	retrying := lock.Retry(one, 50*time.Millisecond)
 	lease = must(two.TryLock(testContext(t), t.Name(), 0))(t)
 	if _, err := retrying.TryLock(testContext(t), t.Name(), 0); !errors.Is(err, lock.ErrHeld) {
-		t.Errorf("an attempt that went on for 50ms: %v, want ErrHeld", err)
+		t.Errorf("after retrying for 50ms: %v, want ErrHeld", err)
 	}
-	eventually(t, "nothing is left of it", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	eventually(t, "the entry is removed", func() bool { return s.queueLen(t, t.Name()) == 1 })
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
@@ -229,12 +224,11 @@ func testAlreadyCanceled(t *testing.T, s *fixture) {
 		t.Errorf("Lock: %v", err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("%d are there", n)
+		t.Errorf("queue length = %d, want 0", n)
 	}
 }
 
-// A context that ends at any moment of an attempt leaves nothing behind that
-// nobody knows of.
+// Cancellation at any point of an attempt leaves no orphaned entry.
 func testCanceledMidAttempt(t *testing.T, s *fixture) {
 	locker := s.open(t, longSession)
 	key := t.Name()
@@ -243,14 +237,14 @@ func testCanceledMidAttempt(t *testing.T, s *fixture) {
 		lease, err := locker.TryLock(ctx, key, 0)
 		if err == nil {
 			<-ctx.Done()
-			err = lease.Unlock(ctx) // which is over
+			err = lease.Unlock(ctx) // with an expired context
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, lock.ErrHeld) {
 			t.Error(err)
 		}
 		cancel()
 	}
-	eventually(t, "nothing is left", func() bool { return s.queueLen(t, key) == 0 })
+	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, key) == 0 })
 }
 
 func testMinter(t *testing.T, s *fixture) {
@@ -263,7 +257,7 @@ func testMinter(t *testing.T, s *fixture) {
 	for i := range 10 {
 		token := must(minters[i%2].Mint(testContext(t)))(t)
 		if token <= last {
-			t.Errorf("token %d after %d", token, last)
+			t.Errorf("token = %d, want above %d", token, last)
 		}
 		last = token
 	}
@@ -309,9 +303,9 @@ func testCheckAndRemoveAll(t *testing.T, s *fixture) {
 		}
 	}
 	if err := client.RemoveAll(testContext(t)); err != nil {
-		t.Errorf("removing what is not there: %v", err)
+		t.Errorf("second RemoveAll: %v", err)
 	}
-	if err := client.Check(testContext(t)); err != nil { // which makes what it needs anew
+	if err := client.Check(testContext(t)); err != nil { // recreates the root
 		t.Error(err)
 	}
 }
@@ -324,15 +318,15 @@ func testClose(t *testing.T, s *fixture) {
 		t.Error(err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("%d are there of a session that was closed", n)
+		t.Errorf("queue length after Close = %d, want 0", n)
 	}
 	if lease.Alive().Err() == nil || !errors.Is(context.Cause(lease.Alive()), lock.ErrLost) {
-		t.Errorf("the lease's end: %v, want ErrLost", context.Cause(lease.Alive()))
+		t.Errorf("the lease ended with %v, want ErrLost", context.Cause(lease.Alive()))
 	}
 	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("unlock: %v, want ErrLost", err)
 	}
 	if _, err := locker.TryLock(testContext(t), t.Name(), 0); err == nil {
-		t.Error("a closed client locked")
+		t.Error("TryLock succeeded after Close")
 	}
 }

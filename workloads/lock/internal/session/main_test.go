@@ -8,7 +8,6 @@ import (
 	"lockcost/env/reexec"
 )
 
-// The links of a stack's network run in a process of their own.
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())

@@ -19,17 +19,16 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// prefix is that of every key of these tests, and root the node of those in
-// ZooKeeper.
+// The key prefix of these tests, and the equivalent znode.
 const (
 	prefix = "lockcost:test:"
 	root   = "/lockcost:test"
 )
 
-// testTimeout bounds what a test waits for; nothing depends on how long it took.
+// testTimeout bounds every wait. No assertion depends on it.
 const testTimeout = 30 * time.Second
 
-// must is for calls that return a value and an error.
+// must fails the test if err is not nil.
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -50,38 +49,36 @@ func eventually(t *testing.T, name string, holds func() bool) {
 	}
 }
 
-// client is one of either service.
 type client interface {
 	lock.Client
 	lock.Queuer
 }
 
-// fixture is one of the services, in a running stack.
+// fixture is a running etcd or ZooKeeper ensemble.
 type fixture struct {
 	*env.Stack
 	service *lock.Service
-	node    string // what its nodes' names begin with
+	node    string // the service's name
 	servers []string
-	// queueLen counts what is there of a lock: its holder's, and those of waiters.
+	// queueLen counts a lock's holder and waiters.
 	queueLen func(t *testing.T, key string) int
 }
 
-// Sessions of clients in tests: one that lasts, and the shortest that
-// startService admits.
+// Session TTLs. shortSession is the minimum that the ensembles allow.
 const (
 	longSession  = 20 * time.Second
 	shortSession = time.Second
 )
 
-// forEachService runs test with each service, of three servers each.
+// forEachService runs test against a three-node ensemble of each service.
 func forEachService(t *testing.T, spec env.Spec, test func(t *testing.T, s *fixture)) {
 	spec.NoRedis, spec.Durability, spec.MinSession = true, env.Relaxed, shortSession
-	for name, start := range map[string]func(*testing.T, env.Spec) *fixture{"etcd": startEtcd, "zookeeper": startZooKeeper} {
+	for name, start := range map[string]func(*testing.T, env.Spec) *fixture{"etcd": startEtcd,
+		"zookeeper": startZooKeeper} {
 		t.Run(name, func(t *testing.T) { test(t, start(t, spec)) })
 	}
 }
 
-// escaped is a key as it is in the services' names.
 func escaped(key string) string { return url.PathEscape(key) }
 
 func startEtcd(t *testing.T, spec env.Spec) *fixture {
@@ -106,7 +103,6 @@ func startService(t *testing.T, spec env.Spec, service *lock.Service) *fixture {
 	return &fixture{Stack: stack, service: service, node: service.Name, servers: stack.Services[service.Name].Addrs}
 }
 
-// connect opens a client of servers.
 func (s *fixture) connect(ctx context.Context, servers []string, session time.Duration) (client, error) {
 	c, err := s.service.Open(ctx, env.Access{Addrs: servers}, lock.Options{Prefix: prefix, TTL: session})
 	if err != nil {
@@ -115,8 +111,7 @@ func (s *fixture) connect(ctx context.Context, servers []string, session time.Du
 	return c.(client), nil
 }
 
-// leader is the name of the leader as those servers see it that are not in
-// without; "" where they do not agree.
+// leader returns the leader according to all nodes not in without, or "" if they disagree.
 func (s *fixture) leader(t *testing.T, without ...string) string {
 	return envtest.Leader(t, s.Stack, s.service.Service, without...)
 }
@@ -166,7 +161,6 @@ func rawZooKeeper(t *testing.T, servers []string) *zk.Conn {
 	return conn
 }
 
-// open returns a client of the service's servers.
 func (s *fixture) open(t *testing.T, session time.Duration) client {
 	t.Helper()
 	return s.openAt(t, s.servers, session)
@@ -178,11 +172,11 @@ func (s *fixture) openAt(t *testing.T, servers []string, session time.Duration) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { c.Close() }) // whose servers may be gone
+	t.Cleanup(func() { c.Close() }) // fails if the servers are down
 	return c
 }
 
-// openProxied returns a client that reaches the servers by links of its own.
+// openProxied returns a client that partition can isolate.
 func (s *fixture) openProxied(t *testing.T, session time.Duration) client {
 	t.Helper()
 	var servers []string
@@ -203,13 +197,13 @@ func (s *fixture) nodes() []string {
 	return names
 }
 
-// partition has nothing pass any more between the client of openProxied and the
-// servers; connections stay open. mend has what was held back pass.
+// partition holds all traffic of the openProxied clients without closing their
+// connections. heal delivers it.
 func (s *fixture) partition(t *testing.T) (heal func()) {
 	t.Helper()
 	for _, node := range s.nodes() {
-		way := env.Route{From: env.Clients[0], To: node}
-		if err := s.Network.Set(t.Context(), way, env.RouteState{HoldRequests: true, HoldReplies: true}); err != nil {
+		route := env.Route{From: env.Clients[0], To: node}
+		if err := s.Network.Set(t.Context(), route, env.RouteState{HoldRequests: true, HoldReplies: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -221,7 +215,6 @@ func (s *fixture) partition(t *testing.T) (heal func()) {
 	}
 }
 
-// testContext is a context for what must come to an end.
 func testContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
@@ -244,7 +237,7 @@ type grant struct {
 	err   error
 }
 
-// awaitGrant waits for the outcome of lockAsync.
+// awaitGrant waits for the result of lockAsync.
 func awaitGrant(t *testing.T, granted <-chan grant) grant {
 	t.Helper()
 	select {

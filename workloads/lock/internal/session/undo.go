@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// undoer undoes attempts with an unknown result. Their entries last as long as
-// their session, which may be as long as this process runs. So it tries until
-// it succeeds or their session is over. It handles them in batches, one batch
-// at a time, because an outage causes thousands of them.
+// undoer removes the entries of attempts with an unknown outcome, retrying until it
+// succeeds or their session expires. It works in batches, because an outage produces
+// thousands of them.
 type undoer struct {
 	// undo undoes at most batch entries and returns an error for each. Those
 	// with an error are tried again.
@@ -27,7 +26,6 @@ type abandoned struct {
 	undone chan struct{} // closed when the entry is gone
 }
 
-// The pauses of an undoer between two failures.
 const (
 	minUndoBackoff = 5 * time.Millisecond
 	maxUndoBackoff = 250 * time.Millisecond
@@ -93,8 +91,7 @@ func (s *undoer) run(ctx context.Context) {
 	}
 }
 
-// take removes up to one batch from the queue. Entries whose session is over
-// need no work, because they are gone.
+// take dequeues up to one batch, skipping entries that expired with their session.
 func (s *undoer) take() []abandoned {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,13 +12,12 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// What a lock costs is two round trips, of which the second has two requests,
-// and two more where the key is new; one to release it.
+// Acquire takes three requests, or five for a new key. Release takes one.
 func TestZooKeeper_RequestCount(t *testing.T) {
 	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	client := s.open(t, longSession)
 	locker := client
-	if err := client.Check(testContext(t)); err != nil { // which makes the root
+	if err := client.Check(testContext(t)); err != nil { // creates the root
 		t.Fatal(err)
 	}
 	var lease lock.Lease
@@ -35,14 +34,14 @@ func TestZooKeeper_RequestCount(t *testing.T) {
 		want int
 		do   func() error
 	}{
-		{"a lock of a new key", 5, take}, // create, container, create; children and exists
-		{"a lock that is held", 4, refused},
-		{"a release", 1, release},
-		{"a lock of a known key", 3, take},
-		{"its release", 1, release},
+		{"TryLock of a new key", 5, take}, // create, container, create; children and exists
+		{"contended TryLock", 4, refused},
+		{"Unlock", 1, release},
+		{"TryLock of an existing key", 3, take},
+		{"second Unlock", 1, release},
 	} {
-		// Pings and what confirms sessions is counted too, so that the least
-		// of some counts is the cost of nothing, and of one it may be too many.
+		// The counter includes our own srvr commands, which are subtracted, and keepalives, which
+		// are tolerated.
 		idle := s.received(t)
 		idle = s.received(t) - idle
 		before := s.received(t)
@@ -55,7 +54,7 @@ func TestZooKeeper_RequestCount(t *testing.T) {
 	}
 }
 
-// received is how many packets the servers have had.
+// received returns the total packets that the servers have received.
 func (s *fixture) received(t *testing.T) (n int) {
 	t.Helper()
 	for _, at := range s.servers {
@@ -68,7 +67,7 @@ func (s *fixture) received(t *testing.T) (n int) {
 	return n
 }
 
-// Who may not write below the root is told so.
+// The error names the znode that is not writable.
 func TestZooKeeper_Permissions(t *testing.T) {
 	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
 	raw := rawZooKeeper(t, s.servers)
@@ -76,9 +75,11 @@ func TestZooKeeper_Permissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(raw.Create("/owned", nil, zk.FlagPersistent, zk.AuthACL(zk.PermAll)))(t)
-	client := must(zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: "/owned/locks", SessionTimeout: longSession}))(t)
+	client := must(zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: "/owned/locks",
+		SessionTimeout: longSession}))(t)
 	defer client.Close()
-	if err := client.Check(testContext(t)); lock.Kind(err) != "zookeeper-noperm" || !strings.Contains(err.Error(), "/owned/locks") {
+	if err := client.Check(testContext(t)); lock.Kind(err) != "zookeeper-noperm" ||
+		!strings.Contains(err.Error(), "/owned/locks") {
 		t.Errorf("%v (%s), want zookeeper-noperm", err, lock.Kind(err))
 	}
 	for _, root := range []string{"/", "locks", "/locks/"} {

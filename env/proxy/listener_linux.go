@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listener accepts the connections of a target's clients.
+// listener accepts the connections for one target.
 type listener struct {
 	relay  *relay
 	fd     int
@@ -18,32 +18,32 @@ type listener struct {
 	conns  map[*conn]struct{} // the open ones
 }
 
-func (d *listener) ready(uint32, time.Duration) error {
-	_, err := d.accept()
+func (l *listener) ready(uint32, time.Duration) error {
+	_, err := l.accept()
 	return err
 }
 
 // accept accepts one connection, if there is one.
-func (d *listener) accept() (bool, error) {
-	client, _, err := unix.Accept4(d.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+func (l *listener) accept() (bool, error) {
+	client, _, err := unix.Accept4(l.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 	switch {
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EINTR), errors.Is(err, unix.ECONNABORTED):
 		return false, nil
 	case err != nil:
-		return false, fmt.Errorf("accepting a connection to %s: %w (is the limit on open files too low?)", d.name, err)
+		return false, fmt.Errorf("accepting a connection to %s: %w (is the limit on open files too low?)", l.name, err)
 	}
-	if d.state.Cut {
+	if l.state.Cut {
 		reset(client)
 		return true, nil
 	}
-	d.forward(client)
+	l.forward(client)
 	return true, nil
 }
 
 // SetState is Process.SetState.
 func (r *relay) SetState(target int, s State) error {
 	if target < 0 || target >= len(r.addrs) {
-		return fmt.Errorf("there is no link %d: they are 0 to %d", target, len(r.addrs)-1)
+		return fmt.Errorf("proxy target %d out of range [0, %d]", target, len(r.addrs)-1)
 	}
 	if err := s.check(); err != nil {
 		return err
@@ -53,21 +53,21 @@ func (r *relay) SetState(target int, s State) error {
 	return errors.Join(err, failed)
 }
 
-// set changes the door's state. Only the loop may call it.
-func (d *listener) set(s State) error {
-	for d.state.Cut && !s.Cut { // connections that were made during the cut must be reset too
-		if accepted, err := d.accept(); !accepted || err != nil {
+// set changes the state. It must run on the event loop.
+func (l *listener) set(s State) error {
+	for l.state.Cut && !s.Cut { // reset the accept backlog from during the cut
+		if accepted, err := l.accept(); !accepted || err != nil {
 			if err != nil {
 				return err
 			}
 			break
 		}
 	}
-	for c := range d.conns { // before the change, because the state decides the order of the queue
+	for c := range l.conns { // first, because the heap order depends on the state
 		c.unschedule()
 	}
-	d.state = s
-	for c := range d.conns {
+	l.state = s
+	for c := range l.conns {
 		if s.Cut {
 			c.reset()
 		} else {

@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// classify adds the kind to an error of the library.
+// classify wraps a library error with its kind.
 func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
 // kindOf returns the kind of an error of the library. A timeout on the server
@@ -28,13 +28,15 @@ func kindOf(err error) string {
 	case errors.Is(err, rpctypes.ErrTimeout), errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail),
 		errors.Is(err, rpctypes.ErrTimeoutDueToConnectionLost), errors.Is(err, rpctypes.ErrTimeoutWaitAppliedIndex):
 		return "etcd-timeout"
-	case errors.Is(err, rpctypes.ErrNoLeader), errors.Is(err, rpctypes.ErrLeaderChanged), errors.Is(err, rpctypes.ErrNotLeader):
+	case errors.Is(err, rpctypes.ErrNoLeader), errors.Is(err, rpctypes.ErrLeaderChanged),
+		errors.Is(err, rpctypes.ErrNotLeader):
 		return "etcd-no-leader"
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return "etcd-no-space"
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		return "etcd-noperm"
-	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrInvalidAuthToken):
+	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty),
+		errors.Is(err, rpctypes.ErrInvalidAuthToken):
 		return "etcd-noauth"
 	}
 	switch codeOf(err) {
@@ -52,7 +54,7 @@ func kindOf(err error) string {
 	return "etcd-error"
 }
 
-// leaseGone tells whether the cluster answered that the lease does not exist.
+// leaseGone reports whether the cluster answered that the lease does not exist.
 func leaseGone(err error) bool { return errors.Is(err, rpctypes.ErrLeaseNotFound) }
 
 // codeOf returns the gRPC code of an error of the library.
@@ -64,7 +66,7 @@ func codeOf(err error) codes.Code {
 	return status.Code(err)
 }
 
-// mayHaveWritten tells whether a failed request may have been executed, or may
+// mayHaveWritten reports whether a failed request may have been executed, or may
 // still be executed later. That is always possible, unless the server refused
 // the request or there was no connection to send it.
 func mayHaveWritten(err error) bool {

@@ -8,15 +8,14 @@ import (
 	"syscall"
 )
 
-// reaper kills a child when we end, on systems without a signal for that. It is
-// a shell that waits for the end of a pipe. We hold the other end, which the
-// system closes even if we crash.
+// reaper emulates the parent-death signal. It is a shell that kills the child on EOF from
+// a pipe, whose write end the kernel closes even if this process crashes.
 type reaper struct {
 	cmd  *exec.Cmd
 	pipe io.WriteCloser
 }
 
-// startReaper starts a warden for a process, or for the process group that it leads.
+// startReaper starts a reaper for a process, or for the process group that it leads.
 func startReaper(pid int, group bool) (*reaper, error) {
 	target := strconv.Itoa(pid)
 	if group {
@@ -26,15 +25,15 @@ func startReaper(pid int, group bool) (*reaper, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	pipe, err := cmd.StdinPipe()
 	if err != nil {
-		return nil, fmt.Errorf("guarding process %d: %w", pid, err)
+		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("guarding process %d: %w", pid, err)
+		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
 	}
 	return &reaper{cmd: cmd, pipe: pipe}, nil
 }
 
-// stop ends the warden without killing the child. A nil warden is fine.
+// stop terminates the reaper without killing the child. It is a no-op on a nil reaper.
 func (r *reaper) stop() {
 	if r == nil {
 		return

@@ -1,7 +1,5 @@
-// Package proxytest cuts connections at a chosen message. It is for a fault that
-// no server can simulate: a lost reply. The server has executed a command, but
-// the client never learns of it. A Link in front of a server causes exactly
-// that.
+// Package proxytest provides an in-process proxy that drops a chosen request or reply, for
+// testing commands whose outcome is unknown to the client.
 package proxytest
 
 import (
@@ -23,7 +21,7 @@ const bufferBytes = 32 << 10
 type Proxy struct {
 	listener net.Listener
 	target   string
-	ctx      context.Context // until Close
+	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup // the accept loop and the connections
 
@@ -36,11 +34,11 @@ type Proxy struct {
 // closes the client's connection.
 func New(target string) (*Proxy, error) {
 	if _, _, err := net.SplitHostPort(target); err != nil {
-		return nil, fmt.Errorf("link to %q: %w", target, err)
+		return nil, fmt.Errorf("proxy to %q: %w", target, err)
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("link to %s: %w", target, err)
+		return nil, fmt.Errorf("proxy to %s: %w", target, err)
 	}
 	p := &Proxy{listener: listener, target: target}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
@@ -51,14 +49,14 @@ func New(target string) (*Proxy, error) {
 // Addr returns the host:port that clients dial.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Close closes every connection, stops listening, and returns when all
-// goroutines have ended. It is safe to call more than once.
+// Close closes the listener and all connections and waits for their goroutines. It is
+// idempotent.
 func (p *Proxy) Close() error {
 	p.cancel()
 	err := p.listener.Close()
 	p.wg.Wait()
 	if err != nil && !errors.Is(err, net.ErrClosed) {
-		return fmt.Errorf("closing the link to %s: %w", p.target, err)
+		return fmt.Errorf("closing the proxy to %s: %w", p.target, err)
 	}
 	return nil
 }
@@ -73,9 +71,7 @@ func (p *Proxy) accept() {
 	}
 }
 
-// serve forwards one connection until either side closes it. When one side
-// stops sending, both directions close, because neither Redis nor MySQL closes
-// only one.
+// serve forwards one connection until either side closes it. Half-close is not propagated.
 func (p *Proxy) serve(client net.Conn) {
 	defer client.Close()
 	server, err := net.DialTimeout("tcp", p.target, dialTimeout)
@@ -98,7 +94,7 @@ func (p *Proxy) forward(d direction, from, to net.Conn) {
 		n, err := from.Read(buffer)
 		if n > 0 {
 			if fired := p.count(d); fired != nil {
-				close(fired) // before the connection, so that a client that sees the cut also sees the closed channel
+				close(fired) // before the client can observe the cut
 				return
 			}
 			if _, err := to.Write(buffer[:n]); err != nil {

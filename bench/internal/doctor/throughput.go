@@ -14,14 +14,15 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// Throughput is measured in turns: the driver, then redis-benchmark.
+// Peak throughput is measured in rounds that alternate between the driver and
+// redis-benchmark.
 const (
 	ceilingRounds  = 4
-	ceilingTime    = 1500 * time.Millisecond // how long the driver runs in each turn
-	benchmarkCalls = 60_000                  // how many calls redis-benchmark makes in each turn
+	ceilingTime    = 1500 * time.Millisecond // driver run time per round
+	benchmarkCalls = 60_000                  // redis-benchmark requests per round
 )
 
-// throughput is what a client reached at full speed.
+// throughput is the result of a closed-loop run at full speed.
 type throughput struct {
 	operations   int64
 	elapsed, cpu time.Duration
@@ -46,33 +47,31 @@ func (t throughput) cpuPerOp() *float64 {
 	return &perOp
 }
 
-// ceiling lets the driver and redis-benchmark run at full speed, one after the
-// other.
-func (e *suite) ceiling(ctx context.Context) error {
-	driver, err := e.driverCeiling(ctx)
+// ceiling runs one round of the peak throughput measurement.
+func (s *suite) ceiling(ctx context.Context) error {
+	driver, err := s.driverCeiling(ctx)
 	if err != nil {
 		return err
 	}
-	e.ceilings = append(e.ceilings, driver)
-	benchmark, err := e.redisBenchmark(ctx)
+	s.ceilings = append(s.ceilings, driver)
+	benchmark, err := s.redisBenchmark(ctx)
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	e.benchmarks = append(e.benchmarks, benchmark)
+	s.benchmarks = append(s.benchmarks, benchmark)
 	return nil
 }
 
-// driverCeiling offers far more load than possible, with one worker per
-// connection. So each worker starts its next operation as soon as the last one
-// is done. That measures the whole driver.
-func (e *suite) driverCeiling(ctx context.Context) (throughput, error) {
-	plan := e.plan
+// driverCeiling measures the driver's peak throughput. Offering far more load than it can
+// handle, with one worker per connection, turns it into a closed loop.
+func (s *suite) driverCeiling(ctx context.Context) (throughput, error) {
+	plan := s.plan
 	plan.Rate, plan.Warmup = load.MaxRate, 0
-	plan.Duration, plan.Timeout = time.Minute, time.Minute // the context ends it earlier
-	ping := redis.NewPing(e.client)
+	plan.Duration, plan.Timeout = time.Minute, time.Minute // runCtx expires first
+	ping := redis.NewPing(s.client)
 	runCtx, cancel := context.WithTimeout(ctx, ceilingTime)
 	defer cancel()
 	before := cpuTime(syscall.RUSAGE_SELF)
@@ -94,8 +93,8 @@ func (e *suite) driverCeiling(ctx context.Context) (throughput, error) {
 
 // redisBenchmark runs Redis's own load generator on the driver's CPUs, with the
 // driver's priority. As a child process it inherits both.
-func (e *suite) redisBenchmark(ctx context.Context) (throughput, error) {
-	host, port, err := net.SplitHostPort(e.Redis.Primary)
+func (s *suite) redisBenchmark(ctx context.Context) (throughput, error) {
+	host, port, err := net.SplitHostPort(s.Redis.Primary)
 	if err != nil {
 		return throughput{}, err
 	}

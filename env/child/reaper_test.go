@@ -11,8 +11,8 @@ func TestReaper_KillsOnEOF(t *testing.T) {
 		end  func(*reaper)
 		dies bool
 	}{
-		{"starter gone", func(r *reaper) { _ = r.pipe.Close() }, true},
-		{"dismissed", (*reaper).stop, false},
+		{"parent exited", func(r *reaper) { _ = r.pipe.Close() }, true},
+		{"stopped", (*reaper).stop, false},
 	} {
 		cmd := exec.Command("sleep", "1000")
 		exited, err := Start(cmd, Options{NewGroup: true})
@@ -24,15 +24,15 @@ func TestReaper_KillsOnEOF(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.end(r)
-		_ = r.cmd.Wait() // so that it has done what it does
+		_ = r.cmd.Wait()
 		if !c.dies {
 			if err := cmd.Process.Kill(); err != nil {
-				t.Errorf("%s: the child is gone: %v", c.name, err)
+				t.Errorf("%s: the child was killed: %v", c.name, err)
 			}
 		}
 		<-exited
 		if state := cmd.ProcessState.String(); state != "signal: killed" {
-			t.Errorf("%s: the child ended with %s", c.name, state)
+			t.Errorf("%s: got %s, want signal: killed", c.name, state)
 		}
 	}
 }

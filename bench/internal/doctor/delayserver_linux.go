@@ -19,18 +19,18 @@ import (
 
 const delayServerSupported = true
 
-// pollingTime is how long the server goes on polling after the last request.
-// That is much longer than the time between two requests.
+// pollingTime is how long the server busy-polls after a request. It is much longer than
+// the interval between requests.
 const pollingTime = 10 * time.Millisecond
 
 var (
-	pingRequest = []byte("ping\r\n") // this is how the lock client encodes a PING
+	pingRequest = []byte("ping\r\n") // the end of a RESP-encoded PING
 	pongReply   = []byte("+PONG\r\n")
-	errorReply  = []byte("-ERR this server takes PING only\r\n") // the answer to the client's first command, HELLO
+	errorReply  = []byte("-ERR only PING is supported\r\n") // for the client's initial HELLO
 )
 
-// delayLoop is the server inside the process. All of serve runs on one thread,
-// which never waits for the kernel while there is something to do.
+// delayLoop is the server's single-threaded event loop. It never blocks while a reply is
+// pending.
 type delayLoop struct {
 	clock     *timer.Clock
 	poll      int
@@ -38,13 +38,12 @@ type delayLoop struct {
 	ports     map[int32]int  // index of the delay, by the descriptor of a listener or connection
 	listening map[int32]bool // the descriptors of listeners
 	delays    []time.Duration
-	queues    [][]pendingReply // by delay, in the order in which they are due
+	queues    [][]pendingReply // by delay, ordered by deadline
 
 	mu            sync.Mutex
 	lagHistograms []*hlog.Histogram // by delay
 }
 
-// pendingReply is an answer that is still to be sent.
 type pendingReply struct {
 	fd       int
 	deadline time.Duration
@@ -56,7 +55,8 @@ func newDelayLoop(delays []time.Duration) (*delayLoop, error) {
 	if err != nil {
 		return nil, fmt.Errorf("epoll_create: %w", err)
 	}
-	s := &delayLoop{clock: timer.NewClock(), poll: poll, delays: delays, ports: map[int32]int{}, listening: map[int32]bool{}, queues: make([][]pendingReply, len(delays))}
+	s := &delayLoop{clock: timer.NewClock(), poll: poll, delays: delays, ports: map[int32]int{},
+		listening: map[int32]bool{}, queues: make([][]pendingReply, len(delays))}
 	for i := range delays {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -92,7 +92,7 @@ func (s *delayLoop) watch(fd, delay int) error {
 	return unix.EpollCtl(s.poll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
 }
 
-// lags returns how late the answers were, by delay.
+// lags returns the reply lag for each delay.
 func (s *delayLoop) lags() []replyLag {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +103,7 @@ func (s *delayLoop) lags() []replyLag {
 	return late
 }
 
-// serve answers until the process ends.
+// serve never returns.
 func (s *delayLoop) serve() {
 	runtime.LockOSThread()
 	events := make([]unix.EpollEvent, 64)
@@ -111,7 +111,7 @@ func (s *delayLoop) serve() {
 	for {
 		n := 0
 		if s.clock.Now()-last > pollingTime {
-			n, _ = unix.EpollWait(s.poll, events, -1) // an error only means that a signal came
+			n, _ = unix.EpollWait(s.poll, events, -1) // can only fail with EINTR
 		} else {
 			n = pollEvents(s.poll, events)
 		}
@@ -125,10 +125,11 @@ func (s *delayLoop) serve() {
 	}
 }
 
-// pollEvents is epoll_wait without waiting. It hides the call from Go's runtime,
-// which would otherwise use CPU time to watch a thread that seems to block.
+// pollEvents is a non-blocking epoll_wait. The raw system call keeps the runtime's sysmon
+// thread from waking up.
 func pollEvents(poll int, events []unix.EpollEvent) int {
-	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(poll), uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(poll), uintptr(unsafe.Pointer(&events[0])),
+		uintptr(len(events)), 0, 0, 0)
 	if errno != 0 {
 		return 0
 	}
@@ -163,8 +164,7 @@ func (s *delayLoop) handle(fd int32, now time.Duration) {
 	s.queues[delay] = append(s.queues[delay], pendingReply{int(fd), now + s.delays[delay]})
 }
 
-// flushReplies sends the answers that are due. It tells whether others are still to
-// be sent.
+// flushReplies sends the replies whose deadline has passed and reports whether any remain.
 func (s *delayLoop) flushReplies() (pending bool) {
 	for i, queue := range s.queues {
 		for len(queue) > 0 {
@@ -173,7 +173,8 @@ func (s *delayLoop) flushReplies() (pending bool) {
 				break
 			}
 			// Ignore errors: the client may have hung up.
-			_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(queue[0].fd), uintptr(unsafe.Pointer(&pongReply[0])), uintptr(len(pongReply)))
+			_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(queue[0].fd), uintptr(unsafe.Pointer(&pongReply[0])),
+				uintptr(len(pongReply)))
 			s.recordLag(i, now-queue[0].deadline)
 			queue = queue[:copy(queue, queue[1:])]
 		}

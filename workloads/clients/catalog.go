@@ -1,6 +1,5 @@
-// Package clients takes locks with the libraries that teams really use. Most are in
-// other languages, so a small program around each library, the adapter, reads
-// requests and writes replies as lines of text. See README.md.
+// Package clients drives third-party lock libraries. Each runs in an adapter process that
+// speaks the line protocol described in README.md.
 package clients
 
 import (
@@ -24,20 +23,18 @@ type Client struct {
 	Name    string
 	Summary string // one line
 	Service string // the lock service: redis or zookeeper
-	// Waits tells whether the library itself waits for replicas.
+	// Waits reports whether the library itself waits for replicas.
 	Waits   bool
 	Options []Option
-	// Infix is what the library puts into the name of a lock's key in Redis, after
-	// the prefix that all keys have.
+	// Infix is what the library inserts into Redis keys after the common prefix.
 	Infix string
-	// Language is the adapter's folder, and Command starts the adapter there.
-	// Language is "" for a user's own program.
+	// Language names the directory in which Command runs. It is empty for a custom client.
 	Language string
 	Command  []string
-	// Config is a file with a team's settings for the library. With "", the library
-	// uses the settings that its documentation recommends.
+	// Config is the path of the library's configuration file. Empty means the settings that
+	// its documentation recommends.
 	Config string
-	// Configurable tells whether the adapter can read such a file.
+	// Configurable reports whether the adapter supports Config.
 	Configurable bool
 }
 
@@ -53,46 +50,47 @@ func Catalog() []Client {
 	java := func(class string) []string { return []string{"java", "-cp", "lib/*:classes", class} }
 	return []Client{
 		{
-			Name: "redisson", Summary: "Redisson's RLock, in Java: it waits for replicas, and renews the lock while it is held",
+			Name: "redisson", Summary: "Redisson's RLock (Java): waits for replicas and renews the lease",
 			Service: "redis", Waits: true, Language: "java", Command: java("Redisson"), Configurable: true,
 			Options: []Option{
-				{"lock", []string{"plain", "fenced"}, "RLock, or RFencedLock, which has a token"},
-				{"lease", []string{"watchdog", "fixed"}, "renewed while the lock is held, or as long as --ttl"},
+				{"lock", []string{"plain", "fenced"}, "RLock, or RFencedLock, which issues fencing tokens"},
+				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
 			},
 		},
 		{
-			Name: "spring", Summary: "Spring Integration's RedisLockRegistry, in Java, on Lettuce",
+			Name: "spring", Summary: "Spring Integration's RedisLockRegistry (Java, Lettuce)",
 			Service: "redis", Language: "java", Command: java("Spring"),
 		},
 		{
-			Name: "curator", Summary: "Curator's InterProcessMutex, in Java, with ZooKeeper",
+			Name: "curator", Summary: "Curator's InterProcessMutex (Java, ZooKeeper)",
 			Service: "zookeeper", Language: "java", Command: java("Curator"),
 		},
 		{
-			Name: "redis-py", Summary: "the Lock of redis-py, in Python",
+			Name: "redis-py", Summary: "redis-py's Lock (Python)",
 			Service: "redis", Language: "python", Command: []string{"venv/bin/python", "redis_py.py"}, Configurable: true,
 		},
 		{
-			Name: "node-redlock", Summary: "node-redlock on one Redis, in Node.js: it extends the lock while it is held",
+			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis: renews the lease",
 			Service: "redis", Language: "node", Command: []string{"node", "node_redlock.mjs"}, Configurable: true,
 		},
 		{
-			Name: "rueidislock", Summary: "rueidislock, in Go: it renews the lock while it is held, and tells the holder when it is gone",
+			Name: "rueidislock", Summary: "rueidislock (Go): renews the lease and notifies the holder of a lost lock",
 			Service: "redis", Infix: "0:", Language: "go", Command: []string{"./rueidislock"},
 		},
 	}
 }
 
-// Custom is a user's own program that works like an adapter.
+// Custom returns a client whose adapter is a user's shell command.
 func Custom(name, command string) Client {
-	return Client{Name: name, Summary: "your own lock client: " + command, Service: "redis", Command: []string{"sh", "-c", command}}
+	return Client{Name: name, Summary: "custom lock client: " + command, Service: "redis",
+		Command: []string{"sh", "-c", command}}
 }
 
-// Target tells an adapter where its servers are, and how to lock.
+// Target is an adapter's servers and lock settings.
 type Target struct {
 	Redis   env.Redis
 	Servers []string // of a lock service other than Redis
-	Prefix  string   // start of all keys
+	Prefix  string   // key prefix
 	TTL     time.Duration
 }
 
@@ -100,10 +98,10 @@ type Target struct {
 // them.
 func (c Client) environment(target Target) ([]string, error) {
 	if target.Redis.TLS != nil {
-		return nil, fmt.Errorf("the lock client %s cannot be reached by TLS yet: leave it out, or give servers without", c.Name)
+		return nil, fmt.Errorf("lock client %s does not support TLS", c.Name)
 	}
 	if c.Config != "" && !c.Configurable {
-		return nil, fmt.Errorf("the lock client %s takes no settings file yet: leave out --client-config", c.Name)
+		return nil, fmt.Errorf("lock client %s does not support --client-config", c.Name)
 	}
 	r, via := target.Redis, []string{}
 	for announced, dialAddr := range r.Via {
@@ -139,15 +137,14 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 	return Start(ctx, o)
 }
 
-// sources has the adapters that belong to this version of lockcost.
+// sources is used to detect an outdated installation.
 //
 //go:embed java python node go
 var sources embed.FS
 
-// installDir returns the cache folder in which `make clients` has installed the
-// adapter.
+// installDir returns the directory in which `make clients` installed the adapter.
 func (c Client) installDir() (string, error) {
-	cache, _ := env.CacheDir() // if it is unknown, the files below are not there
+	cache, _ := env.CacheDir() // on failure, the comparison below fails
 	dir := filepath.Join(cache, "lockcost", "clients", c.Language)
 	files, err := sources.ReadDir(c.Language)
 	if err != nil {

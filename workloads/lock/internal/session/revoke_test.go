@@ -14,8 +14,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Locks in etcd and ZooKeeper that the service gives up while their client is
-// well connected: its own clock does not warn it then.
+// The client stays connected, so its local expiry timer cannot detect the loss.
 func TestLock_RevokedByServer(t *testing.T) {
 	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
 		revoke := s.nodeDeleter
@@ -27,8 +26,8 @@ func TestLock_RevokedByServer(t *testing.T) {
 	})
 }
 
-// leaseRevoker ends the lease of the holder of a key, 0, or of the nth that
-// waits for it, and all that goes with it: as etcd does itself when it expires.
+// leaseRevoker returns a function that revokes the lease of the nth queue entry; 0 is the
+// holder.
 func (s *fixture) leaseRevoker(t *testing.T) func(t *testing.T, key string, nth int) {
 	raw := rawEtcd(t, s.servers, "", "")
 	return func(t *testing.T, key string, nth int) {
@@ -39,8 +38,8 @@ func (s *fixture) leaseRevoker(t *testing.T) func(t *testing.T, key string, nth 
 	}
 }
 
-// nodeDeleter deletes the node instead, since nobody can end another's session
-// in ZooKeeper.
+// nodeDeleter deletes the znode instead, because ZooKeeper cannot expire another client's
+// session.
 func (s *fixture) nodeDeleter(t *testing.T) func(t *testing.T, key string, nth int) {
 	raw := rawZooKeeper(t, s.servers)
 	return func(t *testing.T, key string, nth int) {
@@ -59,17 +58,16 @@ func (s *fixture) nodeDeleter(t *testing.T) func(t *testing.T, key string, nth i
 	}
 }
 
-// Who is thrown out of the queue is not granted the lock when its turn would
-// have come.
+// A waiter whose entry is removed must not be granted the lock.
 func testRevokedWhileWaiting(t *testing.T, s *fixture, revoke func(t *testing.T, key string, nth int)) {
 	one := s.open(t, longSession)
 	two := s.open(t, longSession)
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := s.addWaiters(t, []lock.Queuer{two}, t.Name(), 1)
 	revoke(t, t.Name(), 1)
-	eventually(t, "it no longer waits", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	eventually(t, "the waiter is removed", func() bool { return s.queueLen(t, t.Name()) == 1 })
 	if lease.Alive().Err() != nil {
-		t.Errorf("the holder was told %v", context.Cause(lease.Alive()))
+		t.Errorf("the holder's lease ended with %v", context.Cause(lease.Alive()))
 	}
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
@@ -79,15 +77,15 @@ func testRevokedWhileWaiting(t *testing.T, s *fixture, revoke func(t *testing.T,
 		t.Errorf("got %v (%s), want session-lost", g.err, lock.Kind(g.err))
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("%d are left", n)
+		t.Errorf("queue length = %d, want 0", n)
 	}
 	s.awaitRecovery(t, two, t.Name())
 }
 
-// The next waiter has the lock then, and who held it cannot release it. In etcd
-// the lease is renewed, and so its holder is told.
+// The lock passes to the next waiter, and the old holder cannot release it. On etcd, the
+// next renewal notifies the old holder.
 func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T, key string, nth int)) {
-	one := s.open(t, 6*time.Second) // whose renewal is not long to come
+	one := s.open(t, 6*time.Second) // renews every 2 s
 	two := s.open(t, longSession)
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := s.addWaiters(t, []lock.Queuer{two}, t.Name(), 1)
@@ -105,26 +103,26 @@ func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T,
 		select {
 		case <-held.Done():
 		case <-time.After(testTimeout):
-			t.Error("the holder is not told")
+			t.Error("the holder was not notified")
 		}
 		if cause := context.Cause(held); !errors.Is(cause, lock.ErrLost) {
-			t.Errorf("the holder was told %v, want ErrLost", cause)
+			t.Errorf("the holder's lease ended with %v, want ErrLost", cause)
 		}
 	}
 	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("unlock: %v, want ErrLost", err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 1 {
-		t.Errorf("%d are there, want the other's only", n)
+		t.Errorf("queue length = %d, want 1", n)
 	}
 	if err := g.lease.Unlock(testContext(t)); err != nil {
-		t.Errorf("unlock by the other: %v", err)
+		t.Errorf("unlock by the new holder: %v", err)
 	}
 	s.awaitRecovery(t, one, t.Name())
 }
 
-// awaitRecovery checks that a client locks again, once it has learned that its
-// session is over, and that until then its attempts say so.
+// awaitRecovery waits until the client can lock again. Until then, attempts must fail with
+// session-lost.
 func (s *fixture) awaitRecovery(t *testing.T, locker lock.Locker, key string) {
 	t.Helper()
 	eventually(t, "the client locks again", func() bool {

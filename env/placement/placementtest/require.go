@@ -10,7 +10,7 @@ import (
 	"lockcost/env/placement"
 )
 
-// RequireDedicatedCPU requires a CPU that only this process uses, after placement.Enter.
+// RequireDedicatedCPU requires that placement.Enter has pinned this process.
 func RequireDedicatedCPU(t testing.TB) {
 	t.Helper()
 	if p := placement.Current(); !p.Pinned {

@@ -24,16 +24,16 @@ func TestRelay_FlushesBeforeEOF(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.WriteString(server, "farewell"); err != nil {
+	if _, err := io.WriteString(server, "bye"); err != nil {
 		t.Fatal(err)
 	}
 	server.Close()
-	if got, err := io.ReadAll(conn); err != nil || string(got) != "farewell" {
+	if got, err := io.ReadAll(conn); err != nil || string(got) != "bye" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
 
-// Only data in the other direction is lost.
+// A failed write to a closed server must not drop its in-flight reply.
 func TestRelay_HalfClose(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -47,18 +47,18 @@ func TestRelay_HalfClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.SetDelay(40*time.Millisecond, 0)
-	if _, err := io.WriteString(server, "farewell"); err != nil {
+	if _, err := io.WriteString(server, "bye"); err != nil {
 		t.Fatal(err)
 	}
 	server.Close()
-	time.Sleep(5 * time.Millisecond) // now the data is on its way
+	time.Sleep(5 * time.Millisecond) // let the relay read it
 	r.SetDelay(0, 0)
-	for range 3 { // the answer to the first one is a reset
+	for range 3 { // the first write triggers a reset
 		_, _ = io.WriteString(conn, "hello?")
 		time.Sleep(2 * time.Millisecond)
 	}
-	got := make([]byte, len("farewell"))
-	if _, err := io.ReadFull(conn, got); err != nil || string(got) != "farewell" {
+	got := make([]byte, len("bye"))
+	if _, err := io.ReadFull(conn, got); err != nil || string(got) != "bye" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
@@ -103,8 +103,7 @@ func openFiles(t *testing.T) int {
 	return len(open)
 }
 
-// awaitOpenFiles waits until no more files are open than before. The tests' own servers
-// need a moment to close theirs.
+// awaitOpenFiles waits until at most before files are open.
 func awaitOpenFiles(t *testing.T, before int) {
 	t.Helper()
 	for end := time.Now().Add(5 * time.Second); openFiles(t) > before; time.Sleep(10 * time.Millisecond) {
@@ -136,7 +135,7 @@ func TestRelay_CloseReleasesDescriptors(t *testing.T) {
 		c.conn.Close()
 		if conn, err := net.Dial("tcp", r.Addrs()[0]); err == nil {
 			conn.Close()
-			t.Error("a closed relay listens")
+			t.Error("Dial succeeded after Close")
 		}
 	}
 	awaitOpenFiles(t, before)
@@ -162,7 +161,7 @@ func TestRelay_CloseDropsInFlightData(t *testing.T) {
 	if _, err := io.WriteString(a.conn, "two\n"); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Close(); err != nil { // if Close waited for the data, the test would not end
+	if err := r.Close(); err != nil { // hangs on failure
 		t.Fatal(err)
 	}
 	if got, err := a.in.ReadString('\n'); err == nil {
@@ -180,6 +179,6 @@ func TestRelay_Backpressure(t *testing.T) {
 	// The queue and the sockets' buffers take some of the data.
 	const size = 128 << 20
 	if n, err := conn.Write(make([]byte, size)); err == nil || n > size/2 {
-		t.Errorf("%d bytes are on their way (%v)", n, err)
+		t.Errorf("wrote %d bytes, %v, want backpressure", n, err)
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// delayServerSupported is false here: the exact-delay server needs a thread that polls
-// all the time, which this system does not support.
+// The fixed-delay server needs epoll.
 const delayServerSupported = false
 
 type delayLoop struct{}

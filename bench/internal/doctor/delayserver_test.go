@@ -13,8 +13,7 @@ import (
 	"lockcost/results/text"
 )
 
-// A server that takes 100 µs longer than another must be found to, in nine short
-// rounds, as a path that costs so much more than setnx would be.
+// Nine short rounds must resolve a latency difference of 100 µs.
 func TestDelayServer_Resolves100Microseconds(t *testing.T) {
 	placementtest.RequireDedicatedCPU(t)
 	record := results.Record{Paths: []results.Path{{Path: results.Baseline}, {Path: "slower"}}}
@@ -35,7 +34,7 @@ func TestDelayServer_Resolves100Microseconds(t *testing.T) {
 		cost := record.Paths[1].Cost[results.SpanAcquire][p]
 		t.Logf("%s: %s", p.Title(), text.Cost(cost))
 		if p == results.P50 && (!cost.Resolved() || cost.DiffNS < 50_000 || cost.DiffNS > 200_000) {
-			t.Errorf("a server that takes 100 µs longer costs %s at P50", text.Cost(cost))
+			t.Errorf("P50 difference = %s, want about 100 µs", text.Cost(cost))
 		}
 	}
 }
@@ -44,8 +43,9 @@ func measureDelayServer(t *testing.T, server *DelayServer, round int) results.Ru
 	t.Helper()
 	locker := server.Locker(0)
 	plan := load.Plan{
-		Rate: baseRate, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Workers: connections, Timeout: time.Second,
-		Stages: []results.SpanName{results.SpanAcquireService},
+		Rate: baseRate, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Workers: connections,
+		Timeout: time.Second,
+		Stages:  []results.SpanName{results.SpanAcquireService},
 	}
 	recording, err := load.Run(t.Context(), plan, load.Operation(func(ctx context.Context, o *load.Op) error {
 		_, err := locker.TryLock(ctx, "", time.Second)

@@ -9,12 +9,11 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// classify adds the kind to an error of the library.
+// classify wraps a library error with its kind.
 func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
 
-// kindOf returns the kind of an error of the library. An unknown error is a
-// failure of the connection, because the library returns those unchanged,
-// unless the server sent it.
+// kindOf returns the kind of a library error. The library passes network errors through,
+// so unknown errors count as connection failures.
 func kindOf(err error) string {
 	var unsent *notConnectedError
 	switch {
@@ -36,7 +35,7 @@ func kindOf(err error) string {
 	return "zookeeper-connection"
 }
 
-// isServerError tells whether the server answered that it refuses the request.
+// isServerError reports whether the server rejected the request.
 func isServerError(err error) bool {
 	for _, reply := range []error{
 		zk.ErrAPIError, zk.ErrNoNode, zk.ErrNoAuth, zk.ErrBadVersion, zk.ErrNoChildrenForEphemerals,
@@ -50,7 +49,7 @@ func isServerError(err error) bool {
 	return false
 }
 
-// mayHaveWritten tells whether a failed request may have been executed, or may
+// mayHaveWritten reports whether a failed request may have been executed, or may
 // still be executed later.
 func mayHaveWritten(err error) bool {
 	var unsent *notConnectedError

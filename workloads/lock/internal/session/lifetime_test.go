@@ -9,40 +9,40 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// A session ends by the clock of when the last confirmed request was sent, and
-// not of when it was answered.
+// The TTL counts from when a request was sent, not from its reply.
 func TestLifetime_LocalExpiry(t *testing.T) {
 	now := time.Now()
-	if s := NewLifetime(now.Add(-time.Minute), 30*time.Second); !s.Expired() || !errors.Is(context.Cause(s.Alive()), lock.ErrLost) {
-		t.Errorf("a session that was confirmed too long ago: %v", context.Cause(s.Alive()))
+	if s := NewLifetime(now.Add(-time.Minute), 30*time.Second); !s.Expired() ||
+		!errors.Is(context.Cause(s.Alive()), lock.ErrLost) {
+		t.Errorf("stale session: got %v, want ErrLost", context.Cause(s.Alive()))
 	}
 	s := NewLifetime(now.Add(-time.Minute), time.Hour)
 	s.Renew(now)
-	s.Renew(now.Add(-time.Second)) // answers may overtake each other
+	s.Renew(now.Add(-time.Second)) // replies may be reordered
 	if s.Expired() || !s.renewedAt.Equal(now) {
-		t.Errorf("over: %v; confirmed at %v, want %v", s.Expired(), s.renewedAt, now)
+		t.Errorf("expired: %v; renewed at %v, want %v", s.Expired(), s.renewedAt, now)
 	}
 	s.SetTTL(time.Nanosecond)
 	select {
 	case <-s.Alive().Done():
 	case <-time.After(30 * time.Second):
-		t.Error("a session whose time is over does not end")
+		t.Error("the session outlived its TTL")
 	}
 	s.Renew(time.Now().Add(time.Hour))
 	if !s.Expired() {
-		t.Error("a session that has ended began again")
+		t.Error("Renew revived an expired session")
 	}
 	other := NewLifetime(now, time.Hour)
 	other.Expire(lock.ErrClosed)
 	if cause := context.Cause(other.Alive()); !errors.Is(cause, lock.ErrLost) || !errors.Is(cause, lock.ErrClosed) {
-		t.Errorf("cause %v", cause)
+		t.Errorf("got %v, want ErrLost and ErrClosed", cause)
 	}
 	if err := other.AttemptError(); lock.Kind(err) != lock.KindSessionLost || errors.Is(err, lock.ErrLost) {
-		t.Errorf("%v (%s): an attempt loses no lock", err, lock.Kind(err))
+		t.Errorf("got %v (%s), want session-lost without ErrLost", err, lock.Kind(err))
 	}
 }
 
-// stubEntry is an entry that has nothing but what undoing takes.
+// stubEntry implements only what the undoer calls.
 type stubEntry struct {
 	unused
 	n       int
@@ -53,8 +53,7 @@ type unused = Entry
 
 func (i stubEntry) Expired() bool { return i.expired }
 
-// What cannot be undone does not keep the others from being undone, and is
-// tried again until its session is over.
+// A failing entry is retried and does not block the others.
 func TestUndoer_Retries(t *testing.T) {
 	tries := map[int]int{}
 	s := startUndoer(t.Context(), 4, func(_ context.Context, entries []Entry) []error {
@@ -80,6 +79,6 @@ func TestUndoer_Retries(t *testing.T) {
 		}
 	}
 	if tries[0] != 3 || tries[7] != 0 || tries[19] != 1 {
-		t.Errorf("tries %v, want 3 of the first, none of what was over, one of the others", tries)
+		t.Errorf("tries %v, want 3 for entry 0, none for the expired entry, 1 for the rest", tries)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// In whatever way Favour succeeds, the favoured process must have priority.
 func TestPrioritize(t *testing.T) {
 	var pids []int
 	for range 2 {
@@ -31,9 +30,9 @@ func TestPrioritize(t *testing.T) {
 	}
 	realtime := first.Policy == unix.SCHED_FIFO && other.Policy == unix.SCHED_NORMAL
 	if realtime != (mode == PriorityRealtime) || !realtime && first.Nice >= other.Nice {
-		t.Errorf("%q gave %+v, and the other %+v", mode, first, other)
+		t.Errorf("mode %q: got %+v, want a higher priority than %+v", mode, first, other)
 	}
 	if mode != PriorityOthersLowered && first.Flags&unix.SCHED_FLAG_RESET_ON_FORK == 0 {
-		t.Error("what it forks inherits its priority")
+		t.Error("SCHED_FLAG_RESET_ON_FORK is not set")
 	}
 }

@@ -12,12 +12,11 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-const delayServerName = "exact-delay server"
+const delayServerName = "fixed-delay server"
 
-// Worker returns the exact-delay server. This process runs on the servers' CPUs
-// and answers each request after an exact time. It has a port for each delay.
-// It also records how late its answers really were, so that it can be checked
-// too.
+// Worker returns the fixed-delay server, which listens on one port per delay and replies
+// to each request after that delay. It records its own lag, so that its error can be told
+// from the driver's.
 func Worker() reexec.Worker {
 	return reexec.Worker{Name: delayServerName, Run: func(_ context.Context, c *reexec.Child) error {
 		var delays []time.Duration
@@ -36,27 +35,25 @@ func Worker() reexec.Worker {
 	}}
 }
 
-// DelayServer is such a process, and the driver's connections to it. It shows whether
-// the driver measures a known time correctly. A nil Exact can be closed.
+// DelayServer is a running fixed-delay server and the driver's connections to it.
 type DelayServer struct {
 	process *reexec.Process
 	clients []*redis.Client // by delay
-	lags    []replyLag      // by delay; known once the process has stopped
+	lags    []replyLag      // by delay; set by stop
 }
 
-// replyLag says how late the answers were at one delay, in nanoseconds.
+// replyLag is how late the server's replies were, in nanoseconds.
 type replyLag struct{ P50NS, P90NS int64 }
 
-// StartDelayServer starts an Exact on these CPUs. It returns nil on systems that do
-// not support it. The caller must close it.
+// StartDelayServer starts a DelayServer on cpus. It returns nil, nil on unsupported
+// systems.
 func StartDelayServer(ctx context.Context, cpus []int, delays []time.Duration) (_ *DelayServer, err error) {
 	if !delayServerSupported {
 		return nil, nil
 	}
 	s := &DelayServer{}
 	var addrs []string
-	// It has priority over ordinary threads, because another server's work
-	// would delay its answers.
+	// Raise its priority so that other servers do not delay its replies.
 	s.process, err = reexec.Start(ctx, reexec.Options{
 		Worker: delayServerName, Config: delays, CPUs: cpus, Policy: placement.HighPriority,
 	}, &addrs)
@@ -81,11 +78,10 @@ func StartDelayServer(ctx context.Context, cpus []int, delays []time.Duration) (
 	return s, nil
 }
 
-// Locker returns a locker that sends a PING to the server instead of taking a
-// lock. It is answered after the delay with this index.
+// Locker returns a locker that sends PING to the port of the delay with this index.
 func (s *DelayServer) Locker(delay int) lock.Locker { return redis.NewPing(s.clients[delay]) }
 
-// stop asks the process how late its answers were, and ends it.
+// stop collects the server's reply lag and shuts it down.
 func (s *DelayServer) stop(ctx context.Context) error {
 	if s == nil {
 		return nil
@@ -94,7 +90,7 @@ func (s *DelayServer) stop(ctx context.Context) error {
 	return s.process.Call(ctx, nil, &s.lags)
 }
 
-// Close ends the server.
+// Close shuts the server down. It is a no-op on a nil DelayServer.
 func (s *DelayServer) Close() {
 	if s == nil {
 		return

@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The real-time priorities. Links come before servers, because a server's load
-// does not slow down a real network.
+// Real-time priorities. The proxy preempts the servers, because server load does not slow
+// down a real network.
 const (
 	serverPriority = 1
 	proxyPriority  = 2
 )
 
-// The nice values of servers that come before the user's other programs, or
-// after the favoured servers.
+// Nice values that rank a server above unrelated programs or below the prioritized
+// servers.
 const (
 	raisedNice  = -10
 	loweredNice = 10

@@ -11,27 +11,24 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// manager has one session at a time. When a session has ended, keeper opens
-// another one in the background. Only attempts that arrive meanwhile have to
-// wait.
+// manager maintains one session and replaces it in the background when it expires.
 type manager struct {
 	open func(context.Context) (Session, error)
-	lost atomic.Int64 // sessions that have ended
+	lost atomic.Int64 // expired sessions
 
 	mu      sync.Mutex
 	current Session
 	failure error         // why the last session could not be opened
 	changed chan struct{} // closed when current has been replaced
-	done    chan struct{} // closed when the keeper has stopped
+	done    chan struct{} // closed when run has returned
 }
 
-// The pauses of a keeper after a session could not be opened.
 const (
 	minReopenBackoff = 20 * time.Millisecond
 	maxReopenBackoff = time.Second
 )
 
-// startManager starts with first, and opens further sessions with open until ctx ends.
+// startManager manages first and its successors until ctx is done.
 func startManager(ctx context.Context, first Session, open func(context.Context) (Session, error)) *manager {
 	m := &manager{open: open, current: first, changed: make(chan struct{}), done: make(chan struct{})}
 	go m.run(ctx)
@@ -57,7 +54,7 @@ func (m *manager) run(ctx context.Context) {
 	}
 }
 
-// replace tries to open a session and tells whether it succeeded.
+// replace tries to open a session and reports whether it succeeded.
 func (m *manager) replace(ctx context.Context) bool {
 	next, err := m.open(ctx)
 	m.mu.Lock()
@@ -101,13 +98,12 @@ func (m *manager) state() (current Session, changed <-chan struct{}, failure err
 	return m.current, m.changed, m.failure
 }
 
-// noSessionError returns the error for an attempt that found no session and did not
-// get a new one in time.
+// noSessionError is the error for an attempt that timed out waiting for a new session.
 func noSessionError(ctx context.Context, failure error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return context.Cause(ctx)
 	}
-	reason := "its session ended, and no other could be opened yet"
+	reason := "session expired and is not yet reestablished"
 	if failure == nil {
 		return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", reason, ctx.Err())}
 	}

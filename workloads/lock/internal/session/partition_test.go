@@ -12,25 +12,23 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// What happens to locks in etcd and ZooKeeper whose client is cut off.
 func TestLock_NetworkFaults(t *testing.T) {
 	forEachService(t, env.Spec{Network: true}, func(t *testing.T, s *fixture) {
 		for name, test := range map[string]func(*testing.T, *fixture){
-			"while its holder sleeps":   testExpiryWhileHolding,
-			"while waiting":             testExpiryWhileWaiting,
-			"cut off for a moment":      testShortPartition,
-			"requests that come late":   testDelayedRequests,
-			"replies that are lost":     testLostReplies,
-			"no servers at the address": testUnreachable,
+			"expiry while holding": testExpiryWhileHolding,
+			"expiry while waiting": testExpiryWhileWaiting,
+			"short partition":      testShortPartition,
+			"delayed requests":     testDelayedRequests,
+			"lost replies":         testLostReplies,
+			"unreachable":          testUnreachable,
 		} {
 			t.Run(name, func(t *testing.T) { test(t, s) })
 		}
 	})
 }
 
-// A holder that is cut off for longer than its session learns by its own
-// clock that it has lost the lock, before another gets it, and cannot release
-// what that one has. Its client goes on with another session.
+// A partitioned holder expires locally before the lock is granted again, cannot release
+// the new holder's lock, and recovers with a new session.
 func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
@@ -40,12 +38,12 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	heal := s.partition(t)
 	start := time.Now()
 	g := awaitGrant(t, lockAsync(testContext(t), locker, t.Name()))
-	t.Logf("%v after the cut another has it", time.Since(start))
+	t.Logf("granted again %v after the partition", time.Since(start))
 	if g.err != nil {
 		t.Fatal(g.err)
 	}
 	if held.Err() == nil || !errors.Is(context.Cause(held), lock.ErrLost) {
-		t.Errorf("another has the lock, and the holder was told %v, want ErrLost", context.Cause(held))
+		t.Errorf("granted again while the old lease's cause is %v, want ErrLost", context.Cause(held))
 	}
 	if g.lease.Token() <= lease.Token() {
 		t.Errorf("token %d after %d", g.lease.Token(), lease.Token())
@@ -62,7 +60,7 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 		t.Errorf("the other's lock: %v, want ErrHeld", err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 1 {
-		t.Errorf("%d are there, want the other's only", n)
+		t.Errorf("queue length = %d, want 1", n)
 	}
 	for _, lease := range []lock.Lease{again, g.lease} {
 		if err := lease.Unlock(testContext(t)); err != nil {
@@ -71,13 +69,13 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	}
 }
 
-// One whose session ends while it waits in the queue is not granted the lock.
+// A waiter whose session expires is not granted the lock.
 func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
 	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name())
-	eventually(t, "it waits", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
 	heal := s.partition(t)
 	eventually(t, "its session has ended", func() bool { return s.queueLen(t, t.Name()) == 1 })
 	if err := lease.Unlock(testContext(t)); err != nil {
@@ -93,23 +91,23 @@ func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 		t.Error(err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("%d are left", n)
+		t.Errorf("queue length = %d, want 0", n)
 	}
 }
 
-// One that is cut off for less than its session keeps lock and place.
+// Locks and queue positions survive a partition shorter than the session TTL.
 func testShortPartition(t *testing.T, s *fixture) {
 	proxied := s.openProxied(t, longSession)
 	locker := s.open(t, longSession)
 	mine := must(proxied.TryLock(testContext(t), t.Name()+"/1", 0))(t)
 	other := must(locker.TryLock(testContext(t), t.Name()+"/2", 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name()+"/2")
-	eventually(t, "it waits", func() bool { return s.queueLen(t, t.Name()+"/2") == 2 })
+	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()+"/2") == 2 })
 	heal := s.partition(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	if _, err := proxied.TryLock(ctx, t.Name()+"/3", 0); err == nil || lock.Kind(err) != s.node+"-timeout" {
-		t.Errorf("cut off: %v (%s), want a timeout", err, lock.Kind(err))
+		t.Errorf("partitioned: %v (%s), want a timeout", err, lock.Kind(err))
 	}
 	if err := other.Unlock(testContext(t)); err != nil {
 		t.Fatal(err)
@@ -127,11 +125,10 @@ func testShortPartition(t *testing.T, s *fixture) {
 			t.Error(err)
 		}
 	}
-	eventually(t, "nothing is left of the attempt that was given up", func() bool { return s.queueLen(t, t.Name()+"/3") == 0 })
+	eventually(t, "the timed-out attempt is undone", func() bool { return s.queueLen(t, t.Name()+"/3") == 0 })
 }
 
-// A request that reaches the servers after its sender has given up, and has
-// undone it, locks nothing.
+// A request that arrives after it was abandoned must not leave a lock.
 func testDelayedRequests(t *testing.T, s *fixture) {
 	proxied := s.openProxied(t, longSession)
 	warm := must(proxied.TryLock(testContext(t), t.Name()+"/warm", 0))(t)
@@ -142,22 +139,21 @@ func testDelayedRequests(t *testing.T, s *fixture) {
 	for range 5 {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		if _, err := proxied.TryLock(ctx, t.Name(), 0); err == nil {
-			t.Error("locked while cut off")
+			t.Error("locked while partitioned")
 		}
 		cancel()
 	}
 	heal()
-	// What was held back is delivered before any new request is.
+	// Held requests are delivered before this one.
 	must(proxied.TryLock(testContext(t), t.Name()+"/after", 0))(t)
-	eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
+	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
 	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
-// Attempts and releases whose replies are lost, at whatever message that is,
-// leave nothing that nobody knows of, while their session lives on.
+// Losing any reply leaves no orphaned entry in a live session.
 func testLostReplies(t *testing.T, s *fixture) {
 	l, err := proxytest.New(s.servers[0])
 	if err != nil {
@@ -183,7 +179,7 @@ func testLostReplies(t *testing.T, s *fixture) {
 			}
 		}
 		l.Heal()
-		eventually(t, "nothing is left", func() bool { return s.queueLen(t, t.Name()) == 0 })
+		eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
 	}
 	t.Logf("%d granted, %d lost", granted, lost)
 }
@@ -196,7 +192,7 @@ func testUnreachable(t *testing.T, s *fixture) {
 		cancel()
 		if err == nil {
 			client.Close()
-			t.Fatal("opened")
+			t.Fatal("Open succeeded, want an error")
 		}
 		if !strings.Contains(err.Error(), addr) {
 			t.Errorf("%s: %v does not name %s", name, err, addr)

@@ -34,7 +34,7 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// In containers and as processes it is the same etcd.
+// Containers and local processes must run the same etcd version.
 func TestImage_MatchesModuleVersion(t *testing.T) {
 	module, err := os.ReadFile("../../../go.mod")
 	if err != nil {
@@ -42,7 +42,7 @@ func TestImage_MatchesModuleVersion(t *testing.T) {
 	}
 	_, version, _ := strings.Cut(Servers.Image, ":")
 	if !strings.Contains(string(module), "\tgo.etcd.io/etcd/server/v3 "+version+" ") {
-		t.Errorf("%s is not of the version in go.mod", Servers.Image)
+		t.Errorf("%s does not match the version in go.mod", Servers.Image)
 	}
 }
 
@@ -51,7 +51,7 @@ func TestProgram_NewestBuild(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)
 	if _, err := program(); err == nil {
-		t.Skip("an installed one goes first")
+		t.Skip("a system etcd takes precedence")
 	}
 	bin := filepath.Join(cache, "lockcost", "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
@@ -68,6 +68,6 @@ func TestProgram_NewestBuild(t *testing.T) {
 		}
 	}
 	if path, err := program(); filepath.Base(path) != "etcd-v3.10.0" {
-		t.Errorf("found %q, %v", path, err)
+		t.Errorf("got %q, %v, want etcd-v3.10.0", path, err)
 	}
 }

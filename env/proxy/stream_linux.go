@@ -1,0 +1,139 @@
+package proxy
+
+import (
+	"bytes"
+	"container/heap"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// readBytes is the size of the largest chunk.
+	readBytes = 32 << 10
+	// queueBytes limits the in-flight data of a stream, allowing 800 MB/s at 10 ms.
+	// Backpressure then lasts until the queue is half empty.
+	queueBytes = 8 << 20
+	// chunkBytes is the accounting overhead per chunk.
+	chunkBytes = 32
+)
+
+// chunk is what one read returned.
+type chunk struct {
+	bytes          int           // bytes still to forward
+	readAt, sendAt time.Duration // on the relay's clock; sendAt excludes State.Delay
+	started        bool          // forwarding has started
+	eof            bool          // carries no data
+}
+
+// stream is one direction of a connection. Each chunk gets its send time when it is read,
+// so delay does not reduce throughput.
+type stream struct {
+	conn      *conn
+	direction direction
+	from, to  *endpoint
+	chunks    fifo[chunk]
+	bytes     fifo[byte]
+	heapIndex int // in relay.scheduled, or none
+
+	notBefore time.Duration // enforces the bandwidth limit
+
+	matched    bool // a chunk contained the state's HoldFrom
+	eof        bool // there is nothing more to read
+	discarding bool // the receiver has closed
+	full       bool // the queue is full, so reads are paused
+	blocked    bool // the last write returned EAGAIN
+}
+
+// held reports whether a fault blocks this stream.
+func (s *stream) held() bool { return s.matched || s.conn.listener.state.holds(s.direction) }
+
+// sendAt returns when to forward the head chunk.
+func (s *stream) sendAt() time.Duration {
+	return max(s.chunks.head().sendAt+s.conn.listener.state.Delay, s.notBefore)
+}
+
+// read queues new data. It arrived at the given time or shortly before.
+func (s *stream) read(at time.Duration) {
+	r := s.conn.relay
+	n, errno := read(s.from.fd, r.buffer[:])
+	if errno == unix.EAGAIN || errno == unix.EINTR {
+		return
+	}
+	s.eof = errno != 0 || n == 0
+	if s.discarding {
+		s.conn.closeIfFinished()
+		s.conn.watch()
+		return
+	}
+	c := chunk{readAt: at, sendAt: r.delay.Load().sendAt(at), eof: s.eof}
+	if !s.eof {
+		c.bytes = n
+		s.bytes.push(r.buffer[:n]...)
+		if text := s.conn.listener.state.HoldFrom; text != "" && s.direction == request {
+			s.matched = s.matched || bytes.Contains(r.buffer[:n], []byte(text))
+		}
+	}
+	s.chunks.push(c)
+	s.full = s.queuedBytes() > queueBytes
+	if s.chunks.length == 1 && s.sendAt() <= at && !s.matched {
+		s.forward()
+		return
+	}
+	s.reschedule()
+}
+
+func (s *stream) queuedBytes() int { return s.bytes.length + s.chunks.length*chunkBytes }
+
+// forward passes on the next chunk, or as much of it as the limit and the
+// socket allow.
+func (s *stream) forward() {
+	r, c, state := s.conn.relay, s.chunks.head(), &s.conn.listener.state
+	if c.eof {
+		s.conn.close()
+		return
+	}
+	now := r.clock.Now()
+	if !c.started {
+		c.started = true
+		r.applied[s.direction].add(now - c.readAt)
+	}
+	n, errno := write(s.to.fd, s.bytes.front(state.burst(c.bytes)))
+	switch errno {
+	case 0:
+		s.notBefore = max(s.notBefore, now-burstTime) + state.transferTime(n)
+		s.bytes.drop(n)
+		if c.bytes -= n; c.bytes == 0 {
+			s.chunks.drop(1)
+		}
+		s.full = s.full && s.queuedBytes() > queueBytes/2
+	case unix.EINTR:
+	case unix.EAGAIN:
+		s.blocked = true
+	default:
+		s.discard()
+	}
+	s.reschedule()
+}
+
+// discard drops all queued and future data. The opposite stream keeps draining, and its
+// EOF closes the connection.
+func (s *stream) discard() {
+	s.discarding, s.full, s.chunks, s.bytes = true, false, fifo[chunk]{}, fifo[byte]{}
+	s.conn.closeIfFinished()
+}
+
+// reschedule updates the stream's heap position and poller events.
+func (s *stream) reschedule() {
+	r := s.conn.relay
+	waits := s.chunks.length > 0 && !s.blocked && !s.held() && !s.conn.closed
+	switch {
+	case waits && s.heapIndex == none:
+		heap.Push(&r.scheduled, s)
+	case waits:
+		heap.Fix(&r.scheduled, s.heapIndex)
+	case s.heapIndex != none:
+		heap.Remove(&r.scheduled, s.heapIndex)
+	}
+	s.conn.watch()
+}
