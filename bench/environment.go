@@ -98,7 +98,7 @@ func topology(servers []env.Server) string {
 		switch role {
 		case "primary", "ledger":
 			role = s.Kind + " " + version + " " + role
-		case "independent":
+		case "redlock":
 			role = "independent " + s.Kind + " " + version
 		case "replica", "sentinel":
 		default:

@@ -12,35 +12,33 @@ import (
 )
 
 const (
-	// aofTimeout bounds the wait for a server to write all its data into its
-	// first append-only file.
+	// aofTimeout bounds the initial AOF rewrite.
 	aofTimeout      = 30 * time.Second
 	aofPollInterval = 10 * time.Millisecond
 )
 
-// AppendFsync makes every server of the replicated Redis sync an append-only
-// file before each reply. If always is false, it restores the durability that
-// the stack was started with. It returns when the file is complete on every
-// server, or when no server writes one any more. A restarted server keeps the
-// setting. Independent Redis servers and Sentinels are not changed.
+// AppendFsync enables the AOF with appendfsync always on all primaries and replicas, or,
+// if always is false, restores the durability that the stack started with. It returns once
+// the initial rewrite is complete. The setting survives a restart. Redlock nodes are not
+// affected.
 //
-// An error names the server. It fails for servers that lockcost did not start,
-// and for a stack without a replicated Redis.
+// It fails for external servers and for a stack without Redis.
 func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	switch {
 	case !s.Owned:
-		return errors.New("the append-only file of servers that are not ours is not for us to switch: set appendonly and appendfsync yourself")
+		return errors.New("lockcost does not reconfigure external servers: set appendonly and appendfsync yourself")
 	case s.Redis.Primary == "":
-		return errors.New("the stack has no replicated Redis that could have an append-only file")
+		return errors.New("cannot configure the AOF: the stack has no Redis primary")
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, aofTimeout, fmt.Errorf("not done after %v", aofTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, aofTimeout, fmt.Errorf("timed out after %v", aofTimeout))
 	defer cancel()
 	want := aofConfigFor(always || s.Durability == Strict)
 	g, ctx := errgroup.WithContext(ctx)
 	for _, addr := range append([]string{s.Redis.Primary}, s.Redis.Replicas...) {
 		g.Go(func() error {
 			if err := want.apply(ctx, s.Redis, addr); err != nil {
-				return fmt.Errorf("%s: setting appendonly %s, appendfsync %s: %w", s.describeNode(addr), want.enabled, want.fsync, err)
+				return fmt.Errorf("%s: setting appendonly %s, appendfsync %s: %w",
+					s.describeNode(addr), want.enabled, want.fsync, err)
 			}
 			return nil
 		})
@@ -48,7 +46,7 @@ func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	return g.Wait()
 }
 
-// aofConfig is how a server keeps its append-only file.
+// aofConfig holds the values of appendonly and appendfsync.
 type aofConfig struct{ enabled, fsync string }
 
 // aofConfigFor returns the settings for syncing each write, or Redis's
@@ -104,7 +102,7 @@ func (a aofConfig) set(ctx context.Context, c *redis.Client) (done bool, err err
 	return false, c.ConfigRewrite(ctx).Err()
 }
 
-// checkApplied checks that the file is complete, or that there is none.
+// checkApplied returns nil once the AOF is fully written, or disabled.
 func (a aofConfig) checkApplied(ctx context.Context, c *redis.Client) error {
 	text, err := c.Info(ctx, "persistence").Result()
 	if err != nil {
@@ -120,7 +118,7 @@ func (a aofConfig) checkApplied(ctx context.Context, c *redis.Client) error {
 	info := ParseInfo(text)
 	for name, value := range want {
 		if info[name] != value {
-			return fmt.Errorf("its %s is %q, not %q", name, info[name], value)
+			return fmt.Errorf("%s is %q, want %q", name, info[name], value)
 		}
 	}
 	return nil

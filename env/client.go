@@ -15,9 +15,9 @@ import (
 // adminTimeout bounds each dial and each reply of the clients below.
 const adminTimeout = 3 * time.Second
 
-// Options returns a client's options for inspecting one Redis server of the
-// stack: one connection, no retries, no handshake beyond the password. Do not
-// use it for measurements.
+// Options returns client options for administering the Redis server at addr: one
+// connection, no retries, no handshake beyond AUTH. They are not suitable for
+// measurements.
 func (r Redis) Options(addr string) *redis.Options {
 	o := adminOptions(addr)
 	o.Username, o.Password, o.DB = r.Username, r.Password, r.DB
@@ -61,19 +61,18 @@ func adminOptions(addr string) *redis.Options {
 	}
 }
 
-// OpenLedger returns a client for inspecting a ledger. It dials nothing yet and
-// logs nothing. Do not use it for measurements. Its errors do not quote the
-// data source name, because that contains a password.
+// OpenLedger returns a handle for administering a ledger, not for measurements. Errors
+// omit the DSN, which contains a password.
 func OpenLedger(dsn string) (*sql.DB, error) {
 	c, err := mysql.ParseDSN(dsn)
 	if err != nil {
-		return nil, errors.New("its data source name cannot be read")
+		return nil, errors.New("malformed DSN")
 	}
 	c.Timeout, c.ReadTimeout, c.WriteTimeout = adminTimeout, adminTimeout, adminTimeout
 	c.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {
-		return nil, errors.New("its data source name cannot be used")
+		return nil, errors.New("invalid DSN")
 	}
 	return sql.OpenDB(connector), nil
 }

@@ -8,12 +8,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// clockSamples is how often the server is asked for its time. The fastest
-// answer is the most exact.
+// clockSamples is the number of TIME commands. The one with the lowest RTT is used.
 const clockSamples = 20
 
-// ClockOffset tells how far this machine's clock is ahead of the primary's
-// TIME. The uncertainty is half the round trip.
+// ClockOffset returns how far the local clock is ahead of the primary's. The uncertainty
+// is half the RTT.
 func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duration, err error) {
 	client := redis.NewClient(r.Options(r.Primary))
 	defer client.Close()
@@ -22,7 +21,7 @@ func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duratio
 		serverTime, err := client.Time(ctx).Result()
 		half := time.Since(start) / 2
 		if err != nil {
-			return 0, 0, fmt.Errorf("asking %s for its time: %w", r.Primary, err)
+			return 0, 0, fmt.Errorf("TIME on %s: %w", r.Primary, err)
 		}
 		if i == 0 || half < uncertainty {
 			offset, uncertainty = start.Add(half).Sub(serverTime), half

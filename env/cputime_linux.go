@@ -8,7 +8,7 @@ import (
 )
 
 // CPUTime returns the processor time that a process has used so far, user and
-// system, including threads that have ended but not child processes. It works
+// system, including threads that have exited but not child processes. It works
 // for any process. It reads the process's CPU clock, which counts nanoseconds;
 // /proc/PID/stat counts 10 ms. Source: clock_getcpuclockid(3).
 func CPUTime(pid int) (time.Duration, error) {

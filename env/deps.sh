@@ -3,8 +3,8 @@
 # It uses apt if it is root or may use sudo. Otherwise it says what to install.
 set -eu
 
-# lacking prints the packages whose program or file is missing.
-lacking() {
+# missing_packages prints the packages whose program or file is missing.
+missing_packages() {
 	for want in "$@"; do
 		thing=${want%%=*}
 		case $thing in
@@ -15,7 +15,7 @@ lacking() {
 	done
 }
 
-missing=$(lacking "$@")
+missing=$(missing_packages "$@")
 [ -n "$missing" ] || exit 0
 
 if ! command -v apt-get >/dev/null; then
@@ -53,19 +53,19 @@ $as_root sh -eu -c '
 	export DEBIAN_FRONTEND=noninteractive
 	apt="apt-get -qq -o DPkg::Lock::Timeout=300"
 	tries=60
-	until said=$(LC_ALL=C $apt update 2>&1); do
-		case $said in *"Could not get lock"*) tries=$((tries - 1)) ;; *) tries=0 ;; esac
+	until output=$(LC_ALL=C $apt update 2>&1); do
+		case $output in *"Could not get lock"*) tries=$((tries - 1)) ;; *) tries=0 ;; esac
 		[ $tries -gt 0 ] || break
 		sleep 5
 	done
-	[ -z "$said" ] || printf "%s\n" "$said" >&2
+	[ -z "$output" ] || printf "%s\n" "$output" >&2
 	$apt install -y --no-install-recommends "$@" >/dev/null
 	for package in "$@"; do
 		! command -v systemctl >/dev/null || systemctl disable "$package" >/dev/null 2>&1 || :
 	done
 ' sh $missing
 
-still=$(lacking "$@")
+still=$(missing_packages "$@")
 if [ -n "$still" ]; then
 	echo "Still missing after its installation:$still. Is it in another package on this system?" >&2
 	exit 1

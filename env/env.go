@@ -10,16 +10,15 @@ import (
 	"time"
 )
 
-// Spec is what a stack must have. The zero value asks for a primary only.
+// Spec describes the servers to start. The zero value is a single Redis primary.
 type Spec struct {
 	NoRedis   bool // no primary, and so neither replicas nor Sentinels
 	Replicas  int  // replicas of the primary
 	Sentinels int  // Sentinels that watch it; 0 for none
 	Ledger    bool // a MySQL-family server
-	// RedlockNodes is the number of Redis servers that know neither each other
-	// nor the primary.
+	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
-	Services     Services // lock services beside Redis
+	Services     Services // lock services other than Redis
 	// Durability is what servers must write to disk before they answer.
 	Durability Durability
 	// RelaxedLedger makes a ledger with default durability sync its commits
@@ -33,16 +32,13 @@ type Spec struct {
 	// DownAfter is how long a primary must be silent before a Sentinel
 	// considers it down. 0 means 5 s.
 	DownAfter time.Duration
-	// FailoverTimeout is Sentinel's failover-timeout. A second failover may
-	// start after twice this time. After this time Sentinel also corrects a
-	// replica that follows another port than the one Sentinel knows
-	// (+fix-slave-config), which would send the replica around its link. So 0
-	// means 24 h with Links, 10 min with a Network, and 60 s otherwise.
+	// FailoverTimeout is Sentinel's failover-timeout. When it expires, Sentinel also
+	// reconfigures replicas to bypass their proxies (+fix-slave-config), so 0 means 24 h with
+	// Delays, 10 min with Network, and 60 s otherwise.
 	FailoverTimeout time.Duration
-	// Delays allows a distance for replicas and clients: see Stack.Distance.
+	// Delays enables Stack.Delayer.
 	Delays bool
-	// Network puts links between the nodes that can be broken: see
-	// Stack.Network. It cannot be combined with Links.
+	// Network enables Stack.Network. It cannot be combined with Delays.
 	Network bool
 	// Pin lists the CPUs for all servers. Empty means unpinned.
 	Pin []int
@@ -69,7 +65,6 @@ func (s Spec) Merge(o Spec) Spec {
 	return s
 }
 
-// minNonZero returns the shorter of two durations, where 0 means none is given.
 func minNonZero(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return max(a, b)
@@ -95,13 +90,11 @@ const (
 // Stack is a running stack. Its addresses are host:port.
 type Stack struct {
 	Provider string // process, container, external
-	// Owned tells that lockcost started the servers for this stack and will end
-	// them.
+	// Owned reports whether lockcost started the servers and may reconfigure them.
 	Owned  bool
 	Redis  Redis
 	Ledger string // data source name of the ledger, with its password; "" for none
-	// RedlockNodes are the independent Redis servers. They have the same user,
-	// password and TLS settings as Redis.
+	// RedlockNodes share the credentials and TLS settings of Redis.
 	RedlockNodes []string
 	Services     map[string]Access // by the service's name
 	// Durability and MinSession are those of the Spec, for servers that
@@ -115,11 +108,9 @@ type Stack struct {
 	// Faults pauses, kills and restarts nodes. It is nil if the provider
 	// cannot.
 	Faults Faults
-	// Delayer adds a distance between servers and from clients to servers. It
-	// is nil if the provider has no links, or if none were asked for.
+	// Delayer is nil unless Spec.Delays was set and the provider supports it.
 	Delayer Delayer
-	// Network has the links that can be broken. It is nil if none were asked
-	// for.
+	// Network is nil unless Spec.Network was set.
 	Network Network
 	// Warnings are sentences about problems of the servers that do not prevent
 	// measuring. Show them to the user before a run begins.
@@ -127,12 +118,11 @@ type Stack struct {
 	// Notes are sentences about how the servers run, for readers of the
 	// results.
 	Notes []string
-	// Close stops every server that was started for this stack and removes its
-	// files. It is safe to call more than once.
+	// Close stops the servers that lockcost started and removes their files. It is idempotent.
 	Close func() error
 }
 
-// Redis says how to reach the replicated Redis.
+// Redis holds the addresses and credentials of a Redis deployment.
 type Redis struct {
 	Primary    string
 	Replicas   []string
@@ -141,11 +131,9 @@ type Redis struct {
 	Username   string
 	Password   string
 	DB         int
-	// TLS says how servers are verified and which certificate we show; nil
-	// means no TLS. Without a ServerName, the dialled host is verified.
+	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
 	TLS *tls.Config
-	// Via maps announced addresses to those to dial instead. They come from
-	// Distance.Via, or from the user. Nil means none.
+	// Via maps announced addresses to those to dial instead (proxies or NAT).
 	Via map[string]string
 	// SentinelUsername and SentinelPassword are for the Sentinels. Both are ""
 	// if the Sentinels need none.
@@ -155,7 +143,7 @@ type Redis struct {
 
 // Node is one server.
 type Node struct {
-	Name string // primary, replica-1, sentinel-1, ledger, independent-1, etcd-1, zookeeper-1
+	Name string // primary, replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind Kind
 	// Service is the node's lock service; nil for Redis and the ledger.
 	Service *Service `json:"-"`
@@ -169,14 +157,13 @@ type Node struct {
 type Kind string
 
 const (
-	KindRedis    Kind = "redis" // replicated and independent servers
+	KindRedis    Kind = "redis" // primaries, replicas and Redlock nodes
 	KindSentinel Kind = "sentinel"
 	KindLedger   Kind = "ledger"
 )
 
-// Faults breaks single nodes, which it knows by Name. An error names the node.
-// It is an error to name an unknown node, or to pause or kill one that is not
-// running.
+// Faults injects faults into nodes, identified by Node.Name. All methods but Restart fail
+// if the node is not running.
 type Faults interface {
 	// Pause stops a node as SIGSTOP does. Its connections stay open, and data
 	// sent to it waits in its socket buffers.
@@ -185,13 +172,11 @@ type Faults interface {
 	Resume(node string) error
 	// Terminate asks a node to shut down, as SIGTERM does, and returns at once.
 	Terminate(node string) error
-	// Kill ends a node like a crash, and returns when it is gone.
+	// Kill sends SIGKILL and waits for the node to exit.
 	Kill(node string) error
-	// Restart starts a killed node again, at its old address and with the data
-	// that is left on its disk. It returns once the node answers, with the
-	// node's new PID; Stack.Nodes keeps the old one. A lock service's server
-	// answers only with a majority, so if a majority is down, restart its
-	// servers in parallel.
+	// Restart starts a killed node at its old address, with the data on its disk, and waits
+	// until it is ready. The result has the new PID; Stack.Nodes keeps the old one. Ensemble
+	// members need a quorum to be ready, so restart them concurrently.
 	Restart(ctx context.Context, node string) (Node, error)
 }
 

@@ -3,16 +3,16 @@
 # systems have no etcd package, or an old one.
 set -eu
 
-folder=${XDG_CACHE_HOME:-$HOME/.cache}/lockcost/bin
+dir=${XDG_CACHE_HOME:-$HOME/.cache}/lockcost/bin
 version=$(go list -m -f '{{.Version}}' go.etcd.io/etcd/server/v3)
-etcd=$folder/etcd-$version
+etcd=$dir/etcd-$version
 [ ! -x "$etcd" ] || exit 0
 
-mkdir -p "$folder"
+mkdir -p "$dir"
 echo "Building etcd $version, once: up to some minutes" >&2
 # Build under another name first, because somebody else may build it at the same
 # time.
-unfinished=$folder/unfinished-etcd-$$
+unfinished=$dir/unfinished-etcd-$$
 trap 'rm -f "$unfinished"' EXIT
 trap 'exit 129' HUP
 trap 'exit 130' INT

@@ -10,14 +10,14 @@ import (
 // Server describes a node and those of its settings that affect a lock's cost
 // or safety.
 type Server struct {
-	Name    string // of the node: primary, replica-1, sentinel-1, ledger, independent-1, etcd-1, zookeeper-1
+	Name    string // of the node: primary, replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind    string // Redis, Valkey, Sentinel, MariaDB, MySQL, etcd, ZooKeeper
 	Version string
 	Address string // host:port
 	// Settings has the server's own names and values. Settings that the server
 	// lacks or hides are left out.
 	//
-	// lockcost adds some: fsync (yes or no) tells whether a lock service that
+	// lockcost adds some: fsync (yes or no) reports whether a lock service that
 	// lockcost started syncs its log. datadir_filesystem is where a server on
 	// this machine keeps its data (see Filesystem); a Redis has it only with an
 	// append-only file.
@@ -34,7 +34,7 @@ var (
 
 // Inspect asks every node of a stack for its version and settings. It changes
 // nothing. The error names a node that does not answer. A server that forbids
-// CONFIG is no error.
+// CONFIG is not an error.
 func Inspect(ctx context.Context, s *Stack) ([]Server, error) {
 	var servers []Server
 	for _, n := range s.Nodes {

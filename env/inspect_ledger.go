@@ -28,7 +28,8 @@ func inspectLedger(ctx context.Context, dsn string, n Node) (v Server, err error
 	if strings.Contains(v.Version, "MariaDB") {
 		v.Kind = "MariaDB"
 	}
-	v.Settings, err = QueryMap(ctx, db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+strings.Join(ledgerSettings, "','")+"')")
+	v.Settings, err = QueryMap(ctx, db, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+
+		strings.Join(ledgerSettings, "','")+"')")
 	if err != nil {
 		return v, err
 	}
@@ -39,12 +40,12 @@ func inspectLedger(ctx context.Context, dsn string, n Node) (v Server, err error
 	return v, nil
 }
 
-// Filesystem names the file system of one of the node's folders; "" if unknown.
+// Filesystem names the file system of one of the node's directories; "" if unknown.
 func (n Node) Filesystem(dir string) string {
 	switch {
 	case n.PID == 0 || dir == "": // perhaps on another machine
 		return ""
-	case n.Container != "": // a container has its own folders
+	case n.Container != "": // a container has its own directories
 		return Filesystem(filepath.Join("/proc", strconv.Itoa(n.PID), "root", dir))
 	}
 	return Filesystem(dir)

@@ -13,7 +13,7 @@ import (
 // its log only if we started it.
 func inspectService(ctx context.Context, s *Stack, n Node) (Server, error) {
 	if n.Service == nil {
-		return Server{}, fmt.Errorf("kind %q is not known", n.Kind)
+		return Server{}, fmt.Errorf("unknown kind %q", n.Kind)
 	}
 	v := Server{Kind: n.Service.Title, Settings: map[string]string{}}
 	version, settings, err := n.Service.Inspect(ctx, s, n)
@@ -41,9 +41,8 @@ func (v *Server) set(name, value string) {
 	}
 }
 
-// OpenFileDir finds a file that the node's process has open and whose path has
-// this ending, and returns its folder. It is "" if there is none or it cannot
-// be known.
+// OpenFileDir returns the directory of a file with the given suffix that the node's
+// process has open, or "" if none is found.
 func (n Node) OpenFileDir(suffix string) string {
 	if n.PID == 0 {
 		return ""

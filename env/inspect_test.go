@@ -16,7 +16,8 @@ func TestInspect(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string]map[string]string{
-		"primary":   {"appendonly": "no", "repl-diskless-sync-delay": "0", "min-replicas-to-write": "0", "maxmemory-policy": "noeviction"},
+		"primary": {"appendonly": "no", "repl-diskless-sync-delay": "0", "min-replicas-to-write": "0",
+			"maxmemory-policy": "noeviction"},
 		"replica-1": {"appendonly": "no", "appendfsync": "everysec"},
 		"sentinel-1": {
 			"down-after-milliseconds": "5000", "failover-timeout": "60000", "quorum": "1",
@@ -40,7 +41,8 @@ func TestInspect(t *testing.T) {
 		t.Errorf("the primary's save is %q, not its default", save)
 	}
 	ledger := servers[len(servers)-1]
-	if ledger.Kind != "MariaDB" || ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
+	if ledger.Kind != "MariaDB" ||
+		ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
 		t.Errorf("ledger: %+v", ledger)
 	}
 }

@@ -5,83 +5,66 @@ import (
 	"time"
 )
 
-// Network has links between nodes that can be broken: from each replica to the
-// primary, from the Sentinels to the primary, to each member of etcd from its
-// peers, and from each of two clients to every server except the Sentinels and
-// the ledger. ZooKeeper's servers reach each other without a link, because they
-// announce their own addresses.
+// Network injects network faults through proxies. There is a route from each replica to
+// its primary, from the Sentinels to the primary, to each etcd member from its peers, and
+// from each of the Clients to every lock server. ZooKeeper peers connect directly, because
+// they announce their own addresses.
 //
-// A link always leads to the same server, even after a failover. A replica that
-// Sentinel sends to another primary follows it without a link. An old primary
-// that comes back becomes a replica, which the Sentinels reach and know by
-// their link.
+// A route keeps its upstream after a failover. A replica that Sentinel points to a new
+// primary connects to it directly.
 type Network interface {
-	// Set changes the state of one way at once, for open and new connections.
-	// If the new state no longer holds data back, held data is passed on, or
-	// discarded if the way is cut. An error names the way. It fails for an
-	// unknown way, an impossible state, and links that have ended.
+	// Set changes the state of a route immediately, for open and new connections. Data that is
+	// no longer held is delivered, or discarded if the route is cut.
 	Set(ctx context.Context, w Route, s RouteState) error
-	// Heal puts every way back to the zero state.
+	// Heal resets all routes to the zero state.
 	Heal(ctx context.Context) error
-	// Redis returns how a client reaches the Redis servers through its own
-	// links: the stack's Redis with a Via for every address that a server is
-	// known by or announces. Sentinels are reached without a link. A client
-	// that is not in Clients gets no links at all.
+	// Redis returns the stack's Redis with a Via that sends one of the Clients through its own
+	// proxies. Sentinels are always dialed directly.
 	Redis(client string) Redis
-	// Address returns where a client reaches a node through its own link. It is
-	// "" if the client is not in Clients, or if the node is a Sentinel or the
-	// ledger.
+	// Address returns the address of a client's proxy to a node, or "" if there is no such
+	// route.
 	Address(client, node string) string
-	// Check tells whether every replica still reaches the primary through its
-	// link, whatever the state of the link. Its error names a replica that goes
-	// around its link or is no replica any more. Sentinel sends a replica
-	// around its link if it has seen an unexpected address for the length of
-	// failover-timeout (+fix-slave-config).
+	// Check returns an error if a replica bypasses its proxy or is no longer a replica,
+	// regardless of the route's state. See Spec.FailoverTimeout.
 	Check(ctx context.Context) error
 }
 
-// Route is a link: who connects, and to which node.
+// Route identifies a proxy by the side that dials and the node that it dials.
 type Route struct {
-	From string // replica-1 and so on, Sentinels, Peers, or one of the Clients
-	To   string // primary; for Peers a member of etcd; for a client any node with a link
+	From string // a replica's name, Sentinels, Peers, or one of the Clients
+	To   string // a node's name
 }
 
-// Peers as From means all other members of To's cluster. A member also answers
-// its peers on connections that it opened itself. So the way to a member holds
-// back only what arrives on connections from its peers, and its replies on
-// them.
+// Peers as From stands for all other members of To's ensemble. The route does not affect
+// connections that To itself has opened.
 const Peers = "peers"
 
 // Sentinels as From means all Sentinels together.
 const Sentinels = "sentinels"
 
-// Clients are the clients with their own links.
+// Clients names the clients that have their own proxies.
 var Clients = [2]string{"first", "second"}
 
-// RouteState is what a link does to the data. The zero state passes everything on
-// at once.
+// RouteState is the fault that a proxy injects. The zero value forwards everything
+// immediately.
 type RouteState struct {
-	// Delay is how long each chunk is held back, in each direction. A change
-	// applies at once to chunks on their way.
+	// Delay is added in each direction. A change also applies to data in flight.
 	Delay time.Duration
-	// HoldRequests and HoldReplies are black holes: nothing passes from the
-	// connecting side, or to it. Held data stays in the link or in the sockets'
-	// buffers. When these are full, the sender has to wait. When the hole is
-	// closed, the held data arrives first and the end of the connection after
-	// it, as if TCP had sent it again. If both sides are gone, the connection
-	// is closed and its data is discarded.
+	// HoldRequests and HoldReplies blackhole the upstream and the downstream direction. Data
+	// is buffered, with backpressure, and delivered in order when the hold ends, as after a
+	// TCP retransmission. It is discarded if both sides have closed by then.
 	//
-	// New connections seem to succeed. With HoldRequests, the link connects to
-	// the server only when the hole is closed, if the client is still there.
+	// New connections are accepted, but with HoldRequests the upstream is dialed only when the
+	// hold ends.
 	HoldRequests, HoldReplies bool
 	// HoldFrom holds back a connection's requests as HoldRequests does, but only
 	// from the first chunk that contains this text, such as "COMMIT". Text that
 	// is split over two chunks is not found.
 	HoldFrom string
-	// Cut resets (RST) both sides of every open and new connection, and
-	// discards the data on its way. It overrides all other fields.
+	// Cut resets (RST) all open and new connections and discards data in flight. It overrides
+	// the other fields.
 	Cut bool
-	// BytesPerS limits each direction of a connection; 0 means no limit. The
-	// data passes in pieces of 10 ms.
+	// BytesPerS limits the bandwidth of each connection and direction, in 10 ms steps. 0 means
+	// unlimited.
 	BytesPerS int64
 }

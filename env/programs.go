@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// MissingError tells that a server's program is not installed.
+// MissingError means that a server's program is not installed.
 type MissingError struct {
 	Program string // redis-server, mariadbd, etcd, java, zookeeper.jar
 	Package string // the Debian package that has it
@@ -22,7 +22,7 @@ func (e *MissingError) Error() string {
 var serverDirs = []string{"/usr/sbin", "/usr/local/sbin", "/usr/libexec", "/opt/homebrew/bin", "/usr/local/bin"}
 
 // FindProgram returns the path of an installed program. It looks on the PATH
-// first, then in the given folders, then in serverDirs. The error is a
+// first, then in the given directories, then in serverDirs. The error is a
 // *MissingError.
 func FindProgram(program, pkg string, dirs ...string) (string, error) {
 	candidates := []string{program}

@@ -2,7 +2,7 @@ package env
 
 import "strconv"
 
-// Counter names something that a server uses or does.
+// Counter names a server's resource usage counter.
 type Counter string
 
 const (
@@ -30,15 +30,14 @@ func NewReading() Reading {
 	return Reading{Values: map[Counter]float64{}, Unknown: map[Counter]string{}}
 }
 
-// Parse stores a counter as the server reports it. If text is no number, the
-// server does not count it.
+// Parse stores a counter, or marks it unknown if text is not a number.
 func (r Reading) Parse(c Counter, text string) {
 	if v, err := strconv.ParseFloat(text, 64); err == nil {
 		r.Values[c] = v
 		return
 	}
-	r.Unknown[c] = "this server does not count it"
+	r.Unknown[c] = "not reported by this server"
 }
 
 // NoCPU says why a server's processor time is unknown.
-const NoCPU = "the server does not tell, and is no process of this machine's that lockcost started"
+const NoCPU = "not reported by the server, which is not a local child process"

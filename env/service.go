@@ -12,21 +12,20 @@ import (
 	"time"
 )
 
-// Service describes a lock service to everybody who starts, reaches, inspects
-// or measures its servers. It is passed in with the Spec. env itself knows only
-// Redis, Sentinel and the ledger by name.
+// Service describes how to start, reach and inspect the servers of a lock service. Only
+// Redis, Sentinel and the ledger are built in.
 type Service struct {
 	Name     string // prefix of its servers' names, which are numbered from 1, and of its flags: etcd
-	Title    string // as people write it: ZooKeeper
+	Title    string // display name: ZooKeeper
 	Port     string // default port of an address without one
-	MaxNodes int    // most servers in a stack; odd, because a majority decides
+	MaxNodes int    // maximum ensemble size; odd
 
 	// Scheme and Secure are the URL schemes of an address with a user, without
 	// and with TLS: http, https. "" if the service has no such addresses.
 	Scheme, TLSScheme string
 
-	// PeerPorts is how many ports a server has for the other servers. With
-	// PeerProxy, the other servers can reach the first peer port through a link.
+	// PeerPorts is the number of ports for traffic between members. PeerProxy allows a proxy
+	// in front of the first.
 	PeerPorts int
 	PeerProxy bool
 
@@ -35,25 +34,24 @@ type Service struct {
 	// installed.
 	Program   func() (string, error)
 	Arguments []string
-	// Script starts a server that needs more than one command. sh runs it with
-	// the path of the configuration and the number of the server.
-	// $LOCKCOST_TEXT has the text of the configuration. The script ends by
-	// becoming the server, or with status 96 after naming the missing program.
+	// Script, if set, is run by sh with the configuration's path and the server's number as
+	// arguments and its contents in ConfigVariable. It must exec the server, or print the name
+	// of a missing program and exit with status 96.
 	Script string
 	// Unprivileged servers refuse to run as root.
 	Unprivileged bool
-	// QuitSignal is the signal on which a server ends at once and removes its shared
+	// QuitSignal is the signal on which a server exits at once and removes its shared
 	// memory, which would stay after SIGKILL. 0 if it has none.
 	QuitSignal syscall.Signal
 
 	Image  string // default for containers; it has the program on its PATH, or what Script needs
 	Volume string // where that image keeps its data
 
-	// To measure round trips, Greeting is sent once on each new connection, and
-	// Question again and again. The server must reply shortly to each.
+	// To measure the RTT, Handshake is sent once per connection and Ping repeatedly. Each must
+	// get a short reply.
 	Handshake, Ping []byte
 
-	// User logs in with the cluster's secret as password; "" if no login is
+	// User logs in with the ensemble's secret as password; "" if no login is
 	// needed.
 	User string
 
@@ -61,12 +59,12 @@ type Service struct {
 	Config func(v Instance, c Ensemble) string
 	// Ready checks that a server serves and is the one we started.
 	Ready func(ctx context.Context, v Instance, c Ensemble) error
-	// Status asks a server for its role in the cluster. It works without a
+	// Status asks a server for its role in the ensemble. It works without a
 	// majority, but returns ErrNoLeader if the server knows no leader.
 	Status func(ctx context.Context, at Access, addr string) (Member, error)
 	// Health checks that a server executes requests that need a majority.
 	Health func(ctx context.Context, at Access, addr string) error
-	// Hints maps parts of error messages to what the user can try.
+	// Hints maps substrings of error messages to suggested fixes.
 	Hints map[string]string
 	// Inspect returns a server's version and the settings that decide what a
 	// lock costs.
@@ -81,9 +79,8 @@ func (s *Service) Variable(suffix string) string {
 	return "LOCKCOST_" + strings.ToUpper(s.Name) + suffix
 }
 
-// ConfigVariable is the environment variable with the text of the configuration,
-// for a Script. As an argument, the text would show its passwords to every user
-// of the machine.
+// ConfigVariable names the environment variable that passes the configuration to a Script.
+// An argument would expose passwords in ps.
 const ConfigVariable = "LOCKCOST_TEXT"
 
 // Instance has a server's addresses and files.
@@ -92,26 +89,26 @@ type Instance struct {
 	Number int    // from 1
 	Addr   string // host:port for clients
 	// Peers are its addresses for the other servers. They reach the first one
-	// at Via, which may be a link.
+	// at Via, which may be a proxy.
 	Peers []string
 	Via   string
-	Dir   string // its own
-	File  string // its configuration
+	Dir   string // data directory
+	File  string // configuration file
 }
 
 // Ensemble is the servers of one service that are started together.
 type Ensemble struct {
 	Servers []Instance
-	Secret  string // random; identifies the cluster
+	Secret  string // random; identifies the ensemble
 	// Durability and MinSession are as in the Spec.
 	Durability Durability
 	MinSession time.Duration
 }
 
-// Member is a server's role in its cluster.
+// Member is a server's role in its ensemble.
 type Member struct {
-	Ensemble   string // identifies the cluster; "" if the server does not say
-	Standalone bool   // it is in no cluster
+	Ensemble   string // identifies the ensemble; "" if the server does not say
+	Standalone bool   // it is in no ensemble
 	Leader     bool
 	Epoch      uint64 // grows with each new leader; 0 if the server does not say
 }
@@ -159,6 +156,6 @@ func (s Services) merge(o Services) Services {
 	return merged
 }
 
-// ErrNoLeader is returned by Look if a server runs but knows no leader, because
+// ErrNoLeader is returned by Status if a server runs but knows no leader, because
 // there is no majority.
-var ErrNoLeader = errors.New("it knows of no leader")
+var ErrNoLeader = errors.New("no leader")

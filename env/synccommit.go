@@ -9,18 +9,16 @@ import (
 	"time"
 )
 
-// SyncCommit alternates some 50 commits that wait for the disk with as many
-// that do not.
+// SyncCommit alternates synced and unsynced commits.
 const (
 	maxSyncSamples = 50
 	minSyncSamples = 15                     // enough if the disk is busy
-	syncBudget     = 400 * time.Millisecond // after this, no turn begins beyond minSyncSamples
+	syncBudget     = 400 * time.Millisecond // stop early once minSyncSamples is reached
 )
 
-// SyncCommit measures how much longer a commit takes (median) if the ledger
-// waits for its disk. It is 0 for a ledger that always waits, or if other load
-// hides the difference. lockcost must
-// have started the ledger, because its settings change during the measurement.
+// SyncCommit measures the median latency that fsync would add to a commit. It returns 0 if
+// the ledger already syncs, or if noise hides the difference. It changes global settings,
+// so use it only on an owned ledger.
 func SyncCommit(ctx context.Context, dsn string) (cost time.Duration, err error) {
 	db, err := OpenLedger(dsn)
 	if err != nil {
@@ -29,14 +27,16 @@ func SyncCommit(ctx context.Context, dsn string) (cost time.Duration, err error)
 	defer db.Close()
 	db.SetMaxOpenConns(1)
 	var flush, binlog int
-	if err := db.QueryRowContext(ctx, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit, @@GLOBAL.sync_binlog").Scan(&flush, &binlog); err != nil {
+	if err := db.QueryRowContext(ctx, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit, @@GLOBAL.sync_binlog").Scan(&flush,
+		&binlog); err != nil {
 		return 0, err
 	}
 	if flush == 1 {
 		return 0, nil
 	}
 	const table = "lockcost_sync"
-	if err := execute(ctx, db, "CREATE TABLE "+table+" (n INT) ENGINE=InnoDB", "INSERT INTO "+table+" VALUES (0)"); err != nil {
+	if err := execute(ctx, db, "CREATE TABLE "+table+" (n INT) ENGINE=InnoDB",
+		"INSERT INTO "+table+" VALUES (0)"); err != nil {
 		return 0, err
 	}
 	defer func() {
@@ -52,8 +52,10 @@ func SyncCommit(ctx context.Context, dsn string) (cost time.Duration, err error)
 		*times = append(*times, time.Since(start))
 		return err
 	}
-	for end := time.Now().Add(syncBudget); len(synced) < minSyncSamples || len(synced) < maxSyncSamples && time.Now().Before(end); {
-		if err := errors.Join(commit(syncSettings(1, 1), &synced), commit(syncSettings(flush, binlog), &unsynced)); err != nil {
+	for end := time.Now().Add(syncBudget); len(synced) < minSyncSamples || len(synced) < maxSyncSamples &&
+		time.Now().Before(end); {
+		if err := errors.Join(commit(syncSettings(1, 1), &synced),
+			commit(syncSettings(flush, binlog), &unsynced)); err != nil {
 			return 0, err
 		}
 	}

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Unpacks programs of another suite into a folder without installing them:
+# Unpacks programs of another suite into a directory without installing them:
 #
 #	unpack.sh DIR SUITE[,SUITE...] PACKAGE...
 #
 # The packages and the libraries they need, down to libc, come from the first
-# SUITE that the system's apt mirror has. apt works in a folder of its own and
+# SUITE that the system's apt mirror has. apt works in a directory of its own and
 # leaves the system unchanged. DIR/bin/NAME starts the program NAME with these
 # libraries and their own dynamic loader, so that the suite may be newer than
 # the system. If DIR exists, nothing is done. DIR appears only when it is
@@ -23,7 +23,7 @@ for program in apt-get apt-cache dpkg-deb; do
 done
 mkdir -p "$(dirname "$dir")"
 dir=$(cd "$(dirname "$dir")" && pwd)/$(basename "$dir")
-# After a SIGKILL a partial folder stays beside DIR. It is removed an hour
+# After a SIGKILL a partial directory stays beside DIR. It is removed an hour
 # later.
 find "$(dirname "$dir")" -maxdepth 1 -name "$(basename "$dir").partial.*" -mmin +60 -exec rm -rf {} +
 work=$(mktemp -d "$dir.partial.XXXXXX")

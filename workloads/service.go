@@ -101,7 +101,7 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 			d.Disk = d.Memory
 		}
 	case p.service == RedlockNodes: // the quorum counts nodes that are down too
-		d = majority(withRole(servers, "independent"), s.Nodes[RedlockNodes.Name])
+		d = majority(withRole(servers, "redlock"), s.Nodes[RedlockNodes.Name])
 	default:
 		d = majority(withRole(servers, p.service.Name), 0)
 	}

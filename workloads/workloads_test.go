@@ -116,7 +116,7 @@ func TestPath_Durability(t *testing.T) {
 		for _, name := range []string{"etcd-1", "etcd-2", "etcd-3", "zookeeper-1", "zookeeper-2", "zookeeper-3"} {
 			all = append(all, env.Server{Name: name, Settings: quorum})
 		}
-		for _, name := range []string{"independent-1", "independent-2", "independent-3", "independent-4", "independent-5"} {
+		for _, name := range []string{"redlock-1", "redlock-2", "redlock-3", "redlock-4", "redlock-5"} {
 			all = append(all, env.Server{Name: name, Settings: redis})
 		}
 		return all

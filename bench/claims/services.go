@@ -21,7 +21,8 @@ import (
 var majority = Claim{
 	ID:        "majority",
 	Statement: "ZooKeeper and etcd stop without a majority.",
-	Method: "Of three nodes two are killed, and locks are asked for meanwhile, one after the other; then one is started again, and it is asked until a " +
+	Method: "Of three nodes two are killed, and locks are asked for meanwhile, one after the other; " +
+		"then one is started again, and it is asked until a " +
 		"lock is granted.",
 	Needs:      []Need{Etcd, ZooKeeper},
 	Estimate:   14 * time.Second,
@@ -72,7 +73,8 @@ func loseMajorities(ctx context.Context, l *runner) (all list[lostMajority], err
 }
 
 // killTwo kills two of a service's three nodes, and restarts one of them.
-func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.Locker, watch func(step string)) (m lostMajority, err error) {
+func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.Locker,
+	watch func(step string)) (m lostMajority, err error) {
 	m.Service = label
 	attempts := 0
 	attempt := func() (granted bool, took time.Duration) {
@@ -166,8 +168,10 @@ func judgeMajorities(all list[lostMajority]) Judgment {
 var redlock = Claim{
 	ID:        "redlock",
 	Statement: "Redlock lowers the probability of loss, it does not remove it.",
-	Method: "Locks on five independent servers without persistence. One, two or three of these are killed and come back empty, or lose the locks as if their " +
-		"clocks had jumped (PEXPIRE to 1 ms); or one is restarted after only three had granted. Then a second client asks. The same for plain SETNX and its one server.",
+	Method: "Locks on five independent servers without persistence. One, two or three of these are killed and come back " +
+		"empty, or lose the locks as if their " +
+		"clocks had jumped (PEXPIRE to 1 ms); or one is restarted after only three had granted. Then a second client asks. " +
+		"The same for plain SETNX and its one server.",
 	Needs:      []Need{RedlockNodes},
 	Estimate:   time.Second,
 	experiment: newExperiment(withStack(env.Spec{RedlockNodes: 5}, breakRedlock), judgeRedlock),
@@ -223,7 +227,7 @@ func (r *redlockLoss) measure(ctx context.Context, stack *env.Stack, keys []stri
 	defer first.Close()
 	var absent []string
 	if r.Fault == faultBareQuorum {
-		absent = []string{"independent-4", "independent-5"}
+		absent = []string{"redlock-4", "redlock-5"}
 	}
 	err = whileDown(ctx, stack.Faults, absent, func() (err error) {
 		r.Locks, err = acquireAll(ctx, first, keys)
@@ -257,7 +261,7 @@ func (r *redlockLoss) inject(ctx context.Context, stack *env.Stack, keys []strin
 		}
 		return sleep(ctx, 20*time.Millisecond)
 	}
-	nodes := []string{"independent-1", "independent-2", "independent-3"}[:r.Nodes]
+	nodes := []string{"redlock-1", "redlock-2", "redlock-3"}[:r.Nodes]
 	if r.Path == "setnx" {
 		nodes = []string{"primary"}
 	}
@@ -309,7 +313,8 @@ func (r redlockLoss) String() string {
 	if r.Nodes == 1 {
 		servers = "server"
 	}
-	return fmt.Sprintf("%s, %d %s %s: %d of %d locks granted twice", r.Path, r.Nodes, servers, r.Fault, r.DoubleGrants, r.Locks)
+	return fmt.Sprintf("%s, %d %s %s: %d of %d locks granted twice",
+		r.Path, r.Nodes, servers, r.Fault, r.DoubleGrants, r.Locks)
 }
 
 // judgeRedlock compares Redlock with SETNX, whose only server loses every lock.

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	lostNode         = named("independent-3")
-	unreachableNodes = named("independent-4", "independent-5") // the first client cannot reach them in node-empty
+	lostNode         = named("redlock-3")
+	unreachableNodes = named("redlock-4", "redlock-5") // the first client cannot reach them in node-empty
 )
 
 // requireBareMajority checks that the first client holds locks, and that none is on

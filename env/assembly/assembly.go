@@ -1,10 +1,9 @@
-// Package assembly builds a stack from single servers. It knows which command
-// runs each server, in which order to start them, when they are ready, and how
-// to put links between them. Each provider brings a Host, which runs the
-// commands as processes or in containers.
+// Package assembly builds a stack from individual servers: their commands and
+// configuration, startup order, readiness checks, and the proxies between them. A provider
+// supplies a Host that runs the commands as processes or containers.
 //
-// The servers keep their defaults, above all their durability. We change only
-// settings that make them private or ready sooner, and the code says why.
+// Servers keep their default settings, durability in particular, except where a comment
+// explains why not.
 package assembly
 
 import (
@@ -15,39 +14,37 @@ import (
 	"lockcost/env"
 )
 
-// ErrPortInUse means that another program has taken a server's port. The stack
-// is then started again on other ports.
-var ErrPortInUse = errors.New("port taken")
+// ErrPortInUse means that another program bound a server's port first. Start retries with
+// different ports.
+var ErrPortInUse = errors.New("port in use")
 
 // Host runs the servers of one stack.
 type Host interface {
-	// Prepare sets a server's folder and file. It starts nothing. It is called
-	// for one server at a time. service is nil for Redis, Sentinels and the
-	// ledger.
+	// Prepare sets the instance's Dir and File and returns a Runner that has not started yet.
+	// It is never called concurrently. service is nil for Redis, Sentinel and the ledger.
 	Prepare(at *env.Instance, kind env.Kind, service *env.Service) (Runner, error)
-	// Close removes what is left of the servers, after they have ended.
+	// Close cleans up after the servers have exited.
 	Close() error
 }
 
-// Runner is the process or the container of one server.
+// Runner runs one server as a process or a container.
 type Runner interface {
-	// Start starts the server's Command, for the first time or again. A server
-	// that is started again keeps the data on its disk. text is what Command
-	// needs. Start does not wait until the server answers. It wraps
-	// ErrPortInUse if that is why it failed.
+	// Start starts or restarts the server's Command with the given configuration. Data on disk
+	// survives a restart. Start does not wait for readiness. The error wraps ErrPortInUse if
+	// the port could not be bound.
 	Start(ctx context.Context, text string) (*Process, error)
-	// Log returns the end of the server's log; "" if there is none.
+	// Log returns the tail of the server's log, if any.
 	Log() string
 }
 
-// Process is one run of a server.
+// Process is a started server.
 type Process struct {
-	PID       int             // 0 if it is no process of this machine
-	Container string          // the id of its container; "" for none
-	Exited    <-chan struct{} // closed when it has ended
-	// ExitReason says how it has ended: redis-server ended: exit status 1.
+	PID       int             // 0 if it does not run on this machine
+	Container string          // container ID, if any
+	Exited    <-chan struct{} // closed on exit
+	// ExitReason describes the exit, for example "exited: exit status 1".
 	ExitReason func() string
-	// Signal sends SIGSTOP, SIGCONT or SIGKILL to the server and its child
-	// processes. A process can get any other signal too.
+	// Signal signals the server and its children. Containers support only SIGSTOP, SIGCONT,
+	// SIGTERM and SIGKILL.
 	Signal func(syscall.Signal) error
 }

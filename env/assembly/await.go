@@ -9,14 +9,13 @@ import (
 
 const pollInterval = 10 * time.Millisecond
 
-// probe returns nil if a server is ready, otherwise what is still missing.
+// A probe returns nil if a server is ready, or else the reason why it is not.
 type probe func(context.Context) error
 
-// await polls until ready returns nil. It fails if the server ends first. If
-// ctx ends first, the error says what was still missing.
+// await polls until ready returns nil. It fails if the server exits, or with the last
+// probe error if ctx is done.
 func (srv *server) await(ctx context.Context, ready probe) error {
-	// If our server ends, stop the probe: it may be waiting for another program
-	// that took the port.
+	// Cancel the probe on exit: it may be blocked on another program that bound the port.
 	probeCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	exited := srv.process().Exited
@@ -35,7 +34,7 @@ func (srv *server) await(ctx context.Context, ready probe) error {
 		if err == nil {
 			return nil
 		}
-		// A cancelled probe says nothing about the server.
+		// A canceled probe says nothing about the server.
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
@@ -49,7 +48,6 @@ func (srv *server) await(ctx context.Context, ready probe) error {
 	}
 }
 
-// notReady returns the error for a server that was not ready before ctx ended.
 func (srv *server) notReady(ctx context.Context, last error) error {
 	cause := context.Cause(ctx)
 	if exited := (*exitError)(nil); errors.As(cause, &exited) {

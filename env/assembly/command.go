@@ -9,7 +9,7 @@ import (
 	"lockcost/env"
 )
 
-// The scripts find the server's program and become the server.
+// The scripts locate the server's executable and exec it.
 //
 //go:embed redis.sh
 var redisScript string
@@ -17,18 +17,17 @@ var redisScript string
 //go:embed ledger.sh
 var ledgerScript string
 
-// MaxConnections is enough for the most workers that a run has at 1000/s. The
-// ledger's default of 151 is not.
+// MaxConnections is the ledger's connection limit. The default of 151 is too low for the
+// workers of a run at 1000/s.
 const MaxConnections = 2000
 
-// ProgramVariable is the environment variable with the program that the scripts
-// of Redis and the ledger run. Without it they look for one.
+// ProgramVariable names the environment variable that tells the Redis and ledger scripts
+// which executable to run. If it is unset, they search the PATH.
 const ProgramVariable = "LOCKCOST_PROGRAM"
 
-// Command returns the command that runs a server. The server's text is its
-// configuration or, for a ledger, its first SQL. A script expects the text in
-// env.ConfigVariable. A service without a script expects it in at.File, and the
-// command then begins with the service's name.
+// Command returns the command line of a server. Scripts read the configuration (for a
+// ledger, its init SQL) from env.ConfigVariable. A service without a script reads
+// inst.File, and its command starts with the service's name.
 func Command(inst env.Instance, kind env.Kind, service *env.Service) []string {
 	shell := func(script string, args ...string) []string {
 		return append([]string{"/bin/sh", "-c", script, "lockcost"}, args...)

@@ -2,7 +2,7 @@ package assembly
 
 import "lockcost/env"
 
-// describe returns the stack as its users see it.
+// describe returns the public view of the stack.
 func (b *builder) describe() *env.Stack {
 	d := &env.Stack{
 		Owned:  true,
@@ -44,12 +44,11 @@ func (b *builder) redis() env.Redis {
 		r.MasterName = masterName
 	}
 	if b.network != nil && len(b.sentinels) > 0 {
-		r.Via = map[string]string{b.primaryAddrFor(env.Sentinels): b.primary.Addr} // the Sentinels announce their link's address
+		r.Via = map[string]string{b.primaryAddrFor(env.Sentinels): b.primary.Addr} // Sentinels announce their proxy
 	}
 	return r
 }
 
-// addrs returns the addresses that the driver uses; nil for no servers.
 func addrs(servers []*server) []string {
 	var list []string
 	for _, srv := range servers {

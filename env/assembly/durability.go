@@ -2,8 +2,7 @@ package assembly
 
 import "lockcost/env"
 
-// redisDurability returns the lines of a Redis configuration for a durability.
-// By default Redis has no append-only file.
+// redisDurability returns the configuration directives for d.
 func redisDurability(d env.Durability) string {
 	switch d {
 	case env.Strict:
@@ -14,8 +13,8 @@ func redisDurability(d env.Durability) string {
 	return ""
 }
 
-// ledgerDurability returns the statements that set the ledger's durability
-// until it ends.
+// ledgerDurability returns the statements that set the ledger's durability. They do not
+// survive a restart.
 func ledgerDurability(spec env.Spec) []string {
 	switch {
 	case spec.Durability == env.Strict:

@@ -21,16 +21,15 @@ func (b *builder) startLedger(ctx context.Context) error {
 	}
 	password := randomHex(16)
 	b.ledgerDSN = ledgerConfig(b.ledger.Addr, password).FormatDSN()
-	// These settings are made after every start, before the server counts as
-	// ready. The last one makes it count commits, which env/usage reads.
+	// The settings are reapplied after every restart. The last one enables the commit counter
+	// that env/usage reads.
 	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
 	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN, settings...) }
 	return b.launch(ctx, b.ledger, initSQL(password))
 }
 
-// initSQL returns SQL that creates the database and its user. The user connects
-// over TCP and may do everything, because some faults are injected with SQL.
-// Each statement is on one line, as an init file needs it.
+// initSQL creates the database and its user, who needs all privileges for fault injection.
+// --init-file requires one statement per line.
 func initSQL(password string) string {
 	return fmt.Sprintf(`CREATE DATABASE %[1]s;
 CREATE USER '%[1]s'@'%%' IDENTIFIED BY '%[2]s';
@@ -48,8 +47,7 @@ func ledgerConfig(addr, password string) *mysql.Config {
 // errUnknownVariable matches ER_UNKNOWN_SYSTEM_VARIABLE.
 var errUnknownVariable = &mysql.MySQLError{Number: 1193}
 
-// ping checks that the ledger accepts its user and answers, and then runs the
-// statements.
+// ping logs in to the ledger and executes the statements.
 func ping(ctx context.Context, dsn string, statements ...string) error {
 	db, err := env.OpenLedger(dsn)
 	if err != nil {
@@ -74,6 +72,6 @@ func ping(ctx context.Context, dsn string, statements ...string) error {
 // randomHex returns n random bytes in hexadecimal.
 func randomHex(n int) string {
 	b := make([]byte, n)
-	rand.Read(b) // never fails: it would end the program
+	rand.Read(b) // never returns an error
 	return hex.EncodeToString(b)
 }

@@ -1,8 +1,8 @@
-# Runs MariaDB or MySQL with its data in a folder: FOLDER OPTION...
+# Runs MariaDB or MySQL with its data in a directory: DIR OPTION...
 # The first start creates the system tables, removes accounts without a
 # password, and runs the SQL in $LOCKCOST_TEXT.
 set -eu
-folder=$1
+dir=$1
 shift
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/usr/libexec
 server=${LOCKCOST_PROGRAM:-$(command -v mariadbd || command -v mysqld)} || {
@@ -11,8 +11,8 @@ server=${LOCKCOST_PROGRAM:-$(command -v mariadbd || command -v mysqld)} || {
 }
 # The socket's path is relative to the datadir, because a full path may be too
 # long for a socket.
-set -- --no-defaults --user="$(id -un)" --datadir="$folder/data" --tmpdir="$folder/tmp" \
-	--socket=socket --pid-file="$folder/pid" "$@"
+set -- --no-defaults --user="$(id -un)" --datadir="$dir/data" --tmpdir="$dir/tmp" \
+	--socket=socket --pid-file="$dir/pid" "$@"
 text=$LOCKCOST_TEXT
 unset LOCKCOST_TEXT
 
@@ -33,10 +33,10 @@ case $("$server" --no-defaults --version) in
 		echo 'DELETE FROM proxies_priv;'
 	}
 	make() {
-		tables >"$folder/tables.sql"
+		tables >"$dir/tables.sql"
 		"$server" "$@" --bootstrap --log-warnings=0 --enforce-storage-engine= \
-			--max-allowed-packet=8M <"$folder/tables.sql"
-		rm "$folder/tables.sql"
+			--max-allowed-packet=8M <"$dir/tables.sql"
+		rm "$dir/tables.sql"
 	}
 	;;
 *)
@@ -47,14 +47,14 @@ $text"
 	;;
 esac
 
-if [ ! -e "$folder/made" ]; then
+if [ ! -e "$dir/made" ]; then
 	umask 077
-	mkdir -p "$folder/data" "$folder/tmp"
+	mkdir -p "$dir/data" "$dir/tmp"
 	make "$@"
-	printf '%s' "$text" >"$folder/first.sql"
-	: >"$folder/made"
-	set -- "$@" --init-file="$folder/first.sql"
+	printf '%s' "$text" >"$dir/first.sql"
+	: >"$dir/made"
+	set -- "$@" --init-file="$dir/first.sql"
 else
-	rm -f "$folder/first.sql"
+	rm -f "$dir/first.sql"
 fi
 exec "$server" "$@"

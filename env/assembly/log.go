@@ -29,14 +29,13 @@ func logTail(log string) string {
 	return "; last lines of its log:\n  " + strings.Join(lines, "\n  ")
 }
 
-// bindFailures are parts of the messages, in lower case, about a port that is
-// in use.
+// bindFailures are lowercase fragments of EADDRINUSE messages.
 var bindFailures = []string{
 	"address already in use", "failed listening on port", // servers
-	"port is already allocated", "ports are not available", // engines of containers
+	"port is already allocated", "ports are not available", // container engines
 }
 
-// IsPortInUse tells whether a log or an error message says that a port is in use.
+// IsPortInUse reports whether a log or an error message says that a port is in use.
 func IsPortInUse(text string) bool {
 	text = strings.ToLower(text)
 	return slices.ContainsFunc(bindFailures, func(f string) bool { return strings.Contains(text, f) })

@@ -11,29 +11,25 @@ import (
 	"lockcost/env/proxy"
 )
 
-// network has the links of a stack that can be broken, one for each way. They
-// share one process, which starts before the servers, because their
-// configuration contains the links' addresses.
+// network implements env.Network with one proxy per route. The proxies start before the
+// servers, whose configuration contains their addresses.
 //
-// Each replica follows the primary through its own link. All Sentinels watch
-// the primary through one shared link. Sentinels announce that link's address
-// as the primary's, and after a failover as the old primary's. They know the
-// other replicas by the replicas' own addresses.
+// Each replica has its own proxy to the primary. The Sentinels share one and announce its
+// address as that of the original primary. They reach replicas directly.
 type network struct {
 	proxyGroup
 	primary  *server
 	replicas []*server
-	routes   map[env.Route]int // index of each way's target
-	redis    env.Redis         // without a client's links
+	routes   map[env.Route]int // index into targets
+	redis    env.Redis         // without client proxies
 }
 
 var _ env.Network = (*network)(nil)
 
-// primaryName is the name of the primary's node.
 const primaryName = "primary"
 
-// startNetwork starts the links if the stack should have any. The servers'
-// addresses are known by then, but no server is running.
+// startNetwork starts the proxies if the spec asks for them. It runs after ports are
+// allocated and before any server starts.
 func (b *builder) startNetwork(ctx context.Context) error {
 	if !b.spec.Network {
 		return nil
@@ -65,7 +61,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 		}
 	}
 	if len(n.targets) == 0 {
-		return errors.New("a network that can be broken, of a stack that has nobody to reach: ask for a Redis or another lock service")
+		return errors.New("network faults need Redis or another lock service")
 	}
 	if err := n.start(ctx); err != nil {
 		return err
@@ -74,8 +70,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 	return nil
 }
 
-// lockServers returns the servers that clients dial directly, without asking
-// Sentinels.
+// lockServers returns all servers except Sentinels and the ledger.
 func (b *builder) lockServers() []*server {
 	var all []*server
 	if b.primary != nil {
@@ -97,13 +92,13 @@ func (b *builder) primaryAddrFor(from string) string {
 	return b.network.addr(env.Route{From: from, To: primaryName})
 }
 
-// addr returns the address to dial for a way.
+// addr returns the listen address of a route's proxy.
 func (n *network) addr(w env.Route) string { return n.process.Addr(n.routes[w]) }
 
 func (n *network) Set(ctx context.Context, w env.Route, s env.RouteState) error {
 	target, ok := n.routes[w]
 	if !ok {
-		return fmt.Errorf("the stack has no link from %q to %q", w.From, w.To)
+		return fmt.Errorf("the stack has no route from %q to %q", w.From, w.To)
 	}
 	if err := n.process.SetState(ctx, target, proxy.State(s)); err != nil {
 		return fmt.Errorf("from %s to %s: %w", w.From, w.To, err)
@@ -153,7 +148,7 @@ func (n *network) Address(client, node string) string {
 
 func (n *network) Check(ctx context.Context) error {
 	if !n.running() {
-		return fmt.Errorf("the links of the stack, process %d, have ended", n.process.PID())
+		return fmt.Errorf("the network proxy (PID %d) has exited", n.process.PID())
 	}
 	return checkAll(n.replicas, func(_ int, srv *server) error {
 		_, err := srv.checkUpstream(ctx, n.addr(env.Route{From: srv.Name, To: n.primary.Name}))

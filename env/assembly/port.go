@@ -13,9 +13,8 @@ import (
 	"lockcost/env"
 )
 
-// Ports are below 32768, where Linux's range for outgoing connections begins.
-// Otherwise a client's connection could occupy the port of a killed server,
-// which must restart on the same port.
+// Ports are below Linux's ephemeral range. Otherwise an outgoing connection could occupy
+// the port on which a killed server must restart.
 const (
 	minPort      = 20000
 	maxPort      = 31999
@@ -30,8 +29,8 @@ var (
 	portCursor atomic.Uint64
 )
 
-// FreePort returns a loopback port on which nobody listens now. It is random,
-// so that two processes that start at the same time rarely choose the same.
+// FreePort returns an unused loopback port. The order is random, so that concurrent
+// processes rarely collide.
 func FreePort() (int, error) {
 	order := portOrder()
 	for range portAttempts {
@@ -48,15 +47,14 @@ func FreePort() (int, error) {
 	return 0, fmt.Errorf("no free port among %d tried from %d to %d", portAttempts, minPort, maxPort)
 }
 
-// portAllocator gives out the ports of one stack. It gives each port only once, because
-// servers do not listen yet when their ports are chosen.
+// portAllocator allocates the ports of one stack. It remembers them because they are not
+// bound until the servers start.
 type portAllocator struct {
 	pick      func() (int, error) // a port to try; nil means FreePort
 	allocated []int
 }
 
-// allocate returns a Place with ports for a server's clients and for the other
-// servers of its service. It sets no files.
+// allocate returns an Instance with its client and peer addresses set.
 func (p *portAllocator) allocate(name string, service *env.Service) (srv env.Instance, err error) {
 	srv.Name = name
 	if _, number, numbered := strings.Cut(name, "-"); numbered {
@@ -91,7 +89,7 @@ func (p *portAllocator) next() (int, error) {
 			return port, nil
 		}
 	}
-	return 0, fmt.Errorf("%d ports were drawn in a row that the stack has already", portAttempts)
+	return 0, fmt.Errorf("no unallocated port after %d attempts", portAttempts)
 }
 
 // Loopback returns the loopback address with a port.

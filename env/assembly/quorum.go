@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// startQuorum starts servers that work only when a majority of them have found
-// each other. It waits until each one serves.
+// startQuorum starts servers that need a quorum to become ready, and waits for all of
+// them.
 func (b *builder) startQuorum(ctx context.Context, servers []*server) error {
 	g, gctx := errgroup.WithContext(ctx)
 	for _, srv := range servers {
@@ -31,8 +31,8 @@ func (b *builder) startQuorum(ctx context.Context, servers []*server) error {
 	return quorumError(servers, errs)
 }
 
-// quorumError returns the error for servers that do not all serve. If some do not
-// even listen, it names only those, because the others are waiting for them.
+// quorumError summarizes readiness errors. If some servers are not even listening, it
+// blames only those, because the others are waiting for them.
 func quorumError(servers []*server, errs []error) error {
 	var first error
 	var dialErrs []error
@@ -58,7 +58,7 @@ func quorumError(servers []*server, errs []error) error {
 	return fmt.Errorf("%s: %s: %w", strings.Join(names, ", "), msg, errors.Join(dialErrs...))
 }
 
-// notListeningError means that a server does not listen.
+// notListeningError wraps a failed dial.
 type notListeningError struct{ error }
 
 func (e *notListeningError) Unwrap() error { return e.error }

@@ -14,15 +14,14 @@ import (
 
 const probeTimeout = 500 * time.Millisecond
 
-// withProbeTimeouts shortens the timeouts, because the client does not stop waiting for a
-// reply when its context is cancelled. A slow server is simply asked again.
+// withProbeTimeouts shortens the timeouts, because canceling a context does not interrupt
+// a go-redis read. A slow server is simply probed again.
 func withProbeTimeouts(o *redis.Options) *redis.Options {
 	o.DialTimeout, o.ReadTimeout, o.WriteTimeout = probeTimeout, probeTimeout, probeTimeout
 	return o
 }
 
-// checkRedis checks that a server answers, and that it is ours and not
-// another program's on the same port.
+// checkRedis checks that the server is ready and is not another Redis on the same port.
 func (srv *server) checkRedis(ctx context.Context) error {
 	if err := srv.checkListening(ctx); err != nil {
 		return err
@@ -34,7 +33,7 @@ func (srv *server) checkRedis(ctx context.Context) error {
 	if err := srv.checkIdentity(info); err != nil {
 		return err
 	}
-	// A server that is still loading its file answers INFO but nothing else.
+	// A server that is still loading its dataset answers INFO but not PING.
 	c := srv.client()
 	defer c.Close()
 	return c.Ping(ctx).Err()
@@ -52,7 +51,7 @@ func (srv *server) checkListening(ctx context.Context) error {
 
 func (srv *server) checkIdentity(info map[string]string) error {
 	if file := info["config_file"]; file != srv.File {
-		return fmt.Errorf("%s is answered by a server of the configuration %q, not of %s", srv.Addr, file, srv.File)
+		return fmt.Errorf("the server on %s has config_file %q, want %s", srv.Addr, file, srv.File)
 	}
 	return nil
 }
@@ -66,16 +65,14 @@ func (srv *server) checkReplicasOnline(ctx context.Context, n int) error {
 	}
 	online := env.OnlineReplicas(info)
 	if info["role"] != "master" || online != n {
-		return fmt.Errorf("it is a %s with %d of %d replicas online", info["role"], online, n)
+		return fmt.Errorf("role %s with %d of %d replicas online", info["role"], online, n)
 	}
 	return nil
 }
 
-// checkReplicaAcks checks that n replicas acknowledge the primary's writes.
-// After a full synchronization, a replica can be online for up to a second
-// before the primary sends it anything: the primary waits for an
-// acknowledgement that replicas send once a second. The test publishes a
-// message, which is replicated and leaves no key.
+// checkReplicaAcks checks that n replicas acknowledge writes. After a full sync a replica
+// can be online for up to a second before streaming starts, because the primary waits for
+// its first REPLCONF ACK. PUBLISH is replicated and leaves no key.
 func (srv *server) checkReplicaAcks(ctx context.Context, n int) error {
 	c := srv.client()
 	defer c.Close()
@@ -86,7 +83,7 @@ func (srv *server) checkReplicaAcks(ctx context.Context, n int) error {
 	}
 	got, err := conn.Wait(ctx, n, probeTimeout/2).Result()
 	if err == nil && got < int64(n) {
-		err = fmt.Errorf("%d of %d replicas acknowledge what it sends", got, n)
+		err = fmt.Errorf("%d of %d replicas acknowledge writes", got, n)
 	}
 	return err
 }
@@ -138,7 +135,7 @@ func (srv *server) checkSentinelView(ctx context.Context, primary string, replic
 	}
 	for k, w := range want {
 		if m[k] != w {
-			return fmt.Errorf("its %s of %s is %q, not %q", k, masterName, m[k], w)
+			return fmt.Errorf("%s of %s is %q, want %q", k, masterName, m[k], w)
 		}
 	}
 	rs, err := c.Replicas(ctx, masterName).Result()
@@ -160,7 +157,7 @@ func (srv *server) checkSentinelView(ctx context.Context, primary string, replic
 func checkFlags(list []map[string]string, flags string) error {
 	for _, m := range list {
 		if m["flags"] != flags {
-			return fmt.Errorf("it reports %s as %q, not %q", m["name"], m["flags"], flags)
+			return fmt.Errorf("flags of %s are %q, want %q", m["name"], m["flags"], flags)
 		}
 	}
 	return nil

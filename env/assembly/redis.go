@@ -35,7 +35,6 @@ func (b *builder) startRedis(ctx context.Context) error {
 	})
 }
 
-// startRedlockNodes starts the independent Redis servers.
 func (b *builder) startRedlockNodes(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	for _, srv := range b.redlockNodes {
@@ -51,7 +50,9 @@ func (b *builder) startReplicas(ctx context.Context) error {
 			if err := b.launch(gctx, srv, b.redisConfig(srv)); err != nil {
 				return err
 			}
-			return srv.await(gctx, func(ctx context.Context) error { return srv.checkReplicating(ctx, b.primaryAddrFor(srv.Name)) })
+			return srv.await(gctx, func(ctx context.Context) error {
+				return srv.checkReplicating(ctx, b.primaryAddrFor(srv.Name))
+			})
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -85,8 +86,8 @@ func (b *builder) redisConfig(srv *server) string {
 	return text
 }
 
-// RedisDirectives returns the configuration that keeps a Redis or a Sentinel
-// private.
+// RedisDirectives returns the configuration that confines a Redis or Sentinel to loopback
+// and its own directory.
 func RedisDirectives(srv env.Instance) string {
 	_, port, _ := net.SplitHostPort(srv.Addr)
 	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", port, srv.Dir)

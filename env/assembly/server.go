@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// killTimeout limits the wait for a killed server to end. The kernel may need
-	// a while to free the memory and the files of a large one.
+	// killTimeout bounds the wait after SIGKILL. Freeing the memory of a large server takes a
+	// while.
 	killTimeout = 10 * time.Second
-	// quitTimeout limits the wait for a server that may end by itself. A paused
-	// one does not.
+	// quitTimeout bounds the wait after Service.QuitSignal, which a paused server does not
+	// handle.
 	quitTimeout = 5 * time.Second
 )
 
@@ -24,7 +24,7 @@ type server struct {
 	kind    env.Kind
 	service *env.Service // nil for Redis, Sentinels and the ledger
 	runner  Runner
-	config  string // what its Command needs
+	config  string // passed to Runner.Start
 	ready   probe
 
 	mu   sync.Mutex
@@ -66,23 +66,22 @@ func (srv *server) signal(s syscall.Signal) error {
 	return nil
 }
 
-// kill kills the server and waits until it is gone. It does nothing if the
-// server is not running.
+// kill sends SIGKILL and waits for the exit. It is idempotent.
 func (srv *server) kill() error {
 	if !srv.running() {
 		return nil
 	}
-	err := srv.signal(syscall.SIGKILL) // it may have ended meanwhile
+	err := srv.signal(syscall.SIGKILL) // it may have just exited
 	select {
 	case <-srv.process().Exited:
 		return nil
 	case <-time.After(killTimeout):
-		return errors.Join(fmt.Errorf("%s has not ended %v after SIGKILL", srv.Name, killTimeout), err)
+		return errors.Join(fmt.Errorf("%s is still running %v after SIGKILL", srv.Name, killTimeout), err)
 	}
 }
 
-// stop ends the server for good. If it is a process with shared memory, it gets
-// the chance to remove that; a container's shared memory ends with it.
+// stop shuts the server down, giving a process the chance to remove its shared memory
+// first.
 func (srv *server) stop() error {
 	if srv.service != nil && srv.service.QuitSignal != 0 && srv.running() && srv.process().Container == "" {
 		_ = srv.signal(srv.service.QuitSignal)
@@ -94,8 +93,8 @@ func (srv *server) stop() error {
 	return srv.kill()
 }
 
-// exitErr says why a server ended that nobody killed, with the last lines of
-// its log. It wraps ErrPortInUse if that is the reason.
+// exitErr describes an unexpected exit, with the tail of the log. It wraps ErrPortInUse if
+// that was the cause.
 func (srv *server) exitErr() error {
 	log := srv.runner.Log()
 	if IsPortInUse(log) {

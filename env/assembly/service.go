@@ -16,8 +16,7 @@ type ensemble struct {
 	servers      []*server
 }
 
-// startService starts a service's servers at the same time, because they work
-// only when a majority of them have found each other.
+// startService starts the members of an ensemble concurrently.
 func (b *builder) startService(ctx context.Context, c *ensemble) error {
 	for _, srv := range c.servers {
 		if len(srv.Peers) > 0 {
@@ -34,7 +33,7 @@ func (b *builder) startService(ctx context.Context, c *ensemble) error {
 	return b.startQuorum(ctx, c.servers)
 }
 
-// checkReady checks that a server serves and is the one we started.
+// checkReady is the readiness probe of member i.
 func (c *ensemble) checkReady(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, fmt.Errorf("no reply within %v", probeTimeout))
 	defer cancel()
@@ -45,7 +44,6 @@ func (c *ensemble) checkReady(ctx context.Context, i int) error {
 	return err
 }
 
-// access says how clients reach the service.
 func (c *ensemble) access() env.Access {
 	a := env.Access{Addrs: addrs(c.servers)}
 	if c.User != "" {

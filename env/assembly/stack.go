@@ -12,7 +12,7 @@ import (
 	"lockcost/env/proxy"
 )
 
-// stack has the servers of one stack, and what runs them.
+// stack owns the servers and proxies of a running stack.
 type stack struct {
 	dir   *Dir
 	host  Host
@@ -31,8 +31,7 @@ var _ env.Faults = (*stack)(nil)
 
 var errClosed = errors.New("the stack is closed")
 
-// allocate chooses a server's addresses and folder, unless the stack has been
-// closed.
+// allocate adds a server and assigns its addresses and directory.
 func (s *stack) allocate(name string, kind env.Kind, service *env.Service) (*server, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,8 +56,7 @@ func (s *stack) allocate(name string, kind env.Kind, service *env.Service) (*ser
 	return srv, nil
 }
 
-// start starts a server, for the first time or again, unless the stack has been
-// closed. It does not wait until the server answers.
+// start starts or restarts a server without waiting for readiness.
 func (s *stack) start(ctx context.Context, srv *server) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -78,13 +76,13 @@ func (s *stack) start(ctx context.Context, srv *server) error {
 	return nil
 }
 
-// checkPeerPorts checks the ports that v offers to other servers. ZooKeeper uses
-// one of them only when it becomes the leader, and keeps running if that fails.
+// checkPeerPorts checks that the peer ports are free. ZooKeeper binds one of them only
+// when it becomes the leader, and keeps running if that fails.
 func (srv *server) checkPeerPorts() error {
 	for _, addr := range srv.Peers {
 		l, err := net.Listen("tcp4", addr)
 		if err != nil {
-			return fmt.Errorf("its address %s for other servers: %w: %w", addr, ErrPortInUse, err)
+			return fmt.Errorf("peer address %s: %w: %w", addr, ErrPortInUse, err)
 		}
 		if err := l.Close(); err != nil {
 			return err
@@ -93,21 +91,19 @@ func (srv *server) checkPeerPorts() error {
 	return nil
 }
 
-// addProxy makes Close end these links too. If the stack is already closed, it
-// ends them at once.
+// addProxy transfers ownership of p to the stack. If the stack is closed, so is p.
 func (s *stack) addProxy(p *proxy.Process) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
-		return errors.Join(fmt.Errorf("links: %w", errClosed), p.Close())
+		return errors.Join(fmt.Errorf("proxy: %w", errClosed), p.Close())
 	}
 	s.proxies = append(s.proxies, p)
 	return nil
 }
 
-// Close ends every server and link and removes their files. It does not ask the
-// servers to stop, because their data is removed too, and Redis would save it
-// first.
+// Close kills all servers and proxies and removes their files. A graceful shutdown would
+// only make Redis save data that is about to be deleted.
 func (s *stack) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,39 +127,38 @@ func (s *stack) Close() error {
 	cleanupErr := s.host.Close()
 	if cleanupErr == nil {
 		cleanupErr = s.dir.Remove()
-	} else { // the next sweep tries again, even one of this driver
+	} else { // unlock, so that the next Prune retries
 		cleanupErr = errors.Join(cleanupErr, s.dir.lock.Close())
 	}
 	s.err = errors.Join(append(errs, cleanupErr)...)
 	return s.err
 }
 
-// Pause is part of env.Faults.
+// Pause implements env.Faults.
 func (s *stack) Pause(node string) error {
 	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGSTOP) })
 }
 
-// Resume is part of env.Faults.
+// Resume implements env.Faults.
 func (s *stack) Resume(node string) error {
 	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGCONT) })
 }
 
-// Terminate is part of env.Faults.
+// Terminate implements env.Faults.
 func (s *stack) Terminate(node string) error {
 	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGTERM) })
 }
 
-// Kill is part of env.Faults.
+// Kill implements env.Faults.
 func (s *stack) Kill(node string) error { return s.withRunning(node, (*server).kill) }
 
-// withRunning calls a function for a node that is running.
 func (s *stack) withRunning(node string, fn func(*server) error) error {
 	srv, err := s.server(node)
 	if err != nil {
 		return err
 	}
 	if !srv.running() {
-		return fmt.Errorf("%s does not run", node)
+		return fmt.Errorf("%s is not running", node)
 	}
 	return fn(srv)
 }
@@ -174,7 +169,7 @@ func (s *stack) Restart(ctx context.Context, node string) (env.Node, error) {
 		return env.Node{}, err
 	}
 	if srv.running() {
-		return env.Node{}, fmt.Errorf("%s runs already", node)
+		return env.Node{}, fmt.Errorf("%s is already running", node)
 	}
 	if err := s.start(ctx, srv); err != nil {
 		return env.Node{}, fmt.Errorf("restarting %w", err)

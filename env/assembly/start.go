@@ -12,49 +12,46 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The most servers of each kind, so that a stack fits on one machine.
+// Limits that keep a stack within one machine.
 const (
 	MaxReplicas     = 16
 	MaxSentinels    = 15
 	MaxRedlockNodes = 9
 )
 
-// minSession is the shortest Spec.MinSession. A busy machine can still keep
-// it.
+// minSession is the lowest Spec.MinSession that a busy machine can keep alive.
 const minSession = 400 * time.Millisecond
 
 const (
 	// masterName is the Sentinels' name for the primary.
 	masterName = "mymaster"
-	// startAttempts limits how often we start again because another program
-	// took a port after we found it free.
+	// startAttempts limits retries after ErrPortInUse.
 	startAttempts = 5
 
 	defaultDownAfter       = 5 * time.Second
 	defaultFailoverTimeout = time.Minute
-	// delayedFailoverTimeout is longer than any stack lives. After it Sentinel
-	// would send a replica around its link.
+	// delayedFailoverTimeout outlasts any run, and networkFailoverTimeout any failover trial.
+	// Once the timeout expires, Sentinel reconfigures replicas to bypass their proxies.
 	delayedFailoverTimeout = 24 * time.Hour
-	// networkFailoverTimeout is long enough for one failover trial. After it
-	// Sentinel would send a replica around its link.
 	networkFailoverTimeout = 10 * time.Minute
 )
 
-// Options say how a stack's servers are run.
+// Options configures Start.
 type Options struct {
-	Dir  string              // the parent of the stack's folder
+	Dir  string              // the parent of the stack's directory
 	Port func() (int, error) // a port to try; nil means FreePort
-	// NewHost makes a Host for one stack.
+	// NewHost returns the Host for the stack in the given directory.
 	NewHost func(dir string) Host
 }
 
 // Check returns an error if no stack can satisfy spec.
 func Check(spec env.Spec) error {
 	if spec.Replicas < 0 || spec.Replicas > MaxReplicas || spec.Sentinels < 0 || spec.Sentinels > MaxSentinels {
-		return fmt.Errorf("a stack of %d replicas and %d Sentinels: at most %d and %d", spec.Replicas, spec.Sentinels, MaxReplicas, MaxSentinels)
+		return fmt.Errorf("cannot start %d replicas and %d Sentinels: at most %d and %d",
+			spec.Replicas, spec.Sentinels, MaxReplicas, MaxSentinels)
 	}
 	if spec.RedlockNodes < 0 || spec.RedlockNodes > MaxRedlockNodes {
-		return fmt.Errorf("a stack of %d independent Redis servers: at most %d", spec.RedlockNodes, MaxRedlockNodes)
+		return fmt.Errorf("cannot start %d Redlock nodes: at most %d", spec.RedlockNodes, MaxRedlockNodes)
 	}
 	for service, n := range spec.Services {
 		if err := CheckCount(service, n); err != nil {
@@ -64,17 +61,17 @@ func Check(spec env.Spec) error {
 	switch d := spec.Durability; d {
 	case "", env.Relaxed, env.Strict:
 	default:
-		return fmt.Errorf("a stack of durability %q: %s or %s", d, env.Relaxed, env.Strict)
+		return fmt.Errorf("unknown durability %q: want %s or %s", d, env.Relaxed, env.Strict)
 	}
 	if session := spec.MinSession; session != 0 && session < minSession {
-		return fmt.Errorf("a stack with sessions of %v: at least %v", session, minSession)
+		return fmt.Errorf("session timeout %v is too short: want at least %v", session, minSession)
 	}
 	if spec.Delays && spec.Network {
-		return errors.New("a stack with links that hold back and links that can be broken: a stack has only one of them")
+		return errors.New("added RTTs and network faults are mutually exclusive")
 	}
 	if spec.Network {
 		if err := proxy.Supported(); err != nil {
-			return fmt.Errorf("a stack whose network can be broken: %w", err)
+			return fmt.Errorf("network faults: %w", err)
 		}
 	}
 	return nil
@@ -86,15 +83,15 @@ func CheckCount(service *env.Service, n int) error {
 	case n == 0 || n > 0 && n <= service.MaxNodes && n%2 == 1:
 		return nil
 	case n > 0 && n <= service.MaxNodes:
-		return fmt.Errorf("a stack of %d servers of %s: an even number survives no more crashes than the odd one below it; ask for %d or %d", n, service.Title, n-1, n+1)
+		return fmt.Errorf("cannot start %d %s nodes: an even number adds no fault tolerance; use %d or %d",
+			n, service.Title, n-1, n+1)
 	}
-	return fmt.Errorf("a stack of %d servers of %s: at most %d, and an odd number", n, service.Title, service.MaxNodes)
+	return fmt.Errorf("cannot start %d %s nodes: want an odd number, at most %d", n, service.Title, service.MaxNodes)
 }
 
-// Start starts what spec asks for, which must have passed Check, and returns
-// when all of it is ready. It gives up when ctx ends. The error names the server
-// that was not ready, with the last lines of its log, and nothing of the stack
-// is left. If a port was taken, Start tries again.
+// Start starts the servers of spec, which must have passed Check, and waits until they are
+// ready or ctx is done. On failure it cleans up, and the error names the server that was
+// not ready and includes the tail of its log.
 func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
 	for attempt := 1; ; attempt++ {
 		s, err := start(ctx, spec, o)
@@ -141,7 +138,7 @@ func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err err
 	return b.describe(), nil
 }
 
-// launch starts a server with its text and waits until it answers.
+// launch starts a server and waits until it is ready.
 func (b *builder) launch(ctx context.Context, srv *server, config string) error {
 	srv.config = config
 	if err := b.run(ctx, srv); err != nil {
@@ -150,12 +147,11 @@ func (b *builder) launch(ctx context.Context, srv *server, config string) error 
 	return srv.await(ctx, srv.ready)
 }
 
-// run starts a server. If it ends before all others are ready, the whole start
-// fails.
+// run starts a server. If it exits before the stack is ready, startup is aborted.
 func (b *builder) run(ctx context.Context, srv *server) error {
 	if err := b.start(ctx, srv); err != nil {
 		if exited := (*exitError)(nil); errors.As(context.Cause(ctx), &exited) {
-			return exited // another server ended, which cancelled this start
+			return exited // another server's exit canceled this start
 		}
 		return err
 	}
@@ -169,7 +165,7 @@ func (b *builder) run(ctx context.Context, srv *server) error {
 	return nil
 }
 
-// exitError means that a server ended before the stack was ready.
+// exitError means that a server exited during startup.
 type exitError struct{ error }
 
 func (e *exitError) Unwrap() error { return e.error }
@@ -178,8 +174,8 @@ func (e *exitError) Unwrap() error { return e.error }
 type builder struct {
 	*stack
 	spec env.Spec
-	fail context.CancelCauseFunc // ends the start
-	done chan struct{}           // closed when the start is over
+	fail context.CancelCauseFunc // aborts startup
+	done chan struct{}           // closed after startup
 
 	primary      *server // nil without one
 	replicas     []*server

@@ -24,11 +24,11 @@ func TestStart_EngineUnavailable(t *testing.T) {
 	old := "unix://" + oldEngine(t)
 	for host, want := range map[string]string{
 		absent:                 "there is no socket",
-		"tcp://127.0.0.1:1":    "nobody listens on tcp://127.0.0.1:1",
+		"tcp://127.0.0.1:1":    "cannot connect to tcp://127.0.0.1:1",
 		"tcp://192.0.2.1:2375": "is another machine",
 		"ssh://me@192.0.2.1":   "is another machine",
 		"nonsense":             "unable to parse docker host",
-		old:                    "is too old: its API is 1.24, and it takes 1.40 (Docker 19.03) or newer",
+		old:                    "is too old: API version 1.24, need 1.40 (Docker 19.03) or newer",
 	} {
 		t.Run(host, func(t *testing.T) {
 			t.Setenv("DOCKER_HOST", host)
@@ -67,7 +67,7 @@ func oldEngine(t *testing.T) (socket string) {
 
 func TestStart_SocketPermissionDenied(t *testing.T) {
 	if os.Geteuid() != 0 {
-		envtest.Missing(t, "only root can become a user without rights")
+		envtest.Missing(t, "dropping privileges requires root")
 	}
 	dir, err := os.MkdirTemp("", "lockcost-test-")
 	if err != nil {
@@ -89,19 +89,18 @@ func TestStart_SocketPermissionDenied(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), roleVariable+"="+nobody, "DOCKER_HOST=unix://"+socket)
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "is closed to you: be root or a member of its group") {
+	if err != nil || !strings.Contains(string(out), "permission denied") {
 		t.Errorf("without permission: %s (%v)", out, err)
 	}
 }
 
-// The containers of a rootless engine are in another network, where we cannot
-// reach them.
+// Containers of a rootless engine are in an unreachable network namespace.
 func TestInOtherNetns(t *testing.T) {
 	if container.InOtherNetns(os.Getpid()) {
-		t.Error("this process is in another network than itself")
+		t.Error("InOtherNetns(own PID) = true, want false")
 	}
 	if err := exec.Command("unshare", "--net", "true").Run(); err != nil {
-		envtest.Missing(t, "this user may not start a process in another network: "+err.Error())
+		envtest.Missing(t, "cannot create a network namespace: "+err.Error())
 	}
 	c := exec.Command("unshare", "--net", "cat")
 	in, err := c.StdinPipe()
@@ -112,7 +111,7 @@ func TestInOtherNetns(t *testing.T) {
 		envtest.Missing(t, err)
 	}
 	defer func() { _ = in.Close(); _ = c.Wait() }()
-	envtest.Eventually(t, "another network is recognised", func() error {
+	envtest.Eventually(t, "namespace detected", func() error {
 		if !container.InOtherNetns(c.Process.Pid) {
 			return errors.New("not yet")
 		}
@@ -128,7 +127,9 @@ func TestStart_MissingImage(t *testing.T) {
 		affected   env.Spec
 		unaffected env.Spec
 	}{
-		"Redis":     {func(p *container.Provider) { p.RedisImage = image }, env.Spec{NoRedis: true, RedlockNodes: 1}, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}},
+		"Redis": {func(p *container.Provider) {
+			p.RedisImage = image
+		}, env.Spec{NoRedis: true, RedlockNodes: 1}, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}},
 		"ledger":    {func(p *container.Provider) { p.LedgerImage = image }, allKinds, env.Spec{}},
 		"etcd":      {func(p *container.Provider) { p.ServiceImages["etcd"] = image }, allKinds, env.Spec{}},
 		"ZooKeeper": {func(p *container.Provider) { p.ServiceImages["zookeeper"] = image }, allKinds, env.Spec{}},
@@ -146,9 +147,10 @@ func TestStart_MissingImage(t *testing.T) {
 			if missing.Image != image {
 				containertest.SkipIfMissing(t, err)
 			}
-			for _, want := range []string{image, "connection refused", "env/container/image/build", "--redis-image localhost/lockcost:bookworm"} {
+			for _, want := range []string{image, "connection refused", "env/container/image/build",
+				"--redis-image localhost/lockcost:bookworm"} {
 				if !strings.Contains(err.Error(), want) {
-					t.Errorf("%v: no %q", err, want)
+					t.Errorf("got %v, want it to contain %q", err, want)
 				}
 			}
 			if len(steps) == 0 || steps[len(steps)-1] != "pulling "+image {
@@ -163,22 +165,34 @@ func TestStart_UnusableImage(t *testing.T) {
 	cli := docker(t)
 	base := containertest.Provider(etcd.Servers, zookeeper.Servers)
 	redis := func(command string) string { return commit(t, cli, base.RedisImage, command) }
+	script := func(body string) string {
+		const path = "/usr/local/sbin/redis-server"
+		return redis(`printf '#!/bin/sh\n` + body + `\n' >` + path + "; chmod +x " + path)
+	}
 	zoo := func(command string) string { return commit(t, cli, base.ServiceImages["zookeeper"], command) }
 	for name, c := range map[string]struct {
 		spec  env.Spec
 		image string
 		want  []string
 	}{
-		"of another platform": {env.Spec{}, load(t, cli, "s390x"), []string{"is for linux/s390x, and this engine runs linux/", "docker pull --platform"}},
-		"without a shell":     {env.Spec{}, load(t, cli, ""), []string{"primary", `"/bin/sh"`}},
-		"without Redis":       {env.Spec{}, redis("rm -f /usr/bin/redis-server /usr/bin/valkey-server /usr/local/bin/redis-server /usr/local/bin/valkey-server"), []string{"primary", "no redis-server or valkey-server in image"}},
-		"without etcd":        {env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, load(t, cli, ""), []string{"etcd-", "no etcd in image"}},
-		"without Java":        {env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 3}}, zoo("rm -f $(command -v java)"), []string{"zookeeper-", "no java in image"}},
-		"without ZooKeeper":   {env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, zoo("rm -rf /usr/share/java/zookeeper.jar /apache-zookeeper-*"), []string{"zookeeper-1", "no zookeeper.jar"}},
-		"that gets never ready": {env.Spec{}, redis(`printf '#!/bin/sh\necho here I stay; exec sleep 600\n' >/usr/local/sbin/redis-server; chmod +x /usr/local/sbin/redis-server`),
-			[]string{"primary", "not ready after 5s", "last lines of its log:\n  here I stay"}},
-		"whose server ends": {env.Spec{}, redis(`printf '#!/bin/sh\necho no more; exit 3\n' >/usr/local/sbin/redis-server; chmod +x /usr/local/sbin/redis-server`),
-			[]string{"primary", "ended: exit status 3", "no more"}},
+		"wrong platform": {env.Spec{}, load(t, cli, "s390x"), []string{"is for linux/s390x, and this engine runs linux/",
+			"docker pull --platform"}},
+		"without a shell": {env.Spec{}, load(t, cli, ""), []string{"primary", `"/bin/sh"`}},
+		"without Redis": {env.Spec{},
+			redis("rm -f /usr/bin/redis-server /usr/bin/valkey-server /usr/local/bin/redis-server /usr/local/bin/valkey-server"),
+			[]string{"primary", "no redis-server or valkey-server in image"}},
+		"without etcd": {env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, load(t, cli, ""),
+			[]string{"etcd-", "no etcd in image"}},
+		"without Java": {env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 3}},
+			zoo("rm -f $(command -v java)"), []string{"zookeeper-", "no java in image"}},
+		"without ZooKeeper": {env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}},
+			zoo("rm -rf /usr/share/java/zookeeper.jar /apache-zookeeper-*"), []string{"zookeeper-1", "no zookeeper.jar"}},
+		"never ready": {env.Spec{},
+			script("echo hanging; exec sleep 600"),
+			[]string{"primary", "not ready after 5s", "last lines of its log:\n  hanging"}},
+		"server exits": {env.Spec{},
+			script("echo crashing; exit 3"),
+			[]string{"primary", "exited: exit status 3", "crashing"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := containertest.Provider()
@@ -189,7 +203,7 @@ func TestStart_UnusableImage(t *testing.T) {
 			}
 			for _, want := range c.want {
 				if err == nil || !strings.Contains(err.Error(), want) {
-					t.Errorf("%v: no %q", err, want)
+					t.Errorf("got %v, want it to contain %q", err, want)
 				}
 			}
 		})

@@ -28,8 +28,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// readyTimeout limits a start once the images are there. MySQL needs some ten
-// seconds to create its system tables.
+// readyTimeout bounds startup, excluding image pulls. MySQL needs about 10 s to create its
+// system tables.
 const readyTimeout = time.Minute
 
 // Provider starts stacks in containers. The zero value is ready.
@@ -53,11 +53,10 @@ type Provider struct {
 
 var _ env.Provider = Provider{}
 
-// Start starts what spec asks for and returns when all of it is ready. It first
-// pulls missing images. After that it takes at most a minute, or until ctx
-// ends. It fails with an *UnavailableError if there is no Docker engine, and
-// with a *MissingImageError if it cannot get an image. Other errors name the
-// server that was not ready, with the last lines of its log.
+// Start pulls missing images, starts the servers of spec, and waits up to a minute until
+// they are ready. It returns an *UnavailableError if there is no Docker engine and a
+// *MissingImageError if a pull fails. Other errors name the server that was not ready and
+// include the tail of its log.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := assembly.Check(spec); err != nil {
 		return nil, err
@@ -84,20 +83,21 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 		},
 	})
 	if errors.Is(err, errTimeout) && remote.Load() {
-		return nil, fmt.Errorf("%w\nThis machine may not reach Docker's containers: enable host networking in Docker Desktop's settings, or use an engine that is not rootless", err)
+		return nil, fmt.Errorf("%w\nThis machine may not reach Docker's containers: enable host networking in Docker "+
+			"Desktop's settings, or use an engine that is not rootless", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	s.Provider, s.Notes = "container", append(s.Notes, p.note(ctx, cli, spec))
-	if !remote.Load() { // a virtual machine's CPUs are not ours
+	if !remote.Load() { // CPU numbers inside a VM are meaningless here
 		s.Pinned = spec.Pin
 	}
 	return s, nil
 }
 
-// engine finds the engine, pulls missing images, and removes what an earlier
-// crash left. It returns the parent of the stacks' folders too.
+// engine connects to Docker, pulls missing images and prunes orphaned stacks. dir is the
+// engine's state directory.
 func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client, dir string, err error) {
 	if cli, err = findEngine(ctx); err != nil {
 		return nil, "", err
@@ -110,7 +110,7 @@ func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client
 		return nil, "", err
 	}
 	if _, err := prune(ctx, cli, dir, p.progress); err != nil {
-		p.progress(fmt.Sprintf("removing what an earlier crash left: %v", err))
+		p.progress(fmt.Sprintf("removing orphaned containers: %v", err))
 	}
 	return cli, dir, context.Cause(ctx)
 }

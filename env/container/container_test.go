@@ -22,7 +22,7 @@ func TestProvider(t *testing.T) {
 	envtest.Run(t, containertest.Start, etcd.Servers, zookeeper.Servers)
 }
 
-// Links are processes, also if the servers are containers.
+// Proxies run as processes even if the servers are containers.
 func TestStart_Proxies(t *testing.T) {
 	remote := containertest.Start(t, env.Spec{Replicas: 1, Delays: true})
 	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
@@ -49,7 +49,7 @@ func TestStart_ContainerIDs(t *testing.T) {
 	cli := docker(t)
 	s := containertest.Start(t, allKinds)
 	if s.Provider != "container" {
-		t.Errorf("the provider is %q", s.Provider)
+		t.Errorf("Provider = %q, want container", s.Provider)
 	}
 	for _, n := range s.Nodes {
 		found, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{})
@@ -58,7 +58,7 @@ func TestStart_ContainerIDs(t *testing.T) {
 			continue
 		}
 		if n.PID != 0 && n.PID != found.Container.State.Pid {
-			t.Errorf("%s: process %d, and the engine says %d", n.Name, n.PID, found.Container.State.Pid)
+			t.Errorf("%s: PID = %d, want %d", n.Name, n.PID, found.Container.State.Pid)
 		}
 		if cmd := found.Container.Config.Cmd; len(cmd) > 0 {
 			t.Errorf("%s is started with the image's own arguments %q", n.Name, cmd)
@@ -81,15 +81,14 @@ func TestStart_PortInUse(t *testing.T) {
 		return assembly.FreePort()
 	}), env.Spec{})
 	if calls != 2 || s.Redis.Primary == l.Addr().String() {
-		t.Errorf("%d ports were asked for, the primary is at %s", calls, s.Redis.Primary)
+		t.Errorf("tried %d ports and started on %s, want one retry", calls, s.Redis.Primary)
 	}
 	_, err = containertest.Provider().WithPort(func() (int, error) { return taken, nil }).Start(t.Context(), env.Spec{})
 	if !errors.Is(err, assembly.ErrPortInUse) || !strings.Contains(err.Error(), "primary") {
-		t.Errorf("its port is always taken: %v", err)
+		t.Errorf("got %v, want ErrPortInUse for the primary", err)
 	}
 }
 
-// The port for clients may be taken, or one for the other servers.
 func TestStart_EnsemblePortInUse(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -115,13 +114,13 @@ func TestStart_EnsemblePortInUse(t *testing.T) {
 				return assembly.FreePort()
 			}), c.spec)
 			if calls < 2*c.ports {
-				t.Errorf("%d ports were asked for: it was not tried again", calls)
+				t.Errorf("tried %d ports, want a retry", calls)
 			}
 		})
 	}
 }
 
-// In Apache's image, ZooKeeper is in another folder than in Debian.
+// In Apache's image, ZooKeeper is in another directory than in Debian.
 func TestStart_ApacheZooKeeperLayout(t *testing.T) {
 	p := containertest.Provider(zookeeper.Servers)
 	p.ServiceImages["zookeeper"] = commit(t, docker(t), p.ServiceImages["zookeeper"], `lib=/apache-zookeeper-3.8.0-bin/lib
@@ -147,6 +146,6 @@ func TestClose_PausedContainer(t *testing.T) {
 		t.Error(err)
 	}
 	if items := leftovers(t, cli); len(items) > 0 {
-		t.Errorf("left: %q", items)
+		t.Errorf("leftovers: %q", items)
 	}
 }

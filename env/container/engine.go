@@ -57,8 +57,8 @@ func findEngine(ctx context.Context) (*client.Client, error) {
 		}
 	}
 	if first == nil {
-		first = &UnavailableError{Reason: "there is no socket of one (" + sockets()[0] +
-			"): install Docker, or set DOCKER_HOST to where it listens"}
+		first = &UnavailableError{Reason: "no socket found (" + sockets()[0] +
+			"): install Docker, or set DOCKER_HOST"}
 	}
 	return nil, first
 }
@@ -71,7 +71,8 @@ func sockets() []string {
 		list = append(list, filepath.Join(dir, "docker.sock"))
 	}
 	if home, err := os.UserHomeDir(); err == nil {
-		list = append(list, filepath.Join(home, ".docker", "run", "docker.sock"), filepath.Join(home, ".docker", "desktop", "docker.sock"))
+		list = append(list, filepath.Join(home, ".docker", "run", "docker.sock"),
+			filepath.Join(home, ".docker", "desktop", "docker.sock"))
 	}
 	return append(list, filepath.Join("/run/user", strconv.Itoa(os.Getuid()), "docker.sock"))
 }
@@ -99,7 +100,7 @@ func connect(ctx context.Context, host string) (*client.Client, error) {
 	}
 	if v := ping.APIVersion; v != "" && versions.LessThan(v, client.MinAPIVersion) {
 		_ = cli.Close()
-		return nil, &UnavailableError{Reason: fmt.Sprintf("the one at %s is too old: its API is %s, and it takes %s (%s) or newer",
+		return nil, &UnavailableError{Reason: fmt.Sprintf("%s is too old: API version %s, need %s (%s) or newer",
 			host, v, client.MinAPIVersion, minDockerVersion)}
 	}
 	return cli, nil
@@ -110,7 +111,7 @@ func withCallTimeout(ctx context.Context) (context.Context, context.CancelFunc) 
 	return context.WithTimeoutCause(ctx, callTimeout, fmt.Errorf("the Docker engine has not answered for %v", callTimeout))
 }
 
-// causeOr replaces err by the reason why ctx ended, if it has.
+// causeOr returns the cause of ctx if err is due to its cancellation, or else err.
 func causeOr(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -135,18 +136,20 @@ func checkLocal(host string) error {
 	if ip := net.ParseIP(name); name == "localhost" || (ip != nil && ip.IsLoopback()) {
 		return nil
 	}
-	return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST=%s is another machine, and the servers must be on this one: unset it, or run lockcost there", host)}
+	return &UnavailableError{Reason: fmt.Sprintf(
+		"DOCKER_HOST=%s is another machine, and the servers must be on this one: unset it, or run lockcost there", host)}
 }
 
 func unreachable(host string, err error) error {
 	reason := fmt.Sprintf("%s does not answer (%v): is it running, and is DOCKER_HOST right?", host, err)
 	switch path, unix := strings.CutPrefix(host, "unix://"); {
 	case strings.Contains(err.Error(), "permission denied"): // the client does not wrap the system's error here
-		reason = fmt.Sprintf("%s is closed to you: be root or a member of its group (usermod -aG docker NAME, then log in again)", host)
+		reason = fmt.Sprintf("%s: permission denied: run as root or join its group (usermod -aG docker NAME, "+
+			"then log in again)", host)
 	case unix && errors.Is(err, fs.ErrNotExist):
-		reason = fmt.Sprintf("there is no socket %s: start Docker, or set DOCKER_HOST to where it listens", path)
+		reason = fmt.Sprintf("there is no socket %s: start Docker, or set DOCKER_HOST", path)
 	case client.IsErrConnectionFailed(err):
-		reason = fmt.Sprintf("nobody listens on %s: start Docker, or set DOCKER_HOST to where it listens", host)
+		reason = fmt.Sprintf("cannot connect to %s: start Docker, or set DOCKER_HOST", host)
 	case errors.Is(err, context.DeadlineExceeded):
 		reason = fmt.Sprintf("%s has not answered for %v", host, pingTimeout)
 	}

@@ -40,12 +40,13 @@ type host struct {
 	cancel context.CancelFunc
 }
 
-// asNobody gives a folder to the user nobody, and continues as that user.
+// asNobody chowns a directory to nobody and drops privileges.
 const asNobody = `mkdir -p "$0" && chown nobody "$0" && exec setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"`
 
-// Prepare is part of assembly.Host. The paths are inside the container.
+// Prepare implements assembly.Host. The paths are inside the container.
 func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
-	u := &runner{host: h, name: filepath.Base(h.stackDir) + "-" + inst.Name, image: h.image(kind, service), volume: volume(kind, service)}
+	u := &runner{host: h, name: filepath.Base(h.stackDir) + "-" + inst.Name, image: h.image(kind, service),
+		volume: volume(kind, service)}
 	inst.Dir = u.volume + "/" + u.name
 	inst.File = inst.Dir + "/server.conf"
 	if service != nil && service.Script == "" { // no script runs there that could write the file
@@ -59,8 +60,8 @@ func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) 
 	return u, nil
 }
 
-// volume returns the folder of the server's data. If the official image
-// declares a volume, we use the same folder; otherwise Docker would create a
+// volume returns the directory of the server's data. If the official image
+// declares a volume, we use the same directory; otherwise Docker would create a
 // second volume.
 func volume(k env.Kind, service *env.Service) string {
 	switch {
@@ -72,7 +73,7 @@ func volume(k env.Kind, service *env.Service) string {
 	return "/data"
 }
 
-// Close is part of assembly.Host. It removes the containers and their volumes.
+// Close implements assembly.Host. It removes the containers and their volumes.
 func (h *host) Close() error {
 	h.cancel()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
@@ -80,7 +81,7 @@ func (h *host) Close() error {
 	return errors.Join(remove(ctx, h.cli, h.stackDir), h.cli.Close())
 }
 
-// labels tell whose a container or a volume is.
+// labels identify the stack that owns a container or volume.
 func (h *host) labels() map[string]string {
 	l := testcontainers.GenericLabels() // the reaper's
 	l[labelDir] = h.stackDir
@@ -115,8 +116,8 @@ func (h *host) localPID(pid int, container string) int {
 	return pid
 }
 
-// inOtherNetns tells whether a process is in another network than we. For a
-// rootless engine, the host's network is one of its own.
+// inOtherNetns reports whether a process is in a different network namespace, as the
+// "host" network of a rootless engine is.
 func inOtherNetns(pid int) bool {
 	self, err := os.Readlink("/proc/self/ns/net")
 	other, otherErr := os.Readlink("/proc/" + strconv.Itoa(pid) + "/ns/net")

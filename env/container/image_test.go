@@ -37,7 +37,8 @@ func load(t *testing.T, cli *client.Client, architecture string) (image string) 
 		"architecture": architecture, "os": "linux", "config": map[string]any{},
 		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
 	})
-	manifest := encode(t, []any{map[string]any{"Config": "config.json", "RepoTags": []string{image}, "Layers": []string{"layer.tar"}}})
+	manifest := encode(t,
+		[]any{map[string]any{"Config": "config.json", "RepoTags": []string{image}, "Layers": []string{"layer.tar"}}})
 	r, err := cli.ImageLoad(t.Context(), bytes.NewReader(archive(t, map[string][]byte{
 		"layer.tar": layer, "config.json": config, "manifest.json": manifest,
 	})))
@@ -59,18 +60,20 @@ func commit(t *testing.T, cli *client.Client, base, command string) (image strin
 		Config: &container.Config{Image: base, Entrypoint: []string{"sh", "-c", command}, User: "0"},
 	})
 	if errdefs.IsNotFound(err) {
-		containertest.SkipIfMissing(t, &lockcost.MissingImageError{Image: base, Reason: "a test makes others of it"})
+		containertest.SkipIfMissing(t, &lockcost.MissingImageError{Image: base, Reason: "base image for tests"})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_, _ = cli.ContainerRemove(context.Background(), created.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		_, _ = cli.ContainerRemove(context.Background(), created.ID,
+			client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	})
 	if _, err := cli.ContainerStart(t.Context(), created.ID, client.ContainerStartOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	w := cli.ContainerWait(t.Context(), created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
+	w := cli.ContainerWait(t.Context(), created.ID,
+		client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 	select {
 	case r := <-w.Result:
 		if r.StatusCode != 0 {
@@ -80,7 +83,8 @@ func commit(t *testing.T, cli *client.Client, base, command string) (image strin
 		t.Fatal(err)
 	}
 	image = newTag(t, cli)
-	if _, err := cli.ContainerCommit(t.Context(), created.ID, client.ContainerCommitOptions{Reference: image}); err != nil {
+	if _, err := cli.ContainerCommit(t.Context(), created.ID,
+		client.ContainerCommitOptions{Reference: image}); err != nil {
 		t.Fatal(err)
 	}
 	return image
@@ -92,7 +96,8 @@ func newTag(t *testing.T, cli *client.Client) string {
 	t.Helper()
 	tag := "localhost/lockcost-test:" + strings.ToLower(rand.Text())
 	t.Cleanup(func() {
-		if _, err := cli.ImageRemove(context.Background(), tag, client.ImageRemoveOptions{Force: true, PruneChildren: true}); err != nil {
+		if _, err := cli.ImageRemove(context.Background(), tag,
+			client.ImageRemoveOptions{Force: true, PruneChildren: true}); err != nil {
 			t.Error(err)
 		}
 	})

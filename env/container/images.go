@@ -38,10 +38,10 @@ type MissingImageError struct {
 func (e *MissingImageError) Error() string {
 	const local = "localhost/lockcost:bookworm"
 	if strings.HasPrefix(e.Image, "localhost/") {
-		return fmt.Sprintf("image %s is not here: docker images tells which are, and env/container/image/build --help how to make one", e.Image)
+		return fmt.Sprintf("image %s not found: build it with env/container/image/build", e.Image)
 	}
-	return fmt.Sprintf("image %s is not here and cannot be pulled (%s): env/container/image/build makes %[3]s from Debian packages; "+
-		"then --redis-image %[3]s, and so for --ledger-image and the others", e.Image, e.Reason, local)
+	return fmt.Sprintf("image %s cannot be pulled (%s): env/container/image/build makes %[3]s from Debian packages; "+
+		"then pass --redis-image %[3]s, and likewise --ledger-image", e.Image, e.Reason, local)
 }
 
 func (p Provider) image(k env.Kind, service *env.Service) string {
@@ -73,7 +73,7 @@ func (p Provider) images(spec env.Spec) (list []string) {
 	return list
 }
 
-// note says in one sentence which engine and images run the stack.
+// note describes the engine and the images in one sentence.
 func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) string {
 	version := ""
 	if v, err := cli.ServerVersion(ctx, client.ServerVersionOptions{}); err == nil {
@@ -112,7 +112,7 @@ func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) 
 		found, err = inspect(ctx, cli, image)
 	}
 	if err != nil && strings.Contains(err.Error(), "invalid reference") {
-		return fmt.Errorf("%q is no name of an image", image)
+		return fmt.Errorf("invalid image name %q", image)
 	}
 	if err != nil {
 		return fmt.Errorf("image %s: %w", image, err)
@@ -124,7 +124,8 @@ func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) 
 		return fmt.Errorf("asking the engine for its platform: %w", causeOr(ctx, err))
 	}
 	if found.Os != engine.Os || found.Architecture != engine.Arch {
-		return fmt.Errorf("image %s is for %s/%s, and this engine runs %[4]s/%[5]s: docker pull --platform %[4]s/%[5]s %[1]s, or choose another image",
+		return fmt.Errorf("image %s is for %s/%s, and this engine runs %[4]s/%[5]s: docker pull --platform %[4]s/%[5]s "+
+			"%[1]s, or choose another image",
 			image, found.Os, found.Architecture, engine.Os, engine.Arch)
 	}
 	return nil

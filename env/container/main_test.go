@@ -22,12 +22,12 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// roleVariable is the environment variable that makes this test binary do something else.
+// roleVariable turns the test binary into a helper process.
 const (
 	roleVariable = "CONTAINER_TEST_AS"
 	// driver starts a stack, prints its nodes and waits to be killed.
 	driver = "driver"
-	// nobody starts a stack without any rights, and prints the error.
+	// nobody starts a stack without privileges and prints the error.
 	nobody = "nobody"
 )
 
@@ -60,7 +60,8 @@ func drive() error {
 }
 
 // allKinds is a stack with all kinds of servers.
-var allKinds = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
+var allKinds = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true,
+	Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
 // docker returns a client of the engine, or skips the test.
 func docker(t *testing.T) *client.Client {
@@ -82,11 +83,11 @@ func docker(t *testing.T) *client.Client {
 func isolateCache(t *testing.T) {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("HOME", os.Getenv("XDG_CACHE_HOME")) // for the cache folder of macOS
+	t.Setenv("HOME", os.Getenv("XDG_CACHE_HOME")) // for the cache directory of macOS
 }
 
-// leftovers lists the containers, volumes and folders of the test's stacks. The test
-// must have called alone.
+// leftovers lists the containers, volumes and directories of the test's stacks. The test
+// must have called isolateCache.
 func leftovers(t *testing.T, cli *client.Client) (items []string) {
 	t.Helper()
 	cache, err := os.UserCacheDir()

@@ -16,31 +16,31 @@ func testDurability(t *testing.T, start Start, one env.Services) {
 	}
 	for level, want := range map[env.Durability]map[string]map[string]string{
 		env.Relaxed: fsync("no", map[string]map[string]string{
-			"primary": {"appendonly": "no"}, "independent": {"appendonly": "no"},
+			"primary": {"appendonly": "no"}, "redlock": {"appendonly": "no"},
 			"ledger": {"innodb_flush_log_at_trx_commit": "2", "sync_binlog": "0"},
 		}),
 		env.Strict: fsync("yes", map[string]map[string]string{
-			"primary":     {"appendonly": "yes", "appendfsync": "always"},
-			"replica":     {"appendonly": "yes", "appendfsync": "always"},
-			"independent": {"appendonly": "yes", "appendfsync": "always"},
-			"ledger":      {"innodb_flush_log_at_trx_commit": "1", "sync_binlog": "1"},
+			"primary": {"appendonly": "yes", "appendfsync": "always"},
+			"replica": {"appendonly": "yes", "appendfsync": "always"},
+			"redlock": {"appendonly": "yes", "appendfsync": "always"},
+			"ledger":  {"innodb_flush_log_at_trx_commit": "1", "sync_binlog": "1"},
 		}),
 	} {
 		t.Run(string(level), func(t *testing.T) {
 			s := start(t, env.Spec{Replicas: 1, Ledger: true, RedlockNodes: 1, Services: one, Durability: level})
 			if s.Durability != level {
-				t.Errorf("the stack is %q", s.Durability)
+				t.Errorf("Durability = %q, want %q", s.Durability, level)
 			}
 			if err := Client(t, s, s.RedlockNodes[0]).Set(t.Context(), "key", "value", 0).Err(); err != nil {
 				t.Fatal(err)
 			}
-			for _, name := range []string{"ledger", "independent-1"} {
+			for _, name := range []string{"ledger", "redlock-1"} {
 				Kill(t, s, name)
 				Restart(t, s, name)
 			}
 			expectSettings(t, s, want)
 			if survived := HasKey(t, s, s.RedlockNodes[0], "key"); survived != (level == env.Strict) {
-				t.Errorf("a write survives a crash: %v", survived)
+				t.Errorf("write survived a crash = %v, want true only if strict", survived)
 			}
 		})
 	}
@@ -53,19 +53,20 @@ func testAppendFsync(t *testing.T, start Start) {
 	survives := func(key string) bool {
 		t.Helper()
 		if n, err := SetAndWait(t, s, key, Timeout); n != 1 || err != nil {
-			t.Fatalf("%d replicas have a write: %v", n, err)
+			t.Fatalf("WAIT = %d, %v; want 1", n, err)
 		}
 		Kill(t, s, "primary")
 		Restart(t, s, "primary")
 		return HasKey(t, s, s.Redis.Primary, key)
 	}
-	for range 2 { // the second call has nothing to do
+	for range 2 { // idempotent
 		if err := env.AppendFsync(t.Context(), s, true); err != nil {
 			t.Fatal(err)
 		}
 	}
 	synced := map[string]string{"appendonly": "yes", "appendfsync": "always"}
-	expectSettings(t, s, map[string]map[string]string{"primary": synced, "replica": synced, "independent": {"appendonly": "no"}})
+	expectSettings(t, s, map[string]map[string]string{"primary": synced, "replica": synced,
+		"redlock": {"appendonly": "no"}})
 	if !survives("synced") {
 		t.Error("a write to a synced append-only file is lost in a crash")
 	}
@@ -83,9 +84,9 @@ func testAppendFsync(t *testing.T, start Start) {
 	external := *s
 	external.Owned = false
 	if err := env.AppendFsync(t.Context(), &external, true); err == nil {
-		t.Error("the append-only file of somebody else's servers was switched")
+		t.Error("AppendFsync on external servers succeeded, want an error")
 	}
 	if err := env.AppendFsync(t.Context(), &env.Stack{Owned: true}, true); err == nil {
-		t.Error("the append-only file of no Redis was switched")
+		t.Error("AppendFsync without Redis succeeded, want an error")
 	}
 }

@@ -15,12 +15,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Timeout limits how long tests wait. It is not a criterion for success.
+// Timeout bounds waits in tests. It is generous, so that it only catches hangs.
 const Timeout = 30 * time.Second
 
-// StartWith starts what spec asks for, and ends it after the test and its
-// subtests. It calls need with the error of the start first, which may skip the
-// test.
+// StartWith starts a stack and closes it when the test ends. It passes the startup error
+// to skip, which may skip the test.
 func StartWith(t testing.TB, p env.Provider, spec env.Spec, skip func(testing.TB, error)) *env.Stack {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
@@ -45,8 +44,7 @@ func Long(t testing.TB) {
 	}
 }
 
-// Missing skips the test because something is missing. If CI is set, the test
-// fails.
+// Missing skips the test for lack of a prerequisite, or fails it if CI is set.
 func Missing(t testing.TB, what any) {
 	t.Helper()
 	if os.Getenv("CI") != "" {
@@ -55,7 +53,7 @@ func Missing(t testing.TB, what any) {
 	t.Skip(what)
 }
 
-// Eventually waits until ok returns nil.
+// Eventually polls ok until it returns nil, and fails the test after Timeout.
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()
 	var err error
@@ -108,7 +106,7 @@ func Restart(t *testing.T, s *env.Stack, node string) env.Node {
 	return restarted
 }
 
-// CheckExited checks that a process has ended. It accepts 0 for no process.
+// CheckExited checks that a process has exited. It accepts 0 for no process.
 func CheckExited(pid int) error {
 	if pid == 0 {
 		return nil
@@ -119,13 +117,13 @@ func CheckExited(pid int) error {
 	return nil
 }
 
-// CheckNotListening checks that nobody listens on addr.
+// CheckNotListening returns an error if addr accepts connections.
 func CheckNotListening(addr string) error {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return nil
 	}
-	return errors.Join(fmt.Errorf("%s is listened on", addr), conn.Close())
+	return errors.Join(fmt.Errorf("%s accepts connections", addr), conn.Close())
 }
 
 // SetAndWait writes a key to the primary and returns how many replicas
@@ -140,7 +138,7 @@ func SetAndWait(t *testing.T, s *env.Stack, key string, timeout time.Duration) (
 	return conn.Wait(t.Context(), len(s.Redis.Replicas), timeout).Result()
 }
 
-// HasKey tells whether a server has a key.
+// HasKey reports whether a server has a key.
 func HasKey(t *testing.T, s *env.Stack, addr, key string) bool {
 	t.Helper()
 	n, err := Client(t, s, addr).Exists(t.Context(), key).Result()
@@ -190,7 +188,7 @@ func AwaitFailover(t *testing.T, s *env.Stack) (promoted string) {
 	return promoted
 }
 
-// AwaitReplicaOf waits until a replica follows a primary without a link.
+// AwaitReplicaOf waits until replica is connected directly to primary.
 func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 	t.Helper()
 	Eventually(t, replica+" follows "+primary, func() error {
@@ -200,7 +198,7 @@ func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 		}
 		addr := net.JoinHostPort(info["master_host"], info["master_port"])
 		if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
-			return fmt.Errorf("it is a %s of %s with its link %s", info["role"], addr, info["master_link_status"])
+			return fmt.Errorf("role %s, master %s, master_link_status %s", info["role"], addr, info["master_link_status"])
 		}
 		return nil
 	})

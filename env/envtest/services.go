@@ -13,7 +13,7 @@ import (
 // testServices has the tests that need a majority of servers.
 func testServices(t *testing.T, start Start, three, one env.Services) {
 	t.Run("leaders", func(t *testing.T) { testLeaderFailure(t, start, three) })
-	t.Run("one of each", func(t *testing.T) {
+	t.Run("standalone", func(t *testing.T) {
 		s := start(t, env.Spec{NoRedis: true, Services: one, MinSession: 400 * time.Millisecond})
 		if err := CheckServices(t, s); err != nil {
 			t.Error(err)
@@ -21,7 +21,7 @@ func testServices(t *testing.T, start Start, three, one env.Services) {
 	})
 }
 
-// CheckServices checks that every server of the lock services serves.
+// CheckServices checks the health of all ensemble members.
 func CheckServices(t testing.TB, s *env.Stack) error {
 	t.Helper()
 	var errs []error
@@ -40,9 +40,8 @@ func CheckServices(t testing.TB, s *env.Stack) error {
 	return errors.Join(errs...)
 }
 
-// Leader returns the name of a service's leader. It is "" if there is none or
-// more than one, or if a server knows no leader. Servers in without are not
-// asked.
+// Leader returns the name of a service's leader, or "" unless all members outside exclude
+// see exactly one.
 func Leader(t testing.TB, s *env.Stack, service *env.Service, exclude ...string) (leader string) {
 	t.Helper()
 	for _, n := range s.Nodes {
@@ -67,9 +66,9 @@ func testLeaderFailure(t *testing.T, start Start, three env.Services) {
 		t.Run(service.Name, func(t *testing.T) {
 			replaced := func(old string) {
 				t.Helper()
-				Eventually(t, "there is another leader", func() error {
+				Eventually(t, "new leader elected", func() error {
 					if now := Leader(t, s, service, old); now == "" || now == old {
-						return fmt.Errorf("it is %q, and was %q", now, old)
+						return fmt.Errorf("leader is %q, was %q", now, old)
 					}
 					return nil
 				})
@@ -83,9 +82,9 @@ func testLeaderFailure(t *testing.T, start Start, three env.Services) {
 				t.Fatal(err)
 			}
 			var killed string
-			Eventually(t, "all serve again, under one leader", func() error {
+			Eventually(t, "ensemble healthy", func() error {
 				if killed = Leader(t, s, service); killed == "" {
-					return errors.New("they do not agree on one")
+					return errors.New("no unique leader")
 				}
 				return CheckServices(t, s)
 			})

@@ -14,7 +14,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/placement"
 
-	_ "github.com/go-sql-driver/mysql" // the ledger's
+	_ "github.com/go-sql-driver/mysql" // ledger driver
 )
 
 // FullSpec is a stack with all kinds of servers, except the lock services.
@@ -32,9 +32,9 @@ func Run(t *testing.T, start Start, services ...*env.Service) {
 			three[service], one[service] = 3, 1
 		}
 	}
-	t.Run("whole stack", func(t *testing.T) { testFullStack(t, start, three) })
+	t.Run("full stack", func(t *testing.T) { testFullStack(t, start, three) })
 	t.Run("paused replica acknowledges nothing", func(t *testing.T) { testPausedReplica(t, start) })
-	t.Run("two at once", func(t *testing.T) { testConcurrentStacks(t, start) })
+	t.Run("concurrent stacks", func(t *testing.T) { testConcurrentStacks(t, start) })
 	t.Run("durability", func(t *testing.T) { testDurability(t, start, one) })
 	t.Run("append-only file", func(t *testing.T) { testAppendFsync(t, start) })
 	if len(three) > 0 {
@@ -57,13 +57,14 @@ func testFullStack(t *testing.T, start Start, services env.Services) {
 	t.Run("can be inspected", func(t *testing.T) { testInspect(t, s) })
 	t.Run("is pinned", func(t *testing.T) { testPinning(t, s, spec.Pin, cpus) })
 	t.Run("ledger has no other user", func(t *testing.T) { testLedgerAccounts(t, s) })
-	t.Run("killed nodes come back", func(t *testing.T) { testRestart(t, s) })
+	t.Run("restart", func(t *testing.T) { testRestart(t, s) })
 	t.Run("fails over", func(t *testing.T) { testFailover(t, s) })
 	t.Run("closes", func(t *testing.T) { testClose(t, s) })
 }
 
 func testReady(t *testing.T, s *env.Stack, services env.Services) {
-	if len(s.Nodes) != 12+3*len(services) || len(s.Redis.Replicas) != 2 || len(s.Redis.Sentinels) != 3 || len(s.RedlockNodes) != 5 {
+	if len(s.Nodes) != 12+3*len(services) || len(s.Redis.Replicas) != 2 || len(s.Redis.Sentinels) != 3 ||
+		len(s.RedlockNodes) != 5 {
 		t.Fatalf("nodes: %+v", s.Nodes)
 	}
 	if n, err := SetAndWait(t, s, "key", 2*time.Second); n != 2 || err != nil {
@@ -71,14 +72,14 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 	}
 	for _, addr := range s.RedlockNodes {
 		if HasKey(t, s, addr, "key") {
-			t.Errorf("the independent server at %s has the primary's key", addr)
+			t.Errorf("the Redlock node at %s has the primary's key", addr)
 		}
 		if err := Client(t, s, addr).Set(t.Context(), "own", "value", 0).Err(); err != nil {
 			t.Error(err)
 		}
 	}
 	if HasKey(t, s, s.Redis.Primary, "own") {
-		t.Error("the primary has an independent server's key")
+		t.Error("the primary has a Redlock node's key")
 	}
 	db, err := sql.Open("mysql", s.Ledger)
 	if err != nil {
@@ -109,7 +110,7 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 
 func testInspect(t *testing.T, s *env.Stack) {
 	want := map[string]map[string]string{
-		"primary": {"appendonly": "no"}, "independent": {"appendonly": "no"},
+		"primary": {"appendonly": "no"}, "redlock": {"appendonly": "no"},
 		"ledger": {"innodb_flush_log_at_trx_commit": "1"},
 	}
 	for _, n := range s.Nodes {
@@ -137,13 +138,14 @@ func expectSettings(t *testing.T, s *env.Stack, want map[string]map[string]strin
 		t.Fatal(err)
 	}
 	if len(servers) != len(s.Nodes) {
-		t.Fatalf("%d servers of %d nodes", len(servers), len(s.Nodes))
+		t.Fatalf("got %d servers, want %d", len(servers), len(s.Nodes))
 	}
 	seen := map[string]bool{}
 	for i, v := range servers {
 		name, _, _ := strings.Cut(v.Name, "-")
 		seen[name] = true
-		if v.Name != s.Nodes[i].Name || strings.Trim(strings.TrimPrefix(v.Version, "Valkey ")[:1], "0123456789") != "" || len(v.Settings) == 0 {
+		if v.Name != s.Nodes[i].Name || strings.Trim(strings.TrimPrefix(v.Version, "Valkey ")[:1], "0123456789") != "" ||
+			len(v.Settings) == 0 {
 			t.Errorf("%s: %+v", s.Nodes[i].Name, v)
 		}
 		for setting, value := range want[name] {
@@ -167,7 +169,8 @@ func testLedgerAccounts(t *testing.T, s *env.Stack) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := db.Ping(); err == nil || !strings.Contains(err.Error(), "denied") && !strings.Contains(err.Error(), "locked") {
+		if err := db.Ping(); err == nil || !strings.Contains(err.Error(), "denied") &&
+			!strings.Contains(err.Error(), "locked") {
 			t.Errorf("%s without a password: %v", user, err)
 		}
 		_ = db.Close()
@@ -182,7 +185,7 @@ func testRestart(t *testing.T, s *env.Stack) {
 			continue
 		}
 		if _, err := s.Faults.Restart(t.Context(), n.Name); err == nil {
-			t.Errorf("%s was restarted while it ran", n.Name)
+			t.Errorf("Restart(%s) of a running node succeeded, want an error", n.Name)
 		}
 		Kill(t, s, n.Name)
 		if err := errors.Join(CheckExited(n.PID), CheckNotListening(n.Addr)); err != nil {
@@ -192,15 +195,15 @@ func testRestart(t *testing.T, s *env.Stack) {
 			"paused": s.Faults.Pause(n.Name), "resumed": s.Faults.Resume(n.Name), "killed": s.Faults.Kill(n.Name),
 		} {
 			if err == nil {
-				t.Errorf("%s was %s while it did not run", n.Name, what)
+				t.Errorf("%s was %s while not running, want an error", n.Name, what)
 			}
 		}
-		if restarted := Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 || restarted.Name != n.Name {
+		if restarted := Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
+			restarted.Name != n.Name {
 			t.Errorf("%+v came back as %+v", n, restarted)
 		}
 	}
-	// This works at once, because a server answers only when it has joined its
-	// cluster again.
+	// No wait is needed: Restart returns only after a member has rejoined its ensemble.
 	if err := CheckServices(t, s); err != nil {
 		t.Error(err)
 	}
@@ -209,7 +212,7 @@ func testRestart(t *testing.T, s *env.Stack) {
 		t.Error("a Redis that was killed came back with its keys")
 	}
 	if err := s.Faults.Kill("replica-9"); err == nil {
-		t.Error("a node that there is not was killed")
+		t.Error("Kill of an unknown node succeeded, want an error")
 	}
 }
 
@@ -227,15 +230,15 @@ func testFailover(t *testing.T, s *env.Stack) {
 // that the driver may still use all.
 func testPinning(t *testing.T, s *env.Stack, want, all []int) {
 	if !slices.Equal(s.Pinned, want) {
-		t.Errorf("pinned to %v, asked for %v", s.Pinned, want)
+		t.Errorf("pinned to %v, want %v", s.Pinned, want)
 	}
 	for _, n := range s.Nodes {
 		if on, err := placement.Affinity(n.PID); len(want) > 0 && (err != nil || !slices.Equal(on, want)) {
-			t.Errorf("%s may run on %v (%v), asked for %v", n.Name, on, err, want)
+			t.Errorf("%s may run on %v (%v), want %v", n.Name, on, err, want)
 		}
 	}
 	if now, _ := placement.Allowed(); !slices.Equal(now, all) {
-		t.Errorf("the driver was on %v and is on %v", all, now)
+		t.Errorf("driver affinity changed from %v to %v", all, now)
 	}
 }
 

@@ -150,7 +150,7 @@ func addRedlockNodes(ctx context.Context, s *env.Stack) error {
 	}
 	up, err := checkRedlockNodes(ctx, s)
 	if err == nil {
-		addNodes(s, "independent", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
+		addNodes(s, "redlock", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
 	}
 	return err
 }

@@ -83,9 +83,9 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		delete(p.Services, service)
 		delete(spec.Services, service)
 	}
-	kill("independent-2")
+	kill("redlock-2")
 	wantWarning(t, p, spec, "Redlock node at "+p.RedlockNodes[1], "is unreachable", "other 2 of 3")
-	kill("independent-1")
+	kill("redlock-1")
 	wantError(t, p, spec, "Redlock node at "+p.RedlockNodes[0], "is unreachable", "only 1 of 3")
 }
 

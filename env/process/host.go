@@ -40,7 +40,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	}
 	var err error
 	if u.credential, err = unprivileged(h.stackDir); err != nil {
-		return nil, fmt.Errorf("it does not run as root: %w", err)
+		return nil, fmt.Errorf("dropping privileges: %w", err)
 	}
 	if u.credential == nil {
 		return u, nil
@@ -48,8 +48,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	return u, os.Chown(inst.Dir, int(u.credential.Uid), int(u.credential.Gid))
 }
 
-// Close is part of assembly.Host. All that servers leave is in the stack's
-// folder.
+// Close implements assembly.Host. Servers write only to the stack directory.
 func (host) Close() error { return nil }
 
 // runner is the process of one server.
@@ -57,8 +56,8 @@ type runner struct {
 	inst        env.Instance
 	command     []string
 	program     string              // for the command's script; "" if that needs none
-	writeConfig bool                // the text goes into a file, not to a script
-	credential  *syscall.Credential // the user it runs as; nil for ours
+	writeConfig bool                // write the configuration to a file instead of passing it to a script
+	credential  *syscall.Credential // nil for the current user
 	pin         []int
 }
 
@@ -84,15 +83,15 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	pid := cmd.Process.Pid
 	return &assembly.Process{
 		PID: pid, Exited: exited,
-		ExitReason: func() string { return "ended: " + cmd.ProcessState.String() },
+		ExitReason: func() string { return "exited: " + cmd.ProcessState.String() },
 		// The server's child processes get the signal too. Redis saves its data
-		// in one, which would otherwise keep writing into the folder.
+		// in one, which would otherwise keep writing into the directory.
 		Signal: func(s syscall.Signal) error { return syscall.Kill(-pid, s) },
 	}, nil
 }
 
-// log returns the path of the server's log. It is beside the server's folder,
-// because some servers need an empty folder.
+// log returns the path of the server's log. It is beside the server's directory,
+// because some servers need an empty directory.
 func (u *runner) log() string { return u.inst.Dir + ".log" }
 
 // tailBytes is how much of a log is searched: Java writes long stack traces.

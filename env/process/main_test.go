@@ -22,10 +22,9 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// With driverDir, this test binary is a driver: it starts a stack in that folder,
-// sets a distance, prints what it has started, and waits to be killed. With
-// driverNetwork the stack has a network that can be broken instead of a distance.
-// With driverServices it has other lock services too.
+// With driverDir set, the test binary starts a stack with added RTTs in that directory,
+// prints it, and waits to be killed. driverNetwork selects a Network instead, and
+// driverServices adds other lock services.
 const (
 	driverDir      = "PROCESS_TEST_DRIVER_IN"
 	driverNetwork  = "PROCESS_TEST_DRIVER_NETWORK"
@@ -56,7 +55,8 @@ func drive(dir string) error {
 	spec.Network = os.Getenv(driverNetwork) != ""
 	spec.Delays = !spec.Network
 	if os.Getenv(driverServices) != "" {
-		spec = env.Spec{Replicas: 1, RedlockNodes: 1, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 1}, Ledger: true, Delays: true}
+		spec = env.Spec{Replicas: 1, RedlockNodes: 1, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 1},
+			Ledger: true, Delays: true}
 	}
 	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
 	if err != nil {
@@ -71,7 +71,7 @@ func drive(dir string) error {
 	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.Via()})
 }
 
-// publicTempDir returns a temporary folder that every user can enter, unlike t.TempDir.
+// publicTempDir returns a temporary directory that every user can enter, unlike t.TempDir.
 // Some servers run as the user nobody.
 func publicTempDir(t *testing.T) string {
 	t.Helper()
@@ -86,7 +86,7 @@ func publicTempDir(t *testing.T) string {
 	return dir
 }
 
-// checkEmpty checks that a folder is empty.
+// checkEmpty checks that a directory is empty.
 func checkEmpty(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) > 0 {
@@ -96,7 +96,7 @@ func checkEmpty(dir string) error {
 }
 
 // assertNoLeftovers checks that no process and no file of a stack is left in a
-// folder. A killed process may still be giving its memory back.
+// directory. A killed process may still be giving its memory back.
 func assertNoLeftovers(t *testing.T, after, dir string) {
 	t.Helper()
 	envtest.Eventually(t, after, func() error {
@@ -110,7 +110,7 @@ func assertNoLeftovers(t *testing.T, after, dir string) {
 	}
 }
 
-// processesIn returns the processes whose working directory is inside a folder. It
+// processesIn returns the processes whose working directory is inside a directory. It
 // finds none on systems without /proc.
 func processesIn(dir string) (pids []int) {
 	links, _ := filepath.Glob("/proc/[0-9]*/cwd")

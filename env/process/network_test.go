@@ -14,10 +14,8 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-// networkSpec is a stack whose network can be broken. It has only one Sentinel,
-// because three may vote for different leaders. The Sentinel is slow to react,
-// because a busy machine could otherwise cause a second failover that disturbs
-// the test.
+// networkSpec has a single Sentinel to avoid split votes, and a long down-after to avoid
+// spurious failovers on a busy machine.
 var networkSpec = env.Spec{Replicas: 2, Sentinels: 1, Network: true, DownAfter: 3 * time.Second}
 
 var (
@@ -26,31 +24,30 @@ var (
 )
 
 func TestNetwork(t *testing.T) {
-	t.Run("of a whole stack", func(t *testing.T) {
+	t.Run("full stack", func(t *testing.T) {
 		s := processtest.Start(t, networkSpec)
-		t.Run("leads to every server", func(t *testing.T) { testRoutes(t, s) })
+		t.Run("routes", func(t *testing.T) { testRoutes(t, s) })
 		t.Run("client cut off", func(t *testing.T) { testClientCut(t, s) })
 		t.Run("held acknowledgements", func(t *testing.T) { testHeldAcks(t, s) })
 		t.Run("held replication", func(t *testing.T) { testHeldReplication(t, s) })
 		t.Run("faults", func(t *testing.T) { testNodeFaults(t, s) })
-		t.Run("replica sent around", func(t *testing.T) { testReplicaBypass(t, s) })
+		t.Run("proxy bypass", func(t *testing.T) { testReplicaBypass(t, s) })
 		t.Run("closed", func(t *testing.T) { testNetworkClosed(t, s) })
 	})
-	t.Run("none asked for", func(t *testing.T) {
+	t.Run("disabled", func(t *testing.T) {
 		if s := processtest.Start(t, env.Spec{}); s.Network != nil {
-			t.Error("a stack that was asked for no links has a network")
+			t.Error("got a Network without Spec.Network")
 		}
 	})
 	t.Run("without Sentinels", func(t *testing.T) {
 		s := processtest.Start(t, env.Spec{Replicas: 1, Network: true})
 		setRoute(t, s, env.Clients[0], "primary", blackhole)
 		if err := s.Network.Set(t.Context(), env.Route{From: env.Sentinels, To: "primary"}, blackhole); err == nil {
-			t.Error("a stack without Sentinels has a link from them")
+			t.Error("a stack without Sentinels has a route from them")
 		}
 	})
 }
 
-// setRoute changes the state of one way.
 func setRoute(t testing.TB, s *env.Stack, from, to string, state env.RouteState) {
 	t.Helper()
 	if err := s.Network.Set(t.Context(), env.Route{From: from, To: to}, state); err != nil {
@@ -58,7 +55,7 @@ func setRoute(t testing.TB, s *env.Stack, from, to string, state env.RouteState)
 	}
 }
 
-// heal repairs every way and waits until both replicas acknowledge again.
+// heal heals all routes and waits until both replicas acknowledge again.
 func heal(t *testing.T, s *env.Stack) {
 	t.Helper()
 	if err := s.Network.Heal(t.Context()); err != nil {
@@ -90,33 +87,35 @@ func testRoutes(t *testing.T, s *env.Stack) {
 		for _, addr := range append([]string{r.Primary}, r.Replicas...) {
 			assertUpstream(t, s, r.Via[addr], addr)
 			if seen[r.Via[addr]] {
-				t.Errorf("%s has no link of its own to %s", client, addr)
+				t.Errorf("%s has no proxy of its own to %s", client, addr)
 			}
 			seen[r.Via[addr]] = true
 		}
 		for _, sentinel := range s.Redis.Sentinels {
 			if at := envtest.SentinelPrimary(t, s, sentinel); r.Via[at] != r.Via[r.Primary] || s.Redis.Via[at] != r.Primary {
-				t.Errorf("the announced primary %s is reached at %q by %s and at %q without links", at, r.Via[at], client, s.Redis.Via[at])
+				t.Errorf("the announced primary %s is reached at %q by %s and at %q without proxies",
+					at, r.Via[at], client, s.Redis.Via[at])
 			}
 		}
 	}
 	if r := s.Network.Redis("third"); len(r.Via) != len(s.Redis.Via) {
-		t.Errorf("a client without links goes via %v", r.Via)
+		t.Errorf("unknown client: Via = %v, want no proxies", r.Via)
 	}
-	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "replica-2"}, blackhole); err == nil || !strings.Contains(err.Error(), "replica-2") {
-		t.Errorf("a link that there is not: %v", err)
+	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "replica-2"}, blackhole); err == nil ||
+		!strings.Contains(err.Error(), "replica-2") {
+		t.Errorf("Set(unknown route) = %v, want an error naming it", err)
 	}
-	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"}, env.RouteState{Delay: -1}); err == nil {
-		t.Error("a delay below 0 was set")
+	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"},
+		env.RouteState{Delay: -1}); err == nil {
+		t.Error("Set(negative delay) succeeded, want an error")
 	}
 }
 
-// assertUpstream checks which server a link leads to.
 func assertUpstream(t *testing.T, s *env.Stack, proxyAddr, addr string) {
 	t.Helper()
 	port, err := envtest.Client(t, s, proxyAddr).ConfigGet(t.Context(), "port").Result()
 	if err != nil || net.JoinHostPort("127.0.0.1", port["port"]) != addr {
-		t.Errorf("the way %q to %s leads to port %q: %v", proxyAddr, addr, port, err)
+		t.Errorf("proxy %q for %s forwards to port %q: %v", proxyAddr, addr, port, err)
 	}
 }
 
@@ -153,7 +152,7 @@ func testHeldAcks(t *testing.T, s *env.Stack) {
 	for _, addr := range s.Redis.Replicas {
 		envtest.Eventually(t, "a replica has the write", func() error {
 			if !envtest.HasKey(t, s, addr, key) {
-				return fmt.Errorf("%s has it not", addr)
+				return fmt.Errorf("key missing on %s", addr)
 			}
 			return nil
 		})
@@ -165,17 +164,17 @@ func testHeldReplication(t *testing.T, s *env.Stack) {
 	const key = "held"
 	setRoute(t, s, "replica-1", "primary", blackhole)
 	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 1 || err != nil {
-		t.Errorf("WAIT 2 with one of two replicas in a hole: %d, %v", n, err)
+		t.Errorf("WAIT 2 with one of two replicas blackholed: %d, %v", n, err)
 	}
 	if envtest.HasKey(t, s, s.Redis.Replicas[0], key) {
-		t.Error("a replica in a hole has a write")
+		t.Error("a blackholed replica received the write")
 	}
 	if err := s.Network.Check(t.Context()); err != nil {
-		t.Errorf("a hole is not a way around: %v", err)
+		t.Errorf("Check() during a blackhole = %v, want nil", err)
 	}
 	heal(t, s)
 	if !envtest.HasKey(t, s, s.Redis.Replicas[0], key) {
-		t.Error("a replica has acknowledged what it has not")
+		t.Error("the replica lacks an acknowledged write")
 	}
 }
 
@@ -198,7 +197,7 @@ func testNodeFaults(t *testing.T, s *env.Stack) {
 	}
 	awaitReplicas(t, s)
 	if at := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]); s.Redis.Via[at] != s.Redis.Primary {
-		t.Errorf("a Sentinel that comes back says that the primary is %s", at)
+		t.Errorf("restarted Sentinel announces the wrong primary %s", at)
 	}
 	// This is too short for a Sentinel to notice.
 	must(s.Faults.Pause("primary"))
@@ -223,7 +222,8 @@ func testReplicaBypass(t *testing.T, s *env.Stack) {
 		t.Fatal(err)
 	}
 	follow(host, port)
-	if err := s.Network.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-2") || !strings.Contains(err.Error(), s.Redis.Primary) {
+	if err := s.Network.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-2") ||
+		!strings.Contains(err.Error(), s.Redis.Primary) {
 		t.Errorf("Check: %v", err)
 	}
 	follow(info["master_host"], info["master_port"])
@@ -236,12 +236,12 @@ func testNetworkClosed(t *testing.T, s *env.Stack) {
 		t.Fatal(err)
 	}
 	if err := envtest.CheckNotListening(proxyAddr); err != nil {
-		t.Errorf("a link outlives its stack: %v", err)
+		t.Errorf("a proxy outlives its stack: %v", err)
 	}
 	if err := s.Network.Heal(t.Context()); err == nil {
-		t.Error("the network of a closed stack was mended")
+		t.Error("Heal on a closed stack succeeded, want an error")
 	}
 	if err := s.Network.Check(t.Context()); err == nil {
-		t.Error("the network of a closed stack is whole")
+		t.Error("Check on a closed stack succeeded, want an error")
 	}
 }

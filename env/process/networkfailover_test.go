@@ -22,9 +22,10 @@ func TestNetwork_LostWrite(t *testing.T) {
 		setRoute(t, s, replica, "primary", blackhole)
 	}
 	if n, err := envtest.SetAndWait(t, s, key, 100*time.Millisecond); n != 0 || err != nil {
-		t.Errorf("WAIT counts %d replicas in a hole: %v", n, err)
+		t.Errorf("WAIT with blackholed replicas = %d, %v; want 0", n, err)
 	}
-	if !envtest.HasKey(t, s, s.Redis.Primary, key) || envtest.HasKey(t, s, s.Redis.Replicas[0], key) || envtest.HasKey(t, s, s.Redis.Replicas[1], key) {
+	if !envtest.HasKey(t, s, s.Redis.Primary, key) || envtest.HasKey(t, s, s.Redis.Replicas[0], key) ||
+		envtest.HasKey(t, s, s.Redis.Replicas[1], key) {
 		t.Fatal("the primary is not the only one that has the key")
 	}
 	envtest.Kill(t, s, "primary")
@@ -51,12 +52,12 @@ func TestNetwork_LostWrite(t *testing.T) {
 	}
 	for _, replica := range []string{info["slave0"], info["slave1"]} {
 		if !announcedAs(replica, other) && !announcedAs(replica, known) {
-			t.Errorf("the Sentinels will take %q for another server than %s and %s", replica, other, known)
+			t.Errorf("replica announced as %q, want %s or %s", replica, other, known)
 		}
 	}
 }
 
-// announcedAs tells whether a replica's line in the primary's INFO has that
+// announcedAs reports whether a replica's line in the primary's INFO has that
 // address.
 func announcedAs(line, addr string) bool {
 	host, port, _ := strings.Cut(addr, ":")
@@ -74,11 +75,11 @@ func TestNetwork_SplitBrain(t *testing.T) {
 	defer cancel()
 	first := envtest.Client(t, s, s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary])
 	if err := first.Set(ctx, "key", "of the old primary", 0).Err(); err != nil {
-		t.Errorf("the old primary takes no writes: %v", err)
+		t.Errorf("the old primary rejects writes: %v", err)
 	}
 	second := envtest.Client(t, s, s.Network.Redis(env.Clients[1]).Via[promoted])
 	if err := second.Set(ctx, "key", "of the new primary", 0).Err(); err != nil {
-		t.Errorf("the new primary takes no writes: %v", err)
+		t.Errorf("the new primary rejects writes: %v", err)
 	}
 	setRoute(t, s, env.Sentinels, "primary", healthy)
 	envtest.AwaitReplicaOf(t, s, s.Redis.Primary, promoted)

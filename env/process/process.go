@@ -1,13 +1,10 @@
-// Package process starts a stack of real servers as child processes on loopback
-// addresses: a Redis primary, its replicas, their Sentinels, a MariaDB for the
-// ledger, independent Redis servers, and other lock services. Each stack has
-// its own ports and a private folder.
+// Package process starts a stack of real servers as child processes on loopback. Each
+// stack has its own ports and a private directory. Proxies run as processes on the same
+// CPUs as the servers.
 //
-// Replicas and clients can be put at a distance (env.Distance). The links for
-// that are processes on the same CPUs as the servers.
-//
-// Close ends the servers and removes the folder. If the driver is killed, its
-// servers end with it, and the next start removes the folder.
+// If the driver is killed, its servers die with it, and the next start removes the
+// directory.
+
 package process
 
 import (
@@ -21,13 +18,13 @@ import (
 	"lockcost/env/placement"
 )
 
-// readyTimeout limits a start with all its attempts.
+// readyTimeout bounds startup, including retries.
 const readyTimeout = 30 * time.Second
 
 // Provider starts stacks as child processes. The zero value is ready.
 type Provider struct {
-	// Dir is the parent of the stacks' folders. "" means the system's temporary
-	// folder. If that is in memory, where a durable commit costs nothing, it
+	// Dir is the parent of the stacks' directories. "" means the system's temporary
+	// directory. If that is in memory, where a durable commit costs nothing, it
 	// means /var/tmp.
 	Dir string
 	// RedisServer is the program to run instead of redis-server, for Sentinels
@@ -40,9 +37,8 @@ type Provider struct {
 
 var _ env.Provider = Provider{}
 
-// Start starts what spec asks for and returns when all of it is ready. It takes
-// at most 30 s, or until ctx ends. The error names the server that was not
-// ready, with the last lines of its log.
+// Start starts the servers of spec and waits up to 30 s until they are ready. The error
+// names the server that was not ready and includes the tail of its log.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := assembly.Check(spec); err != nil {
 		return nil, err
@@ -72,7 +68,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return stack, nil
 }
 
-// prunedRoot returns the parent of the stacks' folders, after a sweep.
+// prunedRoot returns root after removing orphaned stack directories from it.
 func (p Provider) prunedRoot() (string, error) {
 	dir, err := p.root()
 	if err == nil {

@@ -29,18 +29,19 @@ func TestProvider(t *testing.T) {
 func TestServers_ExitWithKilledDriver(t *testing.T) {
 	// With a network, the primary has one more address: the one that the
 	// Sentinels announce.
-	t.Run("distance", func(t *testing.T) { killedDriver(t, 3) })
+	t.Run("delays", func(t *testing.T) { killedDriver(t, 3) })
 	t.Run("network", func(t *testing.T) {
 		envtest.Long(t)
 		killedDriver(t, 4, driverNetwork+"=1")
 	})
 	t.Run("services", func(t *testing.T) {
-		processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}).Close() // installed?
+		// installed?
+		processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}).Close()
 		killedDriver(t, 2+3+1+1, driverServices+"=1")
 	})
 }
 
-// killedDriver starts a driver whose clients have this many links, and kills it.
+// killedDriver starts a driver whose clients have this many proxies, and kills it.
 func killedDriver(t *testing.T, routes int, environ ...string) {
 	dir := publicTempDir(t)
 	processtest.Start(t, env.Spec{Ledger: true}).Close() // installed?
@@ -65,22 +66,22 @@ func killedDriver(t *testing.T, routes int, environ ...string) {
 	}
 	_ = driver.Wait()
 	if decodeErr != nil || len(state.Nodes) < 7 || len(state.Via) != routes {
-		t.Fatalf("the driver told %v, %v", state, decodeErr)
+		t.Fatalf("driver state: %v, %v", state, decodeErr)
 	}
 	for _, n := range state.Nodes {
 		envtest.Eventually(t, n.Name+" outlives its driver", func() error { return envtest.CheckExited(n.PID) })
 	}
 	for _, addr := range state.Via {
-		envtest.Eventually(t, "a link outlives its driver", func() error { return envtest.CheckNotListening(addr) })
+		envtest.Eventually(t, "a proxy outlives its driver", func() error { return envtest.CheckNotListening(addr) })
 	}
 	if checkEmpty(dir) == nil {
-		t.Fatal("the killed driver has left no folder to sweep")
+		t.Fatal("the killed driver has left no directory to prune")
 	}
 	if err := processtest.StartWith(t, process.Provider{Dir: dir}, env.Spec{}).Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := checkEmpty(dir); err != nil {
-		t.Errorf("the next start has not swept: %v", err)
+		t.Errorf("the next start did not prune: %v", err)
 	}
 }
 
@@ -89,9 +90,9 @@ func TestStart_DelaysExcludeNetwork(t *testing.T) {
 	s, err := process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1, Delays: true, Network: true})
 	if err == nil {
 		_ = s.Close()
-		t.Fatal("started")
+		t.Fatal("Start succeeded, want an error")
 	}
-	if !strings.Contains(err.Error(), "only one of them") {
+	if !strings.Contains(err.Error(), "mutually exclusive") {
 		t.Error(err)
 	}
 	if err := checkEmpty(dir); err != nil {
@@ -117,9 +118,9 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 		if err == nil {
 			err = s.Close() // it was faster this time
 		} else if !errors.Is(err, context.Canceled) {
-			t.Errorf("cancelled after %d/10: %v", i, err)
+			t.Errorf("canceled after %d/10: %v", i, err)
 		}
-		assertNoLeftovers(t, fmt.Sprintf("cancelled after %d/10 (%v)", i, err), dir)
+		assertNoLeftovers(t, fmt.Sprintf("canceled after %d/10 (%v)", i, err), dir)
 	}
 }
 
@@ -140,29 +141,29 @@ func TestClose_PostgreSQLSharedMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if segments() {
-		t.Error("its shared memory is left")
+		t.Error("shared memory leaked")
 	}
 }
 
 func TestStart_ErrorIncludesServerLog(t *testing.T) {
 	dir := t.TempDir()
-	script := "#!/bin/sh\necho cannot open the moon >&2\nexit 3\n"
+	script := "#!/bin/sh\necho simulated failure >&2\nexit 3\n"
 	if err := os.WriteFile(dir+"/redis-server", []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir)
 	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
 	if err == nil {
-		t.Fatal("started")
+		t.Fatal("Start succeeded, want an error")
 	}
-	for _, want := range []string{"primary", "exit status 3", "cannot open the moon"} {
+	for _, want := range []string{"primary", "exit status 3", "simulated failure"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in: %v", want, err)
 		}
 	}
 }
 
-// If a server ends while others start, the error names that server, not one that
+// If a server exits while others start, the error names that server, not one that
 // waits for it.
 func TestStart_ServerCrashes(t *testing.T) {
 	real, err := exec.LookPath("redis-server")
@@ -190,6 +191,6 @@ func TestStart_ServerCrashes(t *testing.T) {
 	}()
 	_, err = process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1})
 	if err == nil || !strings.Contains(err.Error(), "primary") || !strings.Contains(err.Error(), "killed") {
-		t.Errorf("the primary was killed while the replica was waited for: %v", err)
+		t.Errorf("got %v, want an error about the killed primary", err)
 	}
 }

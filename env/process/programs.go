@@ -43,7 +43,7 @@ func findPrograms(spec env.Spec, redis string) (p programs, err error) {
 
 // findRedis returns the program to run as redis-server.
 func findRedis(override string) (string, error) {
-	from := "the redis-server that was asked for"
+	from := "the requested redis-server"
 	if override == "" {
 		override, from = os.Getenv(redisVariable), redisVariable
 	}

@@ -33,12 +33,12 @@ func TestFindPrograms_RedisOverride(t *testing.T) {
 	t.Setenv(redisVariable, fromEnv)
 	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
 		if p, err := findPrograms(env.Spec{}, override); p.redis != want {
-			t.Errorf("asked for %q: %q, %v", override, p.redis, err)
+			t.Errorf("override %q: %q, %v", override, p.redis, err)
 		}
 	}
 	for _, missing := range []string{"/no/redis-server", t.TempDir()} {
 		if _, err := findPrograms(env.Spec{}, missing); err == nil || !strings.Contains(err.Error(), missing) {
-			t.Errorf("asked for %s: %v", missing, err)
+			t.Errorf("override %s: %v", missing, err)
 		}
 	}
 }
@@ -66,10 +66,10 @@ func TestProvider_RedisServers(t *testing.T) {
 	}
 	got, err = Provider{RedisServer: valkey}.RedisServers()
 	if want := []string{valkey, redis8}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("one of the unpacked is chosen: %v, %v, want %v", got, err, want)
+		t.Errorf("with an unpacked override: got %v, %v, want %v", got, err, want)
 	}
 	if _, err := (Provider{RedisServer: filepath.Join(cache, "absent")}).RedisServers(); err == nil {
-		t.Error("a program that is not there was taken")
+		t.Error("missing executable accepted, want an error")
 	}
 }
 
@@ -81,6 +81,6 @@ func TestProvider_TrySentinel(t *testing.T) {
 	}
 	good, err := Provider{}.TrySentinel(t.Context(), 300*time.Millisecond, "sentinel monitor mymaster 127.0.0.1 1 1")
 	if err != nil || good.Exited {
-		t.Errorf("a Sentinel of nobody: %+v, %v", good, err)
+		t.Errorf("valid configuration: %+v, %v", good, err)
 	}
 }

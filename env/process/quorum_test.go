@@ -53,7 +53,7 @@ func assertStartFails(t *testing.T, spec env.Spec, want ...string) {
 	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
 	if err == nil {
 		_ = s.Close()
-		t.Fatal("started")
+		t.Fatal("Start succeeded, want an error")
 	}
 	for _, w := range want {
 		if !strings.Contains(err.Error(), w) {
@@ -66,8 +66,8 @@ func assertStartFails(t *testing.T, spec env.Spec, want ...string) {
 func TestStart_EtcdWithoutQuorum(t *testing.T) {
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}
 	real := programOf(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "etcd-1")
-	wrapProgram(t, "etcd", real, `case $2 in */etcd-1/*) exec $REAL "$@" ;; esac; echo sitting on my hands; exec sleep 60`)
-	assertStartFails(t, spec, "etcd-2, etcd-3: 2 of 3", "do not listen", "not ready", "sitting on my hands")
+	wrapProgram(t, "etcd", real, `case $2 in */etcd-1/*) exec $REAL "$@" ;; esac; echo hanging; exec sleep 60`)
+	assertStartFails(t, spec, "etcd-2, etcd-3: 2 of 3", "do not listen", "not ready", "hanging")
 }
 
 func TestStart_ZooKeeperWithoutQuorum(t *testing.T) {
@@ -79,22 +79,27 @@ func TestStart_ZooKeeperWithoutQuorum(t *testing.T) {
 
 func TestStart_EnsembleMemberExits(t *testing.T) {
 	real := programOf(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "etcd-1")
-	wrapProgram(t, "etcd", real, `case $2 in */etcd-2/*) echo cannot open the moon >&2; exit 3 ;; esac; exec $REAL "$@"`)
-	assertStartFails(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, "etcd-2", "exit status 3", "cannot open the moon")
+	wrapProgram(t, "etcd", real, `case $2 in */etcd-2/*) echo simulated failure >&2; exit 3 ;; esac; exec $REAL "$@"`)
+	assertStartFails(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 3}}, "etcd-2", "exit status 3",
+		"simulated failure")
 }
 
 // A JVM that cannot run ends at once. The error must not blame the ledger, whose
-// start is cancelled because of that.
+// start is canceled because of that.
 func TestStart_BrokenJVM(t *testing.T) {
 	programOf(t, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "zookeeper-1")
 	wrapProgram(t, "java", "", `echo "Error: Could not find or load main class" >&2; exit 1`)
-	assertStartFails(t, env.Spec{Services: env.Services{zookeeper.Servers: 3}, Replicas: 1, Ledger: true}, "starting a stack: zookeeper-", "ended: exit status 1", "Could not find or load main class")
+	assertStartFails(t, env.Spec{Services: env.Services{zookeeper.Servers: 3}, Replicas: 1, Ledger: true},
+		"starting a stack: zookeeper-", "exited: exit status 1", "Could not find or load main class")
 }
 
 func TestStart_InvalidSpec(t *testing.T) {
 	for _, spec := range []env.Spec{
-		{Services: env.Services{etcd.Servers: 2}}, {Services: env.Services{etcd.Servers: 9}}, {Services: env.Services{etcd.Servers: -1}}, {Services: env.Services{zookeeper.Servers: 4}}, {Services: env.Services{zookeeper.Servers: -3}}, {RedlockNodes: 10}, {RedlockNodes: -1},
-		{Durability: "some"}, {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond}, {NoRedis: true, Network: true},
+		{Services: env.Services{etcd.Servers: 2}}, {Services: env.Services{etcd.Servers: 9}},
+		{Services: env.Services{etcd.Servers: -1}}, {Services: env.Services{zookeeper.Servers: 4}},
+		{Services: env.Services{zookeeper.Servers: -3}}, {RedlockNodes: 10}, {RedlockNodes: -1},
+		{Durability: "some"}, {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond},
+		{NoRedis: true, Network: true},
 	} {
 		dir := t.TempDir()
 		s, err := process.Provider{Dir: dir}.Start(t.Context(), spec)

@@ -11,10 +11,10 @@ import (
 	"lockcost/env/assembly"
 )
 
-// Single is one Redis or Sentinel with settings that our stacks do not use.
+// Single is a standalone Redis or Sentinel with a custom configuration.
 type Single struct {
 	Addr     string
-	Exited   <-chan struct{} // closed when it has ended
+	Exited   <-chan struct{} // closed when it has exited
 	runner   assembly.Runner
 	proc     *assembly.Process
 	stackDir *assembly.Dir
@@ -57,9 +57,9 @@ func (s *Single) Log() string { return s.runner.Log() }
 // Close kills the server and removes its files.
 func (s *Single) Close() error {
 	select {
-	case <-s.Exited: // its process id may be another's by now
+	case <-s.Exited: // the PID may have been reused
 	default:
-		_ = s.proc.Signal(syscall.SIGKILL) // it may have ended meanwhile
+		_ = s.proc.Signal(syscall.SIGKILL) // it may have exited meanwhile
 		<-s.Exited
 	}
 	return s.stackDir.Remove()
@@ -67,13 +67,12 @@ func (s *Single) Close() error {
 
 // Attempt is how a server reacted to a configuration.
 type Attempt struct {
-	Exited bool   // by itself, before the time was over
+	Exited bool   // exited on its own before the timeout
 	Log    string // its output
 }
 
-// TrySentinel starts one Sentinel with these directives and a port, lets it run
-// for at most the given time, and ends it. It tells whether the program accepts
-// them.
+// TrySentinel runs a Sentinel with the given directives for at most timeout, to find out
+// whether it accepts them.
 func (p Provider) TrySentinel(ctx context.Context, timeout time.Duration, directives ...string) (a Attempt, err error) {
 	port, err := assembly.FreePort()
 	if err != nil {

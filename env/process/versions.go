@@ -9,7 +9,7 @@ import (
 
 // RedisServers returns the Redis-compatible programs on this machine, for
 // Provider.RedisServer. First comes the one that p starts, then those that
-// env/unpack.sh has put into the folder servers of lockcost's cache, sorted by
+// env/unpack.sh has put into the directory servers of lockcost's cache, sorted by
 // path. The error is an *env.MissingError if p's program is not installed.
 func (p Provider) RedisServers() ([]string, error) {
 	installed, err := findRedis(p.RedisServer)

@@ -68,7 +68,7 @@ func TestMeter_Counters(t *testing.T) {
 	between("ledger", env.Commands, 50, 60)
 	between("ledger", env.Fsyncs, 25, 200)
 	between("ledger", env.BytesIn, 50*25, 50*60)
-	between("independent-1", env.Commands, 0, 10)
+	between("redlock-1", env.Commands, 0, 10)
 	for _, node := range s.Nodes {
 		between(node.Name, env.CPU, 0, 60e9)
 	}

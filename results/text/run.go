@@ -140,7 +140,7 @@ func work(c results.Comparison) Section {
 
 // resourceTables shows the resource usage per operation of the driver and each server.
 func resourceTables(c results.Comparison) (sections []Section) {
-	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "independent"}
+	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "redlock"}
 	others := map[string]bool{} // lock services other than Redis
 	for _, p := range c.Paths {
 		for role := range analysis.ResourcesByRole(*p) {

@@ -108,7 +108,7 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 func (f *sweepFlags) hasNode(node string) bool {
 	spec := f.stackSpec(f.sweep.Spec())
 	counts := map[string]int{
-		"replica": spec.Replicas, "sentinel": spec.Sentinels, "independent": spec.RedlockNodes,
+		"replica": spec.Replicas, "sentinel": spec.Sentinels, "redlock": spec.RedlockNodes,
 		"primary": 1, "ledger": 1, // capacity.Plan rejects these with a better message
 	}
 	for service, n := range spec.Services {

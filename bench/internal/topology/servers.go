@@ -35,7 +35,7 @@ func (s *Servers) Of(service *lock.Service) []string {
 	case workloads.Redis:
 		return append([]string{Primary}, s.Replicas()...)
 	case workloads.RedlockNodes:
-		return s.numbered("independent")
+		return s.numbered("redlock")
 	}
 	return s.numbered(service.Name)
 }

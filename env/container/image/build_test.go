@@ -22,7 +22,8 @@ func TestBuild(t *testing.T) {
 		envtest.Missing(t, "there is no image "+localImage+": run ./build")
 	}
 	labels := docker(t, "image", "inspect", "--format", "{{json .Config.Labels}}", localImage)
-	for _, want := range []string{`"project":"lockcost"`, `"suite":"bookworm"`, "redis-server ", "mariadb-server-core ", "libzookeeper-java ", ", etcd 3."} {
+	for _, want := range []string{`"project":"lockcost"`, `"suite":"bookworm"`, "redis-server ", "mariadb-server-core ",
+		"libzookeeper-java ", ", etcd 3."} {
 		if !strings.Contains(labels, want) {
 			t.Errorf("labels %s lack %s", labels, want)
 		}
@@ -30,16 +31,18 @@ func TestBuild(t *testing.T) {
 	inside := docker(t, "run", "--rm", "--network=none", localImage, "sh", "-c",
 		"redis-server --version && mariadbd --version && id redis && etcd --version && java -version 2>&1 &&"+
 			"ls /usr/share/java/zookeeper.jar && ls /usr/sbin/policy-rc.d 2>&1 || :")
-	for _, want := range []string{"Redis server v=", "MariaDB", "(redis)", "etcd Version: 3.", "OpenJDK", "zookeeper.jar\n", "policy-rc.d': No such file"} {
+	for _, want := range []string{"Redis server v=", "MariaDB", "(redis)", "etcd Version: 3.", "OpenJDK",
+		"zookeeper.jar\n", "policy-rc.d': No such file"} {
 		if !strings.Contains(inside, want) {
 			t.Errorf("%q is not in: %s", want, inside)
 		}
 	}
 	again := build(t, t.TempDir())
-	if again.status != 0 || again.stdout != localImage+"\n" || !strings.Contains(again.stderr, "is there already") {
-		t.Errorf("once more: status %d, stdout %q, stderr: %s", again.status, again.stdout, again.stderr)
+	if again.status != 0 || again.stdout != localImage+"\n" || !strings.Contains(again.stderr, "already exists") {
+		t.Errorf("second build: status %d, stdout %q, stderr: %s", again.status, again.stdout, again.stderr)
 	}
-	if now, _ := exec.Command("docker", "image", "inspect", "--format", "{{.Id}}", localImage).Output(); !bytes.Equal(now, id) {
+	if now, _ := exec.Command("docker", "image", "inspect", "--format", "{{.Id}}", localImage).Output(); !bytes.Equal(now,
+		id) {
 		t.Errorf("image %s was built again, as %s", id, now)
 	}
 }
@@ -49,18 +52,19 @@ func TestBuild(t *testing.T) {
 func TestBuild_OutdatedImage(t *testing.T) {
 	requireBuilder(t)
 	for labels, missing := range map[string]string{
-		`project=lockcost packages="redis-server 5:7.0.15-1, etcd 3.0.0"`: "without mariadb-server-core libzookeeper-java default-jre-headless etcd 3.",
-		`project=another packages="redis-server 5:7.0.15-1"`:              "",
-		`maintainer=somebody`: "",
+		`project=lockcost packages="redis-server 5:7.0.15-1, etcd 3.0.0"`: "lacks mariadb-server-core libzookeeper-java " +
+			"default-jre-headless etcd 3.",
+		`project=another packages="redis-server 5:7.0.15-1"`: "",
+		`maintainer=somebody`:                                "",
 	} {
 		tag := testTag(t)
 		c := exec.Command("docker", "import", "--change", "LABEL "+labels, "-", tag)
-		c.Stdin = bytes.NewReader(make([]byte, 1024)) // an archive of nothing
+		c.Stdin = bytes.NewReader(make([]byte, 1024)) // empty tar archive
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("docker import: %v: %s", err, out)
 		}
 		got := build(t, t.TempDir(), "--tag", tag, "--mirror", "http://127.0.0.1:1/")
-		reused := strings.Contains(got.stderr, "is there already")
+		reused := strings.Contains(got.stderr, "already exists")
 		if reused != (missing == "") || reused != (got.status == 0) || !strings.Contains(got.stderr, missing) {
 			t.Errorf("an image of %s: status %d, stderr: %s", labels, got.status, got.stderr)
 		}
@@ -76,24 +80,25 @@ func TestBuild_Errors(t *testing.T) {
 		status    int
 		wantErr   string
 	}{
-		"unknown option":  {args: []string{"--frobnicate"}, status: 2, wantErr: "--frobnicate is no option"},
-		"no value":        {args: []string{"--suite"}, status: 2, wantErr: "--suite needs a value"},
-		"empty value":     {args: []string{"--tag="}, status: 2, wantErr: "--tag needs a value"},
-		"odd packages":    {args: []string{"--packages", "a b"}, status: 2, wantErr: "commas between them"},
-		"odd suite":       {args: []string{"--suite", "../x"}, status: 2, wantErr: "is no suite"},
-		"odd tag":         {args: []string{"--tag", "UPPER"}, status: 2, wantErr: "is no name of an image"},
-		"unknown suite":   {args: []string{"--suite", "nosuchsuite"}, status: 1, wantErr: "nosuchsuite"},
-		"unknown package": {args: []string{"--packages", "no-such-package"}, status: 1, wantErr: "no-such-package"},
-		"no mirror":       {args: []string{"--mirror", "http://127.0.0.1:1/"}, status: 1, wantErr: "http://127.0.0.1:1/"},
-		"no engine":       {env: []string{"DOCKER_HOST=unix:///nonexistent/docker.sock"}, status: 1, wantErr: "the Docker engine does not answer"},
-		"no docker":       {env: []string{"PATH=" + noPrograms}, status: 1, wantErr: "there is no docker here"},
-		"no TMPDIR":       {env: []string{"TMPDIR=/nonexistent"}, status: 1, wantErr: "is TMPDIR right?"},
+		"unknown option":   {args: []string{"--frobnicate"}, status: 2, wantErr: "unknown option --frobnicate"},
+		"no value":         {args: []string{"--suite"}, status: 2, wantErr: "--suite needs a value"},
+		"empty value":      {args: []string{"--tag="}, status: 2, wantErr: "--tag needs a value"},
+		"invalid packages": {args: []string{"--packages", "a b"}, status: 2, wantErr: "comma-separated"},
+		"invalid suite":    {args: []string{"--suite", "../x"}, status: 2, wantErr: "is not a valid suite"},
+		"invalid tag":      {args: []string{"--tag", "UPPER"}, status: 2, wantErr: "is not a valid image name"},
+		"unknown suite":    {args: []string{"--suite", "nosuchsuite"}, status: 1, wantErr: "nosuchsuite"},
+		"unknown package":  {args: []string{"--packages", "no-such-package"}, status: 1, wantErr: "no-such-package"},
+		"no mirror":        {args: []string{"--mirror", "http://127.0.0.1:1/"}, status: 1, wantErr: "http://127.0.0.1:1/"},
+		"no engine": {env: []string{"DOCKER_HOST=unix:///nonexistent/docker.sock"}, status: 1,
+			wantErr: "the Docker engine does not answer"},
+		"no docker": {env: []string{"PATH=" + noPrograms}, status: 1, wantErr: "docker not found"},
+		"no TMPDIR": {env: []string{"TMPDIR=/nonexistent"}, status: 1, wantErr: "is TMPDIR right?"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tmp := t.TempDir()
 			got := run(t, command(tmp, c.env, append([]string{"--tag", testTag(t)}, c.args...)...))
 			if got.status != c.status || got.stdout != "" || !strings.Contains(got.stderr, c.wantErr) {
-				t.Errorf("status %d (not %d), stdout %q, stderr: %s", got.status, c.status, got.stdout, got.stderr)
+				t.Errorf("status %d (want %d), stdout %q, stderr: %s", got.status, c.status, got.stdout, got.stderr)
 			}
 			assertEmpty(t, tmp)
 		})
@@ -112,11 +117,11 @@ func TestBuild_WithoutGo(t *testing.T) {
 	has := exec.Command("sh", "-c", "command -v docker && command -v debootstrap")
 	has.Env = []string{path}
 	if has.Run() != nil {
-		envtest.Missing(t, "go is in one folder with docker or debootstrap")
+		envtest.Missing(t, "go is in one directory with docker or debootstrap")
 	}
 	tmp := t.TempDir()
 	got := run(t, command(tmp, []string{path, "XDG_CACHE_HOME=" + t.TempDir()}, "--tag", testTag(t)))
-	if got.status != 1 || !strings.Contains(got.stderr, "there is no go here") {
+	if got.status != 1 || !strings.Contains(got.stderr, "go not found") {
 		t.Errorf("status %d, stderr: %s", got.status, got.stderr)
 	}
 	assertEmpty(t, tmp)
@@ -126,7 +131,7 @@ func TestBuild_WithoutGo(t *testing.T) {
 func TestBuild_FileSystemErrors(t *testing.T) {
 	requireBuilder(t)
 	for options, wantErr := range map[string]string{
-		"nodev,size=1g": "set TMPDIR to a folder where they are allowed",
+		"nodev,size=1g": "set TMPDIR to a directory where they are allowed",
 		"size=30m":      "No space left on device",
 	} {
 		t.Run(options, func(t *testing.T) {

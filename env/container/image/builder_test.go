@@ -44,10 +44,10 @@ func requireBuilder(t *testing.T) {
 	t.Helper()
 	requireEngine(t)
 	if os.Geteuid() != 0 {
-		envtest.Missing(t, "an image is built by root alone")
+		envtest.Missing(t, "building an image requires root")
 	}
 	if _, err := exec.LookPath("debootstrap"); err != nil {
-		envtest.Missing(t, "there is no debootstrap here")
+		envtest.Missing(t, "debootstrap not found")
 	}
 }
 

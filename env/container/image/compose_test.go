@@ -19,7 +19,7 @@ import (
 
 const (
 	masterName = "mymaster"
-	timeout    = 2 * time.Minute // not a criterion for success
+	timeout    = 2 * time.Minute
 )
 
 // The stack of env/compose.yaml starts, survives a crash of its primary and leaves
@@ -43,7 +43,7 @@ func TestCompose(t *testing.T) {
 			eventually(t, "the old primary follows", func(ctx context.Context) error { return hasRole(ctx, primary, "slave") })
 			awaitReplication(t, replica, "after")
 			if got := primary.Get(t.Context(), "before").Val(); got != "1" {
-				t.Errorf("what was replicated before the failover: got %q, want 1", got)
+				t.Errorf("key written before the failover: got %q, want 1", got)
 			}
 
 			docker(t, "restart", p.container(t, "ledger"))
@@ -78,7 +78,8 @@ func (p *project) awaitSentinels(t *testing.T) {
 // awaitLedger waits until the ledger lets lockcost create a table.
 func (p *project) awaitLedger(t *testing.T) {
 	t.Helper()
-	c, err := mysql.ParseDSN(fmt.Sprintf("lockcost:lockcost@tcp(%s)/lockcost?timeout=3s&readTimeout=10s", loopback(p.ledger)))
+	c, err := mysql.ParseDSN(fmt.Sprintf("lockcost:lockcost@tcp(%s)/lockcost?timeout=3s&readTimeout=10s",
+		loopback(p.ledger)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,8 +90,8 @@ func (p *project) awaitLedger(t *testing.T) {
 	}
 	db := sql.OpenDB(connector)
 	defer db.Close()
-	eventually(t, "the ledger lets lockcost in", db.PingContext)
-	for _, query := range []string{"CREATE TABLE let_in (id INT PRIMARY KEY)", "DROP TABLE let_in"} {
+	eventually(t, "ledger login", db.PingContext)
+	for _, query := range []string{"CREATE TABLE probe (id INT PRIMARY KEY)", "DROP TABLE probe"} {
 		if _, err := db.ExecContext(t.Context(), query); err != nil {
 			t.Errorf("%s: %v", query, err)
 		}
@@ -114,7 +115,7 @@ func awaitReplication(t *testing.T, c *redis.Client, key string) {
 		}
 		n, err := conn.Wait(ctx, 1, time.Second).Result()
 		if err == nil && n != 1 {
-			err = fmt.Errorf("it counted %d", n)
+			err = fmt.Errorf("WAIT = %d, want 1", n)
 		}
 		return err
 	})

@@ -31,9 +31,8 @@ func Provider(services ...*env.Service) container.Provider {
 	return p
 }
 
-// Start starts what spec asks for, and ends it after the test and its subtests.
-// If there is no Docker engine or no image, the test is skipped with the
-// reason, or fails if CI is set.
+// Start starts a stack and closes it when the test ends. See SkipIfMissing for missing
+// prerequisites.
 func Start(t testing.TB, spec env.Spec) *env.Stack {
 	t.Helper()
 	return StartWith(t, Provider(spec.Services.Enabled()...), spec)
@@ -47,7 +46,7 @@ func StartWith(t testing.TB, p container.Provider, spec env.Spec) *env.Stack {
 }
 
 // SkipIfMissing skips the test if err means that there is no Docker engine or no image.
-// If CI is set, the test fails instead. Need ignores all other errors.
+// If CI is set, the test fails instead. It ignores all other errors.
 func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	var missing *container.MissingImageError

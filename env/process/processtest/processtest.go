@@ -10,9 +10,8 @@ import (
 	"lockcost/env/process"
 )
 
-// Start starts what spec asks for, and ends it after the test and its subtests.
-// If a server's program is not installed, the test is skipped with the reason,
-// or fails if CI is set.
+// Start starts a stack and closes it when the test ends. See SkipIfMissing for missing
+// prerequisites.
 func Start(t testing.TB, spec env.Spec) *env.Stack {
 	t.Helper()
 	return StartWith(t, process.Provider{}, spec)
@@ -28,7 +27,7 @@ func StartWith(t testing.TB, p process.Provider, spec env.Spec) *env.Stack {
 }
 
 // SkipIfMissing skips the test if err means that a program is not installed. If CI is
-// set, the test fails instead. Need ignores all other errors.
+// set, the test fails instead. It ignores all other errors.
 func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	var missing *env.MissingError

@@ -70,7 +70,7 @@ func startSingle(t testing.TB, v Version, kind env.Kind, settings []string) stri
 	return ""
 }
 
-// awaitListening waits until the server listens, or has ended.
+// awaitListening waits until the server listens, or has exited.
 func awaitListening(s *process.Single) bool {
 	for deadline := time.Now().Add(envtest.Timeout); time.Now().Before(deadline); {
 		select {

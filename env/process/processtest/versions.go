@@ -12,7 +12,7 @@ import (
 
 // Version is a Redis-compatible server.
 type Version struct {
-	Name    string // redis, or its folder from make test-deps
+	Name    string // redis, or its directory from make test-deps
 	program string
 }
 

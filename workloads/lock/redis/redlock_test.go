@@ -49,7 +49,7 @@ func (s *redlockNodes) redlock(t *testing.T, options redis.RedlockOptions) *redi
 func (s *redlockNodes) inject(t *testing.T, fault func(string) error, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
-		if err := fault(fmt.Sprintf("independent-%d", n)); err != nil {
+		if err := fault(fmt.Sprintf("redlock-%d", n)); err != nil {
 			t.Fatal(err)
 		}
 	}

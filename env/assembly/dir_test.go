@@ -35,13 +35,13 @@ func TestPrune_OnlyOrphanedDirs(t *testing.T) {
 		}
 	}
 	if n := Prune(dir, func(string) error { return nil }); n != 2 {
-		t.Errorf("%d folders were swept, and two have no owner", n)
+		t.Errorf("Prune() = %d, want 2", n)
 	}
 	for path, wantExists := range map[string]bool{
 		live.Path: true, dead.Path: false, recent: true, abandoned: false, unrelated: true,
 	} {
 		if _, err := os.Stat(path); (err == nil) != wantExists {
-			t.Errorf("%s: %v, should stay: %v", path, err, wantExists)
+			t.Errorf("Stat(%s) = %v, want exists = %v", path, err, wantExists)
 		}
 	}
 	if err := live.Remove(); err != nil {

@@ -41,7 +41,7 @@ func startDriver(t *testing.T) (nodes []env.Node, kill func()) {
 	t.Cleanup(kill)
 	line, err := bufio.NewReader(out).ReadBytes('\n')
 	if err != nil {
-		t.Fatalf("the driver told no nodes: %v", err)
+		t.Fatalf("reading the driver's nodes: %v", err)
 	}
 	if err := json.Unmarshal(line, &nodes); err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ func TestPrune_KilledDriver(t *testing.T) {
 	nodes, kill := startDriver(t)
 
 	if n, err := container.Clean(t.Context()); n != 0 || err != nil {
-		t.Errorf("of living drivers %d were cleaned up after: %v", n, err)
+		t.Errorf("Clean() with live drivers = %d, %v; want 0", n, err)
 	}
 	assertRunning(t, cli, nodes)
 	kill()
 	assertRunning(t, cli, nodes) // nobody has cleaned up yet
 	if n, err := container.Clean(t.Context()); n != 1 || err != nil {
-		t.Errorf("cleaned up after %d drivers, and one was killed: %v", n, err)
+		t.Errorf("Clean() = %d, %v; want 1", n, err)
 	}
 	assertRemoved(t, cli, nodes)
 
@@ -73,14 +73,13 @@ func TestPrune_KilledDriver(t *testing.T) {
 	p.Progress = func(step string) { steps = append(steps, step) }
 	s := containertest.StartWith(t, p, env.Spec{})
 	assertRemoved(t, cli, nodes)
-	if len(steps) != 1 || !strings.Contains(steps[0], "has died") {
-		t.Errorf("the next start told %q", steps)
+	if len(steps) != 1 || !strings.Contains(steps[0], "orphaned") {
+		t.Errorf("progress = %q, want one orphaned stack", steps)
 	}
 	assertRunning(t, cli, s.Nodes)
 }
 
-// A sweep removes the containers of one engine, and then the folder. If the
-// containers were in another engine, they would stay for ever.
+// With a shared directory, pruning one engine would forget the containers of another.
 func TestStateDir_PerEngine(t *testing.T) {
 	isolateCache(t)
 	socket := filepath.Join(t.TempDir(), "docker.sock")
@@ -108,7 +107,7 @@ func assertRunning(t *testing.T, cli *client.Client, nodes []env.Node) {
 	for _, n := range nodes {
 		found, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{})
 		if err != nil || !found.Container.State.Running {
-			t.Errorf("%s does not run (%v)", n.Name, err)
+			t.Errorf("%s is not running (%v)", n.Name, err)
 		}
 	}
 }
@@ -125,11 +124,11 @@ func assertRemoved(t *testing.T, cli *client.Client, nodes []env.Node) {
 	}
 }
 
-// A cancelled start leaves nothing, whenever it is cancelled.
+// A canceled start leaves nothing, whenever it is canceled.
 func TestStart_CanceledCleansUp(t *testing.T) {
 	cli := docker(t)
 	isolateCache(t)
-	for _, resources := range []int{0, 1, 2, 5, 8, 12} { // how many there are when it is cancelled
+	for _, resources := range []int{0, 1, 2, 5, 8, 12} { // how many there are when it is canceled
 		ctx, cancel := context.WithCancel(t.Context())
 		exited := make(chan error, 1)
 		go func() {
@@ -146,10 +145,10 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 		err := <-exited
 		containertest.SkipIfMissing(t, err)
 		if err == nil || !strings.Contains(err.Error(), "canceled") {
-			t.Errorf("broken off with %d things there: %v", resources, err)
+			t.Errorf("canceled after %d resources: %v", resources, err)
 		}
 		if items := leftovers(t, cli); len(items) > 0 {
-			t.Fatalf("broken off with %d things there: left %q", resources, items)
+			t.Fatalf("canceled after %d resources: left %q", resources, items)
 		}
 	}
 }

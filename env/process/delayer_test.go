@@ -15,8 +15,6 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// delayedSpec is a stack whose distances can be set. Its Sentinels check their
-// replicas often enough to repair one during a test.
 var delayedSpec = env.Spec{Replicas: 2, Sentinels: 3, Delays: true, DownAfter: 2 * time.Second}
 
 const testRTT = 20 * time.Millisecond
@@ -25,11 +23,11 @@ func TestDelayer(t *testing.T) {
 	s := processtest.Start(t, delayedSpec)
 	t.Run("replicas", func(t *testing.T) { testReplicaRTT(t, s) })
 	t.Run("clients", func(t *testing.T) { testClientRTT(t, s) })
-	t.Run("around its link", func(t *testing.T) { testProxyBypass(t, s) })
+	t.Run("proxy bypass", func(t *testing.T) { testProxyBypass(t, s) })
 	t.Run("closed", func(t *testing.T) { testDelayerClosed(t, s) })
-	t.Run("none asked for", func(t *testing.T) {
+	t.Run("disabled", func(t *testing.T) {
 		if s := processtest.Start(t, env.Spec{}); s.Delayer != nil {
-			t.Error("a stack that was asked for no links has a distance")
+			t.Error("got a Delayer without Spec.Delays")
 		}
 	})
 }
@@ -39,14 +37,14 @@ func testReplicaRTT(t *testing.T, s *env.Stack) {
 	baseline := medianWait(t, s, 2)
 	setRTT(t, s, testRTT, 0)
 	if d := medianWait(t, s, 2); d < testRTT || d < 2*baseline {
-		t.Errorf("WAIT 2 takes %v at a round trip of %v, and %v at none", d, testRTT, baseline)
+		t.Errorf("WAIT 2 takes %v with an RTT of %v, and %v without", d, testRTT, baseline)
 	}
 	if via := s.Delayer.Via(); via != nil {
-		t.Errorf("clients without a distance are to go via %v", via)
+		t.Errorf("Via() = %v without a client RTT, want nil", via)
 	}
 	setRTT(t, s, 0, 0)
 	if d := medianWait(t, s, 2); d > testRTT/2 {
-		t.Errorf("WAIT 2 takes %v without a link again, and took %v before", d, baseline)
+		t.Errorf("WAIT 2 takes %v after removing the RTT, want about %v", d, baseline)
 	}
 }
 
@@ -75,16 +73,16 @@ func testClientRTT(t *testing.T, s *env.Stack) {
 		direct, proxied := envtest.Client(t, s, addr), envtest.Client(t, s, via[addr])
 		port, err := proxied.ConfigGet(t.Context(), "port").Result()
 		if err != nil || net.JoinHostPort("127.0.0.1", port["port"]) != addr {
-			t.Errorf("the way to %s leads to port %q: %v", addr, port, err)
+			t.Errorf("the proxy for %s forwards to port %q: %v", addr, port, err)
 		}
 		baseline := envtest.Median(t, func() error { return direct.Ping(t.Context()).Err() })
 		d := envtest.Median(t, func() error { return proxied.Ping(t.Context()).Err() })
 		if d < testRTT || d < 2*baseline {
-			t.Errorf("a round trip to %s takes %v at a distance of %v, and %v at none", addr, d, testRTT, baseline)
+			t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", addr, d, testRTT, baseline)
 		}
 	}
 	if d := medianWait(t, s, 2); d > testRTT/2 {
-		t.Errorf("replicas without a distance take %v to acknowledge", d)
+		t.Errorf("WAIT takes %v without a replica RTT", d)
 	}
 }
 
@@ -108,7 +106,7 @@ func testProxyBypass(t *testing.T, s *env.Stack) {
 		t.Errorf("a killed replica: %v", err)
 	}
 	envtest.Restart(t, s, "replica-1")
-	envtest.Eventually(t, "a restarted replica comes back by its link", func() error { return s.Delayer.Check(t.Context()) })
+	envtest.Eventually(t, "restarted replica uses its proxy", func() error { return s.Delayer.Check(t.Context()) })
 }
 
 func testDelayerClosed(t *testing.T, s *env.Stack) {
@@ -118,14 +116,14 @@ func testDelayerClosed(t *testing.T, s *env.Stack) {
 		t.Fatal(err)
 	}
 	if err := envtest.CheckNotListening(via); err != nil {
-		t.Errorf("a link outlives its stack: %v", err)
+		t.Errorf("a proxy outlives its stack: %v", err)
 	}
 	if err := s.Delayer.Set(t.Context(), 0, time.Millisecond, 0); err == nil {
-		t.Error("a closed stack was put at a distance")
+		t.Error("Set on a closed stack succeeded, want an error")
 	}
 }
 
-// setRTT sets a distance and checks that it has taken effect.
+// setRTT sets the RTTs and checks that they took effect.
 func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 	t.Helper()
 	if err := s.Delayer.Set(t.Context(), replica, client, 0); err != nil {
@@ -159,7 +157,7 @@ func TestDelayer_Watch(t *testing.T) {
 	}
 }
 
-// watch watches for a while.
+// watch measures the RTTs for half a second.
 func watch(t *testing.T, s *env.Stack) (replica, client env.RTT) {
 	t.Helper()
 	stop, err := s.Delayer.Watch(t.Context())
@@ -173,25 +171,26 @@ func watch(t *testing.T, s *env.Stack) (replica, client env.RTT) {
 	return replica, client
 }
 
-// checkRTT checks that a round trip is what was asked for, give or take half.
+// checkRTT checks that a measured RTT is within 50% of want.
 func checkRTT(t *testing.T, name string, got env.RTT, want time.Duration) {
 	t.Helper()
 	t.Logf("%s: %+v", name, got)
 	if want == 0 {
 		if got != (env.RTT{}) {
-			t.Errorf("%s have no link: %+v", name, got)
+			t.Errorf("%s: got %+v, want zero", name, got)
 		}
 		return
 	}
-	if got.Requested != want || got.Failed > 0 || got.Probes == 0 || got.Upstream.Chunks < got.Probes || got.Downstream.Chunks < got.Probes {
+	if got.Requested != want || got.Failed > 0 || got.Probes == 0 || got.Upstream.Chunks < got.Probes ||
+		got.Downstream.Chunks < got.Probes {
 		t.Errorf("%s: %+v", name, got)
 	}
 	if got.P50 < want/2 || got.P50 > want+want/2 {
-		t.Errorf("%s are at %v: %+v", name, want, got)
+		t.Errorf("%s: want an RTT of %v, got %+v", name, want, got)
 	}
 }
 
-// A Sentinel looks at its replicas every 10 s, and repairs when it looks.
+// Sentinel polls its replicas every 10 s and may reconfigure them then.
 func TestDelayer_SentinelKeepsProxies(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel() // it waits most of the time
@@ -200,7 +199,7 @@ func TestDelayer_SentinelKeepsProxies(t *testing.T) {
 	for _, addr := range s.Redis.Sentinels {
 		sentinel := redis.NewSentinelClient(s.Redis.SentinelOptions(addr))
 		defer sentinel.Close()
-		envtest.Eventually(t, "Sentinel "+addr+" has looked", func() error {
+		envtest.Eventually(t, "Sentinel "+addr+" polled its replicas", func() error {
 			replicas, err := sentinel.Replicas(t.Context(), s.Redis.MasterName).Result()
 			if err != nil {
 				return err
@@ -210,10 +209,10 @@ func TestDelayer_SentinelKeepsProxies(t *testing.T) {
 			}
 			for _, r := range replicas {
 				if r["flags"] != "slave" {
-					t.Errorf("Sentinel %s holds replica %s to be %q", addr, r["name"], r["flags"])
+					t.Errorf("Sentinel %s flags replica %s as %q", addr, r["name"], r["flags"])
 				}
 				if r["master-port"] == port(s.Redis.Primary) {
-					return fmt.Errorf("it has not seen the link of replica %s", r["name"])
+					return fmt.Errorf("not yet aware of the proxy of replica %s", r["name"])
 				}
 			}
 			return nil
@@ -231,8 +230,8 @@ func TestDelayer_DetectsSentinelReconfiguration(t *testing.T) {
 	spec.FailoverTimeout = time.Second
 	s := processtest.Start(t, spec)
 	setRTT(t, s, 5*time.Millisecond, 0)
-	envtest.Eventually(t, "the replicas go around their links", func() error {
-		if err := s.Delayer.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "goes around its link") {
+	envtest.Eventually(t, "proxy bypass detected", func() error {
+		if err := s.Delayer.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "proxy bypassed") {
 			return fmt.Errorf("Check: %v", err)
 		}
 		return nil
@@ -243,7 +242,7 @@ func TestDelayer_InvalidRTT(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Delays: true})
 	for name, c := range map[string]struct{ replica, client, jitter time.Duration }{
 		"no replicas": {time.Millisecond, 0, 0},
-		"below 0":     {0, -1, 0},
+		"negative":    {0, -1, 0},
 		"less than":   {0, 1, 0},
 		"cannot vary": {0, 10 * time.Millisecond, time.Second},
 	} {
@@ -252,7 +251,7 @@ func TestDelayer_InvalidRTT(t *testing.T) {
 			t.Errorf("%+v: %v, want %q", c, err, name)
 		}
 		if via := s.Delayer.Via(); via != nil {
-			t.Errorf("%+v: clients are to go via %v all the same", c, via)
+			t.Errorf("%+v: Via() = %v, want nil", c, via)
 		}
 	}
 }

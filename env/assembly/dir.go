@@ -16,38 +16,36 @@ import (
 const (
 	dirPrefix = "lockcost-stack-"
 	lockFile  = "lock"
-	// lockGracePeriod is how old a folder without a lock file must be before a sweep
-	// removes it. In a younger one, the driver may be about to create the lock
+	// lockGracePeriod protects a new directory from Prune until its owner has created the lock
 	// file.
 	lockGracePeriod = time.Minute
-	// dirAttempts limits how often a new folder is created because a sweep
-	// removed the last one before we could lock it.
+	// dirAttempts limits retries when a concurrent Prune removes a new directory before it is
+	// locked.
 	dirAttempts = 10
 )
 
-// Dir is a stack's private folder. The driver keeps its lock file locked
-// while it runs. The kernel unlocks it even if the driver crashes, so a sweep
-// can tell whether the stack still has an owner.
+// Dir is a stack's private directory. Its owner holds a flock, which the kernel releases
+// even after a crash, so Prune can detect orphans.
 type Dir struct {
 	Path string
 	lock *flock.Flock
 }
 
-// NewDir creates a folder in dir and locks it.
+// NewDir creates and locks a directory in dir.
 func NewDir(dir string) (*Dir, error) {
 	for range dirAttempts {
 		f, err := tryNewDir(dir)
 		if err != nil {
-			return nil, fmt.Errorf("making a folder for the stack: %w", err)
+			return nil, fmt.Errorf("creating the stack directory: %w", err)
 		}
 		if f != nil {
 			return f, nil
 		}
 	}
-	return nil, fmt.Errorf("making a folder for the stack in %s: swept away %d times", dir, dirAttempts)
+	return nil, fmt.Errorf("creating the stack directory in %s: removed by another process %d times", dir, dirAttempts)
 }
 
-// tryNewDir returns nil without an error if a sweep removed the folder.
+// tryNewDir returns nil, nil if a concurrent Prune removed the directory.
 func tryNewDir(dir string) (*Dir, error) {
 	path, err := os.MkdirTemp(dir, dirPrefix)
 	if err != nil {
@@ -68,8 +66,7 @@ func tryNewDir(dir string) (*Dir, error) {
 	return f, nil
 }
 
-// holdsLock tells whether the locked file is still the one in the folder. A sweep
-// may have removed it.
+// holdsLock reports whether the locked file still exists in the directory.
 func (f *Dir) holdsLock() bool {
 	held, err := f.lock.Stat()
 	if err != nil {
@@ -79,17 +76,16 @@ func (f *Dir) holdsLock() bool {
 	return err == nil && os.SameFile(held, onDisk)
 }
 
-// Remove removes the folder before it unlocks it.
+// Remove deletes the directory and releases its lock.
 func (f *Dir) Remove() error {
 	return errors.Join(os.RemoveAll(f.Path), f.lock.Close())
 }
 
-// Prune removes the folders in dir whose drivers have died, and returns their
-// number. It calls first for each of them, to remove what the driver has left
-// elsewhere. If that fails, the folder stays for the next sweep. Sweep ignores
-// what it cannot remove, because that does no harm.
+// Prune removes the orphaned stack directories in dir and returns their number. It first
+// calls cleanup for each, to release resources held elsewhere. A directory that cannot be
+// cleaned up or removed is left for the next call.
 func Prune(dir string, cleanup func(dir string) error) (removed int) {
-	entries, _ := os.ReadDir(dir) // no pattern, because dir may have a [ in its name
+	entries, _ := os.ReadDir(dir) // not Glob: dir may contain metacharacters
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), dirPrefix) {
 			continue
@@ -105,8 +101,7 @@ func Prune(dir string, cleanup func(dir string) error) (removed int) {
 	return removed
 }
 
-// lockIfOrphaned locks the folder of a driver that has died. It reports false if the
-// driver is still running, or if the folder is not ours.
+// lockIfOrphaned locks a directory of the current user whose owner has exited.
 func lockIfOrphaned(path string) (release func(), ok bool) {
 	i, err := os.Lstat(path)
 	if err != nil || !i.IsDir() {
@@ -119,7 +114,7 @@ func lockIfOrphaned(path string) (release func(), ok bool) {
 	if _, err := os.Lstat(file); err != nil {
 		return func() {}, time.Since(i.ModTime()) > lockGracePeriod
 	}
-	lock := flock.New(file, flock.SetFlag(os.O_RDWR)) // a sweep never creates the file
+	lock := flock.New(file, flock.SetFlag(os.O_RDWR)) // without O_CREATE
 	if ok, err := lock.TryLock(); err != nil || !ok {
 		return nil, false
 	}

@@ -11,20 +11,16 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// delayer adds a distance between the servers of a stack. Replicas have links
-// to the first primary, and clients have one to each server that they use.
-// After a failover no distance can be set, because the links lead to the old
-// primary.
+// delayer implements env.Delayer. It stops working after a failover, because the
+// replication proxies point to the original primary.
 type delayer struct {
 	primary   *server
 	replicas  []*server
 	sentinels []*server
-	// toPrimary has the replicas' links. toServers has the clients' links to
-	// the primary, the replicas and all other servers.
+	// toPrimary proxies replication, toServers client connections.
 	toPrimary, toServers *proxyGroup
 }
 
-// setRTTTimeout bounds Set.
 const setRTTTimeout = 30 * time.Second
 
 var _ env.Delayer = (*delayer)(nil)
@@ -48,7 +44,7 @@ func (d *delayer) Set(ctx context.Context, replica, client, jitter time.Duration
 	ctx, cancel := context.WithTimeoutCause(ctx, setRTTTimeout, fmt.Errorf("not ready after %v", setRTTTimeout))
 	defer cancel()
 	if err := d.set(ctx, replica, client, jitter); err != nil {
-		return fmt.Errorf("setting a distance of %v for replicas and %v for clients: %w", replica, client, err)
+		return fmt.Errorf("setting an RTT of %v for replicas and %v for clients: %w", replica, client, err)
 	}
 	return nil
 }
@@ -56,11 +52,11 @@ func (d *delayer) Set(ctx context.Context, replica, client, jitter time.Duration
 func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration) error {
 	switch {
 	case min(replica, client, jitter) < 0:
-		return errors.New("a time below 0")
+		return errors.New("negative duration")
 	case replica > 0 && len(d.replicas) == 0:
 		return errors.New("the stack has no replicas")
 	case client > 0 && len(d.toServers.targets) == 0:
-		return errors.New("the stack has no server that clients reach by a link")
+		return errors.New("the stack has no lock servers")
 	}
 	if err := d.checkNoFailover(ctx); err != nil {
 		return err
@@ -77,7 +73,6 @@ func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration
 	return d.awaitSentinels(ctx)
 }
 
-// checkNoFailover checks that there was no failover.
 func (d *delayer) checkNoFailover(ctx context.Context) error {
 	if d.primary == nil {
 		return nil
@@ -87,13 +82,14 @@ func (d *delayer) checkNoFailover(ctx context.Context) error {
 		return fmt.Errorf("%s on %s: %w", d.primary.Name, d.primary.Addr, err)
 	}
 	if upstream := masterOf(info); upstream != "" {
-		return fmt.Errorf("%s on %s is a replica of %s since a failover: start another stack", d.primary.Name, d.primary.Addr, upstream)
+		return fmt.Errorf("%s on %s became a replica of %s in a failover: start a new stack",
+			d.primary.Name, d.primary.Addr, upstream)
 	}
 	return nil
 }
 
-// routeReplicas sends each replica through its link, or directly, and waits until all
-// of them acknowledge the primary's writes.
+// routeReplicas points each replica at its proxy or at the primary, and waits until all of
+// them acknowledge writes.
 func (d *delayer) routeReplicas(ctx context.Context) error {
 	if d.primary == nil {
 		return nil
@@ -163,8 +159,7 @@ func (d *delayer) Check(ctx context.Context) error {
 	if d.primary == nil {
 		return nil
 	}
-	// Check this last: a replica that goes around its link can cause this error
-	// too.
+	// Check this last: a bypassed proxy can cause this error too.
 	if err := d.primary.checkReplicasOnline(ctx, len(d.replicas)); err != nil {
 		return fmt.Errorf("%s: %w", d.primary.Name, err)
 	}

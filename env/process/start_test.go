@@ -17,7 +17,7 @@ import (
 func TestStart_InaccessibleDir(t *testing.T) {
 	requirePrograms(t, env.Spec{Ledger: true})
 	if os.Geteuid() != 0 {
-		t.Skip("MariaDB is another user only where we are root")
+		t.Skip("MariaDB drops privileges only under root")
 	}
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o700); err != nil {
@@ -61,7 +61,7 @@ func TestStart_RetriesPortInUse(t *testing.T) {
 			continue
 		}
 		if calls.Load() <= int32(len(s.Nodes)) {
-			t.Errorf("start %d: on a port that was taken", i)
+			t.Errorf("start %d: no retry although the port was in use", i)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)
@@ -102,7 +102,7 @@ func TestStart_RetriesEnsemblePortInUse(t *testing.T) {
 				continue
 			}
 			if calls.Load() < 2*c.ports {
-				t.Errorf("%s, port %d: started where it was taken", c.what, i)
+				t.Errorf("%s, port %d: no retry although the port was in use", c.what, i)
 			}
 			if err := s.Close(); err != nil {
 				t.Error(err)

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// SharesDriverCPUs tells whether a server may use the driver's CPUs: it runs on this
+// SharesDriverCPUs reports whether a server may use the driver's CPUs: it runs on this
 // machine and is not pinned.
 func (s *Stack) SharesDriverCPUs() bool {
 	return len(s.Pinned) == 0 && slices.ContainsFunc(s.Nodes, func(n Node) bool { return isLocal(n.Addr) })
 }
 
-// isLocal tells whether an address belongs to this machine.
+// isLocal reports whether an address belongs to this machine.
 func isLocal(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {

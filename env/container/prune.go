@@ -17,20 +17,19 @@ import (
 )
 
 // labelDir is the label of a stack's containers and volumes. It names the
-// stack's folder, which tells whether the driver is still running. Drivers that
-// share an engine may not see each other's folders, for example drivers of
-// other users or in containers. So each driver removes only stacks whose folder
+// stack's directory, which reports whether the driver is still running. Drivers that
+// share an engine may not see each other's directories, for example drivers of
+// other users or in containers. So each driver removes only stacks whose directory
 // it finds itself.
 const labelDir = "lockcost.folder"
 
-// stateDir returns the parent of the folders of an engine's stacks. engine is the
-// address where it listens. Each engine has its own parent, because a sweep can
-// remove only the containers of the engine that is in use. The parent survives a
-// reboot, because stopped containers do too.
+// stateDir returns the parent of the stack directories for the engine at the given
+// address. It is per engine, because prune can only remove containers of the engine in
+// use, and it survives a reboot, as stopped containers do.
 func stateDir(engine string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("no place for lock files: %w", err)
+		return "", fmt.Errorf("no directory for lock files: %w", err)
 	}
 	if socket, ok := strings.CutPrefix(engine, "unix://"); ok {
 		if real, err := filepath.EvalSymlinks(socket); err == nil {
@@ -39,7 +38,7 @@ func stateDir(engine string) (string, error) {
 	}
 	dir := filepath.Join(cache, "lockcost", "containers", strings.ReplaceAll(engine, "/", "-"))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("no place for lock files (XDG_CACHE_HOME may name another): %w", err)
+		return "", fmt.Errorf("no directory for lock files (set XDG_CACHE_HOME): %w", err)
 	}
 	return dir, nil
 }
@@ -51,7 +50,7 @@ func prune(ctx context.Context, cli *client.Client, dir string, progress func(st
 	defer cancel()
 	var errs []error
 	n := assembly.Prune(dir, func(stackDir string) error {
-		progress(fmt.Sprintf("removing what is left of %s, whose driver has died", filepath.Base(stackDir)))
+		progress(fmt.Sprintf("removing orphaned stack %s", filepath.Base(stackDir)))
 		err := remove(ctx, cli, stackDir)
 		errs = append(errs, causeOr(ctx, err))
 		return err
@@ -65,7 +64,7 @@ const (
 )
 
 // remove removes everything that belongs to a stack. It tries again if the
-// engine is still busy, for example with a container whose start was cancelled.
+// engine is still busy, for example with a container whose start was canceled.
 func remove(ctx context.Context, cli *client.Client, stackDir string) error {
 	for attempt := 1; ; attempt++ {
 		err := tryRemove(ctx, cli, make(client.Filters).Add("label", labelDir+"="+stackDir))
@@ -76,8 +75,7 @@ func remove(ctx context.Context, cli *client.Client, stackDir string) error {
 	}
 }
 
-// tryRemove makes one attempt. If somebody else removes the same things at the
-// same time, that is no error.
+// tryRemove makes one attempt. It tolerates concurrent removal.
 func tryRemove(ctx context.Context, cli *client.Client, filter client.Filters) error {
 	containers, err := cli.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filter})
 	if err != nil {

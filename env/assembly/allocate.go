@@ -7,7 +7,7 @@ import (
 	"lockcost/env"
 )
 
-// allocateAll chooses addresses and folders for all servers.
+// allocateAll chooses addresses and directories for all servers.
 func (b *builder) allocateAll() (err error) {
 	if !b.spec.NoRedis {
 		if b.primary, err = b.allocate(primaryName, env.KindRedis, nil); err != nil {
@@ -25,7 +25,7 @@ func (b *builder) allocateAll() (err error) {
 			return err
 		}
 	}
-	if b.redlockNodes, err = b.allocateN(b.spec.RedlockNodes, "independent", env.KindRedis, nil); err != nil {
+	if b.redlockNodes, err = b.allocateN(b.spec.RedlockNodes, "redlock", env.KindRedis, nil); err != nil {
 		return err
 	}
 	for _, service := range b.spec.Services.Enabled() {
@@ -43,7 +43,7 @@ func (b *builder) allocateAll() (err error) {
 	return nil
 }
 
-// allocateN does so for n servers of one kind, which are numbered from 1.
+// allocateN allocates the servers name-1 to name-n.
 func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.Service) ([]*server, error) {
 	var servers []*server
 	for i := range n {

@@ -14,7 +14,7 @@ import (
 	"github.com/shirou/gopsutil/v4/disk"
 )
 
-// root returns the parent of the stacks' folders.
+// root returns the parent of the stacks' directories.
 func (p Provider) root() (string, error) {
 	if p.Dir != "" {
 		return filepath.Abs(p.Dir)
@@ -22,7 +22,7 @@ func (p Provider) root() (string, error) {
 	return filepath.Abs(diskTempDir())
 }
 
-// diskTempDir returns the system's temporary folder. If that is in memory, where a
+// diskTempDir returns the system's temporary directory. If that is in memory, where a
 // durable commit costs nothing, and the user has not chosen it, it returns
 // /var/tmp.
 func diskTempDir() string {
@@ -36,14 +36,13 @@ func diskTempDir() string {
 	return tmp
 }
 
-// minFreeBytes is less than a stack needs for its data and logs, in bytes.
+// minFreeBytes is roughly what a stack needs for data and logs.
 const minFreeBytes = 256 << 20
 
-// withDiskHint adds to a failed start that the folder is missing or the disk is
-// nearly full, because the servers' own messages about that are hard to
-// understand.
+// withDiskHint annotates a startup error if dir is missing or nearly full, because the
+// servers' own messages are obscure.
 func withDiskHint(startErr error, dir string) error {
-	const hint = "servers keep their data there: set TMPDIR to a folder with room"
+	const hint = "servers keep their data there: set TMPDIR to a directory with free space"
 	usage, err := disk.Usage(dir)
 	switch {
 	case err != nil:
@@ -55,7 +54,7 @@ func withDiskHint(startErr error, dir string) error {
 }
 
 // unprivileged returns the user for a server that refuses to run as root; nil
-// if we are not root. It checks that this user can enter folder.
+// if we are not root. It checks that this user can enter directory.
 func unprivileged(stackDir string) (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
@@ -72,7 +71,7 @@ func unprivileged(stackDir string) (*syscall.Credential, error) {
 	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, checkTraversable(stackDir)
 }
 
-// checkTraversable checks that every user can enter path and the folders above it.
+// checkTraversable checks that every user can enter path and the directories above it.
 func checkTraversable(path string) error {
 	for dir := path; ; dir = filepath.Dir(dir) {
 		i, err := os.Stat(dir)
@@ -80,7 +79,7 @@ func checkTraversable(path string) error {
 			return err
 		}
 		if i.Mode()&0o001 == 0 {
-			return fmt.Errorf("%s is closed to other users: set TMPDIR to a folder that is not in it", dir)
+			return fmt.Errorf("%s is not accessible to other users: set TMPDIR to a directory outside it", dir)
 		}
 		if dir == filepath.Dir(dir) {
 			return nil

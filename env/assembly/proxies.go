@@ -9,14 +9,13 @@ import (
 	"lockcost/env/proxy"
 )
 
-// redisProbe measures round trips to Redis. Redis always answers a PING, sometimes
-// with an error.
+// redisProbe measures the RTT to Redis, which replies to PING even before AUTH.
 var redisProbe = proxy.Probe{Request: []byte("PING\r\n")}
 
-// proxyGroup share one process, which starts when it is first needed.
+// proxyGroup is a set of proxies that share one lazily started process.
 type proxyGroup struct {
 	stack   *stack
-	name    string // who they are for
+	name    string // for error messages
 	targets []string
 	probe   proxy.Probe // the first target's
 	cpus    []int
@@ -36,8 +35,7 @@ func (l *proxyGroup) add(srv *server) {
 	l.targets = append(l.targets, srv.Addr)
 }
 
-// set calibrates the links to a round trip. With 0, and after an error, the
-// links are not used.
+// set calibrates the proxies to rtt. An rtt of 0, or an error, disables them.
 func (l *proxyGroup) set(ctx context.Context, rtt, jitter time.Duration) error {
 	l.rtt = 0
 	if rtt == 0 {
@@ -54,7 +52,7 @@ func (l *proxyGroup) set(ctx context.Context, rtt, jitter time.Duration) error {
 	return nil
 }
 
-// start starts the links' process unless it is running.
+// start is idempotent while the process runs.
 func (l *proxyGroup) start(ctx context.Context) error {
 	if l.process != nil && l.running() {
 		return nil
@@ -79,15 +77,15 @@ func (l *proxyGroup) running() bool {
 	}
 }
 
-// checkRunning checks that the links are running, if they are in use.
+// checkRunning fails if the proxies are in use but their process has exited.
 func (l *proxyGroup) checkRunning() error {
 	if l.rtt > 0 && !l.running() {
-		return fmt.Errorf("the links for %s, process %d, have ended: set the distance again", l.name, l.process.PID())
+		return fmt.Errorf("the proxy for %s (PID %d) has exited", l.name, l.process.PID())
 	}
 	return nil
 }
 
-// watch starts to measure round trips, if the links are in use.
+// watch starts measuring the RTT, if the proxies are in use.
 func (l *proxyGroup) watch(ctx context.Context) (stop func(context.Context) (env.RTT, error), err error) {
 	if l.rtt == 0 {
 		return func(context.Context) (env.RTT, error) { return env.RTT{}, nil }, nil

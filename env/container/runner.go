@@ -39,7 +39,7 @@ type runner struct {
 	host                *host
 	name, image, volume string
 	command             []string
-	configPath          string // the file for the text; "" if a script gets it
+	configPath          string // where to copy the configuration; "" if a script writes it
 
 	id string // of the container; "" before the first start
 }
@@ -48,8 +48,7 @@ func (u *runner) Start(ctx context.Context, text string) (*assembly.Process, err
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	// Go on if the start is cancelled now, because nobody would remove what the
-	// engine creates after that.
+	// Ignore cancellation from here on: a container created afterwards would leak.
 	ctx, cancel := withCallTimeout(context.WithoutCancel(ctx))
 	defer cancel()
 	proc, err := u.start(ctx, text)
@@ -61,7 +60,7 @@ func (u *runner) start(ctx context.Context, text string) (*assembly.Process, err
 	if u.id == "" {
 		c, err := u.host.tc.CreateContainer(ctx, u.request(text))
 		if err != nil {
-			return nil, fmt.Errorf("making a container of %s: %w", u.image, err)
+			return nil, fmt.Errorf("creating a container from %s: %w", u.image, err)
 		}
 		u.id = c.GetContainerID()
 	}
@@ -108,17 +107,19 @@ func (u *runner) request(text string) testcontainers.ContainerRequest {
 		},
 	}
 	if u.configPath != "" {
-		r.Files = []testcontainers.ContainerFile{{Reader: strings.NewReader(text), ContainerFilePath: u.configPath, FileMode: 0o644}}
+		r.Files = []testcontainers.ContainerFile{{Reader: strings.NewReader(text), ContainerFilePath: u.configPath,
+			FileMode: 0o644}}
 	} else {
 		r.Env = map[string]string{env.ConfigVariable: text}
 	}
 	return r
 }
 
-// wait returns the container's exit status when it has ended.
+// wait returns the container's exit status when it has exited.
 func (u *runner) wait() int64 {
 	for {
-		w := u.host.cli.ContainerWait(u.host.ctx, u.id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
+		w := u.host.cli.ContainerWait(u.host.ctx, u.id,
+			client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 		select {
 		case r := <-w.Result:
 			return r.StatusCode
@@ -140,11 +141,11 @@ func (u *runner) exitReason(status int64) string {
 		lines := strings.Split(strings.TrimSpace(u.Log()), "\n")
 		return fmt.Sprintf("cannot run: no %s in image %s", lines[len(lines)-1], u.image)
 	}
-	return fmt.Sprintf("ended: exit status %d (image %s)", status, u.image)
+	return fmt.Sprintf("exited: exit status %d (image %s)", status, u.image)
 }
 
-// signals returns assembly.Life's Signal for a container that runs. The engine
-// does not pause a container twice.
+// signals returns the Signal function of a running container. It tracks the paused state
+// because Docker rejects a second pause.
 func (u *runner) signals() func(syscall.Signal) error {
 	var paused atomic.Bool
 	return func(s syscall.Signal) error {

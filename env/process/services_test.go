@@ -13,11 +13,10 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// This breaks the links to independent Redis servers and to the lock services.
-// The stack has no replicated Redis.
 func TestNetwork_Services(t *testing.T) {
 	three := env.Services{etcd.Servers: 3, zookeeper.Servers: 3}
-	s := processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: 1, Services: three, Network: true, MinSession: time.Second})
+	s := processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: 1, Services: three, Network: true,
+		MinSession: time.Second})
 	first, second := env.Clients[0], env.Clients[1]
 	for _, n := range s.Nodes {
 		for _, client := range env.Clients {
@@ -27,14 +26,14 @@ func TestNetwork_Services(t *testing.T) {
 		}
 		setRoute(t, s, first, n.Name, env.RouteState{Cut: true})
 		if err := pingNode(t, s, n, s.Network.Address(first, n.Name)); err == nil {
-			t.Errorf("a cut way leads to %s", n.Name)
+			t.Errorf("%s is reachable over a cut route", n.Name)
 		}
 		if err := pingNode(t, s, n, s.Network.Address(second, n.Name)); err != nil {
-			t.Errorf("another client's cut way to %s: %v", n.Name, err)
+			t.Errorf("cutting one client's route to %s affected the other: %v", n.Name, err)
 		}
 	}
 	if at := s.Network.Address(first, "nobody-9"); at != "" {
-		t.Errorf("a node that there is not is at %q", at)
+		t.Errorf("Address(unknown node) = %q, want none", at)
 	}
 	if err := s.Network.Heal(t.Context()); err != nil {
 		t.Fatal(err)
@@ -49,8 +48,8 @@ func TestNetwork_Services(t *testing.T) {
 	}
 }
 
-// testPeersCut cuts every way between the servers of a service. They must then
-// lose their quorum, which proves that they use the links.
+// testPeersCut cuts all peer routes. Losing the quorum proves that the members use the
+// proxies.
 func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
 	for _, n := range s.Nodes {
 		if n.Service == service {
@@ -71,11 +70,10 @@ func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
 	if err := s.Network.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	envtest.Eventually(t, "they have found each other", func() error { return envtest.CheckServices(t, s) })
+	envtest.Eventually(t, "quorum restored", func() error { return envtest.CheckServices(t, s) })
 }
 
-// This sets a distance between clients and servers of each kind,
-// because each kind has its own probe for measuring round trips.
+// Each kind of server has its own RTT probe.
 func TestDelayer_Services(t *testing.T) {
 	all := env.Services{etcd.Servers: 1, zookeeper.Servers: 1}
 	specs := map[string]env.Spec{"redis": {Services: all, RedlockNodes: 1}}
@@ -92,11 +90,11 @@ func TestDelayer_Services(t *testing.T) {
 				ask := func(at string) time.Duration { return envtest.Median(t, func() error { return pingNode(t, s, n, at) }) }
 				baseline, delayed := ask(n.Addr), ask(via[n.Addr])
 				if delayed < testRTT || delayed < 2*baseline {
-					t.Errorf("a round trip to %s takes %v at a distance of %v, and %v at none", n.Name, delayed, testRTT, baseline)
+					t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
 				}
 			}
 			if err := s.Delayer.Set(t.Context(), testRTT, 0, 0); err == nil {
-				t.Error("replicas were put at a distance that there are not")
+				t.Error("setting a replica RTT without replicas succeeded, want an error")
 			}
 		})
 	}

@@ -20,18 +20,18 @@ func TestStack_SharesDriverCPUs(t *testing.T) {
 	for _, a := range local {
 		host, _, err := net.ParseCIDR(a.String())
 		if err == nil && !at("192.0.2.1:6379", net.JoinHostPort(host.String(), "6379")).SharesDriverCPUs() {
-			t.Errorf("a server at %s, an address of this machine's, is placed", a)
+			t.Errorf("server at local address %s: got false, want true", a)
 		}
 	}
 	if !at("localhost:6379").SharesDriverCPUs() {
-		t.Error("a server at localhost is placed")
+		t.Error("server at localhost: got false, want true")
 	}
 	if at("192.0.2.1:6379").SharesDriverCPUs() {
-		t.Error("a server on another machine is not placed")
+		t.Error("remote server: got true, want false")
 	}
 	pinned := at("localhost:6379")
 	pinned.Pinned = []int{1}
 	if pinned.SharesDriverCPUs() {
-		t.Error("a pinned server is not placed")
+		t.Error("pinned server: got true, want false")
 	}
 }

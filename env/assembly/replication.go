@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// replicate makes a replica reach its primary at addr, unless it does already.
+// replicate sends REPLICAOF addr unless the server already replicates from addr.
 func (srv *server) replicate(ctx context.Context, addr string) error {
 	info, err := srv.info(ctx, "replication")
 	if err != nil {
@@ -26,7 +26,7 @@ func (srv *server) replicate(ctx context.Context, addr string) error {
 	if err := c.ReplicaOf(ctx, host, port).Err(); err != nil {
 		return fmt.Errorf("%s on %s: REPLICAOF %s %s: %w", srv.Name, srv.Addr, host, port, err)
 	}
-	// After a crash it must come back through the same link.
+	// Persist the address, so that a restart does not bypass the proxy.
 	if err := c.ConfigRewrite(ctx).Err(); err != nil {
 		return fmt.Errorf("%s on %s: CONFIG REWRITE: %w", srv.Name, srv.Addr, err)
 	}
@@ -37,7 +37,7 @@ func (srv *server) replicate(ctx context.Context, addr string) error {
 func (srv *server) checkReplicating(ctx context.Context, addr string) error {
 	info, err := srv.checkUpstream(ctx, addr)
 	if s := info["master_link_status"]; err == nil && s != "up" {
-		return fmt.Errorf("its link to the primary is %q, not up", s)
+		return fmt.Errorf("master_link_status is %q, want up", s)
 	}
 	return err
 }
@@ -52,14 +52,13 @@ func (srv *server) checkUpstream(ctx context.Context, addr string) (map[string]s
 	case addr:
 		return info, nil
 	case "":
-		return nil, errors.New("it is no replica any more")
+		return nil, errors.New("no longer a replica")
 	default:
-		return nil, fmt.Errorf("it follows %s, not %s: it goes around its link, or to where there was one", upstream, addr)
+		return nil, fmt.Errorf("replicates from %s, want %s: proxy bypassed or stale", upstream, addr)
 	}
 }
 
-// checkAll calls check for all servers at the same time. Its error names those that
-// failed.
+// checkAll checks all servers concurrently and joins the errors.
 func checkAll(servers []*server, check func(i int, srv *server) error) error {
 	errs := make([]error, len(servers))
 	var wg sync.WaitGroup

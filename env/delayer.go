@@ -1,0 +1,51 @@
+package env
+
+import (
+	"context"
+	"time"
+)
+
+// Delayer adds network latency by routing connections through proxies. It is not safe for
+// concurrent use.
+type Delayer interface {
+	// Set adds the given RTTs between replicas and their primary, and between clients and all
+	// lock servers. Traffic within an etcd or ZooKeeper ensemble is not delayed. Each one-way
+	// delay varies by ±jitter/2. An RTT of 0 adds no delay.
+	//
+	// Calibration takes a second or two. Set returns when all replicas are online again. If an
+	// RTT is too short or the jitter too large, the error states the limit. After an error the
+	// RTTs are undefined until the next Set.
+	//
+	// Clients must then reconnect, using Via.
+	Set(ctx context.Context, replica, client, jitter time.Duration) error
+	// Via maps the real and announced addresses of servers to the addresses that clients must
+	// dial, as in Redis.Via. It is nil if no mapping is needed.
+	Via() map[string]string
+	// Check returns an error if a replica is offline or bypasses its proxy.
+	Check(ctx context.Context) error
+	// Watch has the proxies measure their RTT about 40 times a second until stop is called. An
+	// unused proxy yields a zero RTT.
+	Watch(ctx context.Context) (stop func(ctx context.Context) (replica, client RTT, err error), err error)
+}
+
+// RTT is the measured round-trip time that a proxy adds. Proxied and direct probes run
+// side by side.
+type RTT struct {
+	Requested time.Duration // as passed to Set; 0 if the proxy is unused
+	// P50, P90 and P99 are percentiles of the proxied probes minus the direct median. They
+	// include server jitter, which grows with load; Upstream and Downstream do not.
+	P50, P90, P99        time.Duration
+	Direct               time.Duration // median of the direct probes
+	Overhead             time.Duration // P50 with a delay of 0
+	Upstream, Downstream Delay         // to the servers, and from them
+	Probes               int64         // proxied probes
+	Failed               int64         // proxied or direct probes without a reply
+}
+
+// Delay is the time from reading a chunk to forwarding it, in one direction.
+type Delay struct {
+	Requested time.Duration // without jitter
+	P50, P99  time.Duration
+	Max       time.Duration
+	Chunks    int64 // chunks forwarded
+}
