@@ -1,178 +1,157 @@
-# make plots and make test set themselves up; the rest is for working on it.
+# Targets install the system packages that they need with apt. APT=0 only lists them.
 
 BIN   := bin/lockcost
 STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
 RUN   ?= results/$(STAMP)
+PLOTS  = plots/$(notdir $(RUN))
 
-# Two networks: loopback, and replica and ledger both 1 ms away. QUICK=1 takes fewer and shorter rounds.
-RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms,--rounds 18)
-
-# Fault experiments: every scenario, and then how long failovers take and what
-# crashes lose at several distances. QUICK=1 leaves the second out.
-FAILOVER_FLAGS ?= $(if $(QUICK),--quick)
-TIME_FLAGS     ?= --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s --replica-rtt 0,1ms,10ms
+# Tools have their own modules, so that building lockcost does not fetch them.
+TOOL           = go tool -modfile=.ci/tools/go.mod
+GOLANGCI_LINT ?= go tool -modfile=.ci/lint/go.mod golangci-lint
+GORELEASER    ?= go run github.com/goreleaser/goreleaser/v2@v2.15.1
+ACTIONLINT    ?= go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths test test-all bench failover capacity claims report four-deps deps versions clients test-deps image driver-image \
-	build lint clean
+.PHONY: help plots paths failover capacity claims report bench build dist clients deps core-deps versions \
+	test-deps image driver-image test test-all fuzz lint clean
 
 help:
-	@echo "make plots    install what is missing, measure the four paths, draw the figures"
-	@echo "              (2.5 minutes; QUICK=1: about one; RUN_FLAGS='--rate 2000': flags of lockcost run)"
-	@echo "make paths    the same for every path there is, at a rate that ZooKeeper keeps too (some ten minutes)"
-	@echo "make failover make the failovers that lose locks, count what each path lets through, draw it"
-	@echo "              (some 45 minutes; QUICK=1: five)"
-	@echo "make capacity find the highest rate at which the four paths keep an SLO, and what WAIT costs at the"
-	@echo "              distances that replicas have (about 15 minutes; QUICK=1: three)"
-	@echo "make claims   put to the test what people say about these locks (some nine minutes)"
-	@echo "make report   one page for the review, of DIRS='results/a results/b' (default: all that are there, the newest first)"
-	@echo "make test     install what is missing, run the tests against real servers (under eight minutes)"
-	@echo "make test-all the long tests too: etcd, ZooKeeper, containers, other versions of Redis, the browser"
-	@echo "make bench    go test -bench, read by benchstat"
-	@echo "make build    bin/lockcost"
-	@echo "make deps     the servers of all paths: by apt, and etcd from its Go module"
-	@echo "make versions newer Redis and Valkey, unpacked beside the installed one, for claims and tests"
-	@echo "make clients  lock libraries that teams use, such as Redisson and redis-py, to be measured like any path"
-	@echo "make image    an image with the servers, for --env container without a registry"
-	@echo "make driver-image  an image of the command alone, for bench/kubernetes"
-	@echo "              (DRIVER_IMAGE=registry.example/lockcost:1: its name in your registry)"
-	@echo "make lint     gofmt, vet (Linux and macOS), staticcheck"
-	@echo "make clean    remove what was built and the runs that are not kept"
+	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
 
-# Status 3 is a run in which a measurement is not valid or the system was
-# saturated: the table and the figures say so, and are made all the same.
-plots: four-deps build
-	$(BIN) run --out $(RUN) $(RUN_FLAGS) || [ $$? -eq 3 ]
-	@$(BIN) plot $(RUN) --out plots/$(notdir $(RUN)) --quiet > /dev/null
-	@echo "Figures: plots/$(notdir $(RUN)). Everything else: $(BIN) plot $(RUN) --details"
+##@ Measure (QUICK=1 for a short version)
 
-# Three JVMs and three members of etcd share one CPU with all other servers, and
-# sync each of their writes. At a higher rate we would measure the CPU's limit.
+# Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
+OR_INCONCLUSIVE = || [ $$? -eq 3 ]
+
+# Two networks: loopback, and replica and ledger both 1 ms away.
+RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms,--rounds 18)
+
+plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_FLAGS='--rate 2000')
+	$(BIN) run --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
+	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
+	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
+
+# Three JVMs and three etcd members share one CPU with the other servers, and sync every
+# write. A higher rate would measure that CPU's limit.
 PATH_FLAGS ?= --rate 200 $(if $(QUICK),--rounds 2)
 
-paths: deps build
-	$(BIN) run --out $(RUN) --paths all $(PATH_FLAGS) || [ $$? -eq 3 ]
-	$(BIN) plot $(RUN) --out plots/$(notdir $(RUN)) > /dev/null
-	@echo "Figures: plots/$(notdir $(RUN)); the run: $(RUN)"
+paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (10 min)
+	$(BIN) run --out $(RUN) --paths all $(PATH_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
+	@echo "Figures saved to $(PLOTS)"
 
-failover: four-deps build
-	$(BIN) failover --out $(RUN) $(FAILOVER_FLAGS) || [ $$? -eq 3 ]
-	$(BIN) plot $(RUN) --out plots/$(notdir $(RUN)) > /dev/null
+FAILOVER_FLAGS ?= $(if $(QUICK),--quick)
+TIME_FLAGS     ?= --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s --replica-rtt 0,1ms,10ms
+
+failover: core-deps build ## anomalies of each path under faults, and failover times (45 min)
+	$(BIN) failover --out $(RUN) $(FAILOVER_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 ifndef QUICK
-	$(BIN) failover --out $(RUN)-time $(TIME_FLAGS) || [ $$? -eq 3 ]
-	$(BIN) plot $(RUN)-time --out plots/$(notdir $(RUN))-time > /dev/null
+	$(BIN) failover --out $(RUN)-time $(TIME_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) plot $(RUN)-time --out $(PLOTS)-time > /dev/null
 endif
-	@echo "Figures: plots/$(notdir $(RUN))*; the experiments: $(RUN)*"
+	@echo "Figures saved to $(PLOTS)*"
 
-# What is varied is measured at a rate that one small machine keeps quietly.
 VARY           := --vary replica-rtt=0,1ms,5ms --rate 500 --duration 300ms --rounds 6
-CAPACITY_FLAGS ?= --slo p99=5ms --from 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
+CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
 
-capacity: four-deps build
-	$(BIN) sweep --out $(RUN) $(CAPACITY_FLAGS) || [ $$? -eq 3 ]
-	$(BIN) plot $(RUN) --out plots/$(notdir $(RUN)) > /dev/null
-	@echo "Figures: plots/$(notdir $(RUN)); the sweep: $(RUN)"
+capacity: core-deps build ## highest rate that meets an SLO, and the cost of WAIT by RTT (15 min)
+	$(BIN) sweep --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
+	@echo "Figures saved to $(PLOTS)"
 
-# CLAIMS_FLAGS='--only wait-cost': flags of lockcost claims.
-claims: deps versions build
-	$(BIN) claims --out $(RUN) $(CLAIMS_FLAGS) || [ $$? -eq 3 ]
-	@echo "The page: $(RUN)/claims.md"
+claims: deps versions build ## test common claims about these locks (10 min; CLAIMS_FLAGS='--only wait-cost')
+	$(BIN) claims --out $(RUN) $(CLAIMS_FLAGS) $(OR_INCONCLUSIVE)
+	@echo "Verdicts saved to $(RUN)/claims.md"
 
-# The folders to report: by default all that hold a measurement, but not the
-# committed ones. If several have the same path, the newest gives its cost. OUT
-# names the page; by default it is in the first folder.
-DIRS     ?= $(shell find results -mindepth 2 -maxdepth 2 -path 'results/2*' -size +0 \( -name run.json -o -name failover.json \
-	-o -name capacity.json -o -name claims.json \) | sed 's,/[^/]*$$,,' | LC_ALL=C sort -ru)
-LEFT_OUT = $(if $(filter file,$(origin DIRS)),$(filter-out $(DIRS),$(patsubst %/,%,$(wildcard results/2*/))))
+# By default, every directory with a measurement of yours. The newest gives a path's cost.
+DIRS   ?= $(shell find results -mindepth 2 -maxdepth 2 -path 'results/2*' -size +0 \( -name run.json -o -name failover.json \
+	-o -name capacity.json -o -name claims.json -o -name drill.json \) | sed 's,/[^/]*$$,,' | LC_ALL=C sort -ru)
+SKIPPED = $(if $(filter file,$(origin DIRS)),$(filter-out $(DIRS),$(patsubst %/,%,$(wildcard results/2*/))))
 
-report: build
-	@for dir in $(LEFT_OUT); do echo "Left out, as nothing was measured: $$dir"; done
+report: build ## one page from all your results (DIRS='results/a results/b' OUT=review.html)
+	@for dir in $(SKIPPED); do echo "Skipped, no measurements: $$dir"; done
 	$(BIN) report $(DIRS) --force $(if $(OUT),--out $(OUT))
 
-# Tests that judge time get the machine to themselves, one package after the
-# other. The others mostly wait for servers, and go side by side.
-TIMED = $(addprefix lockcost/,bench bench/internal/doctor bench/load env/proxy env/usage)
+bench: core-deps ## go test -bench, summarized by benchstat
+	@mkdir -p $(RUN)
+	go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
+	$(TOOL) benchstat -col /path $(RUN)/bench.txt
 
-# On a small virtual machine a test that judges time can fail by chance: one that
-# fails is run again, alone, up to twice.
-GOTEST = go tool gotestsum --format pkgname --format-hide-empty-pkg --rerun-fails --rerun-fails-max-failures 30
+##@ Build and install
 
-# -short leaves out the tests that call themselves long; make lint has go vet.
-test: four-deps
-	$(GOTEST) --hide-summary skipped --packages '$(filter-out $(TIMED),$(shell go list ./...))' -- -short -vet=off -p 2 -parallel 4
-	$(GOTEST) --hide-summary skipped --packages '$(TIMED)' -- -short -vet=off -p 1
+build: ## bin/lockcost
+	go build -buildvcs=auto -o $(BIN) ./bench/cmd/lockcost
 
-# Packages that share memory between goroutines while they measure, cut or lock:
-# the race detector watches them.
-RACED = $(addprefix lockcost/,bench bench/load bench/internal/metrics bench/internal/logwriter env/proxy workloads/lock/redis workloads/lock/internal/session workloads/ledger workloads/pool)
+dist: ## static archives for Linux and macOS, with checksums, in bin/dist
+	VERSION=$$(git describe --tags --always --dirty) $(GORELEASER) release --snapshot --clean
 
-ENGINE = $(shell docker version >/dev/null 2>&1 && echo runs)
-
-test-all: deps test-deps clients
-	$(if $(ENGINE),@$(MAKE) image,@echo "No Docker engine answers: containers are not tested.")
-	$(GOTEST) --packages '$(filter-out $(RACED) $(TIMED) $(if $(ENGINE),,lockcost/env/container%),$(shell go list ./...))' -- \
-		-p 2 -parallel 4 -timeout 30m
-	$(GOTEST) --packages '$(RACED)' -- -race -p 1 -timeout 30m
-	$(GOTEST) --packages '$(filter-out $(RACED),$(TIMED))' -- -p 1 -timeout 30m
-
-bench: four-deps
-	@mkdir -p bin
-	go test -bench . -count 6 ./bench | tee bin/bench.out
-	go tool benchstat -col /path bin/bench.out
-
-# The servers of the four paths, and those of all.
-four-deps:
+core-deps:
 	@sh env/deps.sh redis-server=redis-server mariadbd=mariadb-server-core
 
-deps:
-	@sh env/deps.sh redis-server=redis-server mariadbd=mariadb-server-core \
-		java=default-jre-headless /usr/share/java/zookeeper.jar=libzookeeper-java '/usr/lib/postgresql/*/bin/postgres=postgresql'
-	@sh env/etcd.sh
+deps: core-deps ## the servers of all paths: ZooKeeper and PostgreSQL by apt, etcd from source
+	@sh env/deps.sh java=default-jre-headless /usr/share/java/zookeeper.jar=libzookeeper-java \
+		'/usr/lib/postgresql/*/bin/postgres=postgresql'
+	@sh env/etcd/build.sh
 
-# Other versions of Redis, unpacked into a folder of their own: what depends on
-# the version is tried on each. Debian's mirror has some of these suites, and Ubuntu's
-# has others. A version that neither has is left out; in CI that is a failure.
+clients: ## lock libraries such as Redisson and redis-py
+	@sh workloads/clients/install.sh
+
+# Debian's mirror has some of these suites, and Ubuntu's has the others. A version that is
+# in neither is skipped, except in CI.
 SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
 SUITES  := trixie,questing,resolute
 NEWEST  := forky,sid,resolute
 
-versions:
+versions: ## newer Redis and Valkey, unpacked into the cache directory
 	@sh env/unpack.sh "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
 	@sh env/unpack.sh "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
 	@sh env/unpack.sh "$(SERVERS)/valkey-9" $(NEWEST) valkey-tools valkey-server || true
 
-# What only the long tests need besides: Java reads the interval logs that we
-# write, a browser the report, and the race detector needs a C compiler.
-test-deps: versions
-	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
-		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
-		gcc=gcc /usr/include/stdlib.h=libc6-dev
-
-# Lock clients in other languages, with the libraries that they lock with.
-clients:
-	@sh workloads/clients/install.sh
-
-image:
+image: ## an image with the servers, for --env container without a registry
 	@sh env/deps.sh debootstrap=debootstrap
 	@env/container/image/build
 
 DRIVER_IMAGE ?= lockcost
 
-driver-image:
+driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=name:tag)
 	CGO_ENABLED=0 GOOS=linux go build -o bin/image/lockcost ./bench/cmd/lockcost
 	docker build -t $(DRIVER_IMAGE) -f bench/kubernetes/Dockerfile bin/image
 
-build:
-	go build -buildvcs=auto -o $(BIN) ./bench/cmd/lockcost
+##@ Develop
 
-lint:
-	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
-	go vet ./...
-	GOOS=darwin GOARCH=arm64 go vet ./...
-	go tool staticcheck ./...
+test: core-deps ## the short tests, on real Redis and MariaDB (5 min)
+	@.ci/test ./... -short
 
-clean:
-	rm -rf bin results/2* plots/2*
+# Java reads our interval logs, Chromium renders the report, and the race detector needs gcc.
+test-deps: versions
+	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
+		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
+		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy
+
+RACE = $(addprefix lockcost/,bench bench/failover bench/load bench/internal/logwriter bench/internal/metrics env/proxy \
+	workloads/clients workloads/ledger workloads/lock/internal/session workloads/lock/redis workloads/pool)
+
+DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
+
+test-all: deps test-deps clients ## all tests: every server and library, containers, the race detector (25 min)
+	$(if $(DOCKER),@$(MAKE) image,@echo "No Docker engine is running: containers are not tested.")
+	@.ci/test '$(filter-out $(RACE) $(if $(DOCKER),,lockcost/env/container%),$(shell go list ./...))'
+	@.ci/test '$(RACE)' -race
+
+FUZZTIME ?= 20s
+
+fuzz: ## run each fuzz test for FUZZTIME
+	@grep -ro --include='*_test.go' '^func Fuzz\w*' . | while IFS=': ' read -r file _ name; do \
+		go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$${file%/*}" || exit; done
+
+lint: ## golangci-lint, actionlint, and a build for macOS
+	$(GOLANGCI_LINT) run
+	$(ACTIONLINT)
+	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build -trimpath ./...
+
+clean: ## remove bin; results and figures stay
+	rm -rf bin

@@ -18,7 +18,7 @@ missing_packages() {
 missing=$(missing_packages "$@")
 [ -n "$missing" ] || exit 0
 
-if ! command -v apt-get >/dev/null; then
+if [ "${APT:-1}" = 0 ] || ! command -v apt-get >/dev/null; then
 	echo "Missing:$missing (Debian's names). Install them with your system's package manager." >&2
 	exit 1
 fi

@@ -36,13 +36,13 @@ func TestClassify(t *testing.T) {
 
 // Containers and local processes must run the same etcd version.
 func TestImage_MatchesModuleVersion(t *testing.T) {
-	module, err := os.ReadFile("../../../go.mod")
+	module, err := os.ReadFile("../../../env/etcd/go.mod")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, version, _ := strings.Cut(Servers.Image, ":")
 	if !strings.Contains(string(module), "\tgo.etcd.io/etcd/server/v3 "+version+" ") {
-		t.Errorf("%s does not match the version in go.mod", Servers.Image)
+		t.Errorf("%s does not match the version in env/etcd/go.mod", Servers.Image)
 	}
 }
 

@@ -24,7 +24,7 @@ var Servers = &env.Service{
 	Scheme: "http", TLSScheme: "https",
 	PeerPorts: 1, PeerProxy: true,
 	Program: program, Arguments: []string{"--config-file"},
-	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in go.mod
+	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in env/etcd/go.mod
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
 	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Usage: usage,
 	Hints: map[string]string{

@@ -2,6 +2,7 @@
 # Builds the etcd version of go.mod into the cache, unless it is there. Many
 # systems have no etcd package, or an old one.
 set -eu
+cd "$(dirname "$0")"
 
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/lockcost/bin
 version=$(go list -m -f '{{.Version}}' go.etcd.io/etcd/server/v3)
