@@ -139,6 +139,10 @@ type Redis struct {
 	// if the Sentinels need none.
 	SentinelUsername string
 	SentinelPassword string
+
+	// Unavailable lists the optional commands that an external primary lacks. The other Redis
+	// servers are assumed to lack them too.
+	Unavailable Unavailable
 }
 
 // Node is one server.
