@@ -143,6 +143,10 @@ type Redis struct {
 	// Unavailable lists the optional commands that an external primary lacks. The other Redis
 	// servers are assumed to lack them too.
 	Unavailable Unavailable
+
+	// Shards is the layout of a Redis Cluster when the stack started, and nil for other
+	// topologies. Primary and Replicas are then those of the first shard.
+	Shards []Shard
 }
 
 // Node is one server.

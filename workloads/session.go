@@ -159,8 +159,13 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	if given := p.value("pool"); given != "" {
 		size, _ = strconv.Atoi(given) // checked when the option was parsed
 	}
+	var cluster []string
+	if r.IsCluster() {
+		cluster = r.Addrs()
+	}
 	return redis.Config{
 		Primary: r.Primary, Sentinels: r.Sentinels, MasterName: r.MasterName,
+		Cluster:  cluster,
 		Via:      r.Via,
 		Username: r.Username, Password: r.Password, DB: r.DB,
 		SentinelUsername: r.SentinelUsername, SentinelPassword: r.SentinelPassword,

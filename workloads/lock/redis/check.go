@@ -27,40 +27,48 @@ type Requirements struct {
 // with the server, the problem and a suggested fix. Its probe keys are deleted, or expire
 // after 10 s if it is interrupted.
 func Check(ctx context.Context, client *Client, needs Requirements) error {
-	fields, err := client.info(ctx)
+	_, clustered := client.router.(*cluster)
+	return client.forEachPrimary(ctx, func(n *node, tag string) error {
+		return n.check(ctx, needs, needs.Prefix+"check"+tag, clustered)
+	})
+}
+
+// check verifies one primary, which must own key.
+func (n *node) check(ctx context.Context, needs Requirements, key string, clustered bool) error {
+	info, err := n.Info(ctx).Result()
 	if err != nil {
-		return client.explainACL(err, "INFO")
+		return n.explainACL(fmt.Errorf("INFO of %s: %w", n.name, err), "INFO")
 	}
-	if fields["cluster_enabled"] == "1" {
-		return fmt.Errorf("%s is a node of a Redis Cluster, where a key's lock and its token may be on different nodes; "+
-			"give a server with cluster-enabled no", client.name)
+	fields := env.ParseInfo(info)
+	if fields["cluster_enabled"] == "1" && !clustered {
+		return fmt.Errorf("%s is a Redis Cluster node, but was given as a standalone server", n.name)
 	}
 	if fields["role"] != "master" {
 		return fmt.Errorf("%s is a replica of %s:%s, and locks are taken on the primary; give that address, "+
 			"or the Sentinels'",
-			client.name, fields["master_host"], fields["master_port"])
+			n.name, fields["master_host"], fields["master_port"])
 	}
 	if needs.WaitAOF {
-		if err := client.checkAOF(needs, fields); err != nil {
+		if err := n.checkAOF(needs, fields); err != nil {
 			return err
 		}
 	}
-	if err := client.checkCommands(ctx, needs); err != nil {
+	if err := n.checkCommands(ctx, needs, key, clustered); err != nil {
 		return err
 	}
-	return client.checkReplicas(needs, fields)
+	return n.checkReplicas(needs, fields)
 }
 
 // checkAOF fails if the server lacks WAITAOF or an append-only file. Valkey
 // reports the version of Redis that it is compatible with.
-func (c *Client) checkAOF(needs Requirements, fields map[string]string) error {
+func (n *node) checkAOF(needs Requirements, fields map[string]string) error {
 	if version := fields["redis_version"]; versionBefore(version, 7, 2) {
 		return &unsupportedError{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; "+
-			"try a newer one (--redis-server), or --paths without %s", c.name, version, needs.Path)}
+			"try a newer one (--redis-server), or --paths without %s", n.name, version, needs.Path)}
 	}
 	if fields["aof_enabled"] == "0" {
 		return &unsupportedError{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; "+
-			"try CONFIG SET appendonly yes", needs.Path, c.name)}
+			"try CONFIG SET appendonly yes", needs.Path, n.name)}
 	}
 	return nil
 }
@@ -75,34 +83,29 @@ func versionBefore(version string, major, minor int) bool {
 }
 
 // checkReplicas checks that the replicas that WAIT needs are online.
-func (c *Client) checkReplicas(needs Requirements, fields map[string]string) error {
+func (n *node) checkReplicas(needs Requirements, fields map[string]string) error {
 	if online := env.OnlineReplicas(fields); online < needs.Replicas {
 		return fmt.Errorf("too few replicas are online: %s needs %d, and %s has %d; start more, or use --paths without %s",
-			needs.Path, needs.Replicas, c.name, online, needs.Path)
+			needs.Path, needs.Replicas, n.name, online, needs.Path)
 	}
 	return nil
 }
 
 // checkCommands tries every command that the path uses on a probe key.
-func (c *Client) checkCommands(ctx context.Context, needs Requirements) error {
-	if err := c.enter(ctx); err != nil {
-		return err
+func (n *node) checkCommands(ctx context.Context, needs Requirements, key string, clustered bool) error {
+	var first []redis.Cmder
+	if clustered {
+		first = append(first, redis.NewCmd(ctx, "asking"))
 	}
-	defer c.leave()
-	key := needs.Prefix + "check"
 	set := probeSet(ctx, key)
-	first := []redis.Cmder{redis.NewCmd(ctx, "ping"), set}
-	if err := c.send(ctx, first); err != nil {
-		return err
-	}
+	first = append(first, redis.NewCmd(ctx, "ping"), set)
+	n.send(ctx, first)
 	if set.Err() != nil && replyCode(set.Err()) == "" {
-		return c.probeError(first, needs)
+		return n.probeError(first, needs)
 	}
 	rest := probes(ctx, needs, key, set.Err() == nil)
-	if err := c.send(ctx, rest); err != nil {
-		return err
-	}
-	return c.probeError(append(first, rest...), needs)
+	n.send(ctx, rest)
+	return n.probeError(append(first, rest...), needs)
 }
 
 const probeTTL = 10 * time.Second
@@ -139,58 +142,57 @@ func probes(ctx context.Context, needs Requirements, key string, settable bool) 
 	return append(cmds, redis.NewCmd(ctx, "del", key), redis.NewCmd(ctx, "unlink", key))
 }
 
-// send sends commands in one pipeline. Afterwards each has its own error.
-func (c *Client) send(ctx context.Context, cmds []redis.Cmder) error {
-	pipe := c.redis.Pipeline()
-	if err := pipe.BatchProcess(ctx, cmds...); err != nil {
-		return err
-	}
+// send pipelines cmds, each of which records its own error.
+func (n *node) send(ctx context.Context, cmds []redis.Cmder) {
+	pipe := n.Pipeline()
+	_ = pipe.BatchProcess(ctx, cmds...)
 	_, _ = pipe.Exec(ctx)
-	return nil
 }
 
 // probeError lists all commands denied by the ACL, or else returns the first other error.
-func (c *Client) probeError(cmds []redis.Cmder, needs Requirements) error {
+func (n *node) probeError(cmds []redis.Cmder, needs Requirements) error {
 	var denied []string
 	var failed error
 	for _, cmd := range cmds {
 		switch err := cmd.Err(); {
 		case err == nil || err == redis.Nil:
+		case slotMoved(err): // Redis checks the ACL before it redirects
 		case !redis.IsPermissionError(err):
-			failed = cmp.Or(failed, c.commandError(cmd, needs))
+			failed = cmp.Or(failed, n.commandError(cmd, needs))
 		case strings.Contains(err.Error(), "key"):
 			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*",
-				c.user, needs.Prefix, c.name, c.user, namespace(needs.Prefix))
+				n.user, needs.Prefix, n.name, n.user, namespace(needs.Prefix))
 		default:
 			denied = append(denied, aclName(cmd))
 		}
 	}
 	if denied != nil { // a missing permission may also explain a failed script
-		return c.permissionError(denied...)
+		return n.permissionError(denied...)
 	}
 	return failed
 }
 
 // rejectionHints explains the error codes of a server that rejects writes.
 var rejectionHints = map[string]string{
-	"OOM":        "has reached its maxmemory: raise the limit or free memory",
-	"NOREPLICAS": "has fewer replicas online than min-replicas-to-write: start replicas or lower the setting",
-	"MISCONF":    "rejects writes because persistence failed: see its log, or stop-writes-on-bgsave-error",
-	"READONLY":   "is a read-only replica: give its primary's address, or the Sentinels'",
-	"MASTERDOWN": "is a replica that has lost its primary: give the primary's address, or the Sentinels'",
+	"CLUSTERDOWN": "considers the cluster down: see redis-cli --cluster check",
+	"OOM":         "has reached its maxmemory: raise the limit or free memory",
+	"NOREPLICAS":  "has fewer replicas online than min-replicas-to-write: start replicas or lower the setting",
+	"MISCONF":     "rejects writes because persistence failed: see its log, or stop-writes-on-bgsave-error",
+	"READONLY":    "is a read-only replica: give its primary's address, or the Sentinels'",
+	"MASTERDOWN":  "is a replica that has lost its primary: give the primary's address, or the Sentinels'",
 }
 
 // commandError returns the error for a command that failed or got no reply.
-func (c *Client) commandError(cmd redis.Cmder, needs Requirements) error {
+func (n *node) commandError(cmd redis.Cmder, needs Requirements) error {
 	err := cmd.Err()
 	if why, ok := rejectionHints[replyCode(err)]; ok {
-		return fmt.Errorf("%s cannot run %s: it %s (%w)", c.name, aclName(cmd), why, err)
+		return fmt.Errorf("%s cannot run %s: it %s (%w)", n.name, aclName(cmd), why, err)
 	}
 	if replyCode(err) == "" || !strings.Contains(err.Error(), "unknown command") {
-		return fmt.Errorf("%s cannot run %s: %w", c.name, aclName(cmd), err)
+		return fmt.Errorf("%s cannot run %s: %w", n.name, aclName(cmd), err)
 	}
 	return fmt.Errorf("%s needs %s, which %s does not have: it was renamed, disabled "+
-		"or is not implemented; use --paths without %s", needs.Path, aclName(cmd), c.name, needs.Path)
+		"or is not implemented; use --paths without %s", needs.Path, aclName(cmd), n.name, needs.Path)
 }
 
 // namespace returns the first segment of prefix, which all runs share.
@@ -200,20 +202,20 @@ func namespace(prefix string) string {
 }
 
 // explainACL replaces a NOPERM error with one that names the missing permission.
-func (c *Client) explainACL(err error, command string) error {
+func (n *node) explainACL(err error, command string) error {
 	if redis.IsPermissionError(err) {
-		return c.permissionError(command)
+		return n.permissionError(command)
 	}
 	return err
 }
 
-func (c *Client) permissionError(commands ...string) error {
+func (n *node) permissionError(commands ...string) error {
 	grants := make([]string, len(commands))
 	for i, command := range commands {
 		grants[i] = "+" + strings.ReplaceAll(strings.ToLower(command), " ", "|")
 	}
 	return fmt.Errorf("user %s has no permission to run %s on %s; try ACL SETUSER %s %s",
-		c.user, strings.Join(commands, ", "), c.name, c.user, strings.Join(grants, " "))
+		n.user, strings.Join(commands, ", "), n.name, n.user, strings.Join(grants, " "))
 }
 
 // aclName returns a command's name as in ACL rules, with its subcommand.
@@ -230,17 +232,3 @@ type unsupportedError struct{ text string }
 
 func (e *unsupportedError) Error() string        { return e.text }
 func (e *unsupportedError) Is(target error) bool { return target == lock.ErrUnsupported }
-
-// info returns the fields of INFO's default sections. Servers before 7.0 accept
-// only one section.
-func (c *Client) info(ctx context.Context) (map[string]string, error) {
-	if err := c.enter(ctx); err != nil {
-		return nil, err
-	}
-	defer c.leave()
-	reply, err := c.redis.Info(ctx).Result()
-	if err != nil {
-		return nil, fmt.Errorf("INFO of %s: %w", c.name, err)
-	}
-	return env.ParseInfo(reply), nil
-}

@@ -41,6 +41,9 @@ type Config struct {
 	Primary    string
 	Sentinels  []string // host:port
 	MasterName string   // the Sentinels' name for the primary
+	// Cluster lists one or more nodes of a Redis Cluster, from which the others are
+	// discovered. It takes the place of Primary and Sentinels.
+	Cluster []string
 	// Via maps addresses of Redis servers to the addresses to dial instead.
 	// Everything else uses the original addresses.
 	Via map[string]string
@@ -50,9 +53,9 @@ type Config struct {
 	DB                                 int
 	TLS                                *tls.Config // for all connections; nil disables TLS
 
-	// PoolSize is the number of connections; 0 means DefaultPoolSize. If all
-	// are in use, callers wait, and the pool.Trace in their context records the
-	// wait.
+	// PoolSize limits concurrent operations, and is the number of connections to each
+	// primary; 0 means DefaultPoolSize. Further callers wait, which the pool.Trace in their
+	// context records.
 	PoolSize int
 	// ReadTimeout limits the wait for a reply if the context does not end
 	// earlier; 0 means DefaultReadTimeout. It must be longer than WAIT's
@@ -69,10 +72,9 @@ type Config struct {
 // Client is a connection pool that several lockers can share. It is safe for concurrent
 // use.
 type Client struct {
-	redis *redis.Client
-	gate  *pool.Semaphore
-	name  string // the server, for error messages
-	user  string // the ACL user, for error messages
+	router router
+	gate   *pool.Semaphore
+	name   string // the server, for error messages
 
 	readTimeout    time.Duration
 	resolveTimeout time.Duration
@@ -111,12 +113,17 @@ func New(config Config) (*Client, error) {
 	c := &Client{
 		gate:           pool.NewSemaphore(config.PoolSize),
 		name:           config.Primary,
-		user:           cmp.Or(config.Username, "default"),
 		readTimeout:    config.ReadTimeout,
 		resolveTimeout: cmp.Or(config.ResolveTimeout, DefaultResolveTimeout),
 		ownerPrefix:    hex.EncodeToString(seed[:]) + "-",
 	}
 	switch {
+	case len(config.Cluster) > 0 && (len(config.Sentinels) > 0 || config.DB != 0):
+		return nil, errors.New("lock client: Redis Cluster has no Sentinels, and only database 0")
+	case len(config.Cluster) > 0:
+		c.name = "cluster " + config.Cluster[0]
+		c.router = newCluster(config)
+		return c, nil
 	case len(config.Sentinels) > 0 && config.MasterName == "":
 		return nil, errors.New("lock client: Sentinels require a master name")
 	case len(config.Sentinels) > 0:
@@ -124,51 +131,80 @@ func New(config Config) (*Client, error) {
 	case config.Primary == "":
 		return nil, errors.New("lock client: no Redis address")
 	}
-	c.redis = redis.NewUniversalClient(clientOptions(config)).(*redis.Client)
+	c.router = single{newNode(config, c.name)}
 	return c, nil
 }
 
-// Ping makes one round trip. An error because the user may not run PING is
-// fine, because it proves that the login worked.
+// Ping discovers the primaries and checks that each one accepts the credentials.
 func (c *Client) Ping(ctx context.Context) error {
-	if err := c.enter(ctx); err != nil {
-		return err
+	err := c.router.refresh(ctx)
+	if err == nil {
+		err = c.forEachPrimary(ctx, func(n *node, _ string) error { return ping(ctx, n) })
 	}
-	defer c.leave()
-	err := c.redis.Ping(ctx).Err()
-	if err != nil && !redis.IsPermissionError(err) {
+	if err != nil {
 		return classify(fmt.Errorf("cannot use redis at %s: %w", c.name, err))
 	}
 	return nil
 }
 
-// Fill opens every connection of the pool, so that none is opened during a
-// measurement.
+// ping sends PING. NOPERM counts as success, because it proves that the login worked.
+func ping(ctx context.Context, p processor) error {
+	if err := p.Process(ctx, redis.NewCmd(ctx, "ping")); !redis.IsPermissionError(err) {
+		return err
+	}
+	return nil
+}
+
+// forEachPrimary calls f with each primary and a key suffix that maps to it. It stops at the
+// first error.
+func (c *Client) forEachPrimary(ctx context.Context, f func(n *node, tag string) error) error {
+	if err := c.enter(ctx); err != nil {
+		return err
+	}
+	defer c.leave()
+	for n, tags := range c.router.tags() {
+		if err := f(n, tags[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// NodeFor returns the name of the primary to which the client would send key. On a cluster
+// that is the node's announced address.
+func (c *Client) NodeFor(key string) string { return c.router.route(key).name }
+
+// Fill opens every connection to every primary, so that none is opened during a measurement.
 func (c *Client) Fill(ctx context.Context) error {
-	err := pool.Fill(ctx, c.PoolSize(), func(ctx context.Context) (func(), error) {
+	for n := range c.router.tags() {
+		if err := c.fill(ctx, n); err != nil {
+			return classify(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), n.name, err))
+		}
+	}
+	return nil
+}
+
+func (c *Client) fill(ctx context.Context, n *node) error {
+	return pool.Fill(ctx, c.PoolSize(), func(ctx context.Context) (func(), error) {
 		if err := c.enter(ctx); err != nil {
 			return nil, err
 		}
-		conn := c.redis.Conn()
+		conn := n.Conn()
 		put := func() {
-			conn.Close() // returns it to the library's pool
+			_ = conn.Close() // returns it to go-redis's pool
 			c.leave()
 		}
-		if err := conn.Ping(ctx).Err(); err != nil && !redis.IsPermissionError(err) {
+		if err := ping(ctx, conn); err != nil {
 			put()
 			return nil, err
 		}
 		return put, nil
 	})
-	if err != nil {
-		return classify(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), c.name, err))
-	}
-	return nil
 }
 
 // Close closes every connection.
 func (c *Client) Close() error {
-	if err := c.redis.Close(); err != nil {
+	if err := c.router.close(); err != nil {
 		return fmt.Errorf("closing connections to %s: %w", c.name, err)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"time"
@@ -8,6 +9,14 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
+
+func newNode(config Config, name string) *node {
+	return &node{
+		Client: redis.NewUniversalClient(clientOptions(config)).(*redis.Client),
+		name:   name,
+		user:   cmp.Or(config.Username, "default"),
+	}
+}
 
 // clientOptions returns the go-redis options for config.
 //

@@ -1,7 +1,19 @@
 package redis
 
-// CounterKey returns the key of the token counter for a prefix.
+// CounterKey returns the key of the fencing counter for prefix. On a cluster, each slot has
+// its own counter, whose key is this one followed by the slot's env.SlotTag.
 func CounterKey(prefix string) string { return prefix + "fencing-counter" }
+
+// CounterKeys returns every counter that NewFencing may have created for prefix.
+func (c *Client) CounterKeys(prefix string) []string {
+	var keys []string
+	for _, tags := range c.router.tags() {
+		for _, tag := range tags {
+			keys = append(keys, CounterKey(prefix)+tag)
+		}
+	}
+	return keys
+}
 
 // fencingScript takes the lock and mints its token. It replies nil if the lock is
 // held.
@@ -11,16 +23,18 @@ if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
 end
 return false`)
 
-// NewFencing returns the lock of NewSetNX with a fencing token for each grant,
-// from a counter in the same Redis. Others can use it to refuse a holder that is
-// not the latest. The counter is the key CounterKey(prefix), which has no TTL
-// and stays until Remove.
+// NewFencing returns the lock of NewSetNX with a fencing token for each grant, so that a
+// resource can reject a stale holder. Tokens come from a counter without a TTL; see
+// [CounterKey].
 //
-// The counter is replicated no better than the lock. A failover can reset it,
-// and then the same token is given twice. lock.WithMinter uses tokens from
-// another source.
+// A script's keys must share a hash slot, so a cluster has up to 16,384 counters, and only
+// tokens of the same lock are comparable. While a slot migrates, Redis rejects the script
+// with TRYAGAIN.
+//
+// The counter is replicated no better than the lock: after a failover, a token can be
+// issued twice. [lock.WithMinter] takes tokens from another source.
 func NewFencing(client *Client, prefix string) *Locker {
-	return &Locker{client: client, command: lockCommand{script: &fencingScript, counter: CounterKey(prefix)}}
+	return &Locker{client: client, script: &fencingScript, counter: CounterKey(prefix)}
 }
 
 // NewFencingWait is NewFencing with the WAIT of NewSetNXWait. An acknowledgement covers

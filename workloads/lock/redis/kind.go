@@ -24,6 +24,9 @@ var rejections = map[string]string{
 	"MASTERDOWN":  "redis-masterdown",
 	"CLUSTERDOWN": "redis-clusterdown",
 	"MOVED":       "redis-moved",
+	"ASK":         "redis-ask",
+	"TRYAGAIN":    "redis-tryagain",
+	"CROSSSLOT":   "redis-crossslot",
 	"MISCONF":     "redis-misconf",
 	"BUSY":        "redis-busy",
 	"NOAUTH":      "redis-noauth",
@@ -101,4 +104,10 @@ func replyCode(err error) string {
 		code, _, _ = strings.Cut(inner, " ")
 	}
 	return code
+}
+
+// slotMoved reports whether a command was rejected because its slot has moved or is migrating.
+func slotMoved(err error) bool {
+	code := replyCode(err)
+	return code == "MOVED" || code == "ASK" || code == "TRYAGAIN"
 }

@@ -17,34 +17,25 @@ import (
 // for.
 type Locker struct {
 	client  *Client
-	command lockCommand
+	script  *script      // writes the lock; nil for a plain SET
+	counter string       // the script's fencing counter, without hash tag; "" for none
 	wait    *waitCommand // nil if the primary's reply is enough
 }
 
 var _ lock.Locker = (*Locker)(nil)
 
-// lockCommand writes a lock. Its reply is nil if the lock is held.
-type lockCommand struct {
-	script  *script // nil for SET key owner NX PX ttl
-	counter string  // the key of the counter from which the script mints a token; "" for none
-}
-
-// args returns the command's arguments. full sends the script's source
-// instead of its hash. SET always has PX: the library would use EX for whole
-// seconds, and we would measure another command.
-func (w lockCommand) args(key, owner string, ttlMS int64, full bool) []any {
-	if w.script == nil {
-		return []any{"set", key, owner, "nx", "px", ttlMS}
+// write sends the command that takes the lock. Its reply is nil if the lock is held.
+func (l *Locker) write(ctx context.Context, key, owner string, ttlMS int64) (*redis.Cmd, error) {
+	c := l.client
+	switch {
+	case l.script == nil:
+		// Always PX: go-redis's SetNX would switch to EX for whole seconds.
+		return c.do(ctx, key, l.wait, "set", key, owner, "nx", "px", ttlMS)
+	case l.counter == "":
+		return c.eval(ctx, key, l.wait, *l.script, 1, key, owner, ttlMS)
+	default:
+		return c.eval(ctx, key, l.wait, *l.script, 2, key, l.counter+c.router.tag(key), owner, ttlMS)
 	}
-	call := []any{"evalsha", w.script.sha, 1, key}
-	if full {
-		call[0], call[1] = "eval", w.script.source
-	}
-	if w.counter != "" {
-		call[2] = 2
-		call = append(call, w.counter)
-	}
-	return append(call, owner, ttlMS)
 }
 
 // TryLock makes one round trip, plus one if the script is not cached, as after a restart
@@ -65,20 +56,17 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 	}
 	defer c.leave()
 	granted := &lease{client: c, key: key, owner: c.newOwner()}
-	written, err := l.send(ctx, l.command.args(key, granted.owner, ttlMS, false))
-	if redis.HasErrorPrefix(written.Err(), "NOSCRIPT") {
-		written, err = l.send(ctx, l.command.args(key, granted.owner, ttlMS, true))
-	}
+	written, err := l.write(ctx, key, granted.owner, ttlMS)
 	if err == redis.Nil {
 		return nil, lock.ErrHeld
 	}
-	if err == nil && l.command.counter != "" {
-		granted.token, err = l.command.token(written)
+	if err == nil && l.counter != "" {
+		granted.token, err = l.token(written)
 	}
 	if err == nil {
 		return granted, nil
 	}
-	if l.command.mayBeWritten(written.Err()) {
+	if l.mayBeWritten(written.Err()) {
 		if rollbackErr := c.rollback(ctx, key, granted.owner); rollbackErr != nil {
 			err = lock.WithCleanupError(err, fmt.Errorf("rollback failed, %s may remain until it expires: %w", key, rollbackErr))
 		}
@@ -87,53 +75,22 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 }
 
 func (c *Client) lockError(key string, err error) error {
-	return classify(fmt.Errorf("locking %s on %s: %w", key, c.name, err))
-}
-
-// send sends the write, and then what waits for its acknowledgement on the same
-// connection. err is the first failure of the two.
-func (l *Locker) send(ctx context.Context, args []any) (written *redis.Cmd, err error) {
-	written = redis.NewCmd(ctx, args...)
-	if l.wait == nil {
-		return written, l.client.redis.Process(ctx, written)
-	}
-	waited := redis.NewCmd(ctx, l.wait.args...)
-	if l.wait.separate {
-		conn := l.client.redis.Conn()
-		defer conn.Close()
-		if err := conn.Process(ctx, written); err != nil {
-			return written, err
-		}
-		traceWait(ctx, func() { _ = conn.Process(ctx, waited) })
-	} else {
-		pipe := l.client.redis.Pipeline() // TxPipeline would be a transaction, in which nothing waits
-		_ = pipe.BatchProcess(ctx, written, waited)
-		_, err := pipe.Exec(ctx) // each command has its own error
-		if written.Err() == nil && written.Val() == nil {
-			written.SetErr(err) // unless the new connection's greeting failed
-		}
-	}
-	for _, cmd := range []*redis.Cmd{written, waited} {
-		if err := cmd.Err(); err != nil {
-			return written, err
-		}
-	}
-	return written, l.wait.check(waited.Val())
+	return classify(fmt.Errorf("locking %s on %s: %w", key, c.NodeFor(key), err))
 }
 
 // token returns the token in the script's reply.
-func (w lockCommand) token(written *redis.Cmd) (uint64, error) {
+func (l *Locker) token(written *redis.Cmd) (uint64, error) {
 	token, _ := written.Val().(int64)
 	if token < 1 { // modified by another client
-		return 0, fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", w.counter, token)
+		return 0, fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", l.counter, token)
 	}
 	return uint64(token), nil
 }
 
 // mayBeWritten reports whether the lock may exist after the command returned err.
-func (w lockCommand) mayBeWritten(err error) bool {
+func (l *Locker) mayBeWritten(err error) bool {
 	if code := replyCode(err); code != "" {
-		return w.script != nil && rejections[code] == ""
+		return l.script != nil && rejections[code] == ""
 	}
 	return err == nil || indeterminate(err)
 }
@@ -166,8 +123,8 @@ func (l *lease) Unlock(ctx context.Context) error {
 		return classify(fmt.Errorf("unlocking %s: %w", l.key, err))
 	}
 	defer c.leave()
-	deleted, err := c.run(ctx, releaseScript, 1, l.key, l.owner)
-	if err == nil && deleted == 0 {
+	deleted, err := c.release(ctx, l.key, l.owner)
+	if err == nil && !deleted {
 		return lock.ErrLost
 	}
 	if err != nil && indeterminate(err) {
@@ -178,7 +135,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		err = lock.WithCleanupError(err, fmt.Errorf("retrying: %w", retryErr))
 	}
 	if err != nil {
-		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.name, err))
+		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.NodeFor(l.key), err))
 	}
 	return nil
 }
@@ -190,13 +147,19 @@ if redis.call('GET', KEYS[1]) == ARGV[1] then
 end
 return 0`)
 
+// release runs releaseScript and reports whether owner held the lock.
+func (c *Client) release(ctx context.Context, key, owner string) (bool, error) {
+	cmd, err := c.eval(ctx, key, nil, releaseScript, 1, key, owner)
+	return cmd.Val() == int64(1), err
+}
+
 // rollback deletes key if owner holds it, even if ctx is done. It retries until the server
 // replies or the ResolveTimeout elapses.
 func (c *Client) rollback(ctx context.Context, key, owner string) error {
 	ctx, cancel := c.cleanupContext(ctx)
 	defer cancel()
 	for backoff := 5 * time.Millisecond; ; backoff = min(2*backoff, 100*time.Millisecond) {
-		_, err := c.run(ctx, releaseScript, 1, key, owner)
+		_, err := c.release(ctx, key, owner)
 		if err == nil || replyCode(err) != "" || errors.Is(err, redis.ErrClosed) {
 			return err
 		}
@@ -217,8 +180,8 @@ func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.C
 // arrived.
 func indeterminate(err error) bool {
 	var unsent *dialError
-	for _, refusal := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {
-		if errors.Is(err, refusal) {
+	for _, local := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {
+		if errors.Is(err, local) {
 			return false
 		}
 	}

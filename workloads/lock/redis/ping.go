@@ -21,12 +21,12 @@ func NewPing(client *Client) *Ping { return &Ping{client: client} }
 
 // TryLock makes one round trip and grants. It locks nothing, so releasing takes
 // no round trip.
-func (p *Ping) TryLock(ctx context.Context, _ string, _ time.Duration) (lock.Lease, error) {
+func (p *Ping) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
 	if err := p.client.enter(ctx); err != nil {
 		return nil, err
 	}
 	defer p.client.leave()
-	if err := p.client.redis.Ping(ctx).Err(); err != nil {
+	if _, err := p.client.do(ctx, key, nil, "ping"); err != nil {
 		return nil, classify(fmt.Errorf("ping %s: %w", p.client.name, err))
 	}
 	return lock.Null{}.TryLock(ctx, "", 0)

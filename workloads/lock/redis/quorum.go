@@ -32,7 +32,8 @@ func OpenWarm(ctx context.Context, config Config) (*Client, error) {
 // OpenQuorum calls OpenWarm's steps for each Redlock node in addrs. A minority may be
 // down.
 func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
-	config.Sentinels, config.MasterName, config.DialTimeout = nil, "", redlockDialTimeout
+	config.Sentinels, config.Cluster = nil, nil
+	config.DialTimeout = redlockDialTimeout
 	for _, addr := range addrs {
 		config.Primary = addr
 		client, err := New(config)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bsm/redislock"
+	"github.com/redis/go-redis/v9"
 
 	"lockcost/workloads/lock"
 )
@@ -21,7 +22,7 @@ var _ lock.Locker = (*Redislock)(nil)
 
 // NewRedislock returns a locker over client's connections.
 func NewRedislock(client *Client) *Redislock {
-	return &Redislock{client, redislock.New(client.redis)}
+	return &Redislock{client, redislock.New(routedScripter{client: client})}
 }
 
 // TryLock makes one round trip. The library does not roll back after a lost reply, so such
@@ -63,4 +64,30 @@ func (l *redislockLease) Unlock(ctx context.Context) error {
 		return classify(fmt.Errorf("unlocking %s on %s: %w", l.held.Key(), l.client.name, err))
 	}
 	return nil
+}
+
+// routedScripter sends a library's scripts to the primary that owns their first key.
+type routedScripter struct {
+	redis.Scripter // nil: redis.Script.Run calls only the two methods below
+	client         *Client
+}
+
+func (s routedScripter) Eval(ctx context.Context, source string, keys []string, args ...any) *redis.Cmd {
+	return s.run(ctx, "eval", source, keys, args)
+}
+
+func (s routedScripter) EvalSha(ctx context.Context, sha string, keys []string, args ...any) *redis.Cmd {
+	return s.run(ctx, "evalsha", sha, keys, args)
+}
+
+func (s routedScripter) run(ctx context.Context, command, script string, keys []string, args []any) *redis.Cmd {
+	call := append(make([]any, 0, 3+len(keys)+len(args)), command, script, len(keys))
+	for _, key := range keys {
+		call = append(call, key)
+	}
+	cmd, err := s.client.do(ctx, keys[0], nil, append(call, args...)...)
+	if err != nil && redis.HasErrorPrefix(err, "NOSCRIPT") {
+		cmd.SetErr(redis.ErrNoScript) // makes Run fall back to Eval
+	}
+	return cmd
 }

@@ -68,7 +68,7 @@ func NewRedlock(clients []*Client, options RedlockOptions) (*Redlock, error) {
 			return nil, fmt.Errorf("redlock: node %s is given twice, and would count twice", c.name)
 		}
 		seen[c.name] = true
-		pools[i] = redlockNode{client: c, pool: goredis.NewPool(c.redis)}
+		pools[i] = redlockNode{client: c, pool: goredis.NewPool(c.router.route("").Client)}
 	}
 	return &Redlock{clients: clients, nodes: redsync.New(pools...), options: options}, nil
 }

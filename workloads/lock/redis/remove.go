@@ -2,6 +2,7 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -12,8 +13,8 @@ import (
 // Batch sizes for Remove. A single command would block the server, and one round trip per
 // command would be slow at a high RTT.
 const (
-	keysPerCommand       = 500
-	commandsPerRoundTrip = 20
+	keysPerCommand   = 500
+	keysPerRoundTrip = 10_000
 )
 
 // Remove deletes the given keys, whatever their values, and returns how many
@@ -24,31 +25,56 @@ func (c *Client) Remove(ctx context.Context, keys iter.Seq[string]) (int64, erro
 		return 0, err
 	}
 	defer c.leave()
-	var deleted int64
-	pipe := c.redis.Pipeline()
-	for batch := range slices.Chunk(slices.Collect(keys), keysPerCommand) {
-		pipe.Unlink(ctx, batch...)
-		if pipe.Len() < commandsPerRoundTrip {
-			continue
-		}
-		n, err := c.unlink(ctx, pipe)
-		deleted += n
-		if err != nil {
-			return deleted, err
+	byNode := map[*node][]string{}
+	for key := range keys {
+		n := c.router.route(key)
+		byNode[n] = append(byNode[n], key)
+	}
+	var total int64
+	var errs []error
+	for n, keys := range byNode {
+		for batch := range slices.Chunk(keys, keysPerRoundTrip) {
+			deleted, err := c.unlink(ctx, n, batch)
+			total += deleted
+			if err != nil {
+				errs = append(errs, fmt.Errorf("removing keys from %s: %w", n.name, n.explainACL(err, "UNLINK")))
+				break
+			}
 		}
 	}
-	n, err := c.unlink(ctx, pipe)
-	return deleted + n, err
+	return total, errors.Join(errs...)
 }
 
-// unlink sends the pipeline's commands, if any, and empties it.
-func (c *Client) unlink(ctx context.Context, pipe redis.Pipeliner) (deleted int64, err error) {
-	cmds, err := pipe.Exec(ctx)
-	for _, cmd := range cmds {
-		deleted += cmd.(*redis.IntCmd).Val() // 0 if it failed
+// unlink deletes keys from n in one round trip, plus one for each key that is redirected.
+func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted int64, err error) {
+	bySlot := map[string][]string{}
+	for _, key := range keys {
+		tag := c.router.tag(key)
+		bySlot[tag] = append(bySlot[tag], key)
 	}
-	if err != nil {
-		err = fmt.Errorf("removing keys from %s: %w", c.name, c.explainACL(err, "UNLINK"))
+	pipe := n.Pipeline()
+	sent := map[*redis.IntCmd][]string{}
+	for _, keys := range bySlot {
+		for chunk := range slices.Chunk(keys, keysPerCommand) {
+			sent[pipe.Unlink(ctx, chunk...)] = chunk
+		}
 	}
-	return deleted, err
+	if _, err := pipe.Exec(ctx); err != nil && !slotMoved(err) {
+		return 0, err
+	}
+	for cmd, keys := range sent {
+		deleted += cmd.Val()
+		if cmd.Err() == nil {
+			continue
+		}
+		for _, key := range keys { // those of a migrating slot may be on either node
+			cmd, err := c.do(ctx, key, nil, "unlink", key)
+			if err != nil {
+				return deleted, err
+			}
+			count, _ := cmd.Int64()
+			deleted += count
+		}
+	}
+	return deleted, nil
 }

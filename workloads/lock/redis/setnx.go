@@ -27,7 +27,7 @@ func NewSetNX(client *Client, form Form) (*Locker, error) {
 	case "", FormCommand:
 		return &Locker{client: client}, nil
 	case FormScript:
-		return &Locker{client: client, command: lockCommand{script: &setnxScript}}, nil
+		return &Locker{client: client, script: &setnxScript}, nil
 	}
 	return nil, fmt.Errorf("setnx has no form %q, only %s and %s", form, FormCommand, FormScript)
 }

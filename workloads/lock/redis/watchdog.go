@@ -213,6 +213,6 @@ func (c *Client) extend(ctx context.Context, l *lease,
 	}
 	defer c.leave()
 	start := time.Now()
-	n, err := c.run(ctx, extendScript, 1, l.key, l.owner, ttlMS)
-	return n == 1, time.Since(start), err
+	cmd, err := c.eval(ctx, l.key, nil, extendScript, 1, l.key, l.owner, ttlMS)
+	return cmd.Val() == int64(1), time.Since(start), err
 }

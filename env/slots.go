@@ -1,0 +1,143 @@
+package env
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// SlotCount is the number of hash slots in a Redis Cluster.
+const SlotCount = 16384
+
+// KeySlot returns the hash slot of key, like CLUSTER KEYSLOT.
+func KeySlot(key string) int {
+	if _, rest, ok := strings.Cut(key, "{"); ok {
+		if tag, _, ok := strings.Cut(rest, "}"); ok && tag != "" {
+			key = tag
+		}
+	}
+	var crc uint16 // CRC-16/XMODEM
+	for i := range len(key) {
+		x := crc>>8 ^ uint16(key[i])
+		x ^= x >> 4
+		crc = crc<<8 ^ x<<12 ^ x<<5 ^ x
+	}
+	return int(crc % SlotCount)
+}
+
+// SlotTag returns a hash tag, such as "{3560}", that puts a key into slot.
+func SlotTag(slot int) string { return slotTags()[slot] }
+
+var slotTags = sync.OnceValue(func() []string {
+	tags := make([]string, SlotCount)
+	for n, missing := 0, SlotCount; missing > 0; n++ {
+		tag := strconv.Itoa(n)
+		if slot := KeySlot(tag); tags[slot] == "" {
+			tags[slot] = "{" + tag + "}"
+			missing--
+		}
+	}
+	return tags
+})
+
+// Shard is a primary of a Redis Cluster with its replicas and hash slots.
+type Shard struct {
+	Primary  string
+	Replicas []string
+	Slots    []SlotRange
+}
+
+// SlotRange is an inclusive range of hash slots.
+type SlotRange struct{ Start, End int }
+
+// Owns reports whether the shard serves slot.
+func (s Shard) Owns(slot int) bool {
+	return slices.ContainsFunc(s.Slots, func(r SlotRange) bool { return r.Start <= slot && slot <= r.End })
+}
+
+// ReadShards returns one node's view of its cluster, ordered by slot. It fails if the node
+// knows no slots. CLUSTER SLOTS omits replicas that have failed or never synchronized.
+func ReadShards(ctx context.Context, node *redis.Client) ([]Shard, error) {
+	ranges, err := node.ClusterSlots(ctx).Result()
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(ranges, func(a, b redis.ClusterSlot) int { return a.Start - b.Start })
+	var shards []Shard
+	for _, r := range ranges {
+		if len(r.Nodes) == 0 || r.Start < 0 || r.End >= SlotCount {
+			return nil, errors.New("malformed reply to CLUSTER SLOTS")
+		}
+		var addrs []string
+		for _, n := range r.Nodes {
+			addrs = append(addrs, AnnouncedAddr(n.Addr, node.Options().Addr))
+		}
+		i := slices.IndexFunc(shards, func(s Shard) bool { return s.Primary == addrs[0] })
+		if i < 0 {
+			i = len(shards)
+			shards = append(shards, Shard{Primary: addrs[0], Replicas: addrs[1:]})
+		}
+		shards[i].Slots = append(shards[i].Slots, SlotRange{Start: r.Start, End: r.End})
+	}
+	if len(shards) == 0 {
+		return nil, errors.New("no hash slots are assigned")
+	}
+	return shards, nil
+}
+
+// AnnouncedAddr normalizes an endpoint that the cluster node at sender announced. Nodes
+// write IPv6 addresses without brackets, and omit the host to mean their own.
+func AnnouncedAddr(endpoint, sender string) string {
+	i := strings.LastIndexByte(endpoint, ':')
+	if i < 0 {
+		return endpoint
+	}
+	senderHost, _, _ := net.SplitHostPort(sender)
+	return net.JoinHostPort(cmp.Or(strings.Trim(endpoint[:i], "[]"), senderHost), endpoint[i+1:])
+}
+
+// IsCluster reports whether r is a Redis Cluster.
+func (r Redis) IsCluster() bool { return len(r.Shards) > 0 }
+
+// WithShards returns r as a cluster of shards, which must not be empty.
+func (r Redis) WithShards(shards []Shard) Redis {
+	r.Shards = shards
+	r.Primary = shards[0].Primary
+	r.Replicas = shards[0].Replicas
+	return r
+}
+
+// AllShards returns the shards of a cluster, a single primary as one shard that owns every
+// slot, or nil if the stack has no Redis.
+func (r Redis) AllShards() []Shard {
+	if r.IsCluster() || r.Primary == "" {
+		return r.Shards
+	}
+	return []Shard{{Primary: r.Primary, Replicas: r.Replicas, Slots: []SlotRange{{End: SlotCount - 1}}}}
+}
+
+// ShardFor returns the shard that owned key when the stack started.
+func (r Redis) ShardFor(key string) Shard {
+	for _, s := range r.AllShards() {
+		if s.Owns(KeySlot(key)) {
+			return s
+		}
+	}
+	return Shard{}
+}
+
+// Addrs returns the address of every primary, each followed by those of its replicas.
+func (r Redis) Addrs() []string {
+	var addrs []string
+	for _, s := range r.AllShards() {
+		addrs = append(append(addrs, s.Primary), s.Replicas...)
+	}
+	return addrs
+}
