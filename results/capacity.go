@@ -3,7 +3,7 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v3"
+const CapacitySchema = "lockcost/capacity/v4"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points and Series have the measurements. Limits are computed from them by
@@ -25,7 +25,7 @@ type Capacity struct {
 	Down   []string `json:"down,omitempty"`
 	Points []Point  `json:"points"`
 	Limits []Limit  `json:"limits"`
-	Series []Series `json:"varied"`
+	Series []Series `json:"series"`
 }
 
 // Count returns the number of runs.

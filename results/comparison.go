@@ -78,7 +78,28 @@ type Latency struct {
 	Samples   int64 `json:"samples"`
 	// LowerBound is set if the true value is higher, because operations timed out or a
 	// backlog kept growing.
-	LowerBound bool `json:"at_least,omitempty"`
+	LowerBound bool `json:"lower_bound,omitempty"`
+}
+
+// Bound tells how a measured value relates to the true one.
+type Bound string
+
+// The bounds.
+const (
+	Exact      Bound = ""
+	LowerBound Bound = "lower" // operations timed out or a backlog kept growing
+	UpperBound Bound = "upper" // driver stalls may account for over a tenth of the value
+)
+
+// Bound returns whether ValueNS is exact or only a bound.
+func (l Latency) Bound() Bound {
+	switch {
+	case l.LowerBound:
+		return LowerBound
+	case 10*(l.ValueNS-l.LowNS) > l.ValueNS:
+		return UpperBound
+	}
+	return Exact
 }
 
 // MinRounds is the number of rounds that a 95 % confidence interval needs.

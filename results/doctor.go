@@ -40,9 +40,9 @@ type Doctor struct {
 
 	// The highest rate of PING over 50 connections, with one command in flight on
 	// each. The CPU time is the client's.
-	DriverThroughputPerS     *float64 `json:"driver_ceiling_per_s"`
+	DriverThroughputPerS     *float64 `json:"driver_throughput_per_s"`
 	RedisBenchmarkPerS       *float64 `json:"redis_benchmark_per_s"`
-	ThroughputRatio          *float64 `json:"ceiling_ratio"`
+	ThroughputRatio          *float64 `json:"throughput_ratio"`
 	DriverCPUNSPerOp         *float64 `json:"driver_cpu_ns_per_op"`
 	RedisBenchmarkCPUNSPerOp *float64 `json:"redis_benchmark_cpu_ns_per_op"`
 

@@ -6,7 +6,7 @@ import (
 )
 
 // FailoverSchema is the schema of failover.json.
-const FailoverSchema = "lockcost/failover/v1"
+const FailoverSchema = "lockcost/failover/v2"
 
 // Failover is the record of fault injection trials. analysis.SummarizeFailover derives the
 // totals, proportions and timings from the raw trials.
@@ -46,8 +46,8 @@ type FailoverPlan struct {
 	ReplicaRTTsNS []int64  `json:"replica_rtt_ns,omitempty"` // the values for crash-steady
 	// as requested; 0 if it is computed from down-after, see Scenario.HoldNS
 	HoldNS   int64 `json:"hold_ns"`
-	Parallel int   `json:"side_by_side"` // concurrent untimed trials
-	Windows  bool  `json:"windows"`      // the replication window was requested too
+	Parallel int   `json:"parallel"` // concurrent untimed trials
+	Windows  bool  `json:"windows"`  // the replication window was requested too
 
 	HoldsNS []int64 `json:"holds_ns,omitempty"` // the values for crash-steady, if there are several
 	Untimed bool    `json:"untimed,omitempty"`  // no scenario was timed
@@ -71,18 +71,18 @@ type Scenario struct {
 	Replicas            int               `json:"replicas"`
 	DownAfterNS         int64             `json:"down_after_ns"`
 	ReplicaRTTNS        int64             `json:"replica_rtt_ns"`
-	RatePerS            float64           `json:"rate_per_s"`      // acquires of both clients together
-	HoldNS              int64             `json:"hold_ns"`         // by the first client
-	SecondClientDelayNS int64             `json:"second_after_ns"` // between the two requests for an order
-	Timed               bool              `json:"timed"`           // trials ran one at a time
-	Trials              int               `json:"trials"`          // including inconclusive ones
+	RatePerS            float64           `json:"rate_per_s"`             // acquires of both clients together
+	HoldNS              int64             `json:"hold_ns"`                // by the first client
+	SecondClientDelayNS int64             `json:"second_client_delay_ns"` // between the two requests for an order
+	Timed               bool              `json:"timed"`                  // trials ran one at a time
+	Trials              int               `json:"trials"`                 // including inconclusive ones
 	Inconclusive        int               `json:"inconclusive"`
 
 	DoubleGrants     int64 `json:"double_grants"`
-	DuplicateCharges int64 `json:"double_charges"`
+	DuplicateCharges int64 `json:"duplicate_charges"`
 	LostCharges      int64 `json:"lost_charges"`
 	RepeatedTokens   int64 `json:"repeated_tokens"`
-	FalseRejections  int64 `json:"rightful_refused"`
+	FalseRejections  int64 `json:"false_rejections"`
 	OrphanedLocks    int64 `json:"orphaned_locks"`
 	LostGrants       int64 `json:"lost_grants"`
 	OutlivedLeases   int64 `json:"outlived_leases"`
@@ -97,7 +97,7 @@ type Scenario struct {
 
 	// Proportions is the fraction of trials in which each event occurred, among those that
 	// checked for it.
-	Proportions map[Event]Proportion `json:"shares"`
+	Proportions map[Event]Proportion `json:"proportions"`
 	// Times are medians over the trials that measured them.
 	Times map[Timing]Median `json:"times"`
 	// Phases holds the latency of granted acquires. During lasts from the fault to the next
@@ -111,14 +111,14 @@ type Scenario struct {
 type Event string
 
 const (
-	DoubleGrant     Event = "double_grants"    // a lock was granted during another holder's lease
-	DuplicateCharge Event = "double_charges"   // an order was charged more than once
-	LostCharge      Event = "lost_charges"     // an acknowledged charge is missing from the ledger
-	RepeatedToken   Event = "repeated_tokens"  // a fencing token was issued twice
-	FalseRejection  Event = "rightful_refused" // the ledger rejected the current holder
-	OrphanedLock    Event = "orphaned_locks"   // a lock remains on the primary without a holder
-	LostGrant       Event = "lost_grants"      // a held lock is missing on the promoted replica
-	OutlivedLease   Event = "outlived_leases"  // a holder still worked after its lock expired and was regranted
+	DoubleGrant     Event = "double_grants"     // a lock was granted during another holder's lease
+	DuplicateCharge Event = "duplicate_charges" // an order was charged more than once
+	LostCharge      Event = "lost_charges"      // an acknowledged charge is missing from the ledger
+	RepeatedToken   Event = "repeated_tokens"   // a fencing token was issued twice
+	FalseRejection  Event = "false_rejections"  // the ledger rejected the current holder
+	OrphanedLock    Event = "orphaned_locks"    // a lock remains on the primary without a holder
+	LostGrant       Event = "lost_grants"       // a held lock is missing on the promoted replica
+	OutlivedLease   Event = "outlived_leases"   // a holder still worked after its lock expired and was regranted
 	// DuplicateCall counts the orders for which two holders read "unpaid" and passed
 	// their last check of the lease. Both would have called a payment provider,
 	// whatever the ledger then did with their writes.
@@ -137,7 +137,7 @@ func (e Event) Title() string { return strings.ReplaceAll(string(e), "_", " ") }
 // Proportion is a fraction of trials with its 95 % Clopper-Pearson interval.
 type Proportion struct {
 	Trials int     `json:"trials"` // trials in which the event happened
-	Total  int     `json:"of"`
+	Total  int     `json:"total"`
 	Low    float64 `json:"low_ratio"`
 	High   float64 `json:"high_ratio"`
 }
@@ -147,7 +147,7 @@ type Timing string
 
 // The timings, in their usual order.
 const (
-	Detected       Timing = "noticed"     // a quorum of Sentinels sees the primary as down (+odown)
+	Detected       Timing = "detected"    // a quorum of Sentinels sees the primary as down (+odown)
 	Elected        Timing = "elected"     // one Sentinel leads the failover (+elected-leader)
 	Promoted       Timing = "promoted"    // there is a new primary or leader (+promoted-slave)
 	FirstWrite     Timing = "first_write" // it accepts a write
@@ -155,16 +155,16 @@ const (
 	FirstGrant     Timing = "first_grant" // the first client gets a lock again
 	FirstGrantA    Timing = "first_grant_first_client"
 	FirstGrantB    Timing = "first_grant_second_client"
-	Outage         Timing = "without_grant" // longest time without a grant
-	FirstRejection Timing = "refusal"       // first acquire rejected for lack of replicas
-	Rejoined       Timing = "rejoined"      // from a server's restart until it is back in service
-	Demoted        Timing = "old_stopped"   // from resuming the old primary until it rejects writes
-	OrphanedFor    Timing = "orphaned_for"  // longest time a lock had no holder before expiring
+	Outage         Timing = "outage"          // longest time without a grant
+	FirstRejection Timing = "first_rejection" // first acquire rejected for lack of replicas
+	Rejoined       Timing = "rejoined"        // from a server's restart until it is back in service
+	Demoted        Timing = "demoted"         // from resuming the old primary until it rejects writes
+	OrphanedFor    Timing = "orphaned_for"    // longest time a lock had no holder before expiring
 	// LockLost is when the service dropped the lock of a paused or partitioned holder, and
 	// LossDetected when that holder's context was canceled, if it was. Both are medians over
 	// its locks.
 	LockLost     Timing = "lock_lost"
-	LossDetected Timing = "loss_noticed"
+	LossDetected Timing = "loss_detected"
 )
 
 // Timings lists the timings in their usual order.
@@ -215,12 +215,12 @@ type Trial struct {
 	Errors         map[string]int64 `json:"errors"`
 	Times          map[Timing]int64 `json:"times"` // nanoseconds
 	// OutageOpen means that the trial ended during the outage, so Outage is a lower bound.
-	OutageOpen bool             `json:"still_without_grant,omitempty"`
-	Metrics    map[string]int64 `json:"facts,omitempty"`   // scenario-specific; durations end in _ns
+	OutageOpen bool             `json:"outage_open,omitempty"`
+	Metrics    map[string]int64 `json:"metrics,omitempty"` // scenario-specific; durations end in _ns
 	History    string           `json:"history,omitempty"` // see HistoryName
 
 	// Retries lists why earlier attempts at this trial were inconclusive.
-	Retries []string `json:"repeated,omitempty"`
+	Retries []string `json:"retries,omitempty"`
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
 	// Intervened means that the scenario restored a replica after the failover, as

@@ -10,7 +10,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v3"
+const Schema = "lockcost/run/v4"
 
 // Record is the content of run.json: the record of one `lockcost run`. All times
 // are in nanoseconds.
@@ -106,7 +106,7 @@ type Environment struct {
 // Placement describes which CPUs the driver and the servers used.
 type Placement struct {
 	Pinned       bool  `json:"pinned"`
-	HighPriority bool  `json:"preferred"` // the driver ran at nice -20
+	HighPriority bool  `json:"high_priority"` // the driver ran at nice -20
 	DriverCPUs   []int `json:"driver_cpus"`
 	ServerCPUs   []int `json:"server_cpus"`
 	IdlePoll     bool  `json:"idle_poll,omitempty"` // a loop at idle priority kept the servers' CPU from halting

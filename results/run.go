@@ -40,7 +40,7 @@ type Run struct {
 	Errors       map[string]int64  `json:"errors"`
 	AchievedPerS float64           `json:"achieved_per_s"` // completions within the window
 	Spans        map[SpanName]Span `json:"spans"`
-	Driver       DriverStats       `json:"instrument"`
+	Driver       DriverStats       `json:"driver_stats"`
 	// The measured RTTs, if a proxy was used. ProxyFault says that some
 	// traffic bypassed its proxy, which makes the run invalid.
 	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`
@@ -122,7 +122,7 @@ type Span struct {
 	// can be merged. AdjustedHistogram has them without the driver stalls that they
 	// overlapped, if there were any. Both are set only for PooledSpans.
 	Histogram         string `json:"histogram,omitempty"`
-	AdjustedHistogram string `json:"shortest_histogram,omitempty"`
+	AdjustedHistogram string `json:"adjusted_histogram,omitempty"`
 	// Stalls lists the longest server stalls, at most MaxStalls, for acquire and job.
 	Stalls []Stall `json:"stalls,omitempty"`
 }
@@ -145,7 +145,7 @@ func (s Stall) Overlaps(o Stall) bool {
 type Bounds struct {
 	// AdjustedNS holds the percentiles with driver stalls subtracted from the operations that
 	// they overlapped, which gives lower bounds. Unchanged percentiles are absent.
-	AdjustedNS map[Percentile]int64 `json:"shortest_ns,omitempty"`
+	AdjustedNS map[Percentile]int64 `json:"adjusted_ns,omitempty"`
 	// TimedOutNS is the shortest time after which an operation timed out, or 0 if
 	// none did. A percentile that is as long or longer is a lower bound.
 	TimedOutNS int64 `json:"timed_out_ns,omitempty"`
@@ -200,7 +200,6 @@ type DriverStats struct {
 	Polled           bool    `json:"polled"`         // the driver busy-polled
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // of the driver's CPUs, 0 to 1; without the time for polling
 	CPUNS            int64   `json:"cpu_ns"`         // the same as CPU time in the window
-	GapCV            float64 `json:"gap_cv"`         // of inter-arrival times; 0 constant, 1 Poisson
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
 	SchedP99NS       int64   `json:"sched_latency_p99_ns"`
 	GCCycles         int64   `json:"gc_cycles"`

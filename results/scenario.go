@@ -146,8 +146,6 @@ func (m Timing) Title() string {
 		return "grant, 1st client"
 	case FirstGrantB:
 		return "grant, 2nd client"
-	case FirstRejection:
-		return "first refusal"
 	}
 	return strings.ReplaceAll(string(m), "_", " ")
 }

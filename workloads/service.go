@@ -16,7 +16,7 @@ import (
 // nodes of Redlock.
 var (
 	Redis        = &lock.Service{Service: &env.Service{Name: "redis", Title: "Redis"}}
-	RedlockNodes = &lock.Service{Service: &env.Service{Name: "independents", Title: "independent Redis"}, Nodes: 5}
+	RedlockNodes = &lock.Service{Service: &env.Service{Name: "redlock", Title: "independent Redis"}, Nodes: 5}
 )
 
 // Services returns the lock services other than Redis. To add one, create a package under

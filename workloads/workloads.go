@@ -38,10 +38,10 @@ type Path struct {
 type Kind string
 
 const (
-	KindControl    Kind = "control"    // no lock at all
-	KindSingleNode Kind = "one-server" // acknowledged by one server
-	KindReplicated Kind = "servers"    // acknowledged by several servers
-	KindGuarded    Kind = "downstream" // the ledger rejects the charge of a holder that has lost its lock
+	KindControl    Kind = "control"     // no lock at all
+	KindSingleNode Kind = "single-node" // acknowledged by one server
+	KindReplicated Kind = "replicated"  // acknowledged by several servers
+	KindGuarded    Kind = "guarded"     // the ledger rejects the charge of a holder that has lost its lock
 )
 
 // option is a setting of one path. It is written name:option=value.

@@ -16,8 +16,10 @@ import (
 var replicationWindow = Claim{
 	ID:        "replication-window",
 	Statement: "The window in which a granted lock is not yet on a replica is about 50 ms, hundreds with jitter.",
-	Method: "From the reply to SET NX until the replica tells of the key (keyspace notifications), idle and at 1000 grants a second, at round trips of " +
-		"0, 1 and 10 ms, and of 10 and 100 ms with nearly as much jitter. Besides, the primary is killed under 500 grants a second, and lost grants are counted.",
+	Method: "From the reply to SET NX until the replica tells of the key (keyspace notifications), " +
+		"idle and at 1000 grants a second, at round trips of " +
+		"0, 1 and 10 ms, and of 10 and 100 ms with nearly as much jitter. Besides, the primary is killed under 500 grants " +
+		"a second, and lost grants are counted.",
 	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
 	Estimate:   75 * time.Second,
 	experiment: newExperiment(measureWindows, judgeWindows),
@@ -61,8 +63,9 @@ func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err e
 			return m, err
 		}
 		m.Windows = append(m.Windows, window{
-			RatePerS: p.Rate, ReplicaRTTNS: int64(p.ReplicaRTT), JitterNS: int64(p.Jitter), Count: w.Visible.Count, Unseen: w.Unseen,
-			P50NS: percentileNS(w.Visible, results.P50), P99NS: percentileNS(w.Visible, results.P99), MaxNS: w.Visible.MaxNS,
+			RatePerS: p.Rate, ReplicaRTTNS: int64(p.ReplicaRTT), JitterNS: int64(p.Jitter), Count: w.Visible.Count,
+			Unseen: w.Unseen,
+			P50NS:  percentileNS(w.Visible, results.P50), P99NS: percentileNS(w.Visible, results.P99), MaxNS: w.Visible.MaxNS,
 		})
 	}
 	// Two clients ask for each lock.
@@ -97,7 +100,8 @@ func (m replicationWindows) String() string {
 			units.Duration(w.P50NS), units.Duration(w.P99NS), units.Duration(w.MaxNS)))
 	}
 	for _, c := range m.Crashes {
-		parts = append(parts, fmt.Sprintf("killing the primary, with its replica %s, lost grants %s", atRTT(c.ReplicaRTTNS), c.inTrials(c.Lost)))
+		parts = append(parts, fmt.Sprintf("killing the primary, with its replica %s, lost grants %s",
+			atRTT(c.ReplicaRTTNS), c.inTrials(c.Lost)))
 	}
 	return strings.Join(parts, "; ") + "."
 }
@@ -128,7 +132,8 @@ func judgeWindows(m replicationWindows) Judgment {
 	case about == known:
 		return holds("from %v to %v at P99 under every condition", low, high)
 	case about > 0:
-		return limited("from %v to %v at P99 under %d of %d conditions: it is what one way to the replica takes, half the round trip, and with jitter the longest of late, as what is sent arrives in order; "+
+		return limited("from %v to %v at P99 under %d of %d conditions: it is what one way to the replica takes, "+
+			"half the round trip, and with jitter the longest of late, as what is sent arrives in order; "+
 			"so it is about 50 ms only where the replica is that far", low, high, about, known)
 	case above > 0:
 		return fails("longer than %v at P99", high)
@@ -139,8 +144,10 @@ func judgeWindows(m replicationWindows) Judgment {
 var waitCrash = Claim{
 	ID:        "wait-crash",
 	Statement: "If the primary dies before WAIT answers, the lock is not granted.",
-	Method: "The replica's acknowledgements are held up, so that its WAITs are under way, and the primary is killed, at down-after 3 s: for longer " +
-		"than a client tries to take back what it has written. What each client was told is in its history; locks that are left are counted at the end.",
+	Method: "The replica's acknowledgements are held up, so that its WAITs are under way, and the primary is killed, " +
+		"at down-after 3 s: for longer " +
+		"than a client tries to take back what it has written. What each client was told is in its history; " +
+		"locks that are left are counted at the end.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 14 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -151,10 +158,11 @@ var waitCrash = Claim{
 // crashedWaits says what happened to acquires that were waiting at the crash.
 type crashedWaits struct {
 	trialCount
-	Waiting       int   `json:"waiting"`                    // acquires in progress at the crash
-	Granted       int   `json:"granted"`                    // of these
-	Orphaned      int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
-	MaxOrphanedNS int64 `json:"orphaned_for_ns"`            // the longest time for which any lock that was left behind still stays
+	Waiting  int   `json:"waiting"`                    // acquires in progress at the crash
+	Granted  int   `json:"granted"`                    // of these
+	Orphaned int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
+	// the longest time for which any lock that was left behind still stays
+	MaxOrphanedNS int64 `json:"orphaned_for_ns"`
 }
 
 func countWaiting(found []scenario) (m crashedWaits, err error) {
@@ -177,7 +185,8 @@ func countWaiting(found []scenario) (m crashedWaits, err error) {
 }
 
 func (m crashedWaits) String() string {
-	return fmt.Sprintf("Of %d acquires under way at the crash, in %d trials, %d were granted. %d locks that nobody was granted were left on the promoted server, for up to %s.",
+	return fmt.Sprintf("Of %d acquires under way at the crash, in %d trials, %d were granted. "+
+		"%d locks that nobody was granted were left on the promoted server, for up to %s.",
 		m.Waiting, m.Trials, m.Granted, m.Orphaned, units.Duration(m.MaxOrphanedNS))
 }
 
@@ -194,7 +203,8 @@ func judgeCrashedWaits(m crashedWaits) Judgment {
 	case m.Granted > 0:
 		return fails("%d of %d were granted", m.Granted, m.Waiting)
 	case m.Orphaned > 0:
-		return limited("none was granted, but the replica that was promoted had their keys: %d locks that nobody holds stay until their TTL", m.Orphaned)
+		return limited("none was granted, but the replica that was promoted had their keys: %d locks that nobody holds "+
+			"stay until their TTL", m.Orphaned)
 	}
 	return holds("none was granted, and none was left behind")
 }
@@ -202,11 +212,13 @@ func judgeCrashedWaits(m crashedWaits) Judgment {
 var waitResidual = Claim{
 	ID:        "wait-residual",
 	Statement: "An acknowledged lock can still be lost, as the replica that acknowledged need not be the one promoted.",
-	Method: "Of two replicas one is black-holed, so that the other acknowledges; that one is killed with the primary, and the black-holed one, " +
+	Method: "Of two replicas one is black-holed, so that the other acknowledges; that one is killed with the primary, " +
+		"and the black-holed one, " +
 		"without the locks, is promoted.",
-	Needs:      []Need{TwoReplicas, Sentinels, Ledger},
-	Estimate:   9 * time.Second,
-	experiment: newExperiment(withFaults(faultPlan{scenarios: "wait-residual", paths: "setnx-wait", trials: 6}, countResidual), judgeResidual),
+	Needs:    []Need{TwoReplicas, Sentinels, Ledger},
+	Estimate: 9 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "wait-residual", paths: "setnx-wait", trials: 6},
+		countResidual), judgeResidual),
 }
 
 // residualLoss says what happened to acknowledged locks.
@@ -218,7 +230,8 @@ func countResidual(found []scenario) (m residualLoss, err error) {
 }
 
 func (m residualLoss) String() string {
-	return fmt.Sprintf("%s the promoted replica lacked locks that WAIT had seen acknowledged, %d in all; %s such a lock was granted to a second client.",
+	return fmt.Sprintf("%s the promoted replica lacked locks that WAIT had seen acknowledged, %d in all; "+
+		"%s such a lock was granted to a second client.",
 		m.inTrials(m.LossTrials), m.LostGrants, m.inTrials(m.DoubleGrantTrials))
 }
 
@@ -239,7 +252,8 @@ func judgeResidual(m residualLoss) Judgment {
 var waitAfterFailover = Claim{
 	ID:        "wait-after-failover",
 	Statement: "With one replica WAIT goes on protecting after a failover.",
-	Method: "The primary is killed, with one replica and with two. With one the old primary is started again at once, and Sentinel makes it a replica: " +
+	Method: "The primary is killed, with one replica and with two. With one the old primary is started again at once, " +
+		"and Sentinel makes it a replica: " +
 		"when something is granted again, from the first write on the promoted node.",
 	Needs:    []Need{TwoReplicas, Sentinels, Ledger},
 	Estimate: 20 * time.Second,
@@ -256,14 +270,16 @@ type afterFailover struct {
 
 type promotedWait struct {
 	trialCount
-	FirstGrantNS      []int64 `json:"first_grant_ns"` // from the first write on the promoted node, in trials that had a grant
-	RejoinedNS        []int64 `json:"rejoined_ns"`    // from the old primary's restart until it was a replica
+	// from the first write on the promoted node, in trials that had a grant
+	FirstGrantNS      []int64 `json:"first_grant_ns"`
+	RejoinedNS        []int64 `json:"rejoined_ns"` // from the old primary's restart until it was a replica
 	DoubleGrantTrials int     `json:"trials_with_double_grants"`
 }
 
 func countAfterFailover(found []scenario) (afterFailover, error) {
 	of := func(s scenario) promotedWait {
-		w := promotedWait{trialCount: s.count(), RejoinedNS: s.facts("old_primary_is_replica_ns"), DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
+		w := promotedWait{trialCount: s.count(), RejoinedNS: s.facts("old_primary_rejoin_ns"),
+			DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
 		for _, t := range s.Conclusive() {
 			grant, granted := t.Times[results.FirstGrant]
 			if write, written := t.Times[results.FirstWrite]; granted && written {
@@ -277,8 +293,10 @@ func countAfterFailover(found []scenario) (afterFailover, error) {
 }
 
 func (m afterFailover) String() string {
-	return fmt.Sprintf("With one replica the first grant came %s after the promoted node's first write (the old primary was a replica %s after it had been started again); with two %s after it. Locks granted twice: %s, and %s.",
-		medianAndRange(m.One.FirstGrantNS), medianAndRange(m.One.RejoinedNS), medianAndRange(m.Two.FirstGrantNS), m.One.inTrials(m.One.DoubleGrantTrials), m.Two.inTrials(m.Two.DoubleGrantTrials))
+	return fmt.Sprintf("With one replica the first grant came %s after the promoted node's first write (the old primary "+
+		"was a replica %s after it had been started again); with two %s after it. Locks granted twice: %s, and %s.",
+		medianAndRange(m.One.FirstGrantNS), medianAndRange(m.One.RejoinedNS), medianAndRange(m.Two.FirstGrantNS),
+		m.One.inTrials(m.One.DoubleGrantTrials), m.Two.inTrials(m.Two.DoubleGrantTrials))
 }
 
 // judgeAfterFailover reads "protecting" as: locks are granted again, and none

@@ -15,7 +15,8 @@ import (
 var minReplicas = Claim{
 	ID:        "min-replicas",
 	Statement: "min-replicas-to-write refuses writes when replicas are missing.",
-	Method: "min-replicas-to-write 1 and min-replicas-max-lag 1. The only replica is killed, stopped or black-holed, with 30 locks asked for a " +
+	Method: "min-replicas-to-write 1 and min-replicas-max-lag 1. The only replica is killed, stopped or black-holed, " +
+		"with 30 locks asked for a " +
 		"second: when the first is refused, and what is granted until then.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 13 * time.Second,
@@ -36,13 +37,15 @@ type missingReplica struct {
 func countMissing(found []scenario) (all list[missingReplica], err error) {
 	for _, s := range found {
 		loss, _, _ := strings.Cut(s.Variant, "+")
-		all = append(all, missingReplica{s.count(), loss, s.times(results.FirstRejection), s.facts("grants_before_refusal")})
+		all = append(all, missingReplica{s.count(), loss, s.times(results.FirstRejection),
+			s.facts("grants_before_rejection")})
 	}
 	return all, nil
 }
 
 func (r missingReplica) String() string {
-	return fmt.Sprintf("replica %s: first refusal after %s, %d locks granted until then", r.Loss, medianAndRange(r.Refusal), median(r.Granted))
+	return fmt.Sprintf("replica %s: first refusal after %s, %d locks granted until then",
+		r.Loss, medianAndRange(r.Refusal), median(r.Granted))
 }
 
 // judgeMissing accepts "at once" if writes are refused within 100 ms, which is
@@ -78,13 +81,15 @@ func judgeMissing(all list[missingReplica]) Judgment {
 	case refused < len(all):
 		return limited("writes were refused in every trial for %d of %d ways to lose the replica", refused, len(all))
 	}
-	return limited("it refuses, but not at once: only once it has missed the replica, up to %s later, with %d locks granted meanwhile", duration(longest), maxGranted)
+	return limited("it refuses, but not at once: only once it has missed the replica, up to %s later, "+
+		"with %d locks granted meanwhile", duration(longest), maxGranted)
 }
 
 var minReplicasPromoted = Claim{
 	ID:        "min-replicas-promoted",
 	Statement: "min-replicas-to-write refuses them after a failover too, on the node that is promoted.",
-	Method: "The same settings on both nodes. The replica is killed and comes back, then the primary is killed: what the promoted node grants, alone, " +
+	Method: "The same settings on both nodes. The replica is killed and comes back, then the primary is killed: " +
+		"what the promoted node grants, alone, " +
 		"with min-replicas-to-write and without.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 13 * time.Second,
@@ -111,7 +116,8 @@ func countPromoted(found []scenario) (promotedAlone, error) {
 }
 
 func (m promotedAlone) String() string {
-	return fmt.Sprintf("Promoted without a replica, the node granted %d locks in %d trials with min-replicas-to-write 1, and %d in %d without it.",
+	return fmt.Sprintf("Promoted without a replica, the node granted %d locks in %d trials with min-replicas-to-write "+
+		"1, and %d in %d without it.",
 		sum(m.With.Grants), m.With.Trials, sum(m.Without.Grants), m.Without.Trials)
 }
 
@@ -127,7 +133,8 @@ func judgePromotedAlone(m promotedAlone) Judgment {
 	case without == 0:
 		return notRun("nothing was granted without the setting either")
 	case with == 0:
-		return holds("and so nobody is granted a lock until the promoted node has a replica: with two nodes, until the old primary is back")
+		return holds("and so nobody is granted a lock until the promoted node has a replica: with two nodes, " +
+			"until the old primary is back")
 	case with < without/2:
 		return limited("it granted some all the same")
 	}
@@ -137,7 +144,8 @@ func judgePromotedAlone(m promotedAlone) Judgment {
 var sentinelHostname = Claim{
 	ID:        "sentinel-hostname",
 	Statement: "Sentinel can monitor a host name as configured by default.",
-	Method: "A Sentinel is started with `sentinel monitor mymaster localhost PORT 1` for a primary that runs, without `sentinel resolve-hostnames yes` " +
+	Method: "A Sentinel is started with `sentinel monitor mymaster localhost PORT 1` for a primary that runs, " +
+		"without `sentinel resolve-hostnames yes` " +
 		"and with it: whether it goes on, and what it says.",
 	Needs:      []Need{OneReplica, Versions},
 	Estimate:   4 * time.Second,
@@ -235,5 +243,6 @@ func judgeHostNames(all list[hostName]) Judgment {
 	case control == 0:
 		return notRun("none ran with resolve-hostnames yes either: the name localhost does not resolve here")
 	}
-	return fails("it ends as it reads its file, with every version; it takes `sentinel resolve-hostnames yes`, or an address")
+	return fails("it ends as it reads its file, with every version; it takes `sentinel resolve-hostnames yes`, " +
+		"or an address")
 }

@@ -175,16 +175,16 @@ func (o *outcome) expect(t *testing.T, events events) {
 // noGrantWithoutQuorum checks that no lock was granted without a quorum, that requests
 // failed within their timeout, and that the service recovered.
 func noGrantWithoutQuorum(t *testing.T, o *outcome) {
-	if n, counted := o.trial.Metrics["grants_without_majority"]; !counted || n > 0 {
+	if n, counted := o.trial.Metrics["grants_without_quorum"]; !counted || n > 0 {
 		t.Errorf("%d locks were granted without a majority, counted: %v", n, counted)
 	}
 	if len(o.trial.Errors) == 0 || o.trial.Errors["other"] > 0 {
 		t.Errorf("errors = %v, want some, all classified", o.trial.Errors)
 	}
-	if _, again := o.trial.Metrics["granted_again_after_ns"]; !again {
+	if _, again := o.trial.Metrics["quorum_recovery_ns"]; !again {
 		t.Error("no grant after the quorum was restored")
 	}
-	longest := time.Duration(o.trial.Metrics["longest_refusal_ns"])
+	longest := time.Duration(o.trial.Metrics["max_rejection_latency_ns"])
 	if limit := DefaultPlan().OpTimeout + 2*time.Second; longest > limit {
 		t.Errorf("slowest failure took %v, want about the timeout of %v", longest, DefaultPlan().OpTimeout)
 	}
@@ -193,8 +193,8 @@ func noGrantWithoutQuorum(t *testing.T, o *outcome) {
 // allNotifiedAndAborted checks that every holder was notified of its lost lock and did not
 // write.
 func allNotifiedAndAborted(t *testing.T, o *outcome) {
-	notified, unnotified, aborted := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"],
-		o.trial.Metrics["jobs_given_up"]
+	notified, unnotified, aborted := o.trial.Metrics["holders_notified"], o.trial.Metrics["holders_not_notified"],
+		o.trial.Metrics["jobs_aborted"]
 	if notified == 0 || unnotified > 0 || aborted < notified {
 		t.Errorf("got %d holders notified, %d not, %d aborted; want all notified and aborted", notified, unnotified, aborted)
 	}
@@ -203,7 +203,8 @@ func allNotifiedAndAborted(t *testing.T, o *outcome) {
 // noneNotified checks that no holder learned of its lock's loss before it
 // released it.
 func noneNotified(t *testing.T, o *outcome) {
-	if notified, unnotified := o.trial.Metrics["holders_told"], o.trial.Metrics["holders_not_told"]; notified > 0 ||
+	if notified, unnotified := o.trial.Metrics["holders_notified"],
+		o.trial.Metrics["holders_not_notified"]; notified > 0 ||
 		unnotified == 0 {
 		t.Errorf("got %d holders notified, %d not; want none notified", notified, unnotified)
 	}
@@ -211,7 +212,7 @@ func noneNotified(t *testing.T, o *outcome) {
 
 // oldPrimaryAcceptsWrites checks that the old primary accepted writes after it resumed.
 func oldPrimaryAcceptsWrites(t *testing.T, o *outcome) {
-	if o.trial.Times[results.Demoted] == 0 || o.trial.Metrics["probes_the_old_primary_accepted"] == 0 {
+	if o.trial.Times[results.Demoted] == 0 || o.trial.Metrics["old_primary_writes"] == 0 {
 		t.Error("the old primary accepted no write after it resumed")
 	}
 }

@@ -103,7 +103,7 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	if err := sentinel(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
-	t.evidence.Fact("old_primary_is_replica_ns", t.clock.Now()-start)
+	t.evidence.Fact("old_primary_rejoin_ns", t.clock.Now()-start)
 	return sequence(awaitGrant, wait(500*time.Millisecond))(ctx, t)
 }
 

@@ -135,7 +135,7 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 		}
 		return errors.New("it is still a primary")
 	})
-	t.evidence.Fact("probes_the_old_primary_accepted", accepted)
+	t.evidence.Fact("old_primary_writes", accepted)
 	if err != nil {
 		t.evidence.Notef("the old primary was not demoted %v", err)
 		return nil

@@ -133,7 +133,7 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 		t.Errorf("%d double grants and charges", n)
 	}
 	announced, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
-	back, ok := o.trial.Metrics["old_primary_is_replica_ns"]
+	back, ok := o.trial.Metrics["old_primary_rejoin_ns"]
 	if !ok || first <= announced || o.trial.Times[results.Outage] < back {
 		t.Errorf("announced after %v, replica back after %v, first grant after %v; want the grant last",
 			time.Duration(announced), time.Duration(back), time.Duration(first))
@@ -161,7 +161,7 @@ func TestReplicaLoss_MinReplicas(t *testing.T) {
 	guarded, plain := trialSpec{"replica-loss:stopped+min-replicas", "setnx"}, trialSpec{"replica-loss:stopped", "setnx"}
 	outcomes := runTrials(t, guarded, plain)
 	o := outcomes[guarded]
-	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Metrics["grants_before_refusal"] == 0 {
+	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Metrics["grants_before_rejection"] == 0 {
 		t.Errorf("errors %v, metrics %v; want some grants, then NOREPLICAS", o.trial.Errors, o.trial.Metrics)
 	}
 	if n := o.trial.Metrics["grants_after_promotion"]; n != 0 {

@@ -26,7 +26,6 @@ type collector struct {
 	from      time.Duration
 	steps     int // samples handled since it last yielded the CPU
 	recorders []*recorder
-	spacing   spacing
 
 	// Totals over all jobs:
 	offered, inWindow int64
@@ -85,7 +84,6 @@ func (c *collector) drain(until time.Duration) (err error) {
 			c.step(1)
 		}
 	}
-	c.spacing.end()
 
 	for _, r := range c.recorders {
 		interval := r.endInterval(c.step)
@@ -115,9 +113,6 @@ func (c *collector) add(s sample, stalls []driverStall) {
 		}
 	case !s.expired:
 		c.inWindow++
-	}
-	if !s.expired {
-		c.spacing.add(c.driver.plan.Shard.Nth(s.slot), s.started)
 	}
 	// A long wait for a worker collects many short driver stalls, but is the system's doing.
 	s.excluded = s.excluded || lag >= max(c.driver.backlog.minLag, queueing)
@@ -174,7 +169,6 @@ func (c *collector) snapshotInstrument() {
 
 func (c *collector) finish() (all []*Recording) {
 	d := c.driver
-	c.instrument.GapCV = c.spacing.variation()
 	for _, recorder := range c.recorders {
 		r := recorder.finish(c.instrument)
 		r.Interrupted = d.stopped.Load()

@@ -12,7 +12,7 @@ import (
 )
 
 // Schema names the layout of the report as JSON.
-const Schema = "lockcost/report/v3"
+const Schema = "lockcost/report/v4"
 
 // DefaultHold is the hold time to plan for: a job that makes one remote call.
 const DefaultHold = 100 * time.Millisecond
@@ -57,7 +57,7 @@ type Path struct {
 // Source is one directory with results.
 type Source struct {
 	Number    int       `json:"source"` // from 1
-	Dir       string    `json:"directory"`
+	Dir       string    `json:"dir"`
 	Kind      Kind      `json:"kind"`
 	StartedAt time.Time `json:"started_at"`
 	EndedAt   time.Time `json:"ended_at"`

@@ -19,7 +19,7 @@ type Kind string
 
 const (
 	KindRun      Kind = "run"
-	KindFailover Kind = "fault experiments"
+	KindFailover Kind = "failover"
 	KindCapacity Kind = "sweep"
 	KindClaims   Kind = "claims"
 )

@@ -104,7 +104,12 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 		}
 		if reason := violation(run, slo); reason != "" {
 			failed++
-			s.Reason, s.Bottleneck = reason, bottleneck(run, p.RatePerS, serverCPUs)
+			// An overloaded driver starves the servers, which can hide a CPU limit that
+			// another run has shown.
+			if s.Bottleneck != results.BottleneckLockCPU && s.Bottleneck != results.BottleneckLedgerCPU {
+				s.Reason = reason
+				s.Bottleneck = bottleneck(run, p.RatePerS, serverCPUs)
+			}
 		}
 	}
 	switch failed {

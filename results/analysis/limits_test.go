@@ -67,3 +67,16 @@ func TestTrends_Fit(t *testing.T) {
 		t.Errorf("got %+v, want 700 µs + 6 × RTT", fit)
 	}
 }
+
+func TestStep_ServerLimitOverridesDriver(t *testing.T) {
+	driverBound := results.Run{Verdict: results.Invalid}
+	serverBound := driverBound
+	serverBound.Resources = map[string]results.Resources{"primary": {CPUNS: new(900e3)}}
+	for _, runs := range [][]results.Run{{driverBound, serverBound}, {serverBound, driverBound}} {
+		p := point(1000)
+		p.Runs = runs
+		if got, want := step(p, p99of5ms, 1).Bottleneck, results.BottleneckLockCPU; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

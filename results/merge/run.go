@@ -80,8 +80,7 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 	return sum
 }
 
-// mergeDriverStats adds another driver's counters and keeps the worse of each gauge. GapCV
-// cannot be merged.
+// mergeDriverStats adds another driver's counters and keeps the worse of each gauge.
 func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
 	in.WorkersStarted += o.WorkersStarted

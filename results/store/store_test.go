@@ -119,12 +119,12 @@ func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v3", `:            "incomplete or corrupt",
+		`{"schema": "lockcost/run/v4", `:            "incomplete or corrupt",
 		`{"schema": "lockcost/run/v1"}`:             "measure again with this version, or use the older lockcost",
-		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v3"`,
+		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v4"`,
 		`{"schema": "lockcost/claims/v1"}`:          "lockcost/claims/v1",
 		`{"a": 1}`:                                  `has the schema ""`,
-		`{"schema": "lockcost/run/v3", "paths": 3}`: "does not match its schema",
+		`{"schema": "lockcost/run/v4", "paths": 3}`: "does not match its schema",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)

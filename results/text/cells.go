@@ -67,14 +67,11 @@ func Latency(l results.Latency) string {
 		return absent
 	case l.LowerBound:
 		return "≥" + units.Duration(l.ValueNS)
-	case inflated(l):
+	case l.Bound() == results.UpperBound:
 		return "≤" + units.Duration(l.ValueNS)
 	}
 	return units.Duration(l.ValueNS)
 }
-
-// inflated reports whether driver stalls may account for over a tenth of a latency.
-func inflated(l results.Latency) bool { return 10*(l.ValueNS-l.LowNS) > l.ValueNS }
 
 // Network describes a network of the plan, such as "loopback" or "replica RTT 1 ms,
 // ledger RTT 1 ms".

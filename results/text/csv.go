@@ -18,7 +18,7 @@ var reportedPercentiles = []results.Percentile{results.P50, results.P99, results
 func WriteCSV(w io.Writer, r *results.Record) error {
 	rows := [][]string{{
 		"path", "rate_per_s", "replica_rtt_ns", "ledger_rtt_ns", "client_rtt_ns", "metric", "percentile",
-		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors",
+		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "bound",
 	}}
 	for _, p := range r.Paths {
 		for _, span := range results.Metrics {
@@ -49,6 +49,6 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 		string(span), strings.ToLower(at.Title()),
 		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, hasCost),
 		optional(low, hasInterval), optional(high, hasInterval),
-		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors),
+		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors), string(latency.Bound()),
 	}
 }

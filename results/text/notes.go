@@ -325,7 +325,7 @@ func legend(r *results.Record) string {
 			case p.Control || !r.Reports(p, c.span):
 			case !c.cost && latency.LowerBound:
 				lower = "≥: timeouts or a growing backlog."
-			case !c.cost && inflated(latency):
+			case !c.cost && latency.Bound() == results.UpperBound:
 				upper = "≤: inflated by driver stalls."
 			case !c.cost || cost.Rounds == 0:
 			case cost.MarginNS == nil:

@@ -95,7 +95,7 @@ func latencies(c results.Comparison, title string, span, intended results.SpanNa
 				continue
 			}
 			pooled, typical := Latency(l), absent
-			if inflated(l) && !l.LowerBound {
+			if l.Bound() == results.UpperBound {
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
 			if l.TypicalNS > 0 {

@@ -62,7 +62,7 @@ func outageTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		a := op.Acquire
 		if a.InvokedNS >= e.FaultNS && (a.Result == history.Unreplicated || a.Result == "redis-noreplicas") {
 			r.Times[results.FirstRejection] = a.ReturnedNS - e.FaultNS
-			r.Metrics["grants_before_refusal"] = countGrants(ops, e.FaultNS, a.ReturnedNS)
+			r.Metrics["grants_before_rejection"] = countGrants(ops, e.FaultNS, a.ReturnedNS)
 			return
 		}
 	}
@@ -74,7 +74,7 @@ func quorumTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 	if e.QuorumBackNS == 0 {
 		return
 	}
-	r.Metrics["grants_without_majority"] = countGrants(ops, e.QuorumLostNS, e.QuorumBackNS)
+	r.Metrics["grants_without_quorum"] = countGrants(ops, e.QuorumLostNS, e.QuorumBackNS)
 	var longest int64
 	for _, op := range ops {
 		a := op.Acquire
@@ -82,9 +82,9 @@ func quorumTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 			longest = max(longest, a.ReturnedNS-a.InvokedNS)
 		}
 	}
-	r.Metrics["longest_refusal_ns"] = longest
+	r.Metrics["max_rejection_latency_ns"] = longest
 	if at, ok := history.FirstGrant(ops, "", e.QuorumBackNS); ok {
-		r.Metrics["granted_again_after_ns"] = at - e.QuorumBackNS
+		r.Metrics["quorum_recovery_ns"] = at - e.QuorumBackNS
 	}
 }
 
@@ -158,12 +158,12 @@ func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		return
 	}
 	r.Times[results.LockLost] = median(lost)
-	r.Metrics["holders_told"] = int64(len(noticed))
-	r.Metrics["holders_not_told"] = int64(len(lost) - len(noticed))
-	r.Metrics["jobs_given_up"] = aborted
+	r.Metrics["holders_notified"] = int64(len(noticed))
+	r.Metrics["holders_not_notified"] = int64(len(lost) - len(noticed))
+	r.Metrics["jobs_aborted"] = aborted
 	if len(noticed) > 0 {
 		r.Times[results.LossDetected] = median(noticed)
-		r.Metrics["told_after_loss_ns"] = median(delays)
+		r.Metrics["notification_delay_ns"] = median(delays)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // Schema names the format of history files.
-const Schema = "lockcost/history/v1"
+const Schema = "lockcost/history/v2"
 
 // Extension is the end of a history file's name.
 const Extension = ".jsonl.gz"
@@ -32,8 +32,8 @@ type Header struct {
 	// FaultNS is when the fault was injected. If it is below 0, there was no
 	// fault, and everything counts as before it.
 	FaultNS     int64 `json:"fault_ns"`
-	DuringEndNS int64 `json:"during_end_ns"` // when the service worked again, or the fault ended
-	EndNS       int64 `json:"end_ns"`        // when the trial ended, and clients stopped asking
+	DuringEndNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
+	EndNS       int64 `json:"end_ns"`      // when the trial ended, and clients stopped asking
 	TTLNS       int64 `json:"ttl_ns"`
 }
 

@@ -62,9 +62,9 @@ func TestFile_JSONLinesFormat(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(unzip(t, file.Bytes())), "\n")
 	want := []string{
-		`{"schema":"lockcost/history/v1","scenario":"crash-once","variant":"min-replicas","path":"fencing","trial":7,` +
-			`"started_at":"2026-03-01T12:00:00.123456789Z","fault_ns":-1,"during_end_ns":0,"end_ns":0,"ttl_ns":30000000000}`,
-		`{"client":"first","order":1,"due_ns":10,"acquire":{"invoked_ns":10,"returned_ns":20,"result":"granted"},` +
+		`{"schema":"lockcost/history/v2","scenario":"crash-once","variant":"min-replicas","path":"fencing","trial":7,` +
+			`"started_at":"2026-03-01T12:00:00.123456789Z","fault_ns":-1,"recovery_ns":0,"end_ns":0,"ttl_ns":30000000000}`,
+		`{"client":"first","order":1,"intended_ns":10,"acquire":{"invoked_ns":10,"returned_ns":20,"result":"granted"},` +
 			`"ttl_ns":100,"token":18446744073709551615,"read":{"invoked_ns":21,"returned_ns":30,"result":"unpaid"},` +
 			`"charge":{"invoked_ns":31,"returned_ns":40,"result":"charged"},` +
 			`"release":{"invoked_ns":90,"returned_ns":91,"result":"released"}}`,
@@ -92,7 +92,8 @@ func TestRead_CorruptFile(t *testing.T) {
 	flipped := bytes.Clone(whole.Bytes())
 	flipped[len(flipped)-6] ^= 1 // in the checksum
 	head := strings.SplitAfter(unzip(t, whole.Bytes()), "\n")[0]
-	op := `{"client":"first","order":1,"due_ns":1,"ttl_ns":1,"acquire":{"invoked_ns":1,"returned_ns":2,"result":"held"}}` +
+	op := `{"client":"first","order":1,"intended_ns":1,"ttl_ns":1,` +
+		`"acquire":{"invoked_ns":1,"returned_ns":2,"result":"held"}}` +
 		"\n"
 	tests := []struct {
 		name    string
@@ -107,8 +108,8 @@ func TestRead_CorruptFile(t *testing.T) {
 		{"trailing data", append(bytes.Clone(whole.Bytes()), "more"...), "at line"},
 		{"two histories", append(bytes.Clone(whole.Bytes()), whole.Bytes()...), "line 5: invalid operation"},
 		{"nothing in it", zip(t, ""), "no header"},
-		{"no header", zip(t, op+op), `schema is "", want "lockcost/history/v1"`},
-		{"another schema", zip(t, `{"schema":"lockcost/history/v2","more":1}`+"\n"), `schema is "lockcost/history/v2"`},
+		{"no header", zip(t, op+op), `schema is "", want "lockcost/history/v2"`},
+		{"another schema", zip(t, `{"schema":"lockcost/history/v9","more":1}`+"\n"), `schema is "lockcost/history/v9"`},
 		{"a header that is not JSON", zip(t, "schema\n"), "line 1: invalid header"},
 		{"an unknown key in the header", zip(t, strings.Replace(head, "{", `{"extra":1,`, 1)), "line 1: invalid header"},
 		{"an operation that is not JSON", zip(t, head+op+"client\n"+op), "line 3: invalid operation"},

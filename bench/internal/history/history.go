@@ -11,7 +11,7 @@ package history
 type Op struct {
 	Client     string `json:"client"`
 	Order      int64  `json:"order"` // also names the lock's key
-	IntendedNS int64  `json:"due_ns"`
+	IntendedNS int64  `json:"intended_ns"`
 	// The result of Acquire is Granted, Held, Unreplicated, or an error's kind.
 	Acquire Step `json:"acquire"`
 	// TTLNS is the guaranteed lifetime of the lock, from when it was written. It is 0 if there
@@ -20,7 +20,7 @@ type Op struct {
 	Token uint64 `json:"token,omitempty"` // 0 if the lock has no tokens
 	// NoticedNS is when the holder was notified that its lock is lost, if that was before its
 	// release; otherwise 0. The job takes no further step after that.
-	NoticedNS int64 `json:"noticed_ns,omitempty"`
+	NoticedNS int64 `json:"notified_ns,omitempty"`
 	// Retry marks an attempt after the end of the scenario, which tests whether an
 	// unpaid order can still be paid.
 	Retry bool `json:"retry,omitempty"`
