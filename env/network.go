@@ -64,7 +64,4 @@ type RouteState struct {
 	// Cut resets (RST) all open and new connections and discards data in flight. It overrides
 	// the other fields.
 	Cut bool
-	// BytesPerS limits the bandwidth of each connection and direction, in 10 ms steps. 0 means
-	// unlimited.
-	BytesPerS int64
 }

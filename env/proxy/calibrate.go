@@ -95,45 +95,31 @@ func (ctl *controller) measure(ctx context.Context, rtt time.Duration) (time.Dur
 	var proxied, direct reservoir
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range connections {
-		g.Go(func() error {
-			p := proberPair{
-				proxied: prober{addr: ctl.targets.proxied, probe: ctl.targets.probe},
-				direct:  prober{addr: ctl.targets.direct, probe: ctl.targets.probe},
-			}
-			return p.run(ctx, int(trips), rtt*i/connections, &proxied, &direct)
-		})
+		g.Go(func() error { return ctl.targets.alternate(ctx, int(trips), rtt*i/connections, &proxied, &direct) })
 	}
 	err := g.Wait()
 	return proxied.quantiles().P50 - direct.quantiles().P50, err
 }
 
-// proberPair alternates proxied and direct probes.
-type proberPair struct{ proxied, direct prober }
-
-func (p *proberPair) run(ctx context.Context, trips int, begin time.Duration, proxied, direct *reservoir) error {
-	clock := timer.NewClock()
+// alternate waits for offset, then takes n proxied and n direct samples in turn.
+func (t probeTargets) alternate(ctx context.Context, n int, offset time.Duration, proxied, direct *reservoir) error {
+	clock := timer.NewClock().Shift(offset)
 	pause, err := timer.New(clock)
 	if err != nil {
 		return err
 	}
 	defer pause.Close()
-	if err := pause.Wait(clock.Now() + begin); err != nil {
-		return err
-	}
-	for range trips {
-		for _, turn := range []struct {
-			*prober
-			seen *reservoir
-		}{{&p.proxied, proxied}, {&p.direct, direct}} {
-			if err := pause.Wait(clock.Now() + probeInterval + rand.N(probeJitter)); err != nil {
-				return err
-			}
-			d, err := turn.roundTrip(ctx)
-			if err != nil {
-				return err
-			}
-			turn.seen.add(d)
+	probers := [2]prober{{addr: t.proxied, probe: t.probe}, {addr: t.direct, probe: t.probe}}
+	samples := [2]*reservoir{proxied, direct}
+	for i := range 2 * n {
+		if err := pause.Wait(max(clock.Now(), 0) + probeInterval + rand.N(probeJitter)); err != nil {
+			return err
 		}
+		rtt, err := probers[i%2].roundTrip(ctx)
+		if err != nil {
+			return err
+		}
+		samples[i%2].add(rtt)
 	}
 	return nil
 }

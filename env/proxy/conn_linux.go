@@ -186,7 +186,6 @@ func (c *conn) applyState() {
 		c.dial()
 	}
 	for i := range c.streams {
-		c.streams[i].notBefore = 0
 		c.streams[i].reschedule()
 	}
 	c.closeIfFinished()

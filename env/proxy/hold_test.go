@@ -177,7 +177,7 @@ func TestHold_ConnectionRefused(t *testing.T) {
 func TestHold_Backpressure(t *testing.T) {
 	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
 		f.set(t, d.hold)
-		if err := from.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
+		if err := from.SetWriteDeadline(time.Now().Add(300 * time.Millisecond)); err != nil {
 			t.Fatal(err)
 		}
 		const size = 128 << 20

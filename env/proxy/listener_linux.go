@@ -45,8 +45,8 @@ func (r *relay) SetState(target int, s State) error {
 	if target < 0 || target >= len(r.addrs) {
 		return fmt.Errorf("proxy target %d out of range [0, %d]", target, len(r.addrs)-1)
 	}
-	if err := s.check(); err != nil {
-		return err
+	if s.Delay < 0 {
+		return fmt.Errorf("negative delay %v", s.Delay)
 	}
 	var failed error
 	err := r.do(func() { failed = r.listeners[target].set(s) })
@@ -56,10 +56,11 @@ func (r *relay) SetState(target int, s State) error {
 // set changes the state. It must run on the event loop.
 func (l *listener) set(s State) error {
 	for l.state.Cut && !s.Cut { // reset the accept backlog from during the cut
-		if accepted, err := l.accept(); !accepted || err != nil {
-			if err != nil {
-				return err
-			}
+		accepted, err := l.accept()
+		if err != nil {
+			return err
+		}
+		if !accepted {
 			break
 		}
 	}

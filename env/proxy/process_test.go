@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/proxy"
 )
 
@@ -44,7 +45,7 @@ func TestProcess_MultipleTargets(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []*client{a, b} {
-		if elapsed := median(t, c); elapsed < 2*oneWay {
+		if elapsed := medianRTT(t, c); elapsed < 2*oneWay {
 			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, elapsed)
 		}
 	}
@@ -52,6 +53,7 @@ func TestProcess_MultipleTargets(t *testing.T) {
 
 // Calibrate and Watch measure with separate probes, and must agree.
 func TestCalibrate_MatchesWatch(t *testing.T) {
+	envtest.Long(t)
 	p := startProcess(t, startLineServer(t).listener.Addr().String())
 	seen := map[time.Duration]time.Duration{}
 	for _, rtt := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
@@ -62,7 +64,7 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 		if c.RTT != rtt || c.OneWay <= 0 || 2*c.OneWay > rtt || c.Overhead <= 0 {
 			t.Errorf("%v: %+v", rtt, c)
 		}
-		trips := watch(t, p, 10)
+		trips := watch(t, p, func(s proxy.RTTStats) bool { return min(s.Proxied.Count, s.Direct.Count) >= 10 })
 		if trips.Failed != 0 || trips.Upstream.Count < trips.Proxied.Count || trips.Downstream.Count < trips.Proxied.Count {
 			t.Errorf("%v: %+v", rtt, trips)
 		}
@@ -78,9 +80,9 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 }
 
 // watch repeats longer and longer watches until one has enough round trips.
-func watch(t *testing.T, p *proxy.Process, trips int64) proxy.RTTStats {
+func watch(t *testing.T, p *proxy.Process, enough func(proxy.RTTStats) bool) proxy.RTTStats {
 	t.Helper()
-	for pause := 500 * time.Millisecond; ; pause *= 2 {
+	for pause := 100 * time.Millisecond; ; pause *= 2 {
 		stop, err := p.Watch(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -90,13 +92,14 @@ func watch(t *testing.T, p *proxy.Process, trips int64) proxy.RTTStats {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if min(seen.Proxied.Count, seen.Direct.Count) >= trips || pause > 10*time.Second {
+		if enough(seen) || pause > 10*time.Second {
 			return seen
 		}
 	}
 }
 
 func TestCalibrate_Cached(t *testing.T) {
+	envtest.Long(t)
 	server := startLineServer(t)
 	p := startProcess(t, server.listener.Addr().String())
 	const rtt, jitter = 10 * time.Millisecond, 4 * time.Millisecond
@@ -121,7 +124,7 @@ func TestCalibrate_Cached(t *testing.T) {
 	if !known {
 		t.Error("the calibration was never cached")
 	}
-	if elapsed := median(t, dial(t, p.Addr(0))); elapsed < rtt/2 {
+	if elapsed := medianRTT(t, dial(t, p.Addr(0))); elapsed < rtt/2 {
 		t.Errorf("RTT = %v, want about %v", elapsed, rtt)
 	}
 }
@@ -149,9 +152,12 @@ func TestWatch_ServerDown(t *testing.T) {
 	if _, err := p.Watch(t.Context()); err == nil {
 		t.Error("second Watch succeeded, want an error")
 	}
-	time.Sleep(200 * time.Millisecond)
-	if seen, err := stop(t.Context()); err != nil || seen.Failed == 0 || seen.Proxied.Count+seen.Direct.Count > 0 {
-		t.Errorf("got %+v, %v, want only failed probes", seen, err)
+	if _, err := stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	stats := watch(t, p, func(s proxy.RTTStats) bool { return s.Failed > 0 })
+	if stats.Failed == 0 || stats.Proxied.Count+stats.Direct.Count > 0 {
+		t.Errorf("got %+v, want only failed probes", stats)
 	}
 	if _, err := stop(t.Context()); err == nil {
 		t.Error("second stop succeeded, want an error")
@@ -174,7 +180,7 @@ func TestSetState_PerTarget(t *testing.T) {
 	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
 	a.mustEcho(t, "one")
 	b.mustEcho(t, "two")
-	want := proxy.State{Delay: time.Millisecond, HoldRequests: true, HoldReplies: true, BytesPerS: 1}
+	want := proxy.State{Delay: time.Millisecond, HoldRequests: true, HoldReplies: true}
 	if err := p.SetState(t.Context(), 1, want); err != nil {
 		t.Fatal(err)
 	}

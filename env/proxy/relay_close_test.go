@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/proxy"
 )
 
@@ -35,32 +37,17 @@ func TestRelay_FlushesBeforeEOF(t *testing.T) {
 
 // A failed write to a closed server must not drop its in-flight reply.
 func TestRelay_HalfClose(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	r := startRelay(t, listener.Addr().String())
-	conn := dial(t, r.Addrs()[0]).conn
-	server, err := listener.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.SetDelay(40*time.Millisecond, 0)
-	if _, err := io.WriteString(server, "bye"); err != nil {
-		t.Fatal(err)
-	}
+	f := newFixture(t)
+	client, server := f.connect(t)
+	f.sendInFlight(t, server, "bye")
+	f.set(t, proxy.State{HoldReplies: true})
 	server.Close()
-	time.Sleep(5 * time.Millisecond) // let the relay read it
-	r.SetDelay(0, 0)
 	for range 3 { // the first write triggers a reset
-		_, _ = io.WriteString(conn, "hello?")
-		time.Sleep(2 * time.Millisecond)
+		send(t, client, "hello?")
+		f.sync(t)
 	}
-	got := make([]byte, len("bye"))
-	if _, err := io.ReadFull(conn, got); err != nil || string(got) != "bye" {
-		t.Errorf("got %q, %v", got, err)
-	}
+	f.set(t, proxy.State{})
+	expect(t, client, "bye")
 }
 
 func TestRelay_SlowReceiver(t *testing.T) {
@@ -106,11 +93,12 @@ func openFiles(t *testing.T) int {
 // awaitOpenFiles waits until at most before files are open.
 func awaitOpenFiles(t *testing.T, before int) {
 	t.Helper()
-	for end := time.Now().Add(5 * time.Second); openFiles(t) > before; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%d files are open, %d were before", openFiles(t), before)
+	envtest.Eventually(t, "descriptors are closed", func() error {
+		if n := openFiles(t); n > before {
+			return fmt.Errorf("%d are open, want %d", n, before)
 		}
-	}
+		return nil
+	})
 }
 
 func TestRelay_CloseReleasesDescriptors(t *testing.T) {
@@ -173,7 +161,7 @@ func TestRelay_Backpressure(t *testing.T) {
 	r := startRelay(t, startLineServer(t).listener.Addr().String())
 	r.SetDelay(time.Hour, 0)
 	conn := dial(t, r.Addrs()[0]).conn
-	if err := conn.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
+	if err := conn.SetWriteDeadline(time.Now().Add(300 * time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
 	// The queue and the sockets' buffers take some of the data.

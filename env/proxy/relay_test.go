@@ -6,11 +6,11 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/proxy"
 )
 
@@ -37,29 +37,24 @@ func skipIfUnsupported(t *testing.T, err error) {
 	}
 }
 
-// median returns the median time of a round trip.
-func median(t *testing.T, c *client) time.Duration {
+func medianRTT(t *testing.T, c *client) time.Duration {
 	t.Helper()
-	var elapsed []time.Duration
-	for range 15 {
-		start := time.Now()
-		c.mustEcho(t, "x")
-		elapsed = append(elapsed, time.Since(start))
-	}
-	slices.Sort(elapsed)
-	return elapsed[len(elapsed)/2]
+	return envtest.Median(t, func() error {
+		_, err := c.roundTrip("x")
+		return err
+	})
 }
 
 func TestRelay_Delay(t *testing.T) {
 	server := startLineServer(t)
 	r := startRelay(t, server.listener.Addr().String())
 	direct, proxied := dial(t, server.listener.Addr().String()), dial(t, r.Addrs()[0])
-	before := median(t, proxied) - median(t, direct)
+	before := medianRTT(t, proxied) - medianRTT(t, direct)
 	rtts := map[time.Duration]time.Duration{}
 	for _, oneWay := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
 		r.SetDelay(oneWay, 0)
 		r.ResetDelays()
-		rtts[oneWay] = median(t, proxied)
+		rtts[oneWay] = medianRTT(t, proxied)
 		if rtts[oneWay] < 2*oneWay {
 			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, rtts[oneWay])
 		}
@@ -77,7 +72,7 @@ func TestRelay_Delay(t *testing.T) {
 		t.Errorf("RTT ratio = %.2f, want about 2: %v", ratio, rtts)
 	}
 	r.SetDelay(0, 0)
-	if after := median(t, proxied) - median(t, direct); after > 5*time.Millisecond+2*before {
+	if after := medianRTT(t, proxied) - medianRTT(t, direct); after > 5*time.Millisecond+2*before {
 		t.Errorf("overhead after removing the delay = %v, want about %v", after, before)
 	}
 }

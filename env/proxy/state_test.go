@@ -191,53 +191,9 @@ func (f *fixture) expectNoConnection(t *testing.T) {
 	}
 }
 
-// timeTransfer returns how long size bytes take to arrive.
-func timeTransfer(t *testing.T, from, to net.Conn, size int) time.Duration {
-	t.Helper()
-	start := time.Now()
-	failed := make(chan error, 1)
-	go func() {
-		_, err := from.Write(make([]byte, size))
-		failed <- err
-	}()
-	n, err := io.CopyN(io.Discard, to, int64(size))
-	if err := errors.Join(err, <-failed); err != nil {
-		t.Fatalf("got %d bytes, want %d: %v", n, size, err)
-	}
-	return time.Since(start)
-}
-
-func TestSetState_BandwidthLimit(t *testing.T) {
-	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
-		const size, slow, fast = 300_000, 400_000, 1_600_000
-		elapsed := map[int64]time.Duration{}
-		for _, rate := range []int64{slow, fast} {
-			f.set(t, proxy.State{BytesPerS: rate})
-			elapsed[rate] = timeTransfer(t, from, to, size)
-			// Allow for two initial bursts.
-			minimum := time.Duration(float64(size)/float64(rate)*float64(time.Second)) - 20*time.Millisecond
-			if elapsed[rate] < minimum {
-				t.Errorf("%d bytes at %d/s took %v, less than %v", size, rate, elapsed[rate], minimum)
-			}
-		}
-		if ratio := float64(elapsed[slow]) / float64(elapsed[fast]); ratio < 2 {
-			t.Errorf("time ratio = %.2f, want about 4: %v", ratio, elapsed)
-		}
-		f.set(t, proxy.State{BytesPerS: 1})
-		send(t, from, "a sentence of more than ten seconds")
-		f.sync(t)
-		f.set(t, proxy.State{})
-		start := time.Now()
-		expect(t, to, "a sentence of more than ten seconds")
-		if elapsed := time.Since(start); elapsed > 10*time.Second {
-			t.Errorf("took %v after the limit was removed", elapsed)
-		}
-	})
-}
-
 func TestSetState_Invalid(t *testing.T) {
 	f := newFixture(t)
-	for target, s := range map[int]proxy.State{-1: {}, 2: {}, 0: {Delay: -1}, 1: {BytesPerS: -1}} {
+	for target, s := range map[int]proxy.State{-1: {}, 2: {}, 0: {Delay: -1}} {
 		if err := f.relay.SetState(target, s); err == nil {
 			t.Errorf("SetState(%d, %+v) succeeded, want an error", target, s)
 		}

@@ -36,8 +36,6 @@ type stream struct {
 	bytes     fifo[byte]
 	heapIndex int // in relay.scheduled, or none
 
-	notBefore time.Duration // enforces the bandwidth limit
-
 	matched    bool // a chunk contained the state's HoldFrom
 	eof        bool // there is nothing more to read
 	discarding bool // the receiver has closed
@@ -50,7 +48,7 @@ func (s *stream) held() bool { return s.matched || s.conn.listener.state.holds(s
 
 // sendAt returns when to forward the head chunk.
 func (s *stream) sendAt() time.Duration {
-	return max(s.chunks.head().sendAt+s.conn.listener.state.Delay, s.notBefore)
+	return s.chunks.head().sendAt + s.conn.listener.state.Delay
 }
 
 // read queues new data. It arrived at the given time or shortly before.
@@ -85,10 +83,10 @@ func (s *stream) read(at time.Duration) {
 
 func (s *stream) queuedBytes() int { return s.bytes.length + s.chunks.length*chunkBytes }
 
-// forward passes on the next chunk, or as much of it as the limit and the
-// socket allow.
+// forward passes on the next chunk, or as much of it as the socket accepts.
 func (s *stream) forward() {
-	r, c, state := s.conn.relay, s.chunks.head(), &s.conn.listener.state
+	r := s.conn.relay
+	c := s.chunks.head()
 	if c.eof {
 		s.conn.close()
 		return
@@ -98,10 +96,9 @@ func (s *stream) forward() {
 		c.started = true
 		r.applied[s.direction].add(now - c.readAt)
 	}
-	n, errno := write(s.to.fd, s.bytes.front(state.burst(c.bytes)))
+	n, errno := write(s.to.fd, s.bytes.front(c.bytes))
 	switch errno {
 	case 0:
-		s.notBefore = max(s.notBefore, now-burstTime) + state.transferTime(n)
 		s.bytes.drop(n)
 		if c.bytes -= n; c.bytes == 0 {
 			s.chunks.drop(1)
@@ -119,7 +116,9 @@ func (s *stream) forward() {
 // discard drops all queued and future data. The opposite stream keeps draining, and its
 // EOF closes the connection.
 func (s *stream) discard() {
-	s.discarding, s.full, s.chunks, s.bytes = true, false, fifo[chunk]{}, fifo[byte]{}
+	s.discarding = true
+	s.full = false
+	s.chunks, s.bytes = fifo[chunk]{}, fifo[byte]{}
 	s.conn.closeIfFinished()
 }
 
