@@ -71,10 +71,7 @@ func Start(ctx context.Context, o Options) (*Adapter, error) {
 	if o.HangTimeout == 0 {
 		o.HangTimeout = defaultHangTimeout
 	}
-	a := &Adapter{
-		options: o, stderr: new(tailBuffer), ready: make(chan struct{}), failed: make(chan struct{}),
-		pending: map[uint64]request{}, held: map[string]*lease{},
-	}
+	a := newAdapter(o)
 	if err := a.launch(); err != nil {
 		return nil, fmt.Errorf("starting the lock client %s: %w", o.Name, err)
 	}
@@ -96,6 +93,13 @@ func Start(ctx context.Context, o Options) (*Adapter, error) {
 		go a.sample()
 	}
 	return a, nil
+}
+
+func newAdapter(o Options) *Adapter {
+	return &Adapter{
+		options: o, stderr: new(tailBuffer), ready: make(chan struct{}), failed: make(chan struct{}),
+		pending: map[uint64]request{}, held: map[string]*lease{},
+	}
 }
 
 func (a *Adapter) launch() (err error) {

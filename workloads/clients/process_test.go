@@ -7,19 +7,19 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
 )
 
 // start starts a shell script as an adapter.
-func start(t *testing.T, script string) (*clients.Adapter, error) {
+func start(t *testing.T, hangTimeout time.Duration, script string) (*clients.Adapter, error) {
 	t.Helper()
 	a, err := clients.Start(t.Context(), clients.Options{
-		Name: "test", Command: []string{"sh", "-c", script}, HangTimeout: 500 * time.Millisecond,
+		Name: "test", Command: []string{"sh", "-c", script}, HangTimeout: hangTimeout,
 	})
 	if a != nil {
 		t.Cleanup(func() { _ = a.Close() })
@@ -46,7 +46,10 @@ func TestAdapter_ProtocolViolations(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			pids := filepath.Join(t.TempDir(), "pids")
-			a, err := start(t, fmt.Sprintf(`sleep 1000 & echo $$ $! >%s; echo "stderr marker" >&2; %s`, pids, c.script))
+			// Only the cases that expect a timeout get a short one.
+			timeouts := map[string]time.Duration{"never ready": 500 * time.Millisecond, "hangs": 500 * time.Millisecond}
+			a, err := start(t, timeouts[c.name], fmt.Sprintf(`sleep 1000 & echo $$ $! >%s; echo "stderr marker" >&2; %s`,
+				pids, c.script))
 			for deadline := time.Now().Add(20 * time.Second); (err == nil || errors.Is(err, lock.ErrHeld)) &&
 				time.Now().Before(deadline); {
 				_, err = a.TryLock(t.Context(), "key", time.Second)
@@ -63,32 +66,15 @@ func TestAdapter_ProtocolViolations(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, pid := range []int{shell, child} {
-				if !exited(pid) {
-					t.Errorf("process %d was left behind", pid)
-				}
+				envtest.Eventually(t, "the adapter's processes exit", func() error { return envtest.CheckExited(pid) })
 			}
 		})
 	}
 }
 
-// exited reports whether a process exits within five seconds.
-func exited(pid int) bool {
-	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) || isZombie(pid) {
-			return true
-		}
-	}
-	return false
-}
-
-func isZombie(pid int) bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	return err == nil && strings.Contains(string(stat), ") Z ")
-}
-
 // The lost event can arrive in the same read as the grant.
 func TestAdapter_LostRightAfterGrant(t *testing.T) {
-	a, err := start(t, `echo "- ready"
+	a, err := start(t, 0, `echo "- ready"
 		while read -r id what rest; do
 			case $what in
 			acquire) printf '%s granted\n- lost key\n' "$id" ;;
@@ -110,12 +96,13 @@ func TestAdapter_LostRightAfterGrant(t *testing.T) {
 }
 
 func TestAdapter_ReleasesLateGrant(t *testing.T) {
-	logFile := filepath.Join(t.TempDir(), "released")
-	a, err := start(t, `echo "- ready"
+	dir := t.TempDir()
+	gate := filepath.Join(dir, "gate")
+	a, err := start(t, 0, `echo "- ready"
 		while read -r id what rest; do
 			case $what in
-			acquire) sleep 0.2; echo "$id granted 200000000 7 30000" ;;
-			release) echo "$rest" >`+logFile+`; echo "$id released 1" ;;
+			acquire) until [ -e `+gate+` ]; do sleep 0.01; done; echo "$id granted 200000000 7 30000" ;;
+			release) touch "`+dir+`/$rest"; echo "$id released 1" ;;
 			*) echo "$id done" ;;
 			esac
 		done`)
@@ -127,12 +114,11 @@ func TestAdapter_ReleasesLateGrant(t *testing.T) {
 	if _, err := a.TryLock(ctx, "late", time.Second); lock.Kind(err) != "timeout" {
 		t.Errorf("got %v, want a timeout", err)
 	}
-	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		if text, _ := os.ReadFile(logFile); strings.HasSuffix(strings.TrimSpace(string(text)), "late") {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the lock was never released")
-		}
+	if err := os.WriteFile(gate, nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
+	envtest.Eventually(t, "the lock is released", func() error {
+		_, err := os.Stat(filepath.Join(dir, "1 late"))
+		return err
+	})
 }

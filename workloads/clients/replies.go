@@ -26,7 +26,7 @@ type reply struct {
 
 // number returns the i-th argument, or 0 if it is absent.
 func (r reply) number(i int) int64 {
-	if i >= len(r.args) {
+	if i >= min(len(r.args), maxArgs[r.status]) {
 		return 0
 	}
 	n, _ := strconv.ParseInt(r.args[i], 10, 64) // validated by handleLine
