@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/env/placement/placementtest"
 	"lockcost/results"
@@ -114,9 +115,16 @@ func TestPoller_CPUAccounting(t *testing.T) {
 		})
 		return r.Instrument.CPUBusyRatio
 	}
-	idle, half := busy(0), busy(time.Millisecond)
-	if idle > 0.4 || half < idle+0.2 || half > 1 {
-		t.Errorf("utilization = %.2f idle and %.2f at half load, want about 0 and 0.5", idle, half)
+	// The poller measures wall time, so preemption by another process looks like work. That
+	// only ever adds, so one undisturbed sample shows that polling is not counted.
+	envtest.Eventually(t, "an undisturbed sample", func() error {
+		if idle := busy(0); idle > 0.3 {
+			return fmt.Errorf("idle utilization = %.2f, want about 0", idle)
+		}
+		return nil
+	})
+	if half := busy(time.Millisecond); half < 0.4 {
+		t.Errorf("utilization at half load = %.2f, want at least 0.5", half)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockcost/bench/load"
+	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/env/placement/placementtest"
 	"lockcost/results"
@@ -15,6 +16,7 @@ import (
 
 // Nine short rounds must resolve a latency difference of 100 µs.
 func TestDelayServer_Resolves100Microseconds(t *testing.T) {
+	envtest.Long(t)
 	placementtest.RequireDedicatedCPU(t)
 	record := results.Record{Paths: []results.Path{{Path: results.Baseline}, {Path: "slower"}}}
 	for i, after := range []time.Duration{200 * us, 300 * us} {

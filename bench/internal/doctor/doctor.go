@@ -7,6 +7,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -63,10 +64,7 @@ func Run(ctx context.Context, o Options) (results.Doctor, error) {
 		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
 	}
 	defer s.close()
-	if err := s.run(ctx); err != nil {
-		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
-	}
-	if err := s.delayServer.stop(ctx); err != nil {
+	if err := cmp.Or(s.run(ctx), s.delayServer.stop(ctx)); err != nil {
 		return results.Doctor{}, fmt.Errorf("calibrating the driver: %w", err)
 	}
 	return s.report(), nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"strings"
 	"testing"
 	"time"
 
@@ -118,10 +117,7 @@ func linearity(t *testing.T, newTimer func(*timer.Clock) (timer.Timer, error)) t
 	defer s.close()
 	s.plan.NewTimer = newTimer
 	for range 4 {
-		for _, probe := range s.probes() {
-			if !strings.HasPrefix(probe.name, "linearity") {
-				continue
-			}
+		for _, probe := range s.linearityProbes() {
 			if err := probe.run(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -124,6 +124,10 @@ func (s *suite) probes() []probe {
 			probe{"SET with raw system calls", s.raw(s.rawSet, s.setCommand)},
 			probe{"SET through the driver", s.viaDriver(s.driverSet, s.set, s.roundTrips)})
 	}
+	return append(all, s.linearityProbes()...)
+}
+
+func (s *suite) linearityProbes() (all []probe) {
 	for i, histogram := range s.linearity {
 		name := "linearity at " + s.delays[i].String()
 		all = append(all,

@@ -13,16 +13,12 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// minter issues the revisions of writes to one key as fencing tokens.
-type minter struct{ client *Client }
-
 // Minter returns a minter that costs one quorum write per token. Its key persists until
 // RemoveAll.
-func (c *Client) Minter() lock.Minter { return minter{c} }
+func (c *Client) Minter() lock.Minter { return c }
 
-// Mint returns the next token. A lost reply leaves a gap in the sequence.
-func (m minter) Mint(ctx context.Context) (uint64, error) {
-	c := m.client
+// Mint returns the revision of a write to the counter. A lost reply leaves a gap in the sequence.
+func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	reply, err := c.etcd.Put(ctx, c.counter(), "")

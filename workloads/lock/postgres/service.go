@@ -35,5 +35,6 @@ func (observer) Close() {}
 func (o observer) Locks(ctx context.Context) (names []string, err error) {
 	const query = `SELECT coalesce(array_agg(application_name), '{}') FROM pg_stat_activity
 		WHERE pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')`
-	return names, queryRow(ctx, o.access, o.addr, query, &names)
+	err = queryRow(ctx, o.access, o.addr, query, &names)
+	return names, err
 }

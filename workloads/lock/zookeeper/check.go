@@ -13,19 +13,15 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// minter issues the zxids of writes to one znode as fencing tokens.
-type minter struct{ client *Client }
-
 // Minter returns a minter that costs one quorum write per token. Its znode persists until
 // RemoveAll.
-func (c *Client) Minter() lock.Minter { return minter{c} }
+func (c *Client) Minter() lock.Minter { return c }
 
 // counter returns a path that no escaped key can have.
 func (c *Client) counter() string { return c.config.Root + "/%counter" }
 
-// Mint returns the next token. A lost reply leaves a gap in the sequence.
-func (m minter) Mint(ctx context.Context) (uint64, error) {
-	c := m.client
+// Mint returns the zxid of a write to the counter. A lost reply leaves a gap in the sequence.
+func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
 	s, err := c.connection(ctx)
@@ -78,7 +74,7 @@ func (c *Client) connection(ctx context.Context) (*connection, error) {
 func (c *Client) Check(ctx context.Context) error {
 	ctx, cancel := c.RequestContext(ctx)
 	defer cancel()
-	if _, err := c.Minter().Mint(ctx); err != nil {
+	if _, err := c.Mint(ctx); err != nil {
 		return c.explain(err)
 	}
 	lease, err := c.TryLock(ctx, "%check", time.Second)
@@ -119,10 +115,7 @@ const removeConcurrency = 32
 
 // removeTree deletes path recursively, tolerating concurrent deletions.
 func (c *Client) removeTree(ctx context.Context, s *connection, path string) error {
-	children, err := await(ctx, s, func() ([]string, error) {
-		children, _, err := s.conn.Children(path)
-		return children, err
-	})
+	children, err := s.children(ctx, path)
 	if err != nil {
 		return ignore(err, zk.ErrNoNode)
 	}

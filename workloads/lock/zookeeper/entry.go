@@ -80,10 +80,7 @@ func (e *entry) Predecessor(ctx context.Context) (before string, err error) {
 	if e.czxid == 0 {
 		wg.Go(func() { e.czxid, czxidErr = e.readCzxid(ctx) })
 	}
-	children, err := await(ctx, e.connection, func() ([]string, error) {
-		children, _, err := e.conn.Children(e.dir)
-		return children, err
-	})
+	children, err := e.children(ctx, e.dir)
 	wg.Wait()
 	switch {
 	case errors.Is(err, zk.ErrNoNode):

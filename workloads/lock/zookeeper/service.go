@@ -2,9 +2,8 @@ package zookeeper
 
 import (
 	"context"
-	"errors"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -43,25 +42,14 @@ func connect(addr string) *zk.Conn {
 	return conn
 }
 
-// runContext waits for do or for ctx. If ctx is done first, do continues in the
-// background.
-func runContext(ctx context.Context, do func() error) error {
-	select {
-	case o := <-async(func() (struct{}, error) { return struct{}{}, do() }):
-		return o.err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // write creates an ephemeral znode through one server.
 func write(ctx context.Context, _ env.Access, addr, _ string) error {
 	conn := connect(addr)
 	defer func() { go conn.Close() }()
-	return runContext(ctx, func() error {
-		_, err := conn.Create("/lockcost-probe-", nil, zk.FlagEphemeralSequential, openACL)
-		return err
+	_, err := withContext(ctx, func() (string, error) {
+		return conn.Create("/lockcost-probe-", nil, zk.FlagEphemeralSequential, openACL)
 	})
+	return err
 }
 
 // observer looks for nodes on one server.
@@ -76,36 +64,27 @@ func (o *observer) Close() { go o.conn.Close() }
 const readConcurrency = 32
 
 // Locks lists the locks with a non-empty queue. Empty containers linger for a while.
-func (o *observer) Locks(ctx context.Context) (held []string, err error) {
-	var names []string
-	err = runContext(ctx, func() (err error) {
-		if _, err = o.conn.Sync(o.root); err != nil { // otherwise a follower may return old data
-			return err
+func (o *observer) Locks(ctx context.Context) ([]string, error) {
+	return withContext(ctx, func() ([]string, error) {
+		if _, err := o.conn.Sync(o.root); err != nil { // a follower may lag
+			return nil, err
 		}
-		names, _, err = o.conn.Children(o.root)
-		return err
-	})
-	if errors.Is(err, zk.ErrNoNode) {
-		return nil, nil // nobody has used a lock yet
-	}
-	if err != nil {
-		return nil, err
-	}
-	var mu sync.Mutex
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(readConcurrency)
-	for _, name := range names {
-		g.Go(func() error {
-			return runContext(ctx, func() error {
+		names, _, err := o.conn.Children(o.root)
+		if err != nil {
+			return nil, ignore(err, zk.ErrNoNode)
+		}
+		var g errgroup.Group
+		g.SetLimit(readConcurrency)
+		for i, name := range names {
+			g.Go(func() error {
 				children, _, err := o.conn.Children(o.root + "/" + name)
-				mu.Lock()
-				defer mu.Unlock()
-				if len(children) > 0 {
-					held = append(held, name)
+				if len(children) == 0 {
+					names[i] = ""
 				}
 				return ignore(err, zk.ErrNoNode)
 			})
-		})
-	}
-	return held, g.Wait()
+		}
+		err = g.Wait()
+		return slices.DeleteFunc(names, func(name string) bool { return name == "" }), err
+	})
 }

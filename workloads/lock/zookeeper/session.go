@@ -98,10 +98,8 @@ func (s *connection) awaitConnected(ctx context.Context) error {
 	s.mu.Lock()
 	connected := s.connected
 	s.mu.Unlock()
-	select {
-	case <-connected:
+	if isClosed(connected) {
 		return nil
-	default:
 	}
 	select {
 	case <-connected:
@@ -166,14 +164,18 @@ func (s *connection) keepAlive(interval time.Duration) {
 	}
 }
 
-// await calls f, which accepts no context, and returns early if ctx ends.
+// await calls f once there is a connection.
 func await[T any](ctx context.Context, s *connection, f func() (T, error)) (value T, err error) {
 	if err := s.awaitConnected(ctx); err != nil {
 		return value, err
 	}
-	done := async(f)
+	return withContext(ctx, f)
+}
+
+// withContext waits for f or for ctx. If ctx is done first, f continues in the background.
+func withContext[T any](ctx context.Context, f func() (T, error)) (value T, err error) {
 	select {
-	case o := <-done:
+	case o := <-async(f):
 		return o.value, o.err
 	case <-ctx.Done():
 		return value, context.Cause(ctx)
@@ -193,4 +195,11 @@ func async[T any](f func() (T, error)) <-chan result[T] {
 		done <- result[T]{value, err}
 	}()
 	return done
+}
+
+func (s *connection) children(ctx context.Context, path string) ([]string, error) {
+	return await(ctx, s, func() ([]string, error) {
+		children, _, err := s.conn.Children(path)
+		return children, err
+	})
 }

@@ -2,8 +2,6 @@ package session_test
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -14,9 +12,9 @@ import (
 )
 
 func TestLock_ServerFaults(t *testing.T) {
-	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
-		t.Run("leader killed", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Kill, s.restart) })
-		t.Run("leader paused", func(t *testing.T) { testLeaderFailure(t, s, s.Faults.Pause, s.Faults.Resume) })
+	forEachService(t, env.Spec{MinSession: 2 * time.Second}, func(t *testing.T, s *fixture) {
+		t.Run("leader killed", func(t *testing.T) { testLeaderFailure(t, s, true, s.Faults.Kill, s.restart) })
+		t.Run("leader paused", func(t *testing.T) { testLeaderFailure(t, s, false, s.Faults.Pause, s.Faults.Resume) })
 		t.Run("quorum lost", func(t *testing.T) { testQuorumLoss(t, s) })
 	})
 }
@@ -28,64 +26,49 @@ func (s *fixture) restart(node string) error {
 	return err
 }
 
-// A lock and its queue survive a leader failure.
-func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) error) {
-	holder := s.open(t, longSession)
-	other := s.open(t, longSession)
-	lease := must(holder.TryLock(testContext(t), t.Name(), 0))(t)
-	waiting := lockAsync(testContext(t), other, t.Name())
-	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
-	var leader string
-	eventually(t, "there is a leader", func() bool { leader = s.leader(t); return leader != "" })
+// A lock and its queue survive a leader failure. That is not guaranteed for a client that
+// dials a paused leader, because its read and handshake timeouts can add up to the session
+// TTL; dialLeader is false in that case.
+func testLeaderFailure(t *testing.T, s *fixture, dialLeader bool, fail, repair func(node string) error) {
+	leader := s.awaitLeader(t)
+	var servers []string
+	for _, n := range s.Nodes {
+		if dialLeader || n.Name != leader {
+			servers = append(servers, n.Addr)
+		}
+	}
+	holder := s.openAt(t, servers, 2*longSession)
+	other := s.openAt(t, servers, 2*longSession)
+	lease := awaitLock(t, holder, t.Name())
+	waiting := lockAsync(t.Context(), other, t.Name())
+	s.awaitQueueLen(t, t.Name(), 2)
+	awaitLock(t, other, t.Name()+"/before") // lets the reply to the waiter's write arrive
+
 	if err := fail(leader); err != nil {
 		t.Fatal(err)
 	}
-	start, attempt := time.Now(), 0
-	eventually(t, "locks are granted again", func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		attempt++ // use a new key: a timed-out attempt is undone asynchronously
-		other, err := other.TryLock(ctx, fmt.Sprint(t.Name(), "/", attempt), 0)
-		if err == nil {
-			err = other.Unlock(ctx)
-		}
-		return err == nil
-	})
-	t.Logf("locks are granted again after %v", time.Since(start))
-	select {
-	case g := <-waiting:
-		if g.err == nil && lease.Alive().Err() == nil {
-			t.Error("the waiter got the lock, and the holder still has it")
-		}
-		t.Fatalf("Lock returned early with %v; holder's lease: %v", g.err, context.Cause(lease.Alive()))
-	default:
-	}
-	if err := lease.Alive().Err(); err != nil {
-		t.Errorf("the session was lost with the leader: %v", context.Cause(lease.Alive()))
-	}
-	// The holder may still be connected to the paused leader.
-	for {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		err := lease.Unlock(ctx)
-		cancel()
-		if err == nil || errors.Is(err, lock.ErrLost) { // an earlier attempt succeeded
-			break
-		}
-		if time.Since(start) > testTimeout {
+	defer func() {
+		if err := repair(leader); err != nil {
 			t.Fatal(err)
 		}
+		s.awaitLeader(t)
+		s.awaitQueueLen(t, t.Name(), 0)
+	}()
+	awaitLock(t, holder, t.Name()+"/holder")
+	awaitLock(t, other, t.Name()+"/other")
+	select {
+	case g := <-waiting:
+		t.Fatalf("Lock returned %v before the holder released the lock", g.err)
+	default:
+	}
+	if err := lease.Unlock(testContext(t)); err != nil {
+		t.Fatalf("Unlock after the election: %v", err)
 	}
 	if g := awaitGrant(t, waiting); g.err != nil {
-		t.Errorf("the waiter: %v", g.err)
+		t.Errorf("the waiter got %v, want the lock", g.err)
 	} else if err := g.lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	t.Logf("the lock was passed on after %v", time.Since(start))
-	if err := repair(leader); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "all agree on a leader", func() bool { return s.leader(t) != "" })
-	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
 }
 
 // Without a quorum, attempts fail promptly, holders expire by their local clock, and no
@@ -93,7 +76,7 @@ func testLeaderFailure(t *testing.T, s *fixture, fail, repair func(node string) 
 func testQuorumLoss(t *testing.T, s *fixture) {
 	client := s.open(t, shortSession)
 	locker := client
-	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
+	lease := awaitLock(t, locker, t.Name())
 	for _, node := range s.nodes()[:2] {
 		if err := s.Faults.Pause(node); err != nil {
 			t.Fatal(err)
@@ -135,11 +118,11 @@ func testQuorumLoss(t *testing.T, s *fixture) {
 			t.Fatal(err)
 		}
 	}
-	again := must(locker.Lock(testContext(t), t.Name(), 0))(t)
+	again := awaitLock(t, locker, t.Name())
 	if err := again.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()+"/another") == 0 })
+	s.awaitQueueLen(t, t.Name()+"/another", 0)
 }
 
 // silentServer accepts connections and never answers.

@@ -31,6 +31,8 @@ type Lifetime struct {
 func NewLifetime(since time.Time, ttl time.Duration) *Lifetime {
 	s := &Lifetime{ttl: ttl, renewedAt: since}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	s.mu.Lock() // the timer may fire before it is assigned
+	defer s.mu.Unlock()
 	s.timer = time.AfterFunc(time.Until(since.Add(ttl)), s.checkExpiry)
 	return s
 }

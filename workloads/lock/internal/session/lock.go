@@ -131,25 +131,17 @@ func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.C
 // returns. If ctx ends or the ResolveTimeout is over first, it returns earlier,
 // and the undoing continues in the background for as long as the session lives.
 func (c *Client) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	e, err := c.acquire(ctx, key, true)
-	if err != nil {
-		return nil, err
-	}
-	return c.granted(ctx, key, e)
+	return c.acquire(ctx, key, true)
 }
 
 // Lock waits in the lock's queue. If the service stops answering, we keep our
 // place for as long as the session lives.
 func (c *Client) Lock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	e, err := c.acquire(ctx, key, false)
-	if err != nil {
-		return nil, err
-	}
-	return c.granted(ctx, key, e)
+	return c.acquire(ctx, key, false)
 }
 
-// acquire returns an entry that holds the lock.
-func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (Entry, error) {
+// enqueue returns an entry that is first in its queue.
+func (c *Client) enqueue(ctx context.Context, key string, ifEmpty bool) (Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -165,7 +157,7 @@ func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (Entry, 
 	defer cancel()
 	first, err := e.Enqueue(reqCtx, ifEmpty)
 	switch {
-	case err == lock.ErrHeld:
+	case errors.Is(err, lock.ErrHeld):
 		return nil, err
 	case err != nil:
 		return nil, c.abandon(ctx, key, e, err, c.MayHaveWritten(err))
@@ -219,9 +211,13 @@ func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 	}
 }
 
-// granted returns the lease, unless the session has ended or the caller has
+// acquire returns the lease, unless the session has ended or the caller has
 // given up meanwhile.
-func (c *Client) granted(ctx context.Context, key string, e Entry) (lock.Lease, error) {
+func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (lock.Lease, error) {
+	e, err := c.enqueue(ctx, key, ifEmpty)
+	if err != nil {
+		return nil, err
+	}
 	if e.Expired() || ctx.Err() != nil {
 		return nil, c.abandon(ctx, key, e, context.Cause(ctx), true)
 	}

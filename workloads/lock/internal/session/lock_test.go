@@ -140,7 +140,7 @@ func (s *fixture) addWaiters(t *testing.T, lockers []lock.Queuer, key string, n 
 	var waiting []<-chan grant
 	for i := range n {
 		waiting = append(waiting, lockAsync(testContext(t), lockers[i%len(lockers)], key))
-		eventually(t, "the next waiter is queued", func() bool { return s.queueLen(t, key) == i+2 })
+		s.awaitQueueLen(t, key, i+2)
 	}
 	return waiting
 }
@@ -180,15 +180,15 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	ctx, leave := context.WithCancel(testContext(t))
 	leaver := lockAsync(ctx, two, t.Name())
-	eventually(t, "the first waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	s.awaitQueueLen(t, t.Name(), 2)
 	next := lockAsync(testContext(t), two, t.Name())
-	eventually(t, "the next waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 3 })
+	s.awaitQueueLen(t, t.Name(), 3)
 	leave()
 	g := awaitGrant(t, leaver)
 	if !errors.Is(g.err, lock.ErrHeld) || !errors.Is(g.err, context.Canceled) || lock.Kind(g.err) != "held" {
 		t.Errorf("the canceled waiter got %v, want ErrHeld and %v", g.err, context.Canceled)
 	}
-	eventually(t, "the entry is removed", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	s.awaitQueueLen(t, t.Name(), 2)
 	select {
 	case g := <-next:
 		t.Fatalf("the successor got %v while the lock was held", g)
@@ -202,12 +202,12 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 	} else if err := g.lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
-	retrying := lock.Retry(one, 50*time.Millisecond)
+	retrying := lock.Retry(one, time.Second)
 	lease = must(two.TryLock(testContext(t), t.Name(), 0))(t)
 	if _, err := retrying.TryLock(testContext(t), t.Name(), 0); !errors.Is(err, lock.ErrHeld) {
-		t.Errorf("after retrying for 50ms: %v, want ErrHeld", err)
+		t.Errorf("after retrying for 1s: %v, want ErrHeld", err)
 	}
-	eventually(t, "the entry is removed", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	s.awaitQueueLen(t, t.Name(), 1)
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
@@ -239,12 +239,12 @@ func testCanceledMidAttempt(t *testing.T, s *fixture) {
 			<-ctx.Done()
 			err = lease.Unlock(ctx) // with an expired context
 		}
-		if err != nil && ctx.Err() == nil && !errors.Is(err, lock.ErrHeld) {
+		if err != nil && !lock.Expired(ctx) && !errors.Is(err, lock.ErrHeld) {
 			t.Error(err)
 		}
 		cancel()
 	}
-	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, key) == 0 })
+	s.awaitQueueLen(t, key, 0)
 }
 
 func testMinter(t *testing.T, s *fixture) {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,10 +46,8 @@ func (m *manager) run(ctx context.Context) {
 			m.lost.Add(1)
 		}
 		for backoff := minReopenBackoff; !m.replace(ctx); backoff = min(2*backoff, maxReopenBackoff) {
-			select {
-			case <-ctx.Done():
+			if Sleep(ctx, backoff); ctx.Err() != nil {
 				return
-			case <-time.After(backoff):
 			}
 		}
 	}
@@ -103,9 +102,6 @@ func noSessionError(ctx context.Context, failure error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return context.Cause(ctx)
 	}
-	reason := "session expired and is not yet reestablished"
-	if failure == nil {
-		return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", reason, ctx.Err())}
-	}
-	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("%s: %w", reason, failure)}
+	err := fmt.Errorf("session expired and is not yet reestablished: %w", cmp.Or(failure, ctx.Err()))
+	return &lock.Error{Kind: lock.KindSessionLost, Err: err}
 }

@@ -30,8 +30,8 @@ func TestLock_NetworkFaults(t *testing.T) {
 // A partitioned holder expires locally before the lock is granted again, cannot release
 // the new holder's lock, and recovers with a new session.
 func testExpiryWhileHolding(t *testing.T, s *fixture) {
-	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
+	proxied := s.openProxied(t, shortSession)
 	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
 	held, done := lock.Hold(t.Context(), lease)
 	defer done()
@@ -52,7 +52,7 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
 		t.Errorf("unlock: %v, want ErrLost", err)
 	}
-	again := must(proxied.TryLock(testContext(t), t.Name()+"/another", 0))(t) // in a new session
+	again := awaitLock(t, proxied, t.Name()+"/another") // in a new session
 	if again.Alive().Err() != nil {
 		t.Error("the new session has ended")
 	}
@@ -71,13 +71,13 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 
 // A waiter whose session expires is not granted the lock.
 func testExpiryWhileWaiting(t *testing.T, s *fixture) {
-	proxied := s.openProxied(t, shortSession)
 	locker := s.open(t, longSession)
+	proxied := s.openProxied(t, shortSession)
 	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name())
-	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()) == 2 })
+	s.awaitQueueLen(t, t.Name(), 2)
 	heal := s.partition(t)
-	eventually(t, "its session has ended", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	s.awaitQueueLen(t, t.Name(), 1)
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 	if g.err == nil || lock.Kind(g.err) != "session-lost" || errors.Is(g.err, lock.ErrLost) {
 		t.Errorf("got %v (%s), want session-lost", g.err, lock.Kind(g.err))
 	}
-	again := must(proxied.Lock(testContext(t), t.Name(), 0))(t)
+	again := awaitLock(t, proxied, t.Name())
 	if err := again.Unlock(testContext(t)); err != nil {
 		t.Error(err)
 	}
@@ -102,7 +102,7 @@ func testShortPartition(t *testing.T, s *fixture) {
 	mine := must(proxied.TryLock(testContext(t), t.Name()+"/1", 0))(t)
 	other := must(locker.TryLock(testContext(t), t.Name()+"/2", 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name()+"/2")
-	eventually(t, "the waiter is queued", func() bool { return s.queueLen(t, t.Name()+"/2") == 2 })
+	s.awaitQueueLen(t, t.Name()+"/2", 2)
 	heal := s.partition(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
@@ -125,7 +125,7 @@ func testShortPartition(t *testing.T, s *fixture) {
 			t.Error(err)
 		}
 	}
-	eventually(t, "the timed-out attempt is undone", func() bool { return s.queueLen(t, t.Name()+"/3") == 0 })
+	s.awaitQueueLen(t, t.Name()+"/3", 0)
 }
 
 // A request that arrives after it was abandoned must not leave a lock.
@@ -146,7 +146,7 @@ func testDelayedRequests(t *testing.T, s *fixture) {
 	heal()
 	// Held requests are delivered before this one.
 	must(proxied.TryLock(testContext(t), t.Name()+"/after", 0))(t)
-	eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
+	s.awaitQueueLen(t, t.Name(), 0)
 	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
 	if err := lease.Unlock(testContext(t)); err != nil {
 		t.Error(err)
@@ -179,7 +179,7 @@ func testLostReplies(t *testing.T, s *fixture) {
 			}
 		}
 		l.Heal()
-		eventually(t, "the queue is empty", func() bool { return s.queueLen(t, t.Name()) == 0 })
+		s.awaitQueueLen(t, t.Name(), 0)
 	}
 	t.Logf("%d granted, %d lost", granted, lost)
 }

@@ -11,14 +11,16 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/etcd"
 )
 
 // The client stays connected, so its local expiry timer cannot detect the loss.
 func TestLock_RevokedByServer(t *testing.T) {
 	forEachService(t, env.Spec{}, func(t *testing.T, s *fixture) {
 		revoke := s.nodeDeleter
-		if s.node == "etcd" {
+		if s.service == etcd.Service {
 			revoke = s.leaseRevoker
 		}
 		t.Run("while waiting", func(t *testing.T) { testRevokedWhileWaiting(t, s, revoke(t)) })
@@ -65,7 +67,7 @@ func testRevokedWhileWaiting(t *testing.T, s *fixture, revoke func(t *testing.T,
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := s.addWaiters(t, []lock.Queuer{two}, t.Name(), 1)
 	revoke(t, t.Name(), 1)
-	eventually(t, "the waiter is removed", func() bool { return s.queueLen(t, t.Name()) == 1 })
+	s.awaitQueueLen(t, t.Name(), 1)
 	if lease.Alive().Err() != nil {
 		t.Errorf("the holder's lease ended with %v", context.Cause(lease.Alive()))
 	}
@@ -97,7 +99,7 @@ func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T,
 	if g.lease.Token() <= lease.Token() {
 		t.Errorf("token %d after %d", g.lease.Token(), lease.Token())
 	}
-	if s.node == "etcd" {
+	if s.service == etcd.Service {
 		held, done := lock.Hold(t.Context(), lease)
 		defer done()
 		select {
@@ -125,17 +127,17 @@ func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T,
 // session-lost.
 func (s *fixture) awaitRecovery(t *testing.T, locker lock.Locker, key string) {
 	t.Helper()
-	eventually(t, "the client locks again", func() bool {
+	envtest.Eventually(t, "the client locks again", func() error {
 		lease, err := locker.TryLock(testContext(t), key, 0)
 		if err != nil {
 			if kind := lock.Kind(err); kind != "session-lost" {
 				t.Fatalf("%v (%s), want session-lost", err, kind)
 			}
-			return false
+			return err
 		}
 		if err := lease.Unlock(testContext(t)); err != nil {
 			t.Error(err)
 		}
-		return true
+		return nil
 	})
 }

@@ -2,8 +2,8 @@ package session_test
 
 import (
 	"context"
+	"fmt"
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -39,16 +39,6 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// eventually waits for a state of the servers that nothing tells of.
-func eventually(t *testing.T, name string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", testTimeout, name)
-		}
-	}
-}
-
 type client interface {
 	lock.Client
 	lock.Queuer
@@ -64,15 +54,16 @@ type fixture struct {
 	queueLen func(t *testing.T, key string) int
 }
 
-// Session TTLs. shortSession is the minimum that the ensembles allow.
+// Session TTLs. shortSession is ZooKeeper's default minimum.
 const (
 	longSession  = 20 * time.Second
-	shortSession = time.Second
+	shortSession = 4 * time.Second
 )
 
 // forEachService runs test against a three-node ensemble of each service.
 func forEachService(t *testing.T, spec env.Spec, test func(t *testing.T, s *fixture)) {
-	spec.NoRedis, spec.Durability, spec.MinSession = true, env.Relaxed, shortSession
+	spec.NoRedis = true
+	spec.Durability = env.Relaxed
 	for name, start := range map[string]func(*testing.T, env.Spec) *fixture{"etcd": startEtcd,
 		"zookeeper": startZooKeeper} {
 		t.Run(name, func(t *testing.T) { test(t, start(t, spec)) })
@@ -96,6 +87,7 @@ func startEtcd(t *testing.T, spec env.Spec) *fixture {
 // startService starts a service, with three servers unless spec asks for fewer.
 func startService(t *testing.T, spec env.Spec, service *lock.Service) *fixture {
 	t.Helper()
+	envtest.Long(t)
 	if spec.Services == nil {
 		spec.Services = env.Services{service.Service: 3}
 	}
@@ -111,9 +103,16 @@ func (s *fixture) connect(ctx context.Context, servers []string, session time.Du
 	return c.(client), nil
 }
 
-// leader returns the leader according to all nodes not in without, or "" if they disagree.
-func (s *fixture) leader(t *testing.T, without ...string) string {
-	return envtest.Leader(t, s.Stack, s.service.Service, without...)
+// awaitLeader returns the leader once all nodes agree on it.
+func (s *fixture) awaitLeader(t *testing.T) (leader string) {
+	t.Helper()
+	envtest.Eventually(t, "leader election", func() error {
+		if leader = envtest.Leader(t, s.Stack, s.service.Service); leader == "" {
+			return env.ErrNoLeader
+		}
+		return nil
+	})
+	return leader
 }
 
 func rawEtcd(t *testing.T, endpoints []string, user, password string) *clientv3.Client {
@@ -168,10 +167,11 @@ func (s *fixture) open(t *testing.T, session time.Duration) client {
 
 func (s *fixture) openAt(t *testing.T, servers []string, session time.Duration) client {
 	t.Helper()
-	c, err := s.connect(t.Context(), servers, session)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var c client
+	envtest.Eventually(t, "opening a session", func() (err error) { // a cold JVM may be slow
+		c, err = s.connect(t.Context(), servers, session)
+		return err
+	})
 	t.Cleanup(func() { c.Close() }) // fails if the servers are down
 	return c
 }
@@ -190,7 +190,7 @@ func (s *fixture) openProxied(t *testing.T, session time.Duration) client {
 func (s *fixture) nodes() []string {
 	var names []string
 	for _, n := range s.Nodes {
-		if strings.HasPrefix(n.Name, s.node) {
+		if n.Service == s.service.Service {
 			names = append(names, n.Name)
 		}
 	}
@@ -247,4 +247,24 @@ func awaitGrant(t *testing.T, granted <-chan grant) grant {
 		t.Fatal("Lock does not return")
 		return grant{}
 	}
+}
+
+func (s *fixture) awaitQueueLen(t *testing.T, key string, want int) {
+	t.Helper()
+	envtest.Eventually(t, "queue of "+key, func() error {
+		if got := s.queueLen(t, key); got != want {
+			return fmt.Errorf("length = %d, want %d", got, want)
+		}
+		return nil
+	})
+}
+
+// awaitLock retries while the client or the ensemble is still recovering from a fault.
+func awaitLock(t *testing.T, c lock.Locker, key string) (lease lock.Lease) {
+	t.Helper()
+	envtest.Eventually(t, "locking "+key, func() (err error) {
+		lease, err = c.TryLock(t.Context(), key, 0)
+		return err
+	})
+	return lease
 }

@@ -54,12 +54,11 @@ func (s *undoer) add(item Entry) <-chan struct{} {
 func (s *undoer) run(ctx context.Context) {
 	defer close(s.done)
 	backoff := minUndoBackoff
-	for {
+	for ctx.Err() == nil {
 		entries := s.take()
 		if len(entries) == 0 {
 			select {
 			case <-ctx.Done():
-				return
 			case <-s.wake:
 			}
 			continue
@@ -82,11 +81,7 @@ func (s *undoer) run(ctx context.Context) {
 		if s.requeue(failed); len(failed) == 0 {
 			continue
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(backoff):
-		}
+		Sleep(ctx, backoff)
 		backoff = min(2*backoff, maxUndoBackoff)
 	}
 }

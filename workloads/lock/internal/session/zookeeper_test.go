@@ -42,8 +42,7 @@ func TestZooKeeper_RequestCount(t *testing.T) {
 	} {
 		// The counter includes our own srvr commands, which are subtracted, and keepalives, which
 		// are tolerated.
-		idle := s.received(t)
-		idle = s.received(t) - idle
+		idle := len(s.servers)
 		before := s.received(t)
 		if err := c.do(); err != nil {
 			t.Fatalf("%s: %v", c.name, err)
