@@ -54,7 +54,7 @@ func (s *runPlotter) cost(title string, metrics ...metric) chart.Page {
 			rows[i].Cells = append(rows[i].Cells, costDot(cost))
 		}
 	}
-	caption := text.JoinNonEmpty(" · ", text.Headline(s.record), text.Durability(s.record))
+	caption := text.JoinNonEmpty(" · ", text.Headline(s.record), text.Durability(s.record.Plan, s.record.Paths))
 	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{caption}, Notes: notes, Body: body}
 }
 

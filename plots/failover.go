@@ -2,7 +2,6 @@ package plots
 
 import (
 	"slices"
-	"strings"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
@@ -26,16 +25,6 @@ func (f failoverPlotter) page(title, caption string, body chart.Body) chart.Page
 		page.Warning = "INTERRUPTED: partial results"
 	}
 	return page
-}
-
-// label returns the scenario's name, with the settings that distinguish it from
-// others of the same name.
-func (f failoverPlotter) label(s results.Scenario) string {
-	label := f.record.Label(s)
-	if f.record.Plan.HoldNS == 0 { // the hold time is derived from the other settings
-		label, _, _ = strings.Cut(label, ", hold ")
-	}
-	return label
 }
 
 // paths returns the tested paths, grouped by kind.

@@ -32,13 +32,12 @@ type Figure struct {
 // Drawing is a figure as SVG, in memory, with its texts. Use it for documents that
 // contain figures.
 type Drawing struct {
-	Name       string   // same as Figure.Name
-	Title      string   // what it shows
-	Warning    string   // shown prominently; optional
-	Caption    []string // paragraphs: what was measured, and how to read it
-	Notes      []string // what is missing from the figure, and why
-	Standalone []byte   // SVG including the text above
-	Body       []byte   // SVG of the chart only, for embedding
+	Name    string   // same as Figure.Name
+	Title   string   // what it shows
+	Warning string   // shown prominently; optional
+	Caption []string // paragraphs: what was measured, and how to read it
+	Notes   []string // what is missing from the figure, and why
+	Body    []byte   // SVG of the chart only, for embedding
 }
 
 // Draw draws the figures of the run in dir and saves them in out, which it creates if
@@ -148,16 +147,12 @@ func save(figures []figure, out string) ([]Figure, error) {
 func drawings(figures []figure) ([]Drawing, error) {
 	all := make([]Drawing, len(figures))
 	for i, f := range figures {
-		whole, err := f.SVG()
-		if err != nil {
-			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
-		}
 		body, err := f.BodySVG()
 		if err != nil {
 			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
 		}
 		all[i] = Drawing{Name: f.name, Title: f.Title, Warning: f.Warning, Caption: f.Caption, Notes: f.Notes,
-			Standalone: whole, Body: body}
+			Body: body}
 	}
 	return all, nil
 }

@@ -46,7 +46,7 @@ func (f failoverPlotter) timeline() (all []chart.Page) {
 func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
-		Title: s.PathLabel(), Detail: f.label(s), MinHeight: 62,
+		Title: s.PathLabel(), Detail: f.record.Label(s), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
 	}
 	for _, m := range failoverSteps {

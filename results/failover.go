@@ -53,7 +53,7 @@ type FailoverPlan struct {
 	Untimed bool    `json:"untimed,omitempty"`  // no scenario was timed
 }
 
-// Scenario holds all trials of one scenario variant, path and configuration (see SameAs).
+// Scenario holds all trials of one scenario variant, path and configuration.
 // Aggregates exclude inconclusive trials.
 type Scenario struct {
 	Scenario string `json:"scenario"`

@@ -45,6 +45,3 @@ type Coverage struct {
 	// NotApplicable is why such a fault cannot happen to the path; "" if it can.
 	NotApplicable string `json:"not_applicable,omitempty"`
 }
-
-// Applies reports whether a fault of the class can happen to the path.
-func (c Coverage) Applies() bool { return c.NotApplicable == "" }

@@ -2,6 +2,7 @@ package results
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -122,9 +123,6 @@ func (p Path) Measures(span SpanName) bool {
 // It is false for the controls.
 func (p Path) Lockless() bool { return lockless[p.Path] }
 
-// Replicated reports whether the path waits for replicas.
-func (p Path) Replicated() bool { return p.ReplicaRoundTrips() > 0 }
-
 // ReplicaRoundTrips returns how often one job waits for a replica.
 func (p Path) ReplicaRoundTrips() int { return replicaRoundTrips[p.Path] }
 
@@ -138,12 +136,7 @@ func (p Path) FileName() string { return safeName(p.Name()) + LogExtension }
 // Name returns the path's name with its options, without the network.
 func (p Path) Name() string {
 	parts := []string{p.Path}
-	keys := make([]string, 0, len(p.Options))
-	for k := range p.Options {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	for _, k := range keys {
+	for _, k := range slices.Sorted(maps.Keys(p.Options)) {
 		parts = append(parts, k+"="+p.Options[k])
 	}
 	return strings.Join(parts, ":")

@@ -44,27 +44,11 @@ func MinSamples(p Percentile) int64 {
 	return int64(math.Ceil(math.Log(TailProbability) / math.Log(p.Quantile())))
 }
 
-// field returns the span's field for the percentile.
-func (s *Span) field(p Percentile) **int64 {
-	return map[Percentile]**int64{P50: &s.P50NS, P90: &s.P90NS, P99: &s.P99NS, P999: &s.P999NS}[p]
-}
-
 // At returns percentile p of the span in nanoseconds. ok is false if the record
 // does not have it.
 func (s Span) At(p Percentile) (ns int64, ok bool) {
-	if value := s.field(p); value != nil && *value != nil {
-		return **value, true
+	if value := map[Percentile]*int64{P50: s.P50NS, P90: s.P90NS, P99: s.P99NS, P999: s.P999NS}[p]; value != nil {
+		return *value, true
 	}
 	return 0, false
-}
-
-// Highest returns the highest percentile that the span has, and its value in
-// nanoseconds. ok is false if it has none.
-func (s Span) Highest() (p Percentile, ns int64, ok bool) {
-	for i := len(Percentiles) - 1; i >= 0; i-- {
-		if ns, ok := s.At(Percentiles[i]); ok {
-			return Percentiles[i], ns, true
-		}
-	}
-	return "", 0, false
 }

@@ -2,7 +2,6 @@ package results
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +38,9 @@ func (s Scenario) Label() string {
 func (f *Failover) Label(s Scenario) string {
 	parts := []string{s.Label()}
 	for i, setting := range s.settings() {
+		if setting.followsHold && len(f.Plan.HoldsNS) == 0 {
+			continue // derived from the other settings
+		}
 		if slices.ContainsFunc(f.Scenarios, func(other Scenario) bool {
 			return other.Label() == s.Label() && other.Service == s.Service && other.settings()[i] != setting
 		}) {
@@ -52,26 +54,22 @@ func (f *Failover) Label(s Scenario) string {
 type setting struct {
 	name, value string
 	set         bool // not 0
+	followsHold bool
 }
 
 // settings returns the scenario's parameters in a fixed order.
 func (s Scenario) settings() []setting {
-	duration := func(name string, ns int64) setting { return setting{name, time.Duration(ns).String(), ns != 0} }
-	return []setting{
-		{"replicas", fmt.Sprint(s.Replicas), s.Replicas != 0},
-		duration("down-after", s.DownAfterNS),
-		duration("replica RTT", s.ReplicaRTTNS),
-		{"rate", fmt.Sprintf("%.6g/s", s.RatePerS), s.RatePerS != 0},
-		duration("hold", s.HoldNS),
-		duration("second after", s.SecondClientDelayNS),
+	duration := func(name string, ns int64, followsHold bool) setting {
+		return setting{name, time.Duration(ns).String(), ns != 0, followsHold}
 	}
-}
-
-// SameAs reports whether both have the same scenario, variant, path and settings.
-// Their trials then belong in one entry.
-func (s Scenario) SameAs(other Scenario) bool {
-	return s.Label() == other.Label() && s.Path == other.Path && maps.Equal(s.Options, other.Options) &&
-		slices.Equal(s.settings(), other.settings())
+	return []setting{
+		{name: "replicas", value: fmt.Sprint(s.Replicas), set: s.Replicas != 0},
+		duration("down-after", s.DownAfterNS, false),
+		duration("replica RTT", s.ReplicaRTTNS, false),
+		{name: "rate", value: fmt.Sprintf("%.6g/s", s.RatePerS), set: s.RatePerS != 0},
+		duration("hold", s.HoldNS, true),
+		duration("second after", s.SecondClientDelayNS, true),
+	}
 }
 
 // HistoryDir is the directory of the histories, inside the directory of the record.

@@ -33,7 +33,7 @@ func ParseSLO(text string) (SLO, error) {
 			s.Span = SpanJob
 		}
 		if !slices.Contains(sloSpans, s.Span) {
-			return s, fmt.Errorf("SLO %q: unknown span %q, want one of %s", text, span, list(sloSpans))
+			return s, fmt.Errorf("SLO %q: unknown span %q, want one of %v", text, span, sloSpans)
 		}
 	}
 	var err error
@@ -49,14 +49,6 @@ func ParseSLO(text string) (SLO, error) {
 	}
 	s.LimitNS = int64(d)
 	return s, nil
-}
-
-func list[T ~string](all []T) string {
-	texts := make([]string, len(all))
-	for i, one := range all {
-		texts[i] = string(one)
-	}
-	return strings.Join(texts, ", ")
 }
 
 // String returns the SLO in the form that ParseSLO reads.

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-
-	"lockcost/results/units"
 )
 
 func TestParseSLO(t *testing.T) {
@@ -48,11 +46,17 @@ func TestParseSLO(t *testing.T) {
 	}
 }
 
-func TestRate(t *testing.T) {
-	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000",
-		1e6: "1,000,000"} {
-		if got := units.Rate(rate); got != want {
-			t.Errorf("%v: %s, want %s", rate, got, want)
-		}
+func FuzzParseSLO(f *testing.F) {
+	for _, seed := range []string{"p99=5ms", " job:P99.9=1m0.5s", "release:p50=1µs", ":="} {
+		f.Add(seed)
 	}
+	f.Fuzz(func(t *testing.T, text string) {
+		want, err := ParseSLO(text)
+		if err != nil {
+			return
+		}
+		if got, err := ParseSLO(want.String()); err != nil || got != want || got.LimitNS <= 0 {
+			t.Errorf("ParseSLO(%q) = %v, %v; want %v with a positive limit", want, got, err, want)
+		}
+	})
 }

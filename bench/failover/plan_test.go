@@ -203,7 +203,7 @@ func TestCoverage_EveryPathAndClass(t *testing.T) {
 	for _, path := range workloads.Catalog() {
 		classes := coverage(path)
 		for _, class := range results.FaultClasses {
-			if c := classes[class]; c.Applies() != (len(c.Scenarios) > 0) {
+			if c := classes[class]; (c.NotApplicable == "") != (len(c.Scenarios) > 0) {
 				t.Errorf("%s, %s: coverage = %+v, want either scenarios or a reason", path.Name, class, c)
 			}
 		}

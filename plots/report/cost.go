@@ -43,7 +43,7 @@ type Interval struct {
 func costsOf(s Source) RunCosts {
 	run := RunCosts{
 		Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
-		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), ledgerCommits(s.run.Paths)),
+		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), text.Durability(s.run.Plan, s.run.Paths)),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
 		if c.Effect != s.run.Plan.Effect {
@@ -87,15 +87,6 @@ func costOf(p, baseline *results.Path, span results.SpanName) Cost {
 // charged once, and only read after that.
 func doesWholeJob(plan results.Plan) bool {
 	return plan.Effect == results.EffectCharge && plan.Orders == 0
-}
-
-func ledgerCommits(paths []results.Path) string {
-	for _, p := range paths {
-		if p.Durability != nil && p.Durability.Ledger != "" {
-			return "ledger commits " + p.Durability.Ledger
-		}
-	}
-	return ""
 }
 
 func (r RunCosts) span() results.SpanName {

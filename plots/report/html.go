@@ -3,7 +3,7 @@ package report
 import (
 	"bytes"
 	"cmp"
-	"embed"
+	_ "embed"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -16,8 +16,14 @@ import (
 	"lockcost/results/text"
 )
 
-//go:embed page.html.tmpl page.css page.js
-var files embed.FS
+var (
+	//go:embed page.html.tmpl
+	pageTemplate string
+	//go:embed page.css
+	pageStyle string
+	//go:embed page.js
+	pageScript string
+)
 
 // gallery holds the figures of one source.
 type gallery struct {
@@ -44,7 +50,7 @@ type view struct {
 // WriteHTML writes the page.
 func (r *Report) WriteHTML(w io.Writer) error {
 	funcs := template.FuncMap{"marked": marked, "shade": shade}
-	page, err := template.New("page.html.tmpl").Funcs(funcs).ParseFS(files, "page.html.tmpl")
+	page, err := template.New("page").Funcs(funcs).Parse(pageTemplate)
 	if err != nil {
 		return err
 	}
@@ -61,19 +67,11 @@ func (r *Report) WriteHTML(w io.Writer) error {
 }
 
 func (r *Report) view() (*view, error) {
-	style, err := files.ReadFile("page.css")
-	if err != nil {
-		return nil, err
-	}
-	script, err := files.ReadFile("page.js")
-	if err != nil {
-		return nil, err
-	}
 	v := &view{
 		Report: r, Cases: r.Advice.sections(), Matrix: r.matrixTables(), Findings: r.findings(),
 		Sizing: r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
 		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),
-		Style: template.CSS(style), Script: template.JS(script),
+		Style: template.CSS(pageStyle), Script: template.JS(pageScript),
 	}
 	summary, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -107,8 +105,10 @@ func marked(cell string) template.HTML {
 func shade(cell string) string {
 	plain, _ := text.StripMarkup(cell)
 	for _, a := range analysis.Anomalies {
-		if name, _ := text.SafetyCell(analysis.SafetyCell{Worst: a, Tested: true}); strings.HasPrefix(plain, name) {
-			return cmp.Or(string(a), "no_anomaly")
+		for _, tested := range []bool{true, a == analysis.NoAnomaly} { // "not tested" stays unshaded
+			if name, _ := text.SafetyCell(analysis.SafetyCell{Worst: a, Tested: tested}); plain == name {
+				return cmp.Or(string(a), "no_anomaly")
+			}
 		}
 	}
 	return ""

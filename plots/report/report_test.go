@@ -165,14 +165,10 @@ func TestSave_EscapesMarkupAndHidesPasswords(t *testing.T) {
 }
 
 func TestWriteHTML_ColorsDefined(t *testing.T) {
-	style, err := files.ReadFile("page.css")
-	if err != nil {
-		t.Fatal(err)
-	}
 	used := regexp.MustCompile(`var\((--[a-z]+-[0-9a-f]{6})\)`).FindAllStringSubmatch(pageOf(t,
 		Make(reference(t), Options{})), -1)
 	for _, name := range used {
-		if !bytes.Contains(style, []byte(name[1]+": ")) {
+		if !strings.Contains(pageStyle, name[1]+": ") {
 			t.Fatalf("page.css has no %s", name[1])
 		}
 	}

@@ -66,7 +66,8 @@ func (r *Report) capacityTables() (tables []text.Section) {
 			continue
 		}
 		env := s.capacity.Environment
-		setup := text.JoinNonEmpty(" · ", servers(env), units.Count(env.CPUs, "CPU"), ledgerCommits(s.paths()))
+		setup := text.JoinNonEmpty(" · ", servers(env), units.Count(env.CPUs, "CPU"),
+			text.Durability(s.capacity.Plan, s.paths()))
 		for _, t := range text.LimitTables(s.capacity) {
 			t.Lead = []string{s.Dir + ": " + setup}
 			tables = append(tables, t)

@@ -10,14 +10,6 @@ type bounds struct {
 
 func (w bounds) middle() float64 { return (w.low + w.high) / 2 }
 
-// exact marks values as known exactly: low and high are the same.
-func exact(values []float64, lowerBound bool) (all []bounds) {
-	for _, v := range values {
-		all = append(all, bounds{v, v, lowerBound})
-	}
-	return all
-}
-
 // valueOf returns the bounds of a run's percentile, which differ after a driver stall.
 // ok is false if there are too few samples.
 func valueOf(r results.Run, name results.SpanName, p results.Percentile) (value bounds, ok bool) {
@@ -42,30 +34,16 @@ func fellBehind(r results.Run, name results.SpanName) bool {
 	return job || r.Expired > 0 || float64(r.Driver.Queued) > (1-minAchievedRatio)*float64(r.Offered)
 }
 
-// valuesOf returns the percentile's value in each run that has it.
-func valuesOf(runs []results.Run, span results.SpanName, p results.Percentile) []bounds {
-	var values []bounds
+// typical returns the median of the runs' own percentiles, or 0 if no run has one.
+func typical(runs []results.Run, span results.SpanName, p results.Percentile) int64 {
+	var values []float64
 	for _, run := range runs {
 		if value, ok := valueOf(run, span, p); ok {
-			values = append(values, value)
+			values = append(values, value.middle())
 		}
 	}
-	return values
-}
-
-// boundedMedian returns the median of values that are known within bounds. The
-// interval goes from the low end for the low bounds to the high end for the high
-// bounds. lowerBound is true if at least half of the values are lower bounds.
-func boundedMedian(values []bounds) (m median, lowerBound bool) {
-	var low, middle, high []float64
-	censored := 0
-	for _, v := range values {
-		low, middle, high = append(low, v.low), append(middle, v.middle()), append(high, v.high)
-		if v.lowerBound {
-			censored++
-		}
+	if len(values) == 0 {
+		return 0
 	}
-	m = medianOf(middle)
-	m.low, m.high = medianOf(low).low, medianOf(high).high
-	return m, 2*censored >= len(values)
+	return round(Median(values))
 }

@@ -79,7 +79,8 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 			}
 		}
 		if len(values) > 0 {
-			l, upper := medianInterval(exact(values, false)), medianOf(longest)
+			l := medianInterval(values)
+			upper := medianOf(longest)
 			l.LowerBound = math.IsInf(upper.center, 1) || upper.bounded && math.IsInf(upper.high, 1)
 			s.Times[timing] = l
 		}

@@ -164,11 +164,6 @@ func TestFailover_Label(t *testing.T) {
 		if got := f.Label(s); got != want[i] {
 			t.Errorf("label %q, want %q", got, want[i])
 		}
-		for j, other := range f.Scenarios {
-			if s.SameAs(other) != (i == j) {
-				t.Errorf("entries %d and %d: SameAs = %v", i, j, s.SameAs(other))
-			}
-		}
 	}
 	if got := f.Scenarios[3].PathLabel(); got != "setnx:a=1" {
 		t.Errorf("PathLabel = %q, want setnx:a=1", got)

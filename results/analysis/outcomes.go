@@ -65,7 +65,7 @@ func (o Outcomes) Ratio(n int64) float64 { return float64(n) / float64(max(o.Off
 func (o Outcomes) Kinds() string {
 	var kinds []string
 	for _, kind := range slices.Sorted(maps.Keys(o.ByKind)) {
-		kinds = append(kinds, units.Rate(float64(o.ByKind[kind]))+" "+kind)
+		kinds = append(kinds, units.Int(o.ByKind[kind])+" "+kind)
 	}
 	return strings.Join(kinds, ", ")
 }

@@ -46,15 +46,11 @@ func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]resul
 			if !ok {
 				continue
 			}
-			l := results.Latency{
+			latencies[p] = results.Latency{
 				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())),
-				Samples: observed.Count(), LowerBound: censored(runs, span, ns),
+				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: typical(runs, span, p),
 			}
-			if values := valuesOf(runs, span, p); len(values) > 0 {
-				typical, _ := boundedMedian(values)
-				l.TypicalNS = round(typical.center)
-			}
-			latencies[p] = l
+
 		}
 		if len(latencies) > 0 {
 			summary[span] = latencies
@@ -161,9 +157,9 @@ func Cheapest(c results.Comparison) []*results.Path {
 }
 
 // medianInterval returns the median over runs with its confidence interval.
-func medianInterval(values []bounds) results.Median {
-	m, lowerBound := boundedMedian(values)
-	l := results.Median{N: len(values), MedianNS: round(m.center), Confidence: m.confidence, LowerBound: lowerBound}
+func medianInterval(values []float64) results.Median {
+	m := medianOf(values)
+	l := results.Median{N: len(values), MedianNS: round(m.center), Confidence: m.confidence}
 	if len(values) > 1 {
 		l.LowNS, l.HighNS = new(round(m.low)), new(round(m.high))
 	}

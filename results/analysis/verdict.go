@@ -79,7 +79,7 @@ func (c *classifier) latencySpan() (results.SpanName, results.Span, bool) {
 			continue
 		}
 		span := c.run.Spans[name]
-		if _, _, ok := span.Highest(); ok {
+		if span.P50NS != nil {
 			return name, span, true
 		}
 	}

@@ -32,7 +32,7 @@ func Replace(path string, write func(io.Writer) error) error {
 		err = os.Rename(temp.Name(), path)
 	}
 	if err != nil {
-		os.Remove(temp.Name())
+		_ = os.Remove(temp.Name())
 		return WrapError("write", path, err)
 	}
 	return WrapError("write", path, syncDir(filepath.Dir(path)))
@@ -59,7 +59,7 @@ func CreateExclusive(path string) error {
 	}
 	_, err = file.Write(make([]byte, probeBytes))
 	if err = cmp.Or(err, file.Truncate(0), file.Close()); err != nil {
-		os.Remove(path)
+		_ = os.Remove(path)
 	}
 	return WrapError("write to", path, err)
 }

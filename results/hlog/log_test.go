@@ -20,7 +20,7 @@ import (
 var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 
 // writeSecond appends one second and advances l.End.
-func writeSecond(t *testing.T, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
+func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
 	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
 	end, err := l.Write(Second{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
@@ -31,7 +31,7 @@ func writeSecond(t *testing.T, l *RunLog, start time.Duration, samples map[resul
 }
 
 // writeTestLog writes two runs of two seconds each, the second with a replica RTT.
-func writeTestLog(t *testing.T) string {
+func writeTestLog(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {

@@ -129,12 +129,14 @@ func (l *RunLog) Open() error {
 	n, errHead := file.ReadAt(head, 0)
 	m, errTail := file.ReadAt(tail, from)
 	for _, err := range []error{err, errHead, errTail} {
-		if err != nil && err != io.EOF {
+		if err != nil && !errors.Is(err, io.EOF) {
 			return disk.WrapError("read the interval log", l.path(), err)
 		}
 	}
 	if _, base, found := bytes.Cut(head[:n], []byte(logBase)); found {
-		fmt.Sscanf(string(base), "%d.", &l.Base)
+		if _, err := fmt.Sscanf(string(base), "%d.", &l.Base); err != nil {
+			return fmt.Errorf("%s has a corrupt BaseTime: %w", l.path(), err)
+		}
 		l.End = from + int64(bytes.LastIndexByte(tail[:m], '\n')) + 1
 	}
 	return nil

@@ -24,7 +24,7 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 	defer func() {
 		for _, p := range first.Paths {
 			if err != nil {
-				os.Remove(dst.Path(p.FileName()))
+				_ = os.Remove(dst.Path(p.FileName()))
 			}
 		}
 	}()

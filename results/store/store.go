@@ -190,8 +190,8 @@ func (f *Dir[R]) Discard() error {
 	for name := range f.kind.views {
 		err = errors.Join(err, disk.Remove(f.Path(name)))
 	}
-	os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
-	os.Remove(f.dir)
+	_ = os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
+	_ = os.Remove(f.dir)
 	return err
 }
 
@@ -214,6 +214,11 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 	if err != nil {
 		return nil, disk.WrapError("read", path, err)
 	}
+	return k.decode(dir, content)
+}
+
+func (k Kind[R]) decode(dir string, content []byte) (_ *R, err error) {
+	path := filepath.Join(dir, k.file)
 	if len(content) == 0 {
 		return nil, fmt.Errorf("%s is empty: lockcost is still starting or was killed before it measured anything", path)
 	}
@@ -240,7 +245,7 @@ func checkSchema(content []byte, schema string) error {
 	}
 	var got, want int
 	kind := schema[:strings.LastIndex(schema, "v")+1]
-	fmt.Sscanf(schema, kind+"%d", &want)
+	_, _ = fmt.Sscanf(schema, kind+"%d", &want)
 	switch n, _ := fmt.Sscanf(head.Schema, kind+"%d", &got); {
 	case head.Schema == schema:
 		return nil

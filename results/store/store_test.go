@@ -73,7 +73,7 @@ func createFunc[R any](kind Kind[R]) func(string) error {
 	return func(dir string) error { _, err := kind.Create(dir); return err }
 }
 
-func mustMarshal(t *testing.T, record any) string {
+func mustMarshal(t testing.TB, record any) string {
 	t.Helper()
 	content, err := json.Marshal(record)
 	if err != nil {

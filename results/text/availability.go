@@ -72,15 +72,34 @@ func optionalCount(n *float64) string {
 	return MeanCount(*n)
 }
 
-// Blockages explains why orders stayed unpaid, and what ends that.
-func Blockages(all []analysis.Blockage) Section {
-	const maxNames = 6
-	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
-	for _, b := range all {
-		paths := List(b.Paths, "and")
-		if len(b.Paths) > maxNames {
-			paths = units.Count(len(b.Paths), "path")
+const blockagesTitle = "Orders still unpaid after the fault has healed and clients have retried"
+
+// briefBlockages lists each cause once, from the core scenarios if they show it.
+func briefBlockages(all []analysis.Blockage, totalPaths int) Section {
+	t := Section{Title: blockagesTitle}
+	for _, b := range slices.CompactFunc(all, func(a, b analysis.Blockage) bool { return a.Cause == b.Cause }) {
+		paths := pathNames(b.Paths)
+		if totalPaths > 1 && len(b.Paths) == totalPaths {
+			paths = "all paths"
 		}
+		t.Notes = append(t.Notes, paths+": "+BlockageCause(b)+".")
+	}
+	return t
+}
+
+// pathNames lists a few paths, and counts many.
+func pathNames(paths []string) string {
+	if len(paths) > 6 {
+		return units.Count(len(paths), "path")
+	}
+	return List(paths, "and")
+}
+
+// Blockages explains why orders stayed unpaid, with the worst trial for each cause.
+func Blockages(all []analysis.Blockage) Section {
+	t := Section{Title: blockagesTitle}
+	for _, b := range all {
+		paths := pathNames(b.Paths)
 		if !b.Core {
 			paths += ", only outside the core scenarios"
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"lockcost/results"
 	"lockcost/results/units"
 )
@@ -32,19 +34,6 @@ func Verdict(p results.Path) string {
 		return string(results.Valid)
 	}
 	return fmt.Sprintf("%s of %d", strings.Join(parts, ", "), len(p.Runs))
-}
-
-// Median formats a median with its interval: 138 µs [128, 178]. A lower bound starts with
-// ≥.
-func Median(l results.Median) string {
-	cell := units.Duration(l.MedianNS)
-	if l.LowNS != nil && l.HighNS != nil {
-		cell = units.Interval(l.MedianNS, *l.LowNS, *l.HighNS)
-	}
-	if l.LowerBound {
-		return "≥ " + cell
-	}
-	return cell
 }
 
 // Cost formats a difference from the baseline with its 95 % confidence interval, such
@@ -135,9 +124,4 @@ func JoinNonEmpty(sep string, texts ...string) string {
 }
 
 // List formats names as "a, b or c".
-func List(names []string, conjunction string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " " + conjunction + " " + names[len(names)-1]
-}
+func List(names []string, conjunction string) string { return english.WordSeries(names, conjunction) }

@@ -26,17 +26,14 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		}
 	}
 	matrix := analysis.SafetyMatrix(f)
-	sections := []Section{header, CompactSafety(matrix), duplicates(matrix)}
-	sections = append(sections, CrashTables(analysis.Crashes(f))...)
-	blockages := analysis.Blockages(f)
-	if !details { // each cause once, from the core scenarios if they show it
-		blockages = slices.CompactFunc(blockages, func(a, b analysis.Blockage) bool { return a.Cause == b.Cause })
+	safety := CompactSafety(matrix)
+	safety.Notes = append(safety.Notes, duplicates(matrix)...)
+	sections := append([]Section{header, safety}, CrashTables(analysis.Crashes(f))...)
+	if !details {
+		return Write(w, append(sections, briefBlockages(analysis.Blockages(f), len(matrix))))
 	}
-	sections = append(sections, Blockages(blockages))
-	if details {
-		sections = append(sections, scenarios(f)...)
-	}
-	return Write(w, sections)
+	sections = append(sections, Blockages(analysis.Blockages(f)))
+	return Write(w, append(sections, scenarios(f)...))
 }
 
 // FailoverHeadline names the trials and the servers. It does not quote the record's
@@ -57,19 +54,25 @@ func FailoverHeadline(f *results.Failover) string {
 		strings.Join(results.Versions(f.Environment.Servers), ", "), replicas)
 }
 
-// duplicates sets the duplicates inside the ledger beside those outside it.
-func duplicates(matrix []analysis.Safety) Section {
-	t := Section{
-		Title: "Orders affected in all trials (the faults are scripted: do not rank paths by these counts)",
-		Rows:  [][]string{{"path", "trials", "duplicate charge", "duplicate provider call"}},
-	}
+// duplicates counts the affected orders of each path, inside and outside the ledger.
+func duplicates(matrix []analysis.Safety) []string {
+	var charges, calls []string
+	var total int64
 	for _, s := range matrix {
 		if s.Trials > 0 {
-			charges, calls := units.Rate(float64(s.DuplicateCharges)), units.Rate(float64(s.DuplicateCalls))
-			t.Rows = append(t.Rows, []string{s.Path, fmt.Sprint(s.Trials), charges, calls})
+			charges = append(charges, s.Path+" "+units.Int(s.DuplicateCharges))
+			calls = append(calls, s.Path+" "+units.Int(s.DuplicateCalls))
+			total += s.DuplicateCharges + s.DuplicateCalls
 		}
 	}
-	return t
+	if total == 0 {
+		return nil
+	}
+	return []string{
+		"Orders with a duplicate charge: " + strings.Join(charges, "; ") + ".",
+		"With a duplicate provider call: " + strings.Join(calls, "; ") +
+			". The faults are scripted: do not rank paths by these counts.",
+	}
 }
 
 // scenarios has a section for each scenario, and one for the replication windows.
@@ -136,9 +139,17 @@ func eventCounts(s results.Scenario) (texts []string) {
 
 func timings(s results.Scenario) (texts []string) {
 	for _, timing := range results.Timings {
-		if level, ok := s.Times[timing]; ok && timing != results.FirstGrantA && timing != results.FirstGrantB {
-			median := results.Median{MedianNS: level.MedianNS, LowerBound: level.LowerBound}
-			texts = append(texts, timing.Title()+" "+Median(median))
+		if median, ok := s.Times[timing]; ok && timing != results.FirstGrantA && timing != results.FirstGrantB {
+			value := units.Duration(median.MedianNS)
+			if median.LowerBound {
+				value = "≥ " + value
+			}
+			texts = append(texts, timing.Title()+" "+value)
+		}
+	}
+	for _, phase := range results.Phases {
+		if ns, ok := s.Phases[phase].At(results.P99); ok && s.Timed {
+			texts = append(texts, fmt.Sprintf("acquire P99 %s %s", phase, units.Duration(ns)))
 		}
 	}
 	return texts

@@ -39,7 +39,7 @@ func TestOutage_SlowTrial(t *testing.T) {
 	}
 }
 
-func TestWriteFailover_Summary(t *testing.T) {
+func TestWriteFailover_Golden(t *testing.T) {
 	f := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 17, results.DuplicateCall: 20})
 	f.Scenarios[0].Runs[0].Inconclusive = "too late"
 	stuck := resultstest.Crash(100*time.Millisecond, 50, 49)
@@ -49,22 +49,20 @@ func TestWriteFailover_Summary(t *testing.T) {
 	f.Scenarios = append(f.Scenarios, resultstest.Crash(5*time.Millisecond, 3, 2), stuck)
 	analysis.SummarizeFailover(f)
 
+	for name, details := range map[string]bool{"failover.txt": false, "failover-details.txt": true} {
+		var out strings.Builder
+		if err := WriteFailover(&out, f, details); err != nil {
+			t.Fatal(err)
+		}
+		checkGolden(t, name, out.String())
+	}
+}
+
+func TestWriteFailover_FitsScreen(t *testing.T) {
 	var out strings.Builder
+	f := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
 	if err := WriteFailover(&out, f, false); err != nil {
 		t.Fatal(err)
 	}
-	got := strings.Join(strings.Fields(out.String()), " ")
-	for _, want := range []string{
-		"setnx: no conclusive trial of crash.",
-		"setnx untested none none none none none none CHARGE",
-		"setnx 8 17 20",
-		"(1 replica, down-after 500ms, TTL 30s)",
-		"setnx 500 5ms 1 2.00 s 3 2",
-		"setnx-wait 500 100ms 1 until an operator acts 50 49",
-		"until an operator restores one. Worst trial: 700 orders (crash-steady, 500 jobs/s, hold 100ms)",
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("summary lacks %q:\n%s", want, out.String())
-		}
-	}
+	checkFitsScreen(t, out.String())
 }

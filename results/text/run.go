@@ -39,7 +39,7 @@ func runHeader(r *results.Record) Section {
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "Sharded: "+drivers)
 	}
-	lead = append(lead, describeServers(r.Environment, Durability(r)))
+	lead = append(lead, describeServers(r.Environment, Durability(r.Plan, r.Paths)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
@@ -73,12 +73,12 @@ func describeServers(e results.Environment, durability string) string {
 }
 
 // Durability describes the servers' fsync settings, or returns "" if they are unknown.
-func Durability(r *results.Record) string {
+func Durability(plan results.Plan, paths []results.Path) string {
 	var parts []string
-	if level := r.Plan.Durability; level != "" {
+	if level := plan.Durability; level != "" {
 		parts = append(parts, "durability "+level)
 	}
-	if commits := ledgerCommits(r.Paths); commits != "" {
+	if commits := ledgerCommits(paths); commits != "" {
 		parts = append(parts, "ledger commits "+commits)
 	}
 	return strings.Join(parts, ", ")
@@ -115,7 +115,7 @@ func outcomes(c results.Comparison) Section {
 		o := analysis.CountOutcomes(p)
 		row := []string{p.Name(), Verdict(*p)}
 		for _, n := range []int64{o.Offered, o.Granted, o.Held, o.Errors, o.Excluded} {
-			row = append(row, units.Rate(float64(n)))
+			row = append(row, units.Int(n))
 		}
 		rows = append(rows, append(row, Latency(p.Summary[results.SpanRefused][results.P50])))
 	}

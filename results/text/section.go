@@ -139,7 +139,7 @@ func Columns(rows [][]string) []string {
 		}
 		fmt.Fprintln(table, "  "+strings.Join(texts, "\t"))
 	}
-	table.Flush()
+	_ = table.Flush() // a strings.Builder cannot fail
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	for i, line := range lines {
 		lines[i] = strings.TrimRight(line, " ")

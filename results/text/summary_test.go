@@ -84,11 +84,7 @@ func TestSummary_Golden(t *testing.T) {
 			if err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r), WriteCSV(&table, r)); err != nil {
 				t.Fatal(err)
 			}
-			for i, line := range strings.Split(strings.TrimSpace(summary.String()), "\n") {
-				if i >= 30 || utf8.RuneCountInString(line) > 100 {
-					t.Errorf("line %d is off the screen: %q", i+1, line)
-				}
-			}
+			checkFitsScreen(t, summary.String())
 			checkGolden(t, name+".txt", summary.String())
 			if name == "lower-rate" {
 				checkGolden(t, name+".csv", table.String())
@@ -125,6 +121,15 @@ func TestCSVRow_Bound(t *testing.T) {
 		}}
 		if row := csvRow(p, results.SpanJob, results.P99); row[len(row)-1] != want {
 			t.Errorf("%+v: got row %q, want bound %q", latency, row, want)
+		}
+	}
+}
+
+func checkFitsScreen(t *testing.T, text string) {
+	t.Helper()
+	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
+		if i >= 30 || utf8.RuneCountInString(line) > 100 {
+			t.Fatalf("line %d is outside 30 lines of 100 columns:\n%s", i+1, text)
 		}
 	}
 }

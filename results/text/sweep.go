@@ -27,7 +27,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	header := Section{Lead: []string{
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
-		describeServers(c.Environment, Durability(&results.Record{Plan: c.Plan, Paths: paths})),
+		describeServers(c.Environment, Durability(c.Plan, paths)),
 	}}
 	if len(c.Down) > 0 {
 		header.Lead = append(header.Lead, "Nodes down during the sweep: "+strings.Join(c.Down, ", "))

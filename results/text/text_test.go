@@ -32,15 +32,11 @@ func TestWrite_WidthAndContent(t *testing.T) {
 		"run": {func(w io.Writer) error { return WriteDetails(w, degraded) }, []string{
 			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "driver stalled", "in 1 run: drift",
 			"Errors of etcd: 5,900 connection refused, 100 timeout.", "waitaof: this Redis has no WAITAOF"}},
-		"failovers": {func(w io.Writer) error { return WriteFailover(w, failovers, false) }, []string{SafetyTitle}},
 		"scenarios": {func(w io.Writer) error { return WriteFailover(w, failovers, true) }, []string{
 			"crash-steady: the primary is killed under load"}},
 		"sweep": {func(w io.Writer) error {
 			return WriteSweep(w, sweep)
 		}, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
-		"claims": {func(w io.Writer) error { return WriteClaims(w, testClaims()) }, []string{
-			"holds: 1, holds with a limit: 1", "DOES NOT HOLD: what was measured says so", "“It is *so* | <always>.”",
-			"Servers: none"}},
 		"nothing": {func(w io.Writer) error { return WriteDetails(w, &results.Record{}) }, nil},
 	} {
 		var out strings.Builder
@@ -79,10 +75,5 @@ func TestMarkdown_Escaping(t *testing.T) {
 	if err := WriteClaimsPage(&out, testClaims()); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"| [does-not-hold](#does-not-hold) | does not hold |", "## does-not-hold\n",
-		`It is \*so\* \| &lt;always>.`, "\\`times\\`"} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("the page lacks %q:\n%s", want, out.String())
-		}
-	}
+	checkGolden(t, "claims.md.txt", out.String())
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"github.com/dustin/go-humanize"
 )
 
 type durationUnit struct {
@@ -12,39 +14,22 @@ type durationUnit struct {
 	ns   float64
 }
 
-var durationUnits = []durationUnit{{"s", 1e9}, {"ms", 1e6}, {"µs", 1e3}, {"ns", 1}}
+var durationUnits = []durationUnit{{"s", 1e9}, {"ms", 1e6}, {"µs", 1e3}}
 
 // Duration formats a duration in a suitable unit, with three significant digits:
 // 850 ns, 214 µs, 1.08 ms, 2.50 s.
 func Duration(ns int64) string {
-	unit := unitOf(ns)
-	return unit.number(ns) + " " + unit.name
-}
-
-// unitOf returns the largest unit in which ns is at least 1, when it is rounded to
-// three digits.
-func unitOf(ns int64) durationUnit {
-	size := math.Abs(float64(ns))
 	for _, unit := range durationUnits {
-		if size >= 0.9995*unit.ns {
-			return unit
+		if math.Abs(float64(ns)) >= 0.9995*unit.ns { // rounds to at least 1.00
+			return threeDigits(float64(ns)/unit.ns) + " " + unit.name
 		}
 	}
-	return durationUnits[len(durationUnits)-1]
+	return fmt.Sprintf("%d ns", ns)
 }
 
-// number formats ns in this unit with three significant digits, but without the
-// unit's name.
-func (u durationUnit) number(ns int64) string {
-	if u.ns == 1 {
-		return fmt.Sprint(ns)
-	}
-	return ThreeDigits(float64(ns) / u.ns)
-}
-
-// ThreeDigits formats x with at most three significant digits and at most three
+// threeDigits formats x with at most three significant digits and at most three
 // decimals.
-func ThreeDigits(x float64) string {
+func threeDigits(x float64) string {
 	switch size := math.Abs(x); {
 	case size >= 99.95:
 		return fmt.Sprintf("%.0f", x)
@@ -84,30 +69,23 @@ func Rate(perS float64) string {
 	if perS < 100 {
 		return strconv.FormatFloat(perS, 'g', 4, 64)
 	}
-	text := strconv.FormatFloat(perS, 'f', 0, 64)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
+	return Int(int64(math.RoundToEven(perS)))
 }
+
+// Int formats n with thousands separators.
+func Int(n int64) string { return humanize.Comma(n) }
 
 // Count formats a number with its noun: 1 CPU, 2 CPUs.
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
-	return Rate(float64(n)) + " " + noun + "s"
+	return Int(int64(n)) + " " + noun + "s"
 }
 
 // Ratio formats a ratio with three significant digits and a multiplication sign:
 // ×1.54.
-func Ratio(ratio float64) string { return "×" + ThreeDigits(ratio) }
-
-// Interval formats a duration and its interval in the same unit: 138 µs [128, 178].
-func Interval(ns, low, high int64) string {
-	unit := unitOf(ns)
-	return fmt.Sprintf("%s %s [%s, %s]", unit.number(ns), unit.name, unit.number(low), unit.number(high))
-}
+func Ratio(ratio float64) string { return "×" + threeDigits(ratio) }
 
 func abs(ns int64) int64 { return max(ns, -ns) }
 

@@ -26,3 +26,12 @@ func TestFormat_Rounding(t *testing.T) {
 		}
 	}
 }
+
+func TestRate(t *testing.T) {
+	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000",
+		1e6: "1,000,000"} {
+		if got := Rate(rate); got != want {
+			t.Errorf("%v: %s, want %s", rate, got, want)
+		}
+	}
+}

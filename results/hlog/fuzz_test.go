@@ -1,0 +1,37 @@
+package hlog
+
+import (
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/results"
+)
+
+func FuzzRead(f *testing.F) {
+	p := results.Path{Path: "setnx-wait"}
+	dir := writeTestLog(f)
+	file := filepath.Join(dir, p.FileName())
+	seed, err := os.ReadFile(file)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(seed, int64(time.Second))
+	f.Add(seed[:len(seed)/2], int64(time.Hour))
+	f.Add(seed, int64(math.MaxInt64))
+	f.Fuzz(func(t *testing.T, content []byte, windowNS int64) {
+		if err := os.WriteFile(file, content, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		runs, err := Unfinished(dir, p, time.Duration(windowNS))
+		if err != nil && !strings.Contains(err.Error(), file+", line ") {
+			t.Errorf("got %q, want an error that names the file and line", err)
+		}
+		if _, _, err := MergeRuns(runs, results.SpanAcquire); err != nil {
+			t.Errorf("recovered runs cannot be merged: %v", err)
+		}
+	})
+}

@@ -1,0 +1,73 @@
+package store
+
+import (
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/resultstest"
+	"lockcost/results/text"
+)
+
+// zeroField matches fields that only make a seed longer, and so mutations less effective.
+var zeroField = regexp.MustCompile(`"\w+":(0|null|false|""),`)
+
+// fuzzRecord checks that any record that loads can also be printed.
+func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
+	f.Add(zeroField.ReplaceAllString(mustMarshal(f, seed), ""))
+	f.Add(`{"schema":"` + kind.schema + `","search":{"slos":["p99=1s"]},` +
+		`"paths":[{"runs":[{}]}],"points":[{}],"series":[{}],"scenarios":[{"runs":[{}]}],"windows":[{}],"claims":[{}]}`)
+	writers = slices.AppendSeq(writers, maps.Values(kind.views))
+	dir := f.TempDir()
+	f.Fuzz(func(t *testing.T, content string) {
+		record, err := kind.decode(dir, []byte(content))
+		if err != nil {
+			return
+		}
+		for _, write := range writers {
+			if err := write(io.Discard, record); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+func FuzzLoad_Run(f *testing.F) {
+	fuzzRecord(f, Runs, &results.Record{
+		Schema: results.Schema,
+		Plan:   results.Plan{RatePerS: 1000, Effect: results.EffectCharge, Rounds: 1},
+		Paths:  []results.Path{resultstest.Path("setnx", 100), resultstest.Path("fencing", 150)},
+	}, text.WriteSummary, text.WriteDetails)
+}
+
+func FuzzLoad_Sweep(f *testing.F) {
+	p := resultstest.Path("setnx", 100)
+	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}
+	fuzzRecord(f, Sweeps, &results.Capacity{
+		Schema: results.CapacitySchema,
+		Plan:   results.Plan{Networks: []results.Network{{}}},
+		Search: results.Search{SLOs: []results.SLO{slo}},
+		Points: []results.Point{{Path: p}},
+		Series: []results.Series{{Hop: results.ReplicaRTT, Paths: []results.Path{p}}},
+	}, text.WriteSweep)
+}
+
+func FuzzLoad_Failover(f *testing.F) {
+	seed := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 1})
+	seed.Schema = results.FailoverSchema
+	seed.Scenarios = append(seed.Scenarios, resultstest.Crash(time.Second, 50, 49))
+	fuzzRecord(f, Failovers, seed,
+		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
+		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, true) })
+}
+
+func FuzzLoad_Claims(f *testing.F) {
+	fuzzRecord(f, Claims, &results.Claims{
+		Schema: results.ClaimsSchema,
+		Claims: []results.Claim{{ID: "a", Statement: "**b**", Measured: "1 ms", Verdict: results.Holds}},
+	}, text.WriteClaims)
+}
