@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -34,11 +33,11 @@ func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	defer cancel()
 	want := aofConfigFor(always || s.Durability == Strict)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, addr := range append([]string{s.Redis.Primary}, s.Redis.Replicas...) {
+	for _, addr := range s.Redis.Addrs() {
 		g.Go(func() error {
 			if err := want.apply(ctx, s.Redis, addr); err != nil {
 				return fmt.Errorf("%s: setting appendonly %s, appendfsync %s: %w",
-					s.describeNode(addr), want.enabled, want.fsync, err)
+					s.NodeAt(addr).Name, want.enabled, want.fsync, err)
 			}
 			return nil
 		})
@@ -122,13 +121,4 @@ func (a aofConfig) checkApplied(ctx context.Context, c *redis.Client) error {
 		}
 	}
 	return nil
-}
-
-// describeNode returns the name and the address of the node at an address.
-func (s *Stack) describeNode(addr string) string {
-	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Addr == addr })
-	if i < 0 {
-		return addr
-	}
-	return s.Nodes[i].Name + " on " + addr
 }

@@ -12,10 +12,11 @@ import (
 
 // Spec describes the servers to start. The zero value is a single Redis primary.
 type Spec struct {
-	NoRedis   bool // no primary, and so neither replicas nor Sentinels
-	Replicas  int  // replicas of the primary
-	Sentinels int  // Sentinels that watch it; 0 for none
-	Ledger    bool // a MySQL-family server
+	NoRedis   bool     // no primary, and so neither replicas nor Sentinels
+	Topology  Topology // "" means TopologySentinel
+	Replicas  int      // per primary
+	Sentinels int      // 0 for none; ignored on a cluster
+	Ledger    bool     // a MySQL-family server
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
 	Services     Services // lock services other than Redis
@@ -30,7 +31,7 @@ type Spec struct {
 	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
 	MinSession time.Duration
 	// DownAfter is how long a primary must be silent before a Sentinel
-	// considers it down. 0 means 5 s.
+	// considers it down, or the cluster-node-timeout. 0 means 5 s.
 	DownAfter time.Duration
 	// FailoverTimeout is Sentinel's failover-timeout. When it expires, Sentinel also
 	// reconfigures replicas to bypass their proxies (+fix-slave-config), so 0 means 24 h with
@@ -44,9 +45,22 @@ type Spec struct {
 	Pin []int
 }
 
+// Topology is a way to deploy a replicated Redis.
+type Topology string
+
+// The topologies that lockcost can start.
+const (
+	TopologySentinel Topology = "sentinel" // one primary, monitored by Spec.Sentinels
+	TopologyCluster  Topology = "cluster"  // Redis Cluster with ClusterShards primaries
+)
+
+// ClusterShards is the size of the smallest cluster that can fail over.
+const ClusterShards = 3
+
 // Merge returns the smallest Spec that satisfies both.
 func (s Spec) Merge(o Spec) Spec {
 	s.NoRedis = s.NoRedis && o.NoRedis
+	s.Topology = cmp.Or(s.Topology, o.Topology)
 	s.Replicas = max(s.Replicas, o.Replicas)
 	s.Sentinels = max(s.Sentinels, o.Sentinels)
 	s.Ledger = s.Ledger || o.Ledger
@@ -122,6 +136,17 @@ type Stack struct {
 	Close func() error
 }
 
+// NodeAt returns the node with the given real or announced address. If there is none, the
+// result is named after the address.
+func (s *Stack) NodeAt(addr string) Node {
+	for _, n := range s.Nodes {
+		if n.Addr == addr || n.Addr == s.Redis.DialAddr(addr) {
+			return n
+		}
+	}
+	return Node{Name: addr, Addr: addr}
+}
+
 // Redis holds the addresses and credentials of a Redis deployment.
 type Redis struct {
 	Primary    string
@@ -151,7 +176,7 @@ type Redis struct {
 
 // Node is one server.
 type Node struct {
-	Name string // primary, replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
+	Name string // primary (primary-1 on a cluster), replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind Kind
 	// Service is the node's lock service; nil for Redis and the ledger.
 	Service *Service `json:"-"`

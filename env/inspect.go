@@ -3,6 +3,7 @@ package env
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -29,6 +30,7 @@ var (
 		"appendonly", "appendfsync", "save", "repl-diskless-sync-delay",
 		"min-replicas-to-write", "min-replicas-max-lag", "maxmemory-policy",
 	}
+	clusterSettings  = []string{"cluster-node-timeout", "cluster-require-full-coverage"}
 	sentinelSettings = []string{"down-after-milliseconds", "quorum", "failover-timeout"}
 )
 
@@ -68,7 +70,11 @@ func inspectRedis(ctx context.Context, r Redis, n Node) (Server, error) {
 	}
 	v := Server{Settings: map[string]string{}}
 	v.Kind, v.Version = version(ParseInfo(text))
-	for _, name := range redisSettings {
+	settings := redisSettings
+	if r.IsCluster() && slices.Contains(r.Addrs(), n.Addr) {
+		settings = slices.Concat(settings, clusterSettings)
+	}
+	for _, name := range settings {
 		// Ask for one at a time: this works before Redis 7.0, and an ACL may
 		// allow only some.
 		values, err := c.ConfigGet(ctx, name).Result()

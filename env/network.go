@@ -10,6 +10,8 @@ import (
 // from each of the Clients to every lock server. ZooKeeper peers connect directly, because
 // they announce their own addresses.
 //
+// On a cluster every node has two routes to every other node: see Route.Bus.
+//
 // A route keeps its upstream after a failover. A replica that Sentinel points to a new
 // primary connects to it directly.
 type Network interface {
@@ -31,8 +33,9 @@ type Network interface {
 
 // Route identifies a proxy by the side that dials and the node that it dials.
 type Route struct {
-	From string // a replica's name, Sentinels, Peers, or one of the Clients
+	From string // a node's name, Sentinels, Peers, or one of the Clients
 	To   string // a node's name
+	Bus  bool   // the cluster bus instead of the client and replication port
 }
 
 // Peers as From stands for all other members of To's ensemble. The route does not affect

@@ -10,13 +10,7 @@ import (
 // allocateAll chooses addresses and directories for all servers.
 func (b *builder) allocateAll() (err error) {
 	if !b.spec.NoRedis {
-		if b.primary, err = b.allocate(primaryName, env.KindRedis, nil); err != nil {
-			return err
-		}
-		if b.replicas, err = b.allocateN(b.spec.Replicas, "replica", env.KindRedis, nil); err != nil {
-			return err
-		}
-		if b.sentinels, err = b.allocateN(b.spec.Sentinels, "sentinel", env.KindSentinel, nil); err != nil {
+		if err := b.allocateRedis(); err != nil {
 			return err
 		}
 	}
@@ -54,4 +48,28 @@ func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.Serv
 		servers = append(servers, srv)
 	}
 	return servers, nil
+}
+
+func (b *builder) allocateRedis() (err error) {
+	b.cluster = b.spec.Topology == env.TopologyCluster
+	if b.cluster {
+		b.primaries, err = b.allocateN(env.ClusterShards, "primary", env.KindRedis, nil)
+	} else {
+		b.primaries = make([]*server, 1)
+		b.primaries[0], err = b.allocate("primary", env.KindRedis, nil)
+	}
+	if err != nil {
+		return err
+	}
+	if b.replicas, err = b.allocateN(len(b.primaries)*b.spec.Replicas, "replica", env.KindRedis, nil); err != nil {
+		return err
+	}
+	for i, srv := range b.replicas {
+		srv.primary = b.primaries[i/b.spec.Replicas]
+	}
+	if b.cluster {
+		return b.allocateBusPorts()
+	}
+	b.sentinels, err = b.allocateN(b.spec.Sentinels, "sentinel", env.KindSentinel, nil)
+	return err
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const pollInterval = 10 * time.Millisecond
@@ -57,4 +59,20 @@ func (srv *server) notReady(ctx context.Context, last error) error {
 		return fmt.Errorf("waiting for %s: %w", srv.Name, cause)
 	}
 	return fmt.Errorf("%s on %s: %w: %w%s", srv.Name, srv.Addr, cause, last, logTail(srv.runner.Log()))
+}
+
+// awaitAll waits until check has succeeded on each of the servers.
+func awaitAll(ctx context.Context, servers []*server, check func(context.Context, *server) error) error {
+	return forEach(ctx, servers, func(ctx context.Context, srv *server) error {
+		return srv.await(ctx, func(ctx context.Context) error { return check(ctx, srv) })
+	})
+}
+
+// forEach calls fn for all servers concurrently. The first error cancels the rest.
+func forEach(ctx context.Context, servers []*server, fn func(context.Context, *server) error) error {
+	g, ctx := errgroup.WithContext(ctx)
+	for _, srv := range servers {
+		g.Go(func() error { return fn(ctx, srv) })
+	}
+	return g.Wait()
 }

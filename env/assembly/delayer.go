@@ -1,22 +1,20 @@
 package assembly
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"lockcost/env"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // delayer implements env.Delayer. It stops working after a failover, because the
 // replication proxies point to the original primary.
 type delayer struct {
-	primary   *server
-	replicas  []*server
-	sentinels []*server
+	deployment
 	// toPrimary proxies replication, toServers client connections.
 	toPrimary, toServers *proxyGroup
 }
@@ -27,12 +25,12 @@ var _ env.Delayer = (*delayer)(nil)
 
 func (b *builder) delayer() *delayer {
 	d := &delayer{
-		primary: b.primary, replicas: b.replicas, sentinels: b.sentinels,
-		toPrimary: &proxyGroup{stack: b.stack, name: "replicas", cpus: b.spec.Pin},
-		toServers: &proxyGroup{stack: b.stack, name: "clients", cpus: b.spec.Pin},
+		deployment: b.deployment,
+		toPrimary:  &proxyGroup{stack: b.stack, name: "replicas", cpus: b.spec.Pin},
+		toServers:  &proxyGroup{stack: b.stack, name: "clients", cpus: b.spec.Pin},
 	}
-	for range b.replicas {
-		d.toPrimary.add(b.primary)
+	for _, srv := range b.primaries {
+		d.toPrimary.add(srv)
 	}
 	for _, srv := range b.lockServers() {
 		d.toServers.add(srv)
@@ -67,83 +65,71 @@ func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration
 	if err := d.toServers.set(ctx, client, jitter); err != nil {
 		return err
 	}
-	if err := d.routeReplicas(ctx); err != nil {
-		return err
+	if len(d.replicas) == 0 {
+		return nil
 	}
-	return d.awaitSentinels(ctx)
+	return d.routeReplicas(ctx)
 }
 
 func (d *delayer) checkNoFailover(ctx context.Context) error {
-	if d.primary == nil {
-		return nil
-	}
-	info, err := d.primary.info(ctx, "replication")
-	if err != nil {
-		return fmt.Errorf("%s on %s: %w", d.primary.Name, d.primary.Addr, err)
-	}
-	if upstream := masterOf(info); upstream != "" {
-		return fmt.Errorf("%s on %s became a replica of %s in a failover: start a new stack",
-			d.primary.Name, d.primary.Addr, upstream)
-	}
-	return nil
-}
-
-// routeReplicas points each replica at its proxy or at the primary, and waits until all of
-// them acknowledge writes.
-func (d *delayer) routeReplicas(ctx context.Context) error {
-	if d.primary == nil {
-		return nil
-	}
-	g, gctx := errgroup.WithContext(ctx)
-	for i, srv := range d.replicas {
-		g.Go(func() error {
-			upstream := d.upstreamAddr(i)
-			if err := srv.replicate(gctx, upstream); err != nil {
-				return err
-			}
-			return srv.await(gctx, func(ctx context.Context) error { return srv.checkReplicating(ctx, upstream) })
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return err
-	}
-	return d.primary.await(ctx, func(ctx context.Context) error {
-		if err := d.primary.checkReplicaAcks(ctx, len(d.replicas)); err != nil {
-			return err
+	return checkAll(d.primaries, func(srv *server) error {
+		info, err := srv.info(ctx, "replication")
+		if upstream := masterOf(info); upstream != "" {
+			return fmt.Errorf("became a replica of %s in a failover: start a new stack", upstream)
 		}
-		// For a moment the primary still counts the replicas' old connections.
-		return d.primary.checkReplicasOnline(ctx, len(d.replicas))
+		return err
 	})
 }
 
-// awaitSentinels waits until every Sentinel considers every server up.
-func (d *delayer) awaitSentinels(ctx context.Context) error {
-	g, gctx := errgroup.WithContext(ctx)
-	for _, srv := range d.sentinels {
-		g.Go(func() error {
-			return srv.await(gctx, func(ctx context.Context) error {
-				return srv.checkSentinelView(ctx, d.primary.Addr, len(d.replicas), len(d.sentinels)-1)
-			})
+// routeReplicas points each replica at its proxy or at its primary, and waits until all of
+// them acknowledge writes.
+func (d *delayer) routeReplicas(ctx context.Context) (err error) {
+	if d.cluster {
+		err = d.announce(ctx, d.replicationAddr)
+	} else {
+		err = forEach(ctx, d.replicas, func(ctx context.Context, srv *server) error {
+			return srv.replicate(ctx, d.replicationAddr(srv.primary))
 		})
 	}
-	return g.Wait()
+	if err != nil {
+		return err
+	}
+	if err := awaitAll(ctx, d.replicas, d.checkReplica); err != nil {
+		return err
+	}
+	if err := d.awaitReplication(ctx); err != nil {
+		return err
+	}
+	return d.awaitSentinels(ctx, d.primaries[0].Addr)
 }
 
-// upstreamAddr returns the address at which replica i should reach the primary.
-func (d *delayer) upstreamAddr(i int) string {
-	if d.toPrimary.rtt == 0 {
-		return d.primary.Addr
+// replicationAddr returns the address at which replicas should reach a server.
+func (d *delayer) replicationAddr(srv *server) string {
+	if i := slices.Index(d.primaries, srv); i >= 0 && d.toPrimary.rtt > 0 {
+		return d.toPrimary.process.Addr(i)
 	}
-	return d.toPrimary.process.Addr(i)
+	return srv.Addr
+}
+
+func (d *delayer) checkReplica(ctx context.Context, srv *server) error {
+	return srv.checkReplicating(ctx, d.replicationAddr(srv.primary))
 }
 
 func (d *delayer) Via() map[string]string {
-	if d.toServers.rtt == 0 {
-		return nil
-	}
 	via := make(map[string]string)
-	for i, target := range d.toServers.targets {
-		via[target] = d.toServers.process.Addr(i)
+	if d.toServers.rtt > 0 {
+		for i, target := range d.toServers.targets {
+			via[target] = d.toServers.process.Addr(i)
+		}
+	}
+	if d.cluster && d.toPrimary.rtt > 0 {
+		// The primaries announce their replication proxies, which clients must not use.
+		for _, srv := range d.primaries {
+			via[d.replicationAddr(srv)] = cmp.Or(via[srv.Addr], srv.Addr)
+		}
+	}
+	if len(via) == 0 {
+		return nil
 	}
 	return via
 }
@@ -152,18 +138,11 @@ func (d *delayer) Check(ctx context.Context) error {
 	if err := errors.Join(d.toPrimary.checkRunning(), d.toServers.checkRunning()); err != nil {
 		return err
 	}
-	err := checkAll(d.replicas, func(i int, srv *server) error { return srv.checkReplicating(ctx, d.upstreamAddr(i)) })
-	if err != nil {
+	if err := checkAll(d.replicas, func(srv *server) error { return d.checkReplica(ctx, srv) }); err != nil {
 		return err
 	}
-	if d.primary == nil {
-		return nil
-	}
 	// Check this last: a bypassed proxy can cause this error too.
-	if err := d.primary.checkReplicasOnline(ctx, len(d.replicas)); err != nil {
-		return fmt.Errorf("%s: %w", d.primary.Name, err)
-	}
-	return nil
+	return checkAll(d.primaries, func(srv *server) error { return srv.checkReplicasOnline(ctx, d.replicasPerPrimary()) })
 }
 
 func (d *delayer) Watch(ctx context.Context) (func(context.Context) (replica, client env.RTT, err error), error) {

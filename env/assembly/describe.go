@@ -26,7 +26,6 @@ func (b *builder) describe() *env.Stack {
 		d.Delayer = b.delayer()
 	}
 	if b.network != nil {
-		b.network.redis = d.Redis
 		d.Network = b.network
 	}
 	return d
@@ -35,16 +34,22 @@ func (b *builder) describe() *env.Stack {
 // redis returns the addresses of the Redis servers and Sentinels.
 func (b *builder) redis() env.Redis {
 	var r env.Redis
-	if b.primary == nil {
-		return r
+	switch {
+	case b.cluster:
+		r = r.WithShards(b.shards(func(srv *server) string { return srv.Addr }))
+	case !b.spec.NoRedis:
+		r = env.Redis{Primary: b.primaries[0].Addr, Replicas: addrs(b.replicas), Sentinels: addrs(b.sentinels)}
 	}
-	r.Primary = b.primary.Addr
-	r.Replicas, r.Sentinels = addrs(b.replicas), addrs(b.sentinels)
 	if len(b.sentinels) > 0 {
 		r.MasterName = masterName
 	}
-	if b.network != nil && len(b.sentinels) > 0 {
-		r.Via = map[string]string{b.primaryAddrFor(env.Sentinels): b.primary.Addr} // Sentinels announce their proxy
+	if b.network != nil {
+		r.Via = map[string]string{}
+		for _, srv := range b.dataNodes() {
+			if announced := b.announcedAddr(srv); announced != srv.Addr {
+				r.Via[announced] = srv.Addr
+			}
+		}
 	}
 	return r
 }

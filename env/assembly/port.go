@@ -92,5 +92,12 @@ func (p *portAllocator) next() (int, error) {
 	return 0, fmt.Errorf("no unallocated port after %d attempts", portAttempts)
 }
 
+const loopbackIP = "127.0.0.1"
+
 // Loopback returns the loopback address with a port.
-func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+func Loopback(port int) string { return net.JoinHostPort(loopbackIP, strconv.Itoa(port)) }
+
+func portOf(addr string) string {
+	_, port, _ := net.SplitHostPort(addr)
+	return port
+}

@@ -3,6 +3,7 @@ package assembly
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"time"
 
 	"lockcost/env"
@@ -19,6 +20,7 @@ type proxyGroup struct {
 	targets []string
 	probe   proxy.Probe // the first target's
 	cpus    []int
+	sources map[int]netip.Addr // see proxy.Options
 
 	process     *proxy.Process // nil before the first start
 	rtt         time.Duration  // 0: not in use
@@ -57,7 +59,7 @@ func (l *proxyGroup) start(ctx context.Context) error {
 	if l.process != nil && l.running() {
 		return nil
 	}
-	p, err := proxy.Start(ctx, proxy.Options{Targets: l.targets, CPUs: l.cpus, Probe: l.probe})
+	p, err := proxy.Start(ctx, proxy.Options{Targets: l.targets, CPUs: l.cpus, Probe: l.probe, Sources: l.sources})
 	if err != nil {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}

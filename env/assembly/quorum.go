@@ -6,18 +6,12 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // startQuorum starts servers that need a quorum to become ready, and waits for all of
 // them.
 func (b *builder) startQuorum(ctx context.Context, servers []*server) error {
-	g, gctx := errgroup.WithContext(ctx)
-	for _, srv := range servers {
-		g.Go(func() error { return b.run(gctx, srv) })
-	}
-	if err := g.Wait(); err != nil {
+	if err := forEach(ctx, servers, b.run); err != nil {
 		return err
 	}
 	// Wait for all of them: the first one that fails may only be waiting for

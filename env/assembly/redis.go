@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -9,118 +10,109 @@ import (
 	"time"
 
 	"lockcost/env"
-
-	"golang.org/x/sync/errgroup"
 )
 
-// startRedis starts the primary, then its replicas, then the Sentinels, each
-// group when the previous one answers. A replica or Sentinel whose first
-// connection is refused would try again only after a second. Redis is ready
-// when WAIT counts every replica.
-func (b *builder) startRedis(ctx context.Context) error {
-	if b.primary == nil {
+// deployment is the replicated Redis of a stack, with the roles that its servers start
+// in. It is empty with Spec.NoRedis.
+type deployment struct {
+	cluster   bool
+	primaries []*server // one, or one per shard
+	replicas  []*server
+	sentinels []*server
+}
+
+func (d *deployment) dataNodes() []*server { return slices.Concat(d.primaries, d.replicas) }
+
+func (d *deployment) replicasPerPrimary() int { return len(d.replicas) / len(d.primaries) }
+
+// awaitReplication waits until WAIT counts every replica of every primary.
+func (d *deployment) awaitReplication(ctx context.Context) error {
+	if len(d.replicas) == 0 {
 		return nil
 	}
-	if err := b.launch(ctx, b.primary, b.redisConfig(b.primary)); err != nil {
-		return err
-	}
-	if err := b.startReplicas(ctx); err != nil {
-		return err
-	}
-	if err := b.startSentinels(ctx); err != nil || b.spec.Replicas == 0 {
-		return err
-	}
-	return b.primary.await(ctx, func(ctx context.Context) error {
-		return b.primary.checkReplicaAcks(ctx, b.spec.Replicas)
+	return awaitAll(ctx, d.primaries, func(ctx context.Context, srv *server) error {
+		if err := srv.checkReplicaAcks(ctx, d.replicasPerPrimary()); err != nil {
+			return err
+		}
+		// After a reconnect the primary briefly counts the old connections too.
+		return srv.checkReplicasOnline(ctx, d.replicasPerPrimary())
 	})
+}
+
+// awaitSentinels waits until every Sentinel monitors the primary at addr and considers
+// all servers up.
+func (d *deployment) awaitSentinels(ctx context.Context, addr string) error {
+	return awaitAll(ctx, d.sentinels, func(ctx context.Context, srv *server) error {
+		return srv.checkSentinelView(ctx, addr, len(d.replicas), len(d.sentinels)-1)
+	})
+}
+
+// startRedis starts the primary, its replicas and the Sentinels in that order, because a
+// refused first connection would only be retried after a second.
+func (b *builder) startRedis(ctx context.Context) error {
+	if b.spec.NoRedis {
+		return nil
+	}
+	if b.cluster {
+		return b.startCluster(ctx)
+	}
+	if err := b.launchAll(ctx, b.primaries, b.primaryConfig); err != nil {
+		return err
+	}
+	if err := b.launchAll(ctx, b.replicas, b.replicaConfig); err != nil {
+		return err
+	}
+	err := awaitAll(ctx, b.primaries, func(ctx context.Context, srv *server) error {
+		return srv.checkReplicasOnline(ctx, len(b.replicas))
+	})
+	if err != nil {
+		return err
+	}
+	if err := b.launchAll(ctx, b.sentinels, b.sentinelConfig); err != nil {
+		return err
+	}
+	if err := b.awaitSentinels(ctx, b.announcedAddr(b.primaries[0])); err != nil {
+		return err
+	}
+	return b.awaitReplication(ctx)
 }
 
 func (b *builder) startRedlockNodes(ctx context.Context) error {
-	g, gctx := errgroup.WithContext(ctx)
-	for _, srv := range b.redlockNodes {
-		g.Go(func() error { return b.launch(gctx, srv, b.redisConfig(srv)) })
-	}
-	return g.Wait()
+	return b.launchAll(ctx, b.redlockNodes, b.redisConfig)
 }
 
-func (b *builder) startReplicas(ctx context.Context) error {
-	g, gctx := errgroup.WithContext(ctx)
-	for _, srv := range b.replicas {
-		g.Go(func() error {
-			if err := b.launch(gctx, srv, b.redisConfig(srv)); err != nil {
-				return err
-			}
-			return srv.await(gctx, func(ctx context.Context) error {
-				return srv.checkReplicating(ctx, b.primaryAddrFor(srv.Name))
-			})
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return err
-	}
-	return b.primary.await(ctx, func(ctx context.Context) error {
-		return b.primary.checkReplicasOnline(ctx, b.spec.Replicas)
-	})
-}
-
-// redisConfig returns the configuration of a Redis server. Sentinels make the
-// server rewrite this file when its role changes, so that it keeps its last
-// role after a crash, as in production.
+// redisConfig returns the directives that all Redis servers share. By default the first
+// full sync would be delayed by 5 s, during which WAIT does not count the replica.
 func (b *builder) redisConfig(srv *server) string {
-	// Without this setting the first synchronization would start after 5 s, and
-	// WAIT would not count the replica until then.
-	text := RedisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
-	switch {
-	case slices.Contains(b.redlockNodes, srv):
-		return text
-	case srv != b.primary:
-		return text + "replicaof " + hostSpacePort(b.primaryAddrFor(srv.Name)) + "\n"
+	return RedisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
+}
+
+func (b *builder) primaryConfig(srv *server) string {
+	config := b.redisConfig(srv)
+	if addr := b.announcedAddr(srv); addr != srv.Addr {
+		// Once demoted, it must announce the address that the Sentinels already know.
+		// Otherwise they would see two replicas, and might tell one to follow the other.
+		config += "replica-announce-ip " + loopbackIP + "\nreplica-announce-port " + portOf(addr) + "\n"
 	}
-	if b.network != nil && len(b.sentinels) > 0 {
-		// Announce the address that the Sentinels already know. Otherwise,
-		// after a failover, they would see two replicas, and might tell one to
-		// follow the other.
-		host, port, _ := net.SplitHostPort(b.primaryAddrFor(env.Sentinels))
-		text += "replica-announce-ip " + host + "\nreplica-announce-port " + port + "\n"
-	}
-	return text
+	return config
+}
+
+func (b *builder) replicaConfig(srv *server) string {
+	return b.redisConfig(srv) + "replicaof " + hostSpacePort(b.upstreamAddr(srv)) + "\n"
 }
 
 // RedisDirectives returns the configuration that confines a Redis or Sentinel to loopback
 // and its own directory.
 func RedisDirectives(srv env.Instance) string {
-	_, port, _ := net.SplitHostPort(srv.Addr)
-	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", port, srv.Dir)
+	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", portOf(srv.Addr), srv.Dir)
 }
 
-// startSentinels starts the Sentinels with the whole topology in their files,
-// because discovering each other would take them 10 s.
-func (b *builder) startSentinels(ctx context.Context) error {
-	ids := make([]string, len(b.sentinels))
-	for i := range ids {
-		ids[i] = randomHex(20)
-	}
-	g, gctx := errgroup.WithContext(ctx)
-	for i, srv := range b.sentinels {
-		g.Go(func() error {
-			if err := b.launch(gctx, srv, b.sentinelConfig(i, ids)); err != nil {
-				return err
-			}
-			return srv.await(gctx, func(ctx context.Context) error {
-				return srv.checkSentinelView(ctx, b.primaryAddrFor(env.Sentinels), len(b.replicas), len(b.sentinels)-1)
-			})
-		})
-	}
-	return g.Wait()
-}
-
-// sentinelConfig returns the configuration of Sentinel i. The quorum is a
-// majority.
-func (b *builder) sentinelConfig(i int, ids []string) string {
-	downAfter, failover := b.spec.DownAfter, b.spec.FailoverTimeout
-	if downAfter == 0 {
-		downAfter = defaultDownAfter
-	}
+// sentinelConfig lists the whole topology, because discovering it would take the
+// Sentinels 10 s. The quorum is a majority.
+func (b *builder) sentinelConfig(self *server) string {
+	id := func(srv *server) string { return fmt.Sprintf("%040s", portOf(srv.Addr)) }
+	downAfter := cmp.Or(b.spec.DownAfter, defaultDownAfter)
+	failover := b.spec.FailoverTimeout
 	switch {
 	case failover > 0:
 	case b.spec.Delays:
@@ -131,20 +123,20 @@ func (b *builder) sentinelConfig(i int, ids []string) string {
 		failover = defaultFailoverTimeout
 	}
 	var f strings.Builder
-	f.WriteString(RedisDirectives(b.sentinels[i].Instance))
+	f.WriteString(RedisDirectives(self.Instance))
 	set := func(directive, rest string, args ...any) {
 		fmt.Fprintf(&f, "sentinel %s %s\n", directive, fmt.Sprintf(rest, args...))
 	}
-	set("myid", "%s", ids[i])
-	set("monitor", "%s %s %d", masterName, hostSpacePort(b.primaryAddrFor(env.Sentinels)), len(b.sentinels)/2+1)
+	set("myid", "%s", id(self))
+	set("monitor", "%s %s %d", masterName, hostSpacePort(b.announcedAddr(b.primaries[0])), len(b.sentinels)/2+1)
 	set("down-after-milliseconds", "%s %d", masterName, milliseconds(downAfter))
 	set("failover-timeout", "%s %d", masterName, milliseconds(failover))
 	for _, srv := range b.replicas {
 		set("known-replica", "%s %s", masterName, hostSpacePort(srv.Addr))
 	}
-	for j, srv := range b.sentinels {
-		if j != i {
-			set("known-sentinel", "%s %s %s", masterName, hostSpacePort(srv.Addr), ids[j])
+	for _, srv := range b.sentinels {
+		if srv != self {
+			set("known-sentinel", "%s %s %s", masterName, hostSpacePort(srv.Addr), id(srv))
 		}
 	}
 	return f.String()

@@ -6,29 +6,29 @@ import (
 	"fmt"
 	"net"
 	"sync"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/env"
 )
 
-// replicate sends REPLICAOF addr unless the server already replicates from addr.
+// replicate points a replica at addr, also across restarts. It is idempotent.
 func (srv *server) replicate(ctx context.Context, addr string) error {
-	info, err := srv.info(ctx, "replication")
-	if err != nil {
-		return fmt.Errorf("%s on %s: %w", srv.Name, srv.Addr, err)
-	}
-	if masterOf(info) == addr {
+	if _, err := srv.checkUpstream(ctx, addr); err == nil {
 		return nil
 	}
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
+	if err := srv.do(ctx, "REPLICAOF", loopbackIP, portOf(addr)); err != nil {
 		return err
 	}
-	c := srv.client()
+	return srv.do(ctx, "CONFIG", "REWRITE")
+}
+
+// do sends one command and discards the reply.
+func (srv *server) do(ctx context.Context, args ...any) error {
+	c := redis.NewClient(env.Redis{}.Options(srv.Addr))
 	defer c.Close()
-	if err := c.ReplicaOf(ctx, host, port).Err(); err != nil {
-		return fmt.Errorf("%s on %s: REPLICAOF %s %s: %w", srv.Name, srv.Addr, host, port, err)
-	}
-	// Persist the address, so that a restart does not bypass the proxy.
-	if err := c.ConfigRewrite(ctx).Err(); err != nil {
-		return fmt.Errorf("%s on %s: CONFIG REWRITE: %w", srv.Name, srv.Addr, err)
+	if err := c.Do(ctx, args...).Err(); err != nil {
+		return fmt.Errorf("%s on %s: %v: %w", srv.Name, srv.Addr, args, err)
 	}
 	return nil
 }
@@ -59,12 +59,12 @@ func (srv *server) checkUpstream(ctx context.Context, addr string) (map[string]s
 }
 
 // checkAll checks all servers concurrently and joins the errors.
-func checkAll(servers []*server, check func(i int, srv *server) error) error {
+func checkAll(servers []*server, check func(*server) error) error {
 	errs := make([]error, len(servers))
 	var wg sync.WaitGroup
 	for i, srv := range servers {
 		wg.Go(func() {
-			if err := check(i, srv); err != nil {
+			if err := check(srv); err != nil {
 				errs[i] = fmt.Errorf("%s: %w", srv.Name, err)
 			}
 		})

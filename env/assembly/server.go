@@ -26,6 +26,7 @@ type server struct {
 	runner  Runner
 	config  string // passed to Runner.Start
 	ready   probe
+	primary *server // the initial primary of a Redis replica, or else nil
 
 	mu   sync.Mutex
 	proc *Process // the latest; nil before the first start

@@ -58,6 +58,11 @@ func Check(spec env.Spec) error {
 			return err
 		}
 	}
+	switch t := spec.Topology; t {
+	case "", env.TopologySentinel, env.TopologyCluster:
+	default:
+		return fmt.Errorf("unknown topology %q: want %s or %s", t, env.TopologySentinel, env.TopologyCluster)
+	}
 	switch d := spec.Durability; d {
 	case "", env.Relaxed, env.Strict:
 	default:
@@ -147,6 +152,11 @@ func (b *builder) launch(ctx context.Context, srv *server, config string) error 
 	return srv.await(ctx, srv.ready)
 }
 
+// launchAll launches servers concurrently.
+func (b *builder) launchAll(ctx context.Context, servers []*server, config func(*server) string) error {
+	return forEach(ctx, servers, func(ctx context.Context, srv *server) error { return b.launch(ctx, srv, config(srv)) })
+}
+
 // run starts a server. If it exits before the stack is ready, startup is aborted.
 func (b *builder) run(ctx context.Context, srv *server) error {
 	if err := b.start(ctx, srv); err != nil {
@@ -177,9 +187,8 @@ type builder struct {
 	fail context.CancelCauseFunc // aborts startup
 	done chan struct{}           // closed after startup
 
-	primary      *server // nil without one
-	replicas     []*server
-	sentinels    []*server
+	deployment
+
 	ledger       *server // nil without one
 	ledgerDSN    string
 	redlockNodes []*server

@@ -35,6 +35,7 @@ func Run(t *testing.T, start Start, services ...*env.Service) {
 	t.Run("full stack", func(t *testing.T) { testFullStack(t, start, three) })
 	t.Run("paused replica acknowledges nothing", func(t *testing.T) { testPausedReplica(t, start) })
 	t.Run("concurrent stacks", func(t *testing.T) { testConcurrentStacks(t, start) })
+	t.Run("cluster", func(t *testing.T) { testCluster(t, start) })
 	t.Run("durability", func(t *testing.T) { testDurability(t, start, one) })
 	t.Run("append-only file", func(t *testing.T) { testAppendFsync(t, start) })
 	if len(three) > 0 {

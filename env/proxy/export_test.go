@@ -5,4 +5,4 @@ package proxy
 type Relay = relay
 
 // NewRelay starts a relay.
-func NewRelay(targets ...string) (*Relay, error) { return newRelay(targets) }
+func NewRelay(targets ...string) (*Relay, error) { return newRelay(Options{Targets: targets}) }

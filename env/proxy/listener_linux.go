@@ -3,6 +3,7 @@ package proxy
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -14,6 +15,7 @@ type listener struct {
 	fd     int
 	name   string
 	target unix.Sockaddr
+	source netip.Addr // see Options.Sources
 	state  State
 	conns  map[*conn]struct{} // the open ones
 }
@@ -25,19 +27,32 @@ func (l *listener) ready(uint32, time.Duration) error {
 
 // accept accepts one connection, if there is one.
 func (l *listener) accept() (bool, error) {
-	client, _, err := unix.Accept4(l.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
+	client, from, err := unix.Accept4(l.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 	switch {
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EINTR), errors.Is(err, unix.ECONNABORTED):
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("accepting a connection to %s: %w (is the limit on open files too low?)", l.name, err)
 	}
-	if l.state.Cut {
+	owner := l.owner(from)
+	if owner.state.Cut {
 		reset(client)
 		return true, nil
 	}
-	l.forward(client)
+	owner.forward(client)
 	return true, nil
+}
+
+// owner returns the listener that is reserved for a client's address, or else l.
+func (l *listener) owner(client unix.Sockaddr) *listener {
+	if ip, ok := client.(*unix.SockaddrInet4); ok {
+		for _, other := range l.relay.listeners {
+			if other.name == l.name && other.source == netip.AddrFrom4(ip.Addr) {
+				return other
+			}
+		}
+	}
+	return l
 }
 
 // SetState is Process.SetState.

@@ -8,6 +8,7 @@ package proxy
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"time"
 
 	"lockcost/env/placement"
@@ -21,6 +22,10 @@ type Options struct {
 	// Probe is sent to the first target to measure round trips. Calibrate and
 	// Watch need it.
 	Probe Probe
+	// Sources reserves targets, by index, for a client IP address. A connection from that
+	// address belongs to the reserved target, whichever listener with the same upstream
+	// accepts it. So clients that must dial the same address can have different States.
+	Sources map[int]netip.Addr
 }
 
 // Probe is a cheap request. The server must answer each message with one short reply.

@@ -55,10 +55,10 @@ type watcher interface {
 // forwards its connections, at first without delay. It connects to the server
 // only when a client connects. If that fails, it closes the client's
 // connection.
-func newRelay(targets []string) (*relay, error) {
+func newRelay(o Options) (*relay, error) {
 	r := &relay{done: make(chan struct{}), tasks: make(chan func(), 1), clock: timer.NewClock(), wakeFD: none}
 	r.SetDelay(0, 0)
-	err := r.open(targets)
+	err := r.open(o)
 	if err != nil {
 		r.release()
 		_ = unix.Close(r.wakeFD)
@@ -72,7 +72,7 @@ func newRelay(targets []string) (*relay, error) {
 	return r, nil
 }
 
-func (r *relay) open(targets []string) (err error) {
+func (r *relay) open(o Options) (err error) {
 	if r.poller, err = newPoller(); err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (r *relay) open(targets []string) (err error) {
 	if err := r.poller.watch(r.wakeFD, 0, unix.EPOLLIN); err != nil {
 		return err
 	}
-	for _, target := range targets {
-		d := &listener{relay: r, name: target, conns: make(map[*conn]struct{})}
+	for i, target := range o.Targets {
+		d := &listener{relay: r, name: target, source: o.Sources[i], conns: make(map[*conn]struct{})}
 		if d.target, err = resolve(target); err != nil {
 			return fmt.Errorf("proxy to %q: %w", target, err)
 		}

@@ -16,7 +16,7 @@ func Supported() error {
 // relay does not exist on this system.
 type relay struct{}
 
-func newRelay([]string) (*relay, error)              { return nil, Supported() }
+func newRelay(Options) (*relay, error)               { return nil, Supported() }
 func (*relay) Addrs() []string                       { return nil }
 func (*relay) SetDelay(oneWay, jitter time.Duration) {}
 func (*relay) SetState(int, State) error             { return Supported() }

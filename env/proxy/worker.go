@@ -76,7 +76,7 @@ func newController(o Options) (*controller, error) {
 	if len(o.Targets) == 0 {
 		return nil, errors.New("no target")
 	}
-	r, err := newRelay(o.Targets)
+	r, err := newRelay(o)
 	if err != nil {
 		return nil, err
 	}

@@ -45,13 +45,15 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
 		Example: `  lockcost env -- bash                  # a shell; exit stops the servers
   lockcost env -- lockcost run          # run reads the variables
   lockcost env --replica-rtt 1ms -- sh -c 'redis-cli -u redis://$LOCKCOST_REDIS'
+  lockcost env --topology cluster -- sh -c 'redis-cli -c -u redis://$LOCKCOST_REDIS'
   lockcost env --redlock-nodes 5 --etcd-nodes 3`,
 		RunE: f.run,
 	}
 	f.output.flags(c)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, "process or container")
-		set.IntVar(&f.spec.Replicas, "replicas", 1, "number of Redis replicas")
+		f.topologyFlag(set)
+		set.IntVar(&f.spec.Replicas, "replicas", 1, "number of replicas per Redis primary")
 		set.IntVar(&f.spec.Sentinels, "sentinels", 3, "number of Sentinels")
 		set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "RTT to add between the primary and its replicas")
 		set.StringVar(&f.ledger, "ledger", "", "set to `none` to start no ledger")
@@ -68,6 +70,7 @@ const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
 	f.spec.Ledger = f.ledger != noLedger
+	f.spec.Topology = f.topology
 	f.spec.Delays = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
 	nodes := f.nodes.counts()
@@ -158,6 +161,7 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	if err := stack.Delayer.Set(ctx, f.replicaRTT, 0, 0); err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
+	stack.Redis.Via = stack.Delayer.Via()
 	return stack, nil
 }
 
@@ -174,10 +178,15 @@ func variables(s *env.Stack) map[string]string {
 		"LOCKCOST_REPLICAS":    strings.Join(s.Redis.Replicas, ","),
 		"LOCKCOST_SENTINEL":    strings.Join(s.Redis.Sentinels, ","),
 		"LOCKCOST_MASTER_NAME": s.Redis.MasterName,
+		"LOCKCOST_CLUSTER":     "",
 		"LOCKCOST_VIA":         strings.Join(via, ","),
 		"LOCKCOST_LEDGER":      s.Ledger,
 		"LOCKCOST_REDLOCK":     strings.Join(s.RedlockNodes, ","),
 		"LOCKCOST_SERVER_CPUS": placement.Format(s.Pinned),
+	}
+	if s.Redis.IsCluster() {
+		set["LOCKCOST_CLUSTER"] = strings.Join(s.Redis.Addrs(), ",")
+		set["LOCKCOST_REPLICAS"] = "" // discovered with CLUSTER SLOTS
 	}
 	for _, service := range workloads.Services() {
 		set[service.Variable("")] = strings.Join(service.Addresses(s.Services[service.Name]), ",")

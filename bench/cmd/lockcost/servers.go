@@ -11,6 +11,7 @@ import (
 
 	"lockcost/bench"
 	"lockcost/env"
+	"lockcost/env/assembly"
 	"lockcost/env/container"
 	"lockcost/env/process"
 	"lockcost/workloads"
@@ -34,6 +35,7 @@ const (
 // serverFlags select how lockcost starts servers.
 type serverFlags struct {
 	env        string
+	topology   env.Topology
 	containers container.Provider
 	images     map[string]*string // by lock service name
 	redis      string             // path of redis-server
@@ -63,6 +65,11 @@ func (f nodeFlags) counts() map[string]int {
 
 func (s *serverFlags) envFlag(set *pflag.FlagSet, help string) {
 	set.StringVar(&s.env, "env", envProcess, "server `provider`: "+help)
+}
+
+func (s *serverFlags) topologyFlag(set *pflag.FlagSet) {
+	set.StringVar((*string)(&s.topology), "topology", string(env.TopologySentinel),
+		"Redis `topology`: sentinel (one primary) or cluster (three shards)")
 }
 
 func (s *serverFlags) programFlag(set *pflag.FlagSet) {
@@ -97,6 +104,10 @@ func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 	name := firstSet(c, containerFlags...)
 	return cmp.Or(
 		bench.ErrorIf(!slices.Contains(allowed, s.env), "--env %q: must be %s", s.env, strings.Join(allowed, " or ")),
+		bench.ErrorIf(assembly.Check(env.Spec{Topology: s.topology}) != nil,
+			"--topology %q: must be sentinel or cluster", s.topology),
+		bench.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
+			"--sentinels cannot be used with --topology cluster"),
 		bench.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
 		bench.ErrorIf(s.redis != "" && s.env != envProcess, "--redis-server requires --env %s", envProcess),
 	)

@@ -32,12 +32,25 @@ func (v Version) Program(t testing.TB) string {
 	program := v.program
 	if v != Installed {
 		envtest.Long(t)
-		cache, _ := env.CacheDir()
-		program = filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
+		program = v.cachePath()
 	}
 	path, err := exec.LookPath(program)
 	if err != nil {
 		envtest.Missing(t, fmt.Sprintf("%s is missing: make test-deps (%v)", v.Name, err))
 	}
 	return path
+}
+
+// NewestValkey returns Valkey 9, or Valkey 8 if the system's package mirror has no 9.
+func NewestValkey() Version {
+	v := Version{"valkey-9", "valkey-server"}
+	if _, err := exec.LookPath(v.cachePath()); err != nil {
+		v.Name = "valkey-8"
+	}
+	return v
+}
+
+func (v Version) cachePath() string {
+	cache, _ := env.CacheDir()
+	return filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
 }

@@ -1,0 +1,172 @@
+package assembly
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"lockcost/env"
+)
+
+// allocateBusPorts sets Peers[0] of each node to its cluster bus. The default, the client
+// port plus 10000, might be in use.
+func (b *builder) allocateBusPorts() error {
+	for _, srv := range b.dataNodes() {
+		port, err := b.ports.next()
+		if err != nil {
+			return err
+		}
+		srv.Peers = []string{Loopback(port)}
+	}
+	return nil
+}
+
+// addClusterRoutes adds routes between all pairs of nodes. A node can announce only one
+// address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
+// by their source IP.
+func (n *network) addClusterRoutes() {
+	n.sources = map[int]netip.Addr{}
+	nodes := n.builder.dataNodes()
+	for _, to := range nodes {
+		for bus, upstream := range map[bool]string{false: to.Addr, true: to.Peers[0]} {
+			n.addRoute(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
+			for _, from := range nodes {
+				if from != to {
+					n.sources[len(n.targets)] = n.builder.sourceIP(from)
+					n.addRoute(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
+				}
+			}
+		}
+	}
+}
+
+func (d *deployment) sourceIP(srv *server) netip.Addr {
+	return netip.AddrFrom4([4]byte{127, 0, 2, byte(1 + slices.Index(d.dataNodes(), srv))})
+}
+
+func (b *builder) clusterConfig(srv *server) string {
+	config := b.redisConfig(srv) + fmt.Sprintf(
+		"cluster-enabled yes\ncluster-port %s\ncluster-node-timeout %d\ncluster-announce-ip %s\n",
+		portOf(srv.Peers[0]), milliseconds(cmp.Or(b.spec.DownAfter, defaultDownAfter)), loopbackIP)
+	if b.network != nil {
+		config += fmt.Sprintf("bind-source-addr %s\ncluster-announce-port %s\ncluster-announce-bus-port %s\n",
+			b.sourceIP(srv), portOf(b.announcedAddr(srv)), portOf(srv.Via))
+	}
+	return config
+}
+
+// startCluster does what redis-cli --cluster create does, but with a fixed assignment of
+// replicas to primaries.
+func (b *builder) startCluster(ctx context.Context) error {
+	for _, srv := range b.dataNodes() {
+		srv.Via = srv.Peers[0]
+		if b.network != nil {
+			srv.Via = b.network.addr(env.Route{From: env.Peers, To: srv.Name, Bus: true})
+		}
+	}
+	if err := b.launchAll(ctx, b.dataNodes(), b.clusterConfig); err != nil {
+		return err
+	}
+	shards := b.shards(b.announcedAddr)
+	for i, srv := range b.dataNodes() {
+		err := srv.do(ctx, "CLUSTER", "SET-CONFIG-EPOCH", i+1)
+		if err == nil && i < len(shards) {
+			err = srv.do(ctx, "CLUSTER", "ADDSLOTSRANGE", shards[i].Slots[0].Start, shards[i].Slots[0].End)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := b.meet(ctx, b.announcedAddr); err != nil {
+		return err
+	}
+	// CLUSTER REPLICATE fails until the handshake with the primary is complete.
+	err := awaitAll(ctx, b.replicas, func(ctx context.Context, srv *server) error {
+		c := srv.primary.client()
+		defer c.Close()
+		id, err := c.ClusterMyID(ctx).Result()
+		if err != nil {
+			return err
+		}
+		return srv.do(ctx, "CLUSTER", "REPLICATE", id)
+	})
+	if err != nil {
+		return err
+	}
+	if err := b.awaitReplication(ctx); err != nil {
+		return err
+	}
+	return b.converge(ctx, b.announcedAddr)
+}
+
+// shards returns the initial layout, with equal slot ranges.
+func (d *deployment) shards(addr func(*server) string) []env.Shard {
+	shards := make([]env.Shard, len(d.primaries))
+	for i, primary := range d.primaries {
+		slots := env.SlotRange{Start: i * env.SlotCount / len(shards), End: (i+1)*env.SlotCount/len(shards) - 1}
+		shards[i] = env.Shard{Primary: addr(primary), Slots: []env.SlotRange{slots}}
+		for _, srv := range d.replicas {
+			if srv.primary == primary {
+				shards[i].Replicas = append(shards[i].Replicas, addr(srv))
+			}
+		}
+	}
+	return shards
+}
+
+// announce changes the addresses that the primaries announce. REPLICAOF is not allowed in
+// a cluster, so this is the only way to route replication through a proxy.
+func (d *deployment) announce(ctx context.Context, addr func(*server) string) error {
+	for _, srv := range d.primaries {
+		if err := srv.do(ctx, "CONFIG", "SET", "cluster-announce-port", portOf(addr(srv))); err != nil {
+			return err
+		}
+	}
+	return d.converge(ctx, addr)
+}
+
+// meet sends CLUSTER MEET between all pairs of nodes.
+func (d *deployment) meet(ctx context.Context, addr func(*server) string) error {
+	return forEach(ctx, d.dataNodes(), func(ctx context.Context, srv *server) error {
+		for _, peer := range d.dataNodes() {
+			if peer == srv {
+				continue
+			}
+			if err := srv.do(ctx, "CLUSTER", "MEET", loopbackIP, portOf(addr(peer)), portOf(peer.Via)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// converge waits until every node reports the initial layout at the given addresses.
+func (d *deployment) converge(ctx context.Context, addr func(*server) string) error {
+	want := d.shards(addr)
+	check := func(ctx context.Context, srv *server) error { return srv.checkClusterView(ctx, want) }
+	if forEach(ctx, d.dataNodes(), check) == nil {
+		return nil
+	}
+	// A new handshake spreads roles and addresses at once. Gossip would take up to half
+	// the node timeout.
+	if err := d.meet(ctx, addr); err != nil {
+		return err
+	}
+	return awaitAll(ctx, d.dataNodes(), check)
+}
+
+func (srv *server) checkClusterView(ctx context.Context, want []env.Shard) error {
+	c := srv.client()
+	defer c.Close()
+	if err := env.CheckClusterState(ctx, c); err != nil {
+		return err
+	}
+	got, err := env.ReadShards(ctx, c)
+	same := func(a, b env.Shard) bool { return a.Primary == b.Primary && len(a.Replicas) == len(b.Replicas) }
+	if err == nil && !slices.EqualFunc(got, want, same) {
+		return fmt.Errorf("CLUSTER SLOTS is %v, want %v", got, want)
+	}
+	return err
+}
