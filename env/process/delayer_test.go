@@ -241,10 +241,10 @@ func TestDelayer_DetectsSentinelReconfiguration(t *testing.T) {
 func TestDelayer_InvalidRTT(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Delays: true})
 	for name, c := range map[string]struct{ replica, client, jitter time.Duration }{
-		"no replicas": {time.Millisecond, 0, 0},
-		"negative":    {0, -1, 0},
-		"less than":   {0, 1, 0},
-		"cannot vary": {0, 10 * time.Millisecond, time.Second},
+		"no replicas":         {time.Millisecond, 0, 0},
+		"negative":            {0, -1, 0},
+		"is below":            {0, 1, 0},
+		"exceeds the maximum": {0, 10 * time.Millisecond, time.Second},
 	} {
 		err := s.Delayer.Set(t.Context(), c.replica, c.client, c.jitter)
 		if err == nil || !strings.Contains(err.Error(), name) {
