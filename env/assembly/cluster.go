@@ -101,12 +101,17 @@ func (b *builder) startCluster(ctx context.Context) error {
 	return b.converge(ctx, b.announcedAddr)
 }
 
-// shards returns the initial layout, with equal slot ranges.
+// slots returns a primary's equal share of the hash slots.
+func (d *deployment) slots(primary *server) env.SlotRange {
+	i := slices.Index(d.primaries, primary)
+	return env.SlotRange{Start: i * env.SlotCount / len(d.primaries), End: (i+1)*env.SlotCount/len(d.primaries) - 1}
+}
+
+// shards returns the initial layout.
 func (d *deployment) shards(addr func(*server) string) []env.Shard {
 	shards := make([]env.Shard, len(d.primaries))
 	for i, primary := range d.primaries {
-		slots := env.SlotRange{Start: i * env.SlotCount / len(shards), End: (i+1)*env.SlotCount/len(shards) - 1}
-		shards[i] = env.Shard{Primary: addr(primary), Slots: []env.SlotRange{slots}}
+		shards[i] = env.Shard{Primary: addr(primary), Slots: []env.SlotRange{d.slots(primary)}}
 		for _, srv := range d.replicas {
 			if srv.primary == primary {
 				shards[i].Replicas = append(shards[i].Replicas, addr(srv))

@@ -2,6 +2,7 @@ package assembly
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -72,13 +73,13 @@ func (srv *server) checkReplicasOnline(ctx context.Context, n int) error {
 
 // checkReplicaAcks checks that n replicas acknowledge writes. After a full sync a replica
 // can be online for up to a second before streaming starts, because the primary waits for
-// its first REPLCONF ACK. PUBLISH is replicated and leaves no key.
-func (srv *server) checkReplicaAcks(ctx context.Context, n int) error {
+// its first REPLCONF ACK.
+func (srv *server) checkReplicaAcks(ctx context.Context, key string, n int) error {
 	c := srv.client()
 	defer c.Close()
 	conn := c.Conn()
 	defer conn.Close()
-	if err := conn.Publish(ctx, "lockcost:ready", "").Err(); err != nil {
+	if err := errors.Join(conn.Set(ctx, key, 1, time.Second).Err(), conn.Del(ctx, key).Err()); err != nil {
 		return err
 	}
 	got, err := conn.Wait(ctx, n, probeTimeout/2).Result()

@@ -31,7 +31,8 @@ func (d *deployment) awaitReplication(ctx context.Context) error {
 		return nil
 	}
 	return awaitAll(ctx, d.primaries, func(ctx context.Context, srv *server) error {
-		if err := srv.checkReplicaAcks(ctx, d.replicasPerPrimary()); err != nil {
+		key := "lockcost:ready" + env.SlotTag(d.slots(srv).Start)
+		if err := srv.checkReplicaAcks(ctx, key, d.replicasPerPrimary()); err != nil {
 			return err
 		}
 		// After a reconnect the primary briefly counts the old connections too.
