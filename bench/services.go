@@ -32,7 +32,7 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 	for i, v := range e.Servers {
 		servers[i] = env.Server{Name: v.Name, Settings: v.Settings}
 		if v.Name == "ledger" && settings.Ledger {
-			ledger = commitDurability(v.Settings)
+			ledger = string(env.CommitModeOf(v.Settings))
 		}
 	}
 	d, ok := path.Durability(servers, settings)
@@ -40,18 +40,6 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 		return nil
 	}
 	return &results.Durability{Memory: d.Memory, Disk: d.Disk, Nodes: d.Nodes, Ledger: ledger}
-}
-
-// commitDurability describes whether the ledger fsyncs its commits.
-func commitDurability(settings map[string]string) string {
-	binlog := settings["log_bin"] == "ON" || settings["log_bin"] == "1"
-	switch {
-	case settings["innodb_flush_log_at_trx_commit"] != "1":
-		return "not synced"
-	case binlog && settings["sync_binlog"] != "1":
-		return "synced without its binary log"
-	}
-	return "synced"
 }
 
 // toRenewals returns the session's watchdog statistics, or nil if it has no watchdog.

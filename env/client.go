@@ -2,12 +2,9 @@ package env
 
 import (
 	"crypto/tls"
-	"database/sql"
-	"errors"
 	"net"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 )
@@ -59,22 +56,6 @@ func adminOptions(addr string) *redis.Options {
 			Mode: maintnotifications.ModeDisabled,
 		},
 	}
-}
-
-// OpenLedger returns a handle for administering a ledger, not for measurements. Errors
-// omit the DSN, which contains a password.
-func OpenLedger(dsn string) (*sql.DB, error) {
-	c, err := mysql.ParseDSN(dsn)
-	if err != nil {
-		return nil, errors.New("malformed DSN")
-	}
-	c.Timeout, c.ReadTimeout, c.WriteTimeout = adminTimeout, adminTimeout, adminTimeout
-	c.Logger = &mysql.NopLogger{}
-	connector, err := mysql.NewConnector(c)
-	if err != nil {
-		return nil, errors.New("invalid DSN")
-	}
-	return sql.OpenDB(connector), nil
 }
 
 // tls returns the TLS settings for one server, or nil without TLS.

@@ -16,7 +16,10 @@ type Spec struct {
 	Topology  Topology // "" means TopologySentinel
 	Replicas  int      // per primary
 	Sentinels int      // 0 for none; ignored on a cluster
-	Ledger    bool     // a MySQL-family server
+	Ledger    bool     // a SQL server
+	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
+	// MySQL or MariaDB. The ledger is a separate server from those in Services.
+	LedgerService *Service
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
 	Services     Services // lock services other than Redis
@@ -64,6 +67,7 @@ func (s Spec) Merge(o Spec) Spec {
 	s.Replicas = max(s.Replicas, o.Replicas)
 	s.Sentinels = max(s.Sentinels, o.Sentinels)
 	s.Ledger = s.Ledger || o.Ledger
+	s.LedgerService = cmp.Or(s.LedgerService, o.LedgerService)
 	s.RedlockNodes = max(s.RedlockNodes, o.RedlockNodes)
 	s.Services = s.Services.merge(o.Services)
 	s.Durability = cmp.Or(s.Durability, o.Durability)
@@ -178,7 +182,7 @@ type Redis struct {
 type Node struct {
 	Name string // primary (primary-1 on a cluster), replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind Kind
-	// Service is the node's lock service; nil for Redis and the ledger.
+	// Service is the node's lock service; nil for Redis and a MySQL ledger.
 	Service *Service `json:"-"`
 	Addr    string
 	PID     int // 0 unless lockcost started it as a process on this machine

@@ -55,3 +55,14 @@ func (n Node) OpenFileDir(suffix string) string {
 	}
 	return ""
 }
+
+// Filesystem returns the file system type of a directory of the node, or "" if unknown.
+func (n Node) Filesystem(dir string) string {
+	switch {
+	case n.PID == 0 || dir == "": // possibly remote
+		return ""
+	case n.Container != "": // in its own mount namespace
+		return Filesystem(filepath.Join("/proc", strconv.Itoa(n.PID), "root", dir))
+	}
+	return Filesystem(dir)
+}

@@ -17,12 +17,10 @@ import (
 )
 
 // A pool has one connection per worker, up to these limits; beyond them, connection
-// overhead would dominate. Pool waits are recorded and reported. Multiple drivers split
-// the ledger's limit, because max_connections is low by default.
+// overhead would dominate. Pool waits are recorded and reported.
 const (
 	redisPool   = 256
 	redlockPool = 128 // for each server
-	ledgerPool  = 128
 	maxPool     = 4096
 )
 
@@ -96,7 +94,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 
 // OpenLedger opens a pool to the ledger with all its connections established.
 func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
-	size := min(s.Workers, cmp.Or(s.LedgerPool, max(ledgerPool/max(s.Drivers, 1), 1)))
+	perDriver := max(ledger.DefaultPoolSize(stack.Ledger)/max(s.Drivers, 1), 1)
+	size := min(s.Workers, cmp.Or(s.LedgerPool, perDriver))
 	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
 	if err != nil {
 		return nil, err

@@ -121,11 +121,11 @@ func (p *Path) set(setting string) error {
 	if o.values == nil {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 || n > maxPool {
-			return fmt.Errorf("path %s: %s=%s: must be a number from 1 to %d", p.Name, name, value, maxPool)
+			return fmt.Errorf("path %s: %s=%q: must be a number from 1 to %d", p.Name, name, value, maxPool)
 		}
 		value = strconv.Itoa(n) // so that 04 and 4 are the same
 	} else if !slices.Contains(o.values, value) {
-		return fmt.Errorf("path %s: %s=%s: must be one of %s", p.Name, name, value, strings.Join(o.values, ", "))
+		return fmt.Errorf("path %s: %s=%q: must be one of %s", p.Name, name, value, strings.Join(o.values, ", "))
 	}
 	if _, duplicate := p.chosen[name]; duplicate {
 		return fmt.Errorf("path %s: option %s is given twice", p.Name, name)

@@ -1,7 +1,7 @@
 package workloads
 
 import (
-	"lockcost/workloads/clients"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/workloads/clients"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 )
@@ -154,4 +155,25 @@ func TestPath_Durability(t *testing.T) {
 			t.Errorf("%s: got a durability, want none without a lock", spec)
 		}
 	}
+}
+
+// The label of any valid spec is itself a spec for the same path.
+func FuzzFind(f *testing.F) {
+	for _, spec := range []string{"", "setnx:", " setnx:pool=+04:form=script", "fencing:token=etcd", "etcd::=",
+		"setnx:form=a\nb"} {
+		f.Add(spec)
+	}
+	f.Fuzz(func(t *testing.T, spec string) {
+		p, err := Find(spec)
+		if err != nil {
+			if strings.Contains(err.Error(), "\n") {
+				t.Errorf("Find(%q) = %q, want one line", spec, err)
+			}
+			return
+		}
+		again := mustFind(t, p.Label())
+		if again.Label() != p.Label() || !maps.Equal(again.Options(), p.Options()) {
+			t.Errorf("Find(%q) = %s %v, want options %v", p.Label(), again.Name, again.Options(), p.Options())
+		}
+	})
 }

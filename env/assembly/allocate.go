@@ -15,7 +15,7 @@ func (b *builder) allocateAll() (err error) {
 		}
 	}
 	if b.spec.Ledger {
-		if b.ledger, err = b.allocate("ledger", env.KindLedger, nil); err != nil {
+		if b.ledger, err = b.allocate("ledger", env.KindLedger, b.spec.LedgerService); err != nil {
 			return err
 		}
 	}

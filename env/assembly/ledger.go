@@ -20,12 +20,26 @@ func (b *builder) startLedger(ctx context.Context) error {
 		return nil
 	}
 	password := randomHex(16)
+	if b.ledger.service != nil {
+		return b.startPostgresLedger(ctx, password)
+	}
 	b.ledgerDSN = ledgerConfig(b.ledger.Addr, password).FormatDSN()
 	// The settings are reapplied after every restart. The last one enables the commit counter
 	// that env/usage reads.
 	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
 	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN, settings...) }
 	return b.launch(ctx, b.ledger, initSQL(password))
+}
+
+func (b *builder) startPostgresLedger(ctx context.Context, password string) error {
+	service := b.ledger.service
+	settings := env.Ensemble{Secret: password, Durability: b.spec.Durability}
+	if b.spec.RelaxedLedger && settings.Durability == "" {
+		settings.Durability = env.Relaxed
+	}
+	b.ledgerDSN = fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", service.User, password, b.ledger.Addr)
+	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN) }
+	return b.launch(ctx, b.ledger, service.Config(b.ledger.Instance, settings))
 }
 
 // initSQL creates the database and its user, who needs all privileges for fault injection.

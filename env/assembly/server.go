@@ -22,7 +22,7 @@ const (
 type server struct {
 	env.Instance
 	kind    env.Kind
-	service *env.Service // nil for Redis, Sentinels and the ledger
+	service *env.Service // nil for Redis, Sentinels and a MySQL ledger
 	runner  Runner
 	config  string // passed to Runner.Start
 	ready   probe

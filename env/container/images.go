@@ -65,7 +65,7 @@ func (p Provider) images(spec env.Spec) (list []string) {
 		add(p.image(env.KindRedis, nil))
 	}
 	if spec.Ledger {
-		add(p.image(env.KindLedger, nil))
+		add(p.image(env.KindLedger, spec.LedgerService))
 	}
 	for _, service := range spec.Services.Enabled() {
 		add(p.image("", service))

@@ -11,6 +11,7 @@ import (
 	"fmt"
 
 	"lockcost/env"
+	"lockcost/env/database"
 )
 
 // DefaultMasterName is the Sentinels' usual name for their primary.
@@ -36,11 +37,10 @@ type Provider struct {
 	// MasterName is the Sentinels' name for the primary; "" means
 	// DefaultMasterName.
 	MasterName string
-	// Ledger is a data source name of github.com/go-sql-driver/mysql:
-	// user:password@tcp(host:port)/database. "" means no ledger.
+	// Ledger is an address that database.Parse accepts, or "" for no ledger.
 	Ledger string
 	// TLS verifies the servers with rediss:// addresses, and a ledger whose
-	// data source name says tls=true.
+	// address has tls=true or sslmode=verify-full.
 	TLS TLSFiles
 	// Via remaps addresses that Sentinels announce but that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
@@ -68,7 +68,7 @@ func (p Provider) Check() error {
 	}
 	if p.TLS.isSet() && !usesTLS {
 		return errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
-			"or tls=true for the ledger")
+			"or tls=true or sslmode=verify-full for the ledger")
 	}
 	return nil
 }
@@ -126,22 +126,6 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 	return nil
 }
 
-// addLedger checks the ledger, if one was given, and adds its node.
-func addLedger(ctx context.Context, s *env.Stack) error {
-	if s.Ledger == "" {
-		return nil
-	}
-	addr, err := checkLedger(ctx, s.Ledger)
-	if err != nil {
-		return err
-	}
-	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: addr})
-	if ledgerUsesTLS(s.Ledger) {
-		s.Notes = append(s.Notes, "The ledger is reached over TLS.")
-	}
-	return nil
-}
-
 // addRedlockNodes checks and adds the Redlock nodes. s.RedlockNodes keeps unreachable
 // ones, which count toward the quorum size.
 func addRedlockNodes(ctx context.Context, s *env.Stack) error {
@@ -185,7 +169,7 @@ func (p Provider) checkRequired(spec env.Spec) error {
 	case spec.Sentinels > 0 && len(p.Sentinels) == 0 && !spec.NoRedis:
 		return errors.New("no Sentinels: give their addresses")
 	case spec.Ledger && p.Ledger == "":
-		return errors.New("no ledger: give its data source name, " + dsnFormat)
+		return errors.New("no ledger: set --ledger " + database.Format)
 	case spec.RedlockNodes > len(p.RedlockNodes):
 		return fmt.Errorf("got %d Redlock nodes, need %d", len(p.RedlockNodes), spec.RedlockNodes)
 	}

@@ -219,14 +219,14 @@ func TestStart_LedgerErrors(t *testing.T) {
 		change(c)
 		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
 	}
-	try(func(c *mysql.Config) { c.Passwd = secret }, "rejects user \"lockcost\"")
-	try(func(c *mysql.Config) { c.DBName = "" }, "names no database")
+	try(func(c *mysql.Config) { c.Passwd = secret }, "Access denied")
+	try(func(c *mysql.Config) { c.DBName = "" }, "no database")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
 	addr := unusedAddr(t)
 	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "is unreachable")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
-	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db", "mysql://user:" + secret + "@h:1/db"} {
-		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "cannot be read")
+	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db"} {
+		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "malformed")
 	}
 	ledger := s.Nodes[len(s.Nodes)-1].Addr
 	wantError(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)

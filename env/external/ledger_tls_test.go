@@ -56,7 +56,7 @@ func TestLedger_TLS(t *testing.T) {
 
 	plain := startLedger(t)
 	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
-		"has no TLS")
+		"does not support TLS")
 }
 
 // startLedger starts a MariaDB that needs no password, and creates a database.
@@ -125,5 +125,5 @@ func TestLedger_TLSRequired(t *testing.T) {
 	if _, err := db.ExecContext(t.Context(), "SET GLOBAL require_secure_transport = 1"); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "only over TLS", "tls=true")
+	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "requires TLS", "tls=true")
 }

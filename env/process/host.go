@@ -26,7 +26,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	u := &runner{inst: *inst, pin: h.pin, command: assembly.Command(*inst, kind, service)}
 	switch {
 	case kind == env.KindLedger:
-		u.program = h.programs.mariadb
+		u.program = h.programs.ledger
 	case service == nil:
 		u.program = h.programs.redis
 	case service.Script == "":

@@ -11,8 +11,8 @@ import (
 
 // programs has the paths of the servers' programs; "" for those not needed.
 type programs struct {
-	redis, mariadb string
-	services       map[*env.Service]string
+	redis, ledger string
+	services      map[*env.Service]string
 }
 
 // redisVariable names the program to run instead of redis-server.
@@ -27,10 +27,15 @@ func findPrograms(spec env.Spec, redis string) (p programs, err error) {
 			return p, err
 		}
 	}
-	if spec.Ledger {
-		if p.mariadb, err = env.FindProgram("mariadbd", "mariadb-server-core"); err != nil {
-			return p, err
-		}
+	switch {
+	case !spec.Ledger:
+	case spec.LedgerService != nil:
+		p.ledger, err = spec.LedgerService.Program()
+	default:
+		p.ledger, err = env.FindProgram("mariadbd", "mariadb-server-core")
+	}
+	if err != nil {
+		return p, err
 	}
 	p.services = map[*env.Service]string{}
 	for _, service := range spec.Services.Enabled() {

@@ -3,73 +3,96 @@ package usage
 import (
 	"context"
 	"database/sql"
-	"strings"
+	"strconv"
 
 	"lockcost/env"
+	"lockcost/env/database"
 )
 
-// ledgerStatus lists the status variables that we read. In MySQL and MariaDB,
-// Innodb_data_fsyncs includes the syncs of the redo log. With sync_binlog=1,
-// MariaDB also syncs its binary log once for each group of commits.
-var ledgerStatus = []string{"Bytes_received", "Bytes_sent", "Questions", "Innodb_data_fsyncs", "Binlog_group_commits"}
+type ledgerReader struct {
+	dsn   string
+	owned bool
+	db    *env.Ledger // nil before the first reading
 
-// ledger is a server of the MySQL family.
-type ledger struct {
-	db  *sql.DB
-	err error // why db is nil
+	// PostgreSQL's commits from the first reading up to transaction ID nextXID.
+	commits float64
+	nextXID sql.NullInt64
 }
 
-func newLedger(dsn string) *ledger {
-	db, err := env.OpenLedger(dsn)
-	if err != nil {
-		return &ledger{err: err}
-	}
-	db.SetMaxOpenConns(1)
-	return &ledger{db: db}
-}
-
-func (l *ledger) close() error {
+func (l *ledgerReader) close() error {
 	if l.db == nil {
 		return nil
 	}
 	return l.db.Close()
 }
 
-func (l *ledger) read(ctx context.Context) (env.Reading, error) {
-	if l.err != nil {
-		return env.Reading{}, l.err
+func (l *ledgerReader) read(ctx context.Context) (r env.Reading, err error) {
+	if l.db == nil {
+		if l.db, err = env.OpenLedger(l.dsn); err != nil {
+			return r, err
+		}
 	}
-	status, err := env.QueryMap(ctx, l.db, "SHOW GLOBAL STATUS WHERE Variable_name IN ('"+
-		strings.Join(ledgerStatus, "','")+"')")
+	r = env.NewReading()
+	r.Unknown[env.CPU] = env.NoCPU
+	if l.db.Address.Engine == database.Postgres {
+		return r, l.readPostgres(ctx, r)
+	}
+	return r, l.readMySQL(ctx, r)
+}
+
+func (l *ledgerReader) readMySQL(ctx context.Context, r env.Reading) error {
+	status, err := database.QueryMap(ctx, l.db.DB, "SHOW GLOBAL STATUS WHERE Variable_name IN "+
+		"('Bytes_received','Bytes_sent','Questions','Innodb_data_fsyncs','Binlog_group_commits')")
 	if err != nil {
-		return env.Reading{}, err
+		return err
 	}
-	variables, err := env.QueryMap(ctx, l.db,
-		"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog','version')")
+	variables, err := database.QueryMap(ctx, l.db.DB,
+		"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin','sync_binlog')")
 	if err != nil {
-		return env.Reading{}, err
+		return err
 	}
-	r := env.NewReading()
 	r.Parse(env.BytesIn, status["Bytes_received"])
 	r.Parse(env.BytesOut, status["Bytes_sent"])
 	r.Parse(env.Commands, status["Questions"])
-	r.Parse(env.Fsyncs, status["Innodb_data_fsyncs"])
-	// env/assembly enables this counter. Reading it needs extra rights.
-	commits, err := env.QueryMap(ctx, l.db, "SELECT name, count FROM information_schema.innodb_metrics WHERE name = "+
-		"'trx_rw_commits' AND time_enabled IS NOT NULL")
-	if n, found := commits["trx_rw_commits"]; err == nil && found {
+	r.Parse(env.Fsyncs, status["Innodb_data_fsyncs"]) // includes the redo log
+	// env/assembly enables this counter. Reading it needs the PROCESS privilege.
+	metrics, err := database.QueryMap(ctx, l.db.DB, "SELECT name, count FROM information_schema.innodb_metrics "+
+		"WHERE name = 'trx_rw_commits' AND time_enabled IS NOT NULL")
+	if n, found := metrics["trx_rw_commits"]; err == nil && found {
 		r.Parse(env.Commits, n)
 	}
-	r.Unknown[env.CPU] = env.NoCPU
-	if variables["log_bin"] == "ON" && variables["sync_binlog"] != "0" {
-		binlog := env.NewReading()
-		binlog.Parse(env.Fsyncs, status["Binlog_group_commits"])
-		if _, known := binlog.Values[env.Fsyncs]; known && variables["sync_binlog"] == "1" {
-			r.Values[env.Fsyncs] += binlog.Values[env.Fsyncs]
-		} else {
-			delete(r.Values, env.Fsyncs)
-			r.Unknown[env.Fsyncs] = "this server does not count those of its binary log"
-		}
+	if variables["log_bin"] != "ON" || variables["sync_binlog"] == "0" {
+		return nil
 	}
-	return r, nil
+	// With sync_binlog=1, MariaDB fsyncs the binary log once per group commit.
+	groups, err := strconv.ParseFloat(status["Binlog_group_commits"], 64)
+	if err == nil && variables["sync_binlog"] == "1" {
+		r.Values[env.Fsyncs] += groups
+	} else {
+		delete(r.Values, env.Fsyncs)
+		r.Unknown[env.Fsyncs] = "the server does not count binary log fsyncs"
+	}
+	return nil
+}
+
+// readPostgres avoids the pg_stat views: backends flush their statistics up to ten seconds
+// late, and xact_commit includes reads. Transaction IDs are current, and only writes get one.
+func (l *ledgerReader) readPostgres(ctx context.Context, r env.Reading) error {
+	for _, c := range []env.Counter{env.BytesIn, env.BytesOut, env.Commands} {
+		r.Unknown[c] = "not reported by PostgreSQL"
+	}
+	r.Unknown[env.Fsyncs] = "reported by PostgreSQL only after a delay"
+	if !l.owned { // other applications' commits would be counted too
+		return nil
+	}
+	const query = `SELECT next,
+		(SELECT count(*) FROM generate_series($1::bigint, next - 1) AS id WHERE txid_status(id) = 'committed')
+		FROM txid_snapshot_xmax(txid_current_snapshot()) AS next`
+	var n float64
+	if err := l.db.QueryRowContext(ctx, query, l.nextXID).Scan(&l.nextXID, &n); err != nil {
+		return err
+	}
+	l.commits += n
+	r.Values[env.Commits] = l.commits
+	return nil
 }

@@ -74,7 +74,7 @@ func NewMeter(s *env.Stack) *Meter {
 		case env.KindSentinel:
 			r = newRedis(s.Redis.SentinelOptions(n.Addr), false)
 		case env.KindLedger:
-			r = newLedger(s.Ledger)
+			r = &ledgerReader{dsn: s.Ledger, owned: s.Owned}
 		default:
 			r = serviceReader{n, s.Services[string(n.Kind)]}
 		}

@@ -9,9 +9,11 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
+	"lockcost/workloads/lock/postgres"
 	"lockcost/workloads/lock/zookeeper"
 )
 
@@ -142,5 +144,43 @@ func TestMeter_ContainerCgroup(t *testing.T) {
 		if u[node.Name].Values[env.CPU] <= 0 {
 			t.Errorf("%s: got %+v, want positive CPU time", node.Name, u[node.Name])
 		}
+	}
+}
+
+func TestMeter_PostgresLedger(t *testing.T) {
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: postgres.Servers})
+	m := NewMeter(s)
+	defer m.Close()
+	db, err := env.OpenLedger(s.Ledger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	before := m.Read(t.Context())
+	for _, statement := range []string{
+		"CREATE TABLE t (n INT)",
+		"INSERT INTO t VALUES (1)",
+		"BEGIN; INSERT INTO t VALUES (2); ROLLBACK",
+		"SELECT count(*) FROM generate_series(1, 500000)",
+	} {
+		if _, err := db.ExecContext(t.Context(), statement); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var pid int
+	if err := db.QueryRowContext(t.Context(), "SELECT pg_backend_pid()").Scan(&pid); err != nil {
+		t.Fatal(err)
+	}
+	backend, err := env.CPUTime(pid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	used := m.Read(t.Context()).Since(before)["ledger"]
+	if got := used.Values[env.Commits]; got != 2 {
+		t.Errorf("got %v commits, want 2: reads and rollbacks do not count", got)
+	}
+	if got := used.Values[env.CPU]; got < float64(backend)/2 {
+		t.Errorf("CPU time = %v ns, want it to include the backend's %v", got, backend)
 	}
 }

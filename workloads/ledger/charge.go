@@ -43,14 +43,14 @@ func (d *DB) newCharge(o Order, token uint64) charge {
 // the version, so every matching row changes, and the number of affected rows
 // does not depend on clientFoundRows.
 func (d *DB) payOrder(conditions string) string {
-	return "UPDATE " + d.tables.orders + " SET paid = 1, version = version + 1 WHERE id = ?" + conditions
+	return d.dialect.bind("UPDATE " + d.tables.orders + " SET paid = 1, version = version + 1 WHERE id = ?" + conditions)
 }
 
 // read reads the order without a guard.
 func (d *DB) read(ctx context.Context, id int64) (Order, error) {
 	o := Order{ID: id, attempt: newID()}
 	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
-		row := c.QueryRowContext(ctx, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?", id)
+		row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?", id)
 		return orderError(row.Scan(&o.Paid, &o.Version))
 	})
 	if err != nil {
@@ -141,8 +141,8 @@ func (d *DB) writeAndCommit(ctx context.Context, conn *sql.Conn, c charge) error
 // write runs the statements inside the transaction.
 func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	if c.marker {
-		_, err := conn.ExecContext(ctx, "INSERT INTO "+d.tables.markers+" (order_id) VALUES (?)", c.order)
-		if number(err) == erDuplicateEntry {
+		_, err := d.exec(ctx, conn, "INSERT INTO "+d.tables.markers+" (order_id) VALUES (?)", c.order)
+		if isDuplicateKey(err) {
 			return errDuplicate
 		}
 		if err != nil {
@@ -158,10 +158,10 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	} else if n == 0 {
 		return c.errNoMatch
 	}
-	_, err = conn.ExecContext(ctx,
+	_, err = d.exec(ctx, conn,
 		"INSERT INTO "+d.tables.charges+" (order_id, attempt, token, once) VALUES (?, ?, ?, ?)",
 		c.order, c.attempt, c.token, sql.NullBool{Bool: true, Valid: c.unique})
-	if c.unique && number(err) == erDuplicateEntry {
+	if c.unique && isDuplicateKey(err) {
 		return errDuplicate
 	}
 	return err
@@ -219,11 +219,11 @@ func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, 
 			discard(conn)
 		}
 	}()
-	if _, err := conn.ExecContext(ctx, "SELECT id FROM "+d.tables.orders+" WHERE id = ? FOR UPDATE", c.order); err != nil {
+	if _, err := d.exec(ctx, conn, "SELECT id FROM "+d.tables.orders+" WHERE id = ? FOR UPDATE", c.order); err != nil {
 		return false, err
 	}
 	var found int
-	row := conn.QueryRowContext(ctx, "SELECT COUNT(*) FROM "+d.tables.charges+" WHERE order_id = ? AND attempt = ?",
+	row := d.queryRow(ctx, conn, "SELECT COUNT(*) FROM "+d.tables.charges+" WHERE order_id = ? AND attempt = ?",
 		c.order, c.attempt)
 	if err := row.Scan(&found); err != nil {
 		return false, err

@@ -12,7 +12,7 @@ import (
 
 // dial opens a connection that counts the DB's requests and adds its RTT to them.
 func (d *DB) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	raw, err := new(net.Dialer).DialContext(ctx, network, addr)
+	raw, err := d.dialer.DialContext(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (d *DB) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	return c, nil
 }
 
-// socket is a TCP or Unix connection. The MySQL driver needs syscall.Conn to notice
+// socket is a TCP or Unix connection. The drivers need syscall.Conn to notice
 // that the server has closed an idle connection.
 type socket interface {
 	net.Conn
@@ -49,17 +49,14 @@ type conn struct {
 
 func (c *conn) Write(p []byte) (int, error) {
 	c.db.requests.Add(1)
-	if c.timer != nil && !isQuit(p) {
+	// A pool closes its connections one by one, so delaying the quit message would add up.
+	if c.timer != nil && string(p) != c.db.dialect.quit {
 		if err := c.wait(); err != nil {
 			return 0, err
 		}
 	}
 	return c.socket.Write(p)
 }
-
-// isQuit reports whether p is COM_QUIT, which has no reply. A pool closes its
-// connections one by one, so a delay would add up.
-func isQuit(p []byte) bool { return string(p) == "\x01\x00\x00\x00\x01" }
 
 func (c *conn) wait() error {
 	c.mu.Lock()

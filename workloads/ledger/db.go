@@ -4,14 +4,15 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
-
+	"lockcost/env/database"
 	"lockcost/workloads/pool"
 )
 
@@ -19,11 +20,11 @@ import (
 // connection, and time spent waiting for it is added to the context's pool.Trace. DB is
 // safe for concurrent use.
 type DB struct {
-	pool   *sql.DB
-	sem    *pool.Semaphore
-	cfg    *mysql.Config
-	tables tableNames
+	schema
+	pool *sql.DB
+	sem  *pool.Semaphore
 
+	dialer   net.Dialer
 	rtt      time.Duration
 	requests atomic.Int64
 }
@@ -38,86 +39,63 @@ func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.rtt = rtt } }
 // created under prefix. It verifies the credentials, the tables and the server's
 // connection limit.
 func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) (*DB, error) {
-	cfg, err := Config(dsn)
-	if err != nil {
-		return nil, err
-	}
-	return open(ctx, cfg, prefix, size, options...)
-}
-
-func open(ctx context.Context, cfg *mysql.Config, prefix string, size int, options ...Option) (*DB, error) {
 	if size < 1 {
-		return nil, fmt.Errorf("ledger: a session needs at least 1 connection, not %d", size)
+		return nil, fmt.Errorf("ledger: pool size %d: must be at least 1", size)
 	}
-	tables, err := newTableNames(prefix)
+	s, err := newSchema(dsn, prefix)
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{sem: pool.NewSemaphore(size), cfg: cfg.Clone(), tables: tables}
+	d := &DB{schema: s, sem: pool.NewSemaphore(size)}
 	for _, option := range options {
 		option(d)
 	}
-	if d.cfg.DialFunc == nil {
-		d.cfg.DialFunc = d.dial
-	}
-	if d.pool, err = newPool(d.cfg, size); err != nil {
+	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Dial: d.dial}); err != nil {
 		return nil, err
 	}
+	d.pool.SetMaxOpenConns(size)
+	d.pool.SetMaxIdleConns(size) // no reconnects during a measurement
 	if err := d.check(ctx, size); err != nil {
-		d.Close()
-		return nil, err
+		return nil, errors.Join(d.address.Explain(err), d.Close())
 	}
 	return d, nil
 }
 
-// newPool returns a pool that keeps its connections open, so that none is
-// opened or closed during a measurement.
-func newPool(cfg *mysql.Config, size int) (*sql.DB, error) {
-	connector, err := mysql.NewConnector(cfg)
-	if err != nil {
-		return nil, badDSN(err)
-	}
-	p := sql.OpenDB(connector)
-	p.SetMaxOpenConns(size)
-	p.SetMaxIdleConns(size)
-	return p, nil
-}
+// ioTimeout bounds the wait for an unresponsive server. It is a backstop, much longer than
+// any operation's deadline.
+const ioTimeout = 30 * time.Second
 
-// check checks that the tables exist and that the ledger allows enough
-// connections.
+// check verifies that the tables exist and that the server allows enough connections.
 func (d *DB) check(ctx context.Context, size int) error {
-	_, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0")
-	if err != nil {
-		return explain(d.cfg, err)
+	if _, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0"); err != nil {
+		return err
 	}
-	var all, user int // user is 0 if there is no limit for each user
-	row := d.pool.QueryRowContext(ctx, "SELECT @@global.max_connections, @@session.max_user_connections")
-	if err := row.Scan(&all, &user); err != nil {
-		return explain(d.cfg, err)
+	var limit, userLimit int
+	if err := d.pool.QueryRowContext(ctx, d.dialect.connectionLimits).Scan(&limit, &userLimit); err != nil {
+		return err
 	}
-	const want = "%d connections for the session and 1 for its tables are wanted: raise it to %d or more, " +
-		"or use fewer workers"
-	if size+1 > all {
-		return fmt.Errorf("ledger at %s: max_connections is %d, and "+want, d.cfg.Addr, all, size, size+1)
+	name := "max_connections"
+	if userLimit > 0 && userLimit < limit {
+		name, limit = "the user's connection limit", userLimit
 	}
-	if user > 0 && size+1 > user {
-		return fmt.Errorf("ledger at %s: max_user_connections of user %q is %d, and "+want, d.cfg.Addr, d.cfg.User, user,
-			size, size+1)
+	if need := size + 1; need > limit { // one for Tables
+		return fmt.Errorf("%s is %d, but %d connections are needed: raise it or lower --workers", name, limit, need)
 	}
 	return nil
 }
 
-// Fill opens all connections, so that no operation waits for a handshake.
+// Fill opens all connections, so that no operation waits for a handshake or, in
+// PostgreSQL, for a new backend to read the system catalogs.
 func (d *DB) Fill(ctx context.Context) error {
 	err := pool.Fill(ctx, d.sem.Size(), func(ctx context.Context) (func(), error) {
 		conn, err := d.pool.Conn(ctx)
 		if err != nil {
 			return nil, err
 		}
-		return func() { conn.Close() }, nil
+		return func() { _ = conn.Close() }, execEach(ctx, conn, d.dialect.warmUp, d.tables.all())
 	})
 	if err != nil {
-		return fmt.Errorf("opening %d connections: %w", d.sem.Size(), explain(d.cfg, err))
+		return fmt.Errorf("opening %d connections: %w", d.sem.Size(), d.address.Explain(err))
 	}
 	return nil
 }
@@ -137,7 +115,7 @@ func (d *DB) InUse() int { return d.sem.InUse() }
 // withSlot waits until a connection is free and runs f.
 func (d *DB) withSlot(ctx context.Context, f func() error) error {
 	if err := d.sem.Acquire(ctx); err != nil {
-		return fmt.Errorf("%w: %w", errPoolTimeout, err)
+		return err
 	}
 	defer d.sem.Release()
 	return f()
@@ -168,10 +146,19 @@ func (d *DB) withConn(ctx context.Context, f func(*sql.Conn) error) error {
 	}
 	defer c.Close()
 	err = f(c)
-	if err != nil && (number(err) == 0 || isConnLost(err)) && !isRejection(err) {
+	if err != nil && (database.Classify(err) == "" || isConnLost(err)) && !isRejection(err) {
 		discard(c)
 	}
 	return err
+}
+
+// exec and queryRow run a statement with ? placeholders.
+func (d *DB) exec(ctx context.Context, c *sql.Conn, query string, args ...any) (sql.Result, error) {
+	return c.ExecContext(ctx, d.dialect.bind(query), args...)
+}
+
+func (d *DB) queryRow(ctx context.Context, c *sql.Conn, query string, args ...any) *sql.Row {
+	return c.QueryRowContext(ctx, d.dialect.bind(query), args...)
 }
 
 // discard closes the connection under c instead of returning it to the pool.
@@ -211,12 +198,8 @@ func (r *retries) allow(ctx context.Context, err error) bool {
 // The sequence survives a restart. If a reply is lost, that token is skipped.
 func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	var token int64
-	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
-		result, err := c.ExecContext(ctx, "INSERT INTO "+d.tables.tokens+" () VALUES ()")
-		if err != nil {
-			return err
-		}
-		token, err = result.LastInsertId()
+	err := d.retryIdempotent(ctx, func(c *sql.Conn) (err error) {
+		token, err = d.dialect.mint(ctx, c, d.tables.tokens)
 		return err
 	})
 	if err != nil {
@@ -225,5 +208,5 @@ func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	return uint64(token), nil
 }
 
-// newID returns a random ID that is unique across processes.
-func newID() uint64 { return rand.Uint64() }
+// newID returns a random ID that is unique across processes and fits a signed BIGINT.
+func newID() uint64 { return uint64(rand.Int64()) }

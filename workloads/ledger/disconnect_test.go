@@ -1,63 +1,61 @@
 package ledger
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 
 	"lockcost/env/proxy/proxytest"
 )
 
 // openProxied opens a pool through a proxy that can drop messages.
-func (f *fixture) openProxied(t *testing.T, size int) (*DB, *proxytest.Proxy) {
+func (f *fixture) openProxied(t *testing.T, size int, options ...Option) (*DB, *proxytest.Proxy) {
 	t.Helper()
-	cfg, err := parse(f.dsn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := proxytest.New(cfg.Addr)
+	l, err := proxytest.New(f.address.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	cfg.Addr = l.Addr()
-	return f.open(t, cfg.FormatDSN(), size), l
+	return f.open(t, f.address.Via(l.Addr()), size, options...), l
 }
 
 // Whichever message is lost, the order is charged once and Charge reports it. A pool of
 // one has to reconnect; a pool of two uses its other connection.
 func TestGuards_MessageLost(t *testing.T) {
-	for size := 1; size <= 2; size++ {
-		f, id := newFixture(t), int64(0)
-		d, l := f.openProxied(t, size)
-		for name, g := range guards(d) {
-			for _, c := range []struct {
-				what string
-				cut  func(int) <-chan struct{}
-			}{{"request", l.CutRequest}, {"reply", l.CutReply}} {
-				for n := 1; n <= roundTrips[name]; n++ {
-					id++
-					what := fmt.Sprintf("%s guard, %s %d lost", name, c.what, n)
-					lost := c.cut(n)
-					o, err := g.Read(t.Context(), id, 7)
-					if err != nil {
-						t.Fatalf("%s: Read: %v", what, err)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for size := 1; size <= 2; size++ {
+			f := newFixture(t, f.server)
+			var id int64
+			d, l := f.openProxied(t, size)
+			for name, g := range guards(d) {
+				for _, c := range []struct {
+					what string
+					cut  func(int) <-chan struct{}
+				}{{"request", l.CutRequest}, {"reply", l.CutReply}} {
+					for n := 1; n <= roundTrips[name]; n++ {
+						id++
+						what := fmt.Sprintf("%s guard, %s %d lost", name, c.what, n)
+						lost := c.cut(n)
+						o, err := g.Read(t.Context(), id, 7)
+						if err != nil {
+							t.Fatalf("%s: Read: %v", what, err)
+						}
+						outcome, err := g.Charge(t.Context(), o, 7)
+						if err != nil || outcome != Charged {
+							t.Fatalf("%s: Charge: %v, %v, want charged", what, outcome, err)
+						}
+						<-lost
 					}
-					outcome, err := g.Charge(t.Context(), o, 7)
-					if err != nil || outcome != Charged {
-						t.Fatalf("%s: Charge: %v, %v, want charged", what, outcome, err)
-					}
-					<-lost
 				}
 			}
+			if got, want := f.audit(t), (Audit{Orders: id, Charges: id}); got != want {
+				t.Errorf("audit %+v, want %+v", got, want)
+			}
 		}
-		if got, want := f.audit(t), (Audit{Orders: id, Charges: id}); got != want {
-			t.Errorf("audit %+v, want %+v", got, want)
-		}
-	}
+	})
 }
 
 // roundTrips is the documented count for Read + Charge, by guard.
@@ -67,129 +65,126 @@ var roundTrips = map[string]int{
 }
 
 func TestGuards_RoundTrips(t *testing.T) {
-	f := newFixture(t)
-	d, l := f.openProxied(t, 1)
-	id := int64(0)
-	for name, g := range guards(d) {
-		id++
-		next := l.CutReply(roundTrips[name] + 1)
-		mustCharge(t, g, mustRead(t, g, id, 7), 7, Charged)
-		select {
-		case <-next:
-			t.Errorf("%s guard: more than %d round trips", name, roundTrips[name])
-		default:
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		const rtt = 2 * time.Millisecond
+		d := f.open(t, f.dsn, 1, WithRTT(rtt))
+		if f.server == postgresServer {
+			time.Sleep(1100 * time.Millisecond) // idle long enough for pgx's default ping
 		}
-		if _, err := g.Read(t.Context(), id, 8); err != nil { // takes the armed cut, and recovers
-			t.Fatal(err)
+		var id int64
+		for name, g := range guards(d) {
+			id++
+			before := d.RoundTrips()
+			start := time.Now()
+			mustCharge(t, g, mustRead(t, g, id, 7), 7, Charged)
+			if got, want := time.Since(start), time.Duration(roundTrips[name])*rtt; got < want {
+				t.Errorf("%s: job took %v, want at least %v", name, got, want)
+			}
+			if got := d.RoundTrips() - before; got != int64(roundTrips[name]) {
+				t.Errorf("%s: got %d round trips, want %d", name, got, roundTrips[name])
+			}
 		}
-		<-next
-	}
+	})
 }
 
 // The connection that reads a lost COMMIT back may die as well.
 func TestResolve_ConnectionLost(t *testing.T) {
-	f := newFixture(t)
-	d, l := f.openProxied(t, 3)
-	g := d.Plain()
-	for n := 1; n <= 4; n++ { // begin, lock, select, rollback
-		id := int64(n)
-		o := mustRead(t, g, id, 0)
-		commit, again := l.CutReply(4), l.CutReply(4+n)
-		mustCharge(t, g, o, 0, Charged)
-		<-commit
-		<-again
-	}
-	if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
-		t.Errorf("audit %+v, want %+v", got, want)
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		d, l := f.openProxied(t, 3)
+		g := d.Plain()
+		for n := 1; n <= 4; n++ { // begin, lock, select, rollback
+			id := int64(n)
+			o := mustRead(t, g, id, 0)
+			commit, again := l.CutReply(4), l.CutReply(4+n)
+			mustCharge(t, g, o, 0, Charged)
+			<-commit
+			<-again
+		}
+		if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
+			t.Errorf("audit %+v, want %+v", got, want)
+		}
+	})
 }
 
 // openKillable is like openProxied, but dials fail while dead is set.
 func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Proxy, dead *atomic.Bool) {
 	t.Helper()
-	cfg, err := parse(f.dsn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if l, err = proxytest.New(cfg.Addr); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
 	dead = new(atomic.Bool)
-	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		if dead.Load() {
-			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: errors.New("the ledger is gone")}
+	d, l = f.openProxied(t, 1, func(d *DB) {
+		d.dialer.Control = func(string, string, syscall.RawConn) error {
+			if dead.Load() {
+				return syscall.ECONNREFUSED
+			}
+			return nil
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", l.Addr())
-	}
-	if d, err = open(t.Context(), cfg, f.prefix, 1); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { d.Close() })
+	})
 	return d, l, dead
 }
 
 func TestCharge_ServerDownAtCommit(t *testing.T) {
-	f := newFixture(t)
-	d, l, dead := f.openKillable(t)
-	o := mustRead(t, d.Plain(), 1, 0)
-	dead.Store(true)
-	l.CutReply(4)
-	_, err := d.Plain().Charge(t.Context(), o, 0)
-	if !errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-unresolved" {
-		t.Errorf("%v (%s), want ErrUnresolved", err, Kind(err))
-	}
-	dead.Store(false) // the pool recovers
-	if o := mustRead(t, d.Plain(), 1, 0); !o.Paid {
-		t.Error("got an unpaid order, want it paid by the unacknowledged COMMIT")
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		d, l, dead := f.openKillable(t)
+		o := mustRead(t, d.Plain(), 1, 0)
+		dead.Store(true)
+		l.CutReply(4)
+		_, err := d.Plain().Charge(t.Context(), o, 0)
+		if !errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-unresolved" {
+			t.Errorf("%v (%s), want ErrUnresolved", err, Kind(err))
+		}
+		dead.Store(false) // the pool recovers
+		if o := mustRead(t, d.Plain(), 1, 0); !o.Paid {
+			t.Error("got an unpaid order, want it paid by the unacknowledged COMMIT")
+		}
+	})
 }
 
 // A client that dies between the marker and the charge leaves neither.
 func TestCharge_ClientCrash(t *testing.T) {
-	f := newFixture(t)
-	d, l, dead := f.openKillable(t)
-	for n := 1; n <= 4; n++ { // begin, marker, update, insert: each was executed
-		id := int64(n)
-		o := mustRead(t, d.UniqueKey(), id, 0)
-		dead.Store(true)
-		lost := l.CutReply(n)
-		_, err := d.UniqueKey().Charge(t.Context(), o, 0)
-		<-lost
-		dead.Store(false)
-		if err == nil || errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-connection" {
-			t.Errorf("reply %d lost: %v (%s), want a lost connection", n, err, Kind(err))
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		d, l, dead := f.openKillable(t)
+		for n := 1; n <= 4; n++ { // begin, marker, update, insert: each was executed
+			id := int64(n)
+			o := mustRead(t, d.UniqueKey(), id, 0)
+			dead.Store(true)
+			lost := l.CutReply(n)
+			_, err := d.UniqueKey().Charge(t.Context(), o, 0)
+			<-lost
+			dead.Store(false)
+			if err == nil || errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-connection" {
+				t.Errorf("reply %d lost: %v (%s), want a lost connection", n, err, Kind(err))
+			}
+			// Another holder can still charge the order.
+			o = mustRead(t, f.UniqueKey(), id, 0)
+			if o.Paid {
+				t.Errorf("reply %d lost: the order reads as paid", n)
+			}
+			if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers+" WHERE order_id = ?", id); n != 0 {
+				t.Errorf("reply %d lost: a marker without a charge", n)
+			}
+			mustCharge(t, f.UniqueKey(), o, 0, Charged)
 		}
-		// Another holder can still charge the order.
-		o = mustRead(t, f.UniqueKey(), id, 0)
-		if o.Paid {
-			t.Errorf("reply %d lost: the order reads as paid", n)
+		if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
+			t.Errorf("audit %+v, want %+v", got, want)
 		}
-		if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.markers+" WHERE order_id = ?", id); n != 0 {
-			t.Errorf("reply %d lost: a marker without a charge", n)
-		}
-		mustCharge(t, f.UniqueKey(), o, 0, Charged)
-	}
-	if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
-		t.Errorf("audit %+v, want %+v", got, want)
-	}
+	})
 }
 
 func TestMint_ReplyLost(t *testing.T) {
-	f := newFixture(t)
-	d, l := f.openProxied(t, 2)
-	last := uint64(0)
-	for n := range 6 {
-		if n%2 == 1 {
-			l.CutReply(1)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		d, l := f.openProxied(t, 2)
+		last := uint64(0)
+		for n := range 6 {
+			if n%2 == 1 {
+				l.CutReply(1)
+			}
+			token, err := d.Mint(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if token <= last {
+				t.Fatalf("got token %d, want more than %d", token, last)
+			}
+			last = token
 		}
-		token, err := d.Mint(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if token <= last {
-			t.Fatalf("got token %d, want more than %d", token, last)
-		}
-		last = token
-	}
+	})
 }

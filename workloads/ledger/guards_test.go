@@ -8,28 +8,20 @@ import (
 
 // Two holders whose critical sections overlap both read the order as unpaid.
 func TestGuards_OverlappingHolders(t *testing.T) {
-	for _, c := range []struct {
-		dsn  string
-		open func(*testing.T, *fixture) *DB
-	}{
-		{"as refused", func(t *testing.T, f *fixture) *DB { return f.DB }},
-		{"clientFoundRows=true", func(t *testing.T, f *fixture) *DB { return f.bypass(t, "clientFoundRows=true") }},
-	} {
-		t.Run(c.dsn, func(t *testing.T) {
-			f := newFixture(t)
-			d := c.open(t, f)
-			overlap(t, d.Plain(), 1, Charged, Charged)
-			overlap(t, d.Token(), 2, Stale, Charged)
-			overlap(t, d.UniqueKey(), 3, Charged, Duplicate)
-			overlap(t, d.Version(), 4, Charged, Stale)
-			overlap(t, d.Combined(), 5, Stale, Charged)
-			overlap(t, d.Conditional(), 6, Charged, Duplicate)
-			overlap(t, d.UniqueCharge(), 7, Charged, Duplicate)
-			if got, want := f.audit(t), (Audit{Orders: 7, Charges: 8, Duplicated: 1}); got != want {
-				t.Errorf("audit %+v, want %+v", got, want)
-			}
-		})
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for base, d := range map[int64]*DB{0: f.DB, 10: f.open(t, f.dsnWith(f.variant), 2)} {
+			overlap(t, d.Plain(), base+1, Charged, Charged)
+			overlap(t, d.Token(), base+2, Stale, Charged)
+			overlap(t, d.UniqueKey(), base+3, Charged, Duplicate)
+			overlap(t, d.Version(), base+4, Charged, Stale)
+			overlap(t, d.Combined(), base+5, Stale, Charged)
+			overlap(t, d.Conditional(), base+6, Charged, Duplicate)
+			overlap(t, d.UniqueCharge(), base+7, Charged, Duplicate)
+		}
+		if got, want := f.audit(t), (Audit{Orders: 14, Charges: 16, Duplicated: 2}); got != want {
+			t.Errorf("audit %+v, want %+v", got, want)
+		}
+	})
 }
 
 func overlap(t *testing.T, g Guard, order int64, first, second Outcome) {
@@ -44,68 +36,74 @@ func overlap(t *testing.T, g Guard, order int64, first, second Outcome) {
 }
 
 func TestToken_StrictlyGreater(t *testing.T) {
-	f := newFixture(t)
-	g := f.Token()
-	held := mustRead(t, g, 1, 7)
-	for _, token := range []uint64{1, 6, 7} {
-		if _, err := g.Read(t.Context(), 1, token); !errors.Is(err, ErrStale) {
-			t.Errorf("Read with token %d after 7: %v, want ErrStale", token, err)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		g := f.Token()
+		held := mustRead(t, g, 1, 7)
+		for _, token := range []uint64{1, 6, 7} {
+			if _, err := g.Read(t.Context(), 1, token); !errors.Is(err, ErrStale) {
+				t.Errorf("Read with token %d after 7: %v, want ErrStale", token, err)
+			}
 		}
-	}
-	mustCharge(t, g, held, 7, Charged) // the rejected reads changed nothing
-	if o := mustRead(t, g, 1, 1<<63+5); !o.Paid {
-		t.Error("a greater token reads the order as unpaid after the charge")
-	}
-	if _, err := g.Read(t.Context(), 1, 1<<63+4); !errors.Is(err, ErrStale) {
-		t.Errorf("64-bit tokens: %v, want ErrStale", err)
-	}
+		mustCharge(t, g, held, 7, Charged) // the rejected reads changed nothing
+		if o := mustRead(t, g, 1, 1<<62+5); !o.Paid {
+			t.Error("a greater token reads the order as unpaid after the charge")
+		}
+		if _, err := g.Read(t.Context(), 1, 1<<62+4); !errors.Is(err, ErrStale) {
+			t.Errorf("token beyond float64 precision: %v, want ErrStale", err)
+		}
+	})
 }
 
 // A counter that a failover rolled back issues the same token again.
 func TestToken_Reissued(t *testing.T) {
-	f := newFixture(t)
-	mustRead(t, f.Token(), 1, 3)
-	mustCharge(t, f.Token(), Order{ID: 1, holder: newID()}, 3, Stale)
-	if got := f.audit(t); got.Charges != 0 {
-		t.Errorf("%d charges, want none", got.Charges)
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		mustRead(t, f.Token(), 1, 3)
+		mustCharge(t, f.Token(), Order{ID: 1, holder: newID()}, 3, Stale)
+		if got := f.audit(t); got.Charges != 0 {
+			t.Errorf("%d charges, want none", got.Charges)
+		}
+	})
 }
 
 func TestToken_Zero(t *testing.T) {
-	f := newFixture(t)
-	if _, err := f.Token().Read(t.Context(), 1, 0); !errors.Is(err, ErrNoToken) {
-		t.Errorf("%v, want ErrNoToken", err)
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		if _, err := f.Token().Read(t.Context(), 1, 0); !errors.Is(err, ErrNoToken) {
+			t.Errorf("%v, want ErrNoToken", err)
+		}
+	})
 }
 
 func TestGuards_UnknownOrder(t *testing.T) {
-	f := newFixture(t)
-	for name, g := range guards(f.DB) {
-		_, err := g.Read(t.Context(), orders+1, 5)
-		if !errors.Is(err, ErrUnknownOrder) {
-			t.Errorf("%s: Read: %v, want ErrUnknownOrder", name, err)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for name, g := range guards(f.DB) {
+			_, err := g.Read(t.Context(), orders+1, 5)
+			if !errors.Is(err, ErrUnknownOrder) {
+				t.Errorf("%s: Read: %v, want ErrUnknownOrder", name, err)
+			}
+			checkMessage(t, err, "order 101")
 		}
-		checkMessage(t, err, "order 101")
-	}
-	for _, g := range []Guard{f.Plain(), f.UniqueKey()} {
-		if _, err := g.Charge(t.Context(), Order{ID: orders + 1}, 5); !errors.Is(err, ErrUnknownOrder) {
-			t.Errorf("Charge: %v, want ErrUnknownOrder", err)
+		for _, g := range []Guard{f.Plain(), f.UniqueKey()} {
+			if _, err := g.Charge(t.Context(), Order{ID: orders + 1}, 5); !errors.Is(err, ErrUnknownOrder) {
+				t.Errorf("Charge: %v, want ErrUnknownOrder", err)
+			}
 		}
-	}
-	if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.markers); n != 0 {
-		t.Errorf("got %d markers after rejected charges, want 0", n)
-	}
+		if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers); n != 0 {
+			t.Errorf("got %d markers after rejected charges, want 0", n)
+		}
+	})
 }
 
 func TestCharge_Concurrent(t *testing.T) {
-	for _, name := range []string{"unique key", "unique charge", "conditional"} {
-		t.Run(name, func(t *testing.T) { testConcurrentCharges(t, name) })
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for _, name := range []string{"unique key", "unique charge", "conditional"} {
+			t.Run(name, func(t *testing.T) { testConcurrentCharges(t, f.server, name) })
+		}
+	})
 }
 
-func testConcurrentCharges(t *testing.T, guard string) {
+func testConcurrentCharges(t *testing.T, s *server, guard string) {
 	for _, holders := range []int{2, 3} {
-		f := newFixture(t)
+		f := newFixture(t, s)
 		g := guards(f.DB)[guard]
 		for id := int64(1); id <= orders; id++ {
 			counts := concurrently(t, holders, func(int) (Outcome, error) {
@@ -122,7 +120,7 @@ func testConcurrentCharges(t *testing.T, guard string) {
 		if got, want := f.audit(t), (Audit{Orders: orders, Charges: orders}); got != want {
 			t.Errorf("%d holders: audit %+v, want %+v", holders, got, want)
 		}
-		if n := f.count(t, "SELECT COUNT(*) FROM "+f.DB.tables.orders+" WHERE version <> 1"); n != 0 {
+		if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.orders+" WHERE version <> 1"); n != 0 {
 			t.Errorf("%d holders: rejected charges changed %d orders, want 0", holders, n)
 		}
 	}
@@ -130,29 +128,30 @@ func testConcurrentCharges(t *testing.T, guard string) {
 
 // However two holders' steps interleave, an order is charged once.
 func TestGuards_StaleHolderRace(t *testing.T) {
-	f := newFixture(t)
-	for name, g := range map[string]Guard{"token": f.Token(), "version": f.Version()} {
-		first := int64(1)
-		if name == "version" {
-			first = orders/2 + 1
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for name, g := range map[string]Guard{"token": f.Token(), "version": f.Version()} {
+			first := int64(1)
+			if name == "version" {
+				first = orders/2 + 1
+			}
+			for id := first; id < first+orders/2; id++ {
+				old := mustRead(t, g, id, 7)
+				concurrently(t, 2, func(i int) (Outcome, error) {
+					if i == 0 {
+						return g.Charge(t.Context(), old, 7)
+					}
+					o, err := g.Read(t.Context(), id, 8)
+					if err != nil || o.Paid {
+						return Stale, err
+					}
+					return g.Charge(t.Context(), o, 8)
+				})
+			}
 		}
-		for id := first; id < first+orders/2; id++ {
-			old := mustRead(t, g, id, 7)
-			concurrently(t, 2, func(i int) (Outcome, error) {
-				if i == 0 {
-					return g.Charge(t.Context(), old, 7)
-				}
-				o, err := g.Read(t.Context(), id, 8)
-				if err != nil || o.Paid {
-					return Stale, err
-				}
-				return g.Charge(t.Context(), o, 8)
-			})
+		if got, want := f.audit(t), (Audit{Orders: orders, Charges: orders}); got != want {
+			t.Errorf("audit %+v, want %+v", got, want)
 		}
-	}
-	if got, want := f.audit(t), (Audit{Orders: orders, Charges: orders}); got != want {
-		t.Errorf("audit %+v, want %+v", got, want)
-	}
+	})
 }
 
 // concurrently runs n holders at once and counts their outcomes.

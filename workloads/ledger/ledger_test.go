@@ -3,47 +3,45 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 )
 
 // fixture holds seeded tables on a real server, and a pool to them.
 type fixture struct {
 	*DB
+	*server
 	dsn, prefix string
-	tables      *Tables
+	admin       *Tables
 }
 
 // orders is the number of orders in a fixture. IDs start at 1.
 const orders = 100
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T, s *server) *fixture {
 	t.Helper()
-	return newFixtureSize(t, 8)
-}
-
-func newFixtureSize(t *testing.T, size int) *fixture {
-	t.Helper()
-	f := &fixture{dsn: startLedger(t), prefix: fmt.Sprintf("t%016x_", newID())}
+	s.start(t)
+	f := &fixture{server: s, dsn: s.url.String(), prefix: fmt.Sprintf("t%016x_", newID())}
 	var err error
-	if f.tables, err = CreateTables(t.Context(), f.dsn, f.prefix); err != nil {
+	if f.admin, err = CreateTables(t.Context(), f.dsn, f.prefix); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := f.tables.Drop(context.Background()); err != nil {
+		if err := f.admin.Drop(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})
-	if err := f.tables.Seed(t.Context(), 1, orders); err != nil {
+	if err := f.admin.Seed(t.Context(), 1, orders); err != nil {
 		t.Fatal(err)
 	}
-	f.DB = f.open(t, f.dsn, size)
+	f.DB = f.open(t, f.dsn, 4)
 	return f
 }
 
 // open opens another pool on the fixture's tables.
-func (f *fixture) open(t *testing.T, dsn string, size int) *DB {
+func (f *fixture) open(t *testing.T, dsn string, size int, options ...Option) *DB {
 	t.Helper()
-	d, err := Open(t.Context(), dsn, f.prefix, size)
+	d, err := Open(t.Context(), dsn, f.prefix, size, options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +54,7 @@ func (f *fixture) open(t *testing.T, dsn string, size int) *DB {
 
 func (f *fixture) audit(t *testing.T) Audit {
 	t.Helper()
-	a, err := f.tables.Audit(t.Context(), 1, orders)
+	a, err := f.admin.Audit(t.Context(), 1, orders)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +65,7 @@ func (f *fixture) audit(t *testing.T) Audit {
 func (f *fixture) count(t *testing.T, query string, args ...any) int {
 	t.Helper()
 	var n int
-	if err := f.tables.pool.QueryRowContext(t.Context(), query, args...).Scan(&n); err != nil {
+	if err := f.admin.pool.QueryRowContext(t.Context(), f.dialect.bind(query), args...).Scan(&n); err != nil {
 		t.Fatal(err)
 	}
 	return n
@@ -102,42 +100,44 @@ func guards(d *DB) map[string]Guard {
 }
 
 func TestGuards_ChargeOnce(t *testing.T) {
-	f := newFixture(t)
-	id := int64(0)
-	for name, g := range guards(f.DB) {
-		id++
-		token, err := f.Mint(t.Context())
-		if err != nil {
-			t.Fatal(err)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		id := int64(0)
+		for name, g := range guards(f.DB) {
+			id++
+			token, err := f.Mint(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			o := mustRead(t, g, id, token)
+			if o.ID != id || o.Paid || o.Version != 0 {
+				t.Errorf("%s: read %+v, want an unpaid order %d of version 0", name, o, id)
+			}
+			mustCharge(t, g, o, token, Charged)
+			if o = mustRead(t, g, id, token+1000); !o.Paid || o.Version != 1 {
+				t.Errorf("%s: read %+v after the charge, want a paid order of version 1", name, o)
+			}
+			if got := f.count(t, "SELECT token FROM "+f.tables.charges+" WHERE order_id = ?", id); got != int(token) {
+				t.Errorf("%s: charged with token %d, want %d", name, got, token)
+			}
 		}
-		o := mustRead(t, g, id, token)
-		if o.ID != id || o.Paid || o.Version != 0 {
-			t.Errorf("%s: read %+v, want an unpaid order %d of version 0", name, o, id)
+		if got, want := f.audit(t), (Audit{Orders: id, Charges: id}); got != want {
+			t.Errorf("audit %+v, want %+v", got, want)
 		}
-		mustCharge(t, g, o, token, Charged)
-		if o = mustRead(t, g, id, token+1000); !o.Paid || o.Version != 1 {
-			t.Errorf("%s: read %+v after the charge, want a paid order of version 1", name, o)
-		}
-		if got := f.count(t, "SELECT token FROM "+f.DB.tables.charges+" WHERE order_id = ?", id); got != int(token) {
-			t.Errorf("%s: charged with token %d, want %d", name, got, token)
-		}
-	}
-	if got, want := f.audit(t), (Audit{Orders: id, Charges: id}); got != want {
-		t.Errorf("audit %+v, want %+v", got, want)
+	})
+}
+
+func (f *fixture) mustExec(t *testing.T, format string, args ...any) {
+	t.Helper()
+	if err := f.admin.exec(t.Context(), fmt.Sprintf(format, args...)); err != nil {
+		t.Fatal(err)
 	}
 }
 
-// bypass opens a session with an option that Config would refuse.
-func (f *fixture) bypass(t *testing.T, option string) *DB {
+// checkMessage requires a one-line error that contains want and no password.
+func checkMessage(t *testing.T, err error, want string) {
 	t.Helper()
-	cfg, err := parse(f.dsn + "?" + option)
-	if err != nil {
-		t.Fatal(err)
+	if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "\n") ||
+		strings.Contains(got, "secret") {
+		t.Errorf("got error %q, want one line with %q and no password", got, want)
 	}
-	d, err := open(t.Context(), cfg, f.prefix, 8)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { d.Close() })
-	return d
 }

@@ -4,23 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/go-sql-driver/mysql"
+	"lockcost/env/database"
 )
-
-// editDSN returns the data source name after edit.
-func editDSN(t *testing.T, dsn string, edit func(*mysql.Config)) string {
-	t.Helper()
-	cfg, err := mysql.ParseDSN(dsn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	edit(cfg)
-	return cfg.FormatDSN()
-}
 
 // closedAddr returns an address that refuses connections.
 func closedAddr(t *testing.T) string {
@@ -55,94 +45,109 @@ func bannerServer(t *testing.T, text string) string {
 }
 
 func TestOpen_Errors(t *testing.T) {
-	dsn := startLedger(t)
-	for _, c := range []struct {
-		name string
-		edit func(*mysql.Config)
-		want string
-	}{
-		{"unreachable", func(c *mysql.Config) { c.Addr = closedAddr(t) }, "unreachable"},
-		{"no MySQL", func(c *mysql.Config) { c.Addr = bannerServer(t, "-ERR unknown command\r\n") }, "ledger at 127.0.0.1:"},
-		{"hangs up", func(c *mysql.Config) { c.Addr = bannerServer(t, "") }, "the connection was lost"},
-		{"wrong password", func(c *mysql.Config) { c.Passwd = "secret" }, "access denied"},
-		{"unknown user", func(c *mysql.Config) { c.User, c.Passwd = "nemo", "secret" }, `access denied to user "nemo"`},
-		{"unknown database", func(c *mysql.Config) { c.DBName = "absent" }, `database "absent"`},
-		{"clientFoundRows", func(c *mysql.Config) { c.ClientFoundRows = true }, "clientFoundRows"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			changed := editDSN(t, dsn, c.edit)
-			_, err := CreateTables(t.Context(), changed, "obstacle_")
-			checkMessage(t, err, c.want)
-			_, err = Open(t.Context(), changed, "obstacle_", 1)
-			checkMessage(t, err, c.want)
-		})
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		for _, c := range []struct {
+			name  string
+			edit  func(*url.URL)
+			class database.Class
+			want  string
+		}{
+			{"unreachable", func(u *url.URL) { u.Host = closedAddr(t) }, database.ConnectionLost, "unreachable"},
+			{"closed", func(u *url.URL) { u.Host = bannerServer(t, "") }, database.ConnectionLost, "connection failed"},
+			{"password", func(u *url.URL) { u.User = url.UserPassword("nemo", "secret") }, database.LoginFailed, "nemo"},
+			{"database", func(u *url.URL) { u.Path = "absent" }, database.MissingDatabase, "absent"},
+		} {
+			dsn := f.editDSN(c.edit)
+			_, createErr := CreateTables(t.Context(), dsn, "errors_")
+			_, openErr := Open(t.Context(), dsn, "errors_", 1)
+			for _, err := range []error{createErr, openErr} {
+				checkMessage(t, err, c.want)
+				if got := database.Classify(err); got != c.class {
+					t.Errorf("%s: Classify(%v) = %q, want %q", c.name, err, got, c.class)
+				}
+			}
+		}
+	})
 }
 
-// Everybody can connect to information_schema, but nobody can create tables in it.
-func TestCreateTables_AccessDenied(t *testing.T) {
-	dsn := editDSN(t, startLedger(t), func(c *mysql.Config) { c.DBName = "information_schema" })
-	_, err := CreateTables(t.Context(), dsn, "right_")
-	checkMessage(t, err, `no right on database "information_schema"`)
-	if Kind(err) != "ledger-denied" {
-		t.Errorf("kind %q, want ledger-denied", Kind(err))
+func TestCreateTables_PostgresPrivileges(t *testing.T) {
+	f := newFixture(t, postgresServer)
+	user := f.prefix + "user"
+	f.mustExec(t, "REVOKE CREATE ON SCHEMA public FROM PUBLIC") // the default since version 15
+	f.mustExec(t, "CREATE USER %s PASSWORD 'secret' CONNECTION LIMIT 5", user)
+	dsn := f.editDSN(func(u *url.URL) { u.User = url.UserPassword(user, "secret") })
+	_, err := CreateTables(t.Context(), dsn, user)
+	checkMessage(t, err, "CREATE on the schema")
+
+	f.mustExec(t, "GRANT CREATE ON SCHEMA public TO %s", user)
+	tables, err := CreateTables(t.Context(), dsn, user)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = Open(t.Context(), dsn, user, 5)
+	checkMessage(t, err, "connection limit is 5")
+	if err := tables.Drop(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 
 func TestOpen_MissingTables(t *testing.T) {
-	f := newFixture(t)
-	_, err := Open(t.Context(), f.dsn, "absent_", 1)
-	checkMessage(t, err, "absent_")
-	checkMessage(t, err, "create the run's tables first")
-	for _, table := range slices.Backward(f.tables.all()) { // the first one missing is named
-		if err := f.tables.exec(t.Context(), "DROP TABLE "+table); err != nil {
-			t.Fatal(err)
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		_, err := Open(t.Context(), f.dsn, "absent_", 1)
+		checkMessage(t, err, "absent_")
+
+		for _, table := range slices.Backward(f.tables.all()) { // the first one missing is named
+			if err := f.admin.exec(t.Context(), "DROP TABLE "+table); err != nil {
+				t.Fatal(err)
+			}
+			_, err := Open(t.Context(), f.dsn, f.prefix, 1)
+			checkMessage(t, err, strings.Trim(table, f.dialect.quote))
 		}
-		_, err := Open(t.Context(), f.dsn, f.prefix, 1)
-		checkMessage(t, err, strings.Trim(table, "`"))
-	}
-	_, err = f.Plain().Read(t.Context(), 1, 0)
-	if Kind(err) != "ledger-missing-table" {
-		t.Errorf("%v (%s), want a missing table", err, Kind(err))
-	}
+		_, err = f.Plain().Read(t.Context(), 1, 0)
+		if Kind(err) != "ledger-missing-table" {
+			t.Errorf("%v (%s), want a missing table", err, Kind(err))
+		}
+	})
 }
 
 func TestOpen_MaxConnections(t *testing.T) {
-	f := newFixture(t)
-	limit := f.count(t, "SELECT @@global.max_connections")
-	for _, size := range []int{limit, limit + 1} {
-		_, err := Open(t.Context(), f.dsn, f.prefix, size)
-		checkMessage(t, err, fmt.Sprintf("max_connections is %d", limit))
-		checkMessage(t, err, fmt.Sprintf("%d connections for the session", size))
-	}
-	if _, err := Open(t.Context(), f.dsn, f.prefix, 0); err == nil {
-		t.Error("Open with size 0 succeeded, want an error")
-	}
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		const limit = 2000 // of the servers that env starts
+		for _, size := range []int{limit, limit + 1} {
+			_, err := Open(t.Context(), f.dsn, f.prefix, size)
+			checkMessage(t, err, fmt.Sprintf("max_connections is %d", limit))
+			checkMessage(t, err, fmt.Sprintf("%d connections are needed", size+1))
+		}
+		if _, err := Open(t.Context(), f.dsn, f.prefix, 0); err == nil {
+			t.Error("Open with size 0 succeeded, want an error")
+		}
+	})
 }
 
 func TestFill_OpensAllConnections(t *testing.T) {
-	f := newFixtureSize(t, 1)
-	const size = 69 // more than Fill dials concurrently
-	d := f.open(t, f.dsn, size)
-	stats := d.pool.Stats()
-	if stats.OpenConnections != size || stats.Idle != size {
-		t.Fatalf("%d open, %d idle, want %d", stats.OpenConnections, stats.Idle, size)
-	}
-	concurrently(t, size, func(i int) (Outcome, error) {
-		_, err := d.Plain().Read(t.Context(), int64(i+1), 0)
-		return Charged, err
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		const size = 35 // more than Fill dials concurrently
+		d := f.open(t, f.dsn, size)
+		stats := d.pool.Stats()
+		if stats.OpenConnections != size || stats.Idle != size {
+			t.Fatalf("%d open, %d idle, want %d", stats.OpenConnections, stats.Idle, size)
+		}
+		concurrently(t, size, func(i int) (Outcome, error) {
+			_, err := d.Plain().Read(t.Context(), int64(i+1), 0)
+			return Charged, err
+		})
+		if stats = d.pool.Stats(); stats.OpenConnections != size || stats.WaitCount != 0 {
+			t.Errorf("%d open, %d waits inside database/sql; want %d and none", stats.OpenConnections, stats.WaitCount, size)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		other, err := Open(t.Context(), f.dsn, f.prefix, 3)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer other.Close()
+		if err := other.Fill(ctx); err == nil {
+			t.Error("Fill with a canceled context succeeded, want an error")
+		}
 	})
-	if stats = d.pool.Stats(); stats.OpenConnections != size || stats.WaitCount != 0 {
-		t.Errorf("%d open, %d waits inside database/sql; want %d and none", stats.OpenConnections, stats.WaitCount, size)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	other, err := Open(t.Context(), f.dsn, f.prefix, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer other.Close()
-	if err := other.Fill(ctx); err == nil {
-		t.Error("Fill with a canceled context succeeded, want an error")
-	}
 }

@@ -28,7 +28,7 @@ type rowLockTx struct {
 func (g rowLock) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
 	if err := g.db.sem.Acquire(ctx); err != nil {
-		return Order{}, fmt.Errorf("reading order %d: %w: %w", order, errPoolTimeout, err)
+		return Order{}, fmt.Errorf("reading order %d: %w", order, err)
 	}
 	var r retries
 	for {
@@ -56,7 +56,7 @@ func (g rowLock) lock(ctx context.Context, o *Order) (*sql.Conn, error) {
 		return nil, err
 	}
 	if _, err = conn.ExecContext(ctx, "START TRANSACTION"); err == nil {
-		row := conn.QueryRowContext(ctx, "SELECT paid, version FROM "+g.db.tables.orders+" WHERE id = ? FOR UPDATE", o.ID)
+		row := g.db.queryRow(ctx, conn, "SELECT paid, version FROM "+g.db.tables.orders+" WHERE id = ? FOR UPDATE", o.ID)
 		err = orderError(row.Scan(&o.Paid, &o.Version))
 	}
 	if err == nil && !o.Paid {
@@ -79,7 +79,7 @@ func (g rowLock) abort(conn *sql.Conn) {
 // Charge commits the transaction that Read began. If the connection and thus the row lock
 // was lost, it falls back to the check of Version and may return Stale.
 func (g rowLock) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
-	c := version(g).charge(o, token)
+	c := version{plain(g)}.charge(o, token)
 	if o.tx == nil || !o.tx.stop() {
 		return g.db.pay(ctx, c)
 	}

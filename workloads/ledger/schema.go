@@ -4,36 +4,49 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"lockcost/env/database"
 )
 
 // validPrefix keeps table names within the 63 characters of an identifier. An empty prefix
 // could collide with an existing "orders" table.
 var validPrefix = regexp.MustCompile(`^[a-z0-9_]{1,40}$`)
 
-// tableNames has the tables of one prefix, quoted for use in a statement.
+// schema locates the tables of one run.
+type schema struct {
+	address database.Address
+	dialect dialect
+	tables  tableNames
+}
+
+// tableNames are quoted for use in statements.
 type tableNames struct {
 	orders, charges, markers, tokens string
 }
 
-func newTableNames(prefix string) (tableNames, error) {
-	if !validPrefix.MatchString(prefix) {
-		return tableNames{}, fmt.Errorf("ledger: table prefix %q: 1 to 40 of a-z, 0-9 and _ are allowed", prefix)
+func newSchema(dsn, prefix string) (schema, error) {
+	address, err := database.Parse(dsn)
+	if err != nil {
+		return schema{}, fmt.Errorf("ledger: %w", err)
 	}
-	quote := func(name string) string { return "`" + prefix + name + "`" }
-	return tableNames{quote("orders"), quote("charges"), quote("markers"), quote("tokens")}, nil
+	if !validPrefix.MatchString(prefix) {
+		return schema{}, fmt.Errorf("ledger: table prefix %q: must be 1 to 40 characters from a-z, 0-9 and _", prefix)
+	}
+	d := dialects[address.Engine]
+	name := func(table string) string { return d.quote + prefix + table + d.quote }
+	return schema{address, d, tableNames{name("orders"), name("charges"), name("markers"), name("tokens")}}, nil
 }
 
-// nonexistent returns a table name that does not exist, because it contains 64
-// random bits.
-func (n tableNames) nonexistent() string {
-	return fmt.Sprintf("%s_%016x`", strings.TrimSuffix(n.tokens, "`"), newID())
+// nonexistent returns a random table name with the run's prefix.
+func (s schema) nonexistent() string {
+	return fmt.Sprintf("%s_%016x%s", strings.TrimSuffix(s.tables.tokens, s.dialect.quote), newID(), s.dialect.quote)
 }
 
 func (n tableNames) all() []string {
 	return []string{n.orders, n.charges, n.markers, n.tokens}
 }
 
-// create returns the statements that create the tables.
+// create returns the statements that create the tables, in MySQL's dialect.
 //
 // The unique key of charges applies only to UniqueCharge. All other guards leave
 // once NULL, and NULLs never collide, so the audit sees their duplicate charges.

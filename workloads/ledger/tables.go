@@ -3,19 +3,19 @@ package ledger
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
-	"github.com/go-sql-driver/mysql"
+	"lockcost/env/database"
 )
 
 // Tables manages the tables of one run: orders, charges, markers and tokens, all with the
 // run's prefix. It has its own connection and is safe for concurrent use.
 type Tables struct {
-	pool *sql.DB
-	cfg  *mysql.Config
-	tableNames
+	schema
+	pool   *sql.DB
 	shared bool // other drivers use the same tables
 }
 
@@ -33,22 +33,17 @@ func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 }
 
 func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables, error) {
-	cfg, err := Config(dsn)
+	s, err := newSchema(dsn, prefix)
 	if err != nil {
 		return nil, err
 	}
-	n, err := newTableNames(prefix)
-	if err != nil {
+	t := &Tables{schema: s, shared: shared}
+	if t.pool, err = s.address.Open(database.Options{Timeout: ioTimeout}); err != nil {
 		return nil, err
 	}
-	p, err := newPool(cfg, 1)
-	if err != nil {
-		return nil, err
-	}
-	t := &Tables{pool: p, cfg: cfg, tableNames: n, shared: shared}
+	t.pool.SetMaxOpenConns(1)
 	if err := t.create(ctx); err != nil {
-		p.Close()
-		return nil, explain(cfg, err)
+		return nil, errors.Join(s.address.Explain(err), t.Close())
 	}
 	return t, nil
 }
@@ -67,19 +62,22 @@ func (t *Tables) create(ctx context.Context) (err error) {
 			err = fmt.Errorf("%w; cleaning up: %w", err, dropErr)
 		}
 	}()
-	for i, statement := range t.tableNames.create() {
+	for i, statement := range t.tables.create() {
 		if t.shared {
 			statement = strings.Replace(statement, "CREATE TABLE", "CREATE TABLE IF NOT EXISTS", 1)
 		}
-		if err := t.exec(ctx, statement); err != nil {
+		err := t.exec(ctx, t.dialect.ddl.Replace(statement))
+		// In PostgreSQL, IF NOT EXISTS can still lose a race with another driver.
+		lostRace := t.shared && (isDuplicateKey(err) || database.Classify(err) == database.TableExists)
+		if err != nil && !lostRace {
 			return err
 		}
-		created = append(created, t.all()[i])
+		created = append(created, t.tables.all()[i])
 	}
 	for _, statement := range []string{ // privilege checks that match no row
-		"SELECT 1 FROM " + t.orders + " WHERE id = -1",
-		"INSERT INTO " + t.orders + " (id) SELECT id FROM " + t.orders + " WHERE id = -1",
-		"UPDATE " + t.orders + " SET paid = 1 WHERE id = -1",
+		"SELECT 1 FROM " + t.tables.orders + " WHERE id = -1",
+		"INSERT INTO " + t.tables.orders + " (id) SELECT id FROM " + t.tables.orders + " WHERE id = -1",
+		"UPDATE " + t.tables.orders + " SET paid = 1 WHERE id = -1",
 	} {
 		if err := t.exec(ctx, statement); err != nil {
 			return err
@@ -106,22 +104,22 @@ func (t *Tables) Seed(ctx context.Context, first int64, n int) error {
 	if t.shared {
 		return t.SeedMissing(ctx, first, n)
 	}
-	return t.insertAll(ctx, "INSERT", first, n)
+	return t.insertAll(ctx, "INSERT INTO %s", first, n)
 }
 
 // SeedMissing is like Seed, but skips existing orders and is therefore idempotent.
 func (t *Tables) SeedMissing(ctx context.Context, first int64, n int) error {
-	return t.insertAll(ctx, "INSERT IGNORE", first, n)
+	return t.insertAll(ctx, t.dialect.insertIgnore, first, n)
 }
 
-func (t *Tables) insertAll(ctx context.Context, verb string, first int64, n int) error {
+func (t *Tables) insertAll(ctx context.Context, insert string, first int64, n int) error {
 	if n < 0 {
 		return fmt.Errorf("ledger: cannot seed %d orders", n)
 	}
 	for n > 0 {
 		batch := min(n, seedRows*seedBatch)
-		if err := t.insertBatch(ctx, verb, first, batch); err != nil {
-			return fmt.Errorf("seeding orders %d to %d: %w", first, first+int64(batch)-1, explain(t.cfg, err))
+		if err := t.insertBatch(ctx, insert, first, batch); err != nil {
+			return fmt.Errorf("seeding orders %d to %d: %w", first, first+int64(batch)-1, t.address.Explain(err))
 		}
 		first, n = first+int64(batch), n-batch
 	}
@@ -129,15 +127,15 @@ func (t *Tables) insertAll(ctx context.Context, verb string, first int64, n int)
 }
 
 // insertBatch inserts n orders in one transaction.
-func (t *Tables) insertBatch(ctx context.Context, verb string, first int64, n int) error {
+func (t *Tables) insertBatch(ctx context.Context, insert string, first int64, n int) error {
 	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback() // does nothing after Commit
+	defer func() { _ = tx.Rollback() }() // does nothing after Commit
 	for n > 0 {
 		rows := min(n, seedRows)
-		if _, err := tx.ExecContext(ctx, t.insertOrders(verb, first, rows)); err != nil {
+		if _, err := tx.ExecContext(ctx, fmt.Sprintf(insert, t.orderValues(first, rows))); err != nil {
 			return err
 		}
 		first, n = first+int64(rows), n-rows
@@ -145,8 +143,8 @@ func (t *Tables) insertBatch(ctx context.Context, verb string, first int64, n in
 	return tx.Commit()
 }
 
-func (t *Tables) insertOrders(verb string, first int64, n int) string {
-	s := append(make([]byte, 0, 64+16*n), verb+" INTO "+t.orders+" (id) VALUES "...)
+func (t *Tables) orderValues(first int64, n int) string {
+	s := append(make([]byte, 0, 64+16*n), t.tables.orders+" (id) VALUES "...)
 	for i := range n {
 		if i > 0 {
 			s = append(s, ',')
@@ -165,14 +163,16 @@ type Audit struct {
 	Duplicated int64 // orders charged more than once
 }
 
+const perOrder = " WHERE order_id >= ? AND order_id < ? GROUP BY order_id"
+
 // Audit counts the charges of n orders, beginning with first.
 func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 	var a Audit
-	row := t.pool.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(SUM(charges), 0), COALESCE(SUM(charges > 1), 0) FROM (
-		SELECT COUNT(*) AS charges FROM `+t.charges+` WHERE order_id >= ? AND order_id < ? GROUP BY order_id) AS per_order`,
-		first, first+int64(n))
+	query := "SELECT COUNT(*), COALESCE(SUM(charges), 0), COALESCE(" + fmt.Sprintf(t.dialect.sumIf, "charges > 1") +
+		", 0) FROM (SELECT COUNT(*) AS charges FROM " + t.tables.charges + perOrder + ") AS per_order"
+	row := t.pool.QueryRowContext(ctx, t.dialect.bind(query), first, first+int64(n))
 	if err := row.Scan(&a.Orders, &a.Charges, &a.Duplicated); err != nil {
-		return Audit{}, fmt.Errorf("auditing %d orders from %d: %w", n, first, explain(t.cfg, err))
+		return Audit{}, fmt.Errorf("auditing %d orders from %d: %w", n, first, t.address.Explain(err))
 	}
 	return a, nil
 }
@@ -180,10 +180,10 @@ func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 // Charges returns how often each of n orders was charged, beginning with first.
 // Orders without a charge are not in the map.
 func (t *Tables) Charges(ctx context.Context, first, n int64) (map[int64]int64, error) {
-	rows, err := t.pool.QueryContext(ctx, "SELECT order_id, COUNT(*) FROM "+t.charges+
-		" WHERE order_id >= ? AND order_id < ? GROUP BY order_id", first, first+n)
+	query := "SELECT order_id, COUNT(*) FROM " + t.tables.charges + perOrder
+	rows, err := t.pool.QueryContext(ctx, t.dialect.bind(query), first, first+n)
 	if err != nil {
-		return nil, fmt.Errorf("counting the charges of %d orders from %d: %w", n, first, explain(t.cfg, err))
+		return nil, fmt.Errorf("counting the charges of %d orders from %d: %w", n, first, t.address.Explain(err))
 	}
 	defer rows.Close()
 	charges := map[int64]int64{}
@@ -207,15 +207,27 @@ func (t *Tables) Close() error {
 
 // Drop drops the tables and closes the connection. It can be retried after an error.
 func (t *Tables) Drop(ctx context.Context) error {
-	if err := t.drop(ctx, t.all()); err != nil {
-		return explain(t.cfg, err)
+	if err := t.drop(ctx, t.tables.all()); err != nil {
+		return t.address.Explain(err)
 	}
 	return t.pool.Close()
 }
 
 func (t *Tables) drop(ctx context.Context, tables []string) error {
+	return execEach(ctx, t.pool, "DROP TABLE IF EXISTS %s", tables)
+}
+
+type execer interface {
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+}
+
+// execEach formats and executes a statement for each table, unless format is empty.
+func execEach(ctx context.Context, db execer, format string, tables []string) error {
+	if format == "" {
+		return nil
+	}
 	for _, table := range tables {
-		if err := t.exec(ctx, "DROP TABLE IF EXISTS "+table); err != nil {
+		if _, err := db.ExecContext(ctx, fmt.Sprintf(format, table)); err != nil {
 			return err
 		}
 	}

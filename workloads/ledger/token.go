@@ -31,13 +31,13 @@ func (g fencing) Read(ctx context.Context, order int64, token uint64) (Order, er
 	o := Order{ID: order, holder: newID(), attempt: newID()}
 	orders := g.db.tables.orders
 	err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error {
-		_, err := c.ExecContext(ctx, "UPDATE "+orders+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
+		_, err := g.db.exec(ctx, c, "UPDATE "+orders+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
 			token, o.holder, order, token)
 		if err != nil {
 			return err
 		}
 		var fence, holder uint64
-		row := c.QueryRowContext(ctx, "SELECT paid, version, fence, fence_holder FROM "+orders+" WHERE id = ?", order)
+		row := g.db.queryRow(ctx, c, "SELECT paid, version, fence, fence_holder FROM "+orders+" WHERE id = ?", order)
 		if err := row.Scan(&o.Paid, &o.Version, &fence, &holder); err != nil {
 			return orderError(err)
 		}

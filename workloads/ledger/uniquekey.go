@@ -8,16 +8,12 @@ import "context"
 // It uses a plain INSERT. ON DUPLICATE KEY UPDATE gives no such error, and its
 // number of affected rows is 0 or 1 for the same duplicate, depending on
 // clientFoundRows (https://mariadb.com/kb/en/insert-on-duplicate-key-update/).
-type uniqueKey struct{ db *DB }
+type uniqueKey struct{ plain }
 
 // UniqueKey returns the guard that makes the charge idempotent.
 //
 // Round trips: Read 1, Charge 5 (begin, marker, update, insert, commit).
-func (d *DB) UniqueKey() Guard { return uniqueKey{d} }
-
-func (g uniqueKey) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
-	return g.db.read(ctx, order)
-}
+func (d *DB) UniqueKey() Guard { return uniqueKey{plain{d}} }
 
 // Charge returns Charged, or Duplicate if the order has been charged already.
 func (g uniqueKey) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {

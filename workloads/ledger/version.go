@@ -5,16 +5,12 @@ import "context"
 // version charges an order only if nobody has changed it since it was read:
 // optimistic locking. It needs neither token nor marker. With this guard, a
 // lock only avoids wasted work.
-type version struct{ db *DB }
+type version struct{ plain }
 
 // Version returns the guard that compares the order's version.
 //
 // Round trips: Read 1, Charge 4.
-func (d *DB) Version() Guard { return version{d} }
-
-func (g version) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
-	return g.db.read(ctx, order)
-}
+func (d *DB) Version() Guard { return version{plain{d}} }
 
 // Charge returns Charged, or Stale if the order has been changed since.
 func (g version) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {

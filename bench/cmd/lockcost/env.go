@@ -29,7 +29,6 @@ type envFlags struct {
 	spec       env.Spec
 	nodes      nodeFlags
 	replicaRTT time.Duration
-	ledger     string
 }
 
 func newEnv() *cobra.Command {
@@ -56,7 +55,7 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
 		set.IntVar(&f.spec.Replicas, "replicas", 1, "number of replicas per Redis primary")
 		set.IntVar(&f.spec.Sentinels, "sentinels", 3, "number of Sentinels")
 		set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "RTT to add between the primary and its replicas")
-		set.StringVar(&f.ledger, "ledger", "", "set to `none` to start no ledger")
+		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql, postgres or none")
 		f.nodes = newNodeFlags(set, func(*lock.Service) int { return 0 })
 		set.StringVar((*string)(&f.spec.Durability), "durability", "", durabilityHelp)
 		f.programFlag(set)
@@ -85,7 +84,7 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
 			f.replicaRTT, maxRTT),
 		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
-		bench.ErrorIf(f.ledger != "" && f.ledger != noLedger, "--ledger: must be none; env starts its own ledger"),
+		bench.ErrorIf(!isLedgerEngine(f.ledger) && f.ledger != noLedger, "--ledger: must be mysql, postgres or none"),
 	); err != nil {
 		return err
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/env"
+	"lockcost/env/database"
 	"lockcost/env/external"
 	"lockcost/workloads"
-	"lockcost/workloads/ledger"
 )
 
 // noLedger is the value of --ledger that measures the locks alone.
@@ -35,7 +35,8 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		f.set = set
 		s := &f.servers
 		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port or redis[s]://user:password@host:port/db")
-		set.StringVar(&f.ledger, "ledger", "", "ledger `DSN`, or none to measure only the locks")
+		set.StringVar(&f.ledger, "ledger", "",
+			"ledger `URL` (postgres://… or mysql://…); postgres or mysql to start one; none to measure only the locks")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
 		set.StringSliceVar(&s.ReplicasAt, "replica-addrs", nil, "`list` of replicas whose settings to record")
@@ -62,7 +63,7 @@ func bindVariable(flag *pflag.Flag) {
 
 // namesServer reports whether setting flag to value refers to a user's server.
 func namesServer(flag *pflag.Flag, value string) bool {
-	return annotation(flag, keyVariable) != "" && (flag.Name != "ledger" || value != noLedger)
+	return annotation(flag, keyVariable) != "" && (flag.Name != "ledger" || value != noLedger && !isLedgerEngine(value))
 }
 
 // named returns the origin of the first flag that refers to a user's server, or "".
@@ -85,8 +86,12 @@ func (f *externalFlags) provider() (external.Provider, error) {
 		}
 		return p, err
 	}
+	if isLedgerEngine(f.ledger) {
+		return p, fmt.Errorf("--ledger %[1]s cannot be started next to your own Redis: "+
+			"use %[1]s://user:password@host:port/database", f.ledger)
+	}
 	if f.ledger != "" && f.ledger != noLedger {
-		if _, err := ledger.Config(f.ledger); err != nil {
+		if _, err := database.Parse(f.ledger); err != nil {
 			return p, fmt.Errorf("%s: %w", origin(f.set.Lookup("ledger")), err)
 		}
 		p.Ledger = f.ledger

@@ -91,6 +91,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
 			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
 		f.programFlag(set)
+		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")
 		f.imageFlags(set)
 	})
 }
@@ -98,6 +99,9 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 // check validates the flags and completes the plan.
 func (f *failoverFlags) check(c *cobra.Command) error {
 	p := &f.plan
+	if !isLedgerEngine(f.ledger) {
+		return errors.New("--ledger: must be mysql or postgres")
+	}
 	if err := f.serverFlags.check(c, envProcess, envContainer); err != nil {
 		return err
 	}

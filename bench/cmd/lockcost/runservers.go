@@ -18,6 +18,7 @@ import (
 // checkServers decides between the user's servers and ones that lockcost starts, and
 // rejects flags that apply only to the other kind.
 func (f *runFlags) checkServers(c *cobra.Command) error {
+	f.ledger = f.external.ledger
 	named := f.external.named()
 	if named != "" && !c.Flags().Changed("env") {
 		f.env = envExternal

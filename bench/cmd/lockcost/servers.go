@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/postgres"
 )
 
 // The values of --env.
@@ -39,6 +41,7 @@ type serverFlags struct {
 	containers container.Provider
 	images     map[string]*string // by lock service name
 	redis      string             // path of redis-server
+	ledger     string             // a key of ledgerEngines selects the engine
 }
 
 // nodeFlags maps a lock service's name to the number of servers to start.
@@ -79,7 +82,7 @@ func (s *serverFlags) programFlag(set *pflag.FlagSet) {
 func (s *serverFlags) imageFlags(set *pflag.FlagSet) {
 	s.redisImageFlags(set)
 	set.StringVar(&s.containers.LedgerImage, "ledger-image", "",
-		fmt.Sprintf("container `image` of the ledger (default $%s, else %s)",
+		fmt.Sprintf("container `image` of MySQL or MariaDB (default $%s, else %s)",
 			container.LedgerImageVariable, container.DefaultLedgerImage))
 	s.images = map[string]*string{}
 	for _, service := range workloads.Services() {
@@ -109,6 +112,8 @@ func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 		bench.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
 			"--sentinels cannot be used with --topology cluster"),
 		bench.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
+		bench.ErrorIf(s.containers.LedgerImage != "" && ledgerEngines[s.ledger] != nil,
+			"--ledger-image is for MySQL: use --postgres-image"),
 		bench.ErrorIf(s.redis != "" && s.env != envProcess, "--redis-server requires --env %s", envProcess),
 	)
 }
@@ -116,7 +121,7 @@ func (s *serverFlags) check(c *cobra.Command, allowed ...string) error {
 // provider returns the provider that --env selects. It reports slow steps to show.
 func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
 	if s.env == envProcess {
-		return process.Provider{RedisServer: s.redis}
+		return ledgerProvider{process.Provider{RedisServer: s.redis}, ledgerEngines[s.ledger]}
 	}
 	p := s.containers
 	p.ServiceImages = map[string]string{}
@@ -124,7 +129,26 @@ func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
 		p.ServiceImages[name] = *image
 	}
 	p.Progress = func(step string) { show(bench.Progress{Step: step}) }
-	return p
+	return ledgerProvider{p, ledgerEngines[s.ledger]}
+}
+
+// ledgerEngines maps the values of --ledger that start a server to env.Spec.LedgerService.
+var ledgerEngines = map[string]*env.Service{"mysql": nil, "postgres": postgres.Servers}
+
+func isLedgerEngine(value string) bool {
+	_, ok := ledgerEngines[value]
+	return ok
+}
+
+// ledgerProvider starts every ledger with the chosen engine.
+type ledgerProvider struct {
+	env.Provider
+	service *env.Service
+}
+
+func (p ledgerProvider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+	spec.LedgerService = p.service
+	return p.Provider.Start(ctx, spec)
 }
 
 // findPaths parses --paths. all reports whether the list contains "all", in which case

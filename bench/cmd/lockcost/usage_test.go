@@ -155,7 +155,6 @@ func TestUsageErrors(t *testing.T) {
 		{"run --ledger u@tcp(h:1)/d", "external"},
 		{"run --ledger none --paths optimistic", "optimistic"},
 		{"run --env external --redis h:1 --paths fencing:token=ledger", "fencing"},
-		{"run --env external --redis h:1 --ledger u:secret@tcp(h:1)/d?clientFoundRows=true", "clientFoundRows"},
 		{"run --env external --redis h:1 --ledger nonsense", "ledger"},
 		{"run --via 10.0.0.5:6379=localhost:6379", "external"},
 		{"run --tls-ca ca.pem", "external"},

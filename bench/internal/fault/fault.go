@@ -6,11 +6,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
 	"lockcost/env"
+	"lockcost/env/database"
 	"lockcost/env/proxy"
 )
 
@@ -79,15 +79,14 @@ func (in *Injector) SetNetwork(ctx context.Context, state env.RouteState, from, 
 // ProxyLedger starts a proxy in front of the ledger, and returns the data source
 // name that leads through it. Other clients of the ledger are not affected.
 func (in *Injector) ProxyLedger(ctx context.Context, dsn string) (string, error) {
-	config, err := mysql.ParseDSN(dsn)
+	address, err := database.Parse(dsn)
 	if err != nil {
 		return "", err
 	}
-	if in.ledger, err = proxy.Start(ctx, proxy.Options{Targets: []string{config.Addr}}); err != nil {
+	if in.ledger, err = proxy.Start(ctx, proxy.Options{Targets: []string{address.Addr}}); err != nil {
 		return "", fmt.Errorf("starting the ledger's proxy: %w", err)
 	}
-	config.Addr = in.ledger.Addr(0)
-	return config.FormatDSN(), nil
+	return address.Via(in.ledger.Addr(0)), nil
 }
 
 // SetLedger sets the state of the proxy of ProxyLedger until Heal.

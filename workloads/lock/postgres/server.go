@@ -22,7 +22,7 @@ var script string
 
 const user = "lockcost" // created by the script
 
-// Servers describes a PostgreSQL server.
+// Servers describes a PostgreSQL server, for advisory locks or as env.Spec.LedgerService.
 var Servers = &env.Service{
 	Name: "postgres", Title: "PostgreSQL", Port: "5432", MaxNodes: 1,
 	Scheme: "postgres", TLSScheme: "postgres+tls",
@@ -64,7 +64,8 @@ func config(v env.Instance, c env.Ensemble) string {
 		"listen_addresses = '127.0.0.1'",
 		"port = " + port,
 		"unix_socket_directories = ''",
-		"max_connections = 1000",
+		"max_connections = 2000",
+		"synchronous_commit = " + strconv.FormatBool(c.Durability != env.Relaxed),
 		"hba_file = '" + v.Dir + "/hba.conf'",
 	}, "\n") + "\n"
 }

@@ -1,0 +1,124 @@
+// Package database connects to the SQL server that holds the ledger. It hides how MySQL
+// and PostgreSQL differ in addresses, drivers and error codes. Its errors never contain a
+// password.
+package database
+
+import (
+	"context"
+	"crypto/tls"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// Engine is a family of servers with one wire protocol and SQL dialect.
+type Engine string
+
+// The engines, named like their URL schemes.
+const (
+	MySQL    Engine = "mysql" // also MariaDB
+	Postgres Engine = "postgres"
+)
+
+// Format describes the addresses that Parse accepts, for messages.
+const Format = "postgres://user:password@host:port/database or mysql://…"
+
+// Address is a parsed data source name (DSN).
+type Address struct {
+	Engine      Engine
+	Addr        string // host:port, or the path of a Unix socket
+	Database    string
+	TLS         *tls.Config // nil unless the DSN requires TLS
+	VerifiesTLS bool        // whether it also requires a valid server certificate
+	Connector
+}
+
+// Connector is the engine-specific part of an Address.
+type Connector interface {
+	// Open returns a pool without connecting. Parameters are interpolated by the client,
+	// so each statement takes exactly one round trip.
+	Open(Options) (*sql.DB, error)
+	// Via returns a DSN that reaches the database through the proxy at host:port.
+	Via(proxy string) string
+	// WithCA returns a DSN that verifies the server against the CAs in a PEM file. It may
+	// be valid only within this process.
+	WithCA(file string) (string, error)
+}
+
+// Options configure a pool.
+type Options struct {
+	// Timeout bounds each statement even if its context has no deadline. It is required.
+	Timeout time.Duration
+	// Dial, if not nil, replaces the default dialer.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
+const dialTimeout = 5 * time.Second
+
+var (
+	urlScheme = regexp.MustCompile(`^[A-Za-z0-9+]+://`)
+
+	// The drivers' parse errors are dropped, because they can quote the password.
+	errMalformed = errors.New("malformed address: want " + Format)
+	errEscaping  = errors.New("percent-encode the password: %2F for /, %3F for ?, %23 for #, %40 for @, %25 for %")
+	errParameter = errors.New("invalid port or parameter in the address")
+)
+
+// Parse accepts postgres:// and mysql:// URLs, and the MySQL driver's own format,
+// user:password@tcp(host:port)/database.
+func Parse(dsn string) (Address, error) {
+	parse := parseMySQL
+	if urlScheme.MatchString(dsn) {
+		parse = parseURL
+	}
+	a, err := parse(dsn)
+	if err == nil && a.Database == "" {
+		return Address{}, errors.New("no database in the address: want " + Format)
+	}
+	return a, err
+}
+
+func parseURL(dsn string) (Address, error) {
+	// An unescaped delimiter would turn parts of the password into the host or database.
+	_, rest, _ := strings.Cut(dsn, "://")
+	if at := strings.LastIndex(rest, "@"); at >= 0 && strings.ContainsAny(rest[:at], "/?#") {
+		return Address{}, errEscaping
+	}
+	u, err := url.Parse(dsn)
+	if _, ok := errors.AsType[url.EscapeError](err); ok {
+		return Address{}, errEscaping
+	}
+	if err != nil {
+		return Address{}, errMalformed
+	}
+	switch u.Scheme {
+	case "postgres", "postgresql":
+		return parsePostgres(u)
+	case "mysql", "mariadb":
+		return parseMySQLURL(u)
+	}
+	return Address{}, fmt.Errorf("unsupported scheme %s://: want %s", u.Scheme, Format)
+}
+
+// QueryMap runs a query whose rows are pairs of a name and a value.
+func QueryMap(ctx context.Context, db *sql.DB, query string) (map[string]string, error) {
+	rows, err := db.QueryContext(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	values := map[string]string{}
+	for rows.Next() {
+		var name, value string
+		if err := rows.Scan(&name, &value); err != nil {
+			return nil, err
+		}
+		values[name] = value
+	}
+	return values, rows.Err()
+}

@@ -1,0 +1,114 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"database/sql/driver"
+	"errors"
+	"io"
+	"net"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Class is an engine-independent category of errors.
+type Class string
+
+// The error classes. Their values appear in stored results.
+const (
+	ConnectionLost     Class = "connection" // the statement may or may not have been executed
+	Deadlock           Class = "deadlock"   // or a serialization failure: rolled back, safe to retry
+	Denied             Class = "denied"
+	DuplicateKey       Class = "duplicate-key"
+	LockTimeout        Class = "lock-timeout"
+	LoginFailed        Class = "login-failed"
+	MissingDatabase    Class = "missing-database"
+	MissingTable       Class = "missing-table"
+	ReadOnly           Class = "read-only"
+	TableExists        Class = "table-exists"
+	TooManyConnections Class = "too-many-connections"
+	Other              Class = "error" // any other error reply
+)
+
+// Classify returns the class of err, or "" if it is neither an error reply nor a lost
+// connection.
+func Classify(err error) Class {
+	if class, _ := reply(err); class != "" {
+		return class
+	}
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+		return ""
+	}
+	if _, ok := errors.AsType[net.Error](err); ok {
+		return ConnectionLost
+	}
+	for _, lost := range []error{mysql.ErrInvalidConn, pgconn.ErrConnClosed, driver.ErrBadConn, io.EOF,
+		io.ErrUnexpectedEOF} {
+		if errors.Is(err, lost) {
+			return ConnectionLost
+		}
+	}
+	return ""
+}
+
+// reply extracts the server's error reply from err, if there is one.
+func reply(err error) (class Class, message string) {
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return cmp.Or(mysqlErrors[e.Number], Other), e.Message
+	}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return cmp.Or(postgresErrors[e.Code], Other), e.Message
+	}
+	return "", ""
+}
+
+// Explain wraps err in one line that names the server and suggests a fix. It returns nil
+// if err is nil.
+func (a Address) Explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	class, message := reply(err)
+	network, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case class != "":
+		message += a.hint(class)
+	case network != nil && network.Op == "dial":
+		message = "unreachable (" + network.Err.Error() + "): check the address and that it is running"
+	case errors.Is(err, context.DeadlineExceeded):
+		message = "timed out"
+	case Classify(err) == ConnectionLost:
+		message = "connection failed (" + err.Error() + "): check that a " + string(a.Engine) + " server is running there"
+	default:
+		message = err.Error()
+	}
+	return explained{"ledger at " + a.Addr + ": " + strings.Join(strings.Fields(message), " "), err}
+}
+
+func (a Address) hint(class Class) string {
+	switch {
+	case class == LoginFailed && a.Engine == MySQL && a.TLS == nil: // MariaDB does not say which
+		return ": check the credentials, and add ?tls=true if the server requires TLS"
+	case class == Denied && a.Engine == MySQL:
+		return ": grant CREATE, DROP, SELECT, INSERT and UPDATE on the database"
+	case class == Denied:
+		return ": grant CONNECT on the database and CREATE on the schema"
+	case class == MissingDatabase:
+		return ": create it first"
+	case class == TooManyConnections:
+		return ": raise max_connections or lower --workers"
+	case class == ReadOnly:
+		return ": connect to the primary"
+	}
+	return ""
+}
+
+type explained struct {
+	message string
+	err     error
+}
+
+func (e explained) Error() string { return e.message }
+func (e explained) Unwrap() error { return e.err }

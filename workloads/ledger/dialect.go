@@ -1,0 +1,94 @@
+package ledger
+
+import (
+	"context"
+	"database/sql"
+	"strconv"
+	"strings"
+
+	"lockcost/env/database"
+)
+
+// dialect holds everything in which the engines' SQL differs. The guards send the same
+// statements to both.
+type dialect struct {
+	quote string                    // delimits identifiers
+	bind  func(query string) string // converts ? to the driver's placeholders
+	ddl   *strings.Replacer         // translates the schema from MySQL's dialect
+
+	insertIgnore string // format of an INSERT that skips existing rows
+	sumIf        string // format of an aggregate that counts the rows matching a condition
+	keepOpen     string // format for Tables.KeepOpen; "" if not needed
+	warmUp       string // format that loads a table into a connection's caches; "" if not needed
+	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
+	connectionLimits string
+	// mint inserts a row into the table and returns its generated ID.
+	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)
+
+	poolSize int    // fits into the default max_connections
+	quit     string // the protocol message that closes a connection
+}
+
+var dialects = map[database.Engine]dialect{
+	database.MySQL: {
+		quote:            "`",
+		bind:             func(query string) string { return query },
+		ddl:              strings.NewReplacer(),
+		insertIgnore:     "INSERT IGNORE INTO %s",
+		sumIf:            "SUM(%s)",
+		keepOpen:         "HANDLER %s OPEN",
+		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
+		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
+			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
+			if err != nil {
+				return 0, err
+			}
+			return result.LastInsertId()
+		},
+		poolSize: 128,
+		quit:     "\x01\x00\x00\x00\x01", // COM_QUIT
+	},
+	database.Postgres: {
+		quote: `"`,
+		bind:  numberPlaceholders,
+		ddl: strings.NewReplacer(
+			"AUTO_INCREMENT", "GENERATED ALWAYS AS IDENTITY",
+			"TINYINT", "SMALLINT",
+			"UNIQUE KEY", "UNIQUE",
+			" UNSIGNED", "",
+			" ENGINE=InnoDB", "",
+		),
+		insertIgnore:     "INSERT INTO %s ON CONFLICT DO NOTHING",
+		sumIf:            "COUNT(*) FILTER (WHERE %s)",
+		warmUp:           "SELECT * FROM %s ORDER BY 1 LIMIT 1",
+		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",
+		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {
+			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)
+			return id, err
+		},
+		poolSize: 64,
+		quit:     "X\x00\x00\x00\x04", // Terminate
+	},
+}
+
+// numberPlaceholders replaces each ? with $1, $2 and so on.
+func numberPlaceholders(query string) string {
+	out := make([]byte, 0, len(query)+8)
+	var n int64
+	for _, c := range []byte(query) {
+		if c != '?' {
+			out = append(out, c)
+			continue
+		}
+		n++
+		out = strconv.AppendInt(append(out, '$'), n, 10)
+	}
+	return string(out)
+}
+
+// DefaultPoolSize returns a pool size that the engine of dsn accepts with its default
+// max_connections, or 0 if dsn is invalid.
+func DefaultPoolSize(dsn string) int {
+	address, _ := database.Parse(dsn)
+	return dialects[address.Engine].poolSize
+}
