@@ -1,15 +1,11 @@
-// Package claims tests what people say about Redis locks and about making them
-// safe.
+// Package claims tests common statements about Redis locks on real servers.
 //
-// Claims on one theme share a file. Each Claim has the statement, what it
-// needs, the experiment on real servers, and the judgement. The experiment
-// returns a measurement. The judgement depends only on that and on the machine,
-// so verdicts can be checked without a server, and again from a record. Each
-// threshold is in the judgement, with its reason. A claim whose experiment
-// failed or showed too little is "not run". It never holds for lack of
-// evidence.
+// A Claim pairs an experiment, which returns a measurement, with a judgment. The judgment
+// is a pure function of the measurement and the machine, so it can be tested without
+// servers and repeated from a record. A claim whose experiment fails or yields too little
+// data is "not run": it never holds for lack of evidence.
 //
-// Claims are tested one after the other, because many of them measure times.
+// Claims run sequentially, because many of them measure latency.
 package claims
 
 import (
@@ -19,7 +15,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"lockcost/results"
@@ -42,14 +37,14 @@ func Catalog() []Claim {
 type Claim struct {
 	ID        string
 	Statement string
-	Method    string        // what the experiment does
-	Needs     []Need        // servers, and other things
+	Method    string // what the experiment does
+	Needs     []Need
 	Estimate  time.Duration // roughly, on a machine with two CPUs
 
 	experiment experiment
 }
 
-// Need is something that an experiment needs.
+// Need is a prerequisite of an experiment.
 type Need string
 
 const (
@@ -57,37 +52,36 @@ const (
 	TwoReplicas  Need = "Redis with two replicas"
 	Sentinels    Need = "Sentinels"
 	Ledger       Need = "ledger"
-	RedlockNodes Need = "independent Redis servers"
+	RedlockNodes Need = "Redlock nodes"
 	Etcd         Need = "etcd"
 	ZooKeeper    Need = "ZooKeeper"
-	Versions     Need = "every version of Redis and Valkey that is there"
-	Quiet        Need = "a quiet machine"
-	// DedicatedCPUs is needed by claims that compare a service of three servers with
-	// one Redis. Where the three share a CPU, they wait for each other, and the
-	// ratio says more about the machine than about the services.
+	Versions     Need = "all available Redis and Valkey versions"
+	Quiet        Need = "an idle machine"
+	// DedicatedCPUs marks claims that compare a three-server ensemble with one Redis. If the
+	// three share a CPU, the ratio reflects the machine, not the services.
 	DedicatedCPUs Need = "a CPU for each of three servers"
 )
 
-// minServerCPUs is how many CPUs DedicatedCPUs asks for.
+// minServerCPUs is the number of CPUs that DedicatedCPUs requires.
 const minServerCPUs = 3
 
-// Source returns the file that has the claim.
+// Source returns the file that defines the claim.
 func (c Claim) Source() string { return "bench/claims/" + c.experiment.file }
 
-// Judge judges a measurement from a record (Claim.Values there) that was made
-// on this machine. It returns an error if the values do not belong to this
-// claim.
+// Judge evaluates the recorded values of this claim, measured on machine. It returns their
+// description and the verdict, or an error if they do not decode.
 func (c Claim) Judge(values json.RawMessage, machine results.Environment) (measured string, j Judgment, err error) {
 	measured, j, err = c.experiment.judge(values)
 	if err != nil {
-		return "", j, fmt.Errorf("the values of claim %s: %w", c.ID, err)
+		return "", j, fmt.Errorf("decoding the values of claim %s: %w", c.ID, err)
 	}
 	cpus := machine.CPUs
 	if machine.Placement.Pinned {
 		cpus = len(machine.Placement.ServerCPUs)
 	}
 	if slices.Contains(c.Needs, DedicatedCPUs) && cpus < minServerCPUs && j.Verdict != results.NotRun {
-		j = undecided("three servers run on %d of this machine's CPUs and wait for each other, so the ratio says more about the machine than about the locks", cpus)
+		j = undecided("three servers compete for %d of this machine's CPUs, so the ratio reflects the machine, not the locks",
+			cpus)
 	}
 	return measured, j, nil
 }
@@ -119,19 +113,19 @@ func notRun(reason string, args ...any) Judgment {
 	return Judgment{results.NotRun, fmt.Sprintf(reason, args...)}
 }
 
-// measurement measures something on servers that it starts. See on, withEachVersion
-// and after for the ways to start them.
+// A measurement starts servers and collects data. See withStack, withEachVersion and
+// withFaults.
 type measurement[M any] func(ctx context.Context, l *runner) (M, error)
 
-// experiment hides the type of a claim's measurement.
+// experiment erases the type of a claim's measurement.
 type experiment struct {
 	file  string // where the claim is defined
 	run   measurement[any]
 	judge func(values json.RawMessage) (measured string, j Judgment, err error)
 }
 
-// newExperiment makes an experiment from a function that measures and one that judges.
-// The measurement's String says in words what was measured.
+// newExperiment pairs a measurement with its judgment. M's String method describes the
+// data in the report.
 func newExperiment[M fmt.Stringer](measure measurement[M], judge func(M) Judgment) experiment {
 	_, file, _, _ := runtime.Caller(1)
 	return experiment{
@@ -147,24 +141,16 @@ func newExperiment[M fmt.Stringer](measure measurement[M], judge func(M) Judgmen
 	}
 }
 
-// Find returns the claims with these IDs, in the catalogue's order.
+// Find returns the claims with these IDs, in catalog order.
 func Find(ids ...string) ([]Claim, error) {
 	all := Catalog()
 	for i, id := range ids {
 		if !slices.ContainsFunc(all, func(c Claim) bool { return c.ID == id }) {
-			return nil, fmt.Errorf("unknown claim %q: the claims are %s", id, strings.Join(claimIDs(all), ", "))
+			return nil, fmt.Errorf("unknown claim %q: see lockcost list claims", id)
 		}
 		if slices.Contains(ids[:i], id) {
-			return nil, fmt.Errorf("claim %s is named twice", id)
+			return nil, fmt.Errorf("claim %s is listed twice", id)
 		}
 	}
 	return slices.DeleteFunc(all, func(c Claim) bool { return !slices.Contains(ids, c.ID) }), nil
-}
-
-func claimIDs(claims []Claim) []string {
-	ids := make([]string, len(claims))
-	for i, c := range claims {
-		ids[i] = c.ID
-	}
-	return ids
 }

@@ -17,13 +17,13 @@ import (
 var waitCost = Claim{
 	ID:         "wait-cost",
 	Statement:  "WAIT costs one to a few milliseconds per acquire.",
-	Method:     "setnx against setnx-wait in interleaved rounds at 500 acquisitions a second, the replica at round trips of 0 to 10 ms.",
+	Method:     "Compare setnx and setnx-wait in interleaved rounds at 500 acquires/s, at replica RTTs of 0 to 10 ms.",
 	Needs:      []Need{OneReplica, Sentinels, Quiet},
 	Estimate:   105 * time.Second,
 	experiment: newExperiment(measureWaitCost, judgeWaitCost),
 }
 
-// waitCosts says what WAIT adds to an acquire, by distance.
+// waitCosts is the latency that WAIT adds to an acquire, by replica RTT.
 type waitCosts []waitCostAt
 
 type waitCostAt struct {
@@ -35,7 +35,8 @@ type waitCostAt struct {
 
 func measureWaitCost(ctx context.Context, l *runner) (costs waitCosts, err error) {
 	plan := lockOnlyPlan(500, results.MinRounds)
-	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond}
+	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond,
+		5 * time.Millisecond, 10 * time.Millisecond}
 	measured, err := l.run(ctx, plan, "setnx", "setnx-wait")
 	if err != nil {
 		return nil, err
@@ -45,7 +46,8 @@ func measureWaitCost(ctx context.Context, l *runner) (costs waitCosts, err error
 			continue
 		}
 		cost := p.Cost[results.SpanAcquire]
-		costs = append(costs, waitCostAt{p.ReplicaRTTNS, cost[results.P50].Rounds, cost[results.P50].DiffNS, cost[results.P99].DiffNS})
+		costs = append(costs, waitCostAt{p.ReplicaRTTNS, cost[results.P50].Rounds, cost[results.P50].DiffNS,
+			cost[results.P99].DiffNS})
 	}
 	return costs, nil
 }
@@ -61,17 +63,16 @@ func lockOnlyPlan(rate float64, rounds int) bench.Plan {
 func (c waitCosts) String() string {
 	var parts []string
 	for _, at := range c.usable() {
-		parts = append(parts, fmt.Sprintf("%s with the replica %s (P99 %s)",
+		parts = append(parts, fmt.Sprintf("%s %s (P99 %s)",
 			units.Duration(at.P50NS), atRTT(at.ReplicaRTTNS), units.Duration(at.P99NS)))
 	}
 	if parts == nil {
-		return "Nothing that counts."
+		return "No valid rounds."
 	}
 	return "WAIT adds to the acquire's P50: " + strings.Join(parts, ", ") + "."
 }
 
-// usable returns the distances with at least two rounds in which both paths
-// count.
+// usable returns the RTTs with at least two rounds in which both paths are valid.
 func (c waitCosts) usable() waitCosts {
 	return slices.DeleteFunc(slices.Clone(c), func(at waitCostAt) bool { return at.Rounds < 2 })
 }
@@ -81,7 +82,7 @@ func judgeWaitCost(c waitCosts) Judgment {
 	const low, high, minRTTs = time.Millisecond, 5 * time.Millisecond, 3
 	usable := c.usable()
 	if len(usable) < minRTTs {
-		return notRun("only %d of %d distances have two rounds that count, and it takes %d", len(usable), len(c), minRTTs)
+		return notRun("only %d of %d RTTs have two valid rounds, need %d", len(usable), len(c), minRTTs)
 	}
 	inside, worst := 0, time.Duration(0)
 	for _, at := range usable {
@@ -92,18 +93,18 @@ func judgeWaitCost(c waitCosts) Judgment {
 	}
 	switch inside {
 	case len(usable):
-		return holds("it is from %s to %s at every distance", duration(low), duration(high))
+		return holds("it costs %s to %s at every RTT", duration(low), duration(high))
 	case 0:
-		return fails("it is from %s to %s at no distance", duration(low), duration(high))
+		return fails("it costs %s to %s at none of the RTTs", duration(low), duration(high))
 	}
-	return limited("it is from %s to %s at %d of %d distances: it costs the replica's round trip, whatever that is, within %s",
+	return limited("it costs %s to %s at %d of %d RTTs: the cost equals the replica RTT, within %s",
 		duration(low), duration(high), inside, len(usable), duration(worst))
 }
 
 var waitLatency = Claim{
 	ID:         "wait-latency",
 	Statement:  "`WAIT 1 100` alone takes less than a millisecond with a local replica.",
-	Method:     "SET and WAIT one after the other, 500 times a second, on one machine; the WAIT is timed by itself.",
+	Method:     "Send SET and WAIT in separate round trips on loopback at 500/s, and time only the WAIT.",
 	Needs:      []Need{OneReplica, Sentinels, Quiet},
 	Estimate:   36 * time.Second,
 	experiment: newExperiment(measureWaitLatency, judgeWaitLatency),
@@ -111,7 +112,7 @@ var waitLatency = Claim{
 
 // waitTimes has the percentiles of a WAIT, over all runs.
 type waitTimes struct {
-	Runs  int   `json:"runs"` // that count
+	Runs  int   `json:"runs"` // valid runs
 	Count int64 `json:"count"`
 	P50NS int64 `json:"p50_ns"`
 	P90NS int64 `json:"p90_ns"`
@@ -126,7 +127,8 @@ func measureWaitLatency(ctx context.Context, l *runner) (m waitTimes, err error)
 	}
 	percentiles := measured[0].Summary[results.SpanWait]
 	m.Runs = len(measured[0].Usable())
-	m.P50NS, m.P90NS, m.P99NS = percentiles[results.P50].ValueNS, percentiles[results.P90].ValueNS, percentiles[results.P99].ValueNS
+	m.P50NS, m.P90NS, m.P99NS = percentiles[results.P50].ValueNS, percentiles[results.P90].ValueNS,
+		percentiles[results.P99].ValueNS
 	for _, run := range measured[0].Usable() {
 		m.Count += run.Spans[results.SpanWait].Count
 		m.MaxNS = max(m.MaxNS, run.Spans[results.SpanWait].MaxNS)
@@ -136,44 +138,42 @@ func measureWaitLatency(ctx context.Context, l *runner) (m waitTimes, err error)
 
 func (m waitTimes) String() string {
 	if m.Runs == 0 {
-		return "Nothing that counts."
+		return "No valid rounds."
 	}
-	return fmt.Sprintf("P50 %s, P90 %s, P99 %s, greatest %s, of %d WAITs in %d runs.", units.Duration(m.P50NS),
+	return fmt.Sprintf("P50 %s, P90 %s, P99 %s, max %s, of %d WAITs in %d runs.", units.Duration(m.P50NS),
 		units.Duration(m.P90NS), units.Duration(m.P99NS), units.Duration(m.MaxNS), m.Count, m.Runs)
 }
 
-// judgeWaitLatency compares P99 with the millisecond, because anybody who takes
-// many locks meets the slowest one in a hundred all the time. If only the
-// median is below it, that is a limit.
+// judgeWaitLatency applies the limit to P99, which a busy client hits constantly.
 func judgeWaitLatency(m waitTimes) Judgment {
 	const limit, minRuns = time.Millisecond, 2
 	switch {
 	case m.Runs < minRuns:
-		return notRun("only %d runs count, and it takes %d", m.Runs, minRuns)
+		return notRun("only %d valid runs, need %d", m.Runs, minRuns)
 	case m.P99NS < int64(limit):
 		return holds("also at P99")
 	case m.P50NS < int64(limit):
 		return limited("at the median, and not at P99")
 	}
-	return fails("the median is above it")
+	return fails("the median exceeds 1 ms")
 }
 
 var waitSharedConnection = Claim{
 	ID:        "wait-shared-connection",
 	Statement: "One shared connection is the right way to pair the lock and its WAIT.",
-	Method: "The highest rate at which the acquire's P99 stays below 20 ms and callers do not queue for a connection, by search, with one " +
-		"connection for all callers and with a pool; the replica 1 ms away.",
+	Method: "Search for the highest rate with an acquire P99 below 20 ms and no queueing for connections, " +
+		"with one shared connection and with a pool, at a replica RTT of 1 ms.",
 	Needs:      []Need{OneReplica, Sentinels, Quiet},
 	Estimate:   55 * time.Second,
 	experiment: newExperiment(searchShared, judgeShared),
 }
 
-// sharedRates are the highest rates that keep the SLO, per second.
+// sharedRates are the highest rates that meet the SLO, per second.
 type sharedRates struct {
 	Shared           float64            `json:"shared_per_s"`
 	Pooled           float64            `json:"pooled_per_s"`
 	SharedBottleneck results.Bottleneck `json:"shared_bottleneck"`
-	PooledBottleneck results.Bottleneck `json:"pooled_bottleneck"` // if this is empty or the driver, the pool may reach more
+	PooledBottleneck results.Bottleneck `json:"pooled_bottleneck"` // if empty or the driver, Pooled is a lower bound
 }
 
 func searchShared(ctx context.Context, l *runner) (m sharedRates, err error) {
@@ -204,8 +204,10 @@ func searchShared(ctx context.Context, l *runner) (m sharedRates, err error) {
 }
 
 func (m sharedRates) String() string {
-	return fmt.Sprintf("Highest rate with an acquire P99 below 20 ms and no queue for a connection: %s on one shared connection (bottleneck: %s), %s on a pool (bottleneck: %s).",
-		rateOrNone(m.Shared), cmp.Or(m.SharedBottleneck, "not reached"), rateOrNone(m.Pooled), cmp.Or(m.PooledBottleneck, "not reached"))
+	return fmt.Sprintf("Highest rate with an acquire P99 below 20 ms and no queue for a connection: "+
+		"%s on one shared connection (bottleneck: %s), %s on a pool (bottleneck: %s).",
+		rateOrNone(m.Shared), cmp.Or(m.SharedBottleneck, "not reached"), rateOrNone(m.Pooled),
+		cmp.Or(m.PooledBottleneck, "not reached"))
 }
 
 func rateOrNone(perS float64) string {
@@ -226,25 +228,26 @@ func judgeShared(m sharedRates) Judgment {
 	found := m.PooledBottleneck != "" && m.PooledBottleneck != driver
 	switch {
 	case m.Shared < half*m.Pooled && m.SharedBottleneck != driver:
-		return fails("it passed at %.0f %% of the rate at which a pool did: WAIT blocks its connection, so that each caller waits for those before it", 100*m.Shared/m.Pooled)
+		return fails("it sustained %.0f %% of the pool's rate: WAIT blocks its connection, causing head-of-line blocking",
+			100*m.Shared/m.Pooled)
 	case m.SharedBottleneck == driver || m.PooledBottleneck == driver:
-		return undecided("this machine's driver reached its own limit before the locks did; by then one connection took %s, and a pool %s",
+		return undecided("the driver saturated first, at %s with one connection and %s with a pool",
 			rateOrNone(m.Shared), rateOrNone(m.Pooled))
 	case m.Pooled == 0:
-		return notRun("a pool passed at no rate")
+		return notRun("the pool met the SLO at no rate")
 	case !found:
-		return notRun("the limit of the pool was not found: it takes %s/s and more", units.Rate(m.Pooled))
+		return notRun("the pool's limit was not reached at %s/s", units.Rate(m.Pooled))
 	case m.Shared >= same*m.Pooled:
-		return holds("it takes as much as a pool")
+		return holds("it sustains the same rate as a pool")
 	}
-	return limited("it takes %.0f %% of what a pool takes", 100*m.Shared/m.Pooled)
+	return limited("it sustains %.0f %% of the pool's rate", 100*m.Shared/m.Pooled)
 }
 
 var zookeeperCost = Claim{
 	ID:        "zookeeper-cost",
 	Statement: "A ZooKeeper lock costs 2 to 5 times a Redis lock.",
-	Method: "setnx against zookeeper with three nodes, in interleaved rounds at 200 acquisitions a second, on keys that are used again and again, so that " +
-		"ZooKeeper need not make a lock's own node each time. ZooKeeper syncs its log, Redis does not.",
+	Method: "Compare setnx and a three-node ZooKeeper in interleaved rounds at 200 acquires/s. " +
+		"Keys are reused, so parent znodes already exist. ZooKeeper fsyncs its log; Redis does not.",
 	Needs:      []Need{OneReplica, Sentinels, ZooKeeper, Quiet, DedicatedCPUs},
 	Estimate:   90 * time.Second,
 	experiment: newExperiment(measureZooKeeperCost, judgeZooKeeperCost),
@@ -257,7 +260,7 @@ type serviceCost struct {
 }
 
 type latencyRatio struct {
-	Rounds      int     `json:"rounds"` // in which both paths count
+	Rounds      int     `json:"rounds"` // in which both paths are valid
 	RedisNS     int64   `json:"setnx_ns"`
 	ZooKeeperNS int64   `json:"zookeeper_ns"`
 	Ratio       float64 `json:"ratio"` // median over rounds
@@ -281,14 +284,14 @@ func measureZooKeeperCost(ctx context.Context, l *runner) (m serviceCost, err er
 
 func (m serviceCost) String() string {
 	if m.rounds() == 0 {
-		return "Nothing that counts."
+		return "No valid rounds."
 	}
 	return fmt.Sprintf("Acquire P50 %s against setnx's %s, ×%.1f (%d rounds); P99 %s against %s, ×%.1f (%d rounds).",
 		units.Duration(m.P50.ZooKeeperNS), units.Duration(m.P50.RedisNS), m.P50.Ratio, m.P50.Rounds,
 		units.Duration(m.P99.ZooKeeperNS), units.Duration(m.P99.RedisNS), m.P99.Ratio, m.P99.Rounds)
 }
 
-// rounds returns how many rounds count at both percentiles.
+// rounds returns the number of rounds that are valid at both percentiles.
 func (m serviceCost) rounds() int { return min(m.P50.Rounds, m.P99.Rounds) }
 
 // judgeZooKeeperCost requires both P50 and P99 within the stated range. If only
@@ -298,7 +301,7 @@ func judgeZooKeeperCost(m serviceCost) Judgment {
 	inside := func(l latencyRatio) bool { return l.Ratio >= low && l.Ratio <= high }
 	switch {
 	case m.rounds() < minRounds:
-		return notRun("only %d rounds have runs of both that count, and it takes %d", m.rounds(), minRounds)
+		return notRun("only %d rounds are valid for both paths, need %d", m.rounds(), minRounds)
 	case inside(m.P50) && inside(m.P99):
 		return holds("at P50 and at P99")
 	case inside(m.P50):
@@ -306,14 +309,14 @@ func judgeZooKeeperCost(m serviceCost) Judgment {
 	case inside(m.P99):
 		return limited("at P99, and not at P50, which is ×%.1f", m.P50.Ratio)
 	}
-	return fails("×%.1f at P50: what is compared is a disk of two of three servers with the memory of one", m.P50.Ratio)
+	return fails("×%.1f at P50: a quorum write to disk against a write to one server's memory", m.P50.Ratio)
 }
 
 var p99At1000 = Claim{
 	ID:        "p99-at-1000",
 	Statement: "At 1000 acquisitions a second each of the four strategies acquires within 5 ms at P99.",
-	Method: "setnx, setnx-wait, fencing and idempotent in interleaved rounds at 1000 a second, each charging an " +
-		"order under its lock; on loopback, and with replica and ledger 1 ms away.",
+	Method: "Run the whole job with setnx, setnx-wait, fencing and idempotent in interleaved rounds at 1000/s, " +
+		"on loopback and with an RTT of 1 ms to replica and ledger.",
 	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
 	Estimate:   85 * time.Second,
 	experiment: newExperiment(acquireAt1000, judgeAt1000),
@@ -322,11 +325,11 @@ var p99At1000 = Claim{
 // acquireLatency has the P99 of a path's acquire.
 type acquireLatency struct {
 	Path      string `json:"path"`
-	Runs      int    `json:"runs"` // that count
+	Runs      int    `json:"runs"` // valid runs
 	TotalRuns int    `json:"of_runs"`
 	P50NS     int64  `json:"p50_ns"`   // of all operations
 	P99NS     int64  `json:"p99_ns"`   // of all operations
-	AtLeast   bool   `json:"at_least"` // the real value may be higher, because the slowest operations are missing
+	AtLeast   bool   `json:"at_least"` // P99NS is a lower bound: the slowest operations timed out
 }
 
 func acquireAt1000(ctx context.Context, l *runner) (all list[acquireLatency], err error) {
@@ -353,17 +356,18 @@ func acquireAt1000(ctx context.Context, l *runner) (all list[acquireLatency], er
 
 func (p acquireLatency) String() string {
 	if p.Runs == 0 {
-		return fmt.Sprintf("%s: none of %d runs counts", p.Path, p.TotalRuns)
+		return fmt.Sprintf("%s: none of %d runs is valid", p.Path, p.TotalRuns)
 	}
-	least := ""
+	bound := ""
 	if p.AtLeast {
-		least = "at least "
+		bound = "at least "
 	}
-	return fmt.Sprintf("%s: P50 %s, P99 %s%s (%d of %d runs)", p.Path, units.Duration(p.P50NS), least, units.Duration(p.P99NS), p.Runs, p.TotalRuns)
+	return fmt.Sprintf("%s: P50 %s, P99 %s%s (%d of %d runs)",
+		p.Path, units.Duration(p.P50NS), bound, units.Duration(p.P99NS), p.Runs, p.TotalRuns)
 }
 
-// judgeAt1000 needs two runs of each path that count. On a machine that often
-// stands still for milliseconds, a single run may have been lucky.
+// judgeAt1000 requires two valid runs per path, because one run may miss the machine's
+// stalls.
 func judgeAt1000(all list[acquireLatency]) Judgment {
 	const limit, minRuns = 5 * time.Millisecond, 2
 	within := 0
@@ -384,15 +388,15 @@ func judgeAt1000(all list[acquireLatency]) Judgment {
 	case len(all) == 0:
 		return notRun("nothing was measured")
 	case few != nil:
-		return notRun("fewer than %d runs count of %s: the machine disturbed the others", minRuns, strings.Join(few, ", "))
+		return notRun("fewer than %d valid runs of %s", minRuns, strings.Join(few, ", "))
 	case within == len(all):
-		return holds("each does")
+		return holds("all paths do")
 	case len(beyond) == len(all):
-		return fails("none does")
+		return fails("no path does")
 	case len(unknown) == len(all):
-		return notRun("each path failed to keep up in some run, so its slowest acquisitions are missing")
+		return notRun("every path saturated in some run, so its P99 is only a lower bound")
 	case beyond == nil:
-		return limited("not known of %s, which did not keep up in a run: the slowest are missing", strings.Join(unknown, ", "))
+		return limited("unknown for %s: saturated in some run, so the P99 is only a lower bound", strings.Join(unknown, ", "))
 	}
-	return limited("not %s", strings.Join(append(beyond, unknown...), ", "))
+	return limited("except for %s", strings.Join(append(beyond, unknown...), ", "))
 }

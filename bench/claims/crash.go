@@ -12,6 +12,7 @@ import (
 
 	"lockcost/bench/failover"
 	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/units"
@@ -20,16 +21,16 @@ import (
 
 var asyncLoss = Claim{
 	ID:        "async-loss",
-	Statement: "SETNX answers before any replica has the key, so a crash loses the lock and a second client gets it.",
-	Method: "Replication is black-holed, locks are granted by SET NX, the keys are seen to be absent on the replica, the primary is " +
-		"killed, and a second client asks for the same locks.",
+	Statement: "SETNX replies before any replica has the key, so a crash loses the lock and a second client gets it.",
+	Method: "Black-hole replication, acquire locks with SET NX and verify that the replica lacks them. " +
+		"Kill the primary and request the same locks from a second client.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 9 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-unreplicated", paths: "setnx", trials: 6}, countLost),
 		judgeLoss),
 }
 
-// lostLocks says what happened to locks that the promoted replica did not have.
+// lostLocks counts the locks that the promoted replica lacked.
 type lostLocks struct {
 	trialCount
 	LossTrials        int   `json:"trials_with_lost_grants"`
@@ -40,17 +41,18 @@ type lostLocks struct {
 
 func countLost(found []scenario) (lostLocks, error) {
 	s := found[0]
-	return lostLocks{s.count(), s.trialsWith(results.LostGrant), s.LostGrants, s.trialsWith(results.DoubleGrant), s.DoubleGrants}, nil
+	return lostLocks{s.count(), s.trialsWith(results.LostGrant), s.LostGrants, s.trialsWith(results.DoubleGrant),
+		s.DoubleGrants}, nil
 }
 
 func (m lostLocks) String() string {
-	return fmt.Sprintf("%s the promoted replica lacked locks that were held, %d in all; %s a second client was granted such a lock, %d times.",
+	return fmt.Sprintf("%s the promoted replica lacked held locks (%d in total); %s there were double grants "+
+		"(%d in total).",
 		m.inTrials(m.LossTrials), m.LostGrants, m.inTrials(m.DoubleGrantTrials), m.DoubleGrants)
 }
 
-// judgeLoss requires a loss in every trial. Each trial makes sure that the
-// locks cannot have reached the replica, so a lock that survives anyway would
-// be a limit.
+// judgeLoss requires a loss in every trial, because each trial ensures that the locks
+// cannot reach the replica.
 func judgeLoss(m lostLocks) Judgment {
 	switch {
 	case m.insufficient():
@@ -60,14 +62,14 @@ func judgeLoss(m lostLocks) Judgment {
 	case m.DoubleGrantTrials < m.Trials:
 		return limited("a second client was granted a lost lock only %s", m.inTrials(m.DoubleGrantTrials))
 	}
-	return holds("the reply did not wait for the replica, and each trial that counts had a lock granted twice. Replication was held up for that: " +
-		"for what a crash loses without, see replication-window")
+	return holds("every conclusive trial had a double grant. Replication was blocked on purpose: " +
+		"see replication-window for losses under normal replication")
 }
 
 var promoteTime = Claim{
 	ID:        "promote-time",
-	Statement: "With down-after 5 s, a new primary takes writes about 8 s after the crash.",
-	Method:    "The primary is killed by SIGKILL under 500 acquisitions a second, with three Sentinels at down-after 500 ms, 1 s and 5 s.",
+	Statement: "With down-after 5 s, a new primary accepts writes about 8 s after the crash.",
+	Method:    "SIGKILL the primary at 500 acquires/s, with three Sentinels and a down-after of 500 ms, 1 s and 5 s.",
 	Needs:     []Need{OneReplica, Sentinels, Ledger, Quiet},
 	Estimate:  47 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -109,7 +111,7 @@ func judgePromotions(all list[promotion]) Judgment {
 	const margin = (statedWrite - statedDownAfter) / 2
 	i := slices.IndexFunc(all, func(p promotion) bool { return p.DownAfterNS == int64(statedDownAfter) })
 	if i < 0 {
-		return notRun("no failover with down-after %v was made", statedDownAfter)
+		return notRun("no trial ran with down-after %v", statedDownAfter)
 	}
 	p := all[i]
 	if p.insufficient() {
@@ -126,34 +128,35 @@ func judgePromotions(all list[promotion]) Judgment {
 	case p.Trials:
 		return holds("every first write came within %s of %s", duration(margin), duration(statedWrite))
 	case 0:
-		return fails("no first write came within %s of %s: the median is down-after and %s", duration(margin), duration(statedWrite), duration(took-statedDownAfter))
+		return fails("no first write came within %s of %s: the median is down-after plus %s",
+			duration(margin), duration(statedWrite), duration(took-statedDownAfter))
 	}
 	return limited("%s the first write came within %s of %s", p.inTrials(about), duration(margin), duration(statedWrite))
 }
 
 var reconnect = Claim{
 	ID:        "reconnect",
-	Statement: "After a switch, clients see connection errors once and then recover.",
-	Method: "Two clients of go-redis's failover client, each with a filled pool, ask for 500 locks a second; the primary is killed, at down-after 500 ms. " +
-		"Errors by kind, the time to the first success, and errors after it.",
+	Statement: "After a failover, clients see connection errors once and then recover.",
+	Method: "Kill the primary (down-after 500 ms) while two go-redis failover clients with warm pools request " +
+		"500 locks/s. Count errors by kind, before and after each client's first success.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger, Quiet},
 	Estimate: 15 * time.Second,
-	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-steady", paths: "setnx", trials: 4, rate: reconnectRate}, countErrors),
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-steady", paths: "setnx", trials: 4,
+		rate: reconnectRate}, countErrors),
 		judgeErrors),
 }
 
-// reconnectRate is the number of locks per second that both clients ask for together.
+// reconnectRate is the combined acquire rate of both clients, per second.
 const reconnectRate = 500
 
-// failoverErrors says which errors clients saw in a failover, added up over all
-// trials.
+// failoverErrors sums the clients' errors over all trials.
 type failoverErrors struct {
 	trialCount
 	Clients    int              `json:"clients"`      // in all trials
 	Pool       int              `json:"connections"`  // of all clients, when the primary was killed
-	Failed     int              `json:"failed"`       // acquires after the crash that failed before the client's first success
-	Later      int              `json:"failed_later"` // connection errors of acquires that began after the first success
-	LaterOther int              `json:"failed_later_otherwise"`
+	Failed     int              `json:"failed"`       // between the crash and the client's first success
+	Later      int              `json:"failed_later"` // connection errors after the first success
+	LaterOther int              `json:"failed_later_other"`
 	Kinds      map[string]int64 `json:"errors"`           // all of these errors, by kind
 	SuccessNS  []int64          `json:"first_success_ns"` // for each client, from the crash
 	Recovered  int              `json:"recovered"`        // clients that had a success
@@ -180,9 +183,8 @@ func countErrors(found []scenario) (m failoverErrors, err error) {
 // be made.
 const connectionError = "redis-connection"
 
-// add counts what one client saw after the crash. The answer that another
-// client has the lock counts as a success. ops are in the order in which
-// acquisitions returned.
+// add counts one client's errors after the crash. Finding the lock held counts as a
+// success. ops must be sorted by the time their acquire returned.
 func (m *failoverErrors) add(ops []history.Op, crash int64) {
 	answered := func(op history.Op) bool {
 		return op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held
@@ -193,7 +195,10 @@ func (m *failoverErrors) add(ops []history.Op, crash int64) {
 		down = ops[i].Acquire.ReturnedNS // until then, the primary may have answered while it was being killed
 	}
 	first := int64(0)
-	if i := slices.IndexFunc(ops, func(op history.Op) bool { return op.Acquire.InvokedNS > down && answered(op) }); i >= 0 {
+	if i := slices.IndexFunc(ops, func(op history.Op) bool {
+		return op.Acquire.InvokedNS > down &&
+			answered(op)
+	}); i >= 0 {
 		first = ops[i].Acquire.ReturnedNS
 		m.Recovered++
 		m.SuccessNS = append(m.SuccessNS, first-crash)
@@ -226,7 +231,8 @@ func (m failoverErrors) String() string {
 	if m.LaterOther > 0 {
 		later += fmt.Sprintf(" (%d by a connection error)", m.Later)
 	}
-	return fmt.Sprintf("%d clients with %d connections in all, over %d trials: %d acquires failed until the first success, %s after the crash, and %s of those begun after it. Errors: %s.",
+	return fmt.Sprintf("%d clients with %d connections in %d trials: %d acquires failed before the first success, "+
+		"%s after the crash, and %s after it. Errors: %s.",
 		m.Clients, m.Pool, m.Trials, m.Failed, medianAndRange(m.SuccessNS), later, strings.Join(kinds, ", "))
 }
 
@@ -237,7 +243,7 @@ func (m failoverErrors) String() string {
 func judgeErrors(m failoverErrors) Judgment {
 	note := ""
 	if m.LaterOther > 0 {
-		note = fmt.Sprintf("; %d acquires failed otherwise after it, as by a timeout, which a busy machine has too", m.LaterOther)
+		note = fmt.Sprintf("; %d later acquires failed for other reasons, such as timeouts", m.LaterOther)
 	}
 	switch {
 	case m.insufficient():
@@ -245,39 +251,39 @@ func judgeErrors(m failoverErrors) Judgment {
 	case m.Failed == 0:
 		return notRun("no acquire failed: the crash was not noticed")
 	case m.Recovered < m.Clients:
-		return fails("%d of %d clients had no success afterwards", m.Clients-m.Recovered, m.Clients)
+		return fails("%d of %d clients did not recover", m.Clients-m.Recovered, m.Clients)
 	case m.Later > 0:
-		return fails("%d acquires begun after the client's first success failed by a connection error", m.Later)
+		return fails("%d connection errors occurred after the client's first success", m.Later)
 	case m.Failed <= m.Pool:
 		return holds("no connection failed more than once, on average, and none after the first success%s", note)
 	}
-	return limited("no connection failed after the first success, but until then every request did, %.1f for each connection: for as long as the failover takes, and until Sentinel tells of it%s",
+	return limited("clients recover, but every request fails until Sentinel announces the new primary: "+
+		"%.1f errors per connection%s",
 		float64(m.Failed)/float64(m.Pool), note)
 }
 
 var watchdogSilent = Claim{
 	ID:        "watchdog-silent",
-	Statement: "After a failover the watchdog's renewal returns 0 and the holder is not told.",
-	Method: "Both watchdogs, the one that stops in silence as Redisson's does and the one that ends the holder's context, hold locks with a lease of 3 s, " +
-		"renewed each second. Replication is black-holed before the locks are taken, and the primary is killed.",
+	Statement: "After a failover the watchdog's renewal returns 0 and the holder is not notified.",
+	Method: "Black-hole replication, then hold locks with a 3 s lease under two watchdogs: one stops silently, " +
+		"like Redisson's, and one cancels the holder's context. Kill the primary.",
 	Needs:      []Need{OneReplica, Sentinels},
 	Estimate:   9 * time.Second,
 	experiment: newExperiment(withStack(failoverSpec(false), loseRenewedLocks), judgeWatchdog),
 }
 
-// renewedLocks says what happened to locks that were lost while a watchdog
-// renewed them.
+// renewedLocks describes locks that were lost while a watchdog renewed them.
 type renewedLocks struct {
 	Silent watchdogResult `json:"silent"`
 	Notify watchdogResult `json:"notify"`
-	Absent int            `json:"absent_on_promoted"` // how many of all locks the promoted node did not have
+	Absent int            `json:"absent_on_promoted"` // locks that the promoted node lacked
 }
 
 type watchdogResult struct {
 	Locks          int     `json:"locks"`
 	FailedRenewals int64   `json:"renewals_that_returned_0"`
-	Notified       int     `json:"holders_told"`
-	NotifiedNS     []int64 `json:"told_ns"` // for each holder, from the crash
+	Notified       int     `json:"holders_notified"`
+	NotifiedNS     []int64 `json:"notified_ns"` // for each holder, from the crash
 }
 
 // How many locks each watchdog has, and their TTL.
@@ -289,7 +295,8 @@ const (
 func loseRenewedLocks(ctx context.Context, l *runner, stack *env.Stack) (m renewedLocks, err error) {
 	silent, notify := watchdog{label: "watchdog"}, watchdog{label: "watchdog:notify=yes"}
 	for _, d := range []*watchdog{&silent, &notify} {
-		if d.session, err = open(ctx, stack, d.label, workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach}); err != nil {
+		if d.session, err = open(ctx, stack, d.label,
+			workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach}); err != nil {
 			return m, err
 		}
 		defer d.session.Close()
@@ -298,9 +305,9 @@ func loseRenewedLocks(ctx context.Context, l *runner, stack *env.Stack) (m renew
 	if err != nil {
 		return m, err
 	}
-	l.watch("waiting for what the watchdogs notice")
+	l.watch("waiting for renewals")
 	// By then each watchdog has tried to renew its locks on the promoted node.
-	if err := sleep(ctx, 2*renewedTTL); err != nil {
+	if err := poll.Sleep(ctx, 2*renewedTTL); err != nil {
 		return m, err
 	}
 	promoted := client(stack, stack.Redis.Replicas[0])
@@ -318,17 +325,17 @@ type watchdog struct {
 	label    string // of its path
 	session  *workloads.Session
 	keys     []string
-	notified chan time.Time // when each holder was told
+	notified chan time.Time // receives the time of each notification
 }
 
-// hold takes locks, and notes when their holders are told of a loss.
+// hold acquires locks and records when their holders are notified of a loss.
 func (d *watchdog) hold(ctx context.Context) error {
 	d.notified = make(chan time.Time, renewedLocksEach)
 	for i := range renewedLocksEach {
 		key := prefix + d.label + ":" + strconv.Itoa(i)
 		lease, err := d.session.Locker.TryLock(ctx, key, renewedTTL)
 		if err != nil {
-			return fmt.Errorf("taking a lock by %s: %w", d.label, err)
+			return fmt.Errorf("acquiring a lock with %s: %w", d.label, err)
 		}
 		d.keys = append(d.keys, key)
 		if alive := lease.Alive(); alive != nil {
@@ -338,7 +345,6 @@ func (d *watchdog) hold(ctx context.Context) error {
 	return nil
 }
 
-// result returns what the watchdog and the holders have learned so far.
 func (d *watchdog) result(crashed time.Time) watchdogResult {
 	renewals, _ := d.session.Renewals()
 	f := watchdogResult{Locks: len(d.keys), FailedRenewals: renewals.Lost, Notified: len(d.notified)}
@@ -350,10 +356,13 @@ func (d *watchdog) result(crashed time.Time) watchdogResult {
 }
 
 func (m renewedLocks) String() string {
-	text := fmt.Sprintf("The promoted node had none of %d locks of %d. The silent watchdog: %d renewals returned 0, %d of %d holders were told. The other: %d returned 0, %d of %d holders were told",
-		m.Absent, m.Silent.Locks+m.Notify.Locks, m.Silent.FailedRenewals, m.Silent.Notified, m.Silent.Locks, m.Notify.FailedRenewals, m.Notify.Notified, m.Notify.Locks)
+	text := fmt.Sprintf("The promoted node lacked %d of %d locks. Silent watchdog: %d renewals returned 0, "+
+		"%d of %d holders were notified. Notifying watchdog: %d returned 0, %d of %d holders were notified",
+		m.Absent, m.Silent.Locks+m.Notify.Locks, m.Silent.FailedRenewals, m.Silent.Notified, m.Silent.Locks,
+		m.Notify.FailedRenewals, m.Notify.Notified, m.Notify.Locks)
 	if m.Notify.Notified > 0 {
-		text += ", " + medianAndRange(m.Notify.NotifiedNS) + " after the crash; the lease is " + units.Duration(int64(renewedTTL))
+		text += ", " + medianAndRange(m.Notify.NotifiedNS) + " after the crash; the lease is " +
+			units.Duration(int64(renewedTTL))
 	}
 	return text + "."
 }
@@ -365,13 +374,15 @@ func judgeWatchdog(m renewedLocks) Judgment {
 	case m.Absent < m.Silent.Locks+m.Notify.Locks:
 		return notRun("the promoted node had %d of the locks: they were not lost", m.Silent.Locks+m.Notify.Locks-m.Absent)
 	case m.Silent.Notified > 0:
-		return fails("%d of %d holders were told", m.Silent.Notified, m.Silent.Locks)
+		return fails("%d of %d holders were notified", m.Silent.Notified, m.Silent.Locks)
 	case m.Silent.FailedRenewals == 0:
 		return notRun("no renewal reached the promoted node")
 	case m.Silent.FailedRenewals < int64(m.Silent.Locks):
-		return limited("the renewals of %d of %d locks returned 0; those of the others got no answer. No holder was told", m.Silent.FailedRenewals, m.Silent.Locks)
+		return limited("renewals of %d of %d locks returned 0, the others got no reply; no holder was notified",
+			m.Silent.FailedRenewals, m.Silent.Locks)
 	case m.Notify.Notified < m.Notify.Locks:
-		return limited("and even the watchdog that tells its holder told %d of %d", m.Notify.Notified, m.Notify.Locks)
+		return limited("even the notifying watchdog reached only %d of %d holders", m.Notify.Notified, m.Notify.Locks)
 	}
-	return holds("a client that stops in silence leaves its holder at work with a lock that is another's; it is not Redis that keeps quiet, since the other watchdog tells each holder")
+	return holds("the holder keeps working without its lock. This is the client's choice: " +
+		"the notifying watchdog reached every holder")
 }

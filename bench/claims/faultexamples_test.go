@@ -6,7 +6,7 @@ import (
 	"lockcost/results"
 )
 
-// ms are milliseconds in nanoseconds.
+// ms converts milliseconds to nanoseconds.
 func ms(all ...float64) (ns []int64) {
 	for _, m := range all {
 		ns = append(ns, int64(m*float64(time.Millisecond)))
@@ -14,7 +14,7 @@ func ms(all ...float64) (ns []int64) {
 	return ns
 }
 
-// faultExamples are of claims about failovers and replicas.
+// faultExamples covers the claims about failovers and replicas.
 func faultExamples() map[string][]example {
 	promoted := func(ns ...float64) list[promotion] {
 		return list[promotion]{
@@ -26,7 +26,8 @@ func faultExamples() map[string][]example {
 		return list[missingReplica]{{conclusive(3), "killed", ms(6, 6, 6), []int64{0, 0, 0}}, {c, "stopped", refusal, grants}}
 	}
 	back := func(c trialCount, twice int, grants ...float64) afterFailover {
-		return afterFailover{One: promotedWait{trialCount: c, FirstGrantNS: ms(grants...), DoubleGrantTrials: twice}, Two: promotedWait{trialCount: conclusive(3), FirstGrantNS: ms(900)}}
+		return afterFailover{One: promotedWait{trialCount: c, FirstGrantNS: ms(grants...), DoubleGrantTrials: twice},
+			Two: promotedWait{trialCount: conclusive(3), FirstGrantNS: ms(900)}}
 	}
 	return map[string][]example{
 		"async-loss": {
@@ -37,10 +38,10 @@ func faultExamples() map[string][]example {
 			{"too few", lostLocks{tooFew(), 2, 6, 2, 6}, results.NotRun},
 		},
 		"wait-residual": {
-			{"one", residualLoss{lostLocks{conclusive(6), 1, 3, 1, 3}}, results.Holds},
-			{"lost, and not found out", residualLoss{lostLocks{conclusive(6), 3, 9, 0, 0}}, results.HoldsWithLimit},
-			{"none", residualLoss{lostLocks{conclusive(6), 0, 0, 0, 0}}, results.DoesNotHold},
-			{"too few", residualLoss{lostLocks{tooFew(), 2, 6, 2, 6}}, results.NotRun},
+			{"one", lostLocks{conclusive(6), 1, 3, 1, 3}, results.Holds},
+			{"lost without a double grant", lostLocks{conclusive(6), 3, 9, 0, 0}, results.HoldsWithLimit},
+			{"none", lostLocks{conclusive(6), 0, 0, 0, 0}, results.DoesNotHold},
+			{"too few", lostLocks{tooFew(), 2, 6, 2, 6}, results.NotRun},
 		},
 		"promote-time": {
 			{"within", promoted(6500, 8000, 9500), results.Holds},
@@ -71,32 +72,47 @@ func faultExamples() map[string][]example {
 			{"at once", lossOf(conclusive(3), ms(10, 50, 100), 0, 1, 3), results.Holds},
 			{"a little later", lossOf(conclusive(3), ms(10, 50, 101), 0, 1, 4), results.HoldsWithLimit},
 			{"in one trial not", lossOf(conclusive(3), ms(10, 50), 0, 1), results.HoldsWithLimit},
-			{"never", list[missingReplica]{{conclusive(3), "killed", nil, nil}, {conclusive(3), "stopped", ms(10), []int64{0}}}, results.DoesNotHold},
+			{"never", list[missingReplica]{{conclusive(3), "killed", nil, nil}, {conclusive(3), "stopped", ms(10), []int64{0}}},
+				results.DoesNotHold},
 			{"too few", lossOf(tooFew(), ms(10, 50), 0, 1), results.NotRun},
 			{"nothing", list[missingReplica]{}, results.NotRun},
 		},
 		"min-replicas-promoted": {
-			{"nothing granted", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 0}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.Holds},
-			{"some", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 39}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.HoldsWithLimit},
-			{"half", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 40}}, promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.DoesNotHold},
-			{"none without either", promotedAlone{promotedGrants{conclusive(4), []int64{0}}, promotedGrants{conclusive(4), []int64{0}}}, results.NotRun},
-			{"too few", promotedAlone{promotedGrants{tooFew(), []int64{0}}, promotedGrants{conclusive(4), []int64{20}}}, results.NotRun},
-			{"too few without", promotedAlone{promotedGrants{conclusive(4), []int64{0}}, promotedGrants{tooFew(), []int64{20}}}, results.NotRun},
+			{"nothing granted", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 0}},
+				promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.Holds},
+			{"some", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 39}},
+				promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.HoldsWithLimit},
+			{"half", promotedAlone{promotedGrants{conclusive(4), []int64{0, 0, 0, 40}},
+				promotedGrants{conclusive(4), []int64{20, 20, 20, 20}}}, results.DoesNotHold},
+			{"none without either", promotedAlone{promotedGrants{conclusive(4), []int64{0}},
+				promotedGrants{conclusive(4), []int64{0}}}, results.NotRun},
+			{"too few", promotedAlone{promotedGrants{tooFew(), []int64{0}}, promotedGrants{conclusive(4), []int64{20}}},
+				results.NotRun},
+			{"too few without", promotedAlone{promotedGrants{conclusive(4), []int64{0}}, promotedGrants{tooFew(), []int64{20}}},
+				results.NotRun},
 		},
 		"reconnect": {
-			{"once a connection", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 100, Recovered: 8}, results.Holds},
-			{"more than once", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 101, Recovered: 8}, results.HoldsWithLimit},
-			{"again", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Later: 1, Recovered: 8}, results.DoesNotHold},
-			{"a timeout later", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, LaterOther: 1, Recovered: 8}, results.Holds},
-			{"one did not recover", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Recovered: 7}, results.DoesNotHold},
+			{"once a connection", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 100, Recovered: 8},
+				results.Holds},
+			{"more than once", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 101, Recovered: 8},
+				results.HoldsWithLimit},
+			{"again", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Later: 1, Recovered: 8},
+				results.DoesNotHold},
+			{"a timeout later", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, LaterOther: 1,
+				Recovered: 8}, results.Holds},
+			{"one did not recover", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Failed: 50, Recovered: 7},
+				results.DoesNotHold},
 			{"no error", failoverErrors{trialCount: conclusive(4), Clients: 8, Pool: 100, Recovered: 8}, results.NotRun},
 			{"too few", failoverErrors{trialCount: tooFew(), Clients: 4, Pool: 100, Failed: 50, Recovered: 4}, results.NotRun},
 		},
 		"watchdog-silent": {
 			{"silent", renewedLocks{watchdogResult{10, 10, 0, nil}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.Holds},
-			{"one without an answer", renewedLocks{watchdogResult{10, 9, 0, nil}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.HoldsWithLimit},
-			{"nor does the other tell", renewedLocks{watchdogResult{10, 10, 0, nil}, watchdogResult{10, 10, 9, ms(1800)}, 20}, results.HoldsWithLimit},
-			{"told", renewedLocks{watchdogResult{10, 10, 1, ms(1800)}, watchdogResult{10, 10, 10, ms(1800)}, 20}, results.DoesNotHold},
+			{"one without an answer", renewedLocks{watchdogResult{10, 9, 0, nil}, watchdogResult{10, 10, 10, ms(1800)}, 20},
+				results.HoldsWithLimit},
+			{"missed notification", renewedLocks{watchdogResult{10, 10, 0, nil}, watchdogResult{10, 10, 9, ms(1800)}, 20},
+				results.HoldsWithLimit},
+			{"notified", renewedLocks{watchdogResult{10, 10, 1, ms(1800)}, watchdogResult{10, 10, 10, ms(1800)}, 20},
+				results.DoesNotHold},
 			{"not lost", renewedLocks{watchdogResult{10, 0, 0, nil}, watchdogResult{10, 0, 0, nil}, 19}, results.NotRun},
 			{"no renewal", renewedLocks{watchdogResult{10, 0, 0, nil}, watchdogResult{10, 0, 0, nil}, 20}, results.NotRun},
 		},

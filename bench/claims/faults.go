@@ -16,19 +16,18 @@ import (
 	"lockcost/results/store"
 )
 
-// faultPlan are fault experiments as `lockcost failover` makes them.
+// faultPlan selects trials of `lockcost failover`.
 type faultPlan struct {
-	scenarios   string          // a,b,…; a name without its variant means the plain scenario, or all variants if there is none
-	paths       string          // a,b,…
-	trials      int             // of each scenario and path
-	rate        float64         // acquisitions a second of timed trials; 0 for the default
-	downAfter   []time.Duration // of Sentinel; nil for 500 ms
-	replicaRTTs []time.Duration // nil for no distance
+	scenarios   string          // comma-separated; a bare name selects its plain variant, if it has one
+	paths       string          // comma-separated
+	trials      int             // per scenario and path
+	rate        float64         // acquires per second in timed trials; 0 for the default
+	downAfter   []time.Duration // nil for 500 ms
+	replicaRTTs []time.Duration // nil for loopback
 }
 
-// withFaults injects the faults, and passes on what each scenario and path showed:
-// in the order in which faults names them, and for each down-after and round
-// trip.
+// withFaults runs the trials and passes the results to count, in the plan's order, with
+// one entry per scenario, path, down-after and RTT.
 func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measurement[M] {
 	return func(ctx context.Context, l *runner) (m M, err error) {
 		plan, err := f.plan(l.seed)
@@ -36,10 +35,11 @@ func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measureme
 			return m, err
 		}
 		var dir string
-		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(out *store.Dir[results.Failover]) (*results.Failover, error) {
-			dir = out.Name()
-			return failover.Run(ctx, plan, l.provider, out, nil, l.forwardProgress)
-		})
+		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count,
+			func(out *store.Dir[results.Failover]) (*results.Failover, error) {
+				dir = out.Name()
+				return failover.Run(ctx, plan, l.provider, out, nil, l.forwardProgress)
+			})
 		if err != nil {
 			return m, err
 		}
@@ -52,8 +52,8 @@ func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measureme
 	}
 }
 
-// plan runs two timed trials at once. That changes their times too little to
-// matter for any claim.
+// plan sets Quick, which runs two timed trials at once. The effect on their timings is too
+// small to change a verdict.
 func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 	plan = failover.DefaultPlan()
 	plan.Trials, plan.Quick, plan.Windows, plan.Seed = f.trials, true, false, seed
@@ -89,8 +89,7 @@ type scenario struct {
 // trialsWith returns the number of trials in which an event happened.
 func (s scenario) trialsWith(e results.Event) int { return s.Proportions[e].Trials }
 
-// times returns the values of a moment from all trials that count, sorted, in
-// nanoseconds. facts does the same for a fact.
+// times returns the sorted values of a timing in all conclusive trials, in nanoseconds.
 func (s scenario) times(m results.Timing) (ns []int64) {
 	for _, t := range s.Conclusive() {
 		if at, ok := t.Times[m]; ok {
@@ -101,7 +100,7 @@ func (s scenario) times(m results.Timing) (ns []int64) {
 	return ns
 }
 
-func (s scenario) facts(name string) (values []int64) {
+func (s scenario) metrics(name string) (values []int64) {
 	for _, t := range s.Conclusive() {
 		if v, ok := t.Metrics[name]; ok {
 			values = append(values, v)
@@ -111,8 +110,7 @@ func (s scenario) facts(name string) (values []int64) {
 	return values
 }
 
-// histories passes on what the clients did in each trial that counts, and when
-// the fault was.
+// histories calls each with the fault time and the operations of every conclusive trial.
 func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
 	for _, t := range s.Conclusive() {
 		if t.History == "" {
@@ -127,12 +125,11 @@ func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
 	return nil
 }
 
-// trialCount says how many trials count, how many do not, and why the last of
-// those does not.
+// trialCount counts conclusive and inconclusive trials.
 type trialCount struct {
 	Trials       int    `json:"trials"`
-	Inconclusive int    `json:"void"`
-	LastReason   string `json:"why_void,omitempty"`
+	Inconclusive int    `json:"inconclusive"`
+	LastReason   string `json:"inconclusive_reason,omitempty"`
 }
 
 func (s scenario) count() trialCount {
@@ -143,24 +140,24 @@ func (s scenario) count() trialCount {
 	return c
 }
 
-// minTrials is how many trials must count before a fault experiment shows
-// anything. With two, one may have been disturbed.
+// minTrials is the number of conclusive trials that a verdict requires.
 const minTrials = 3
 
 func (c trialCount) insufficient() bool { return c.Trials < minTrials }
 
 func (c trialCount) notRun() Judgment {
 	if c.LastReason == "" {
-		return notRun("only %d of the trials came to an end, and it takes %d", c.Trials, minTrials)
+		return notRun("only %d trials completed, need %d", c.Trials, minTrials)
 	}
-	return notRun("only %d of %d trials count, and it takes %d; of the others the last shows nothing since: %s",
+	return notRun("only %d of %d trials were conclusive, need %d; last reason: %s",
 		c.Trials, c.Trials+c.Inconclusive, minTrials, c.LastReason)
 }
 
-// inTrials says in how many of the trials something happened: "in 3 of 6 trials".
+// inTrials formats a count as "in 3 of 6 trials".
 func (c trialCount) inTrials(n int) string { return fmt.Sprintf("in %d of %d trials", n, c.Trials) }
 
-// upperBound says how often an event may still happen although no trial showed it.
+// upperBound formats the upper confidence bound of an event that no trial showed.
 func (c trialCount) upperBound() string {
-	return fmt.Sprintf("none in %d trials still allows up to %.0f %% of them", c.Trials, 100*analysis.ProportionOf(0, c.Trials).High)
+	return fmt.Sprintf("0 of %d trials is consistent with a probability of up to %.0f %%",
+		c.Trials, 100*analysis.ProportionOf(0, c.Trials).High)
 }

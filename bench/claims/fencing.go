@@ -16,9 +16,9 @@ import (
 
 var fencingRejects = Claim{
 	ID:        "fencing-rejects",
-	Statement: "The downstream rejects a holder whose token is old.",
-	Method: "The holder's process is stopped beyond its lock's TTL, before it reads the order, between reading and charging, or after it has charged, " +
-		"while another takes the lock and does the job; then it goes on. The same without a guard.",
+	Statement: "The downstream service rejects a holder with a stale token.",
+	Method: "Pause the holder past its TTL (before the read, before the charge or after it) while another client " +
+		"does the job, then resume it. Repeat without a guard.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 7 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -27,12 +27,12 @@ var fencingRejects = Claim{
 	}, countPausedHolders), judgePausedHolders),
 }
 
-// pausedHolders has the holders that were stopped at one point of a path.
+// pausedHolders counts the holders that were paused at one point of the job.
 type pausedHolders struct {
 	trialCount
 	Path             string `json:"path"`
-	Point            string `json:"stopped"`
-	Holders          int    `json:"holders"`  // stopped with a lock, and resumed after another client had it
+	Point            string `json:"paused_at"`
+	Holders          int    `json:"holders"`  // resumed after another client had acquired the lock
 	Rejected         int    `json:"rejected"` // refused as stale after they resumed
 	Charged          int    `json:"charged"`  // charged after they resumed
 	DuplicateCharges int64  `json:"double_charges"`
@@ -56,7 +56,6 @@ func countPausedHolders(found []scenario) (all list[pausedHolders], err error) {
 	return all, nil
 }
 
-// add counts what a stopped holder did.
 func (o *pausedHolders) add(op history.Op, fault int64) {
 	o.Holders++
 	for _, step := range []*history.Step{op.Read, op.Charge} {
@@ -73,13 +72,12 @@ func (o *pausedHolders) add(op history.Op, fault int64) {
 }
 
 func (o pausedHolders) String() string {
-	return fmt.Sprintf("%s, stopped %s: of %d holders that went on %d were rejected and %d charged, %d orders were charged twice",
+	return fmt.Sprintf("%s, paused %s: of %d resumed holders, %d were rejected and %d charged (%d duplicate charges)",
 		o.Path, strings.ReplaceAll(o.Point, "-", " "), o.Holders, o.Rejected, o.Charged, o.DuplicateCharges)
 }
 
-// judgePausedHolders rejects the claim if a single order was charged twice in
-// spite of the guard. Holders that were stopped after their charge have nothing
-// left to reject.
+// judgePausedHolders rejects the claim on a single duplicate charge. A holder paused after
+// its charge has no write left to reject.
 func judgePausedHolders(all list[pausedHolders]) Judgment {
 	holders, rejected, late := 0, 0, 0
 	unguarded := int64(0)
@@ -90,7 +88,8 @@ func judgePausedHolders(all list[pausedHolders]) Judgment {
 		case o.Path != "fencing":
 			unguarded += o.DuplicateCharges
 		case o.DuplicateCharges > 0:
-			return fails("%d orders were charged twice by holders that were stopped %s", o.DuplicateCharges, strings.ReplaceAll(o.Point, "-", " "))
+			return fails("%d orders were charged twice by holders paused %s",
+				o.DuplicateCharges, strings.ReplaceAll(o.Point, "-", " "))
 		case o.Point == "after-write":
 			late += o.Holders
 		default:
@@ -99,28 +98,28 @@ func judgePausedHolders(all list[pausedHolders]) Judgment {
 	}
 	switch {
 	case holders == 0:
-		return notRun("no holder went on")
+		return notRun("no holder resumed")
 	case unguarded == 0:
-		return notRun("without a guard none was charged twice: the holders were not overtaken")
+		return notRun("no duplicate charge even without a guard: the holders never lost their locks")
 	case rejected < holders:
-		return limited("%d of %d were rejected; of the others none charged a second time", rejected, holders)
+		return limited("%d of %d were rejected; the others caused no duplicate charge", rejected, holders)
 	}
-	return holds("each of %d that had been overtaken was; the %d that had charged before had nothing left to be rejected. Without a guard %d orders were charged twice",
+	return holds("all %d stale holders were rejected; another %d had already charged. Without a guard, "+
+		"%d orders were charged twice",
 		holders, late, unguarded)
 }
 
 var fencingOnce = Claim{
 	ID:        "fencing-once",
 	Statement: "A fencing token alone prevents the second charge.",
-	Method: "A holder charges an order under its token and does not release its lock, which runs out; another is granted the lock with the next token and " +
-		"charges too: once asking whether the order is unpaid, and once not.",
+	Method: "Two successive holders charge the same order, each with a valid token: " +
+		"once checking that it is unpaid, and once without that check.",
 	Needs:      []Need{OneReplica, Ledger},
 	Estimate:   time.Second,
 	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Ledger: true}, chargeAgain), judgeRepeatedCharges),
 }
 
-// repeatedCharges says what two holders charged, one after the other, each with a
-// correct token.
+// repeatedCharges counts the charges of two successive holders with valid tokens.
 type repeatedCharges struct {
 	Checked   chargeCounts `json:"state_checked"`
 	Unchecked chargeCounts `json:"state_not_checked"`
@@ -186,12 +185,13 @@ func (counts *chargeCounts) charge(ctx context.Context, s *workloads.Session, t 
 	return err
 }
 
-// chargeWithToken takes the order's lock for the shortest possible time, and
-// charges the order with its token.
-func (counts *chargeCounts) chargeWithToken(ctx context.Context, s *workloads.Session, order int64, check bool) (token uint64, err error) {
+// chargeWithToken acquires the order's lock with a very short TTL, so that the next holder
+// can follow, and charges the order.
+func (counts *chargeCounts) chargeWithToken(ctx context.Context, s *workloads.Session, order int64,
+	check bool) (token uint64, err error) {
 	lease, err := s.Locker.TryLock(ctx, prefix+"order:"+strconv.FormatInt(order, 10), 5*time.Millisecond)
 	if err != nil {
-		return 0, fmt.Errorf("taking the lock of order %d: %w", order, err)
+		return 0, fmt.Errorf("acquiring the lock of order %d: %w", order, err)
 	}
 	read, err := s.Guard.Read(ctx, order, lease.Token())
 	if errors.Is(err, ledger.ErrStale) {
@@ -209,12 +209,14 @@ func (counts *chargeCounts) chargeWithToken(ctx context.Context, s *workloads.Se
 }
 
 func (m repeatedCharges) String() string {
-	return fmt.Sprintf("With the order's state checked under the token, %d of %d orders were charged twice; without, %d of %d. Tokens rejected: %d and %d.",
-		m.Checked.Duplicates, m.Checked.Orders, m.Unchecked.Duplicates, m.Unchecked.Orders, m.Checked.Stale, m.Unchecked.Stale)
+	return fmt.Sprintf("With the order's state checked under the token, %d of %d orders were charged twice; without, "+
+		"%d of %d. Tokens rejected: %d and %d.",
+		m.Checked.Duplicates, m.Checked.Orders, m.Unchecked.Duplicates, m.Unchecked.Orders, m.Checked.Stale,
+		m.Unchecked.Stale)
 }
 
-// judgeRepeatedCharges judges the token alone. So it looks at what was charged
-// when nothing else was checked.
+// judgeRepeatedCharges judges by the orders whose state was not checked, because the claim
+// is about the token alone.
 func judgeRepeatedCharges(m repeatedCharges) Judgment {
 	u := m.Unchecked
 	switch {
@@ -223,24 +225,26 @@ func judgeRepeatedCharges(m repeatedCharges) Judgment {
 	case u.Duplicates == 0:
 		return holds("none of %d was charged twice", u.Orders)
 	case m.Checked.Duplicates > 0:
-		return fails("not even with the order's state checked: %d of %d were charged twice", m.Checked.Duplicates, m.Checked.Orders)
+		return fails("not even with the order's state checked: %d of %d were charged twice",
+			m.Checked.Duplicates, m.Checked.Orders)
 	case u.Duplicates < u.Orders:
 		return limited("%d of %d were charged twice", u.Duplicates, u.Orders)
 	}
-	return fails("each second holder comes with a higher token, and passes, rightly: a token orders the holders. It takes the order's state, read under the token, to charge once")
+	return fails("a token only orders the holders, so the second is accepted; charging once requires checking the " +
+		"order's state under the token")
 }
 
 var fencingSource = Claim{
 	ID:        "fencing-source",
 	Statement: "Fencing tokens can be minted in the Redis that grants the lock.",
-	Method: "Replication is black-holed; a client is granted locks and tokens, reads the orders under them, and the primary is killed. After the failover " +
-		"another is granted the same locks in the same order, and reads the orders under its tokens: of the same Redis, and of the ledger's sequence.",
+	Method: "Black-hole replication, acquire locks, read the orders with their tokens and kill the primary. " +
+		"Repeat after the failover. Compare tokens from Redis with tokens from a sequence in the ledger.",
 	Needs:      []Need{OneReplica, Sentinels, Ledger},
 	Estimate:   3 * time.Second,
 	experiment: newExperiment(withStack(failoverSpec(true), mintTokens), judgeSources),
 }
 
-// tokenSources says what happened to tokens, by where they were minted.
+// tokenSources compares tokens after a failover by their source.
 type tokenSources struct {
 	Redis  tokenCounts `json:"redis"`
 	Ledger tokenCounts `json:"ledger"`
@@ -250,7 +254,7 @@ type tokenCounts struct {
 	Locks           int `json:"locks"`            // granted again after the failover
 	Repeated        int `json:"repeated_tokens"`  // of these, with the first holder's token again
 	Lower           int `json:"lower_tokens"`     // of these, with a lower token
-	FalseRejections int `json:"rightful_refused"` // second holders that the ledger refused as stale when they read
+	FalseRejections int `json:"false_rejections"` // valid holders that the ledger rejected as stale
 }
 
 func mintTokens(ctx context.Context, l *runner, stack *env.Stack) (m tokenSources, err error) {
@@ -277,10 +281,10 @@ type tokenSource struct {
 	tokenCounts
 }
 
-const locksPerSource = 10 // of each source
+const locksPerSource = 10
 
-// acquire lets a new client take every lock, and read the orders with its tokens.
-// The second time it compares them with the first holder's.
+// acquire takes every lock with a new client and reads the orders. The second call
+// compares its tokens with those of the first.
 func (s *tokenSource) acquire(ctx context.Context, stack *env.Stack) error {
 	session, err := open(ctx, stack, s.path, workloads.Settings{})
 	if err != nil {
@@ -290,7 +294,7 @@ func (s *tokenSource) acquire(ctx context.Context, stack *env.Stack) error {
 	for i := range locksPerSource {
 		lease, err := session.Locker.TryLock(ctx, prefix+s.path+":"+strconv.Itoa(i), time.Minute)
 		if err != nil {
-			return fmt.Errorf("taking a lock by %s: %w", s.path, err)
+			return fmt.Errorf("acquiring a lock with %s: %w", s.path, err)
 		}
 		token := lease.Token()
 		_, err = session.Guard.Read(ctx, s.first+int64(i), token)
@@ -316,7 +320,7 @@ func (s *tokenSource) acquire(ctx context.Context, stack *env.Stack) error {
 }
 
 func (m tokenCounts) text() string {
-	return fmt.Sprintf("of %d locks granted a second time %d came with the first holder's token and %d with a lower one, and the ledger refused %d of these rightful holders",
+	return fmt.Sprintf("of %d re-granted locks, %d had a repeated token and %d a lower one, causing %d false rejections",
 		m.Locks, m.Repeated, m.Lower, m.FalseRejections)
 }
 
@@ -324,9 +328,8 @@ func (m tokenSources) String() string {
 	return "Minted in the same Redis: " + m.Redis.text() + ". By the ledger's sequence: " + m.Ledger.text() + "."
 }
 
-// judgeSources rejects the claim if a rightful holder was refused. The ledger
-// could accept equal tokens, but then it would also accept the old holder with
-// the same token. If tokens went back but nobody was refused, that is a limit.
+// judgeSources rejects the claim on a false rejection. The ledger cannot avoid those by
+// accepting equal tokens, because it would then accept the stale holder too.
 func judgeSources(m tokenSources) Judgment {
 	r := m.Redis
 	regressed := r.Repeated + r.Lower
@@ -334,13 +337,13 @@ func judgeSources(m tokenSources) Judgment {
 	case r.Locks == 0:
 		return notRun("no lock was granted a second time")
 	case regressed == 0:
-		return holds("every token of %d was above the first holder's", r.Locks)
+		return holds("all %d tokens increased", r.Locks)
 	case r.FalseRejections == 0:
-		return limited("%d of %d tokens were not above the first holder's, and nobody was refused for it", regressed, r.Locks)
+		return limited("%d of %d tokens did not increase, but no holder was rejected", regressed, r.Locks)
 	}
-	reason := "the counter goes back with the lost writes, and the ledger refuses the rightful holder"
+	reason := "the counter rolls back with the lost writes, so the ledger rejects the valid holder"
 	if m.Ledger.Locks > 0 && m.Ledger.Repeated+m.Ledger.Lower == 0 {
-		reason += "; those of the ledger's sequence did not go back"
+		reason += "; the ledger's sequence stayed monotonic"
 	}
 	return fails("%s", reason)
 }

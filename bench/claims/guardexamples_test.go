@@ -2,7 +2,7 @@ package claims
 
 import "lockcost/results"
 
-// guardExamples are of claims about what the downstream does.
+// guardExamples covers the claims about what the downstream does.
 func guardExamples() map[string][]example {
 	paused := func(c trialCount, rejected int, twice, unguarded int64) list[pausedHolders] {
 		return list[pausedHolders]{
@@ -13,7 +13,8 @@ func guardExamples() map[string][]example {
 		}
 	}
 	again := func(checked, unchecked, higher int) repeatedCharges {
-		return repeatedCharges{chargeCounts{Orders: 20, Duplicates: checked, Higher: 20}, chargeCounts{Orders: 20, Duplicates: unchecked, Higher: higher}}
+		return repeatedCharges{chargeCounts{Orders: 20, Duplicates: checked, Higher: 20},
+			chargeCounts{Orders: 20, Duplicates: unchecked, Higher: higher}}
 	}
 	ledger := tokenCounts{Locks: 10}
 	repeated := func(duplicate ...bool) (all list[repeatedInsert]) {
@@ -61,11 +62,12 @@ func guardExamples() map[string][]example {
 	}
 }
 
-// serviceExamples are of claims about lock services and their set-up.
+// serviceExamples covers the claims about lock services and their set-up.
 func serviceExamples() map[string][]example {
 	again := ms(800)[0]
 	without := func(granted int, again *int64) lostMajority {
-		return lostMajority{Service: "etcd", Before: true, Attempts: 4, Granted: granted, LongestNS: 1, RecoveryAttempts: 1, RecoveryNS: again}
+		return lostMajority{Service: "etcd", Before: true, Attempts: 4, Granted: granted, LongestNS: 1, RecoveryAttempts: 1,
+			RecoveryNS: again}
 	}
 	losses := func(control, minority, more int) list[redlockLoss] {
 		return list[redlockLoss]{
@@ -75,7 +77,8 @@ func serviceExamples() map[string][]example {
 		}
 	}
 	names := func(first, second, resolved bool) list[hostName] {
-		return list[hostName]{{"Redis 7", false, first, ""}, {"Redis 7", true, resolved, ""}, {"Valkey 8", false, second, "can't resolve"}}
+		return list[hostName]{{"Redis 7", false, first, ""}, {"Redis 7", true, resolved, ""},
+			{"Valkey 8", false, second, "can't resolve"}}
 	}
 	return map[string][]example{
 		"majority": {

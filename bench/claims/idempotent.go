@@ -15,17 +15,18 @@ import (
 var idempotentOnce = Claim{
 	ID:        "idempotent-once",
 	Statement: "A unique key makes the effect happen once while the work may run twice.",
-	Method: "Replication is black-holed, locks are granted, the primary is killed, and a second client is granted the same locks and does the job too, " +
-		"with a marker of a unique key in the charge's transaction.",
-	Needs:      []Need{OneReplica, Sentinels, Ledger},
-	Estimate:   9 * time.Second,
-	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-unreplicated", paths: "idempotent", trials: 6}, countRepeatedJobs), judgeRepeatedJobs),
+	Method: "Black-hole replication, acquire locks and kill the primary, so that a second client runs the same jobs. " +
+		"Each charge inserts a row with a unique key in its transaction.",
+	Needs:    []Need{OneReplica, Sentinels, Ledger},
+	Estimate: 9 * time.Second,
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "crash-unreplicated", paths: "idempotent", trials: 6},
+		countRepeatedJobs), judgeRepeatedJobs),
 }
 
 // repeatedJobs compares how often work ran with how often it was charged.
 type repeatedJobs struct {
 	trialCount
-	Executions int64 `json:"second_executions"` // that ran while the first was still running
+	Executions int64 `json:"second_executions"` // overlapping the first
 	Charges    int64 `json:"double_charges"`
 	Missing    int64 `json:"lost_charges"`
 }
@@ -36,7 +37,7 @@ func countRepeatedJobs(found []scenario) (repeatedJobs, error) {
 }
 
 func (m repeatedJobs) String() string {
-	return fmt.Sprintf("In %d trials the work was begun a second time %d times while the first was under way; %d orders were charged twice, and %d that were reported as charged were not.",
+	return fmt.Sprintf("In %d trials, %d jobs ran twice concurrently, with %d duplicate charges and %d lost charges.",
 		m.Trials, m.Executions, m.Charges, m.Missing)
 }
 
@@ -52,20 +53,20 @@ func judgeRepeatedJobs(m repeatedJobs) Judgment {
 	case m.Executions == 0:
 		return notRun("no work ran twice")
 	}
-	return holds("%d pieces of work ran twice, and each order was charged once", m.Executions)
+	return holds("%d jobs ran twice, and each order was charged once", m.Executions)
 }
 
 var idempotentODKU = Claim{
 	ID:        "idempotent-odku",
 	Statement: "Catching a duplicate-key error around ON DUPLICATE KEY UPDATE detects the repeat.",
-	Method: "`INSERT … ON DUPLICATE KEY UPDATE id = id` twice for the same key, and a plain INSERT after it, with clientFoundRows=false and true in the " +
-		"data source name.",
+	Method: "Run `INSERT … ON DUPLICATE KEY UPDATE id = id` twice with one key, then a plain INSERT, " +
+		"with clientFoundRows=false and true.",
 	Needs:      []Need{Ledger},
 	Estimate:   time.Second,
 	experiment: newExperiment(withStack(env.Spec{NoRedis: true, Ledger: true}, insertTwice), judgeRepeats),
 }
 
-// repeatedInsert says how a ledger answers a repeated insert.
+// repeatedInsert is the ledger's response to a repeated insert.
 type repeatedInsert struct {
 	FoundRows bool   `json:"client_found_rows"`
 	First     int64  `json:"first_affected_rows"`
@@ -75,7 +76,7 @@ type repeatedInsert struct {
 	Plain     bool   `json:"plain_insert_is_duplicate_error"`
 }
 
-// duplicateEntry is MySQL's number for this error.
+// duplicateEntry is MySQL's ER_DUP_ENTRY.
 const duplicateEntry = 1062
 
 func insertTwice(ctx context.Context, _ *runner, stack *env.Stack) (all list[repeatedInsert], err error) {
@@ -111,7 +112,8 @@ func insertTwiceWith(ctx context.Context, dsn string, foundRows bool) (r repeate
 	const insert = "INSERT INTO lockcost_claims_markers (id) VALUES (7)"
 	const upsert = insert + " ON DUPLICATE KEY UPDATE id = id"
 	for _, statement := range []string{
-		"DROP TABLE IF EXISTS lockcost_claims_markers", "CREATE TABLE lockcost_claims_markers (id BIGINT PRIMARY KEY)", upsert,
+		"DROP TABLE IF EXISTS lockcost_claims_markers", "CREATE TABLE lockcost_claims_markers (id BIGINT PRIMARY KEY)",
+		upsert,
 	} {
 		if r.First, err = affected(statement); err != nil {
 			return r, err
@@ -142,7 +144,8 @@ func (r repeatedInsert) String() string {
 	if !r.Plain {
 		plain = "is not"
 	}
-	return fmt.Sprintf("with clientFoundRows=%v the first has %d affected rows, the repeat %d and %s; a plain INSERT %s refused with error %d",
+	return fmt.Sprintf("with clientFoundRows=%v the first has %d affected rows, the repeat %d and %s; "+
+		"a plain INSERT %s rejected with error %d",
 		r.FoundRows, r.First, r.Repeat, result, plain, duplicateEntry)
 }
 
@@ -162,11 +165,12 @@ func judgeRepeats(all list[repeatedInsert]) Judgment {
 	case len(all) == 0:
 		return notRun("nothing was inserted")
 	case caught == len(all):
-		return holds("the repeat is refused with error %d", duplicateEntry)
+		return holds("the repeat is rejected with error %d", duplicateEntry)
 	case caught > 0:
-		return limited("the repeat is refused with error %d under %d of %d settings", duplicateEntry, caught, len(all))
+		return limited("the repeat is rejected with error %d under %d of %d settings", duplicateEntry, caught, len(all))
 	case same > 0:
-		return fails("the statement never raises it. Nor do affected rows tell where clientFoundRows is true, as they are the same then; a plain INSERT does")
+		return fails("the statement never raises it, and with clientFoundRows=true the affected rows are the same too; " +
+			"a plain INSERT detects the repeat")
 	}
-	return fails("the statement never raises it; affected rows tell, and a plain INSERT does")
+	return fails("the statement never raises it; affected rows or a plain INSERT detect the repeat")
 }

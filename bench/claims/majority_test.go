@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// slowService is a lock service that takes its time to start again.
+// slowService is a lock service that restarts slowly.
 type slowService struct {
 	env.Faults
 	restartTime time.Duration
@@ -41,7 +41,7 @@ type unlocked struct{ lock.Lease }
 
 func (unlocked) Unlock(context.Context) error { return nil }
 
-// However long a node takes to start, its service is asked afterwards.
+// The restart time does not count against recoveryTimeout.
 func TestMajority_SlowRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		service := &slowService{restartTime: recoveryTimeout + 3*time.Second}
@@ -50,7 +50,7 @@ func TestMajority_SlowRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m.RecoveryNS == nil || time.Duration(*m.RecoveryNS) != service.restartTime || m.Granted > 0 {
-			t.Errorf("%+v", m)
+			t.Errorf("got %+v, want no grant until the restart, and one right after it", m)
 		}
 	})
 }

@@ -9,13 +9,13 @@ import (
 	"lockcost/results"
 )
 
-// A busy machine has timeouts at any time: they are told apart from connections
-// that fail again.
+// Timeouts occur on any busy machine, so they are counted apart from connection errors.
 func TestReconnect_ErrorsAfterRecovery(t *testing.T) {
 	const crash = 100
 	var ops []history.Op
 	for i, result := range []string{
-		history.Granted, connectionError, "redis-timeout", history.Granted, "redis-timeout", "pool-timeout", connectionError, history.Held,
+		history.Granted, connectionError, "redis-timeout", history.Granted, "redis-timeout", "pool-timeout", connectionError,
+		history.Held,
 	} {
 		at := int64(90 + 20*i)
 		ops = append(ops, history.Op{Acquire: history.Step{InvokedNS: at, ReturnedNS: at + 1, Result: result}})
@@ -26,10 +26,10 @@ func TestReconnect_ErrorsAfterRecovery(t *testing.T) {
 	m := failoverErrors{Kinds: map[string]int64{}}
 	m.add(ops, crash)
 	if m.Failed != 2 || m.Later != 1 || m.LaterOther != 2 || m.Recovered != 1 {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want Failed 2, Later 1, LaterOther 2, Recovered 1", m)
 	}
 	m = failoverErrors{trialCount: conclusive(4), Clients: 1, Pool: 2, Failed: 2, LaterOther: 2, Recovered: 1}
-	if j := judgeErrors(m); j.Verdict != results.Holds || !strings.Contains(j.Reason, "2 acquires failed otherwise") {
-		t.Errorf("%s: %s", j.Verdict, j.Reason)
+	if j := judgeErrors(m); j.Verdict != results.Holds || !strings.Contains(j.Reason, "2 later acquires failed") {
+		t.Errorf("got %s (%s), want holds with a note on the later errors", j.Verdict, j.Reason)
 	}
 }

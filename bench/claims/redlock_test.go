@@ -7,12 +7,12 @@ import (
 	"lockcost/results"
 )
 
-// The reason names those faults alone that had a lock granted twice.
+// The reason names only the faults that caused a double grant.
 func TestJudgeRedlock_Reason(t *testing.T) {
 	for want, twice := range map[string][2]int{
-		"; three do": {10, 0},
-		"; one does where only three had granted":                  {0, 10},
-		"; three do, and so does one where only three had granted": {10, 10},
+		"; losing three does":                                      {10, 0},
+		"; losing one of a bare quorum does":                       {0, 10},
+		"; losing three does, as does losing one of a bare quorum": {10, 10},
 	} {
 		j := judgeRedlock(list[redlockLoss]{
 			{"setnx", faultRestart, 1, 10, 10, true},
@@ -20,7 +20,7 @@ func TestJudgeRedlock_Reason(t *testing.T) {
 			{"redlock", faultBareQuorum, 1, 10, twice[1], true},
 		})
 		if j.Verdict != results.Holds || !strings.HasSuffix(j.Reason, want) {
-			t.Errorf("%v granted twice: %s, %s", twice, j.Verdict, j.Reason)
+			t.Errorf("got %+v, want holds with suffix %q", j, want)
 		}
 	}
 }

@@ -16,17 +16,13 @@ import (
 var replicationWindow = Claim{
 	ID:        "replication-window",
 	Statement: "The window in which a granted lock is not yet on a replica is about 50 ms, hundreds with jitter.",
-	Method: "From the reply to SET NX until the replica tells of the key (keyspace notifications), " +
-		"idle and at 1000 grants a second, at round trips of " +
-		"0, 1 and 10 ms, and of 10 and 100 ms with nearly as much jitter. Besides, the primary is killed under 500 grants " +
-		"a second, and lost grants are counted.",
+	Method: "Time the gap from the SET NX reply to the replica's keyspace notification, at RTTs of 0 to 100 ms, " +
+		"with and without jitter. Also kill the primary at 500 grants/s and count lost grants.",
 	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
 	Estimate:   75 * time.Second,
 	experiment: newExperiment(measureWindows, judgeWindows),
 }
 
-// replicationWindows has the windows under several conditions, and what crashes
-// lost.
 type replicationWindows struct {
 	Windows []window `json:"windows"`
 	Crashes []crash  `json:"crashes"`
@@ -43,7 +39,7 @@ type window struct {
 	MaxNS        int64   `json:"max_ns"`
 }
 
-// crash says what crashes lost at one distance.
+// crash counts the crashes that lost grants at one replica RTT.
 type crash struct {
 	trialCount
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
@@ -57,7 +53,7 @@ func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err e
 		{Rate: 1000, ReplicaRTT: far, Jitter: 9 * far / 10}, {Rate: 1000, ReplicaRTT: farther, Jitter: 9 * farther / 10},
 	} {
 		p.Duration, p.TTL, p.OpTimeout = 3*time.Second, 30*time.Second, time.Second
-		l.watch(fmt.Sprintf("%v grants a second, replica %v away", p.Rate, p.ReplicaRTT))
+		l.watch(fmt.Sprintf("%v grants/s, replica RTT %v", p.Rate, p.ReplicaRTT))
 		w, err := replicationwindow.Measure(ctx, p, l.provider)
 		if err != nil {
 			return m, err
@@ -88,7 +84,7 @@ func percentileNS(s results.Span, p results.Percentile) int64 {
 func (m replicationWindows) String() string {
 	var parts []string
 	for _, w := range m.Windows {
-		text := fmt.Sprintf("%s/s, replica %s", units.Rate(w.RatePerS), atRTT(w.ReplicaRTTNS))
+		text := fmt.Sprintf("%s/s %s", units.Rate(w.RatePerS), atRTT(w.ReplicaRTTNS))
 		if w.JitterNS > 0 {
 			text += fmt.Sprintf(" with jitter of %s", units.Duration(w.JitterNS))
 		}
@@ -100,16 +96,12 @@ func (m replicationWindows) String() string {
 			units.Duration(w.P50NS), units.Duration(w.P99NS), units.Duration(w.MaxNS)))
 	}
 	for _, c := range m.Crashes {
-		parts = append(parts, fmt.Sprintf("killing the primary, with its replica %s, lost grants %s",
-			atRTT(c.ReplicaRTTNS), c.inTrials(c.Lost)))
+		parts = append(parts, fmt.Sprintf("a crash %s lost grants %s", atRTT(c.ReplicaRTTNS), c.inTrials(c.Lost)))
 	}
 	return strings.Join(parts, "; ") + "."
 }
 
-// judgeWindows accepts a P99 of 25 to 100 ms as "about 50 ms": half of it to
-// twice of it. The experiment has a near and a far replica on purpose. If the
-// window were equally long for both, it would have another cause than the
-// distance.
+// judgeWindows accepts a P99 within a factor of two as "about 50 ms".
 func judgeWindows(m replicationWindows) Judgment {
 	const low, high, minWindows = 25 * time.Millisecond, 100 * time.Millisecond, 3
 	known, about, above, longest := 0, 0, 0, int64(0)
@@ -128,26 +120,23 @@ func judgeWindows(m replicationWindows) Judgment {
 	}
 	switch {
 	case known < minWindows:
-		return notRun("only %d of %d windows have samples enough for P99, and it takes %d", known, len(m.Windows), minWindows)
+		return notRun("only %d of %d windows have enough samples for P99, need %d", known, len(m.Windows), minWindows)
 	case about == known:
 		return holds("from %v to %v at P99 under every condition", low, high)
 	case about > 0:
-		return limited("from %v to %v at P99 under %d of %d conditions: it is what one way to the replica takes, "+
-			"half the round trip, and with jitter the longest of late, as what is sent arrives in order; "+
-			"so it is about 50 ms only where the replica is that far", low, high, about, known)
+		return limited("from %v to %v at P99 under %d of %d conditions: "+
+			"the window is the one-way delay to the replica, including jitter", low, high, about, known)
 	case above > 0:
 		return fails("longer than %v at P99", high)
 	}
-	return fails("at most %s at P99: what one way to the replica takes", units.Duration(longest))
+	return fails("at most %s at P99: the one-way delay to the replica", units.Duration(longest))
 }
 
 var waitCrash = Claim{
 	ID:        "wait-crash",
-	Statement: "If the primary dies before WAIT answers, the lock is not granted.",
-	Method: "The replica's acknowledgements are held up, so that its WAITs are under way, and the primary is killed, " +
-		"at down-after 3 s: for longer " +
-		"than a client tries to take back what it has written. What each client was told is in its history; " +
-		"locks that are left are counted at the end.",
+	Statement: "If the primary dies before WAIT returns, the lock is not granted.",
+	Method: "Delay the replica's acknowledgments and kill the primary while WAITs are in flight. A down-after of 3 s " +
+		"outlasts the client's rollback. Count grants and orphaned locks.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 14 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -155,14 +144,13 @@ var waitCrash = Claim{
 	}, countWaiting), judgeCrashedWaits),
 }
 
-// crashedWaits says what happened to acquires that were waiting at the crash.
+// crashedWaits describes the acquires that were in WAIT at the crash.
 type crashedWaits struct {
 	trialCount
-	Waiting  int   `json:"waiting"`                    // acquires in progress at the crash
-	Granted  int   `json:"granted"`                    // of these
-	Orphaned int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
-	// the longest time for which any lock that was left behind still stays
-	MaxOrphanedNS int64 `json:"orphaned_for_ns"`
+	Waiting       int   `json:"waiting"`                    // acquires in progress at the crash
+	Granted       int   `json:"granted"`                    // of these
+	Orphaned      int64 `json:"orphaned_and_never_granted"` // locks on the promoted server that nobody was granted
+	MaxOrphanedNS int64 `json:"orphaned_for_ns"`            // longest remaining TTL of an orphaned lock
 }
 
 func countWaiting(found []scenario) (m crashedWaits, err error) {
@@ -185,76 +173,59 @@ func countWaiting(found []scenario) (m crashedWaits, err error) {
 }
 
 func (m crashedWaits) String() string {
-	return fmt.Sprintf("Of %d acquires under way at the crash, in %d trials, %d were granted. "+
-		"%d locks that nobody was granted were left on the promoted server, for up to %s.",
+	return fmt.Sprintf("Of %d acquires in flight at the crash, in %d trials, %d were granted. %d locks were orphaned on "+
+		"the promoted server, for up to %s.",
 		m.Waiting, m.Trials, m.Granted, m.Orphaned, units.Duration(m.MaxOrphanedNS))
 }
 
-// judgeCrashedWaits rejects the claim if a single lock was granted. Locks that
-// are left without a holder are a limit: nobody was granted them, but nobody
-// else can get them either.
+// judgeCrashedWaits rejects the claim on a single grant. Orphaned locks limit it, because
+// they block other clients.
 func judgeCrashedWaits(m crashedWaits) Judgment {
-	const minWaiting = 10 // with fewer, too few acquires were waiting at the right moment
+	const minWaiting = 10
 	switch {
 	case m.insufficient():
 		return m.notRun()
 	case m.Waiting < minWaiting:
-		return notRun("only %d acquires were under way at a crash, and it takes %d", m.Waiting, minWaiting)
+		return notRun("only %d acquires were in flight at a crash, need %d", m.Waiting, minWaiting)
 	case m.Granted > 0:
 		return fails("%d of %d were granted", m.Granted, m.Waiting)
 	case m.Orphaned > 0:
-		return limited("none was granted, but the replica that was promoted had their keys: %d locks that nobody holds "+
-			"stay until their TTL", m.Orphaned)
+		return limited("none was granted, but the promoted replica had their keys: %d orphaned locks remain until their "+
+			"TTL expires", m.Orphaned)
 	}
-	return holds("none was granted, and none was left behind")
+	return holds("none was granted, and none was orphaned")
 }
 
 var waitResidual = Claim{
 	ID:        "wait-residual",
 	Statement: "An acknowledged lock can still be lost, as the replica that acknowledged need not be the one promoted.",
-	Method: "Of two replicas one is black-holed, so that the other acknowledges; that one is killed with the primary, " +
-		"and the black-holed one, " +
-		"without the locks, is promoted.",
+	Method: "Black-hole one of two replicas. Kill the other, which acknowledged the locks, " +
+		"together with the primary, so that the stale replica is promoted.",
 	Needs:    []Need{TwoReplicas, Sentinels, Ledger},
 	Estimate: 9 * time.Second,
-	experiment: newExperiment(withFaults(faultPlan{scenarios: "wait-residual", paths: "setnx-wait", trials: 6},
-		countResidual), judgeResidual),
-}
-
-// residualLoss says what happened to acknowledged locks.
-type residualLoss struct{ lostLocks }
-
-func countResidual(found []scenario) (m residualLoss, err error) {
-	m.lostLocks, err = countLost(found)
-	return m, err
-}
-
-func (m residualLoss) String() string {
-	return fmt.Sprintf("%s the promoted replica lacked locks that WAIT had seen acknowledged, %d in all; "+
-		"%s such a lock was granted to a second client.",
-		m.inTrials(m.LossTrials), m.LostGrants, m.inTrials(m.DoubleGrantTrials))
+	experiment: newExperiment(withFaults(faultPlan{scenarios: "wait-residual", paths: "setnx-wait", trials: 6}, countLost),
+		judgeResidual),
 }
 
 // judgeResidual needs only one trial with a loss, because the claim says that
 // it can happen.
-func judgeResidual(m residualLoss) Judgment {
+func judgeResidual(m lostLocks) Judgment {
 	switch {
 	case m.insufficient():
 		return m.notRun()
 	case m.LossTrials == 0:
 		return fails("no acknowledged lock was lost; %s", m.upperBound())
 	case m.DoubleGrantTrials == 0:
-		return limited("acknowledged locks were lost, but none was granted a second time while its first holder had it")
+		return limited("acknowledged locks were lost, but there was no double grant")
 	}
-	return holds("it takes the loss of the replica that acknowledged, together with the primary")
+	return holds("if the acknowledging replica fails together with the primary")
 }
 
 var waitAfterFailover = Claim{
 	ID:        "wait-after-failover",
-	Statement: "With one replica WAIT goes on protecting after a failover.",
-	Method: "The primary is killed, with one replica and with two. With one the old primary is started again at once, " +
-		"and Sentinel makes it a replica: " +
-		"when something is granted again, from the first write on the promoted node.",
+	Statement: "With one replica, WAIT still protects locks after a failover.",
+	Method: "Kill the primary, with one replica and with two. With one, restart it so that it rejoins as a replica. " +
+		"Time the first grant from the promoted node's first write.",
 	Needs:    []Need{TwoReplicas, Sentinels, Ledger},
 	Estimate: 20 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -262,7 +233,7 @@ var waitAfterFailover = Claim{
 	}, countAfterFailover), judgeAfterFailover),
 }
 
-// afterFailover says how WAIT worked on a promoted node.
+// afterFailover describes WAIT on a promoted node.
 type afterFailover struct {
 	One promotedWait `json:"one_replica"`
 	Two promotedWait `json:"two_replicas"`
@@ -278,7 +249,7 @@ type promotedWait struct {
 
 func countAfterFailover(found []scenario) (afterFailover, error) {
 	of := func(s scenario) promotedWait {
-		w := promotedWait{trialCount: s.count(), RejoinedNS: s.facts("old_primary_rejoin_ns"),
+		w := promotedWait{trialCount: s.count(), RejoinedNS: s.metrics("old_primary_rejoin_ns"),
 			DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
 		for _, t := range s.Conclusive() {
 			grant, granted := t.Times[results.FirstGrant]
@@ -294,14 +265,14 @@ func countAfterFailover(found []scenario) (afterFailover, error) {
 
 func (m afterFailover) String() string {
 	return fmt.Sprintf("With one replica the first grant came %s after the promoted node's first write (the old primary "+
-		"was a replica %s after it had been started again); with two %s after it. Locks granted twice: %s, and %s.",
+		"rejoined %s after its restart); with two %s after it. Locks granted twice: %s, and %s.",
 		medianAndRange(m.One.FirstGrantNS), medianAndRange(m.One.RejoinedNS), medianAndRange(m.Two.FirstGrantNS),
 		m.One.inTrials(m.One.DoubleGrantTrials), m.Two.inTrials(m.Two.DoubleGrantTrials))
 }
 
 // judgeAfterFailover reads "protecting" as: locks are granted again, and none
 // twice. With two replicas that takes about a second after the first write,
-// until Sentinel has told the clients. So three seconds is the limit.
+// until Sentinel has notified the clients. So three seconds is the limit.
 func judgeAfterFailover(m afterFailover) Judgment {
 	const soon = 3 * time.Second
 	grants := m.One.FirstGrantNS
@@ -313,7 +284,7 @@ func judgeAfterFailover(m afterFailover) Judgment {
 	case len(grants) == m.One.Trials && time.Duration(median(grants)) <= soon:
 		return holds("locks were granted again %s after the first write, and none twice", units.Duration(median(grants)))
 	}
-	reason := "nothing unsafe was granted, since nothing was granted at all until the promoted node had a replica"
+	reason := "safe but unavailable: nothing is granted until the promoted node has a replica"
 	if two := m.Two.FirstGrantNS; len(two) > 0 && time.Duration(median(two)) <= soon {
 		reason += "; with two replicas it has one at once"
 	}

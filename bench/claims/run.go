@@ -13,29 +13,27 @@ import (
 	"lockcost/results/store"
 )
 
-// Plan says which claims to test.
+// Plan selects the claims to test.
 type Plan struct {
 	Claims   []Claim
-	Provider process.Provider // of the servers
-	Seed     uint64           // for the order of runs and trials
+	Provider process.Provider
+	Seed     uint64 // for the order of runs and trials
 }
 
-// Run tests the plan's claims one after the other. It saves each in the folder
-// as soon as it is tested, with its runs and fault experiments. If an
-// experiment fails, the claim is "not run", and the record says why. When ctx
-// ends, Run keeps the claims tested so far, without the current one, and marks
-// the record as interrupted. It returns an error only if it cannot use the
-// folder, with what was tested before.
-func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previous *results.Claims, watch func(bench.Progress)) (*results.Claims, error) {
+// Run tests the plan's claims that previous lacks, and saves the record after each. A
+// failed experiment makes its claim "not run". If ctx is canceled, Run drops the current
+// claim and marks the record as interrupted. It returns an error only if saving fails.
+func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previous *results.Claims,
+	watch func(bench.Progress)) (*results.Claims, error) {
 	record := previous
 	if record == nil {
 		record = &results.Claims{Schema: results.ClaimsSchema, StartedAt: time.Now().UTC(), Claims: []results.Claim{}}
 	}
-	record.Interrupted = true // until the end: a process that is killed cannot write it
+	record.Interrupted = true // cleared at the end, so that it survives a SIGKILL
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
 		if err := dir.Save(record); err != nil {
-			return fmt.Errorf("keeping the results: %w", err)
+			return fmt.Errorf("saving the results: %w", err)
 		}
 		return nil
 	}
@@ -68,7 +66,7 @@ func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previou
 	return record, save()
 }
 
-// Estimate estimates how long claims will take.
+// Estimate returns the approximate time needed to test claims.
 func Estimate(claims []Claim) (d time.Duration) {
 	for _, c := range claims {
 		d += c.Estimate
@@ -78,7 +76,8 @@ func Estimate(claims []Claim) (d time.Duration) {
 
 func (l *runner) test(ctx context.Context, c Claim) results.Claim {
 	tested := results.Claim{
-		ID: c.ID, Statement: c.Statement, Method: c.Method, Source: c.Source(), StartedAt: time.Now().UTC(), Values: json.RawMessage("null"),
+		ID: c.ID, Statement: c.Statement, Method: c.Method, Source: c.Source(), StartedAt: time.Now().UTC(),
+		Values: json.RawMessage("null"),
 	}
 	l.watch("starting")
 	var j Judgment

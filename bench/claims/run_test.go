@@ -3,10 +3,14 @@ package claims
 import (
 	"context"
 	"errors"
+	"flag"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/bench"
 	"lockcost/bench/failover"
@@ -18,13 +22,12 @@ import (
 	"lockcost/results/store"
 )
 
-// The links and holders of experiments are this program in another role.
+// Proxies and pausable clients re-execute the test binary.
 func TestMain(m *testing.M) {
 	reexec.Main(slices.Concat(bench.Parts(), failover.Parts())...)
 	m.Run()
 }
 
-// newClaimsDir makes a folder for claims.
 func newClaimsDir(t *testing.T) *store.Dir[results.Claims] {
 	t.Helper()
 	folder, err := store.Claims.Create(filepath.Join(t.TempDir(), "claims"))
@@ -34,8 +37,7 @@ func newClaimsDir(t *testing.T) *store.Dir[results.Claims] {
 	return folder
 }
 
-// runClaims tests claims, and skips where a server is not installed. dir is the
-// folder of the record.
+// runClaims tests the claims, or skips the test if Redis is not installed.
 func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string) {
 	t.Helper()
 	_, err := process.Provider{}.RedisServers()
@@ -55,8 +57,7 @@ func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string)
 	return record, folder.Name()
 }
 
-// What Redis, Sentinel and the ledger are known to do is found by the
-// experiments, on every version that there is.
+// The experiments reproduce known behavior of Redis, Sentinel and the ledger.
 func TestRun_KnownVerdicts(t *testing.T) {
 	want := map[string]results.ClaimVerdict{
 		"wait-short": results.Holds, "wait-other-connection": results.DoesNotHold, "bare-delete": results.DoesNotHold,
@@ -76,15 +77,14 @@ func TestRun_KnownVerdicts(t *testing.T) {
 			t.Errorf("%s: %s, want %s (%s; %s)", c.ID, c.Verdict, want[c.ID], c.Measured, c.Reason)
 		}
 		if len(c.Servers) == 0 {
-			t.Errorf("%s: it is not said on which servers", c.ID)
+			t.Errorf("%s: no servers recorded", c.ID)
 		}
 	}
 	if len(record.Environment.Servers) == 0 || record.Environment.OS == "" {
-		t.Errorf("the environment is not kept: %+v", record.Environment)
+		t.Errorf("got environment %+v, want an OS and servers", record.Environment)
 	}
 }
 
-// Fault experiments are made as lockcost failover makes them, and kept.
 func TestRun_SavesEvidence(t *testing.T) {
 	envtest.Long(t)
 	record, dir := runClaims(t, "async-loss")
@@ -97,7 +97,7 @@ func TestRun_SavesEvidence(t *testing.T) {
 		t.Fatal(err)
 	}
 	if stored.Count() == 0 {
-		t.Error("the folder behind it has no trial")
+		t.Error("the evidence directory has no trial")
 	}
 	loaded, err := store.Claims.Load(dir)
 	if err != nil {
@@ -105,24 +105,23 @@ func TestRun_SavesEvidence(t *testing.T) {
 	}
 	_, j, err := asyncLoss.Judge(loaded.Claims[0].Values, loaded.Environment)
 	if err != nil || j.Verdict != c.Verdict || j.Reason != c.Reason {
-		t.Errorf("judged again from its record: %v, %+v; it was %s", err, j, c.Verdict)
+		t.Errorf("judging the saved values: error %v, got %+v, want %s", err, j, c.Verdict)
 	}
 }
 
-// textResult is a measurement that is its text.
 type textResult string
 
 func (s textResult) String() string { return string(s) }
 
-// stubClaim is a claim whose experiment is a function.
+// stubClaim returns a claim that holds if measure succeeds.
 func stubClaim(id string, measure func(context.Context, *runner) (textResult, error)) Claim {
-	return Claim{ID: id, experiment: newExperiment(measure, func(textResult) Judgment { return holds("it was said") })}
+	return Claim{ID: id, experiment: newExperiment(measure, func(textResult) Judgment { return holds("stub") })}
 }
 
 func TestRun_FailedExperiment(t *testing.T) {
 	chosen := []Claim{
 		stubClaim("fails", func(context.Context, *runner) (textResult, error) { return "", errors.New("no such server") }),
-		stubClaim("works", func(context.Context, *runner) (textResult, error) { return "so", nil }),
+		stubClaim("works", func(context.Context, *runner) (textResult, error) { return "ok", nil }),
 	}
 	var seen []string
 	record, err := Run(t.Context(), Plan{Claims: chosen}, newClaimsDir(t), nil, func(p bench.Progress) {
@@ -135,13 +134,13 @@ func TestRun_FailedExperiment(t *testing.T) {
 	}
 	failed, worked := record.Claims[0], record.Claims[1]
 	if failed.Verdict != results.NotRun || failed.Reason != "no such server" || string(failed.Values) != "null" {
-		t.Errorf("the one that fails: %+v", failed)
+		t.Errorf("failed experiment: got %+v, want not run with its error", failed)
 	}
-	if worked.Verdict != results.Holds || worked.Measured != "so" {
-		t.Errorf("the one after it: %+v", worked)
+	if worked.Verdict != results.Holds || worked.Measured != "ok" {
+		t.Errorf("next experiment: got %+v, want holds", worked)
 	}
 	if !slices.Equal(seen, []string{"fails: not run", "works: holds"}) {
-		t.Errorf("told of %v", seen)
+		t.Errorf("got progress %q, want one verdict per claim", seen)
 	}
 }
 
@@ -149,16 +148,17 @@ func TestRun_Resume(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	folder := newClaimsDir(t)
 	chosen := []Claim{
-		stubClaim("first", func(context.Context, *runner) (textResult, error) { return "so", nil }),
+		stubClaim("first", func(context.Context, *runner) (textResult, error) { return "ok", nil }),
 		stubClaim("second", func(ctx context.Context, l *runner) (textResult, error) {
 			cancel()
-			_, _ = withEvidenceDir(l, store.Failovers, (*results.Failover).Count, func(f *store.Dir[results.Failover]) (*results.Failover, error) {
-				record := &results.Failover{Schema: results.FailoverSchema} // without a trial
-				return record, f.Save(record)
-			})
+			_, _ = withEvidenceDir(l, store.Failovers, (*results.Failover).Count,
+				func(f *store.Dir[results.Failover]) (*results.Failover, error) {
+					record := &results.Failover{Schema: results.FailoverSchema} // without a trial
+					return record, f.Save(record)
+				})
 			return "at last", context.Cause(ctx)
 		}),
-		stubClaim("third", func(context.Context, *runner) (textResult, error) { return "so", nil }),
+		stubClaim("third", func(context.Context, *runner) (textResult, error) { return "ok", nil }),
 	}
 	if _, err := Run(ctx, Plan{Claims: chosen}, folder, nil, func(bench.Progress) {}); err != nil {
 		t.Fatal(err)
@@ -168,30 +168,29 @@ func TestRun_Resume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(stored.Claims) != 1 || stored.Claims[0].ID != "first" || !stored.Interrupted {
-		t.Errorf("kept %d claims, interrupted %v", len(stored.Claims), stored.Interrupted)
+		t.Errorf("got %d claims and interrupted %v, want 1 and true", len(stored.Claims), stored.Interrupted)
 	}
 	if exists(filepath.Join(folder.Name(), "second")) {
-		t.Error("the interrupted claim left an empty folder")
+		t.Error("the interrupted claim left an empty directory")
 	}
 	startedAt := stored.Claims[0].StartedAt
 	record, err := Run(t.Context(), Plan{Claims: chosen}, folder, stored, func(bench.Progress) {})
 	if err != nil || len(record.Claims) != 3 || record.Claims[0].StartedAt != startedAt || record.Interrupted {
-		t.Errorf("continued: %+v, %v", record, err)
+		t.Errorf("resumed: got %+v, %v; want 3 claims with the first unchanged", record, err)
 	}
 }
 
-// Whoever reads the list finds all that is promised there.
 func TestCatalog_Complete(t *testing.T) {
 	seen := map[string]bool{}
 	for _, c := range Catalog() {
 		if c.ID == "" || c.Statement == "" || c.Method == "" || len(c.Needs) == 0 || c.experiment.run == nil {
-			t.Errorf("claim %q lacks something", c.ID)
+			t.Errorf("claim %q has an empty field", c.ID)
 		}
 		if c.Estimate < time.Second || c.Estimate > 5*time.Minute {
 			t.Errorf("claim %s takes %v", c.ID, c.Estimate)
 		}
 		if seen[c.ID] {
-			t.Errorf("claim %s is there twice", c.ID)
+			t.Errorf("duplicate claim %s", c.ID)
 		}
 		seen[c.ID] = true
 		if matches, _ := filepath.Glob(filepath.Base(c.Source())); len(matches) != 1 {
@@ -200,29 +199,47 @@ func TestCatalog_Complete(t *testing.T) {
 	}
 }
 
-// The verdicts of the reference follow from what it keeps.
+var update = flag.Bool("update", false, "rewrite the texts of the reference from its recorded values")
+
+// The texts and verdicts of the reference follow from its recorded values.
 func TestReference_Verdicts(t *testing.T) {
-	record, err := store.Claims.Load("../../results/reference/claims")
+	const reference = "../../results/reference/claims"
+	record, err := store.Claims.Load(reference)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(record.Claims) != len(Catalog()) {
-		t.Errorf("%d of %d claims are in the reference", len(record.Claims), len(Catalog()))
-	}
-	for _, stored := range record.Claims {
-		found, err := Find(stored.ID)
+	var want []results.Claim
+	for _, c := range Catalog() {
+		i := slices.IndexFunc(record.Claims, func(stored results.Claim) bool { return stored.ID == c.ID })
+		if i < 0 {
+			t.Fatalf("the reference lacks claim %s", c.ID)
+		}
+		claim := record.Claims[i]
+		measured, j, err := c.Judge(claim.Values, record.Environment)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := found[0]; stored.Statement != c.Statement || stored.Method != c.Method || stored.Source != c.Source() {
-			t.Errorf("%s: the reference is of another statement or method", stored.ID)
+		claim.Statement, claim.Method, claim.Source = c.Statement, c.Method, c.Source()
+		claim.Measured, claim.Verdict, claim.Reason = measured, j.Verdict, j.Reason
+		want = append(want, claim)
+	}
+	if *update {
+		record.Claims = want
+		dir := newClaimsDir(t)
+		if err := dir.Save(record); err != nil {
+			t.Fatal(err)
 		}
-		if string(stored.Values) == "null" {
-			continue
+		for _, name := range []string{"claims.json", store.ClaimsPage} {
+			data, err := os.ReadFile(filepath.Join(dir.Name(), name))
+			if err == nil {
+				err = os.WriteFile(filepath.Join(reference, name), data, 0o644)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
 		}
-		measured, j, err := found[0].Judge(stored.Values, record.Environment)
-		if err != nil || j.Verdict != stored.Verdict || j.Reason != stored.Reason || measured != stored.Measured {
-			t.Errorf("%s: judged %s (%s; %s), it says %s (%s; %s); %v", stored.ID, j.Verdict, j.Reason, measured, stored.Verdict, stored.Reason, stored.Measured, err)
-		}
+	}
+	if diff := cmp.Diff(want, record.Claims); diff != "" {
+		t.Errorf("reference (-want +got; -update rewrites it):\n%s", diff)
 	}
 }

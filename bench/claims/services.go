@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/results/units"
 	"lockcost/workloads"
@@ -21,26 +22,22 @@ import (
 var majority = Claim{
 	ID:        "majority",
 	Statement: "ZooKeeper and etcd stop without a majority.",
-	Method: "Of three nodes two are killed, and locks are asked for meanwhile, one after the other; " +
-		"then one is started again, and it is asked until a " +
-		"lock is granted.",
+	Method: "Kill two of three nodes and request locks. " +
+		"Then restart one node and retry until a lock is granted.",
 	Needs:      []Need{Etcd, ZooKeeper},
 	Estimate:   14 * time.Second,
 	experiment: newExperiment(loseMajorities, judgeMajorities),
 }
 
-// lostMajority says what a service granted without a majority, and after its
-// return.
+// lostMajority describes a service during and after a loss of quorum.
 type lostMajority struct {
 	Service  string `json:"service"`
 	Before   bool   `json:"granted_before"`
-	Attempts int    `json:"asked_without"`
+	Attempts int    `json:"attempts_without"`
 	Granted  int    `json:"granted_without"`
-	// LongestNS is the longest wait for an answer without a majority. Requests
-	// time out after a second.
-	LongestNS int64 `json:"longest_answer_ns"`
-	// RecoveryAttempts is how many locks were asked for after the majority's return.
-	RecoveryAttempts int `json:"asked_again"`
+	// LongestNS is the slowest attempt without a quorum, bounded by attemptTimeout.
+	LongestNS        int64 `json:"longest_attempt_ns"`
+	RecoveryAttempts int   `json:"recovery_attempts"`
 	// RecoveryNS is the time from one node's restart until a lock was granted; nil
 	// if none was.
 	RecoveryNS *int64 `json:"granted_again_after_ns"`
@@ -90,7 +87,7 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 		return err == nil, took
 	}
 	m.Before, _ = attempt()
-	watch("two of three killed: asking " + label)
+	watch("two of three nodes down: " + label)
 	var killing errgroup.Group
 	for _, n := range []string{label + "-1", label + "-2"} {
 		killing.Go(func() error { return faults.Kill(n) })
@@ -104,11 +101,11 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 		if granted {
 			m.Granted++
 		}
-		if err := sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := poll.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return m, err
 		}
 	}
-	watch("one of two started again: asking " + label)
+	watch("restarting one node: " + label)
 	restarted := time.Now()
 	if _, err := faults.Restart(ctx, label+"-1"); err != nil {
 		return m, err
@@ -127,14 +124,13 @@ func killTwo(ctx context.Context, label string, faults env.Faults, locker lock.L
 func (m lostMajority) String() string {
 	again := "never"
 	if m.RecoveryNS != nil {
-		again = units.Duration(*m.RecoveryNS) + " after one was started again"
+		again = units.Duration(*m.RecoveryNS) + " after one node restarted"
 	}
-	return fmt.Sprintf("%s granted %d of %d locks without a majority (longest wait for an answer %s), and again %s",
+	return fmt.Sprintf("%s granted %d of %d locks without a majority (slowest attempt %s), and again %s",
 		m.Service, m.Granted, m.Attempts, units.Duration(m.LongestNS), again)
 }
 
-// judgeMajorities needs a lock that was granted before, and one after.
-// Otherwise the missing majority may not be the reason.
+// judgeMajorities requires a grant before and after the outage as controls.
 func judgeMajorities(all list[lostMajority]) Judgment {
 	stopped, never := 0, []string{}
 	for _, m := range all {
@@ -147,7 +143,7 @@ func judgeMajorities(all list[lostMajority]) Judgment {
 		switch {
 		case m.RecoveryNS != nil:
 		case m.RecoveryAttempts == 0:
-			return notRun("%s was asked for nothing with a majority back", m.Service)
+			return notRun("%s got no request after regaining its majority", m.Service)
 		default:
 			never = append(never, m.Service)
 		}
@@ -156,35 +152,34 @@ func judgeMajorities(all list[lostMajority]) Judgment {
 	case len(all) == 0:
 		return notRun("no service was tried")
 	case stopped == 0:
-		return fails("all of them granted locks without one")
+		return fails("every service granted locks without a majority")
 	case stopped < len(all):
-		return limited("%d of %d did", stopped, len(all))
+		return limited("%d of %d services stopped", stopped, len(all))
 	case len(never) > 0:
-		return limited("and %s granted nothing within %v of having one back", strings.Join(never, " and "), recoveryTimeout)
+		return limited("%s granted nothing within %v of regaining its majority",
+			strings.Join(never, " and "), recoveryTimeout)
 	}
-	return holds("nothing was granted without one, and again with two of three")
+	return holds("nothing was granted without a majority, and grants resumed with two of three nodes")
 }
 
 var redlock = Claim{
 	ID:        "redlock",
 	Statement: "Redlock lowers the probability of loss, it does not remove it.",
-	Method: "Locks on five independent servers without persistence. One, two or three of these are killed and come back " +
-		"empty, or lose the locks as if their " +
-		"clocks had jumped (PEXPIRE to 1 ms); or one is restarted after only three had granted. Then a second client asks. " +
-		"The same for plain SETNX and its one server.",
+	Method: "Hold locks on five nodes without persistence. Restart up to three, expire their keys early (a clock jump), " +
+		"or restart one of a bare quorum. Then request the locks from a second client. Plain SETNX is the control.",
 	Needs:      []Need{RedlockNodes},
 	Estimate:   time.Second,
 	experiment: newExperiment(withStack(env.Spec{RedlockNodes: 5}, breakRedlock), judgeRedlock),
 }
 
-// redlockLoss says what a second client was granted after a fault.
+// redlockLoss counts the double grants after one fault.
 type redlockLoss struct {
 	Path         string `json:"path"`
 	Fault        string `json:"fault"`
 	Nodes        int    `json:"nodes"` // how many nodes had the fault
 	Locks        int    `json:"locks"` // the first client's locks
 	DoubleGrants int    `json:"granted_twice"`
-	Majority     bool   `json:"majority"` // these nodes, with those that had not granted the lock, are a majority
+	Majority     bool   `json:"majority"` // after the fault, a majority of the nodes lacks the lock
 }
 
 const (
@@ -217,8 +212,7 @@ func breakRedlock(ctx context.Context, l *runner, stack *env.Stack) (all list[re
 	return all, nil
 }
 
-// measure lets one client take the locks, causes the fault, and lets another
-// client ask for them.
+// measure acquires the locks, injects the fault and requests them from a second client.
 func (r *redlockLoss) measure(ctx context.Context, stack *env.Stack, keys []string) error {
 	first, err := open(ctx, stack, r.Path, redlockClient) // before any server is down
 	if err != nil {
@@ -248,7 +242,7 @@ func (r *redlockLoss) measure(ctx context.Context, stack *env.Stack, keys []stri
 	return err
 }
 
-// redlockClient may take longer, as it has to find out which servers are down.
+// redlockClient has a longer timeout, because some nodes are down.
 var redlockClient = workloads.Settings{OpTimeout: 2 * time.Second, TTL: time.Minute}
 
 // inject causes the fault on the first of the path's servers.
@@ -259,7 +253,7 @@ func (r *redlockLoss) inject(ctx context.Context, stack *env.Stack, keys []strin
 				return err
 			}
 		}
-		return sleep(ctx, 20*time.Millisecond)
+		return poll.Sleep(ctx, 20*time.Millisecond)
 	}
 	nodes := []string{"redlock-1", "redlock-2", "redlock-3"}[:r.Nodes]
 	if r.Path == "setnx" {
@@ -283,7 +277,7 @@ func whileDown(ctx context.Context, faults env.Faults, nodes []string, do func()
 	return err
 }
 
-// expire has the keys run out in a millisecond.
+// expire sets the keys' TTL to 1 ms and closes c.
 func expire(ctx context.Context, c *redis.Client, keys []string) error {
 	defer c.Close()
 	for _, key := range keys {
@@ -294,8 +288,7 @@ func expire(ctx context.Context, c *redis.Client, keys []string) error {
 	return nil
 }
 
-// acquireAll lets a client ask for every lock, and returns how many it got. It does
-// not release them.
+// acquireAll tries every lock, without releasing any, and returns the number granted.
 func acquireAll(ctx context.Context, client *workloads.Session, keys []string) (granted int, err error) {
 	for _, key := range keys {
 		switch _, err := client.Locker.TryLock(ctx, key, time.Minute); {
@@ -317,9 +310,8 @@ func (r redlockLoss) String() string {
 		r.Path, r.Nodes, servers, r.Fault, r.DoubleGrants, r.Locks)
 }
 
-// judgeRedlock compares Redlock with SETNX, whose only server loses every lock.
-// The probability is lower if the loss of a minority lets nothing through. It
-// is not removed if the loss of more servers does.
+// judgeRedlock compares Redlock with SETNX, whose only server loses every lock. The risk
+// is lower if losing a minority is safe, and remains if losing more is not.
 func judgeRedlock(all list[redlockLoss]) Judgment {
 	control, few, many, three := 0, 0, 0, 0
 	held := true
@@ -340,18 +332,18 @@ func judgeRedlock(all list[redlockLoss]) Judgment {
 	case len(all) == 0 || !held:
 		return notRun("the first client was granted nothing")
 	case control == 0:
-		return notRun("the restart of its one server lost none of SETNX's locks")
+		return notRun("the control, SETNX, lost no lock in a restart")
 	case many == 0 && few == 0 && three == 0:
-		return fails("no fault that was tried had a lock granted twice")
+		return fails("no fault caused a double grant")
 	case few > 0:
-		return limited("even the loss of a minority had %d locks granted twice", few)
+		return limited("even losing a minority caused %d double grants", few)
 	}
-	unsafe := "three do, and so does one where only three had granted"
+	unsafe := "losing three does, as does losing one of a bare quorum"
 	switch {
 	case three == 0:
-		unsafe = "three do"
+		unsafe = "losing three does"
 	case many == 0:
-		unsafe = "one does where only three had granted"
+		unsafe = "losing one of a bare quorum does"
 	}
-	return holds("one or two servers lost of five let nothing through, which is all that SETNX has; %s", unsafe)
+	return holds("losing one or two of five nodes causes no double grant; %s", unsafe)
 }

@@ -15,9 +15,8 @@ import (
 var minReplicas = Claim{
 	ID:        "min-replicas",
 	Statement: "min-replicas-to-write refuses writes when replicas are missing.",
-	Method: "min-replicas-to-write 1 and min-replicas-max-lag 1. The only replica is killed, stopped or black-holed, " +
-		"with 30 locks asked for a " +
-		"second: when the first is refused, and what is granted until then.",
+	Method: "With min-replicas-to-write 1 and min-replicas-max-lag 1, kill, pause or black-hole the only replica " +
+		"at 30 acquires/s. Time the first refused write and count the grants before it.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 13 * time.Second,
 	experiment: newExperiment(withFaults(faultPlan{
@@ -26,7 +25,7 @@ var minReplicas = Claim{
 	}, countMissing), judgeMissing),
 }
 
-// missingReplica says how a primary reacted to the loss of its replica.
+// missingReplica describes a primary's reaction to losing its replica.
 type missingReplica struct {
 	trialCount
 	Loss    string  `json:"loss"` // killed, stopped, black-holed
@@ -38,7 +37,7 @@ func countMissing(found []scenario) (all list[missingReplica], err error) {
 	for _, s := range found {
 		loss, _, _ := strings.Cut(s.Variant, "+")
 		all = append(all, missingReplica{s.count(), loss, s.times(results.FirstRejection),
-			s.facts("grants_before_rejection")})
+			s.metrics("grants_before_rejection")})
 	}
 	return all, nil
 }
@@ -49,7 +48,7 @@ func (r missingReplica) String() string {
 }
 
 // judgeMissing accepts "at once" if writes are refused within 100 ms, which is
-// some three requests at this rate. Later refusals leave a window, which is a
+// about three requests at this rate. Later refusals leave a window, which is a
 // limit.
 func judgeMissing(all list[missingReplica]) Judgment {
 	const atOnce = 100 * time.Millisecond
@@ -75,21 +74,20 @@ func judgeMissing(all list[missingReplica]) Judgment {
 	case len(all) == 0:
 		return notRun("no replica was lost")
 	case refused == 0:
-		return fails("however the replica was lost, writes were not refused in every trial")
+		return fails("no failure mode caused refusals in every trial")
 	case soon == len(all):
-		return holds("at once, however the replica was lost")
+		return holds("immediately, in every failure mode")
 	case refused < len(all):
-		return limited("writes were refused in every trial for %d of %d ways to lose the replica", refused, len(all))
+		return limited("writes were refused in every trial for %d of %d failure modes", refused, len(all))
 	}
-	return limited("it refuses, but not at once: only once it has missed the replica, up to %s later, "+
-		"with %d locks granted meanwhile", duration(longest), maxGranted)
+	return limited("only after it detects the loss, up to %s later, with %d locks granted meanwhile",
+		duration(longest), maxGranted)
 }
 
 var minReplicasPromoted = Claim{
 	ID:        "min-replicas-promoted",
-	Statement: "min-replicas-to-write refuses them after a failover too, on the node that is promoted.",
-	Method: "The same settings on both nodes. The replica is killed and comes back, then the primary is killed: " +
-		"what the promoted node grants, alone, " +
+	Statement: "After a failover, min-replicas-to-write also refuses writes on the promoted node.",
+	Method: "Restart the only replica, then kill the primary. Count the grants of the promoted node " +
 		"with min-replicas-to-write and without.",
 	Needs:    []Need{OneReplica, Sentinels, Ledger},
 	Estimate: 13 * time.Second,
@@ -98,8 +96,7 @@ var minReplicasPromoted = Claim{
 	}, countPromoted), judgePromotedAlone),
 }
 
-// promotedAlone says what a node granted that was promoted without a replica of
-// its own.
+// promotedAlone counts the grants of a promoted node that has no replica.
 type promotedAlone struct {
 	With    promotedGrants `json:"with_min_replicas"`
 	Without promotedGrants `json:"without"`
@@ -111,7 +108,7 @@ type promotedGrants struct {
 }
 
 func countPromoted(found []scenario) (promotedAlone, error) {
-	of := func(s scenario) promotedGrants { return promotedGrants{s.count(), s.facts("grants_after_promotion")} }
+	of := func(s scenario) promotedGrants { return promotedGrants{s.count(), s.metrics("grants_after_promotion")} }
 	return promotedAlone{of(found[0]), of(found[1])}, nil
 }
 
@@ -133,35 +130,33 @@ func judgePromotedAlone(m promotedAlone) Judgment {
 	case without == 0:
 		return notRun("nothing was granted without the setting either")
 	case with == 0:
-		return holds("and so nobody is granted a lock until the promoted node has a replica: with two nodes, " +
-			"until the old primary is back")
+		return holds("no lock is granted until the promoted node has a replica: with two nodes, " +
+			"until the old primary rejoins")
 	case with < without/2:
-		return limited("it granted some all the same")
+		return limited("it still granted some locks")
 	}
-	return fails("it granted as it does without the setting")
+	return fails("the setting made little difference")
 }
 
 var sentinelHostname = Claim{
 	ID:        "sentinel-hostname",
-	Statement: "Sentinel can monitor a host name as configured by default.",
-	Method: "A Sentinel is started with `sentinel monitor mymaster localhost PORT 1` for a primary that runs, " +
-		"without `sentinel resolve-hostnames yes` " +
-		"and with it: whether it goes on, and what it says.",
+	Statement: "Sentinel can monitor a hostname with its default configuration.",
+	Method: "Start a Sentinel with `sentinel monitor mymaster localhost PORT 1`, " +
+		"with and without `sentinel resolve-hostnames yes`.",
 	Needs:      []Need{OneReplica, Versions},
 	Estimate:   4 * time.Second,
 	experiment: newExperiment(withEachVersion(env.Spec{}, monitorHostname), judgeHostNames),
 }
 
-// hostName says how a Sentinel reacted to a host name.
+// hostName describes a Sentinel's reaction to a hostname.
 type hostName struct {
 	Server  string `json:"server"`
 	Resolve bool   `json:"resolve_hostnames"`
 	Runs    bool   `json:"runs"`
-	LogLine string `json:"said"` // the line that explains it; "" if it runs
+	LogLine string `json:"log_line"` // why it exited; "" if it runs
 }
 
-// sentinelWatchTime is how long a Sentinel is watched. If it does not accept the
-// name, it ends while it reads its file.
+// sentinelWatchTime is long enough for a Sentinel to reject its configuration.
 const sentinelWatchTime = time.Second
 
 func monitorHostname(ctx context.Context, l *runner, stack *env.Stack) (all list[hostName], err error) {
@@ -188,8 +183,7 @@ func monitorHostname(ctx context.Context, l *runner, stack *env.Stack) (all list
 	return all, nil
 }
 
-// exitReason returns the line of a Sentinel's log that says why it ended: the
-// one about the host name, or else the last.
+// exitReason returns the log line about the hostname, or else the last line.
 func exitReason(log string) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
 	i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(strings.ToLower(line), "hostname") })
@@ -204,7 +198,7 @@ func exitReason(log string) string {
 }
 
 func (h hostName) String() string {
-	with, outcome := "without", "ends"
+	with, outcome := "without", "exits"
 	if h.Resolve {
 		with = "with"
 	}
@@ -237,12 +231,11 @@ func judgeHostNames(all list[hostName]) Judgment {
 	case tried == 0:
 		return notRun("no Sentinel was started")
 	case run == tried:
-		return holds("by every version that was tried")
+		return holds("in every version tested")
 	case run > 0:
-		return limited("by %d of %d versions", run, tried)
+		return limited("in %d of %d versions", run, tried)
 	case control == 0:
 		return notRun("none ran with resolve-hostnames yes either: the name localhost does not resolve here")
 	}
-	return fails("it ends as it reads its file, with every version; it takes `sentinel resolve-hostnames yes`, " +
-		"or an address")
+	return fails("every version exits at startup; it needs `sentinel resolve-hostnames yes` or an IP address")
 }

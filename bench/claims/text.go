@@ -35,7 +35,7 @@ func sum(values []int64) (total int64) {
 	return total
 }
 
-// medianAndRange describes sorted durations: the median and the range.
+// medianAndRange formats sorted durations in nanoseconds.
 func medianAndRange(sorted []int64) string {
 	if len(sorted) == 0 {
 		return "never"
@@ -49,10 +49,10 @@ func medianAndRange(sorted []int64) string {
 
 func duration(d time.Duration) string { return units.Duration(int64(d)) }
 
-// atRTT says how far away a replica is, from the round trip that was added.
+// atRTT formats an added replica RTT.
 func atRTT(rttNS int64) string {
 	if rttNS == 0 {
-		return "at no distance"
+		return "on loopback"
 	}
-	return units.Duration(rttNS) + " away"
+	return "at " + units.Duration(rttNS) + " RTT"
 }

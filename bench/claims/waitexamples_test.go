@@ -6,7 +6,7 @@ import (
 	"lockcost/results"
 )
 
-// timeExamples are of claims about latencies and rates.
+// timeExamples covers the claims about latencies and rates.
 func timeExamples() map[string][]example {
 	costs := func(p50 ...float64) (c waitCosts) {
 		for i, ns := range ms(p50...) {
@@ -38,11 +38,11 @@ func timeExamples() map[string][]example {
 	unknown[0].AtLeast = true
 	return map[string][]example{
 		"wait-cost": {
-			{"at every distance", costs(1, 2, 5), results.Holds},
+			{"at every RTT", costs(1, 2, 5), results.Holds},
 			{"a little less at one", costs(0.999, 2, 5), results.HoldsWithLimit},
 			{"a little more at one", costs(1, 2, 5.001), results.HoldsWithLimit},
 			{"nowhere", costs(0.1, 0.2, 10), results.DoesNotHold},
-			{"too few distances", few, results.NotRun},
+			{"too few RTTs", few, results.NotRun},
 			{"none", waitCosts{}, results.NotRun},
 		},
 		"wait-latency": {
@@ -62,23 +62,30 @@ func timeExamples() map[string][]example {
 		},
 		"wait-shared-connection": {
 			{"the same", sharedRates{750, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.Holds},
-			{"a little less", sharedRates{749, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.HoldsWithLimit},
+			{"a little less", sharedRates{749, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU},
+				results.HoldsWithLimit},
 			{"half", sharedRates{500, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.HoldsWithLimit},
-			{"less than half", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.DoesNotHold},
-			{"half of what a pool takes at least", sharedRates{500, 1000, results.BottleneckLockCPU, results.BottleneckDriver}, results.Undecided},
+			{"less than half", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU},
+				results.DoesNotHold},
+			{"half of what a pool takes at least", sharedRates{500, 1000, results.BottleneckLockCPU, results.BottleneckDriver},
+				results.Undecided},
 			{"as much as a pool takes at least", sharedRates{1000, 1000, results.BottleneckLockCPU, ""}, results.NotRun},
-			{"less than half of it", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckDriver}, results.DoesNotHold},
+			{"less than half of it", sharedRates{499, 1000, results.BottleneckLockCPU, results.BottleneckDriver},
+				results.DoesNotHold},
 			{"no rate", sharedRates{0, 1000, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.DoesNotHold},
-			{"the driver's limit", sharedRates{499, 1000, results.BottleneckDriver, results.BottleneckLockCPU}, results.Undecided},
+			{"the driver's limit", sharedRates{499, 1000, results.BottleneckDriver, results.BottleneckLockCPU},
+				results.Undecided},
 			{"none on a pool", sharedRates{100, 0, results.BottleneckLockCPU, results.BottleneckLockCPU}, results.NotRun},
 		},
 		"zookeeper-cost": {
 			{"both", serviceCost{latencyRatio{Rounds: 2, Ratio: 2}, latencyRatio{Rounds: 2, Ratio: 5}}, results.Holds},
-			{"P50 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 2}, latencyRatio{Rounds: 2, Ratio: 5.01}}, results.HoldsWithLimit},
-			{"P99 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 1.99}, latencyRatio{Rounds: 2, Ratio: 5}}, results.HoldsWithLimit},
+			{"P50 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 2}, latencyRatio{Rounds: 2, Ratio: 5.01}},
+				results.HoldsWithLimit},
+			{"P99 alone", serviceCost{latencyRatio{Rounds: 2, Ratio: 1.99}, latencyRatio{Rounds: 2, Ratio: 5}},
+				results.HoldsWithLimit},
 			{"neither", serviceCost{latencyRatio{Rounds: 2, Ratio: 12}, latencyRatio{Rounds: 2, Ratio: 9}}, results.DoesNotHold},
-			{"one block", serviceCost{latencyRatio{Rounds: 2, Ratio: 3}, latencyRatio{Rounds: 1, Ratio: 3}}, results.NotRun},
-			{"no block", serviceCost{}, results.NotRun},
+			{"one round", serviceCost{latencyRatio{Rounds: 2, Ratio: 3}, latencyRatio{Rounds: 1, Ratio: 3}}, results.NotRun},
+			{"no round", serviceCost{}, results.NotRun},
 		},
 		"p99-at-1000": {
 			{"each", paths(2, 1, 5), results.Holds},
@@ -92,10 +99,11 @@ func timeExamples() map[string][]example {
 	}
 }
 
-// waitExamples are of claims about WAIT's answer.
+// waitExamples covers the claims about the result of WAIT.
 func waitExamples() map[string][]example {
 	short := func(before, during, errors int) shortWaits {
-		return shortWaits{Before: waits{Attempts: 20, Short: before}, During: waits{Attempts: 20, Short: during, Errors: errors}, Written: 20}
+		return shortWaits{Before: waits{Attempts: 20, Short: before},
+			During: waits{Attempts: 20, Short: during, Errors: errors}, Written: 20}
 	}
 	elsewhere := func(alive ...int64) (all otherWaits) {
 		for _, returned := range alive {

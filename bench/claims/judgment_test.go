@@ -4,25 +4,25 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 
 	"lockcost/results"
 )
 
-// example is a made-up measurement, and the verdict that it deserves. Those of
-// one claim lie on both sides of each of its thresholds.
+// example is a synthetic measurement and its expected verdict. The examples of a claim lie
+// on both sides of each threshold.
 type example struct {
 	name     string
 	measured fmt.Stringer
 	want     results.ClaimVerdict
 }
 
-// examples are those of each claim.
+// examples returns the examples by claim ID.
 func examples() map[string][]example {
 	all := map[string][]example{}
-	for _, some := range []map[string][]example{faultExamples(), timeExamples(), waitExamples(), guardExamples(), serviceExamples()} {
+	for _, some := range []map[string][]example{faultExamples(), timeExamples(), waitExamples(), guardExamples(),
+		serviceExamples()} {
 		maps.Copy(all, some)
 	}
 	return all
@@ -46,16 +46,16 @@ func TestJudge_Thresholds(t *testing.T) {
 					t.Errorf("%s: %s (%s), want %s", e.name, j.Verdict, j.Reason, e.want)
 				}
 				if j.Reason == "" || measured == "" {
-					t.Errorf("%s: reason %q, measured %q: both must say something", e.name, j.Reason, measured)
+					t.Errorf("%s: got reason %q and description %q, want both non-empty", e.name, j.Reason, measured)
 				}
 				if measured != e.measured.String() {
-					t.Errorf("%s: the record's values say %q, what was measured %q", e.name, measured, e.measured.String())
+					t.Errorf("%s: after a JSON round trip got %q, want %q", e.name, measured, e.measured.String())
 				}
 				seen[j.Verdict] = true
 			}
 			for _, v := range []results.ClaimVerdict{results.Holds, results.DoesNotHold, results.NotRun} {
 				if !seen[v] {
-					t.Errorf("no example comes out as %q", v)
+					t.Errorf("no example has the verdict %q", v)
 				}
 			}
 		})
@@ -84,43 +84,42 @@ func TestJudge_TooFewCPUs(t *testing.T) {
 		{"three CPUs for the servers", pinned(1, 2, 3), costly, results.DoesNotHold},
 		{"nothing measured", pinned(1), nothing, results.NotRun},
 	} {
-		if _, j, err := zookeeperCost.Judge(json.RawMessage(c.values), c.machine); err != nil || j.Verdict != c.want || j.Reason == "" {
+		if _, j, err := zookeeperCost.Judge(json.RawMessage(c.values), c.machine); err != nil || j.Verdict != c.want ||
+			j.Reason == "" {
 			t.Errorf("%s: %s (%s), want %s; %v", c.name, j.Verdict, j.Reason, c.want, err)
 		}
 	}
 }
 
 func TestExamples_KnownClaims(t *testing.T) {
-	ids := claimIDs(Catalog())
 	for id := range examples() {
-		if !slices.Contains(ids, id) {
-			t.Errorf("examples of %q, which is no claim", id)
+		if _, err := Find(id); err != nil {
+			t.Errorf("examples for unknown claim %q", id)
 		}
 	}
 }
 
 func TestJudge_WrongValues(t *testing.T) {
 	if _, _, err := waitCost.Judge(json.RawMessage(`{"trials": 3}`), largeMachine); err == nil {
-		t.Error("an object was taken for the distances of wait-cost")
+		t.Error("got no error for the values of another claim")
 	}
 }
 
-// conclusive is trials that count.
 func conclusive(n int) trialCount { return trialCount{Trials: n} }
 
-// tooFew is fewer than count for anything.
 func tooFew() trialCount {
-	return trialCount{Trials: minTrials - 1, Inconclusive: 4, LastReason: "the link was passed by"}
+	return trialCount{Trials: minTrials - 1, Inconclusive: 4, LastReason: "the proxy was bypassed"}
 }
 
-// What was not measured has no numbers.
+// A missing value must not be printed as zero.
 func TestString_NoSamples(t *testing.T) {
 	for _, m := range []fmt.Stringer{
-		waitCosts{}, waitTimes{}, serviceCost{}, list[acquireLatency]{{Path: "setnx", TotalRuns: 4}}, replicationWindows{Windows: []window{{RatePerS: 1000}}},
+		waitCosts{}, waitTimes{}, serviceCost{}, list[acquireLatency]{{Path: "setnx", TotalRuns: 4}},
+		replicationWindows{Windows: []window{{RatePerS: 1000}}},
 		sharedRates{SharedBottleneck: results.BottleneckDriver, PooledBottleneck: results.BottleneckDriver},
 	} {
 		if text := m.String(); strings.Contains(text, "0 ns") || strings.Contains(text, " 0/s") {
-			t.Errorf("%T: %s", m, text)
+			t.Errorf("%T: got %q, want no zero value", m, text)
 		}
 	}
 }

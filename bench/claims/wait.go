@@ -23,14 +23,14 @@ const waitTimeout = 100 * time.Millisecond
 
 var waitShort = Claim{
 	ID:         "wait-short",
-	Statement:  "WAIT can return fewer than asked; the caller must look.",
-	Method:     "SET and `WAIT 1 100` on one connection, with the link to the replica black-holed; then the keys are looked for on the primary.",
+	Statement:  "WAIT can return fewer replicas than requested, so the caller must check its result.",
+	Method:     "Black-hole replication, send SET and `WAIT 1 100` on one connection, and check the keys on the primary.",
 	Needs:      []Need{OneReplica},
 	Estimate:   4 * time.Second,
 	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Network: true}, measureShortWaits), judgeWaitShort),
 }
 
-// shortWaits says what WAIT returned before and during the black hole.
+// shortWaits has the results of WAIT before and during the black hole.
 type shortWaits struct {
 	Before  waits `json:"before"`
 	During  waits `json:"black_holed"`
@@ -38,12 +38,10 @@ type shortWaits struct {
 }
 
 type waits struct {
-	Attempts int   `json:"asked"`
-	Short    int   `json:"short"`    // that returned fewer than 1
-	Errors   int   `json:"errors"`   // that returned an error
-	MedianNS int64 `json:"took_ns"`  // median
-	MinAcks  int64 `json:"least"`    // lowest number of replicas that any WAIT returned
-	MaxAcks  int64 `json:"greatest"` // highest number
+	Attempts int   `json:"attempts"`
+	Short    int   `json:"short"`   // that returned fewer than 1
+	Errors   int   `json:"errors"`  // that returned an error
+	MedianNS int64 `json:"took_ns"` // median
 }
 
 func measureShortWaits(ctx context.Context, l *runner, stack *env.Stack) (m shortWaits, err error) {
@@ -67,7 +65,7 @@ func writeAndWait(ctx context.Context, c *redis.Client, name string) (w waits, w
 	conn := c.Conn()
 	defer conn.Close()
 	var keys []string
-	var took, returned []int64
+	var took []int64
 	for i := range times {
 		key := prefix + name + ":" + strconv.Itoa(i)
 		if err := conn.SetNX(ctx, key, "owner", time.Minute).Err(); err != nil {
@@ -75,7 +73,8 @@ func writeAndWait(ctx context.Context, c *redis.Client, name string) (w waits, w
 		}
 		start := time.Now()
 		n, err := conn.Wait(ctx, 1, waitTimeout).Result()
-		keys, took, returned = append(keys, key), append(took, int64(time.Since(start))), append(returned, n)
+		took = append(took, int64(time.Since(start)))
+		keys = append(keys, key)
 		switch {
 		case err != nil:
 			w.Errors++
@@ -84,45 +83,48 @@ func writeAndWait(ctx context.Context, c *redis.Client, name string) (w waits, w
 		}
 	}
 	slices.Sort(took)
-	w.Attempts, w.MedianNS, w.MinAcks, w.MaxAcks = times, median(took), slices.Min(returned), slices.Max(returned)
+	w.Attempts = times
+	w.MedianNS = median(took)
 	n, err := c.Exists(ctx, keys...).Result()
 	return w, int(n), err
 }
 
 func (m shortWaits) String() string {
-	return fmt.Sprintf("With the replica in touch %d of %d fell short; black-holed %d of %d returned 0 after %s, %d with an error, and %d of those locks were written on the primary.",
-		m.Before.Short, m.Before.Attempts, m.During.Short, m.During.Attempts, units.Duration(m.During.MedianNS), m.During.Errors, m.Written)
+	return fmt.Sprintf("With replication working, %d of %d WAITs fell short. Black-holed, %d of %d returned 0 after %s "+
+		"and %d failed; %d of those keys remained on the primary.",
+		m.Before.Short, m.Before.Attempts, m.During.Short, m.During.Attempts, units.Duration(m.During.MedianNS),
+		m.During.Errors, m.Written)
 }
 
-// judgeWaitShort treats an error as a limit, because then the caller learns it
-// without looking at the number.
+// judgeWaitShort treats an error as a limit, because a caller would notice it without
+// checking the count.
 func judgeWaitShort(m shortWaits) Judgment {
 	d := m.During
 	switch {
 	case d.Attempts == 0 || m.Before.Short == m.Before.Attempts:
-		return notRun("the replica acknowledged nothing even before its link was black-holed")
+		return notRun("the replica acknowledged nothing even before replication was black-holed")
 	case d.Short+d.Errors == 0:
-		return fails("each counted a replica that could not have answered")
+		return fails("every WAIT counted an unreachable replica")
 	case d.Errors > 0:
-		return limited("%d of %d returned an error, so that the caller need not look at the number", d.Errors, d.Attempts)
+		return limited("%d of %d returned an error instead of a short count", d.Errors, d.Attempts)
 	case d.Short < d.Attempts:
 		return limited("only %d of %d fell short", d.Short, d.Attempts)
 	}
-	return holds("no error tells, only the number, and what was written stays: a caller that does not look takes the lock for replicated")
+	return holds("there is no error and no rollback, so a caller that ignores the count assumes that the lock " +
+		"is replicated")
 }
 
 var waitOtherConnection = Claim{
 	ID:        "wait-other-connection",
 	Statement: "WAIT on another connection than the write returns 0 although the replica is alive.",
-	Method: "A lock is written on one connection. `WAIT 1 500` is then asked on that one, on a fresh one, on one that had written something else before, and " +
-		"on ones that had sent a PING before the write, or after it; once with the replica running, once with its process stopped before the write.",
+	Method: "Write a lock, then send `WAIT 1 500` on the same connection, a new one, one that wrote earlier, and ones " +
+		"that sent PING before or after the write. Repeat with the replica paused before the write.",
 	Needs:      []Need{OneReplica, Versions},
 	Estimate:   4 * time.Second,
 	experiment: newExperiment(withEachVersion(env.Spec{Replicas: 1}, measureOtherConnection), judgeOtherConnection),
 }
 
-// otherWaits says what WAIT returned, by version, state of the replica, and
-// connection.
+// otherWaits has the results of WAIT by version, replica state and connection.
 type otherWaits []otherWait
 
 type otherWait struct {
@@ -133,7 +135,7 @@ type otherWait struct {
 	TookNS     int64      `json:"took_ns"`
 }
 
-// connection says on which connection WAIT was sent.
+// connection identifies the connection that sends WAIT.
 type connection string
 
 const (
@@ -146,7 +148,8 @@ const (
 
 func measureOtherConnection(ctx context.Context, l *runner, stack *env.Stack) (all otherWaits, err error) {
 	for _, alive := range []bool{true, false} {
-		for _, on := range []connection{sameConnection, freshConnection, writtenConnection, pingedBeforeConnection, pingedAfterConnection} {
+		for _, on := range []connection{sameConnection, freshConnection, writtenConnection, pingedBeforeConnection,
+			pingedAfterConnection} {
 			l.watch(fmt.Sprintf("WAIT on %s, %s", on, l.redis))
 			w := otherWait{Server: l.redis, Alive: alive, Connection: on}
 			if err := w.measure(ctx, stack); err != nil {
@@ -209,7 +212,7 @@ func (all otherWaits) String() string {
 	return strings.Join(parts, ". ") + "."
 }
 
-// returned says which number WAIT returned on which connections.
+// returned formats the results of WAIT, grouped by value.
 func (all otherWaits) returned(server string, alive bool) string {
 	counts := map[int64][]string{}
 	for _, w := range all {
@@ -235,7 +238,7 @@ func judgeOtherConnection(all otherWaits) Judgment {
 	zero, alive, falseAcks, stopped := 0, 0, 0, 0
 	for _, w := range all {
 		switch {
-		case w.Connection == sameConnection: // is not what the claim is about
+		case w.Connection == sameConnection: // the control
 		case w.Alive:
 			alive++
 			if w.Returned == 0 {
@@ -248,13 +251,14 @@ func judgeOtherConnection(all otherWaits) Judgment {
 			}
 		}
 	}
-	instead := fmt.Sprintf("With the replica stopped %d of %d returned 1 all the same, of a write that it does not have: it returns too much, not too little", falseAcks, stopped)
+	instead := fmt.Sprintf("With the replica paused, %d of %d still returned 1 for a write that it lacked: "+
+		"the count is too high, not too low", falseAcks, stopped)
 	if falseAcks == 0 {
 		instead = "With the replica stopped none returned more than the replicas that had the write"
 	}
 	switch {
 	case alive == 0:
-		return notRun("no WAIT was asked on another connection")
+		return notRun("no WAIT was sent on another connection")
 	case zero == alive:
 		return holds("each of %d returned 0. %s", alive, instead)
 	case zero > 0:
@@ -265,26 +269,25 @@ func judgeOtherConnection(all otherWaits) Judgment {
 
 var bareDelete = Claim{
 	ID:        "bare-delete",
-	Statement: "Undoing a short WAIT with DEL is safe.",
-	Method: "The replica is black-holed. One client takes a lock with a TTL of 40 ms and waits for 100 ms in vain; the lock runs out meanwhile, and another " +
-		"takes it. The first then undoes its own with DEL, or by compare-and-delete, and a third asks.",
+	Statement: "After WAIT times out, it is safe to roll the lock back with DEL.",
+	Method: "Black-hole replication. A 40 ms lock expires during its `WAIT 1 100`, and a second client acquires it. " +
+		"The first rolls back with DEL or with compare-and-delete, and a third client requests the lock.",
 	Needs:      []Need{OneReplica},
 	Estimate:   7 * time.Second,
 	experiment: newExperiment(withStack(env.Spec{Replicas: 1, Network: true}, measureRollbacks), judgeRollbacks),
 }
 
-// rollbacks says what happened to the second client's lock, for each way to undo a
-// short WAIT.
+// rollbacks has the effect of each rollback method on the second client's lock.
 type rollbacks struct {
 	Delete  rollback `json:"del"`
 	Compare rollback `json:"compare_and_delete"`
 }
 
 type rollback struct {
-	Rounds  int `json:"rounds"`   // in which the second client had the lock by then
-	Deleted int `json:"taken"`    // in which its lock was deleted
-	Third   int `json:"third"`    // in which a third client got it too
-	Missed  int `json:"not_made"` // in which the second client did not get the lock
+	Rounds  int `json:"rounds"`  // in which the second client had the lock by then
+	Deleted int `json:"deleted"` // in which its lock was deleted
+	Third   int `json:"third"`   // in which a third client got it too
+	Missed  int `json:"missed"`  // in which the second client did not get the lock
 }
 
 // compareAndDelete deletes a key only if it still belongs to its owner.
@@ -297,7 +300,7 @@ func measureRollbacks(ctx context.Context, l *runner, stack *env.Stack) (m rollb
 	}
 	c := client(stack, stack.Redis.Primary)
 	defer c.Close()
-	l.watch("undoing WAITs that fell short")
+	l.watch("rolling back unreplicated locks")
 	for i := range rounds {
 		name := strconv.Itoa(i)
 		err := errors.Join(
@@ -319,7 +322,7 @@ func (u *rollback) round(ctx context.Context, c *redis.Client, name string, undo
 	conn := c.Conn()
 	defer conn.Close()
 	if err := conn.Do(ctx, "SET", key, "first", "NX", "PX", ttl.Milliseconds()).Err(); err != nil {
-		return fmt.Errorf("taking the lock: %w", err)
+		return fmt.Errorf("acquiring the lock: %w", err)
 	}
 	taken := false
 	var both errgroup.Group
@@ -344,7 +347,7 @@ func (u *rollback) round(ctx context.Context, c *redis.Client, name string, undo
 	}
 	u.Rounds++
 	if err := undo(key); err != nil {
-		return fmt.Errorf("undoing: %w", err)
+		return fmt.Errorf("rolling back: %w", err)
 	}
 	owner, err := c.Get(ctx, key).Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
@@ -361,7 +364,8 @@ func (u *rollback) round(ctx context.Context, c *redis.Client, name string, undo
 }
 
 func (m rollbacks) String() string {
-	return fmt.Sprintf("DEL deleted the lock of another in %d of %d rounds, and a third client was granted it in %d; compare-and-delete in %d of %d, and %d.",
+	return fmt.Sprintf("DEL deleted another client's lock in %d of %d rounds (%d double grants); "+
+		"compare-and-delete in %d of %d (%d).",
 		m.Delete.Deleted, m.Delete.Rounds, m.Delete.Third, m.Compare.Deleted, m.Compare.Rounds, m.Compare.Third)
 }
 
@@ -371,11 +375,11 @@ func judgeRollbacks(m rollbacks) Judgment {
 	const minRounds = 5
 	switch {
 	case m.Delete.Rounds < minRounds:
-		return notRun("only in %d rounds another had the lock by then, and it takes %d", m.Delete.Rounds, minRounds)
+		return notRun("the second client got the lock in only %d rounds, need %d", m.Delete.Rounds, minRounds)
 	case m.Delete.Deleted == 0:
-		return holds("no other's lock was deleted in %d rounds", m.Delete.Rounds)
+		return holds("no other client's lock was deleted in %d rounds", m.Delete.Rounds)
 	case m.Compare.Deleted > 0:
-		return fails("it deletes the lock of whoever has taken it meanwhile; so did compare-and-delete, in %d rounds", m.Compare.Deleted)
+		return fails("it deletes the next holder's lock; so did compare-and-delete, in %d rounds", m.Compare.Deleted)
 	}
-	return fails("it deletes the lock of whoever has taken it meanwhile; compare-and-delete does not")
+	return fails("it deletes the next holder's lock; compare-and-delete does not")
 }

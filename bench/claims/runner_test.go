@@ -10,8 +10,7 @@ import (
 	"lockcost/results"
 )
 
-// What a version did is told of that version, also where it was met before
-// another.
+// A result names its own server version, even if another was recorded in between.
 func TestRunner_RepeatedServerVersion(t *testing.T) {
 	envtest.Long(t)
 	_, err := process.Provider{}.RedisServers()
@@ -32,6 +31,6 @@ func TestRunner_RepeatedServerVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if waited[0].Server != own || named[0].Server != own {
-		t.Errorf("%s is called %s, and %s", own, waited[0].Server, named[0].Server)
+		t.Errorf("want server %s, got %s and %s", own, waited[0].Server, named[0].Server)
 	}
 }

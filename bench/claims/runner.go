@@ -20,16 +20,16 @@ import (
 	"lockcost/workloads"
 )
 
-// runner runs one claim's experiment, and notes on which servers.
+// runner runs one claim's experiment and records the servers it used.
 type runner struct {
 	claim    string
-	dir      string // for all claims
+	dir      string // shared by all claims
 	provider process.Provider
 	seed     uint64
 	record   *results.Claims
 	watch    func(step string)
 
-	servers  []string // all that the experiment used, with their versions
+	servers  []string // names and versions
 	redis    string   // the primary's name and version
 	evidence []string
 }
@@ -46,8 +46,9 @@ func withStack[M any](spec env.Spec, measure func(context.Context, *runner, *env
 	}
 }
 
-// withEachVersion measures with every version of Redis and Valkey that is there.
-func withEachVersion[L ~[]T, T any](spec env.Spec, measure func(context.Context, *runner, *env.Stack) (L, error)) measurement[L] {
+// withEachVersion repeats a measurement on every available Redis and Valkey version.
+func withEachVersion[L ~[]T, T any](spec env.Spec,
+	measure func(context.Context, *runner, *env.Stack) (L, error)) measurement[L] {
 	return func(ctx context.Context, l *runner) (all L, err error) {
 		programs, err := l.provider.RedisServers()
 		if err != nil {
@@ -83,7 +84,6 @@ func (l *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	return stack, nil
 }
 
-// recordServers records the servers that the experiment used.
 func (l *runner) recordServers(e results.Environment) {
 	if l.record.Environment.OS == "" {
 		servers := l.record.Environment.Servers
@@ -100,17 +100,18 @@ func (l *runner) recordServers(e results.Environment) {
 	}
 }
 
-// run measures paths as `lockcost run` does, on its own servers. It returns them
-// in this order, each at every distance.
+// run measures paths as `lockcost run` does. It returns them in the order of labels, each
+// on every network.
 func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
 	stack, err := l.startFor(ctx, &plan, labels)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count, func(dir *store.Dir[results.Record]) (*results.Record, error) {
-		return bench.Run(ctx, plan, stack, dir, nil, l.forwardProgress)
-	})
+	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count,
+		func(dir *store.Dir[results.Record]) (*results.Record, error) {
+			return bench.Run(ctx, plan, stack, dir, nil, l.forwardProgress)
+		})
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +120,8 @@ func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (me
 
 // sweep searches for the highest rates as `lockcost sweep` does, on its own
 // servers.
-func (l *runner) sweep(ctx context.Context, plan capacity.Plan, labels ...string) (record *results.Capacity, err error) {
+func (l *runner) sweep(ctx context.Context, plan capacity.Plan,
+	labels ...string) (record *results.Capacity, err error) {
 	stack, err := l.startFor(ctx, &plan.Plan, labels)
 	if err != nil {
 		return nil, err
@@ -163,7 +165,6 @@ func paths(labels []string) (found []workloads.Path, err error) {
 	return found, nil
 }
 
-// forwardProgress passes on how far a run, a sweep or fault experiments are.
 func (l *runner) forwardProgress(p bench.Progress) {
 	step := cmp.Or(p.Path, p.Step, p.Last)
 	if p.Done > 0 {
@@ -172,9 +173,10 @@ func (l *runner) forwardProgress(p bench.Progress) {
 	l.watch(step)
 }
 
-// withEvidenceDir makes a new folder for what do measures, and removes it if that is
-// nothing. An interrupted test may have left folders behind.
-func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int, do func(*store.Dir[R]) (*R, error)) (record *R, err error) {
+// withEvidenceDir calls do with a new results directory, and removes it if nothing was
+// measured. The name gets a suffix if an interrupted run left one behind.
+func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int,
+	do func(*store.Dir[R]) (*R, error)) (record *R, err error) {
 	path := l.claim
 	for n := 2; exists(filepath.Join(l.dir, path)); n++ {
 		path = fmt.Sprintf("%s-%d", l.claim, n)
