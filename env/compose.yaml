@@ -2,7 +2,7 @@
 # replica, three Sentinels, and a ledger.
 #
 #   docker compose -f env/compose.yaml up -d
-#   lockcost run --env external --master-name mymaster \
+#   lockcost run --master-name mymaster \
 #       --sentinel 127.0.0.1:26379,127.0.0.1:26380,127.0.0.1:26381 \
 #       --ledger 'lockcost:lockcost@tcp(127.0.0.1:3306)/lockcost'
 #   docker compose -f env/compose.yaml down -v

@@ -116,7 +116,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 			c.redis, err = redis.OpenWarm(ctx, config)
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
-				return errors.New("no Redlock nodes: set --redlock-at host:port,…")
+				return errors.New("no Redlock nodes: set --redlock host:port,…")
 			}
 			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
 		default:

@@ -113,7 +113,7 @@ func (p *Path) set(setting string) error {
 	case i < 0 && len(p.options) == 0:
 		return fmt.Errorf("path %s has no options, got %q", p.Name, name)
 	case i < 0:
-		return fmt.Errorf("path %s has no option %q: its options are %s", p.Name, name, p.OptionsHelp())
+		return fmt.Errorf("path %s has no option %q: its options are %s", p.Name, name, strings.Join(p.OptionsHelp(), ", "))
 	case !given:
 		return fmt.Errorf("path %s: option %q needs a value: %s", p.Name, name, p.options[i])
 	}
@@ -145,13 +145,12 @@ func (o option) String() string {
 	return o.name + "=" + strings.Join(o.values, "|") + " (" + o.help + ")"
 }
 
-// OptionsHelp lists the path's options; "" if it has none.
-func (p Path) OptionsHelp() string {
-	texts := make([]string, len(p.options))
-	for i, o := range p.options {
-		texts[i] = o.String()
+// OptionsHelp describes each of the path's options.
+func (p Path) OptionsHelp() (help []string) {
+	for _, o := range p.options {
+		help = append(help, o.String())
 	}
-	return strings.Join(texts, ", ")
+	return help
 }
 
 // Options returns the options that were given, with their values; never nil.

@@ -105,7 +105,7 @@ func (p Plan) Validate() error {
 	case p.Sentinels < 1 || p.Sentinels > 15:
 		return fmt.Errorf("--sentinels %d: must be from 1 to 15", p.Sentinels)
 	case p.Parallel < 0 || p.Parallel > 64:
-		return fmt.Errorf("--side-by-side %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel)
+		return fmt.Errorf("--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel)
 	}
 	for _, path := range p.Paths {
 		switch {

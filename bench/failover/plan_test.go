@@ -52,7 +52,7 @@ func TestPlan_Invalid(t *testing.T) {
 		"--sentinels":      func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
 		"--op-timeout":     func(p *Plan) { p.OpTimeout = p.WaitTimeout },
-		"--side-by-side":   func(p *Plan) { p.Parallel = -1 },
+		"--parallel":       func(p *Plan) { p.Parallel = -1 },
 	} {
 		if err := newPlan(t, change).Validate(); err == nil || !strings.Contains(err.Error(), flag) {
 			t.Errorf("%s: %v", flag, err)

@@ -148,7 +148,7 @@ func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 		return r, nil, err
 	}
 	if r.Via, err = p.via(); err != nil {
-		return r, nil, fmt.Errorf("--via: %w", err)
+		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
 	var data, sentinels group
 	if p.Redis != "" {

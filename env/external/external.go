@@ -120,7 +120,7 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 	}
 	if online != len(s.Redis.Replicas) {
 		s.Notes = append(s.Notes,
-			fmt.Sprintf("The primary had %s online; the record knows of those that --replicas-at names.",
+			fmt.Sprintf("The primary had %s online; the record knows of those that --replica-addrs names.",
 				formatReplicas(online)))
 	}
 	return nil

@@ -105,9 +105,9 @@ func TestVia_RemapsPrimary(t *testing.T) {
 	}
 	absent := unusedAddr(t)
 	provider.Via = []string{s.Redis.Primary + "=" + absent}
-	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--via")
+	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--nat-map")
 	provider.Via = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
-	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is not the primary", "--via")
+	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is not the primary", "--nat-map")
 	provider.Redis = ""
 	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
 
@@ -115,7 +115,7 @@ func TestVia_RemapsPrimary(t *testing.T) {
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, provider, env.Spec{}, "is unreachable", "announces this address", "--via "+s.Redis.Primary+"=")
+	wantError(t, provider, env.Spec{}, "is unreachable", "announces this address", "--nat-map "+s.Redis.Primary+"=")
 }
 
 func TestVia_Malformed(t *testing.T) {
@@ -124,7 +124,7 @@ func TestVia_Malformed(t *testing.T) {
 		{"h:1=:2", "not host:port"},
 		{"h:1=h:0", "no port"}, {"h:1=h:65536", "no port"}, {"h:1=h:x", "no port"},
 	} {
-		wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{c.via}}, env.Spec{}, "--via", c.want)
+		wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{c.via}}, env.Spec{}, "--nat-map", c.want)
 	}
 	wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{}, "twice")
 	wantError(t, external.Provider{Redis: "h:1", Via: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")

@@ -70,9 +70,9 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 // explainAnnounced adds to an error where the announced address came from.
 func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
 	if other, ok := r.Via[announced]; ok {
-		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --via replaces by %s",
+		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --nat-map replaces by %s",
 			err, sentinel, announced, other)
 	}
-	return fmt.Errorf("%w; Sentinel at %s announces this address: to dial a different one, add --via %s=HOST:PORT",
+	return fmt.Errorf("%w; Sentinel at %s announces this address: to dial a different one, add --nat-map %s=HOST:PORT",
 		err, sentinel, announced)
 }

@@ -74,21 +74,13 @@ func (o Outcomes) Kinds() string {
 // "" if the result can be trusted.
 func Problem(p results.Path) string {
 	usable := p.Usable()
-	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool {
-		return r.Verdict != results.Saturated
-	})
 	outcomes := CountOutcomes(&p)
 	auditFailed := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
-	case outcomes.Ratio(outcomes.Errors) > MaxErrorRatio:
-		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)),
-			outcomes.Kinds())
-	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
-		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
-	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
-		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
+	case overload(p) != "":
+		return overload(p)
 	case auditFailed >= 0:
 		return usable[auditFailed].AuditFailure
 	case p.Summary[spanOf(p, results.SpanAcquire)][results.P99].Samples == 0:
@@ -96,6 +88,25 @@ func Problem(p results.Path) string {
 			results.MinSamples(results.P99)))
 	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
 		return cmp.Or(FirstReason(p.Runs, results.Invalid), "too many driver stalls")
+	}
+	return ""
+}
+
+// overload describes how a path failed or saturated, or returns "".
+func overload(p results.Path) string {
+	usable := p.Usable()
+	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool {
+		return r.Verdict != results.Saturated
+	})
+	outcomes := CountOutcomes(&p)
+	switch {
+	case outcomes.Ratio(outcomes.Errors) > MaxErrorRatio:
+		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)),
+			outcomes.Kinds())
+	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
+		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
+	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
+		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
 	}
 	return ""
 }

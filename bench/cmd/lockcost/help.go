@@ -33,6 +33,7 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 func flagHelp(c *cobra.Command) string {
 	var headings []string
 	groups := map[string]*pflag.FlagSet{groupGeneral: {}}
+	c.Flag("help").Usage = "print this help"
 	c.Flags().SortFlags = false
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		heading := cmp.Or(annotation(flag, keyGroup), groupGeneral)

@@ -69,7 +69,7 @@ func writeCatalog(w io.Writer, entries []catalogEntry) error {
 
 func listPaths() (entries []catalogEntry) {
 	for _, p := range workloads.Catalog() {
-		entries = append(entries, catalogEntry{p.Name, p.Summary, []string{p.OptionsHelp()}})
+		entries = append(entries, catalogEntry{p.Name, p.Summary, p.OptionsHelp()})
 	}
 	return entries
 }

@@ -1,15 +1,81 @@
 package main
 
 import (
+	"errors"
+	"flag"
 	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"lockcost/bench/load"
+	"lockcost/env/envtest"
+	"lockcost/env/placement"
 	"lockcost/env/reexec"
 )
 
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
+
+// TestMain puts the test binary on the PATH as "lockcost".
 func TestMain(m *testing.M) {
 	reexec.Main(parts()...)
-	status := m.Run()
-	_ = os.RemoveAll(buildDir)
-	os.Exit(status)
+	testscript.Main(isolated{m}, map[string]func(){"lockcost": main})
+}
+
+// isolated runs the tests without the variables that name the developer's own servers.
+type isolated struct{ *testing.M }
+
+func (m isolated) Run() int {
+	for _, s := range readVariables(newRun().Flags()) {
+		_ = os.Unsetenv(annotation(s.flag, keyVariable))
+	}
+	return m.M.Run()
+}
+
+// TestScripts runs the scripts that start no servers.
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+func TestScripts_Servers(t *testing.T) {
+	envtest.Long(t)
+	needServers(t)
+	runScripts(t, "testdata/servers")
+}
+
+func runScripts(t *testing.T, dir string) {
+	reference, err := filepath.Abs("../../../results/reference")
+	if err != nil {
+		t.Fatal(err)
+	}
+	testscript.Run(t, testscript.Params{
+		Dir:           dir,
+		UpdateScripts: *update,
+		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"status": checkStatus},
+		Setup: func(e *testscript.Env) error {
+			e.Setenv("REFERENCE", reference)
+			e.Setenv("TMPDIR", os.TempDir()) // the ledger's user cannot enter the work directory
+			e.Setenv(placement.Switch, "off")
+			e.Setenv(load.PollSwitch, "off")
+			return nil
+		},
+	})
+}
+
+// checkStatus is the script command "status N[,N...] PROGRAM ARG...". It runs the program
+// and requires one of the exit statuses.
+func checkStatus(ts *testscript.TestScript, _ bool, args []string) {
+	status := 0
+	err := ts.Exec(args[1], args[2:]...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		status = exit.ExitCode()
+	} else {
+		ts.Check(err)
+	}
+	if !slices.Contains(strings.Split(args[0], ","), strconv.Itoa(status)) {
+		ts.Fatalf("got status %d, want %s", status, args[0])
+	}
 }

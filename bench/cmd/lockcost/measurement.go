@@ -70,6 +70,8 @@ type summarizer[R any] struct {
 	count    func(*R) int              // number of results
 	write    func(io.Writer, *R) error // prints the text summary
 	problems func(*R) string           // why the result is inconclusive, or ""
+	// gate, if set, can fail a completed measurement. It takes precedence over problems.
+	gate func(*cobra.Command, *R) error
 }
 
 // end prints the results and returns the command's error. It removes the directory if
@@ -92,6 +94,9 @@ func (m *measurement[R]) end(record *R, err error, a summarizer[R]) error {
 	if interrupted() {
 		again := resumeCommand(m.command, m.output.out)
 		return &statusError{exitInterrupted, errors.Join(err, fmt.Errorf("interrupted; resume with: %s", again))}
+	}
+	if err == nil && a.gate != nil {
+		err = a.gate(m.command, record)
 	}
 	return cmp.Or(err, inconclusive(a.problems(record)))
 }

@@ -120,6 +120,7 @@ system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 inte
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.SetUsageFunc(printUsage)
+	root.Flags().BoolP("version", "v", false, "print the version")
 	root.SetGlobalNormalizationFunc(normalizeFlag)
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")

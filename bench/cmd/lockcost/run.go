@@ -32,7 +32,8 @@ type runFlags struct {
 	explicitTopology bool // --replicas or --sentinels is set
 	external         externalFlags
 	nodes            nodeFlags
-	slos             []string
+	sloArgs          []string
+	slos             []results.SLO
 	shard            string
 	details          bool
 	metrics          string // address to listen on
@@ -74,7 +75,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 			clientsRate))
 		set.IntVar(&p.Rounds, "rounds", p.Rounds, "number of rounds; a confidence interval needs 6")
 		set.DurationVar(&p.Duration, "duration", p.Duration, "measured time per path and round; longer below 1000/s")
-		set.StringSliceVar(&f.slos, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
+		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		f.outFlag(set)
 	})
 	f.external.flags(c)
@@ -144,7 +145,19 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if p.Seed == 0 {
 		p.Seed = uint64(time.Now().UnixNano())
 	}
-	if err := p.Check(); err != nil || f.metrics == "" {
+	if f.slos, err = parseSLOs(f.sloArgs); err != nil {
+		return err
+	}
+	return p.Check()
+}
+
+// prepare extends check with what only `lockcost run` has: the SLO gate and the metrics
+// listener.
+func (f *runFlags) prepare(c *cobra.Command) (err error) {
+	if err := f.check(c); err != nil {
+		return err
+	}
+	if err := f.checkSLOs(); err != nil || f.metrics == "" {
 		return err
 	}
 	if f.live, err = metrics.Serve(f.metrics, bench.Revision()); err != nil {
@@ -154,7 +167,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 }
 
 func (f *runFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Runs, f.check)
+	m, err := begin(c, &f.output, store.Runs, f.prepare)
 	if err != nil {
 		return err
 	}
@@ -177,6 +190,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	return m.end(record, err, summarizer[results.Record]{
 		count: (*results.Record).Count,
 		write: func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
+		gate:  f.enforceSLOs,
 		problems: func(r *results.Record) string {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load

@@ -38,8 +38,8 @@ func (f *runFlags) checkShard(now time.Time) (err error) {
 	wait, at := s.StartAt.Sub(now), s.StartAt.Format(time.RFC3339)
 	if err := cmp.Or(
 		bench.ErrorIf(f.env != envExternal, "--shard requires servers that all drivers share: set --redis"),
-		bench.ErrorIf(s.StartAt.IsZero(), "--shard needs --start-at, the same time for all drivers, such as %s",
-			now.Add(time.Minute).UTC().Format(time.RFC3339)),
+		bench.ErrorIf(s.StartAt.IsZero(),
+			"--shard needs --start-at, the same time for all drivers, such as 2026-01-31T12:00:00Z"),
 		bench.ErrorIf(wait > maxStartDelay, "--start-at %s: must be at most %v from now", at, maxStartDelay),
 		bench.ErrorIf(wait <= 0, "--start-at %s is in the past: restart all drivers with a later time", at),
 	); err != nil {

@@ -71,15 +71,8 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 
 // check validates the flags and completes the plan.
 func (f *sweepFlags) check(c *cobra.Command) error {
-	if len(f.slos) == 0 && len(f.vary) == 0 {
-		f.slos = []string{"p99=5ms"}
-	}
-	for _, text := range f.slos {
-		slo, err := results.ParseSLO(text)
-		if err != nil {
-			return fmt.Errorf("--slo: %w", err)
-		}
-		f.sweep.SLOs = append(f.sweep.SLOs, slo)
+	if len(f.sloArgs) == 0 && len(f.vary) == 0 {
+		f.sloArgs = []string{"p99=5ms"}
 	}
 	for _, text := range f.vary {
 		vary, err := capacity.ParseVariation(text)
@@ -101,6 +94,7 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 			return fmt.Errorf("--down %s: no such node", node)
 		}
 	}
+	f.sweep.SLOs = f.slos
 	return f.sweep.Check()
 }
 

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockcost/bench"
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+func parseSLOs(args []string) (slos []results.SLO, err error) {
+	for _, arg := range args {
+		slo, err := results.ParseSLO(arg)
+		if err != nil {
+			return nil, fmt.Errorf("--slo: %w", err)
+		}
+		slos = append(slos, slo)
+	}
+	return slos, nil
+}
+
+// checkSLOs rejects objectives that the planned run could never decide.
+func (f *runFlags) checkSLOs() error {
+	p := f.plan
+	samples := int64(p.Rate * p.Duration.Seconds() * float64(p.Rounds))
+	for _, slo := range f.slos {
+		need := int64(results.MinSamples(slo.Percentile))
+		if err := cmp.Or(
+			bench.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
+			bench.ErrorIf(!slices.Contains(results.PooledSpans, slo.Span), "--slo %s: run supports only acquire and job", slo),
+			bench.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
+			bench.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
+				slo, need, samples),
+		); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enforceSLOs returns an error with status 4 if a path missed an SLO, or with status 3 if
+// that is unknown for any path.
+func (f *runFlags) enforceSLOs(c *cobra.Command, record *results.Record) error {
+	var missed, unknown []error
+	for _, slo := range f.slos {
+		details := map[analysis.SLOOutcome][]string{}
+		for _, check := range analysis.CheckSLO(record, slo) {
+			details[check.Outcome] = append(details[check.Outcome], check.Detail)
+		}
+		if paths := details[analysis.SLOMissed]; paths != nil {
+			missed = append(missed, fmt.Errorf("SLO %s missed by %s", slo, strings.Join(paths, "; ")))
+		}
+		if paths := details[analysis.SLOUnknown]; paths != nil {
+			unknown = append(unknown, fmt.Errorf("SLO %s not verified for %s", slo, strings.Join(paths, "; ")))
+		}
+	}
+	switch {
+	case missed != nil:
+		return &statusError{exitViolation, errors.Join(append(missed, unknown...)...)}
+	case unknown != nil:
+		return &statusError{exitInconclusive, errors.Join(unknown...)}
+	case f.slos != nil:
+		f.log(c, "SLO met by all paths:", strings.Join(f.sloArgs, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package analysis
+
+import (
+	"fmt"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// SLOOutcome is the result of checking a run against an SLO. Higher values are worse.
+type SLOOutcome int
+
+// The outcomes of an SLO check.
+const (
+	SLOMet     SLOOutcome = iota
+	SLOUnknown            // the run does not show whether the SLO is met
+	SLOMissed
+)
+
+// SLOCheck is the outcome for one path on one network.
+type SLOCheck struct {
+	Outcome SLOOutcome
+	Detail  string // the path and the evidence
+}
+
+// CheckSLO checks every path of a summarized run, including skipped ones, against an SLO
+// at the planned rate. A saturated or failing path misses every SLO, however fast its
+// successful operations were.
+func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
+	for _, p := range r.Paths {
+		// If the job cannot sustain the rate, a path has two entries: the lock alone at the
+		// full rate, and the job at a lower one.
+		reduced := p.RatePerS < r.Plan.RatePerS
+		if p.Control || !Applies(slo, p) || reduced && spanOf(p, slo.Span) == results.SpanAcquire {
+			continue
+		}
+		outcome, detail := checkPathSLO(p, slo)
+		if reduced {
+			outcome = SLOUnknown
+			detail = fmt.Sprintf("the job was measured at %s/s, not at %s/s",
+				units.Rate(p.RatePerS), units.Rate(r.Plan.RatePerS))
+		}
+		checks = append(checks, SLOCheck{outcome, p.Label() + ": " + detail})
+	}
+	for _, reason := range r.Plan.NotRun {
+		checks = append(checks, SLOCheck{SLOUnknown, "skipped " + reason})
+	}
+	if checks == nil {
+		return []SLOCheck{{SLOUnknown, "no path was measured"}}
+	}
+	return checks
+}
+
+func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
+	span := spanOf(p, slo.Span)
+	latency := p.Summary[span][slo.Percentile]
+	measured := fmt.Sprintf("%s %s was %s", span, slo.Percentile.Title(), units.Duration(latency.ValueNS))
+	switch {
+	case overload(p) != "":
+		return SLOMissed, overload(p)
+	case latency.Samples == 0:
+		return SLOUnknown, fmt.Sprintf("a %s needs %d samples", slo.Percentile.Title(), results.MinSamples(slo.Percentile))
+	case latency.LowNS > slo.LimitNS:
+		return SLOMissed, measured
+	case latency.ValueNS > slo.LimitNS:
+		return SLOUnknown, fmt.Sprintf("%s, or %s without driver stalls", measured, units.Duration(latency.LowNS))
+	case latency.AtLeast:
+		return SLOUnknown, measured + " or more"
+	case Problem(p) != "":
+		return SLOUnknown, Problem(p)
+	}
+	return SLOMet, measured
+}
