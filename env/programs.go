@@ -14,7 +14,7 @@ type MissingError struct {
 }
 
 func (e *MissingError) Error() string {
-	return fmt.Sprintf("%s is not installed: apt-get install %s (or make deps)", e.Program, e.Package)
+	return fmt.Sprintf("%s is not installed: apt-get install %s", e.Program, e.Package)
 }
 
 // serverDirs are where distributions install servers. Often only root has

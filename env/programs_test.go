@@ -13,7 +13,7 @@ func TestFindProgram_Missing(t *testing.T) {
 	if !errors.As(err, &missing) || missing.Program != "mysteryd" {
 		t.Fatalf("%v", err)
 	}
-	if want := "mysteryd is not installed: apt-get install mystery-server (or make deps)"; err.Error() != want {
+	if want := "mysteryd is not installed: apt-get install mystery-server"; err.Error() != want {
 		t.Errorf("%q, want %q", err, want)
 	}
 }

@@ -64,7 +64,7 @@ func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 		return SLOMissed, measured
 	case latency.ValueNS > slo.LimitNS:
 		return SLOUnknown, fmt.Sprintf("%s, or %s without driver stalls", measured, units.Duration(latency.LowNS))
-	case latency.AtLeast:
+	case latency.LowerBound:
 		return SLOUnknown, measured + " or more"
 	case Problem(p) != "":
 		return SLOUnknown, Problem(p)

@@ -40,7 +40,7 @@ func TestCheckSLO(t *testing.T) {
 		{"acquire at a reduced job rate", "p99=1s", reduceJobRate, outcomes{SLOMet}},
 		{"job at a reduced rate", "job:p99=1s", reduceJobRate, outcomes{SLOUnknown}},
 		{"lower bound", "p99=1s", func(r *results.Record) {
-			r.Paths[0] = path(results.Latency{ValueNS: 1, AtLeast: true})
+			r.Paths[0] = path(results.Latency{ValueNS: 1, LowerBound: true})
 		}, outcomes{SLOUnknown}},
 		{"saturated", "p99=1s", func(r *results.Record) {
 			r.Paths[0].Runs[0].Verdict = results.Saturated

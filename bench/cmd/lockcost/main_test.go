@@ -58,8 +58,8 @@ func runScripts(t *testing.T, dir string) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("REFERENCE", reference)
 			e.Setenv("TMPDIR", os.TempDir()) // the ledger's user cannot enter the work directory
-			e.Setenv(placement.Switch, "off")
-			e.Setenv(load.PollSwitch, "off")
+			e.Setenv(placement.PinEnv, "off")
+			e.Setenv(load.PollEnv, "off")
 			return nil
 		},
 	})
