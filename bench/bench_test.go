@@ -108,7 +108,7 @@ func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 // measureArrivals measures b.N arrivals in one long slice.
 func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) results.Run {
 	if !slices.ContainsFunc(testbed.Paths, func(p workloads.Path) bool { return p.Label() == path.Label() }) {
-		b.Skip(testbed.skipped)
+		envtest.Missing(b, testbed.skipped)
 	}
 	s := Schedule{Paths: []workloads.Path{path}, Conditions: testbed.plan.Conditions(results.Network{})}
 	s.Duration = time.Duration(float64(b.N) / s.RatePerS * float64(time.Second))

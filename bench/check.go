@@ -125,6 +125,8 @@ func (p Plan) checkNetworks() error {
 		for _, rtt := range rtts {
 			if err := cmp.Or(
 				ErrorIf(rtt < 0, "--%s %v: must not be negative", hop, rtt),
+				ErrorIf(rtt > 0 && rtt < minProxyRTT && hop != results.LedgerRTT,
+					"--%s %v: is below a proxy's overhead: use 0, or about 200us or more", hop, rtt),
 				ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
 				ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v",
 					p.RTTJitter, hop, rtt),

@@ -3,9 +3,9 @@ package bench
 import (
 	"runtime"
 	"testing"
-	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
@@ -63,12 +63,10 @@ func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 			t.Fatal("got no error for an unreachable ledger")
 		}
 	}
-	for until := time.Now().Add(3 * time.Second); runtime.NumGoroutine() >= before+
-		attempts; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(until) {
-			t.Fatalf("%d goroutines leaked in %d attempts", runtime.NumGoroutine()-before, attempts)
-		}
-	}
+	envtest.Eventually(t, "goroutines exit", func() error {
+		leaked := runtime.NumGoroutine() - before
+		return ErrorIf(leaked >= attempts, "%d goroutines leaked in %d attempts", leaked, attempts)
+	})
 }
 
 func TestDataset_RandomKeys(t *testing.T) {

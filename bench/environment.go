@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -42,6 +43,10 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 		})
 	}
 	e.Topology = topology(servers)
+	for command, reason := range stack.Redis.Unavailable {
+		e.Unavailable = append(e.Unavailable, results.UnavailableCommand{Command: string(command), Reason: string(reason)})
+	}
+	slices.SortFunc(e.Unavailable, func(a, b results.UnavailableCommand) int { return cmp.Compare(a.Command, b.Command) })
 	e.Notes = notes(stack, layout)
 	return e, nil
 }
@@ -95,6 +100,7 @@ func topology(servers []env.Server) string {
 	for _, s := range servers {
 		role := results.RoleOf(s.Name)
 		version, _, _ := strings.Cut(s.Version, " ") // MariaDB adds its origin after a space
+		version = cmp.Or(version, "(version unknown)")
 		switch role {
 		case "primary", "ledger":
 			role = s.Kind + " " + version + " " + role

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"runtime"
-	"strings"
 	"testing"
 	"time"
 
@@ -38,18 +37,21 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 }
 
 func TestWatchPrimary_WithoutSentinel(t *testing.T) {
-	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	stack := processtest.Start(t, env.Spec{})
 	w := watchPrimary(t.Context(), stack.Redis)
-	if warnings := w.end(t.Context()); len(warnings) > 0 {
-		t.Errorf("got %q without a failover, want nothing", warnings)
+	defer w.close()
+	wantChanges := func(want int) {
+		t.Helper()
+		if got := w.changes(t.Context()); len(got) != want {
+			t.Errorf("changes = %q, want %d", got, want)
+		}
 	}
-	w = watchPrimary(t.Context(), stack.Redis)
-	if err := stack.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
-	if warnings := w.end(t.Context()); len(warnings) != 1 || !strings.Contains(warnings[0], "none of the servers was") {
-		t.Errorf("without a primary: %q", warnings)
-	}
+	wantChanges(0)
+	envtest.Kill(t, stack, "primary")
+	wantChanges(0) // an outage is not yet a failover
+	envtest.Restart(t, stack, "primary")
+	wantChanges(1)
+	wantChanges(0)
 }
 
 func TestMeasure_BoundedMemory(t *testing.T) {

@@ -26,6 +26,7 @@ type measurement struct {
 	schedule Schedule
 	stack    *env.Stack
 	meter    *usage.Meter
+	primary  *primaryWatch
 	sessions *sessions
 	data     *dataset
 	logs     []intervalLog
@@ -40,8 +41,8 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	primary := watchPrimary(ctx, m.stack.Redis)
 	plan := m.data.plan
+	plan.Classify = m.primary.classify
 	plan.Observe = m.observe
 	m.medians = make([][]int64, len(m.schedule.Paths))
 	var resources *resourceWatch
@@ -61,7 +62,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	runs := toRuns(recordings, m.schedule.Round)
-	failovers := primary.end(cleanup)
+	failovers := m.primary.changes(cleanup)
 	err = errors.Join(err, stopProxies(cleanup, runs), m.sessions.err())
 	if len(runs) == 0 {
 		return nil, err

@@ -54,6 +54,26 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter
 	return nil
 }
 
+// A proxy cannot add less than its own overhead, which lies in this range and is known only
+// once the servers run.
+const (
+	minProxyRTT  = 20 * time.Microsecond
+	safeProxyRTT = 500 * time.Microsecond
+)
+
+// checkProxyOverhead tries the RTTs that may be too short, so that they fail before any load.
+func checkProxyOverhead(ctx context.Context, stack *env.Stack, plan Plan) error {
+	short := func(rtt time.Duration) bool { return rtt > 0 && rtt < safeProxyRTT }
+	for _, n := range plan.Networks() {
+		if short(n.RTT(results.ReplicaRTT)) || short(n.RTT(results.ClientRTT)) {
+			if err := setProxies(ctx, stack, n, plan.RTTJitter); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // watchProxies probes the proxies until stop is called, which adds the measured RTTs to
 // the runs and checks that no traffic bypassed a proxy.
 func watchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []results.Run) error, err error) {

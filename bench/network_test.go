@@ -69,7 +69,7 @@ func TestPlanCheck_InvalidRTT(t *testing.T) {
 	for want, change := range map[string]func(*Plan){
 		"--replica-rtt -1ms: must not be negative": func(p *Plan) { p.ReplicaRTTs = []time.Duration{-time.Millisecond} },
 		"has 2 values for 3 networks": func(p *Plan) {
-			p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, 1}, []time.Duration{0, 1, 2}
+			p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, testRTT}, []time.Duration{0, 1, 2}
 		},
 		"raise --op-timeout": func(p *Plan) {
 			p.LedgerRTTs = []time.Duration{200 * time.Millisecond}
@@ -81,7 +81,8 @@ func TestPlanCheck_InvalidRTT(t *testing.T) {
 		"below --wait-timeout 100ms": func(p *Plan) {
 			p.ReplicaRTTs = []time.Duration{100 * time.Millisecond}
 		},
-		"--rtt-jitter -1ns": func(p *Plan) { p.RTTJitter = -1 },
+		"below a proxy's overhead": func(p *Plan) { p.ReplicaRTTs = []time.Duration{time.Microsecond} },
+		"--rtt-jitter -1ns":        func(p *Plan) { p.RTTJitter = -1 },
 		"--replica-rtt -2ns": func(p *Plan) { // the first error is deterministic
 			p.ReplicaRTTs, p.ClientRTTs = []time.Duration{-2}, []time.Duration{-2}
 		},

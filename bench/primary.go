@@ -1,119 +1,153 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/load"
 	"lockcost/env"
 )
 
-// primaryWatch detects failovers during a run, from Sentinel events or else by comparing
-// roles before and after.
+const timeOfDay = "15:04:05.0 UTC"
+
+// primaryWatch detects failovers without adding load. Its evidence, best first, is Sentinel's
+// events, READONLY errors, and a different server answering at a primary's address.
 type primaryWatch struct {
-	redis env.Redis
-	stop  context.CancelFunc
-	wg    sync.WaitGroup
-	role  string // the primary before the run, if there are no Sentinels
+	redis  env.Redis
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+	last   map[string]sighting // by address
 
-	mu       sync.Mutex
-	switches []primarySwitch
+	mu        sync.Mutex
+	announced string // the primary in the latest Sentinel event
+	switches  []string
+	readOnly  errorBurst
 }
 
-// primarySwitch is one change of the primary, as the first Sentinel reported
-// it.
-type primarySwitch struct {
-	at       time.Time
-	from, to string
+// sighting is the server that answered at an address.
+type sighting struct {
+	runID, role string
+	at          time.Time
 }
 
-// switchMasterChannel is where Sentinels announce a new primary
-// (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#pubsub-messages).
-const switchMasterChannel = "+switch-master"
+type errorBurst struct {
+	first, last time.Time
+}
 
 func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
-	w := &primaryWatch{redis: r}
-	if len(r.Sentinels) == 0 {
-		w.stop = func() {}
-		w.role = w.primary(ctx)
-		return w
-	}
-	ctx, w.stop = context.WithCancel(context.WithoutCancel(ctx))
+	w := &primaryWatch{redis: r, last: map[string]sighting{}}
+	w.poll(ctx)
+	ctx, w.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	for _, addr := range r.Sentinels {
 		w.wg.Go(func() { w.listen(ctx, addr) })
 	}
 	return w
 }
 
+func (w *primaryWatch) close() {
+	w.cancel()
+	w.wg.Wait()
+}
+
 // listen records a Sentinel's events, reconnecting after errors.
 func (w *primaryWatch) listen(ctx context.Context, addr string) {
 	sentinel := redis.NewSentinelClient(w.redis.SentinelOptions(addr))
 	defer sentinel.Close()
-	pubsub := sentinel.Subscribe(ctx, switchMasterChannel)
+	pubsub := sentinel.Subscribe(ctx, "+switch-master")
 	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // unblocks ReceiveMessage
 	for ctx.Err() == nil {
 		m, err := pubsub.ReceiveMessage(ctx)
 		if err != nil {
-			select {
-			case <-ctx.Done():
-			case <-time.After(time.Second):
-			}
+			_ = sleepUntil(ctx, time.Now().Add(time.Second))
 			continue
 		}
-		if name, from, to := env.ParseSwitch(m.Payload); name == w.redis.MasterName {
-			w.add(primarySwitch{time.Now(), from, to})
+		name, from, to := env.ParseSwitch(m.Payload)
+		w.mu.Lock()
+		if name == w.redis.MasterName && to != w.announced { // every Sentinel announces it
+			w.announced = to
+			w.switches = append(w.switches, fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
+				from, to, time.Now().UTC().Format(timeOfDay)))
 		}
+		w.mu.Unlock()
 	}
 }
 
-// add records a change, but only once, since every Sentinel announces it.
-func (w *primaryWatch) add(s primarySwitch) {
+// classify wraps the package's classify to time READONLY errors, which come from a demoted
+// primary.
+func (w *primaryWatch) classify(err error) (load.Outcome, string) {
+	if redis.IsReadOnlyError(err) {
+		w.mu.Lock()
+		w.readOnly.last = time.Now().UTC()
+		w.readOnly.first = cmp.Or(w.readOnly.first, w.readOnly.last)
+		w.mu.Unlock()
+	}
+	return classify(err)
+}
+
+// changes describes the failovers since the last call.
+func (w *primaryWatch) changes(ctx context.Context) []string {
+	changes := w.poll(ctx)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if n := len(w.switches); n == 0 || w.switches[n-1].to != s.to {
-		w.switches = append(w.switches, s)
+	if w.switches != nil {
+		changes = w.switches
+	} else if b := w.readOnly; !b.first.IsZero() {
+		changes = []string{fmt.Sprintf("the primary changed at %s, causing READONLY errors for %v",
+			b.first.Format(timeOfDay), b.last.Sub(b.first).Round(time.Millisecond))}
 	}
+	w.switches = nil
+	w.readOnly = errorBurst{}
+	return changes
 }
 
-// primary returns the address of the server whose role is master, or "".
-func (w *primaryWatch) primary(ctx context.Context) string {
-	if len(w.redis.Replicas) == 0 {
-		return ""
+// poll identifies each primary and describes the changes since it last answered.
+func (w *primaryWatch) poll(ctx context.Context) (changes []string) {
+	if len(w.redis.Sentinels) > 0 {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	for _, addr := range slices.Concat([]string{w.redis.Primary}, w.redis.Replicas) {
-		c := redis.NewClient(w.redis.Options(addr))
-		role, err := c.Do(ctx, "role").Slice()
-		_ = c.Close()
-		if err == nil && len(role) > 0 && role[0] == "master" {
-			return addr
+	for _, shard := range w.redis.AllShards() {
+		addr := shard.Primary
+		info := serverInfo(ctx, w.redis, addr)
+		if info == nil {
+			continue
 		}
-	}
-	return ""
-}
-
-// end stops the watch, and describes each change.
-func (w *primaryWatch) end(ctx context.Context) (changes []string) {
-	w.stop()
-	w.wg.Wait()
-	for _, s := range w.switches {
-		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
-			s.from, s.to, s.at.UTC().Format("15:04:05.0 UTC")))
-	}
-	if w.role == "" {
-		return changes
-	}
-	if now := w.primary(ctx); now == "" {
-		changes = append(changes,
-			fmt.Sprintf("the primary was %s when the run began, and none of the servers was when it ended", w.role))
-	} else if now != w.role {
-		changes = append(changes, fmt.Sprintf("the primary changed from %s to %s while the run went on, "+
-			"by their roles before and after", w.role, now))
+		now := sighting{info["run_id"], info["role"], time.Now().UTC()}
+		if was, ok := w.last[addr]; ok && (was.runID != now.runID || was.role != now.role) {
+			changes = append(changes, fmt.Sprintf("the primary at %s changed or restarted between %s and %s",
+				addr, was.at.Format(timeOfDay), now.at.Format(timeOfDay)))
+		}
+		w.last[addr] = now
 	}
 	return changes
+}
+
+// serverInfo returns a server's INFO, or nil if it is unavailable. It uses a new connection,
+// which a proxy or a DNS name routes to the current primary.
+func serverInfo(ctx context.Context, r env.Redis, addr string) map[string]string {
+	if !r.Supports(env.CmdInfo) {
+		return nil
+	}
+	c := r.Client(addr)
+	defer c.Close()
+	text, err := c.Info(ctx).Result()
+	if err != nil {
+		return nil
+	}
+	return env.ParseInfo(text)
+}
+
+// replicaCount returns how many replicas the primary has, or nil if it does not report them.
+func replicaCount(ctx context.Context, stack *env.Stack) *int {
+	if stack.Owned {
+		return new(len(stack.Redis.Replicas))
+	}
+	if info := serverInfo(ctx, stack.Redis, stack.Redis.Primary); info["connected_slaves"] != "" {
+		return new(env.OnlineReplicas(info))
+	}
+	return nil
 }

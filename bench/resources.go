@@ -40,9 +40,8 @@ func (w *resourceWatch) end(ctx context.Context, recording *load.Recording, driv
 	}
 }
 
-// toResources returns resource usage per operation, including the warm-up. The driver's
-// traffic is derived from the servers' counters, which include a little Sentinel and
-// replica traffic, and the load of all drivers.
+// toResources returns resource usage per operation, including the warm-up. The servers'
+// counters include the load of all drivers.
 func toResources(used usage.Usage, recording *load.Recording, drivers int) map[string]results.Resources {
 	if recording.Slots == 0 {
 		return nil
@@ -52,15 +51,10 @@ func toResources(used usage.Usage, recording *load.Recording, drivers int) map[s
 		cpu := float64(recording.Instrument.CPUNS) / float64(recording.InWindow)
 		driver.CPUNS = &cpu
 	}
-	all := map[string]results.Resources{}
+	all := map[string]results.Resources{results.DriverResources: driver}
 	for name, reading := range used {
-		share := perOperation(reading, float64(recording.Slots)*float64(drivers))
-		all[name] = share
-		if role := results.RoleOf(name); role != "replica" && role != "sentinel" {
-			addTraffic(&driver, name, share)
-		}
+		all[name] = perOperation(reading, float64(recording.Slots)*float64(drivers))
 	}
-	all[results.DriverResources] = driver
 	return all
 }
 
@@ -92,34 +86,6 @@ func perOperation(reading env.Reading, n float64) results.Resources {
 		r.Unknown[resourceKeys[c]] = reason
 	}
 	return r
-}
-
-// maxIdleCommands is the number of commands per operation up to which a server counts as
-// unused.
-const maxIdleCommands = 0.05
-
-// addTraffic adds a server's traffic to the driver's: what the server received,
-// the driver has sent.
-func addTraffic(driver *results.Resources, name string, server results.Resources) {
-	sum := func(to **float64, v *float64, key, serverKey string) {
-		switch {
-		case driver.Unknown[key] != "":
-		case v != nil && *to == nil:
-			one := *v
-			*to = &one
-		case v != nil:
-			**to += *v
-		case server.Commands == nil || *server.Commands > maxIdleCommands:
-			if driver.Unknown == nil {
-				driver.Unknown = map[string]string{}
-			}
-			driver.Unknown[key], *to = name+": "+server.Unknown[serverKey], nil // a sum without this server would be wrong
-		}
-	}
-	in, out, commands := resourceKeys[env.BytesIn], resourceKeys[env.BytesOut], resourceKeys[env.Commands]
-	sum(&driver.BytesIn, server.BytesOut, in, out)
-	sum(&driver.BytesOut, server.BytesIn, out, in)
-	sum(&driver.Commands, server.Commands, commands, commands)
 }
 
 // pools samples the connections in use of each pool.

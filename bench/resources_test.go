@@ -4,6 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/process/processtest"
@@ -70,31 +72,21 @@ func TestMeasure_ResourceUsage(t *testing.T) {
 	}
 }
 
-// The driver's traffic is the sum over the servers it talks to, and unknown if one of them
-// lacks the counter.
-func TestToResources_DriverTraffic(t *testing.T) {
-	reading := func(in, out, commands float64) env.Reading {
-		return env.Reading{Values: map[env.Counter]float64{env.BytesIn: in, env.BytesOut: out, env.Commands: commands}}
-	}
-	partial := reading(10, 0, 500)
-	delete(partial.Values, env.BytesOut)
-	partial.Unknown = map[env.Counter]string{env.BytesOut: "no such counter"}
+func TestToResources_PerOperation(t *testing.T) {
+	used := usage.Usage{"primary": {
+		Values:  map[env.Counter]float64{env.BytesIn: 1000},
+		Unknown: map[env.Counter]string{env.BytesOut: "no such counter"},
+	}}
 	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.DriverStats{CPUNS: 5000}}
-	all := toResources(usage.Usage{"primary": reading(1000, 500, 200), "replica-1": reading(7, 7, 7),
-		"ledger": reading(300, 100, 400)}, recording, 1)
-	driver := all[results.DriverResources]
-	if *driver.CPUNS != 100 || *driver.BytesOut != 13 || *driver.BytesIn != 6 || *driver.Commands != 6 {
-		t.Errorf("%v ns, %v bytes out, %v in, %v commands", *driver.CPUNS, *driver.BytesOut, *driver.BytesIn,
-			*driver.Commands)
+	want := map[string]results.Resources{
+		results.DriverResources: {CPUNS: new(100.0)},
+		"primary":               {BytesIn: new(5.0), Unknown: map[string]string{"bytes_out_per_op": "no such counter"}},
 	}
-	driver = toResources(usage.Usage{"primary": reading(1000, 500, 200), "zookeeper-1": partial}, recording,
-		1)[results.DriverResources]
-	if driver.Unknown["bytes_in_per_op"] != "zookeeper-1: no such counter" || driver.BytesIn != nil ||
-		driver.BytesOut == nil {
-		t.Errorf("%+v", driver)
+	if diff := cmp.Diff(want, toResources(used, recording, 2)); diff != "" {
+		t.Errorf("toResources with two drivers (-want +got):\n%s", diff)
 	}
-	if toResources(usage.Usage{}, &load.Recording{}, 1) != nil {
-		t.Error("got resources for a run without operations, want nil")
+	if got := toResources(used, &load.Recording{}, 1); got != nil {
+		t.Errorf("got %v without operations, want nil", got)
 	}
 }
 

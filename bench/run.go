@@ -94,17 +94,18 @@ func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Enviro
 func changedField(oldPlan, newPlan results.Plan) string {
 	a, b := reflect.ValueOf(oldPlan), reflect.ValueOf(newPlan)
 	for i := range a.NumField() {
-		if oldValue, newValue := a.Field(i).Interface(), b.Field(i).Interface(); !EqualJSON(oldValue, newValue) {
+		if was, now := toJSON(a.Field(i).Interface()), toJSON(b.Field(i).Interface()); was != now {
 			key, _, _ := strings.Cut(a.Type().Field(i).Tag.Get("json"), ",")
-			return fmt.Sprintf("%s was %v, now %v", key, oldValue, newValue)
+			return fmt.Sprintf("%s was %s, now %s", key, was, now)
 		}
 	}
 	return ""
 }
 
-// EqualJSON reports whether a and b have the same JSON encoding.
-func EqualJSON(a, b any) bool {
-	first, errA := json.Marshal(a)
-	second, errB := json.Marshal(b)
-	return errA == nil && errB == nil && string(first) == string(second)
+// EqualJSON reports whether two parts of a record have the same JSON encoding.
+func EqualJSON(a, b any) bool { return toJSON(a) == toJSON(b) }
+
+func toJSON(v any) string {
+	data, _ := json.Marshal(v) // an unencodable record fails when it is saved
+	return string(data)
 }

@@ -29,7 +29,9 @@ type Testbed struct {
 
 	servers
 	skipped   []string // the other paths, each with the reason
+	replicas  *int     // nil if unknown
 	meter     *usage.Meter
+	primary   *primaryWatch
 	logs      *logwriter.Writer // nil until a schedule needs it
 	idle      *reexec.Process   // see keepAwake; may be nil
 	timetable *timetable        // nil for a single driver
@@ -71,6 +73,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 	return &Testbed{
 		servers: servers{plan, stack, namespace, new(workloads.Clients)},
 		skipped: plan.Skipped, meter: usage.NewMeter(stack),
+		replicas: replicaCount(ctx, stack), primary: watchPrimary(ctx, stack.Redis),
 	}, nil
 }
 
@@ -79,11 +82,17 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)
-		case t.plan.SkipUnsupported && errors.Is(err, lock.ErrUnsupported):
+		case t.plan.SkipUnsupported && !path.Control && errors.Is(err, lock.ErrUnsupported):
 			t.skipped = append(t.skipped, err.Error())
 		default:
 			return err
 		}
+	}
+	if len(t.Paths) == 1 && len(t.skipped) > 0 {
+		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
+	}
+	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
+		return err
 	}
 	if err := t.describe(ctx); err != nil {
 		return err
@@ -159,6 +168,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	err := errors.Join(t.namespace.remove(ctx, t.plan, t.stack), t.meter.Close(), t.clients.Close(), t.logs.Close())
+	t.primary.close()
 	if t.idle != nil {
 		err = errors.Join(err, t.idle.Close())
 	}
@@ -169,7 +179,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 func (t *Testbed) Plan() results.Plan {
 	plan := t.plan.record()
 	plan.Env = t.stack.Provider
-	plan.Replicas = len(t.stack.Redis.Replicas)
+	plan.Replicas = t.replicas
 	plan.Sentinels = len(t.stack.Redis.Sentinels)
 	plan.NotRun = t.skipped
 	return plan
@@ -228,7 +238,10 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 		return []results.Run{*run}, nil
 	}
 
-	m := measurement{schedule: s, stack: t.stack, meter: t.meter, sessions: open, data: data, logs: logs, watch: watch}
+	m := measurement{
+		schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
+		sessions: open, data: data, logs: logs, watch: watch,
+	}
 	runs, err := m.run(ctx)
 	judged := t.plan.record()
 	judged.RatePerS, judged.DurationNS = s.RatePerS, int64(s.Duration)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // clockSamples is the number of TIME commands. The one with the lowest RTT is used.
@@ -14,7 +12,7 @@ const clockSamples = 20
 // ClockOffset returns how far the local clock is ahead of the primary's. The uncertainty
 // is half the RTT.
 func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duration, err error) {
-	client := redis.NewClient(r.Options(r.Primary))
+	client := r.Client(r.Primary)
 	defer client.Close()
 	for i := range clockSamples {
 		start := time.Now()

@@ -62,14 +62,19 @@ func Inspect(ctx context.Context, s *Stack) ([]Server, error) {
 }
 
 func inspectRedis(ctx context.Context, r Redis, n Node) (Server, error) {
-	c := redis.NewClient(r.Options(n.Addr))
+	c := r.Client(n.Addr)
 	defer c.Close()
-	text, err := c.Info(ctx, "server").Result()
-	if err != nil {
-		return Server{}, err
+	v := Server{Kind: "Redis", Settings: map[string]string{}}
+	if r.Supports(CmdInfo) {
+		text, err := c.Info(ctx, "server").Result()
+		if err != nil {
+			return Server{}, err
+		}
+		v.Kind, v.Version = version(ParseInfo(text))
 	}
-	v := Server{Settings: map[string]string{}}
-	v.Kind, v.Version = version(ParseInfo(text))
+	if !r.Supports(CmdConfig) {
+		return v, nil
+	}
 	settings := redisSettings
 	if r.IsCluster() && slices.Contains(r.Addrs(), n.Addr) {
 		settings = slices.Concat(settings, clusterSettings)

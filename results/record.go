@@ -67,7 +67,7 @@ type Plan struct {
 	Networks         []Network `json:"networks"`
 	RTTJitterNS      int64     `json:"rtt_jitter_ns"`
 	Env              string    `json:"env"`
-	Replicas         int       `json:"replicas"`
+	Replicas         *int      `json:"replicas"` // nil if the server does not report them
 	Sentinels        int       `json:"sentinels"`
 	Durability       string    `json:"durability"` // relaxed or strict; "": the servers' own defaults
 	// In a sharded run, this record is shard Shard of Shards, or 0 once merged, and RatePerS
@@ -77,8 +77,7 @@ type Plan struct {
 	Shards  int       `json:"shards,omitempty"`
 	StartAt time.Time `json:"start_at,omitzero"`
 	GapNS   int64     `json:"gap_ns,omitempty"`
-	// NotRun lists paths of `--paths all` that could not be run, each with the
-	// reason.
+	// NotRun lists the skipped paths, each with the reason.
 	NotRun []string `json:"not_run,omitempty"`
 }
 
@@ -97,10 +96,18 @@ type Environment struct {
 	Placement   Placement `json:"placement"`
 	Topology    string    `json:"topology"` // one line, for the subtitle of a figure
 	Servers     []Server  `json:"servers"`
+	// Unavailable lists the optional commands that the Redis endpoint lacks.
+	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
 	// SyncCommitNS is the median time that fsync adds to a ledger commit; 0 if commits were
 	// synced anyway or it was not measured. It is never added to a latency.
 	SyncCommitNS int64    `json:"sync_commit_ns,omitempty"`
 	Notes        []string `json:"notes,omitempty"` // caveats
+}
+
+// UnavailableCommand is a Redis command that a managed service, a proxy or an ACL removed.
+type UnavailableCommand struct {
+	Command string `json:"command"`
+	Reason  string `json:"reason"`
 }
 
 // Placement describes which CPUs the driver and the servers used.

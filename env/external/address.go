@@ -1,9 +1,11 @@
 package external
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
@@ -47,7 +49,8 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	case !isURL && strings.ContainsAny(s, "@/"):
 		return e, want
 	case !isURL:
-		return endpoint{addr: withPort(s, f.port)}, nil
+		e.addr, err = withPort(s, f.port)
+		return e, err
 	case scheme != f.scheme && scheme != f.tlsScheme:
 		return e, want
 	case unescaped(rest):
@@ -57,15 +60,15 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	if err != nil || u.Hostname() == "" || u.RawQuery != "" {
 		return e, want
 	}
-	e = endpoint{addr: withPort(u.Host, f.port), username: u.User.Username(), tls: scheme == f.tlsScheme,
-		plain: scheme == f.scheme}
+	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
 	e.password, _ = u.User.Password()
 	if path := strings.Trim(u.Path, "/"); path != "" {
-		if e.db, err = strconv.Atoi(path); err != nil || !f.databases {
+		if e.db, err = strconv.Atoi(path); err != nil || e.db < 0 || !f.databases {
 			return e, want
 		}
 	}
-	return e, nil
+	e.addr, err = withPort(u.Host, f.port)
+	return e, err
 }
 
 var errUnescaped = errors.New("the user and password must be percent-encoded: " +
@@ -83,15 +86,17 @@ func unescaped(rest string) bool {
 	return err != nil || strings.ContainsAny(user, "/?#")
 }
 
-func withPort(addr, port string) string {
-	host, explicit, err := net.SplitHostPort(addr)
-	if err == nil && explicit != "" {
-		return addr
+// withPort validates host[:port] and returns host:port.
+func withPort(addr, defaultPort string) (string, error) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		host = strings.Trim(addr, "[]")
 	}
-	if err == nil {
-		addr = host
+	addr = net.JoinHostPort(host, cmp.Or(port, defaultPort))
+	if _, err := netip.ParseAddr(host); err != nil && strings.ContainsAny(host, ":, ") || checkHostPort(addr) != nil {
+		return "", errors.New("want one host:port, with a port from 1 to 65535")
 	}
-	return net.JoinHostPort(strings.Trim(addr, "[]"), port)
+	return addr, nil
 }
 
 // group is a set of servers that share credentials, TLS settings and database.

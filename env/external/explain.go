@@ -6,11 +6,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 	"syscall"
 	"time"
+
+	"lockcost/env"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -42,7 +43,7 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	}
 	s := tls.Client(c, o.TLSConfig)
 	err = s.HandshakeContext(ctx)
-	if isTimeout(err) || err != nil && isClosed(err) {
+	if isTimeout(err) || err != nil && env.IsDisconnect(err) {
 		return fmt.Errorf("%s did not answer the TLS handshake: for plaintext, use redis://", server)
 	}
 	if err != nil {
@@ -55,7 +56,7 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 // send anything, as in protected mode. If there is none, it returns err. It
 // connects again, because a client that writes first loses the message.
 func closeReason(ctx context.Context, o *redis.Options, err error) error {
-	if !isClosed(err) || o.TLSConfig != nil {
+	if !env.IsDisconnect(err) || o.TLSConfig != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -118,10 +119,10 @@ func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
 		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address and the firewall", server)}
 	case errors.As(err, &dial) && dial.Op == "dial":
 		return unreachableError{fmt.Errorf("%s is unreachable (%w)", server, dial.Err)}
-	case isClosed(err) && tlsConfig == nil:
+	case env.IsDisconnect(err) && tlsConfig == nil:
 		return fmt.Errorf("%s closed the connection: if it requires TLS, use rediss://; if it is a proxy, check its backend",
 			server)
-	case isClosed(err):
+	case env.IsDisconnect(err):
 		return fmt.Errorf("%s closed the connection", server)
 	}
 	return fmt.Errorf("%s sent an unexpected reply: %s", server, firstLine(err.Error()))
@@ -130,11 +131,6 @@ func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
 func isTimeout(err error) bool {
 	var timeout net.Error
 	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout()
-}
-
-func isClosed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
-		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 func firstLine(s string) string {

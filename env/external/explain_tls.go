@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"lockcost/env"
 )
 
 // replyTimeout limits the wait for a server's first reply.
@@ -19,7 +21,7 @@ func checkClientCert(server string, c *tls.Conn, tlsConfig *tls.Config) error {
 		return explainNetwork(server, err, tlsConfig)
 	}
 	_, err := c.Write([]byte("PING\r\n"))
-	if err == nil || isClosed(err) {
+	if err == nil || env.IsDisconnect(err) {
 		_, err = c.Read(make([]byte, 1)) // any reply is fine; after a failed write, the server's alert says more
 	}
 	if err != nil {

@@ -114,16 +114,10 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 	if s.Redis.Primary, err = currentPrimary(ctx, s.Redis); err != nil {
 		return err
 	}
-	online, err := checkRedis(ctx, s, required)
-	if err != nil {
+	if s.Redis.Unavailable, err = probe(ctx, s.Redis); err != nil {
 		return err
 	}
-	if online != len(s.Redis.Replicas) {
-		s.Notes = append(s.Notes,
-			fmt.Sprintf("The primary had %s online; the record knows of those that --replica-addrs names.",
-				formatReplicas(online)))
-	}
-	return nil
+	return checkRedis(ctx, s, required)
 }
 
 // addRedlockNodes checks and adds the Redlock nodes. s.RedlockNodes keeps unreachable
@@ -182,25 +176,25 @@ func (p Provider) checkRequired(spec env.Spec) error {
 }
 
 // checkRedis checks the primary, the replicas and the Sentinels, and adds their
-// nodes. It returns how many replicas the primary has online.
-func checkRedis(ctx context.Context, s *env.Stack, required int) (online int, err error) {
+// nodes.
+func checkRedis(ctx context.Context, s *env.Stack, required int) error {
 	r := s.Redis
 	primary, err := checkPrimary(ctx, r, required)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	for _, addr := range r.Replicas {
 		if err := checkReplica(ctx, r, addr, primary); err != nil {
-			return 0, err
+			return err
 		}
 	}
 	up, err := checkQuorum(s, r.Sentinels, func(addr string) error { return checkSentinel(ctx, r, addr, primary) })
 	if err != nil {
-		return 0, err
+		return err
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "primary", Kind: env.KindRedis, Addr: r.Primary})
 	addNodes(s, "replica", env.Node{Kind: env.KindRedis}, r.Replicas, r.Replicas)
 	addNodes(s, "sentinel", env.Node{Kind: env.KindSentinel}, r.Sentinels, up)
 	s.Redis.Sentinels = up
-	return primary.online, nil
+	return nil
 }

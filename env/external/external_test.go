@@ -179,8 +179,7 @@ func TestStart_RestrictedUser(t *testing.T) {
 	if err != nil || len(servers) != 1 || servers[0].Version == "" || len(servers[0].Settings) != 0 {
 		t.Errorf("inspected without CONFIG: %+v, %v", servers, err)
 	}
-	do(t, addr, "ACL", "SETUSER", "clerk", "-info")
-	wantError(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{}, addr, "denies")
+
 }
 
 func TestStart_WrongRole(t *testing.T) {

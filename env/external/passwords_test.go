@@ -1,13 +1,12 @@
 package external_test
 
 import (
-	"fmt"
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 )
@@ -66,16 +65,12 @@ func configAddr(t *testing.T, addr string) string {
 // to find each other.
 func mustStart(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		s, err := p.Start(t.Context(), spec)
-		if err == nil {
-			return s
+	var s *env.Stack
+	envtest.Eventually(t, "the servers are ready", func() (err error) {
+		if s, err = p.Start(t.Context(), spec); err != nil && strings.Contains(err.Error(), "sss") {
+			t.Fatalf("the error leaks the password: %v", err)
 		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-		if text := fmt.Sprint(err); strings.Contains(text, "sss") {
-			t.Fatalf("the error leaks the password: %s", text)
-		}
-	}
+		return err
+	})
+	return s
 }

@@ -6,16 +6,28 @@ import (
 	"strings"
 
 	"lockcost/env"
-
-	"github.com/redis/go-redis/v9"
 )
 
-// identity is what the other servers must have in common with the primary.
+// identity is what the other servers must have in common with the primary. The IDs are empty
+// if INFO does not report them.
 type identity struct {
 	addr   string
 	runID  string // of the process
 	replID string // of its replication history, which its replicas share
-	online int    // number of online replicas
+}
+
+// probe finds the optional commands that the primary lacks.
+func probe(ctx context.Context, r env.Redis) (env.Unavailable, error) {
+	server := "Redis at " + r.Primary
+	o := r.Options(r.Primary)
+	if err := checkDial(ctx, server, o); err != nil {
+		return nil, err
+	}
+	unavailable, err := env.Probe(ctx, r)
+	if err != nil {
+		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
+	}
+	return unavailable, nil
 }
 
 // checkPrimary checks that r.Primary is a primary, is not part of a cluster,
@@ -23,8 +35,8 @@ type identity struct {
 func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error) {
 	server := "Redis at " + r.Primary
 	info, err := serverInfo(ctx, r, server, r.Primary)
-	if err != nil {
-		return identity{}, err
+	if err != nil || info["role"] == "" {
+		return identity{addr: r.Primary}, err
 	}
 	if info["role"] != "master" {
 		return identity{}, fmt.Errorf("%s is a replica of %s:%s; give the primary's address",
@@ -35,7 +47,7 @@ func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error
 		return identity{}, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
 			"or wait until those it has are synchronized", server, formatReplicas(n), online)
 	}
-	return identity{addr: r.Primary, online: n, runID: info["run_id"], replID: info["master_replid"]}, nil
+	return identity{addr: r.Primary, runID: info["run_id"], replID: info["master_replid"]}, nil
 }
 
 func formatReplicas(n int) string {
@@ -51,7 +63,7 @@ func formatReplicas(n int) string {
 func checkReplica(ctx context.Context, r env.Redis, addr string, primary identity) error {
 	server := "replica at " + addr
 	info, err := serverInfo(ctx, r, server, addr)
-	if err != nil {
+	if err != nil || info["role"] == "" {
 		return err
 	}
 	upstream := info["master_host"] + ":" + info["master_port"]
@@ -67,14 +79,14 @@ func checkReplica(ctx context.Context, r env.Redis, addr string, primary identit
 	return nil
 }
 
-// serverInfo returns the parsed INFO of a Redis. It fails for a Sentinel or a cluster
-// node.
+// serverInfo returns the parsed INFO of a Redis, or nil if INFO is unavailable.
+// It fails for a Sentinel or a cluster node.
 func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[string]string, error) {
 	o := r.Options(addr)
-	if err := checkDial(ctx, server, o); err != nil {
+	if err := checkDial(ctx, server, o); err != nil || !r.Supports(env.CmdInfo) {
 		return nil, err
 	}
-	c := redis.NewClient(o)
+	c := r.Client(addr)
 	defer c.Close()
 	text, err := c.Info(ctx).Result()
 	if err != nil {
@@ -106,7 +118,7 @@ func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err erro
 	return checkQuorum(s, s.RedlockNodes, func(addr string) error {
 		server := "Redlock node at " + addr
 		info, err := serverInfo(ctx, s.Redis, server, addr)
-		if err != nil {
+		if err != nil || info["role"] == "" {
 			return err
 		}
 		if info["role"] != "master" {

@@ -73,7 +73,7 @@ func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identi
 		return err
 	}
 	server := "Sentinel at " + addr
-	if m["runid"] != primary.runID {
+	if primary.runID != "" && m["runid"] != primary.runID {
 		return fmt.Errorf("%s monitors %s as %s, not %s",
 			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, primary.addr)
 	}

@@ -80,7 +80,10 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		}
 		do(t, primary, "acl", "setuser", "app", "on", ">sss", "+ping")
 		provider.Redis = "redis://app:sss@" + primary
-		wantError(t, provider, env.Spec{}, primary, "ACL SETUSER", "+info")
+		user(all)
+		if s := mustStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
+			t.Error("INFO is supported, want it denied")
+		}
 	})
 }
 

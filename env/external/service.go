@@ -50,9 +50,9 @@ func explainService(server string, service *env.Service, access env.Access, err 
 	case isTimeout(err):
 		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address, the firewall and its quorum",
 			server)}
-	case isClosed(err) && access.TLS != nil:
+	case env.IsDisconnect(err) && access.TLS != nil:
 		return fmt.Errorf("%s closed the connection: for plaintext, use %s://", server, service.Scheme)
-	case isClosed(err) && service.TLSScheme != "":
+	case env.IsDisconnect(err) && service.TLSScheme != "":
 		return fmt.Errorf("%s closed the connection: is it %s? If it requires TLS, use %s://",
 			server, service.Title, service.TLSScheme)
 	}

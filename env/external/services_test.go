@@ -171,7 +171,7 @@ func TestServices_Mismatched(t *testing.T) {
 		"TLS with plain etcd": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"https://" +
 			a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
 		"user without auth": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://me:" + escaped +
-			"@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has no users"}},
+			"@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has authentication disabled"}},
 		"unknown scheme": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"ftp://" +
 			a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
 		"no host": {external.Provider{Services: serviceAddrs{zookeeper.Servers: []string{""}}},
@@ -213,6 +213,7 @@ func TestServices_EtcdAuth(t *testing.T) {
 		t.Error(err)
 	}
 	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec,
-		addr, "refuses the user or the password")
-	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr, "wants a user")
+		addr, "rejected the username or password")
+	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr,
+		"requires authentication")
 }

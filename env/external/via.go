@@ -58,7 +58,7 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 		return nil
 	}
 	info, err := serverInfo(ctx, r, "Redis at "+dial, dial)
-	if err == nil && info["run_id"] != primary.runID {
+	if err == nil && primary.runID != "" && info["run_id"] != primary.runID {
 		err = fmt.Errorf("the Redis at %s is not the primary at %s", dial, primary.addr)
 	}
 	if err != nil {

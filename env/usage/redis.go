@@ -2,6 +2,7 @@ package usage
 
 import (
 	"context"
+	"errors"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -12,11 +13,8 @@ import (
 // redisReader reads the counters of a Redis server or a Sentinel.
 type redisReader struct {
 	client     *redis.Client
+	noInfo     bool
 	storesData bool // false for a Sentinel
-}
-
-func newRedis(o *redis.Options, storesData bool) redisReader {
-	return redisReader{redis.NewClient(o), storesData}
 }
 
 func (s redisReader) close() error { return s.client.Close() }
@@ -24,6 +22,9 @@ func (s redisReader) close() error { return s.client.Close() }
 // read parses INFO. Its counters do not include the INFO command and reply themselves, so
 // both are added here.
 func (s redisReader) read(ctx context.Context) (env.Reading, error) {
+	if s.noInfo {
+		return env.Reading{}, errors.New("INFO is unavailable")
+	}
 	text, err := s.client.Info(ctx).Result()
 	if err != nil {
 		return env.Reading{}, err

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/redis/go-redis/v9"
+
 	"lockcost/env"
 )
 
@@ -70,9 +72,9 @@ func NewMeter(s *env.Stack) *Meter {
 		var r reader
 		switch n.Kind {
 		case env.KindRedis:
-			r = newRedis(s.Redis.Options(n.Addr), true)
+			r = redisReader{client: s.Redis.Client(n.Addr), storesData: true, noInfo: !s.Redis.Supports(env.CmdInfo)}
 		case env.KindSentinel:
-			r = newRedis(s.Redis.SentinelOptions(n.Addr), false)
+			r = redisReader{client: redis.NewClient(s.Redis.SentinelOptions(n.Addr))}
 		case env.KindLedger:
 			r = &ledgerReader{dsn: s.Ledger, owned: s.Owned}
 		default:

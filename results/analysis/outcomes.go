@@ -104,6 +104,9 @@ func overload(p results.Path) string {
 		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)),
 			outcomes.Kinds())
 	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
+		if failovers := saturated[0].Failovers; len(failovers) > 0 {
+			return failovers[0]
+		}
 		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
 	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
 		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)

@@ -73,12 +73,12 @@ func Network(plan results.Plan, n results.Network) string {
 	}
 	switch {
 	case plan.Env == "external":
-		return "your network"
+		return JoinNonEmpty(" + ", "your network", strings.Join(parts, ", "))
 	case parts == nil:
 		return "loopback"
 	case n.LedgerRTTNS == 0 && plan.Effect == results.EffectCharge:
 		parts = append(parts, "ledger on loopback")
-	case n.ReplicaRTTNS == 0 && plan.Replicas > 0:
+	case n.ReplicaRTTNS == 0 && plan.Replicas != nil && *plan.Replicas > 0:
 		parts = append(parts, "replica on loopback")
 	}
 	return strings.Join(parts, ", ")

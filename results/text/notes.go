@@ -3,6 +3,7 @@ package text
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ func Warnings(r *results.Record) []string {
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
-		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths), notRunNote(r),
+		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths),
+		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
 }
 
@@ -224,11 +226,31 @@ func contentionNote(r *results.Record, paths []*results.Path) string {
 	return JoinNonEmpty(" ", held, polled, paid)
 }
 
-func notRunNote(r *results.Record) string {
-	if len(r.Plan.NotRun) == 0 {
+func notRunNote(plan results.Plan) string {
+	const maxReasons = 3
+	switch n := len(plan.NotRun); {
+	case n == 0:
+		return ""
+	case n > maxReasons:
+		return fmt.Sprintf("Not run: %s; --details says why.", units.Count(n, "path"))
+	}
+	return "Not run: " + strings.Join(plan.NotRun, ". ") + "."
+}
+
+// unavailableNote names the commands that Redis lacks, grouped by reason.
+func unavailableNote(e results.Environment) string {
+	commands := map[string][]string{}
+	for _, u := range e.Unavailable {
+		commands[u.Reason] = append(commands[u.Reason], u.Command)
+	}
+	var parts []string
+	for _, reason := range slices.Sorted(maps.Keys(commands)) {
+		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(commands[reason], ", "), reason))
+	}
+	if parts == nil {
 		return ""
 	}
-	return fmt.Sprintf("Not run: %s; --details says why.", units.Count(len(r.Plan.NotRun), "path"))
+	return "This endpoint lacks " + strings.Join(parts, "; ") + "."
 }
 
 // ranking names the cheapest remedy of each comparison.

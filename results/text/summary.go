@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -33,7 +34,11 @@ func Headline(r *results.Record) string {
 		version, _, _ := strings.Cut(strings.ReplaceAll(s.Version, "-", " "), " ")
 		switch s.Name {
 		case "primary":
-			parts = append(parts, fmt.Sprintf("%s %s with %s", s.Kind, version, units.Count(r.Plan.Replicas, "replica")))
+			replicas := ", role and replicas unknown"
+			if n := r.Plan.Replicas; n != nil {
+				replicas = " with " + units.Count(*n, "replica")
+			}
+			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replicas)
 		case "ledger":
 			parts = append(parts, s.Kind+" "+version)
 		}

@@ -51,6 +51,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
 		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is unknown.")
 	}
+	notes = nonEmpty(append(notes, unavailableNote(c.Environment)))
 	notes = append(append(notes, singleHostNote(c.Plan.Env)...), c.Environment.Notes...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun},
 		Section{Title: "Notes", Notes: notes}))

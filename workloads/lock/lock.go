@@ -5,6 +5,7 @@ package lock
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -67,3 +68,13 @@ var (
 	// ErrClosed means that the locker has been closed.
 	ErrClosed = errors.New("the locker is closed")
 )
+
+// Unsupportedf formats an error that matches ErrUnsupported.
+func Unsupportedf(format string, args ...any) error {
+	return unsupportedError(fmt.Sprintf(format, args...))
+}
+
+type unsupportedError string
+
+func (e unsupportedError) Error() string { return string(e) }
+func (e unsupportedError) Unwrap() error { return ErrUnsupported }

@@ -53,7 +53,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	startedOnly := []string{"replica-rtt", "ledger-rtt", "client-rtt", "rtt-jitter", "vary"}
+	startedOnly := []string{"replica-rtt", "client-rtt", "rtt-jitter", "vary"}
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if annotation(flag, keyGroup) == groupStarted && flag.Name != "env" {
 			startedOnly = append(startedOnly, flag.Name)
@@ -64,6 +64,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 			name, f.external.named())
 	}
 	f.plan.Ledger = servers.Ledger != ""
+	f.plan.SkipUnsupported = f.plan.SkipUnsupported || firstSet(c, "paths", "client") == ""
 	missing := map[*lock.Service]string{}
 	if n := len(servers.RedlockNodes); n > 0 {
 		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n}
@@ -134,6 +135,9 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progre
 // stackSpec adds the servers that the flags request to those that the paths need.
 func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	if f.env == envExternal {
+		if f.plan.SkipUnsupported {
+			need.Replicas = 0 // each path checks for its own
+		}
 		return need
 	}
 	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it

@@ -41,3 +41,17 @@ func TestRunFlags_RelaxedDurability(t *testing.T) {
 		t.Error("--paths waitaof: got no error, want one")
 	}
 }
+
+// On the user's servers, default paths may be skipped, but paths that were asked for must run.
+func TestRunFlags_SkipsOnlyDefaultPaths(t *testing.T) {
+	for args, want := range map[string]bool{
+		"--redis h:1": true,
+		"--redis h:1 --ledger u@tcp(h:2)/db --ledger-rtt 1ms": true,
+		"--redis h:1 --paths setnx,setnx-wait":                false,
+		"--env process":                                       false,
+	} {
+		if plan, err := planOf(t, strings.Fields(args)...); err != nil || plan.SkipUnsupported != want {
+			t.Errorf("%s: SkipUnsupported = %v, %v; want %v", args, plan.SkipUnsupported, err, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package logwriter
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/reexec"
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -59,15 +61,12 @@ func count(t *testing.T, dir string) (int64, int64) {
 // await waits until n operations are logged.
 func await(t *testing.T, dir string, n int64) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
-		got, _ := count(t, dir)
-		if got == n {
-			return
+	envtest.Eventually(t, "the intervals are written", func() error {
+		if got, _ := count(t, dir); got != n {
+			return fmt.Errorf("%d operations are logged, want %d", got, n)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d operations are logged, want %d", got, n)
-		}
-	}
+		return nil
+	})
 }
 
 // killChild kills the helper process.

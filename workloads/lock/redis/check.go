@@ -3,6 +3,8 @@ package redis
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -35,15 +37,21 @@ func Check(ctx context.Context, client *Client, needs Requirements) error {
 
 // check verifies one primary, which must own key.
 func (n *node) check(ctx context.Context, needs Requirements, key string, clustered bool) error {
-	info, err := n.Info(ctx).Result()
-	if err != nil {
-		return n.explainACL(fmt.Errorf("INFO of %s: %w", n.name, err), "INFO")
+	if command, reason := needs.missing(n.unavailable); reason != "" {
+		return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, command, n.name, reason)
 	}
-	fields := env.ParseInfo(info)
+	var fields map[string]string
+	if n.unavailable[env.CmdInfo] == "" {
+		info, err := n.Info(ctx).Result()
+		if err != nil {
+			return n.explainACL(fmt.Errorf("INFO of %s: %w", n.name, err), "INFO")
+		}
+		fields = env.ParseInfo(info)
+	}
 	if fields["cluster_enabled"] == "1" && !clustered {
 		return fmt.Errorf("%s is a Redis Cluster node, but was given as a standalone server", n.name)
 	}
-	if fields["role"] != "master" {
+	if fields["role"] == "slave" {
 		return fmt.Errorf("%s is a replica of %s:%s, and locks are taken on the primary; give that address, "+
 			"or the Sentinels'",
 			n.name, fields["master_host"], fields["master_port"])
@@ -56,19 +64,54 @@ func (n *node) check(ctx context.Context, needs Requirements, key string, cluste
 	if err := n.checkCommands(ctx, needs, key, clustered); err != nil {
 		return err
 	}
+	if needs.Tokens && !clustered {
+		if err := n.checkUnsharded(ctx, needs, key); err != nil {
+			return err
+		}
+	}
 	return n.checkReplicas(needs, fields)
+}
+
+// missing returns an optional command that the path needs, and why it is unavailable. The
+// reason is empty if nothing is missing.
+func (r Requirements) missing(u env.Unavailable) (env.Command, env.Reason) {
+	switch {
+	case r.WaitAOF:
+		return env.CmdInfo, u[env.CmdInfo] // for checkAOF
+	case r.Replicas > 0:
+		return env.CmdWait, u[env.CmdWait]
+	}
+	return "", ""
+}
+
+// checkUnsharded fails behind a sharding proxy. twemproxy routes a script by its first key, so
+// each backend would get its own fencing counter, and a lock's tokens would fall whenever the
+// lock moves to another backend.
+func (n *node) checkUnsharded(ctx context.Context, needs Requirements, key string) error {
+	const samples = 32
+	cmds := []redis.Cmder{probeSet(ctx, key)}
+	for range samples {
+		cmds = append(cmds, redis.NewCmd(ctx, "eval", "return redis.call('GET', KEYS[2])", 2, key+rand.Text(), key))
+	}
+	n.send(ctx, append(cmds, redis.NewCmd(ctx, "del", key)))
+	for _, cmd := range cmds {
+		if errors.Is(cmd.Err(), redis.Nil) || replyCode(cmd.Err()) == "CROSSSLOT" {
+			return lock.Unsupportedf("%s needs one token counter, but %s shards its keys; try token=ledger", needs.Path, n.name)
+		}
+	}
+	return n.probeError(cmds, needs)
 }
 
 // checkAOF fails if the server lacks WAITAOF or an append-only file. Valkey
 // reports the version of Redis that it is compatible with.
 func (n *node) checkAOF(needs Requirements, fields map[string]string) error {
 	if version := fields["redis_version"]; versionBefore(version, 7, 2) {
-		return &unsupportedError{fmt.Sprintf("WAITAOF needs Redis 7.2 or later; %s is %s; "+
-			"try a newer one (--redis-server), or --paths without %s", n.name, version, needs.Path)}
+		return lock.Unsupportedf("WAITAOF needs Redis 7.2 or later; %s is %s; "+
+			"try a newer one (--redis-server), or --paths without %s", n.name, version, needs.Path)
 	}
 	if fields["aof_enabled"] == "0" {
-		return &unsupportedError{fmt.Sprintf("%s waits for an append-only file, and %s has none: it needs appendonly yes; "+
-			"try CONFIG SET appendonly yes", needs.Path, n.name)}
+		return lock.Unsupportedf("%s waits for an append-only file, and %s has none: it needs appendonly yes; "+
+			"try CONFIG SET appendonly yes", needs.Path, n.name)
 	}
 	return nil
 }
@@ -84,9 +127,9 @@ func versionBefore(version string, major, minor int) bool {
 
 // checkReplicas checks that the replicas that WAIT needs are online.
 func (n *node) checkReplicas(needs Requirements, fields map[string]string) error {
-	if online := env.OnlineReplicas(fields); online < needs.Replicas {
-		return fmt.Errorf("too few replicas are online: %s needs %d, and %s has %d; start more, or use --paths without %s",
-			needs.Path, needs.Replicas, n.name, online, needs.Path)
+	if online := env.OnlineReplicas(fields); fields["connected_slaves"] != "" && online < needs.Replicas {
+		return lock.Unsupportedf("too few replicas are online: %s needs %d, and %s has %d; start more",
+			needs.Path, needs.Replicas, n.name, online)
 	}
 	return nil
 }
@@ -103,7 +146,7 @@ func (n *node) checkCommands(ctx context.Context, needs Requirements, key string
 	if set.Err() != nil && replyCode(set.Err()) == "" {
 		return n.probeError(first, needs)
 	}
-	rest := probes(ctx, needs, key, set.Err() == nil)
+	rest := n.probes(ctx, needs, key, set.Err() == nil)
 	n.send(ctx, rest)
 	return n.probeError(append(first, rest...), needs)
 }
@@ -118,7 +161,7 @@ func probeSet(ctx context.Context, key string) redis.Cmder {
 // in scripts. Some of them could create a key that never expires. These are
 // sent only if SET is allowed, and after a SET that gives the key its TTL. So
 // no key remains, whatever is refused and whenever the connection breaks.
-func probes(ctx context.Context, needs Requirements, key string, settable bool) []redis.Cmder {
+func (n *node) probes(ctx context.Context, needs Requirements, key string, settable bool) []redis.Cmder {
 	var cmds []redis.Cmder
 	if settable {
 		cmds = append(cmds, probeSet(ctx, key), redis.NewCmd(ctx, "setnx", key, "1"))
@@ -126,7 +169,11 @@ func probes(ctx context.Context, needs Requirements, key string, settable bool) 
 	cmds = append(cmds,
 		redis.NewCmd(ctx, "get", key),
 		redis.NewCmd(ctx, "pexpire", key, probeTTL.Milliseconds()),
-		redis.NewCmd(ctx, "script", "load", releaseScript.source),
+	)
+	if n.unavailable[env.CmdScript] == "" {
+		cmds = append(cmds, redis.NewCmd(ctx, "script", "load", releaseScript.source))
+	}
+	cmds = append(cmds,
 		redis.NewCmd(ctx, "eval", releaseScript.source, 1, key, ""),
 		redis.NewCmd(ctx, "evalsha", releaseScript.sha, 1, key, ""),
 	)
@@ -226,9 +273,3 @@ func aclName(cmd redis.Cmder) string {
 	}
 	return name
 }
-
-// unsupportedError is an ErrUnsupported that says what the server lacks.
-type unsupportedError struct{ text string }
-
-func (e *unsupportedError) Error() string        { return e.text }
-func (e *unsupportedError) Is(target error) bool { return target == lock.ErrUnsupported }

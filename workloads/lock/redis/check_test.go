@@ -37,7 +37,7 @@ func TestCheck_Replicas(t *testing.T) {
 	}
 	needs.Replicas = 3
 	wantError(t, redis.Check(t.Context(), primary, needs),
-		"setnx-wait needs 3", s.Redis.Primary+" has 1", "start more", "--paths without setnx-wait")
+		"setnx-wait needs 3", s.Redis.Primary+" has 1", "start more")
 	if keys := must(s.raw.Keys(t.Context(), "*").Result())(t); len(keys) != 0 {
 		t.Errorf("left keys %q", keys)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"lockcost/env"
 	"lockcost/workloads/pool"
 )
 
@@ -47,6 +48,8 @@ type Config struct {
 	// Via maps addresses of Redis servers to the addresses to dial instead.
 	// Everything else uses the original addresses.
 	Via map[string]string
+	// Unavailable lists the optional commands that the client must not send.
+	Unavailable env.Unavailable
 
 	Username, Password                 string // for the data nodes
 	SentinelUsername, SentinelPassword string // for the Sentinels

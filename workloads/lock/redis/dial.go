@@ -12,9 +12,10 @@ import (
 
 func newNode(config Config, name string) *node {
 	return &node{
-		Client: redis.NewUniversalClient(clientOptions(config)).(*redis.Client),
-		name:   name,
-		user:   cmp.Or(config.Username, "default"),
+		Client:      config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client)),
+		unavailable: config.Unavailable,
+		name:        name,
+		user:        cmp.Or(config.Username, "default"),
 	}
 }
 

@@ -3,6 +3,8 @@ package redis
 import (
 	"context"
 
+	"lockcost/env"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -27,6 +29,8 @@ type node struct {
 	*redis.Client
 	name string // for error messages
 	user string // the ACL user, for error messages
+
+	unavailable env.Unavailable
 }
 
 // single routes every key to one primary, at a fixed address or behind Sentinel.

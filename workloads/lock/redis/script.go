@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"lockcost/env"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -28,6 +30,9 @@ func (c *Client) eval(ctx context.Context, key string, wait *waitCommand, s scri
 // during a measurement.
 func (c *Client) LoadScripts(ctx context.Context) error {
 	return c.forEachPrimary(ctx, func(n *node, _ string) error {
+		if n.unavailable[env.CmdScript] != "" {
+			return nil // the first call, during the warm-up, falls back to EVAL
+		}
 		pipe := n.Pipeline()
 		for _, s := range []script{releaseScript, setnxScript, fencingScript, extendScript, redsyncRelease} {
 			pipe.ScriptLoad(ctx, s.source)
