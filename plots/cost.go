@@ -62,7 +62,8 @@ func costDot(c results.Cost) chart.Cell {
 	if c.Rounds == 0 {
 		return chart.Cell{Text: text.Cost(c), Value: math.NaN()}
 	}
-	diff, margin := float64(c.DiffNS), orNaN(c.MarginNS)
+	diff := float64(c.DiffNS)
+	margin := orNaN(c.MarginNS)
 	return chart.Cell{Text: text.Cost(c), Value: diff, Low: diff - margin, High: diff + margin}
 }
 

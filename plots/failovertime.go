@@ -88,7 +88,8 @@ func (f failoverPlotter) steps() chart.Panel {
 		return panel
 	}
 	slices.SortFunc(shown, func(a, b results.Scenario) int { return int(a.DownAfterNS/1e6 - b.DownAfterNS/1e6) })
-	panel.Title, panel.Detail = analysis.SteadyScenario, "path "+shown[0].PathLabel()
+	panel.Title = analysis.SteadyScenario
+	panel.Detail = "path " + shown[0].PathLabel()
 	downAfter := chart.Line{Name: "down-after", Stroke: chart.Stroke(1, chart.Gray)}
 	for _, m := range failoverSteps {
 		line := chart.Line{Stroke: m.stroke, Dots: true}

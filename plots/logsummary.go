@@ -44,7 +44,8 @@ func summarizeLog(intervals []hlog.Interval, runs []results.Run) logSummary {
 		}
 	}
 
-	c.p99, c.failed = p99OverTime(intervals), failedOverTime(intervals)
+	c.p99 = p99OverTime(intervals)
+	c.failed = failedOverTime(intervals)
 	return c
 }
 

@@ -48,7 +48,8 @@ func resourceChart(all []resourceRow) chart.Rows {
 			cpu[at] += orNaN(row.roles[role].CPUNS)
 		}
 		row.Cells = []chart.Cell{{Text: bytesText(row.roles)}}
-		rows, times = append(rows, row.Row), append(times, cpu)
+		rows = append(rows, row.Row)
+		times = append(times, cpu)
 	}
 	drawn := stacked("mean CPU time", parts, rows, times)
 	drawn.Columns = append(drawn.Columns, chart.Column{Title: "network"})

@@ -116,7 +116,8 @@ func newRunPlotter(record *results.Record, read func(results.Path) ([]hlog.Inter
 
 // stylesOf assigns one style per path name, the same under all conditions.
 func stylesOf(paths []results.Path) map[string]style {
-	byName, known := map[string]style{}, palette{}
+	byName := map[string]style{}
+	known := palette{}
 	for _, p := range paths {
 		if _, ok := byName[p.Name()]; !ok {
 			byName[p.Name()] = known.next(p.Path)

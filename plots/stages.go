@@ -49,7 +49,8 @@ func meanOf(runs []results.Run, name results.SpanName) float64 {
 	var sum, n float64
 	for _, run := range runs {
 		span := run.Spans[name]
-		sum, n = sum+float64(span.MeanNS)*float64(span.Count), n+float64(span.Count)
+		sum += float64(span.MeanNS) * float64(span.Count)
+		n += float64(span.Count)
 	}
 	return sum / max(n, 1)
 }

@@ -28,7 +28,9 @@ func Drift(perSecondMedians []int64) (warning string) {
 	if n < driftSeconds {
 		return ""
 	}
-	first, middle, last := Median(medians[:n/3]), Median(medians[n/3:n-n/3]), Median(medians[n-n/3:])
+	first := Median(medians[:n/3])
+	middle := Median(medians[n/3 : n-n/3])
+	last := Median(medians[n-n/3:])
 	monotonic := first <= middle && middle <= last || first >= middle && middle >= last
 	if !monotonic || math.Abs(last-first) <= driftRatio*first {
 		return ""

@@ -73,7 +73,8 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 			if !ok {
 				continue
 			}
-			values, longest = append(values, float64(ns)), append(longest, float64(ns))
+			values = append(values, float64(ns))
+			longest = append(longest, float64(ns))
 			if timing == results.Outage && t.OutageOpen {
 				longest[len(longest)-1] = math.Inf(1)
 			}
@@ -102,7 +103,8 @@ func measuredLoss(f *results.Failover, w results.Window) *results.Proportion {
 			continue
 		}
 		share := s.Proportions[results.LostGrant]
-		hits, total = hits+share.Trials, total+share.Total
+		hits += share.Trials
+		total += share.Total
 	}
 	if total == 0 {
 		return nil

@@ -48,7 +48,8 @@ func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	}
 	highConfirmed := l.Steps[len(l.Steps)-1].RatePerS >= c.Search.MaxPerS
 	if high < len(l.Steps) {
-		l.HighPerS, l.Bottleneck = new(l.Steps[high].RatePerS), l.Steps[high].Bottleneck
+		l.HighPerS = new(l.Steps[high].RatePerS)
+		l.Bottleneck = l.Steps[high].Bottleneck
 		highConfirmed = l.Steps[high].Runs >= c.Search.Repeat
 	}
 	l.Confirmed = lowConfirmed && highConfirmed

@@ -32,7 +32,8 @@ type ServerLoad struct {
 // returns nil unless all of them did the whole job and kept up: the lock alone uses
 // too little, and a backlog uses every connection there is.
 func SizeFor(p results.Path, ratePerS float64) *Sizing {
-	runs, measuredPerS := soloRuns(p), p.RatePerS
+	runs := soloRuns(p)
+	measuredPerS := p.RatePerS
 	incomplete := func(r results.Run) bool {
 		return r.Verdict != results.Valid || float64(r.Granted) < minAchievedRatio*float64(r.Offered)
 	}

@@ -113,7 +113,8 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	var lows, highs []float64
 	censored := 0
 	for _, d := range diffs {
-		lows, highs = append(lows, d.low), append(highs, d.high)
+		lows = append(lows, d.low)
+		highs = append(highs, d.high)
 		if d.lowerBound {
 			censored++
 		}

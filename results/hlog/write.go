@@ -88,7 +88,8 @@ func unpack(packed []byte) (values []int64) {
 		if n <= 0 {
 			break
 		}
-		values, packed = append(values, ns), packed[n:]
+		values = append(values, ns)
+		packed = packed[n:]
 	}
 	return values
 }

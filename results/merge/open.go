@@ -35,7 +35,8 @@ func Open(dirs []string) (Shards, error) {
 			return nil, err
 		}
 		all = append(all, shard{dir, r})
-		number, total := r.Plan.Shard, all[0].Plan.Shards
+		number := r.Plan.Shard
+		total := all[0].Plan.Shards
 		if r.Plan.Shards != total {
 			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they belong to different runs",
 				dirs[0], total, dir, r.Plan.Shards)

@@ -67,7 +67,8 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 	total := 0.0
 	for _, run := range runs {
 		if span, ok := run.Spans[name]; ok {
-			sum.MinNS, sum.MaxNS = min(sum.MinNS, span.MinNS), max(sum.MaxNS, span.MaxNS)
+			sum.MinNS = min(sum.MinNS, span.MinNS)
+			sum.MaxNS = max(sum.MaxNS, span.MaxNS)
 			sum.Stalls = append(sum.Stalls, span.Stalls...)
 			total += float64(span.MeanNS) * float64(span.Count)
 			if t := span.TimedOutNS; t > 0 && (sum.TimedOutNS == 0 || t < sum.TimedOutNS) {
@@ -115,7 +116,9 @@ func mergeRenewals(runs []results.Run) *results.Renewals {
 			if sum == nil {
 				sum = &results.Renewals{}
 			}
-			sum.Count, sum.Lost, sum.Failed = sum.Count+r.Count, sum.Lost+r.Lost, sum.Failed+r.Failed
+			sum.Count += r.Count
+			sum.Lost += r.Lost
+			sum.Failed += r.Failed
 			totalNS += float64(r.MeanNS) * float64(r.Count)
 		}
 	}

@@ -128,12 +128,16 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 }
 
 func TestWriteBench_Benchstat(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: builds benchstat")
+	}
 	path := filepath.Join(t.TempDir(), "bench.txt")
 	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))),
 		0o644); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command("go", "tool", "benchstat", "-filter", "verdict:valid", "-col", "/path", path).CombinedOutput()
+	out, err := exec.Command("go", "tool", "-modfile=../../.ci/tools/go.mod", "benchstat", "-filter", "verdict:valid",
+		"-col", "/path", path).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -162,7 +162,8 @@ func windows(all []results.Window) Section {
 		rtt := time.Duration(w.ReplicaRTTNS).String()
 		row := []string{w.Path, rtt, units.Rate(w.RatePerS), absent, absent, absent, absent}
 		if w.Visible.Count > 0 {
-			row[3], row[5] = units.Duration(w.Visible.MeanNS), shortPercent(w.PredictedLoss)+" %"
+			row[3] = units.Duration(w.Visible.MeanNS)
+			row[5] = shortPercent(w.PredictedLoss) + " %"
 		}
 		if ns, ok := w.Visible.At(results.P99); ok {
 			row[4] = units.Duration(ns)

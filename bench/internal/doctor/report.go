@@ -20,8 +20,8 @@ func (s *suite) report() results.Doctor {
 		SchedLatencyP99NS: s.instrument.SchedP99NS,
 		Linearity:         []results.Linearity{},
 	}
-	d.RawPingP50NS, d.DriverPingP50NS, d.PingOverheadRatio = compareMedians(s.rawPing, s.driverPing)
-	d.RawSetP50NS, d.DriverSetP50NS, d.SetOverheadRatio = compareMedians(s.rawSet, s.driverSet)
+	d.RawPingP50NS, d.DriverPingP50NS, d.PingOverheadRatio = compareMedians(&s.rawPing, &s.driverPing)
+	d.RawSetP50NS, d.DriverSetP50NS, d.SetOverheadRatio = compareMedians(&s.rawSet, &s.driverSet)
 	if s.interrupted.Count() > 0 {
 		perS := float64(s.interrupted.Count()) / s.busy.Seconds()
 		share := perS * s.interrupted.Mean() / 1e9

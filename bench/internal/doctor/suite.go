@@ -34,11 +34,11 @@ type suite struct {
 	keys        int64        // keys used so far
 	delayServer *DelayServer // nil if this system does not support it
 
-	timer, pacer         *hlog.Histogram
-	interrupted          *hlog.Histogram // time off the CPU
-	busy                 time.Duration   // total spin time
-	rawPing, driverPing  *hlog.Histogram
-	rawSet, driverSet    *hlog.Histogram
+	timer, pacer         hlog.Histogram
+	interrupted          hlog.Histogram // time off the CPU
+	busy                 time.Duration  // total spin time
+	rawPing, driverPing  hlog.Histogram
+	rawSet, driverSet    hlog.Histogram
 	linearity            []*hlog.Histogram   // by delay
 	instrument           results.DriverStats // worst values over all probes
 	ceilings, benchmarks []throughput
@@ -52,9 +52,6 @@ func newSuite(ctx context.Context, o Options) (_ *suite, err error) {
 			Stages:   []results.SpanName{results.SpanAcquireService},
 			Classify: func(err error) (load.Outcome, string) { return load.Failed, lock.Kind(err) },
 		},
-		timer: hlog.NewHistogram(), pacer: hlog.NewHistogram(), interrupted: hlog.NewHistogram(),
-		rawPing: hlog.NewHistogram(), driverPing: hlog.NewHistogram(),
-		rawSet: hlog.NewHistogram(), driverSet: hlog.NewHistogram(),
 	}
 	if o.Full {
 		s.profile = fullProfile
@@ -109,20 +106,20 @@ type probe struct {
 
 func (s *suite) probes() []probe {
 	all := []probe{
-		{"kernel timer", func(ctx context.Context) error { return timerLag(ctx, s.timer, s.lagSamples) }},
+		{"kernel timer", func(ctx context.Context) error { return timerLag(ctx, &s.timer, s.lagSamples) }},
 		{"pacer", s.pacerLag},
 		{"interruptions", func(ctx context.Context) error {
 			s.busy += busyTime
-			return interruptions(ctx, s.interrupted, busyTime)
+			return interruptions(ctx, &s.interrupted, busyTime)
 		}},
 	}
 	if s.client != nil {
 		ping := redis.NewPing(s.client)
 		all = append(all,
-			probe{"PING with raw system calls", s.raw(s.rawPing, func() [][]byte { return [][]byte{[]byte("PING")} })},
-			probe{"PING through the driver", s.viaDriver(s.driverPing, ping, s.roundTrips)},
-			probe{"SET with raw system calls", s.raw(s.rawSet, s.setCommand)},
-			probe{"SET through the driver", s.viaDriver(s.driverSet, s.set, s.roundTrips)})
+			probe{"PING with raw system calls", s.raw(&s.rawPing, func() [][]byte { return [][]byte{[]byte("PING")} })},
+			probe{"PING through the driver", s.viaDriver(&s.driverPing, ping, s.roundTrips)},
+			probe{"SET with raw system calls", s.raw(&s.rawSet, s.setCommand)},
+			probe{"SET through the driver", s.viaDriver(&s.driverSet, s.set, s.roundTrips)})
 	}
 	return append(all, s.linearityProbes()...)
 }

@@ -38,13 +38,11 @@ func total(rounds []throughput) (sum throughput, ok bool) {
 }
 
 func (t throughput) perS() *float64 {
-	rate := float64(t.operations) / t.elapsed.Seconds()
-	return &rate
+	return new(float64(t.operations) / t.elapsed.Seconds())
 }
 
 func (t throughput) cpuPerOp() *float64 {
-	perOp := float64(t.cpu) / float64(t.operations)
-	return &perOp
+	return new(float64(t.cpu) / float64(t.operations))
 }
 
 // ceiling runs one round of the peak throughput measurement.
@@ -74,7 +72,7 @@ func (s *suite) driverCeiling(ctx context.Context) (throughput, error) {
 	ping := redis.NewPing(s.client)
 	runCtx, cancel := context.WithTimeout(ctx, ceilingTime)
 	defer cancel()
-	before := cpuTime(syscall.RUSAGE_SELF)
+	before := cpuTime()
 	recording, err := load.Run(runCtx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
 		_, err := ping.TryLock(ctx, "", 0)
 		o.End(0)
@@ -88,7 +86,7 @@ func (s *suite) driverCeiling(ctx context.Context) (throughput, error) {
 	case recording.Done < recording.Completed:
 		return throughput{}, fmt.Errorf("%d of %d PINGs failed", recording.Completed-recording.Done, recording.Completed)
 	}
-	return throughput{recording.Done, recording.Window, cpuTime(syscall.RUSAGE_SELF) - before}, nil
+	return throughput{recording.Done, recording.Window, cpuTime() - before}, nil
 }
 
 // redisBenchmark runs Redis's own load generator on the driver's CPUs, with the
@@ -113,11 +111,10 @@ func (s *suite) redisBenchmark(ctx context.Context) (throughput, error) {
 	return throughput{benchmarkCalls, time.Since(start), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}, nil
 }
 
-// cpuTime returns the CPU time used so far, by this process or by its children
-// (getrusage(2)).
-func cpuTime(who int) time.Duration {
+// cpuTime returns the CPU time that this process has used.
+func cpuTime() time.Duration {
 	var usage syscall.Rusage
-	if err := syscall.Getrusage(who, &usage); err != nil {
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		return 0 // cannot fail for one's own process
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())

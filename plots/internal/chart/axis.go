@@ -103,7 +103,11 @@ func (a *Axis) setMaxTicks(maxTicks int) {
 }
 
 func (a Axis) apply(axis *plot.Axis) {
-	axis.Label.Text, axis.Min, axis.Max, axis.Scale, axis.Tick.Marker = a.Title, a.lo, a.hi, a.scale, a.ticks
+	axis.Label.Text = a.Title
+	axis.Min = a.lo
+	axis.Max = a.hi
+	axis.Scale = a.scale
+	axis.Tick.Marker = a.ticks
 }
 
 // newPlot returns a plot in the style of the figures. It has grid lines for the
@@ -120,7 +124,8 @@ func newPlot(both bool) *plot.Plot {
 		label, tick := textStyle(9, mutedColor), textStyle(8.5, textColor)
 		label.XAlign, label.YAlign = axis.Label.TextStyle.XAlign, axis.Label.TextStyle.YAlign
 		tick.XAlign, tick.YAlign = axis.Tick.Label.XAlign, axis.Tick.Label.YAlign
-		axis.Label.TextStyle, axis.Tick.Label = label, tick
+		axis.Label.TextStyle = label
+		axis.Tick.Label = tick
 	}
 	grid := &plotter.Grid{Vertical: Stroke(0.5, gridGray)}
 	if both {

@@ -63,7 +63,8 @@ func (r Rows) drawDots(c draw.Canvas, column int, area vg.Rectangle, centers []v
 	var ends, values []float64
 	r.each(column, func(_ int, cell Cell) {
 		if !math.IsNaN(cell.Value) {
-			values, ends = append(values, cell.Value), append(ends, cell.Value, cell.Low, cell.High)
+			values = append(values, cell.Value)
+			ends = append(ends, cell.Value, cell.Low, cell.High)
 		}
 	})
 	x := r.place(c, signed(values, ends), area)

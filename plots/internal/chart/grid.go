@@ -69,7 +69,8 @@ func (g Grid) height() (total vg.Length) {
 }
 
 func (g Grid) draw(c draw.Canvas) {
-	top, width := c.Max.Y, g.columnWidth()-gridGap
+	top := c.Max.Y
+	width := g.columnWidth() - gridGap
 	for _, row := range g.withHeader() {
 		name, cells, height := g.layout(row)
 		middle := top - height/2

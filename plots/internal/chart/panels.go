@@ -122,7 +122,9 @@ func (p Panels) draw(c draw.Canvas) {
 		drawText(c, textStyle(11.5, mutedColor), c.Min.X, c.Max.Y-panelHead, "There is nothing to draw.")
 		return
 	}
-	width, top, names := c.Size().X/vg.Length(max(1, p.Columns)), c.Max.Y, p.labelWidth()
+	width := c.Size().X / vg.Length(max(1, p.Columns))
+	top := c.Max.Y
+	names := p.labelWidth()
 	for row := range p.rows() {
 		for i, panel := range row {
 			left := c.Min.X + vg.Length(i)*width
@@ -138,7 +140,8 @@ func (p Panels) draw(c draw.Canvas) {
 
 // draw draws a panel so that its data fill the area.
 func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
-	title, detail := bold(textStyle(10.5, textColor)), textStyle(10.5, mutedColor)
+	title := bold(textStyle(10.5, textColor))
+	detail := textStyle(10.5, mutedColor)
 	head := area.Max.Y + p.headerHeight() - 13
 	name := truncate(title, p.Title, area.Size().X-7-detail.Width(p.Detail))
 	drawText(c, title, area.Min.X, head, name)

@@ -55,7 +55,8 @@ func wrap(style text.Style, s string, width vg.Length) paragraph {
 		}
 		for style.Width(word) > width {
 			n := fitLen(style, word, width)
-			p.lines, word = append(p.lines, word[:n]), word[n:]
+			p.lines = append(p.lines, word[:n])
+			word = word[n:]
 		}
 		current = word
 	}

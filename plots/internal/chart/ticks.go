@@ -145,7 +145,8 @@ func (r spacedTicks) Ticks(lo, hi float64) []plot.Tick {
 		if tick.IsMinor() {
 			continue
 		}
-		middle, half := vg.Length(r.scale.Normalize(lo, hi, tick.Value))*r.length, (r.width(tick.Label)+gap)/2
+		middle := vg.Length(r.scale.Normalize(lo, hi, tick.Value)) * r.length
+		half := (r.width(tick.Label) + gap) / 2
 		if middle+half > r.length+margin ||
 			slices.ContainsFunc(taken, func(o extent) bool { return middle-half < o.to && o.from < middle+half }) {
 			ticks[i].Label = ""
