@@ -40,9 +40,7 @@ func TestOpen_SentinelAuth(t *testing.T) {
 			right.Password, right.SentinelPassword = "of-redis", "of-sentinel"
 
 			client := open(t, right)
-			if err := client.Fill(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, client.Fill(t.Context()))
 			if err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true,
 				Prefix: prefix}); err != nil {
 				t.Error(err)

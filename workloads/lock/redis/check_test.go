@@ -46,9 +46,7 @@ func TestCheck_Replicas(t *testing.T) {
 	wantError(t, redis.Check(t.Context(), replica, redis.Requirements{Path: "setnx", Prefix: prefix}),
 		s.Redis.Replicas[0]+" is a replica of "+s.Redis.Primary)
 
-	if err := s.Faults.Kill("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Kill("replica-1"))
 	needs.Replicas = 1
 	eventually(t, "the primary has noticed", func() bool { return redis.Check(t.Context(), primary, needs) != nil })
 	wantError(t, redis.Check(t.Context(), primary, needs),
@@ -80,9 +78,7 @@ func TestCheck_NoPersistentKeys(t *testing.T) {
 				t.Errorf("%s: %s has no TTL", rules, key)
 			}
 		}
-		if err := s.raw.FlushAll(t.Context()).Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw.FlushAll(t.Context()).Err())
 	}
 }
 

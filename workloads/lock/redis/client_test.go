@@ -19,9 +19,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 	client := s.open(t, redis.Config{PoolSize: 100, Primary: s.Redis.Primary})
 	before := s.infoField(t, "total_connections_received")
 	for range 2 { // Fill is idempotent
-		if err := client.Fill(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, client.Fill(t.Context()))
 	}
 	after := s.infoField(t, "total_connections_received")
 	if opened := must(s.raw.ClientList(t.Context()).Result())(t); strings.Count(opened, "id=") < 100 {
@@ -51,9 +49,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 func TestFill_ServerUnreachable(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 8})
-	if err := s.proxy.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.proxy.Close())
 	err := client.Fill(t.Context())
 	if kind := lock.Kind(err); kind != "redis-connection" {
 		t.Errorf("got %v (%s), want redis-connection", err, kind)
@@ -62,13 +58,9 @@ func TestFill_ServerUnreachable(t *testing.T) {
 
 func TestClient_NoErrorReplies(t *testing.T) {
 	s := startWithReplica(t)
-	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
 	client := s.open(t, redis.Config{})
-	if err := client.Fill(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, client.Fill(t.Context()))
 	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true,
 		Prefix: prefix}); err != nil {
 		t.Fatal(err)
@@ -99,9 +91,7 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 2, ReadTimeout: 2 * testTimeout})
 	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
-	if err := s.Faults.Pause("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Pause("replica-1"))
 	var wg sync.WaitGroup
 	for _, key := range []string{"a", "b"} {
 		wg.Go(func() {
@@ -111,9 +101,7 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 		})
 	}
 	eventually(t, "both callers are in WAIT", func() bool { return s.blocked(t) == "2" })
-	if err := s.Faults.Resume("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Resume("replica-1"))
 	wg.Wait()
 }
 
@@ -121,9 +109,7 @@ func TestClient_TracesPoolWait(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1, ReadTimeout: 2 * testTimeout})
 	holder := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
-	if err := s.Faults.Pause("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Pause("replica-1"))
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		if _, err := holder.TryLock(t.Context(), prefix+"holder", 2*testTimeout); err != nil {
@@ -146,9 +132,7 @@ func TestClient_TracesPoolWait(t *testing.T) {
 			t.Error("key still exists")
 		}
 	})
-	if err := s.Faults.Resume("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Resume("replica-1"))
 	wg.Wait()
 }
 
@@ -161,12 +145,8 @@ func TestClient_NoGoroutineLeak(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			before := runtime.NumGoroutine()
 			client := must(redis.Open(t.Context(), config))(t)
-			if err := client.Fill(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			if err := client.Close(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, client.Fill(t.Context()))
+			noError(t, client.Close())
 			eventually(t, "all goroutines have ended", func() bool { return runtime.NumGoroutine() <= before })
 		})
 	}
@@ -179,18 +159,10 @@ func TestClient_SentinelFailover(t *testing.T) {
 		Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, PoolSize: 4,
 		ResolveTimeout: 50 * time.Millisecond,
 	})
-	if err := client.LoadScripts(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}); err != nil {
-		t.Fatal(err)
-	}
-	if err := client.Fill(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, client.LoadScripts(t.Context()))
+	noError(t, redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}))
+	noError(t, client.Fill(t.Context()))
+	noError(t, s.Faults.Kill("primary"))
 	for _, variant := range variants {
 		locker := must(variant.newLocker(client))(t)
 		eventually(t, variant.name+" is granted by the promoted replica", func() bool {

@@ -21,6 +21,8 @@ const (
 	reloadInterval = 50 * time.Millisecond
 	// hedgeDelay is how long a reload waits for one node before it also asks the next.
 	hedgeDelay = 50 * time.Millisecond
+	// maxReloadWait is how long a command that got no reply waits for the new slot map.
+	maxReloadWait = 4 * hedgeDelay
 )
 
 // cluster routes keys by the slot map of a Redis Cluster.
@@ -67,7 +69,7 @@ func (c *cluster) route(key string) *node {
 	return c.node(c.config.Cluster[0]) // it will reply MOVED or CLUSTERDOWN
 }
 
-func (c *cluster) redirect(ctx context.Context, key string, from *node, err error) (target, bool) {
+func (c *cluster) redirect(key string, from *node, err error) (target, bool) {
 	if addr, ok := redis.IsAskError(err); ok {
 		return target{node: c.node(env.AnnouncedAddr(addr, from.name)), asking: true}, true
 	}
@@ -77,23 +79,22 @@ func (c *cluster) redirect(ctx context.Context, key string, from *node, err erro
 		c.reload() // slots rarely move alone
 		return target{node: owner}, true
 	}
-	if code := replyCode(err); code != "" && code != "CLUSTERDOWN" && code != "READONLY" && code != "LOADING" {
+	if code := replyCode(err); code != "" {
+		if code == "CLUSTERDOWN" || code == "READONLY" || code == "LOADING" {
+			c.reload() // the node may have been replaced without knowing it
+		}
 		return target{}, false
 	}
-	// A dead or isolated primary cannot redirect us to its successor.
-	reloaded := c.reload()
-	if _, unsent := errors.AsType[*dialError](err); !unsent {
-		return target{}, false
-	}
-	if reloaded != nil {
+	// A dead primary cannot redirect us. Wait for the new slot map even if the command
+	// cannot be resent, so that its rollback goes to the successor.
+	if reloaded := c.reload(); reloaded != nil {
 		select {
 		case <-reloaded:
-		case <-ctx.Done():
-			return target{}, false
+		case <-time.After(maxReloadWait):
 		}
 	}
 	owner := c.route(key)
-	return target{node: owner}, owner != from
+	return target{node: owner}, owner != from && !indeterminate(err)
 }
 
 // reload refreshes the slot map in the background. It returns a channel that is closed when

@@ -17,13 +17,9 @@ func TestTryLock_HandshakeError(t *testing.T) {
 	}
 	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4,
 		ResolveTimeout: 100 * time.Millisecond})
-	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err())
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		if err := s.raw.Do(t.Context(), "client", "kill", "user", "app").Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw.Do(t.Context(), "client", "kill", "user", "app").Err())
 		// The first attempts may still find a connection that was killed.
 		eventually(t, "an attempt needs a new connection", func() bool {
 			lease, err := locker.TryLock(t.Context(), key, 30*time.Second)

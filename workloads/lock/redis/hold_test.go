@@ -20,9 +20,7 @@ func TestHold_CanceledOnLoss(t *testing.T) {
 	lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
 	ctx, done := lock.Hold(t.Context(), lease)
 	defer done()
-	if err := s.raw.Set(t.Context(), key, "another", 0).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.Set(t.Context(), key, "another", 0).Err())
 	select {
 	case <-ctx.Done():
 	case <-time.After(testTimeout):

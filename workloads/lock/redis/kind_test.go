@@ -20,9 +20,7 @@ func TestKind_ErrorReplies(t *testing.T) {
 		"min-replicas-to-write": {value: "5", before: "0", kind: "redis-noreplicas"},
 	} {
 		client := s.open(t, redis.Config{})
-		if err := s.raw.ConfigSet(t.Context(), setting, c.value).Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw.ConfigSet(t.Context(), setting, c.value).Err())
 		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 			_, err := locker.TryLock(t.Context(), key, time.Second)
 			if kind := lock.Kind(err); kind != c.kind {
@@ -32,9 +30,7 @@ func TestKind_ErrorReplies(t *testing.T) {
 				t.Error("key still exists")
 			}
 		})
-		if err := s.raw.ConfigSet(t.Context(), setting, c.before).Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw.ConfigSet(t.Context(), setting, c.before).Err())
 	}
 	replica := open(t, redis.Config{Primary: s.Redis.Replicas[0], PoolSize: 2})
 	forEachLocker(t, replica, func(t *testing.T, locker lock.Locker, key string) {
@@ -49,16 +45,12 @@ func TestKind_Timeout(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{ReadTimeout: 20 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
 	locker := must(redis.NewSetNX(client, ""))(t)
-	if err := s.Faults.Pause("primary"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Pause("primary"))
 	_, err := locker.TryLock(t.Context(), prefix+"slow", time.Second)
 	if kind := lock.Kind(err); kind != "redis-timeout" {
 		t.Errorf("got %v (%s), want redis-timeout", err, kind)
 	}
-	if err := s.Faults.Resume("primary"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Resume("primary"))
 }
 
 func TestKind_WrappedErrors(t *testing.T) {

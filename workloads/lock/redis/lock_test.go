@@ -74,13 +74,9 @@ func TestLockers_CommandsSent(t *testing.T) {
 // commandsOf returns the call counts for one lock and unlock.
 func (s *server) commandsOf(t *testing.T, counted []string, locker lock.Locker, key string) string {
 	t.Helper()
-	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
 	lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-	if err := lease.Unlock(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, lease.Unlock(t.Context()))
 	var sent []string
 	for _, command := range counted {
 		if n := s.calls(t, command); n > 0 {
@@ -101,9 +97,7 @@ func TestTryLock_SendsPX(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	locker := must(redis.NewSetNX(client, ""))(t)
-	if err := s.raw.ConfigSet(t.Context(), "slowlog-log-slower-than", "0").Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.ConfigSet(t.Context(), "slowlog-log-slower-than", "0").Err())
 	for ttl, px := range map[time.Duration]string{
 		30 * time.Second:               "30000",
 		1500*time.Microsecond + 1:      "2", // a lock must not end before its holder believes
@@ -175,9 +169,7 @@ func TestFencing_TokensIncrease(t *testing.T) {
 					t.Errorf("token %d of a locker that mints none", lease.Token())
 				}
 				last = lease.Token()
-				if err := lease.Unlock(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				noError(t, lease.Unlock(t.Context()))
 			}
 		})
 	}
@@ -197,9 +189,7 @@ func TestFencingWait_SharesCounter(t *testing.T) {
 				t.Errorf("token %d after %d", lease.Token(), last)
 			}
 			last = lease.Token()
-			if err := lease.Unlock(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, lease.Unlock(t.Context()))
 		}
 	}
 }
@@ -250,9 +240,7 @@ func TestFencing_InvalidCounter(t *testing.T) {
 		}
 		for _, value := range []string{"not a number", "-2"} {
 			t.Run(variant.name+" "+value, func(t *testing.T) {
-				if err := s.raw.Set(t.Context(), redis.CounterKey(prefix), value, 0).Err(); err != nil {
-					t.Fatal(err)
-				}
+				noError(t, s.raw.Set(t.Context(), redis.CounterKey(prefix), value, 0).Err())
 				key := prefix + t.Name()
 				if _, err := must(variant.newLocker(client))(t).TryLock(t.Context(), key, 30*time.Second); err == nil ||
 					errors.Is(err, lock.ErrHeld) {
@@ -272,9 +260,7 @@ func TestLockers_EmptyScriptCache(t *testing.T) {
 	client := s.open(t, redis.Config{})
 	withoutScripts := func(test func(t *testing.T, locker lock.Locker, key string)) func(*testing.T, lock.Locker, string) {
 		return func(t *testing.T, locker lock.Locker, key string) {
-			if err := s.raw.ScriptFlush(t.Context()).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, s.raw.ScriptFlush(t.Context()).Err())
 			test(t, locker, key)
 		}
 	}

@@ -75,7 +75,11 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 }
 
 func (c *Client) lockError(key string, err error) error {
-	return classify(fmt.Errorf("locking %s on %s: %w", key, c.NodeFor(key), err))
+	name := c.name
+	if errors.Is(err, lock.ErrUnreplicated) {
+		name = c.NodeFor(key) // the shard whose replicas lag
+	}
+	return classify(fmt.Errorf("locking %s on %s: %w", key, name, err))
 }
 
 // token returns the token in the script's reply.
@@ -135,7 +139,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		err = lock.WithCleanupError(err, fmt.Errorf("retrying: %w", retryErr))
 	}
 	if err != nil {
-		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.NodeFor(l.key), err))
+		return classify(fmt.Errorf("unlocking %s on %s: %w", l.key, c.name, err))
 	}
 	return nil
 }

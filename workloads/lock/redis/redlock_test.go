@@ -32,9 +32,7 @@ func startRedlockNodes(t *testing.T, n int, config redis.Config) *redlockNodes {
 	for _, addr := range s.RedlockNodes {
 		config.Primary, config.PoolSize = addr, 4
 		client := open(t, config)
-		if err := client.LoadScripts(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, client.LoadScripts(t.Context()))
 		s.raw, s.clients = append(s.raw, rawClient(t, addr)), append(s.clients, client)
 	}
 	return s
@@ -49,9 +47,7 @@ func (s *redlockNodes) redlock(t *testing.T, options redis.RedlockOptions) *redi
 func (s *redlockNodes) inject(t *testing.T, fault func(string) error, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
-		if err := fault(fmt.Sprintf("redlock-%d", n)); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, fault(fmt.Sprintf("redlock-%d", n)))
 	}
 }
 
@@ -85,9 +81,7 @@ func (s *redlockNodes) awaitReleased(t *testing.T, key string, numbers ...int) {
 func (s *redlockNodes) setForeignLock(t *testing.T, key string, numbers ...int) {
 	t.Helper()
 	for _, n := range numbers {
-		if err := s.raw[n-1].Set(t.Context(), key, "another", 0).Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw[n-1].Set(t.Context(), key, "another", 0).Err())
 	}
 }
 
@@ -267,9 +261,7 @@ func TestRedlock_UnlockAfterExpiry(t *testing.T) {
 	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		first := must(locker.TryLock(t.Context(), key, 10*time.Second))(t)
 		for _, raw := range s.raw { // simulate expiry
-			if err := raw.PExpire(t.Context(), key, time.Millisecond).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, raw.PExpire(t.Context(), key, time.Millisecond).Err())
 		}
 		s.awaitReleased(t, key, 1, 2, 3)
 		second := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)

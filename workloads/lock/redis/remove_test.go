@@ -28,9 +28,7 @@ func TestRemove(t *testing.T) {
 			held++
 		}
 	}
-	if err := s.raw.Set(ctx, others, "x", 0).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.Set(ctx, others, "x", 0).Err())
 	if n := must(client.Remove(ctx, slices.Values(keys)))(t); n != int64(held)+1 {
 		t.Errorf("removed %d keys, want %d locks and the counter", n, held)
 	}
@@ -47,9 +45,7 @@ func TestRemove(t *testing.T) {
 func TestRemove_DoesNotScan(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
-	if err := s.raw.ConfigResetStat(t.Context()).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
 	must(client.Remove(t.Context(), slices.Values([]string{"a", "b"})))(t)
 	if calls := s.infoField(t, "cmdstat_unlink"); calls == "" {
 		t.Error("no UNLINK")

@@ -116,17 +116,13 @@ func TestRetry_UnresponsiveServer(t *testing.T) {
 		before := w.attempts.Load()
 		w.afterAttempt = func(attempt int64, _ error) {
 			if attempt == before+1 {
-				if err := s.Faults.Pause("primary"); err != nil {
-					t.Fatal(err)
-				}
+				noError(t, s.Faults.Pause("primary"))
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		_, err := lock.Retry(w, time.Hour).TryLock(ctx, key, time.Minute)
-		if err := s.Faults.Resume("primary"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Resume("primary"))
 		return w.attempts.Load() > before+1 && lock.Kind(err) == "redis-timeout"
 	})
 }
@@ -134,9 +130,7 @@ func TestRetry_UnresponsiveServer(t *testing.T) {
 func TestRetry_OnlyRetriesErrHeld(t *testing.T) {
 	s := start(t, env.Spec{})
 	w := &countingLocker{Locker: redis.NewFencing(s.open(t, redis.Config{}), prefix)}
-	if err := s.raw.Set(t.Context(), redis.CounterKey(prefix), "not a number", 0).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.Set(t.Context(), redis.CounterKey(prefix), "not a number", 0).Err())
 	_, err := lock.Retry(w, time.Hour).TryLock(t.Context(), prefix+t.Name(), time.Minute)
 	if kind := lock.Kind(err); kind != "redis-error" || w.attempts.Load() != 1 {
 		t.Errorf("got %v (%s) after %d attempts, want redis-error after 1", err, kind, w.attempts.Load())

@@ -110,9 +110,7 @@ func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: testTimeout})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		if err := client.Fill(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, client.Fill(t.Context()))
 		err := s.lockWhilePaused(t, locker, key)
 		for err == nil { // its reply came in time after all
 			err = s.lockWhilePaused(t, locker, key)
@@ -133,9 +131,7 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 	// A resumed server first serves its most recent connection (level-triggered epoll). Make
 	// that an unrelated one, so that the rollback cannot overtake the write.
 	must(s.raw.Ping(t.Context()).Result())(t)
-	if err := s.Faults.Pause("primary"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Pause("primary"))
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	resumed := make(chan error)
@@ -145,13 +141,9 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 		resumed <- s.Faults.Resume("primary")
 	}()
 	lease, err := locker.TryLock(ctx, key, 30*time.Second)
-	if err := <-resumed; err != nil {
-		t.Fatal(err)
-	}
+	noError(t, <-resumed)
 	if err == nil {
-		if err := lease.Unlock(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, lease.Unlock(t.Context()))
 	}
 	return err
 }
@@ -162,9 +154,7 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ResolveTimeout: 20 * time.Millisecond})
 	test := func(t *testing.T, locker lock.Locker, key string) {
-		if err := client.Fill(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, client.Fill(t.Context()))
 		for n := range 1000 { // more than fit into the timeout
 			s.proxy.CutReply(n + 1)
 		}
@@ -192,9 +182,7 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: testTimeout})
 	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), 30*time.Second))(t)
-	if err := s.proxy.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.proxy.Close())
 	wantDialError := func(t *testing.T, err error) {
 		t.Helper()
 		if kind := lock.Kind(err); kind != "redis-connection" {

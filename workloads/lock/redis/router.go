@@ -14,7 +14,7 @@ type router interface {
 	route(key string) *node
 	// redirect is called when a command on key failed. If the command was not executed
 	// and belongs elsewhere, redirect returns where to resend it.
-	redirect(ctx context.Context, key string, from *node, err error) (to target, ok bool)
+	redirect(key string, from *node, err error) (to target, ok bool)
 	// tag returns the suffix that lets another key share a command with key.
 	tag(key string) string
 	// tags returns every value of tag, grouped by primary.
@@ -42,7 +42,7 @@ func (s single) tags() map[*node][]string      { return map[*node][]string{s.pri
 func (s single) refresh(context.Context) error { return nil }
 func (s single) close() error                  { return s.primary.Close() }
 
-func (s single) redirect(context.Context, string, *node, error) (target, bool) {
+func (s single) redirect(string, *node, error) (target, bool) {
 	return target{}, false
 }
 
@@ -61,7 +61,7 @@ func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...
 			return cmd, err
 		}
 		var ok bool
-		if to, ok = c.router.redirect(ctx, key, to.node, cmd.Err()); !ok {
+		if to, ok = c.router.redirect(key, to.node, cmd.Err()); !ok {
 			return cmd, err
 		}
 	}

@@ -2,6 +2,7 @@ package redis_test
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock"
@@ -62,9 +64,7 @@ func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 		config.PoolSize = 4
 	}
 	client := open(t, config)
-	if err := client.LoadScripts(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, client.LoadScripts(t.Context()))
 	return client
 }
 
@@ -138,8 +138,8 @@ type counter struct{ atomic.Uint64 }
 func (c *counter) Mint(context.Context) (uint64, error) { return c.Add(1), nil }
 
 // must fails the test on an error: must(f())(t).
-func must[T any](value T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(t testing.TB) T {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
@@ -165,9 +165,7 @@ func (s *server) lockDroppingReplies(t *testing.T, locker lock.Locker, key strin
 			s.proxy.Heal()
 		}
 		if err == nil {
-			if err := lease.Unlock(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, lease.Unlock(t.Context()))
 		}
 	}
 }
@@ -177,18 +175,26 @@ func (s *server) exists(t *testing.T, key string) bool {
 	return must(s.raw.Exists(t.Context(), key).Result())(t) == 1
 }
 
-// eventually waits for a state of the servers that nothing tells of.
+// eventually adapts envtest.Eventually to a condition that has no details to report.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", testTimeout, what)
+	envtest.Eventually(t, what, func() error {
+		if !holds() {
+			return errors.New("timed out")
 		}
-	}
+		return nil
+	})
 }
 
 // infoField returns one field of the primary's INFO.
 func (s *server) infoField(t *testing.T, name string) string {
 	t.Helper()
 	return env.ParseInfo(must(s.raw.Info(t.Context(), "everything").Result())(t))[name]
+}
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

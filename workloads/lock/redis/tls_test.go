@@ -27,9 +27,7 @@ func TestOpen_TLS(t *testing.T) {
 		Primary: addr, PoolSize: 2,
 		TLS: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	})
-	if err := client.Fill(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, client.Fill(t.Context()))
 	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+"tls", time.Second))(t)
 	if err := lease.Unlock(t.Context()); err != nil {
 		t.Error(err)
@@ -71,7 +69,5 @@ func selfSigned(t *testing.T) (certFile, keyFile string, roots *x509.CertPool) {
 
 func writePEM(t *testing.T, file, kind string, der []byte) {
 	t.Helper()
-	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 }

@@ -33,9 +33,7 @@ func startPair(t *testing.T, v processtest.Version, settings ...string) *server 
 // openAs connects as a user with exactly the given ACL rules.
 func (s *server) openAs(t *testing.T, rules string) (*redis.Client, error) {
 	t.Helper()
-	if err := s.raw.Do(t.Context(), commandArgs("acl setuser app reset on >secret "+rules)...).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.raw.Do(t.Context(), commandArgs("acl setuser app reset on >secret "+rules)...).Err())
 	client, err := redis.Open(t.Context(), redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret",
 		PoolSize: 2})
 	if err == nil {

@@ -53,9 +53,7 @@ func TestVia_ErrorNamesServer(t *testing.T) {
 	s := start(t, env.Spec{})
 	via, proxies := startProxies(t, s.Stack)
 	client := open(t, redis.Config{Primary: s.Redis.Primary, Via: via, PoolSize: 2})
-	if err := proxies[s.Redis.Primary].Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, proxies[s.Redis.Primary].Close())
 	err := client.Fill(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "cannot connect to "+s.Redis.Primary) {
 		t.Errorf("got %v, want a dial error with the server's address", err)
@@ -74,9 +72,7 @@ func TestVia_SentinelFailover(t *testing.T) {
 	for _, addr := range s.Redis.Replicas {
 		passed = append(passed, proxies[addr].CutReply(1))
 	}
-	if err := s.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Kill("primary"))
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	for {

@@ -22,9 +22,7 @@ func TestWait_FalseAcknowledgements(t *testing.T) {
 	ctx := t.Context()
 	early := s.raw.Conn()
 	defer early.Close()
-	if err := early.Set(ctx, prefix+"early", "owner", 0).Err(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, early.Set(ctx, prefix+"early", "owner", 0).Err())
 	s.pauseSyncedReplica(t)
 	inTransaction := goredis.NewIntCmd(ctx, "wait", 1, 20)
 	if _, err := early.TxPipelined(ctx, func(tx goredis.Pipeliner) error {
@@ -78,15 +76,11 @@ func (s *server) pauseSyncedReplica(t *testing.T) {
 		if !upToDate() {
 			return false
 		}
-		if err := s.Faults.Pause("replica-1"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Pause("replica-1"))
 		if upToDate() {
 			return true
 		}
-		if err := s.Faults.Resume("replica-1"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Resume("replica-1"))
 		return false
 	})
 	t.Cleanup(func() {

@@ -30,9 +30,7 @@ func forEachWait(t *testing.T, client *redis.Client, test func(t *testing.T, loc
 // pauseReplica stops the replica until the test is over.
 func (s *server) pauseReplica(t *testing.T) {
 	t.Helper()
-	if err := s.Faults.Pause("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Pause("replica-1"))
 	t.Cleanup(func() {
 		if err := s.Faults.Resume("replica-1"); err != nil {
 			t.Error(err)
@@ -79,9 +77,7 @@ func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		if err := s.raw.Set(t.Context(), key, "another", 0).Err(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.raw.Set(t.Context(), key, "another", 0).Err())
 		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
@@ -147,9 +143,7 @@ func TestWait_ReplicaRestart(t *testing.T) {
 	if n := online(); n != 1 {
 		t.Fatalf("%d replicas online, want 1", n)
 	}
-	if err := s.Faults.Kill("replica-1"); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Faults.Kill("replica-1"))
 	forEachWait(t, client, s.wantUnreplicated)
 	if _, err := s.Faults.Restart(t.Context(), "replica-1"); err != nil {
 		t.Fatal(err)

@@ -40,9 +40,7 @@ func startAOFPair(t *testing.T, v processtest.Version, fsync string) (s *server,
 func (s *server) stop(t *testing.T) {
 	t.Helper()
 	pid := must(strconv.Atoi(s.infoField(t, "process_id")))(t)
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, syscall.Kill(pid, syscall.SIGSTOP))
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGCONT) })
 }
 
@@ -54,9 +52,7 @@ func TestWaitAOF_MinimalACL(t *testing.T) {
 		needs := redis.Requirements{Path: "waitaof", WaitAOF: true, Replicas: 1, Prefix: prefix}
 		own := strings.ReplaceAll(minimalACL, "+wait", "+waitaof")
 		client := must(s.openAs(t, "~lockcost:* "+strings.ReplaceAll(own, "+incr ", "")))(t)
-		if err := prepareAndCheck(t, client, needs); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, prepareAndCheck(t, client, needs))
 		locker, key := must(redis.NewWaitAOF(client, allDisks))(t), prefix+t.Name()
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
 		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {

@@ -78,9 +78,7 @@ func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 				t.Fatal(err)
 			}
 			// The next holder's lock, which nobody renews.
-			if err := s.raw.Set(t.Context(), key, "another", time.Hour).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, s.raw.Set(t.Context(), key, "another", time.Hour).Err())
 			after := s.calls(t, "evalsha")
 			time.Sleep(12 * time.Millisecond)              // four renewal intervals
 			if n := s.calls(t, "evalsha") - after; n > 1 { // one may have been in flight
@@ -101,9 +99,7 @@ func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 		eventually(t, "a renewal is answered before the release", func() bool {
 			lease := must(watchdog.TryLock(t.Context(), key, 3*time.Second))(t)
 			// After the pause, the server executes the queued commands in order.
-			if err := s.raw.ClientPause(t.Context(), 1500*time.Millisecond).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, s.raw.ClientPause(t.Context(), 1500*time.Millisecond).Err())
 			time.Sleep(1200 * time.Millisecond) // past the first renewal
 			if err := lease.Unlock(t.Context()); err != nil {
 				t.Error(err)
@@ -125,14 +121,10 @@ func TestWatchdog_LostLock(t *testing.T) {
 	client := s.open(t, redis.Config{})
 	for name, lose := range map[string]func(t *testing.T, key string){
 		"gone": func(t *testing.T, key string) {
-			if err := s.raw.Del(t.Context(), key).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, s.raw.Del(t.Context(), key).Err())
 		},
 		"new owner": func(t *testing.T, key string) {
-			if err := s.raw.Set(t.Context(), key, "another", time.Hour).Err(); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, s.raw.Set(t.Context(), key, "another", time.Hour).Err())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -166,14 +158,10 @@ func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
-		if err := s.Faults.Pause("primary"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Pause("primary"))
 		wantLossNotified(t, lease, notify)
 		eventually(t, "a renewal has failed", func() bool { return watchdog.Renewals().Failed > 0 })
-		if err := s.Faults.Resume("primary"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Resume("primary"))
 	})
 }
 

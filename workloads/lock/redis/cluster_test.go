@@ -1,0 +1,341 @@
+package redis_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	goredis "github.com/redis/go-redis/v9"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process"
+	"lockcost/env/process/processtest"
+	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/redis"
+)
+
+// testCluster is a Redis Cluster of three shards with one replica each.
+type testCluster struct {
+	*env.Stack
+	shards []env.Shard
+	used   int // number of slots that newKey has handed out
+}
+
+func startCluster(t *testing.T, v processtest.Version, nodeTimeout time.Duration) *testCluster {
+	t.Helper()
+	spec := env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: nodeTimeout}
+	stack := must(process.Provider{RedisServer: v.Program(t)}.Start(t.Context(), spec))(t)
+	t.Cleanup(func() { noError(t, stack.Close()) })
+	return &testCluster{Stack: stack, shards: stack.Redis.Shards}
+}
+
+// open returns a client whose only seed is the first primary.
+func (c *testCluster) open(t *testing.T) *redis.Client {
+	t.Helper()
+	return open(t, redis.Config{Cluster: []string{c.shards[0].Primary}, PoolSize: 4})
+}
+
+func (c *testCluster) primary(t *testing.T, shard int) *goredis.Client {
+	return rawClient(t, c.shards[shard].Primary)
+}
+
+// newKey returns a key in an unused slot of a shard.
+func (c *testCluster) newKey(shard int) string {
+	c.used++
+	return prefix + env.SlotTag(c.shards[shard].Slots[0].Start+c.used)
+}
+
+// migrate moves key's slot between shards and calls halfway, if not nil, in the middle.
+func (c *testCluster) migrate(t *testing.T, key string, from, to int, halfway func()) {
+	t.Helper()
+	noError(t, env.MigrateSlot(t.Context(), c.Redis, env.KeySlot(key), c.shards[from].Primary, c.shards[to].Primary,
+		halfway))
+}
+
+// wantLock takes and releases a lock, and checks the kind of error; "" means a grant.
+func wantLock(t *testing.T, locker lock.Locker, key, want string) {
+	t.Helper()
+	lease, err := locker.TryLock(t.Context(), key, time.Minute)
+	if got := lock.Kind(err); got != want {
+		t.Errorf("TryLock(%s) = %v, kind %q; want kind %q", key, err, got, want)
+	}
+	if err == nil {
+		noError(t, lease.Unlock(t.Context()))
+	}
+}
+
+func TestCluster(t *testing.T) {
+	t.Parallel()
+	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
+		t.Run(v.Name, func(t *testing.T) {
+			c := startCluster(t, v, time.Minute)
+			t.Run("KeySlot", c.testKeySlot)
+			t.Run("AllLockers", c.testAllLockers)
+			t.Run("CounterPerSlot", c.testCounterPerSlot)
+			t.Run("MinimalACL", c.testMinimalACL)
+			t.Run("HalfMigratedSlot", c.testHalfMigratedSlot)
+			t.Run("MigrationUnderContention", c.testMigrationUnderContention)
+			t.Run("ReplicaStopped", c.testReplicaStopped)
+		})
+	}
+}
+
+func (c *testCluster) testKeySlot(t *testing.T) {
+	node := c.primary(t, 0)
+	for _, key := range []string{"", "123456789", "a{b}c", "a{}{b}", "a{{b}}", "a{b}{c}", "}a{b", "\xff\x00é"} {
+		if got, want := env.KeySlot(key), must(node.ClusterKeySlot(t.Context(), key).Result())(t); got != int(want) {
+			t.Errorf("KeySlot(%q) = %d, want %d", key, got, want)
+		}
+	}
+}
+
+func (c *testCluster) testAllLockers(t *testing.T) {
+	client := c.open(t)
+	test := func(t *testing.T, locker lock.Locker, _ string) {
+		for shard := range c.shards {
+			key := c.newKey(shard)
+			lease := must(locker.TryLock(t.Context(), key, time.Minute))(t)
+			noError(t, c.primary(t, shard).Get(t.Context(), key).Err())
+			wantLock(t, locker, key, "held")
+			noError(t, lease.Unlock(t.Context()))
+			wantLock(t, locker, key, "")
+		}
+	}
+	forEachLocker(t, client, test)
+	test(t, redis.NewRedislock(client), "")
+	for shard := range c.shards {
+		if moved := (&server{raw: c.primary(t, shard)}).infoField(t, "errorstat_MOVED"); moved != "" {
+			t.Errorf("shard %d sent MOVED (%s), want every command routed directly", shard, moved)
+		}
+	}
+}
+
+func (c *testCluster) testCounterPerSlot(t *testing.T) {
+	const prefix = "counted:"
+	client := c.open(t)
+	locker := redis.NewFencing(client, prefix)
+	slots := map[int]bool{}
+	for i := range 300 {
+		key := fmt.Sprintf("%s{%d}%d", prefix, i%30, i)
+		slots[env.KeySlot(key)] = true
+		wantLock(t, locker, key, "")
+	}
+	if n := must(client.Remove(t.Context(), slices.Values(client.CounterKeys(prefix))))(t); int(n) != len(slots) {
+		t.Errorf("removed %d counters, want one for each of %d slots", n, len(slots))
+	}
+	for shard := range c.shards {
+		if left := must(c.primary(t, shard).Keys(t.Context(), prefix+"*").Result())(t); len(left) > 0 {
+			t.Errorf("shard %d still has %q", shard, left)
+		}
+	}
+}
+
+func (c *testCluster) testMinimalACL(t *testing.T) {
+	setUser := func(rules string, addrs ...string) {
+		for _, addr := range addrs {
+			noError(t, rawClient(t, addr).Do(t.Context(), commandArgs("acl setuser app "+rules)...).Err())
+		}
+	}
+	config := redis.Config{Cluster: c.shards[1].Replicas, Username: "app", Password: "secret", PoolSize: 2}
+	needs := redis.Requirements{Path: "combined", Replicas: 1, Tokens: true, Prefix: prefix}
+	setUser("on >secret ~lockcost:* "+minimalACL, c.Redis.Addrs()...)
+	_, err := redis.Open(t.Context(), config)
+	wantError(t, err, "+cluster|slots")
+
+	setUser("+cluster|slots +asking", c.Redis.Addrs()...)
+	client := open(t, config)
+	noError(t, prepareAndCheck(t, client, needs))
+	setUser("-asking", c.shards[2].Primary)
+	wantError(t, redis.Check(t.Context(), client, needs), "+asking", c.shards[2].Primary)
+}
+
+func (c *testCluster) testHalfMigratedSlot(t *testing.T) {
+	client := c.open(t)
+	fencing := redis.NewFencing(client, prefix)
+	setnx := must(redis.NewSetNX(client, redis.FormScript))(t)
+	key := c.newKey(0)
+	held := map[string]lock.Lease{}
+	for i := range 6 {
+		held[fmt.Sprint(key, i)] = must(fencing.TryLock(t.Context(), fmt.Sprint(key, i), time.Minute))(t)
+	}
+	c.migrate(t, key, 0, 1, func() {
+		noError(t, c.primary(t, 1).ScriptFlush(t.Context()).Err()) // the fallback to EVAL needs ASKING too
+		for key, lease := range held {                             // some on each node
+			wantLock(t, setnx, key, "held")
+			noError(t, lease.Unlock(t.Context()))
+		}
+		wantLock(t, fencing, key, "redis-tryagain")
+		must(setnx.TryLock(t.Context(), key, time.Minute))(t)
+		wantLock(t, setnx, key, "held")
+		if n := must(client.Remove(t.Context(), slices.Values([]string{key, key + "absent"})))(t); n != 1 {
+			t.Errorf("removed %d keys, want 1", n)
+		}
+		if got := client.NodeFor(key); got != c.shards[0].Primary {
+			t.Errorf("ASK changed the slot's owner to %s", got)
+		}
+	})
+	if got := must(fencing.TryLock(t.Context(), key, time.Minute))(t).Token(); got != 7 {
+		t.Errorf("token after the migration = %d, want 7", got)
+	}
+}
+
+func (c *testCluster) testMigrationUnderContention(t *testing.T) {
+	key := c.newKey(0)
+	var holders, grants atomic.Int64
+	var done atomic.Bool
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer done.Store(true)
+	for range 3 {
+		locker := must(redis.NewSetNX(c.open(t), redis.FormCommand))(t)
+		wg.Go(func() {
+			for ; !done.Load(); time.Sleep(time.Millisecond) {
+				lease, err := locker.TryLock(t.Context(), key, time.Minute)
+				if err == nil {
+					if n := holders.Add(1); n > 1 {
+						t.Errorf("%d holders, want 1", n)
+					}
+					time.Sleep(time.Millisecond)
+					holders.Add(-1)
+					grants.Add(1)
+					err = lease.Unlock(t.Context())
+				}
+				if err != nil && !errors.Is(err, lock.ErrHeld) {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	progress := func() {
+		want := grants.Load() + 20
+		eventually(t, "more locks are granted", func() bool { return grants.Load() >= want })
+	}
+	progress()
+	c.migrate(t, key, 0, 1, progress)
+	progress()
+}
+
+// WAIT must reach the shard that has the lock, wherever the client first sent the command.
+func (c *testCluster) testReplicaStopped(t *testing.T) {
+	const stopped = 2
+	// Valkey waits for the replicas in CLUSTER SETSLOT, so slots move while all are running.
+	whileStopped := func(f func()) {
+		replica := c.NodeAt(c.shards[stopped].Replicas[0]).Name
+		noError(t, c.Faults.Pause(replica))
+		defer func() { noError(t, c.Faults.Resume(replica)) }()
+		f()
+	}
+	for _, roundTrips := range []int{1, 2} {
+		client := c.open(t)
+		options := redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: roundTrips}
+		slow := must(redis.NewSetNXWait(client, options))(t)
+		options.Timeout = 50 * time.Millisecond
+		fast := must(redis.NewSetNXWait(client, options))(t)
+		whileStopped(func() {
+			key := c.newKey(stopped)
+			for range len(c.shards) {
+				wantLock(t, fast, key, "unreplicated") // "held" if it were not rolled back
+			}
+			for range len(c.shards) {
+				wantLock(t, slow, c.newKey(0), "")
+				wantLock(t, slow, c.newKey(1), "")
+			}
+		})
+		key := c.newKey(0)
+		redirected := func() {
+			whileStopped(func() { wantLock(t, fast, key, "unreplicated") })
+			wantLock(t, slow, key, "")
+		}
+		c.migrate(t, key, 0, stopped, redirected) // by ASK
+		redirected()                              // by MOVED
+	}
+}
+
+// The client's only seed fails, so nobody redirects it: it must reload the slot map.
+func TestCluster_Failover(t *testing.T) {
+	envtest.Long(t)
+	for name, fault := range map[string]func(env.Faults, string) error{"crash": env.Faults.Kill,
+		"hang": env.Faults.Pause} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startCluster(t, processtest.Installed, time.Second)
+			shard, key := c.shards[0], c.newKey(0)
+			idle := must(redis.NewSetNXWait(c.open(t), redis.WaitOptions{Replicas: 1, Timeout: waitTimeout}))(t)
+			lease := must(idle.TryLock(t.Context(), key, time.Hour))(t)
+			busy := must(redis.NewSetNX(open(t, redis.Config{
+				Cluster: []string{shard.Primary}, ReadTimeout: time.Second, ResolveTimeout: 100 * time.Millisecond,
+			}), redis.FormCommand))(t)
+
+			noError(t, fault(c.Faults, c.NodeAt(shard.Primary).Name))
+			eventually(t, "the promoted replica reports the lock as held", func() bool {
+				_, err := busy.TryLock(t.Context(), key, time.Hour)
+				return errors.Is(err, lock.ErrHeld)
+			})
+			for _, addr := range c.Redis.Addrs()[1:] {
+				node := rawClient(t, addr)
+				eventually(t, "all nodes know the new primary", func() bool {
+					return must(env.ReadShards(t.Context(), node))(t)[0].Primary == shard.Replicas[0]
+				})
+			}
+			noError(t, lease.Unlock(t.Context())) // this client's first command since the fault
+			wantLock(t, busy, key, "")
+		})
+	}
+}
+
+// acquireMedians returns the median latency of setnx on a single primary and on a cluster.
+// The two alternate, so that noise affects both alike. next reports whether to go on.
+func acquireMedians(tb testing.TB, next func() bool) (single, cluster time.Duration) {
+	var lockers []lock.Locker
+	for _, config := range []redis.Config{
+		{Primary: processtest.Start(tb, env.Spec{Replicas: 1}).Redis.Primary, PoolSize: 1},
+		{Cluster: processtest.Start(tb, env.Spec{Topology: env.TopologyCluster, Replicas: 1}).Redis.Addrs(), PoolSize: 1},
+	} {
+		client := must(redis.OpenWarm(tb.Context(), config))(tb)
+		defer client.Close()
+		lockers = append(lockers, must(redis.NewSetNX(client, redis.FormCommand))(tb))
+	}
+	var latencies [2][]time.Duration
+	for n := 0; next(); n++ {
+		key := fmt.Sprint(prefix, n)
+		for i, locker := range lockers {
+			start := time.Now()
+			lease, err := locker.TryLock(tb.Context(), key, time.Minute)
+			latencies[i] = append(latencies[i], time.Since(start))
+			noError(tb, err)
+			noError(tb, lease.Unlock(tb.Context()))
+		}
+	}
+	median := func(d []time.Duration) time.Duration {
+		slices.Sort(d)
+		return d[len(d)/2]
+	}
+	return median(latencies[0]), median(latencies[1])
+}
+
+// BenchmarkClusterOverhead compares the acquire P50 of setnx on both topologies, in a closed
+// loop with one caller.
+func BenchmarkClusterOverhead(b *testing.B) {
+	single, cluster := acquireMedians(b, b.Loop)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(float64(single), "single-p50-ns")
+	b.ReportMetric(float64(cluster), "cluster-p50-ns")
+	b.ReportMetric(float64(cluster)/float64(single), "cluster/single")
+}
+
+func TestCluster_Overhead(t *testing.T) {
+	envtest.Long(t)
+	remaining := 3000
+	single, cluster := acquireMedians(t, func() bool {
+		remaining--
+		return remaining >= 0
+	})
+	if ratio := float64(cluster) / float64(single); ratio > 1.3 {
+		t.Errorf("acquire P50 is %v on a cluster and %v on one primary: ratio %.2f, want at most 1.3", cluster, single, ratio)
+	}
+}
