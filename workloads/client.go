@@ -2,7 +2,9 @@ package workloads
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +13,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/workloads/clients"
+	"lockcost/workloads/lock"
 )
 
 // clientPath returns the path that locks with a library's own client.
@@ -53,6 +56,15 @@ func (p Path) WithConfig(file string) Path {
 
 // openClient starts the library's adapter, or reuses a running one.
 func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*clients.Adapter, error) {
+	if err := p.CheckCluster(); err != nil && stack.Redis.IsCluster() {
+		return nil, err
+	}
+	custom := p.client.Language == ""
+	if custom && stack.Redis.IsCluster() && stack.Delayer != nil {
+		// The nodes announce their replication proxies, whose RTT a client that ignores
+		// LOCKCOST_VIA would pay unnoticed.
+		return nil, lock.Unsupportedf("a custom client cannot run on a cluster with --replica-rtt or --client-rtt")
+	}
 	target := clients.Target{
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL,
@@ -63,8 +75,14 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
-		return p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup,
+		a, err := p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup,
 			Sampled: s.Clients != nil})
+		if err == nil && custom {
+			if err := checkShards(ctx, a, stack.Redis, s); err != nil {
+				return nil, errors.Join(err, a.Close())
+			}
+		}
+		return a, err
 	}
 	if s.Clients == nil {
 		a, err := start()
@@ -143,4 +161,29 @@ func (s *Session) Err() error {
 		return nil
 	}
 	return s.adapter.Err()
+}
+
+// CheckCluster returns a lock.ErrUnsupported if the path cannot run on Redis Cluster.
+func (p Path) CheckCluster() error {
+	if p.client == nil || p.service != Redis || p.client.Cluster {
+		return nil
+	}
+	return lock.Unsupportedf("the %s adapter does not support Redis Cluster; redisson and redis-py do", p.Name)
+}
+
+// checkShards takes a lock on every shard, which fails unless the client is cluster-aware.
+func checkShards(ctx context.Context, a *clients.Adapter, r env.Redis, s Settings) error {
+	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
+	defer cancel()
+	for _, shard := range r.Shards {
+		lease, err := a.TryLock(ctx, s.Prefix+"check:"+rand.Text()+env.SlotTag(shard.Slots[0].Start), s.TTL)
+		if err == nil {
+			err = lease.Unlock(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot lock on cluster shard %s; the client must use LOCKCOST_CLUSTER: %w",
+				shard.Primary, err)
+		}
+	}
+	return nil
 }

@@ -92,7 +92,8 @@ func (p Path) Durability(servers []env.Server, s Settings) (d Durability, ok boo
 		return d, false
 	case p.service == Redis:
 		nodes := withRole(servers, "primary", "replica")
-		d = Durability{Memory: 1, Nodes: len(nodes)}
+		shards := max(1, len(withRole(servers, "primary"))) // a lock lives in only one of them
+		d = Durability{Memory: 1, Nodes: len(nodes) / shards}
 		if p.waitsForReplicas {
 			d.Memory += s.WaitReplicas
 			d.Nodes = max(d.Nodes, d.Memory) // the user may not have given the replicas' addresses

@@ -36,6 +36,8 @@ type Client struct {
 	Config string
 	// Configurable reports whether the adapter supports Config.
 	Configurable bool
+// Cluster reports whether the adapter supports Redis Cluster.
+Cluster bool
 }
 
 // Option is a setting that an adapter takes as an argument, name=value.
@@ -51,7 +53,7 @@ func Catalog() []Client {
 	return []Client{
 		{
 			Name: "redisson", Summary: "Redisson's RLock (Java): waits for replicas and renews the lease",
-			Service: "redis", Waits: true, Language: "java", Command: java("Redisson"), Configurable: true,
+			Service: "redis", Waits: true, Language: "java", Command: java("Redisson"), Configurable: true, Cluster: true,
 			Options: []Option{
 				{"lock", []string{"plain", "fenced"}, "RLock, or RFencedLock, which issues fencing tokens"},
 				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
@@ -67,7 +69,8 @@ func Catalog() []Client {
 		},
 		{
 			Name: "redis-py", Summary: "redis-py's Lock (Python)",
-			Service: "redis", Language: "python", Command: []string{"venv/bin/python", "redis_py.py"}, Configurable: true,
+			Service: "redis", Language: "python", Command: []string{"venv/bin/python", "redis_py.py"},
+Configurable: true, Cluster: true,
 		},
 		{
 			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis: renews the lease",
@@ -83,7 +86,7 @@ func Catalog() []Client {
 // Custom returns a client whose adapter is a user's shell command.
 func Custom(name, command string) Client {
 	return Client{Name: name, Summary: "custom lock client: " + command, Service: "redis",
-		Command: []string{"sh", "-c", command}}
+		Command: []string{"sh", "-c", command}, Cluster: true}
 }
 
 // Target is an adapter's servers and lock settings.
@@ -107,12 +110,19 @@ func (c Client) environment(target Target) ([]string, error) {
 	for announced, dialAddr := range r.Via {
 		via = append(via, announced+"="+dialAddr)
 	}
-	var all []string
-	for _, v := range [][2]string{
+	var nodes []string
+if r.IsCluster() {
+for _, addr := range r.Addrs() {
+nodes = append(nodes, r.DialAddr(addr))
+}
+}
+var all []string
+for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
 		{"VIA", strings.Join(via, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
-		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
+		{"CLUSTER", strings.Join(nodes, ",")},
+{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
 		{"TTL_MS", strconv.FormatInt(target.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
 	} {
 		if v[1] != "" {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -105,7 +106,11 @@ func newAdapter(o Options) *Adapter {
 func (a *Adapter) launch() (err error) {
 	a.cmd = exec.Command(a.options.Command[0], a.options.Command[1:]...)
 	a.cmd.Dir = a.options.Dir
-	a.cmd.Env = append(placement.Environ(), a.options.Env...)
+	a.cmd.Env = slices.DeleteFunc(placement.Environ(), func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		return name == "LOCKCOST_CLUSTER" || name == "LOCKCOST_VIA" // `lockcost env` may have set them for other servers
+	})
+	a.cmd.Env = append(a.cmd.Env, a.options.Env...)
 	a.cmd.Stderr = a.stderr
 	a.cmd.WaitDelay = 100 * time.Millisecond // its child processes may keep its standard error open
 	if a.in, err = a.cmd.StdinPipe(); err != nil {

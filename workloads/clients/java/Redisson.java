@@ -39,20 +39,30 @@ final class Redisson implements Adapter.Library {
 		}
 		config.setUsername(env.get("LOCKCOST_USERNAME")).setPassword(env.get("LOCKCOST_PASSWORD"));
 		String sentinels = env.get("LOCKCOST_SENTINELS");
+		String cluster = env.get("LOCKCOST_CLUSTER");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
 		try {
+			if (cluster != null) {
+				config.useClusterServers().setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
+				return config;
+			}
 			if (sentinels == null || config.isSingleConfig()) {
 				config.useSingleServer().setAddress("redis://" + env.get("LOCKCOST_REDIS")).setDatabase(database);
 				return config;
 			}
 			config.useSentinelServers().setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
-				.setSentinelAddresses(Arrays.stream(sentinels.split(",")).map(at -> "redis://" + at).toList());
+				.setSentinelAddresses(urls(sentinels));
 			return config;
 		} catch (IllegalStateException e) { // the file has another kind of servers
-			String part = sentinels == null ? "singleServerConfig" : "sentinelServersConfig";
+			String part = cluster != null ? "clusterServersConfig"
+				: sentinels == null ? "singleServerConfig" : "sentinelServersConfig";
 			throw new IllegalArgumentException("for this run, give the settings for the servers in " + file + " as " + part, e);
 		}
+	}
+
+	private static List<String> urls(String addresses) {
+		return Arrays.stream(addresses.split(",")).map(address -> "redis://" + address).toList();
 	}
 
 	@Override

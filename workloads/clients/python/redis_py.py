@@ -11,11 +11,13 @@ import threading
 import time
 
 import redis
+from redis.cluster import ClusterNode, RedisCluster
 from redis.exceptions import LockNotOwnedError
 from redis.sentinel import Sentinel
 
 env = os.environ
 ttl = int(env["LOCKCOST_TTL_MS"]) / 1000
+via = dict(pair.split("=") for pair in env.get("LOCKCOST_VIA", "").split(",") if pair)
 sys.stdout = sys.stderr  # keep library output out of the protocol
 
 
@@ -24,14 +26,15 @@ def address(text):
     return host, int(port)
 
 
+def remap(announced):
+    """Applies the address map in LOCKCOST_VIA to a (host, port) pair."""
+    text = "%s:%s" % announced
+    return address(via.get(text, text))
+
+
 class MappedSentinel(Sentinel):
-    """A Sentinel client that applies the address map in LOCKCOST_VIA."""
-
-    via = dict(pair.split("=") for pair in env.get("LOCKCOST_VIA", "").split(",") if pair)
-
     def discover_master(self, service_name):
-        host, port = super().discover_master(service_name)
-        return address(self.via.get(f"{host}:{port}", f"{host}:{port}"))
+        return remap(super().discover_master(service_name))
 
 
 def connect():
@@ -45,6 +48,11 @@ def connect():
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
     lock = config.get("lock", {"timeout": ttl})
+    if "LOCKCOST_CLUSTER" in env:
+        for name in "db", "host", "port", "url":
+            options.pop(name, None)
+        nodes = [ClusterNode(*address(node)) for node in env["LOCKCOST_CLUSTER"].split(",")]
+        return RedisCluster(startup_nodes=nodes, address_remap=remap, **options), lock
     if "LOCKCOST_SENTINELS" not in env:
         options["host"], options["port"] = address(env["LOCKCOST_REDIS"])
         return redis.Redis(**options), lock
