@@ -43,6 +43,9 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 		})
 	}
 	e.Topology = topology(servers)
+	if e.ClusterShards = len(stack.Redis.Shards); e.ClusterShards > 0 {
+		e.Topology = "Cluster of " + e.Topology
+	}
 	for command, reason := range stack.Redis.Unavailable {
 		e.Unavailable = append(e.Unavailable, results.UnavailableCommand{Command: string(command), Reason: string(reason)})
 	}

@@ -142,12 +142,19 @@ func serverInfo(ctx context.Context, r env.Redis, addr string) map[string]string
 }
 
 // replicaCount returns how many replicas the primary has, or nil if it does not report them.
-func replicaCount(ctx context.Context, stack *env.Stack) *int {
+// For a cluster it is the minimum over the shards.
+func replicaCount(ctx context.Context, stack *env.Stack) (count *int) {
 	if stack.Owned {
 		return new(len(stack.Redis.Replicas))
 	}
-	if info := serverInfo(ctx, stack.Redis, stack.Redis.Primary); info["connected_slaves"] != "" {
-		return new(env.OnlineReplicas(info))
+	for _, shard := range stack.Redis.AllShards() {
+		info := serverInfo(ctx, stack.Redis, shard.Primary)
+		if info["connected_slaves"] == "" {
+			return nil
+		}
+		if n := env.OnlineReplicas(info); count == nil || n < *count {
+			count = &n
+		}
 	}
-	return nil
+	return count
 }

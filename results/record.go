@@ -98,6 +98,9 @@ type Environment struct {
 	Servers     []Server  `json:"servers"`
 	// Unavailable lists the optional commands that the Redis endpoint lacks.
 	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
+	// ClusterShards is the number of primaries of a Redis Cluster, and 0 for other topologies.
+	// Plan.Replicas then counts the replicas of one shard.
+	ClusterShards int `json:"cluster_shards,omitempty"`
 	// SyncCommitNS is the median time that fsync adds to a ledger commit; 0 if commits were
 	// synced anyway or it was not measured. It is never added to a latency.
 	SyncCommitNS int64    `json:"sync_commit_ns,omitempty"`

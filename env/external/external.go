@@ -20,7 +20,7 @@ const DefaultMasterName = "mymaster"
 // Provider finds a stack at given addresses. An address is host:port, a URL
 // redis://user:password@host:port/db, or rediss:// for TLS.
 type Provider struct {
-	// Redis is the primary. If it is "", the Sentinels are asked for it.
+	// Redis is the primary, or any node of a Redis Cluster. If it is "", the Sentinels are asked.
 	Redis string
 	// ReplicasAt lists replicas to inspect. They share the primary's credentials and TLS
 	// settings.
@@ -42,7 +42,7 @@ type Provider struct {
 	// TLS verifies the servers with rediss:// addresses, and a ledger whose
 	// address has tls=true or sslmode=verify-full.
 	TLS TLSFiles
-	// Via remaps addresses that Sentinels announce but that are unreachable from here. Each
+	// Via remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
 	Via []string
 }
@@ -116,6 +116,15 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 	}
 	if s.Redis.Unavailable, err = probe(ctx, s.Redis); err != nil {
 		return err
+	}
+	shards, err := discoverCluster(ctx, s.Redis)
+	switch {
+	case err != nil:
+		return err
+	case shards != nil:
+		return addCluster(ctx, s, shards, required)
+	case s.Redis.Via != nil && len(s.Redis.Sentinels) == 0:
+		return errors.New("--nat-map applies only to addresses that Sentinels or a Redis Cluster announce")
 	}
 	return checkRedis(ctx, s, required)
 }

@@ -10,7 +10,7 @@ import (
 	"lockcost/env/process/processtest"
 )
 
-func TestStart_Cluster(t *testing.T) {
+func TestStart_ClusterWithoutSlots(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
 		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "Redis Cluster")

@@ -30,8 +30,7 @@ func probe(ctx context.Context, r env.Redis) (env.Unavailable, error) {
 	return unavailable, nil
 }
 
-// checkPrimary checks that r.Primary is a primary, is not part of a cluster,
-// and has at least this many replicas online.
+// checkPrimary checks that r.Primary is a primary and has at least this many replicas online.
 func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error) {
 	server := "Redis at " + r.Primary
 	info, err := serverInfo(ctx, r, server, r.Primary)
@@ -80,7 +79,7 @@ func checkReplica(ctx context.Context, r env.Redis, addr string, primary identit
 }
 
 // serverInfo returns the parsed INFO of a Redis, or nil if INFO is unavailable.
-// It fails for a Sentinel or a cluster node.
+// It fails for a Sentinel.
 func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[string]string, error) {
 	o := r.Options(addr)
 	if err := checkDial(ctx, server, o); err != nil || !r.Supports(env.CmdInfo) {
@@ -93,12 +92,8 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 	}
 	info := env.ParseInfo(text)
-	switch {
-	case info["redis_mode"] == "sentinel":
+	if info["redis_mode"] == "sentinel" {
 		return nil, fmt.Errorf("%s is a Sentinel: pass it with --sentinel", server)
-	case info["cluster_enabled"] == "1":
-		return nil, fmt.Errorf("%s is part of a Redis Cluster, which has no one primary to measure: "+
-			"give a Redis with cluster-enabled no", server)
 	}
 	return info, nil
 }
@@ -124,6 +119,9 @@ func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err erro
 		if info["role"] != "master" {
 			return fmt.Errorf("%s is a replica of %s:%s: Redlock needs standalone primaries",
 				server, info["master_host"], info["master_port"])
+		}
+		if info["cluster_enabled"] == "1" {
+			return fmt.Errorf("%s is a Redis Cluster node: Redlock needs standalone primaries", server)
 		}
 		if other, duplicate := seen[info["run_id"]]; duplicate {
 			return fmt.Errorf("%s is the same server as the one at %s: Redlock needs distinct servers", server, other)

@@ -130,7 +130,7 @@ func TestVia_Malformed(t *testing.T) {
 		wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{c.via}}, env.Spec{}, "--nat-map", c.want)
 	}
 	wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{}, "twice")
-	wantError(t, external.Provider{Redis: "h:1", Via: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
+	wantError(t, external.Provider{Redis: processtest.Redis(t), Via: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
 	wantError(t, external.Provider{Redis: "h:1", Sentinels: []string{"h:1", ""}}, env.Spec{}, "Sentinel 2", "missing host")
 }
 

@@ -2,7 +2,6 @@ package external
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -14,9 +13,6 @@ import (
 func (p Provider) via() (map[string]string, error) {
 	if len(p.Via) == 0 {
 		return nil, nil
-	}
-	if len(p.Sentinels) == 0 {
-		return nil, errors.New("applies only to addresses that Sentinels announce: set --sentinel")
 	}
 	via := make(map[string]string, len(p.Via))
 	for _, pair := range p.Via {

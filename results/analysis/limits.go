@@ -159,11 +159,11 @@ func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottl
 		if used.CPUNS == nil || name == results.DriverResources {
 			continue
 		}
-		switch cores := *used.CPUNS * ratePerS / 1e9; name {
+		switch cores := *used.CPUNS * ratePerS / 1e9; results.RoleOf(name) {
 		case "ledger":
 			ledger = cores
 		case "primary":
-			primary = cores
+			primary = max(primary, cores) // the busiest shard
 			lock += cores
 		default:
 			lock += cores

@@ -30,18 +30,18 @@ func WriteSummary(w io.Writer, r *results.Record) error {
 // Headline names what all comparisons of a record share: servers, rounds and CPUs.
 func Headline(r *results.Record) string {
 	var parts []string
+	seen := map[string]bool{}
 	for _, s := range r.Environment.Servers {
 		version, _, _ := strings.Cut(strings.ReplaceAll(s.Version, "-", " "), " ")
-		switch s.Name {
-		case "primary":
-			replicas := ", role and replicas unknown"
-			if n := r.Plan.Replicas; n != nil {
-				replicas = " with " + units.Count(*n, "replica")
-			}
-			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replicas)
-		case "ledger":
+		role := results.RoleOf(s.Name)
+		switch {
+		case seen[role]:
+		case role == "primary":
+			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replication(r))
+		case role == "ledger":
 			parts = append(parts, s.Kind+" "+version)
 		}
+		seen[role] = true
 	}
 	rounds := r.Plan.Rounds
 	for _, c := range results.Comparisons(r.Paths) {
@@ -56,6 +56,20 @@ func Headline(r *results.Record) string {
 		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
 	}
 	return JoinNonEmpty(" · ", parts...)
+}
+
+// replication describes the topology, as a suffix to the Redis version.
+func replication(r *results.Record) string {
+	shards, replicas := r.Environment.ClusterShards, r.Plan.Replicas
+	switch {
+	case shards > 0 && replicas == nil:
+		return fmt.Sprintf(" Cluster, %s, replicas unknown", units.Count(shards, "shard"))
+	case shards > 0:
+		return fmt.Sprintf(" Cluster, %s with %s each", units.Count(shards, "shard"), units.Count(*replicas, "replica"))
+	case replicas == nil:
+		return ", role and replicas unknown"
+	}
+	return " with " + units.Count(*replicas, "replica")
 }
 
 // column is a column of the summary.

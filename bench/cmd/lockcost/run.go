@@ -107,7 +107,8 @@ func (f *runFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, "process, container, or external, which an address implies")
-		set.IntVar(&f.replicas, "replicas", 1, "number of Redis replicas")
+		f.topologyFlag(set)
+		set.IntVar(&f.replicas, "replicas", 1, "number of replicas of each primary")
 		set.IntVar(&f.sentinels, "sentinels", 3, "number of Sentinels")
 		f.nodes = newNodeFlags(set, func(s *lock.Service) int { return s.Nodes })
 		set.StringVar((*string)(&p.Durability), "durability", "", durabilityHelp)

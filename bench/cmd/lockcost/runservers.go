@@ -44,7 +44,21 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 			"--replicas %d: a path waits for %d", f.replicas, need),
 		bench.ErrorIf(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels,
 			"--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
+		f.checkCluster(),
 	)
+}
+
+// checkCluster rejects paths that cannot run with --topology cluster.
+func (f *runFlags) checkCluster() error {
+	if f.topology != env.TopologyCluster {
+		return nil
+	}
+	for _, path := range f.plan.Paths {
+		if err := path.CheckCluster(); err != nil {
+			return fmt.Errorf("--topology cluster: %w", err)
+		}
+	}
+	return nil
 }
 
 // checkExternal fits the plan to the user's servers.
@@ -142,6 +156,9 @@ func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	}
 	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it
 		need.Replicas, need.Sentinels = max(need.Replicas, f.replicas), f.sentinels
+	}
+	if need.Topology = f.topology; f.topology == env.TopologyCluster {
+		need.Sentinels = 0
 	}
 	need.Pin = placement.Current().Pin()
 	return need

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/capacity"
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
@@ -104,6 +105,9 @@ func (f *sweepFlags) hasNode(node string) bool {
 	counts := map[string]int{
 		"replica": spec.Replicas, "sentinel": spec.Sentinels, "redlock": spec.RedlockNodes,
 		"primary": 1, "ledger": 1, // capacity.Plan rejects these with a better message
+	}
+	if spec.Topology == env.TopologyCluster {
+		counts["replica"] *= env.ClusterShards
 	}
 	for service, n := range spec.Services {
 		counts[service.Name] = n
