@@ -9,7 +9,7 @@ import (
 )
 
 // ClaimsSchema is the schema of claims.json.
-const ClaimsSchema = "lockcost/claims/v1"
+const ClaimsSchema = "lockcost/claims/v2"
 
 // Claims is the record of a test of claims, the content of claims.json.
 type Claims struct {

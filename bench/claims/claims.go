@@ -115,7 +115,7 @@ func notRun(reason string, args ...any) Judgment {
 
 // A measurement starts servers and collects data. See withStack, withEachVersion and
 // withFaults.
-type measurement[M any] func(ctx context.Context, l *runner) (M, error)
+type measurement[M any] func(ctx context.Context, r *runner) (M, error)
 
 // experiment erases the type of a claim's measurement.
 type experiment struct {
@@ -130,7 +130,7 @@ func newExperiment[M fmt.Stringer](measure measurement[M], judge func(M) Judgmen
 	_, file, _, _ := runtime.Caller(1)
 	return experiment{
 		file: filepath.Base(file),
-		run:  func(ctx context.Context, l *runner) (any, error) { return measure(ctx, l) },
+		run:  func(ctx context.Context, r *runner) (any, error) { return measure(ctx, r) },
 		judge: func(values json.RawMessage) (string, Judgment, error) {
 			var m M
 			if err := json.Unmarshal(values, &m); err != nil {

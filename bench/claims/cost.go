@@ -33,11 +33,11 @@ type waitCostAt struct {
 	P99NS        int64 `json:"p99_ns"`
 }
 
-func measureWaitCost(ctx context.Context, l *runner) (costs waitCosts, err error) {
+func measureWaitCost(ctx context.Context, r *runner) (costs waitCosts, err error) {
 	plan := lockOnlyPlan(500, results.MinRounds)
 	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond,
 		5 * time.Millisecond, 10 * time.Millisecond}
-	measured, err := l.run(ctx, plan, "setnx", "setnx-wait")
+	measured, err := r.run(ctx, plan, "setnx", "setnx-wait")
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +120,8 @@ type waitTimes struct {
 	MaxNS int64 `json:"max_ns"`
 }
 
-func measureWaitLatency(ctx context.Context, l *runner) (m waitTimes, err error) {
-	measured, err := l.run(ctx, lockOnlyPlan(500, 10), "setnx-wait:round-trips=2")
+func measureWaitLatency(ctx context.Context, r *runner) (m waitTimes, err error) {
+	measured, err := r.run(ctx, lockOnlyPlan(500, 10), "setnx-wait:round-trips=2")
 	if err != nil {
 		return m, err
 	}
@@ -176,16 +176,19 @@ type sharedRates struct {
 	PooledBottleneck results.Bottleneck `json:"pooled_bottleneck"` // if empty or the driver, Pooled is a lower bound
 }
 
-func searchShared(ctx context.Context, l *runner) (m sharedRates, err error) {
+func searchShared(ctx context.Context, r *runner) (m sharedRates, err error) {
 	slo, err := results.ParseSLO("p99=20ms")
 	if err != nil {
 		return m, err
 	}
 	plan := capacity.DefaultPlan()
 	plan.Plan = lockOnlyPlan(500, 1)
-	plan.SLOs, plan.From, plan.To, plan.Repeat = []results.SLO{slo}, 500, 4000, 1
+	plan.SLOs = []results.SLO{slo}
+	plan.From = 500
+	plan.To = 4000
+	plan.Repeat = 1
 	plan.ReplicaRTTs = []time.Duration{time.Millisecond}
-	record, err := l.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")
+	record, err := r.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")
 	if err != nil {
 		return m, err
 	}
@@ -266,15 +269,16 @@ type latencyRatio struct {
 	Ratio       float64 `json:"ratio"` // median over rounds
 }
 
-func measureZooKeeperCost(ctx context.Context, l *runner) (m serviceCost, err error) {
+func measureZooKeeperCost(ctx context.Context, r *runner) (m serviceCost, err error) {
 	plan := lockOnlyPlan(200, 4)
 	// With 50 keys at 200 per second, each key is drawn about four times a second.
 	plan.Keys = 50
-	measured, err := l.run(ctx, plan, "setnx", "zookeeper")
+	measured, err := r.run(ctx, plan, "setnx", "zookeeper")
 	if err != nil {
 		return m, err
 	}
-	redis, other := measured[0].Summary[results.SpanAcquire], measured[1].Summary[results.SpanAcquire]
+	redis := measured[0].Summary[results.SpanAcquire]
+	other := measured[1].Summary[results.SpanAcquire]
 	at := func(percentile results.Percentile) latencyRatio {
 		cost := measured[1].Cost[results.SpanAcquire][percentile]
 		return latencyRatio{cost.Rounds, redis[percentile].ValueNS, other[percentile].ValueNS, cost.Ratio}
@@ -298,7 +302,7 @@ func (m serviceCost) rounds() int { return min(m.P50.Rounds, m.P99.Rounds) }
 // one of them is, that is a limit.
 func judgeZooKeeperCost(m serviceCost) Judgment {
 	const low, high, minRounds = 2.0, 5.0, 2
-	inside := func(l latencyRatio) bool { return l.Ratio >= low && l.Ratio <= high }
+	inside := func(r latencyRatio) bool { return r.Ratio >= low && r.Ratio <= high }
 	switch {
 	case m.rounds() < minRounds:
 		return notRun("only %d rounds are valid for both paths, need %d", m.rounds(), minRounds)
@@ -332,12 +336,12 @@ type acquireLatency struct {
 	AtLeast   bool   `json:"at_least"` // P99NS is a lower bound: the slowest operations timed out
 }
 
-func acquireAt1000(ctx context.Context, l *runner) (all list[acquireLatency], err error) {
+func acquireAt1000(ctx context.Context, r *runner) (all list[acquireLatency], err error) {
 	plan := lockOnlyPlan(1000, 10)
 	plan.Ledger, plan.RelaxedLedger = true, true
 	plan.ReplicaRTTs = []time.Duration{0, time.Millisecond}
 	plan.LedgerRTTs = plan.ReplicaRTTs
-	measured, err := l.run(ctx, plan, "setnx", "setnx-wait", "fencing", "idempotent")
+	measured, err := r.run(ctx, plan, "setnx", "setnx-wait", "fencing", "idempotent")
 	if err != nil {
 		return nil, err
 	}

@@ -292,8 +292,9 @@ const (
 	renewedTTL       = 3 * time.Second
 )
 
-func loseRenewedLocks(ctx context.Context, l *runner, stack *env.Stack) (m renewedLocks, err error) {
-	silent, notify := watchdog{label: "watchdog"}, watchdog{label: "watchdog:notify=yes"}
+func loseRenewedLocks(ctx context.Context, r *runner, stack *env.Stack) (m renewedLocks, err error) {
+	silent := watchdog{label: "watchdog"}
+	notify := watchdog{label: "watchdog:notify=yes"}
 	for _, d := range []*watchdog{&silent, &notify} {
 		if d.session, err = open(ctx, stack, d.label,
 			workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach}); err != nil {
@@ -301,11 +302,11 @@ func loseRenewedLocks(ctx context.Context, l *runner, stack *env.Stack) (m renew
 		}
 		defer d.session.Close()
 	}
-	crashed, err := loseInFailover(ctx, l, stack, func() error { return errors.Join(silent.hold(ctx), notify.hold(ctx)) })
+	crashed, err := loseInFailover(ctx, r, stack, func() error { return errors.Join(silent.hold(ctx), notify.hold(ctx)) })
 	if err != nil {
 		return m, err
 	}
-	l.watch("waiting for renewals")
+	r.watch("waiting for renewals")
 	// By then each watchdog has tried to renew its locks on the promoted node.
 	if err := poll.Sleep(ctx, 2*renewedTTL); err != nil {
 		return m, err

@@ -29,21 +29,21 @@ type faultPlan struct {
 // withFaults runs the trials and passes the results to count, in the plan's order, with
 // one entry per scenario, path, down-after and RTT.
 func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measurement[M] {
-	return func(ctx context.Context, l *runner) (m M, err error) {
-		plan, err := f.plan(l.seed)
+	return func(ctx context.Context, r *runner) (m M, err error) {
+		plan, err := f.plan(r.seed)
 		if err != nil {
 			return m, err
 		}
 		var dir string
-		record, err := withEvidenceDir(l, store.Failovers, (*results.Failover).Count,
+		record, err := withEvidenceDir(r, store.Failovers, (*results.Failover).Count,
 			func(out *store.Dir[results.Failover]) (*results.Failover, error) {
 				dir = out.Name()
-				return failover.Run(ctx, plan, l.provider, out, nil, l.forwardProgress)
+				return failover.Run(ctx, plan, r.provider, out, nil, r.forwardProgress)
 			})
 		if err != nil {
 			return m, err
 		}
-		l.recordServers(record.Environment)
+		r.recordServers(record.Environment)
 		var found []scenario
 		for _, s := range record.Scenarios {
 			found = append(found, scenario{s, dir})
@@ -56,7 +56,10 @@ func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measureme
 // small to change a verdict.
 func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 	plan = failover.DefaultPlan()
-	plan.Trials, plan.Quick, plan.Windows, plan.Seed = f.trials, true, false, seed
+	plan.Trials = f.trials
+	plan.Quick = true
+	plan.Windows = false
+	plan.Seed = seed
 	plan.Rate = cmp.Or(f.rate, plan.Rate)
 	if f.downAfter != nil {
 		plan.DownAfter = f.downAfter

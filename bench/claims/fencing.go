@@ -79,7 +79,7 @@ func (o pausedHolders) String() string {
 // judgePausedHolders rejects the claim on a single duplicate charge. A holder paused after
 // its charge has no write left to reject.
 func judgePausedHolders(all list[pausedHolders]) Judgment {
-	holders, rejected, late := 0, 0, 0
+	var holders, rejected, late int
 	unguarded := int64(0)
 	for _, o := range all {
 		switch {
@@ -145,7 +145,8 @@ func chargeAgain(ctx context.Context, _ *runner, stack *env.Stack) (m repeatedCh
 		return m, err
 	}
 	defer s.Close()
-	m.Checked, m.Unchecked = chargeCounts{Orders: orders}, chargeCounts{Orders: orders, First: orders}
+	m.Checked = chargeCounts{Orders: orders}
+	m.Unchecked = chargeCounts{Orders: orders, First: orders}
 	err = errors.Join(m.Checked.charge(ctx, s, t, true), m.Unchecked.charge(ctx, s, t, false))
 	return m, err
 }
@@ -257,7 +258,7 @@ type tokenCounts struct {
 	FalseRejections int `json:"false_rejections"` // valid holders that the ledger rejected as stale
 }
 
-func mintTokens(ctx context.Context, l *runner, stack *env.Stack) (m tokenSources, err error) {
+func mintTokens(ctx context.Context, r *runner, stack *env.Stack) (m tokenSources, err error) {
 	t, err := createOrders(ctx, stack, 2*locksPerSource)
 	if err != nil {
 		return m, err
@@ -266,7 +267,7 @@ func mintTokens(ctx context.Context, l *runner, stack *env.Stack) (m tokenSource
 	redis := tokenSource{path: "fencing", tokens: map[int]uint64{}}
 	ledger := tokenSource{path: "fencing:token=ledger", first: locksPerSource, tokens: map[int]uint64{}}
 	acquire := func() error { return errors.Join(redis.acquire(ctx, stack), ledger.acquire(ctx, stack)) }
-	if _, err := loseInFailover(ctx, l, stack, acquire); err != nil {
+	if _, err := loseInFailover(ctx, r, stack, acquire); err != nil {
 		return m, err
 	}
 	err = acquire()

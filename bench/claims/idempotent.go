@@ -152,7 +152,7 @@ func (r repeatedInsert) String() string {
 // judgeRepeats requires the error with both settings of clientFoundRows,
 // because code that catches the error does not know the setting.
 func judgeRepeats(all list[repeatedInsert]) Judgment {
-	caught, same := 0, 0
+	var caught, same int
 	for _, r := range all {
 		if r.Duplicate {
 			caught++

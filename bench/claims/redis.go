@@ -27,7 +27,8 @@ func open(ctx context.Context, stack *env.Stack, label string, s workloads.Setti
 		return nil, err
 	}
 	s.Prefix, s.Ledger, s.Tables = prefix, stack.Ledger != "", tables
-	s.Workers, s.OpTimeout = cmp.Or(s.Workers, 1), cmp.Or(s.OpTimeout, time.Second)
+	s.Workers = cmp.Or(s.Workers, 1)
+	s.OpTimeout = cmp.Or(s.OpTimeout, time.Second)
 	return path.Open(ctx, stack, s)
 }
 
@@ -54,7 +55,7 @@ func failoverSpec(ledger bool) env.Spec {
 
 // loseInFailover black-holes replication, calls acquire, kills the primary and waits until
 // all Sentinels report the promotion. It returns the time of the kill.
-func loseInFailover(ctx context.Context, l *runner, stack *env.Stack,
+func loseInFailover(ctx context.Context, r *runner, stack *env.Stack,
 	acquire func() error) (crashed time.Time, err error) {
 	if err := blackHole(ctx, stack); err != nil {
 		return crashed, err
@@ -65,7 +66,7 @@ func loseInFailover(ctx context.Context, l *runner, stack *env.Stack,
 	if err := stack.Network.Check(ctx); err != nil {
 		return crashed, err
 	}
-	l.watch("killing the primary, and waiting for the failover")
+	r.watch("killing the primary, and waiting for the failover")
 	crashed = time.Now()
 	if err := stack.Faults.Kill("primary"); err != nil {
 		return crashed, err

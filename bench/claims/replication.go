@@ -46,15 +46,17 @@ type crash struct {
 	Lost         int   `json:"trials_with_lost_grants"`
 }
 
-func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err error) {
+func measureWindows(ctx context.Context, r *runner) (m replicationWindows, err error) {
 	const far, farther = 10 * time.Millisecond, 100 * time.Millisecond
 	for _, p := range []replicationwindow.Plan{
 		{Rate: 150}, {Rate: 1000}, {Rate: 1000, ReplicaRTT: time.Millisecond}, {Rate: 1000, ReplicaRTT: far},
 		{Rate: 1000, ReplicaRTT: far, Jitter: 9 * far / 10}, {Rate: 1000, ReplicaRTT: farther, Jitter: 9 * farther / 10},
 	} {
-		p.Duration, p.TTL, p.OpTimeout = 3*time.Second, 30*time.Second, time.Second
-		l.watch(fmt.Sprintf("%v grants/s, replica RTT %v", p.Rate, p.ReplicaRTT))
-		w, err := replicationwindow.Measure(ctx, p, l.provider)
+		p.Duration = 3 * time.Second
+		p.TTL = 30 * time.Second
+		p.OpTimeout = time.Second
+		r.watch(fmt.Sprintf("%v grants/s, replica RTT %v", p.Rate, p.ReplicaRTT))
+		w, err := replicationwindow.Measure(ctx, p, r.provider)
 		if err != nil {
 			return m, err
 		}
@@ -72,7 +74,7 @@ func measureWindows(ctx context.Context, l *runner) (m replicationWindows, err e
 			all = append(all, crash{s.count(), s.ReplicaRTTNS, s.trialsWith(results.LostGrant)})
 		}
 		return all, nil
-	})(ctx, l)
+	})(ctx, r)
 	return m, err
 }
 

@@ -43,15 +43,16 @@ func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previou
 	for i, c := range claims {
 		progress := bench.Progress{Unit: "claims", Done: i, Total: len(claims), Remaining: Estimate(claims[i:])}
 		start := time.Now()
-		l := &runner{
+		r := &runner{
 			claim: c.ID, dir: dir.Name(), provider: plan.Provider, seed: plan.Seed, record: record,
 			watch: func(step string) {
 				p := progress
-				p.Step, p.Remaining = c.ID+": "+step, max(0, p.Remaining-time.Since(start))
+				p.Step = c.ID + ": " + step
+				p.Remaining = max(0, p.Remaining-time.Since(start))
 				watch(p)
 			},
 		}
-		tested := l.test(ctx, c)
+		tested := r.test(ctx, c)
 		if ctx.Err() != nil {
 			return record, save()
 		}
@@ -59,7 +60,9 @@ func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previou
 		if err := save(); err != nil {
 			return record, err
 		}
-		progress.Done, progress.Remaining, progress.Last = i+1, Estimate(claims[i+1:]), c.ID+": "+string(tested.Verdict)
+		progress.Done = i + 1
+		progress.Remaining = Estimate(claims[i+1:])
+		progress.Last = c.ID + ": " + string(tested.Verdict)
 		watch(progress)
 	}
 	record.Interrupted = false
@@ -74,25 +77,26 @@ func Estimate(claims []Claim) (d time.Duration) {
 	return d
 }
 
-func (l *runner) test(ctx context.Context, c Claim) results.Claim {
+func (r *runner) test(ctx context.Context, c Claim) results.Claim {
 	tested := results.Claim{
 		ID: c.ID, Statement: c.Statement, Method: c.Method, Source: c.Source(), StartedAt: time.Now().UTC(),
 		Values: json.RawMessage("null"),
 	}
-	l.watch("starting")
+	r.watch("starting")
 	var j Judgment
-	m, err := c.experiment.run(ctx, l)
+	m, err := c.experiment.run(ctx, r)
 	if err == nil {
 		tested.Values, err = json.Marshal(m)
 	}
 	if err == nil {
-		tested.Measured, j, err = c.Judge(tested.Values, l.record.Environment)
+		tested.Measured, j, err = c.Judge(tested.Values, r.record.Environment)
 	}
 	if err != nil {
 		j = notRun("%v", err)
 	}
 	tested.Verdict, tested.Reason = j.Verdict, j.Reason
-	tested.Servers, tested.Evidence = append([]string{}, l.servers...), l.evidence
+	tested.Servers = append([]string{}, r.servers...)
+	tested.Evidence = r.evidence
 	tested.DurationNS = int64(time.Since(tested.StartedAt))
 	return tested
 }

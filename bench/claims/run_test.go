@@ -30,11 +30,11 @@ func TestMain(m *testing.M) {
 
 func newClaimsDir(t *testing.T) *store.Dir[results.Claims] {
 	t.Helper()
-	folder, err := store.Claims.Create(filepath.Join(t.TempDir(), "claims"))
+	out, err := store.Claims.Create(filepath.Join(t.TempDir(), "claims"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return folder
+	return out
 }
 
 // runClaims tests the claims, or skips the test if Redis is not installed.
@@ -46,15 +46,15 @@ func runClaims(t *testing.T, ids ...string) (record *results.Claims, dir string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := newClaimsDir(t)
-	record, err = Run(t.Context(), Plan{Claims: chosen, Seed: 1}, folder, nil, func(bench.Progress) {})
+	out := newClaimsDir(t)
+	record, err = Run(t.Context(), Plan{Claims: chosen, Seed: 1}, out, nil, func(bench.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(record.Claims) != len(ids) || record.Interrupted {
 		t.Fatalf("tested %d of %d claims", len(record.Claims), len(ids))
 	}
-	return record, folder.Name()
+	return record, out.Name()
 }
 
 // The experiments reproduce known behavior of Redis, Sentinel and the ledger.
@@ -146,7 +146,7 @@ func TestRun_FailedExperiment(t *testing.T) {
 
 func TestRun_Resume(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	folder := newClaimsDir(t)
+	out := newClaimsDir(t)
 	chosen := []Claim{
 		stubClaim("first", func(context.Context, *runner) (textResult, error) { return "ok", nil }),
 		stubClaim("second", func(ctx context.Context, l *runner) (textResult, error) {
@@ -160,21 +160,21 @@ func TestRun_Resume(t *testing.T) {
 		}),
 		stubClaim("third", func(context.Context, *runner) (textResult, error) { return "ok", nil }),
 	}
-	if _, err := Run(ctx, Plan{Claims: chosen}, folder, nil, func(bench.Progress) {}); err != nil {
+	if _, err := Run(ctx, Plan{Claims: chosen}, out, nil, func(bench.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	stored, err := store.Claims.Load(folder.Name())
+	stored, err := store.Claims.Load(out.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(stored.Claims) != 1 || stored.Claims[0].ID != "first" || !stored.Interrupted {
 		t.Errorf("got %d claims and interrupted %v, want 1 and true", len(stored.Claims), stored.Interrupted)
 	}
-	if exists(filepath.Join(folder.Name(), "second")) {
+	if exists(filepath.Join(out.Name(), "second")) {
 		t.Error("the interrupted claim left an empty directory")
 	}
 	startedAt := stored.Claims[0].StartedAt
-	record, err := Run(t.Context(), Plan{Claims: chosen}, folder, stored, func(bench.Progress) {})
+	record, err := Run(t.Context(), Plan{Claims: chosen}, out, stored, func(bench.Progress) {})
 	if err != nil || len(record.Claims) != 3 || record.Claims[0].StartedAt != startedAt || record.Interrupted {
 		t.Errorf("resumed: got %+v, %v; want 3 claims with the first unchanged", record, err)
 	}

@@ -36,29 +36,29 @@ type runner struct {
 
 // withStack starts servers for a measurement, and stops them afterwards.
 func withStack[M any](spec env.Spec, measure func(context.Context, *runner, *env.Stack) (M, error)) measurement[M] {
-	return func(ctx context.Context, l *runner) (m M, err error) {
-		stack, err := l.start(ctx, spec)
+	return func(ctx context.Context, r *runner) (m M, err error) {
+		stack, err := r.start(ctx, spec)
 		if err != nil {
 			return m, err
 		}
 		defer func() { err = errors.Join(err, stack.Close()) }()
-		return measure(ctx, l, stack)
+		return measure(ctx, r, stack)
 	}
 }
 
 // withEachVersion repeats a measurement on every available Redis and Valkey version.
 func withEachVersion[L ~[]T, T any](spec env.Spec,
 	measure func(context.Context, *runner, *env.Stack) (L, error)) measurement[L] {
-	return func(ctx context.Context, l *runner) (all L, err error) {
-		programs, err := l.provider.RedisServers()
+	return func(ctx context.Context, r *runner) (all L, err error) {
+		programs, err := r.provider.RedisServers()
 		if err != nil {
 			return nil, err
 		}
-		original := l.provider
-		defer func() { l.provider = original }()
+		original := r.provider
+		defer func() { r.provider = original }()
 		for _, program := range programs {
-			l.provider.RedisServer = program
-			some, err := withStack(spec, measure)(ctx, l)
+			r.provider.RedisServer = program
+			some, err := withStack(spec, measure)(ctx, r)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", program, err)
 			}
@@ -69,10 +69,10 @@ func withEachVersion[L ~[]T, T any](spec env.Spec,
 }
 
 // start starts servers. The caller must close them.
-func (l *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	l.watch("starting the servers")
+func (r *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+	r.watch("starting the servers")
 	spec.Pin = placement.Current().Pin()
-	stack, err := l.provider.Start(ctx, spec)
+	stack, err := r.provider.Start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -80,37 +80,38 @@ func (l *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
-	l.recordServers(environment)
+	r.recordServers(environment)
 	return stack, nil
 }
 
-func (l *runner) recordServers(e results.Environment) {
-	if l.record.Environment.OS == "" {
-		servers := l.record.Environment.Servers
-		l.record.Environment = e
-		l.record.Environment.Servers, l.record.Environment.Topology = servers, ""
+func (r *runner) recordServers(e results.Environment) {
+	if r.record.Environment.OS == "" {
+		servers := r.record.Environment.Servers
+		r.record.Environment = e
+		r.record.Environment.Servers = servers
+		r.record.Environment.Topology = ""
 	}
-	for i, name := range l.record.AddServers(e.Servers) {
+	for i, name := range r.record.AddServers(e.Servers) {
 		if i == 0 {
-			l.redis = name
+			r.redis = name
 		}
-		if !slices.Contains(l.servers, name) {
-			l.servers = append(l.servers, name)
+		if !slices.Contains(r.servers, name) {
+			r.servers = append(r.servers, name)
 		}
 	}
 }
 
 // run measures paths as `lockcost run` does. It returns them in the order of labels, each
 // on every network.
-func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
-	stack, err := l.startFor(ctx, &plan, labels)
+func (r *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
+	stack, err := r.startFor(ctx, &plan, labels)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	record, err := withEvidenceDir(l, store.Runs, (*results.Record).Count,
+	record, err := withEvidenceDir(r, store.Runs, (*results.Record).Count,
 		func(dir *store.Dir[results.Record]) (*results.Record, error) {
-			return bench.Run(ctx, plan, stack, dir, nil, l.forwardProgress)
+			return bench.Run(ctx, plan, stack, dir, nil, r.forwardProgress)
 		})
 	if err != nil {
 		return nil, err
@@ -120,9 +121,9 @@ func (l *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (me
 
 // sweep searches for the highest rates as `lockcost sweep` does, on its own
 // servers.
-func (l *runner) sweep(ctx context.Context, plan capacity.Plan,
+func (r *runner) sweep(ctx context.Context, plan capacity.Plan,
 	labels ...string) (record *results.Capacity, err error) {
-	stack, err := l.startFor(ctx, &plan.Plan, labels)
+	stack, err := r.startFor(ctx, &plan.Plan, labels)
 	if err != nil {
 		return nil, err
 	}
@@ -131,15 +132,15 @@ func (l *runner) sweep(ctx context.Context, plan capacity.Plan,
 		return nil, err
 	}
 	runs := func(r *results.Capacity) int { return len(r.Points) }
-	return withEvidenceDir(l, store.Sweeps, runs, func(dir *store.Dir[results.Capacity]) (*results.Capacity, error) {
-		return capacity.Sweep(ctx, plan, stack, dir, nil, l.forwardProgress)
+	return withEvidenceDir(r, store.Sweeps, runs, func(dir *store.Dir[results.Capacity]) (*results.Capacity, error) {
+		return capacity.Sweep(ctx, plan, stack, dir, nil, r.forwardProgress)
 	})
 }
 
 // startFor adds the paths to a plan and starts its servers. A replicated Redis
 // also gets Sentinels.
-func (l *runner) startFor(ctx context.Context, plan *bench.Plan, labels []string) (stack *env.Stack, err error) {
-	plan.Seed = l.seed
+func (r *runner) startFor(ctx context.Context, plan *bench.Plan, labels []string) (stack *env.Stack, err error) {
+	plan.Seed = r.seed
 	if plan.Paths, err = paths(labels); err != nil {
 		return nil, err
 	}
@@ -148,9 +149,10 @@ func (l *runner) startFor(ctx context.Context, plan *bench.Plan, labels []string
 	}
 	spec := plan.Spec()
 	if plan.Uses(workloads.Redis) {
-		spec.Replicas, spec.Sentinels = max(1, spec.Replicas), failover.DefaultPlan().Sentinels
+		spec.Replicas = max(1, spec.Replicas)
+		spec.Sentinels = failover.DefaultPlan().Sentinels
 	}
-	return l.start(ctx, spec)
+	return r.start(ctx, spec)
 }
 
 // paths finds paths by their labels.
@@ -165,23 +167,23 @@ func paths(labels []string) (found []workloads.Path, err error) {
 	return found, nil
 }
 
-func (l *runner) forwardProgress(p bench.Progress) {
+func (r *runner) forwardProgress(p bench.Progress) {
 	step := cmp.Or(p.Path, p.Step, p.Last)
 	if p.Done > 0 {
 		step = fmt.Sprintf("%d %s done, %s", p.Done, p.Unit, step)
 	}
-	l.watch(step)
+	r.watch(step)
 }
 
 // withEvidenceDir calls do with a new results directory, and removes it if nothing was
 // measured. The name gets a suffix if an interrupted run left one behind.
-func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int,
+func withEvidenceDir[R any](r *runner, kind store.Kind[R], count func(*R) int,
 	do func(*store.Dir[R]) (*R, error)) (record *R, err error) {
-	path := l.claim
-	for n := 2; exists(filepath.Join(l.dir, path)); n++ {
-		path = fmt.Sprintf("%s-%d", l.claim, n)
+	path := r.claim
+	for n := 2; exists(filepath.Join(r.dir, path)); n++ {
+		path = fmt.Sprintf("%s-%d", r.claim, n)
 	}
-	dir, err := kind.Create(filepath.Join(l.dir, path))
+	dir, err := kind.Create(filepath.Join(r.dir, path))
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +191,7 @@ func withEvidenceDir[R any](l *runner, kind store.Kind[R], count func(*R) int,
 	if record, err = do(dir); record == nil || count(record) == 0 {
 		return nil, errors.Join(cmp.Or(err, errors.New("nothing was measured")), dir.Discard())
 	}
-	l.evidence = append(l.evidence, path)
+	r.evidence = append(r.evidence, path)
 	return record, err
 }
 

@@ -50,17 +50,17 @@ const (
 	recoveryTimeout = 20 * time.Second
 )
 
-func loseMajorities(ctx context.Context, l *runner) (all list[lostMajority], err error) {
+func loseMajorities(ctx context.Context, r *runner) (all list[lostMajority], err error) {
 	for _, service := range []*env.Service{etcd.Servers, zookeeper.Servers} {
-		loseMajority := func(ctx context.Context, l *runner, stack *env.Stack) (m lostMajority, err error) {
+		loseMajority := func(ctx context.Context, r *runner, stack *env.Stack) (m lostMajority, err error) {
 			session, err := open(ctx, stack, service.Name, workloads.Settings{TTL: 30 * time.Second})
 			if err != nil {
 				return m, err
 			}
 			defer session.Close()
-			return killTwo(ctx, service.Name, stack.Faults, session.Locker, l.watch)
+			return killTwo(ctx, service.Name, stack.Faults, session.Locker, r.watch)
 		}
-		m, err := withStack(env.Spec{NoRedis: true, Services: env.Services{service: 3}}, loseMajority)(ctx, l)
+		m, err := withStack(env.Spec{NoRedis: true, Services: env.Services{service: 3}}, loseMajority)(ctx, r)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", service.Name, err)
 		}
@@ -188,7 +188,7 @@ const (
 	faultBareQuorum = "restarted empty, of three that had granted"
 )
 
-func breakRedlock(ctx context.Context, l *runner, stack *env.Stack) (all list[redlockLoss], err error) {
+func breakRedlock(ctx context.Context, r *runner, stack *env.Stack) (all list[redlockLoss], err error) {
 	for i, loss := range []redlockLoss{
 		{Path: "setnx", Fault: faultRestart, Nodes: 1, Majority: true},
 		{Path: "redlock", Fault: faultRestart, Nodes: 1},
@@ -199,7 +199,7 @@ func breakRedlock(ctx context.Context, l *runner, stack *env.Stack) (all list[re
 		{Path: "redlock", Fault: faultClock, Nodes: 3, Majority: true},
 		{Path: "redlock", Fault: faultBareQuorum, Nodes: 1, Majority: true},
 	} {
-		l.watch(fmt.Sprintf("%s: %d nodes %s", loss.Path, loss.Nodes, loss.Fault))
+		r.watch(fmt.Sprintf("%s: %d nodes %s", loss.Path, loss.Nodes, loss.Fault))
 		var keys []string // new ones for each fault
 		for key := range 10 {
 			keys = append(keys, fmt.Sprintf("%sredlock:%d:%d", prefix, i, key))
@@ -313,7 +313,7 @@ func (r redlockLoss) String() string {
 // judgeRedlock compares Redlock with SETNX, whose only server loses every lock. The risk
 // is lower if losing a minority is safe, and remains if losing more is not.
 func judgeRedlock(all list[redlockLoss]) Judgment {
-	control, few, many, three := 0, 0, 0, 0
+	var control, few, many, three int
 	held := true
 	for _, r := range all {
 		held = held && r.Locks > 0

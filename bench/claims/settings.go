@@ -52,7 +52,7 @@ func (r missingReplica) String() string {
 // limit.
 func judgeMissing(all list[missingReplica]) Judgment {
 	const atOnce = 100 * time.Millisecond
-	soon, refused := 0, 0
+	var soon, refused int
 	longest, maxGranted := time.Duration(0), int64(0)
 	for _, r := range all {
 		if r.insufficient() {
@@ -159,22 +159,22 @@ type hostName struct {
 // sentinelWatchTime is long enough for a Sentinel to reject its configuration.
 const sentinelWatchTime = time.Second
 
-func monitorHostname(ctx context.Context, l *runner, stack *env.Stack) (all list[hostName], err error) {
+func monitorHostname(ctx context.Context, r *runner, stack *env.Stack) (all list[hostName], err error) {
 	_, port, err := net.SplitHostPort(stack.Redis.Primary)
 	if err != nil {
 		return nil, err
 	}
 	directives := []string{"sentinel monitor mymaster localhost " + port + " 1"}
 	for _, resolve := range []bool{false, true} {
-		l.watch(fmt.Sprintf("starting a Sentinel of %s, resolve-hostnames %v", l.redis, resolve))
+		r.watch(fmt.Sprintf("starting a Sentinel of %s, resolve-hostnames %v", r.redis, resolve))
 		if resolve {
 			directives = slices.Insert(directives, 0, "sentinel resolve-hostnames yes")
 		}
-		a, err := l.provider.TrySentinel(ctx, sentinelWatchTime, directives...)
+		a, err := r.provider.TrySentinel(ctx, sentinelWatchTime, directives...)
 		if err != nil {
 			return nil, err
 		}
-		h := hostName{Server: l.redis, Resolve: resolve, Runs: !a.Exited}
+		h := hostName{Server: r.redis, Resolve: resolve, Runs: !a.Exited}
 		if a.Exited {
 			h.LogLine = exitReason(a.Log)
 		}
@@ -215,7 +215,7 @@ func (h hostName) String() string {
 // judgeHostNames judges the default setting. The Sentinels with
 // resolve-hostnames show that the name itself can be resolved.
 func judgeHostNames(all list[hostName]) Judgment {
-	tried, run, control := 0, 0, 0
+	var tried, run, control int
 	for _, h := range all {
 		switch {
 		case h.Resolve && h.Runs:

@@ -44,7 +44,7 @@ type waits struct {
 	MedianNS int64 `json:"took_ns"` // median
 }
 
-func measureShortWaits(ctx context.Context, l *runner, stack *env.Stack) (m shortWaits, err error) {
+func measureShortWaits(ctx context.Context, r *runner, stack *env.Stack) (m shortWaits, err error) {
 	c := client(stack, stack.Redis.Primary)
 	defer c.Close()
 	if m.Before, _, err = writeAndWait(ctx, c, "before"); err != nil {
@@ -53,7 +53,7 @@ func measureShortWaits(ctx context.Context, l *runner, stack *env.Stack) (m shor
 	if err := blackHole(ctx, stack); err != nil {
 		return m, err
 	}
-	l.watch("waiting for a replica that does not answer")
+	r.watch("waiting for a replica that does not answer")
 	m.During, m.Written, err = writeAndWait(ctx, c, "during")
 	return m, err
 }
@@ -146,12 +146,12 @@ const (
 	pingedAfterConnection  connection = "one that sent a PING after it"
 )
 
-func measureOtherConnection(ctx context.Context, l *runner, stack *env.Stack) (all otherWaits, err error) {
+func measureOtherConnection(ctx context.Context, r *runner, stack *env.Stack) (all otherWaits, err error) {
 	for _, alive := range []bool{true, false} {
 		for _, on := range []connection{sameConnection, freshConnection, writtenConnection, pingedBeforeConnection,
 			pingedAfterConnection} {
-			l.watch(fmt.Sprintf("WAIT on %s, %s", on, l.redis))
-			w := otherWait{Server: l.redis, Alive: alive, Connection: on}
+			r.watch(fmt.Sprintf("WAIT on %s, %s", on, r.redis))
+			w := otherWait{Server: r.redis, Alive: alive, Connection: on}
 			if err := w.measure(ctx, stack); err != nil {
 				return nil, err
 			}
@@ -235,7 +235,7 @@ func (all otherWaits) returned(server string, alive bool) string {
 // replica was alive. What it returned while the replica was stopped shows the
 // real problem.
 func judgeOtherConnection(all otherWaits) Judgment {
-	zero, alive, falseAcks, stopped := 0, 0, 0, 0
+	var zero, alive, falseAcks, stopped int
 	for _, w := range all {
 		switch {
 		case w.Connection == sameConnection: // the control
@@ -293,14 +293,14 @@ type rollback struct {
 // compareAndDelete deletes a key only if it still belongs to its owner.
 const compareAndDelete = `if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0`
 
-func measureRollbacks(ctx context.Context, l *runner, stack *env.Stack) (m rollbacks, err error) {
+func measureRollbacks(ctx context.Context, r *runner, stack *env.Stack) (m rollbacks, err error) {
 	const rounds = 20
 	if err := blackHole(ctx, stack); err != nil {
 		return m, err
 	}
 	c := client(stack, stack.Redis.Primary)
 	defer c.Close()
-	l.watch("rolling back unreplicated locks")
+	r.watch("rolling back unreplicated locks")
 	for i := range rounds {
 		name := strconv.Itoa(i)
 		err := errors.Join(

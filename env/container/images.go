@@ -38,7 +38,7 @@ type MissingImageError struct {
 func (e *MissingImageError) Error() string {
 	const local = "localhost/lockcost:bookworm"
 	if strings.HasPrefix(e.Image, "localhost/") {
-		return fmt.Sprintf("image %s not found: build it with env/container/image/build", e.Image)
+		return fmt.Sprintf("image %s not found: build it with env/container/image/build in the source tree", e.Image)
 	}
 	return fmt.Sprintf("image %s cannot be pulled (%s): env/container/image/build makes %[3]s from Debian packages; "+
 		"then pass --redis-image %[3]s, and likewise --ledger-image", e.Image, e.Reason, local)

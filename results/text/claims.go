@@ -23,10 +23,11 @@ func claims(c *results.Claims) []Section {
 		Lead: []string{
 			fmt.Sprintf("%s: %s (%s).", c.StartedAt.UTC().Format(timeLayout), units.Count(len(c.Claims), "claim"),
 				c.VerdictCounts()),
-			fmt.Sprintf("%s, %s, %s/%s; %s.", c.Environment.CPU, units.Count(c.Environment.CPUs, "CPU"), c.Environment.OS,
-				c.Environment.Arch,
-				strings.Join(results.Versions(c.Environment.Servers), ", ")),
 		},
+	}
+	if e := c.Environment; e.OS != "" { // empty if no server started
+		first.Lead = append(first.Lead, fmt.Sprintf("%s, %s, %s/%s; %s.",
+			e.CPU, units.Count(e.CPUs, "CPU"), e.OS, e.Arch, strings.Join(results.Versions(e.Servers), ", ")))
 	}
 	if c.Interrupted {
 		first.Lead = append(first.Lead, "INTERRUPTED: partial results.")

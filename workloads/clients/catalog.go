@@ -36,8 +36,8 @@ type Client struct {
 	Config string
 	// Configurable reports whether the adapter supports Config.
 	Configurable bool
-// Cluster reports whether the adapter supports Redis Cluster.
-Cluster bool
+	// Cluster reports whether the adapter supports Redis Cluster.
+	Cluster bool
 }
 
 // Option is a setting that an adapter takes as an argument, name=value.
@@ -70,7 +70,7 @@ func Catalog() []Client {
 		{
 			Name: "redis-py", Summary: "redis-py's Lock (Python)",
 			Service: "redis", Language: "python", Command: []string{"venv/bin/python", "redis_py.py"},
-Configurable: true, Cluster: true,
+			Configurable: true, Cluster: true,
 		},
 		{
 			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis: renews the lease",
@@ -111,18 +111,18 @@ func (c Client) environment(target Target) ([]string, error) {
 		via = append(via, announced+"="+dialAddr)
 	}
 	var nodes []string
-if r.IsCluster() {
-for _, addr := range r.Addrs() {
-nodes = append(nodes, r.DialAddr(addr))
-}
-}
-var all []string
-for _, v := range [][2]string{
+	if r.IsCluster() {
+		for _, addr := range r.Addrs() {
+			nodes = append(nodes, r.DialAddr(addr))
+		}
+	}
+	var all []string
+	for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
 		{"VIA", strings.Join(via, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
 		{"CLUSTER", strings.Join(nodes, ",")},
-{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
+		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
 		{"TTL_MS", strconv.FormatInt(target.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
 	} {
 		if v[1] != "" {
@@ -167,7 +167,9 @@ func (c Client) installDir() (string, error) {
 		}
 		onDisk, err := os.ReadFile(filepath.Join(dir, file.Name()))
 		if err != nil || !bytes.Equal(embedded, onDisk) {
-			return "", fmt.Errorf("the lock client %s %w: run make clients", c.Name, ErrNotInstalled)
+			return "", fmt.Errorf("the lock client %s %w in %s: "+
+				"run make clients in the lockcost source tree, or bring your own adapter with --client",
+				c.Name, ErrNotInstalled, dir)
 		}
 	}
 	return dir, nil

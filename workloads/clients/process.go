@@ -107,8 +107,7 @@ func (a *Adapter) launch() (err error) {
 	a.cmd = exec.Command(a.options.Command[0], a.options.Command[1:]...)
 	a.cmd.Dir = a.options.Dir
 	a.cmd.Env = slices.DeleteFunc(placement.Environ(), func(v string) bool {
-		name, _, _ := strings.Cut(v, "=")
-		return name == "LOCKCOST_CLUSTER" || name == "LOCKCOST_VIA" // `lockcost env` may have set them for other servers
+		return strings.HasPrefix(v, "LOCKCOST_") // these may name other servers, or hold their passwords
 	})
 	a.cmd.Env = append(a.cmd.Env, a.options.Env...)
 	a.cmd.Stderr = a.stderr

@@ -57,6 +57,7 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 
 // AOF is enabled only for the path that needs it.
 func TestRun_WaitAOF(t *testing.T) {
+	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	for _, v := range processtest.Versions() {

@@ -73,7 +73,8 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	f.spec.Delays = f.replicaRTT > 0
 	f.spec.Pin = placement.Current().Pin()
 	nodes := f.nodes.counts()
-	f.spec.RedlockNodes, f.spec.Services = nodes[workloads.RedlockNodes.Name], env.Services{}
+	f.spec.RedlockNodes = nodes[workloads.RedlockNodes.Name]
+	f.spec.Services = env.Services{}
 	if err := cmp.Or(
 		f.output.check(),
 		f.serverFlags.check(c, envProcess, envContainer),

@@ -52,13 +52,13 @@ func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
 	if err != nil {
 		return usage(err)
 	}
-	folder, err := store.Runs.Create(f.out)
+	out, err := store.Runs.Create(f.out)
 	if err != nil {
 		return usage(err)
 	}
-	record, err := shards.Merge(folder)
+	record, err := shards.Merge(out)
 	if err != nil {
-		return errors.Join(err, folder.Discard())
+		return errors.Join(err, out.Discard())
 	}
 	err = f.print(c, record, func(w io.Writer) error { return writeRun(w, record, f.details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", f.out, c.Root().CommandPath(), f.out)

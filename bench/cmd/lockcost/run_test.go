@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,12 +27,10 @@ import (
 // needServers skips the test if the servers are not installed, or fails it in CI.
 func needServers(t *testing.T) {
 	t.Helper()
-	for _, program := range []string{"redis-server", "mariadbd"} {
-		_, err := exec.LookPath(program)
-		if _, found := os.Stat("/usr/sbin/" + program); err == nil || found == nil {
-			continue
+	for program, pkg := range map[string]string{"redis-server": "redis-server", "mariadbd": "mariadb-server-core"} {
+		if _, err := env.FindProgram(program, pkg); err != nil {
+			envtest.Missing(t, err)
 		}
-		envtest.Missing(t, program+" is not installed: make deps")
 	}
 }
 
@@ -223,6 +222,7 @@ func savedRuns(dir string) int {
 }
 
 func TestRun_Resume(t *testing.T) {
+	envtest.Long(t)
 	t.Parallel()
 	program, dir, temp := build(t), filepath.Join(t.TempDir(), "run"), t.TempDir()
 	c, stderr := start(t, program, dir, temp, 4)
@@ -280,15 +280,12 @@ func checkNoLeftovers(t *testing.T, dir, temp string) {
 // checkNoProcesses waits until all processes started in temp have exited.
 func checkNoProcesses(t *testing.T, temp string) {
 	t.Helper()
-	for until := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		running := runningFrom(temp)
-		if len(running) == 0 {
-			return
+	envtest.Eventually(t, "all processes exit", func() error {
+		if running := runningFrom(temp); running != nil {
+			return fmt.Errorf("still running: %v", running)
 		}
-		if time.Now().After(until) {
-			t.Fatalf("still running: %v", running)
-		}
-	}
+		return nil
+	})
 }
 
 // runningFrom lists the processes that have dir in their command line or, because Redis

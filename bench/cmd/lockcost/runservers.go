@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -135,6 +136,9 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progre
 		show(bench.Progress{Step: "starting the servers"})
 	}
 	stack, err = provider.Start(c.Context(), f.stackSpec(need))
+	if _, missing := errors.AsType[*env.MissingError](err); missing {
+		return nil, fmt.Errorf("%w; or use --env container, or your own servers with --redis", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +159,8 @@ func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 		return need
 	}
 	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it
-		need.Replicas, need.Sentinels = max(need.Replicas, f.replicas), f.sentinels
+		need.Replicas = max(need.Replicas, f.replicas)
+		need.Sentinels = f.sentinels
 	}
 	if need.Topology = f.topology; f.topology == env.TopologyCluster {
 		need.Sentinels = 0

@@ -149,7 +149,7 @@ func TestSweep_NodeDown(t *testing.T) {
 			t.Errorf("%+v", a)
 		}
 	}
-	if !strings.Contains(table, "Down while all of this was measured: replica-1") {
+	if !strings.Contains(table, "Nodes down during the sweep: replica-1") {
 		t.Error(table)
 	}
 }
