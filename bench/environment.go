@@ -18,6 +18,7 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/timer"
 	"lockcost/results"
+	"lockcost/results/units"
 )
 
 // Describe records the machine, the servers and their settings, and any caveats about the
@@ -98,37 +99,34 @@ func Revision() string {
 
 // topology describes the servers in one line, for the subtitles of figures.
 func topology(servers []env.Server) string {
-	count := map[string]int{}
-	var order []string
-	for _, s := range servers {
-		role := results.RoleOf(s.Name)
-		version, _, _ := strings.Cut(s.Version, " ") // MariaDB adds its origin after a space
-		version = cmp.Or(version, "(version unknown)")
-		switch role {
-		case "primary", "ledger":
-			role = s.Kind + " " + version + " " + role
-		case "redlock":
-			role = "independent " + s.Kind + " " + version
-		case "replica", "sentinel":
-		default:
-			role = s.Kind + " " + version
-		}
-		if count[role] == 0 {
-			order = append(order, role)
-		}
-		count[role]++
+	type group struct {
+		label string
+		noun  bool // the label has a plural
 	}
-	parts := make([]string, len(order))
-	for i, role := range order {
-		parts[i] = role
-		switch n := count[role]; {
-		case role == "replica" || role == "sentinel":
-			parts[i] = fmt.Sprintf("%d %s", n, role)
-			if n > 1 {
-				parts[i] += "s"
-			}
-		case n > 1: // of the same version
-			parts[i] = fmt.Sprintf("%d × %s", n, role)
+	count := map[group]int{}
+	var groups []group
+	for _, s := range servers {
+		version, _, _ := strings.Cut(s.Version, " ") // MariaDB adds its origin after a space
+		g := group{label: s.Kind + " " + cmp.Or(version, "(version unknown)")}
+		switch role := results.RoleOf(s.Name); role {
+		case results.RolePrimary, results.RoleLedger:
+			g.label += " " + string(role)
+		case results.RoleRedlock:
+			g.label = "independent " + g.label
+		case results.RoleReplica, results.RoleSentinel:
+			g = group{label: string(role), noun: true}
+		}
+		if count[g]++; count[g] == 1 {
+			groups = append(groups, g)
+		}
+	}
+	parts := make([]string, len(groups))
+	for i, g := range groups {
+		parts[i] = g.label
+		if g.noun {
+			parts[i] = units.Count(count[g], g.label)
+		} else if count[g] > 1 {
+			parts[i] = fmt.Sprintf("%d × %s", count[g], g.label)
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -279,7 +279,7 @@ func TestPalette_DistinctStyles(t *testing.T) {
 
 func TestResourceChart_UnknownValues(t *testing.T) {
 	primary, sent := 10e3, 70.0
-	rows := resourceChart([]resourceRow{{chart.Row{Name: "setnx"}, map[string]results.Resources{
+	rows := resourceChart([]resourceRow{{chart.Row{Name: "setnx"}, map[results.Role]results.Resources{
 		"primary": {CPUNS: &primary, BytesIn: &sent, BytesOut: &sent, ReplicationBytes: &sent}, "ledger": {},
 		"replica": {CPUNS: &primary, ReplicationBytes: &sent},
 	}}}).Rows

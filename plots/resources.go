@@ -25,7 +25,7 @@ func (s *runPlotter) resources() (all []resourceRow) {
 // resourceRow is a path's resource usage per operation, by server role.
 type resourceRow struct {
 	chart.Row
-	roles map[string]results.Resources
+	roles map[results.Role]results.Resources
 }
 
 // resourceChart draws CPU time as bars, with the bytes beside them.
@@ -38,11 +38,11 @@ func resourceChart(all []resourceRow) chart.Rows {
 		for _, role := range slices.Sorted(maps.Keys(row.roles)) {
 			at := 0
 			switch role {
-			case results.DriverResources:
+			case results.RoleDriver:
 				continue
-			case "replica":
+			case results.RoleReplica:
 				at = 1
-			case "ledger":
+			case results.RoleLedger:
 				at = 2
 			}
 			cpu[at] += orNaN(row.roles[role].CPUNS)
@@ -58,11 +58,11 @@ func resourceChart(all []resourceRow) chart.Rows {
 
 // bytesText formats the sum of client and replication traffic. Replication is counted only
 // at the sender.
-func bytesText(roles map[string]results.Resources) string {
+func bytesText(roles map[results.Role]results.Resources) string {
 	sum, prefix := 0.0, ""
 	for _, role := range slices.Sorted(maps.Keys(roles)) {
 		used := roles[role]
-		if role == results.DriverResources {
+		if role == results.RoleDriver {
 			continue
 		}
 		for _, v := range []float64{orNaN(used.BytesIn), orNaN(used.BytesOut)} {
@@ -72,7 +72,7 @@ func bytesText(roles map[string]results.Resources) string {
 				sum += v
 			}
 		}
-		if used.ReplicationBytes != nil && role != "replica" {
+		if used.ReplicationBytes != nil && role != results.RoleReplica {
 			sum += *used.ReplicationBytes
 		}
 	}

@@ -44,10 +44,29 @@ const (
 	LedgerPool = "ledger"
 )
 
-// RoleOf returns a server's role from its name: replica for replica-1.
-func RoleOf(server string) string {
-	role, _, _ := strings.Cut(server, "-")
-	return role
+// Role is the function of a node. Members of other lock services have the service's name
+// as their role.
+type Role string
+
+// The roles.
+const (
+	RoleDriver   Role = DriverResources
+	RolePrimary  Role = "primary"
+	RoleReplica  Role = "replica"
+	RoleSentinel Role = "sentinel"
+	RoleRedlock  Role = "redlock"
+	RoleLedger   Role = "ledger"
+)
+
+// RoleOf parses a node name, which records store as ROLE or ROLE-N.
+func RoleOf(node string) Role {
+	role, _, _ := strings.Cut(node, "-")
+	return Role(role)
+}
+
+// GrantsLocks reports whether nodes with this role serve lock requests.
+func (r Role) GrantsLocks() bool {
+	return r != RoleDriver && r != RoleReplica && r != RoleSentinel && r != RoleLedger
 }
 
 // Fields returns pointers to all measurements, in a fixed order.

@@ -72,7 +72,7 @@ func (p Plan) Check() error {
 	}
 	for _, node := range p.Down {
 		role := results.RoleOf(node)
-		err = cmp.Or(err, bench.ErrorIf(role == "primary" || role == "ledger",
+		err = cmp.Or(err, bench.ErrorIf(role == results.RolePrimary || role == results.RoleLedger,
 			"--down %s: the sweep needs this node; to kill it, use lockcost failover", node))
 	}
 	first := p.Plan

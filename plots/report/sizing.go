@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -76,20 +77,6 @@ func (r *Report) capacityTables() (tables []text.Section) {
 	return tables
 }
 
-// sizedServers are the servers to plan for, with a column for each group of roles.
-// The entry without roles has all other servers. Sentinels are omitted because
-// they idle, and the driver because production does not have it.
-var sizedServers = []struct {
-	title string
-	roles []string
-}{
-	{"Lock servers", nil},
-	{"Replicas", []string{"replica"}},
-	{"Ledger", []string{"ledger"}},
-}
-
-var notLockServers = []string{"replica", "ledger", "sentinel", results.DriverResources}
-
 // idleCores is the load below which we say that a path does not use a server.
 const idleCores = 0.005
 
@@ -98,10 +85,7 @@ const idleCores = 0.005
 func (r *Report) sizingTable() text.Section {
 	t := text.Section{
 		Title: fmt.Sprintf("Pool sizes for %s jobs/s, and measured server load", units.Rate(r.RatePerS)),
-		Rows:  [][]string{{"Path", "Lock pool", "Ledger pool", "Measured at"}},
-	}
-	for _, column := range sizedServers {
-		t.Rows[0] = append(t.Rows[0], column.title)
+		Rows:  [][]string{{"Path", "Lock pool", "Ledger pool", "Measured at", "Lock servers", "Replicas", "Ledger"}},
 	}
 	for _, p := range r.Sizings {
 		row := []string{text.Code(p.Path)}
@@ -112,42 +96,28 @@ func (r *Report) sizingTable() text.Section {
 			}
 			row = append(row, cell)
 		}
-		row = append(row, p.Conditions)
-		for _, column := range sizedServers {
-			row = append(row, loadCell(p.Servers, column.roles))
+		var lockServers []string
+		for _, role := range slices.Sorted(maps.Keys(p.Servers)) {
+			if load := formatLoad(p.Servers[role]); role.GrantsLocks() && load != "" {
+				lockServers = append(lockServers, string(role)+" "+load)
+			}
 		}
+		row = append(row, p.Conditions, cmp.Or(strings.Join(lockServers, "; "), "–"),
+			cmp.Or(formatLoad(p.Servers[results.RoleReplica]), "–"),
+			cmp.Or(formatLoad(p.Servers[results.RoleLedger]), "–"))
 		t.Rows = append(t.Rows, row)
 	}
 	return t
 }
 
-// loadCell shows the load of the servers with these roles, without idle ones. It
-// names the lock servers, because they differ from path to path.
-func loadCell(servers map[string]analysis.ServerLoad, roles []string) string {
-	if roles == nil {
-		for _, role := range slices.Sorted(maps.Keys(servers)) {
-			if !slices.Contains(notLockServers, role) {
-				roles = append(roles, role)
-			}
-		}
+// formatLoad returns "" for an idle or unmeasured server.
+func formatLoad(load analysis.ServerLoad) string {
+	if load.Cores == nil || *load.Cores < idleCores {
+		return ""
 	}
-	var texts []string
-	for _, role := range roles {
-		load := servers[role]
-		if load.Cores == nil || *load.Cores < idleCores {
-			continue
-		}
-		used := fmt.Sprintf("%.2f cores", *load.Cores)
-		if !slices.Contains(notLockServers, role) {
-			used = role + " " + used
-		}
-		if load.BytesPerS != nil {
-			used += fmt.Sprintf(", %.1f Mbit/s", *load.BytesPerS*8/1e6)
-		}
-		texts = append(texts, used)
+	s := fmt.Sprintf("%.2f cores", *load.Cores)
+	if load.BytesPerS != nil {
+		s += fmt.Sprintf(", %.1f Mbit/s", *load.BytesPerS*8/1e6)
 	}
-	if texts == nil {
-		return "–"
-	}
-	return strings.Join(texts, "; ")
+	return s
 }

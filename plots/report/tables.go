@@ -64,7 +64,7 @@ func (r *Report) settingsTable() text.Section {
 				settings = append(settings, key+" "+server.Settings[key])
 			}
 			row := []string{
-				results.RoleOf(server.Name), server.Kind + " " + server.Version, strings.Join(settings, ", "),
+				string(results.RoleOf(server.Name)), server.Kind + " " + server.Version, strings.Join(settings, ", "),
 			}
 			number := fmt.Sprint(s.Number)
 			i := slices.IndexFunc(t.Rows, func(other []string) bool { return slices.Equal(other[:3], row) })

@@ -160,9 +160,9 @@ func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottl
 			continue
 		}
 		switch cores := *used.CPUNS * ratePerS / 1e9; results.RoleOf(name) {
-		case "ledger":
+		case results.RoleLedger:
 			ledger = cores
-		case "primary":
+		case results.RolePrimary:
 			primary = max(primary, cores) // the busiest shard
 			lock += cores
 		default:

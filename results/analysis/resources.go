@@ -8,7 +8,7 @@ import (
 )
 
 // ResourcesByRole returns the mean resource usage of the solo runs, summed by server role.
-func ResourcesByRole(p results.Path) map[string]results.Resources {
+func ResourcesByRole(p results.Path) map[results.Role]results.Resources {
 	return MeanResources(soloRuns(p), results.RoleOf)
 }
 
@@ -36,7 +36,7 @@ func WorkOf(p results.Path) Work {
 			continue
 		}
 		work.LedgerRoundTrips = new(int(round(*run.LedgerRoundTrips)))
-		if commits := run.Resources["ledger"].Commits; commits != nil {
+		if commits := run.Resources[string(results.RoleLedger)].Commits; commits != nil {
 			work.Commits = new(int(round(*commits)))
 		}
 	}
@@ -45,12 +45,12 @@ func WorkOf(p results.Path) Work {
 
 // MeanResources averages resource usage over the runs that measured it, summing servers
 // that map to the same name. A field is nil if any of its inputs is.
-func MeanResources(runs []results.Run, name func(server string) string) map[string]results.Resources {
+func MeanResources[K comparable](runs []results.Run, name func(server string) K) map[K]results.Resources {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(r results.Run) bool { return len(r.Resources) == 0 })
 	if len(runs) == 0 {
 		return nil
 	}
-	sums := map[string]results.Resources{}
+	sums := map[K]results.Resources{}
 	for _, run := range runs {
 		for _, server := range slices.Sorted(maps.Keys(run.Resources)) {
 			used := run.Resources[server]

@@ -18,7 +18,7 @@ type Sizing struct {
 	Connections map[string]int `json:"connections"`
 	// Servers is the load at MeasuredPerS, by role (RoleOf). Servers of one role
 	// are added up.
-	Servers map[string]ServerLoad `json:"servers"`
+	Servers map[results.Role]ServerLoad `json:"servers"`
 }
 
 // ServerLoad is resource usage per second. Unmeasured fields are nil.
@@ -40,14 +40,14 @@ func SizeFor(p results.Path, ratePerS float64) *Sizing {
 	if p.Effect != results.EffectCharge || len(runs) == 0 || slices.ContainsFunc(runs, incomplete) {
 		return nil
 	}
-	s := &Sizing{MeasuredPerS: measuredPerS, Connections: map[string]int{}, Servers: map[string]ServerLoad{}}
+	s := &Sizing{MeasuredPerS: measuredPerS, Connections: map[string]int{}, Servers: map[results.Role]ServerLoad{}}
 	for _, pool := range []string{results.LockPool, results.LedgerPool} {
 		if n := connections(runs, pool, ratePerS/measuredPerS); n > 0 {
 			s.Connections[pool] = n
 		}
 	}
 	for role, used := range ResourcesByRole(p) {
-		if role == results.DriverResources {
+		if role == results.RoleDriver {
 			continue
 		}
 		var load ServerLoad

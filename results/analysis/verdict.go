@@ -151,7 +151,7 @@ func (c *classifier) checkWorkers() {
 func (c *classifier) checkRedisCPU() {
 	for _, name := range slices.Sorted(maps.Keys(c.run.Resources)) {
 		switch results.RoleOf(name) {
-		case "primary", "replica", "redlock":
+		case results.RolePrimary, results.RoleReplica, results.RoleRedlock:
 			if cpu := c.run.Resources[name].CPUNS; cpu != nil {
 				busy := *cpu * c.run.AchievedPerS / 1e9
 				c.saturatedIf(busy > maxRedisUtilization, "%s was busy for %s of the time", name, units.Percent(busy))

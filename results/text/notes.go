@@ -118,7 +118,7 @@ func utilizationNote(r *results.Record, paths []*results.Path) string {
 	for _, p := range paths {
 		cores := 0.0
 		for role, used := range analysis.ResourcesByRole(*p) {
-			if role != results.DriverResources && used.CPUNS != nil {
+			if role != results.RoleDriver && used.CPUNS != nil {
 				cores += *used.CPUNS * p.RatePerS / 1e9
 			}
 		}

@@ -140,8 +140,9 @@ func work(c results.Comparison) Section {
 
 // resourceTables shows the resource usage per operation of the driver and each server.
 func resourceTables(c results.Comparison) (sections []Section) {
-	roles := []string{results.DriverResources, "primary", "replica", "sentinel", "ledger", "redlock"}
-	others := map[string]bool{} // lock services other than Redis
+	roles := []results.Role{results.RoleDriver, results.RolePrimary, results.RoleReplica, results.RoleSentinel,
+		results.RoleLedger, results.RoleRedlock}
+	others := map[results.Role]bool{} // lock services other than Redis
 	for _, p := range c.Paths {
 		for role := range analysis.ResourcesByRole(*p) {
 			if !slices.Contains(roles, role) {
@@ -175,7 +176,10 @@ func resourceTables(c results.Comparison) (sections []Section) {
 		{"Commands per operation", func(u results.Resources) string { return number(u.Commands) }},
 		{"Fsyncs per operation", func(u results.Resources) string { return number(u.Fsyncs) }},
 	} {
-		rows := [][]string{append([]string{"path"}, roles...)}
+		rows := [][]string{{"path"}}
+		for _, role := range roles {
+			rows[0] = append(rows[0], string(role))
+		}
 		for _, p := range c.Subjects() {
 			row := []string{p.Name()}
 			by := analysis.ResourcesByRole(*p)

@@ -30,15 +30,15 @@ func WriteSummary(w io.Writer, r *results.Record) error {
 // Headline names what all comparisons of a record share: servers, rounds and CPUs.
 func Headline(r *results.Record) string {
 	var parts []string
-	seen := map[string]bool{}
+	seen := map[results.Role]bool{}
 	for _, s := range r.Environment.Servers {
 		version, _, _ := strings.Cut(strings.ReplaceAll(s.Version, "-", " "), " ")
 		role := results.RoleOf(s.Name)
 		switch {
 		case seen[role]:
-		case role == "primary":
+		case role == results.RolePrimary:
 			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replication(r))
-		case role == "ledger":
+		case role == results.RoleLedger:
 			parts = append(parts, s.Kind+" "+version)
 		}
 		seen[role] = true
