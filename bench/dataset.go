@@ -15,12 +15,12 @@ import (
 
 // dataset maps the slots of one schedule to lock keys and orders.
 type dataset struct {
-	plan     load.Plan
-	ttl      time.Duration
-	prefix   string // of the keys
-	slots    int64
-	distinct int64 // number of keys; 0 for a new one in each slot
-	used     bool  // an operation may have written a key
+	plan       load.Plan
+	ttl        time.Duration
+	prefix     string // of the keys
+	slots      int64
+	distinct   int64 // number of keys; 0 for a new one in each slot
+	persistent bool  // a lock library may keep keys for longer than ttl
 
 	tables     *ledger.Tables // nil if no order is charged
 	hot        bool           // each key has one order
@@ -51,10 +51,13 @@ func (d *dataset) order(slot int64) int64 {
 	return d.firstOrder + d.plan.Shard.Nth(slot)
 }
 
-// liveKeys yields the keys that may still be locked. Those of older slots have expired.
+// liveKeys yields the keys that may still exist. Those of older slots have expired.
 func (d *dataset) liveKeys() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		live := 2*int64(d.plan.Rate*(d.ttl+d.plan.Hold+d.plan.Timeout).Seconds()) + minSeedRows // a generous estimate
+		if d.persistent {
+			live = d.slots
+		}
 		first, end := max(0, d.slots-live), d.slots
 		key := func(i int64) string { return d.key(d.plan.Shard.Slot(i)) }
 		if d.distinct > 0 && d.distinct <= end-first {
@@ -92,7 +95,6 @@ func (d *dataset) initialOrders() int64 {
 
 // seed writes the first orders. It must precede any operation.
 func (d *dataset) seed(ctx context.Context) error {
-	d.used = true
 	if d.tables == nil {
 		return nil
 	}

@@ -2,39 +2,36 @@ package bench
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"fmt"
-	"iter"
-	"slices"
 
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
-	"lockcost/workloads/lock/redis"
 )
 
-// namespace is the keys and tables that lockcost owns on a stack.
+// namespace divides a workloads.Namespace into datasets.
 type namespace struct {
-	name      string
-	tables    *ledger.Tables // nil without a ledger
+	*workloads.Namespace
 	nextOrder int64
 	datasets  []*dataset
 }
 
-// nameBytes is the length of a namespace's ID.
-const nameBytes = 4
-
-// newNamespace creates a namespace with a random name.
-func newNamespace(ctx context.Context, plan Plan, stack *env.Stack) (n *namespace, err error) {
-	var id [nameBytes]byte
-	rand.Read(id[:]) // never fails
-	n = &namespace{name: hex.EncodeToString(id[:])}
+// newNamespace creates the tables of a private namespace, or with a sharedID those that no
+// other driver has created yet.
+func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (n *namespace, err error) {
+	n = &namespace{Namespace: workloads.NewNamespace(stack, sharedID, plan.withControl())}
+	create := ledger.CreateTables
+	if sharedID != "" {
+		create = ledger.ShareTables
+		n.nextOrder = int64(plan.Shard.Number) * shardOrderStride
+	}
 	if plan.Ledger {
-		n.tables, err = ledger.CreateTables(ctx, stack.Ledger, n.settings(plan).Tables)
+		// A canceled CREATE TABLE may still take effect, and nobody would drop that table.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		n.Tables, err = create(ctx, stack.Ledger, n.TablePrefix())
 	}
 	return n, err
 }
@@ -42,8 +39,9 @@ func newNamespace(ctx context.Context, plan Plan, stack *env.Stack) (n *namespac
 // settings returns the plan's settings with the namespace's prefixes.
 func (n *namespace) settings(plan Plan) workloads.Settings {
 	s := plan.settings()
-	s.Prefix = "lockcost:" + n.name + ":"
-	s.Tables = "lockcost_" + n.name + "_"
+	s.Prefix = n.KeyPrefix()
+	s.Tables = n.TablePrefix()
+	s.Clients = &n.Clients
 	return s
 }
 
@@ -53,14 +51,15 @@ func (n *namespace) allocate(plan Plan, schedule load.Plan, effect results.Effec
 	number := len(n.datasets)
 	d := &dataset{
 		plan: schedule, ttl: plan.TTL, slots: load.Slots(schedule),
-		prefix:   fmt.Sprintf("%s%d:", n.settings(plan).Prefix, number),
-		distinct: int64(max(plan.Keys, plan.Orders)),
+		prefix:     fmt.Sprintf("%s%d:", n.KeyPrefix(), number),
+		distinct:   int64(max(plan.Keys, plan.Orders)),
+		persistent: plan.hasClients(),
 	}
 	n.datasets = append(n.datasets, d)
 	if effect != results.EffectCharge {
 		return d
 	}
-	d.tables = n.tables
+	d.tables = n.Tables
 	d.hot = plan.Orders > 0
 	if d.hot {
 		d.firstOrder, d.orders = int64(number)*maxDistinct, d.distinct
@@ -71,40 +70,20 @@ func (n *namespace) allocate(plan Plan, schedule load.Plan, effect results.Effec
 	return d
 }
 
-// remove deletes the keys and tables. On servers that lockcost started it only closes
-// its connection, because the servers are removed too.
-func (n *namespace) remove(ctx context.Context, plan Plan, stack *env.Stack) (err error) {
-	if stack.Owned {
-		return n.tables.Close()
-	}
-	settings := n.settings(plan)
-	if n.tables != nil {
-		if err = n.tables.Drop(ctx); err != nil {
-			err = fmt.Errorf("removing the tables %s*: %w", settings.Tables, err)
-		}
-	}
-	if !slices.ContainsFunc(n.datasets, func(d *dataset) bool { return d.used }) {
-		return err
-	}
-	if removeErr := workloads.Remove(ctx, stack, settings, plan.services(), n.keys(settings.Prefix)); removeErr != nil {
-		err = errors.Join(err, fmt.Errorf("removing the keys %s*, which expire in %v: %w",
-			settings.Prefix, plan.TTL, removeErr))
-	}
-	return err
-}
-
-// keys yields the keys that may still exist.
-func (n *namespace) keys(prefix string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		if !yield(redis.CounterKey(prefix)) {
-			return
-		}
-		for _, d := range n.datasets {
-			for key := range d.liveKeys() {
-				if !yield(key) {
-					return
-				}
+// locks yields the names of the locks that may have left keys.
+func (n *namespace) locks(yield func(string) bool) {
+	for _, d := range n.datasets {
+		for key := range d.liveKeys() {
+			if !yield(key) {
+				return
 			}
 		}
 	}
+}
+
+// remove deletes the keys and tables, even if ctx is canceled.
+func (n *namespace) remove(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	return n.Close(ctx, n.locks)
 }

@@ -23,7 +23,6 @@ type servers struct {
 	plan      Plan
 	stack     *env.Stack
 	namespace *namespace
-	clients   *workloads.Clients // lock clients in other languages, which outlive a schedule
 }
 
 // sessions are the open connections of a schedule. Its paths share one pool to the
@@ -52,7 +51,6 @@ func (s *sessions) err() (err error) {
 
 func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings := s.namespace.settings(s.plan)
-	settings.Clients = s.clients
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
 	if s.stack.Owned {
@@ -140,6 +138,9 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 	if err := path.Check(ctx, open.paths[0], s.settings(conditions)); err != nil {
 		return err
 	}
+	if err := s.namespace.Register(ctx); err != nil {
+		return err
+	}
 	t := task{s.namespace.allocate(s.plan, load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect), open.paths[0]}
 	if err := t.seed(ctx); err != nil {
 		return err
@@ -162,6 +163,28 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 		return fmt.Errorf("path %s: %w", path.Label(), err)
 	}
 	return nil
+}
+
+// keyGrowth measures the paths whose libraries leave keys without a TTL, by label.
+func (s servers) keyGrowth(ctx context.Context, paths []workloads.Path) (map[string]*results.KeyGrowth, error) {
+	growth := map[string]*results.KeyGrowth{}
+	conditions := s.plan.Conditions(results.Network{})
+	for _, path := range paths {
+		if !path.LeavesKeys() {
+			continue
+		}
+		open, err := s.open(ctx, conditions, path)
+		if err != nil {
+			return nil, err
+		}
+		g, err := path.MeasureKeyGrowth(ctx, open.paths[0], s.settings(conditions))
+		open.close()
+		if err != nil {
+			return nil, fmt.Errorf("path %s: counting its keys without a TTL: %w", path.Label(), err)
+		}
+		growth[path.Label()] = new(results.KeyGrowth(g))
+	}
+	return growth, nil
 }
 
 // prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the

@@ -16,13 +16,6 @@ func (p Plan) Uses(service *lock.Service) bool {
 	})
 }
 
-// services returns the services used by the paths and the control.
-func (p Plan) services() []*lock.Service {
-	others := append(workloads.Services(), workloads.RedlockNodes)
-	unused := func(service *lock.Service) bool { return !p.Uses(service) }
-	return append(slices.DeleteFunc(others, unused), workloads.Redis)
-}
-
 // durability derives from the servers' settings how many of them hold a granted lock in
 // memory and on disk, and how the ledger commits. It returns nil if the path has neither a
 // lock nor a ledger.

@@ -13,7 +13,6 @@ import (
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/units"
-	"lockcost/workloads/ledger"
 )
 
 // Shard is one driver's share of a distributed load. The drivers are separate processes
@@ -111,26 +110,11 @@ func sleepUntil(ctx context.Context, at time.Time) error {
 // share. Hot orders belong to all drivers, and have lower numbers.
 const shardOrderStride = 1 << 40
 
-// sharedNamespace opens the namespace of all drivers. Each driver creates what is missing,
-// and removes everything at the end. It also does so if it is interrupted, since the load
-// is then useless to the others too.
-func sharedNamespace(ctx context.Context, plan Plan, stack *env.Stack) (*namespace, error) {
-	id, err := plan.sharedID()
-	if err != nil {
-		return nil, err
-	}
-	n := &namespace{name: hex.EncodeToString(id), nextOrder: int64(plan.Shard.Number) * shardOrderStride}
-	if plan.Ledger {
-		n.tables, err = ledger.ShareTables(ctx, stack.Ledger, n.settings(plan).Tables)
-	}
-	return n, err
-}
-
 // sharedID hashes the plan, so that only drivers with the same plan share keys and tables.
-func (p Plan) sharedID() (id []byte, err error) {
+func (p Plan) sharedID() (id string, err error) {
 	plan := p.record()
 	plan.Shard = 0
 	text, err := json.Marshal(plan)
 	sum := sha256.Sum256(text)
-	return sum[:nameBytes], err
+	return hex.EncodeToString(sum[:4]), err
 }

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +32,7 @@ func TestShard_SharedTimetable(t *testing.T) {
 	same, _ := last.sharedID()
 	last.TTL++
 	other, _ := last.sharedID()
-	if err != nil || !bytes.Equal(place, same) || bytes.Equal(place, other) {
+	if err != nil || place != same || place == other {
 		t.Errorf("keys and tables are named %x, %x, and with another plan %x: %v", place, same, other, err)
 	}
 }

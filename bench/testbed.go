@@ -28,8 +28,9 @@ type Testbed struct {
 	Paths       []workloads.Path // the control, and those of the plan that the servers can run
 
 	servers
-	skipped   []string // the other paths, each with the reason
-	replicas  *int     // nil if unknown
+	skipped   []string                      // the other paths, each with the reason
+	replicas  *int                          // nil if unknown
+	growth    map[string]*results.KeyGrowth // by path label
 	meter     *usage.Meter
 	primary   *primaryWatch
 	logs      *logwriter.Writer // nil until a schedule needs it
@@ -66,12 +67,12 @@ func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(ste
 
 // openTestbed creates the tables, and checks nothing.
 func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, error) {
-	namespace, err := newNamespace(ctx, plan, stack)
+	namespace, err := newNamespace(ctx, plan, stack, "")
 	if err != nil {
 		return nil, err
 	}
 	return &Testbed{
-		servers: servers{plan, stack, namespace, new(workloads.Clients)},
+		servers: servers{plan, stack, namespace},
 		skipped: plan.Skipped, meter: usage.NewMeter(stack),
 		replicas: replicaCount(ctx, stack), primary: watchPrimary(ctx, stack.Redis),
 	}, nil
@@ -94,11 +95,14 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
 		return err
 	}
+	if t.growth, err = t.keyGrowth(ctx, t.Paths); err != nil {
+		return err
+	}
 	if err := t.describe(ctx); err != nil {
 		return err
 	}
 	if t.plan.Ledger && t.stack.Owned {
-		if err := t.namespace.tables.KeepOpen(ctx); err != nil {
+		if err := t.namespace.Tables.KeepOpen(ctx); err != nil {
 			return err
 		}
 	}
@@ -141,19 +145,31 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 }
 
 // join replaces the driver's own namespace, in which it checked the servers, with the one
-// that all drivers share.
+// that all drivers share. Every driver removes all of it at the end, even if interrupted,
+// since the load is then useless to the others too.
 func (t *Testbed) join(ctx context.Context) error {
 	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil { // fail now, not under load
 		return err
 	}
-	shared, err := sharedNamespace(ctx, t.plan, t.stack)
+	id, err := t.plan.sharedID()
+	if err != nil {
+		return err
+	}
+	shared, err := newNamespace(ctx, t.plan, t.stack, id)
 	if err != nil {
 		return err
 	}
 	private := t.namespace
 	t.namespace = shared
-	if err := private.remove(ctx, t.plan, t.stack); err != nil {
+	if err := errors.Join(private.remove(ctx), shared.Register(ctx)); err != nil {
 		return err
+	}
+	if t.plan.hasClients() { // restart the adapters now; there is no time between runs
+		open, err := t.open(ctx, t.plan.Conditions(results.Network{}), t.Paths...)
+		if err != nil {
+			return err
+		}
+		open.close()
 	}
 	t.timetable = &timetable{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
 	return nil
@@ -165,9 +181,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	if t.timetable != nil {
 		_ = sleepUntil(ctx, t.timetable.next)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	err := errors.Join(t.namespace.remove(ctx, t.plan, t.stack), t.meter.Close(), t.clients.Close(), t.logs.Close())
+	err := errors.Join(t.namespace.remove(ctx), t.meter.Close(), t.logs.Close())
 	t.primary.close()
 	if t.idle != nil {
 		err = errors.Join(err, t.idle.Close())
@@ -191,6 +205,7 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
 			entry := toPath(path)
 			entry.Conditions = c
+			entry.KeyGrowth = t.growth[path.Label()]
 			entry.Durability = durability(path, t.Environment, t.settings(c))
 			entries = append(entries, entry)
 		}

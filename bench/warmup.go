@@ -77,10 +77,10 @@ func warmUpPath(ctx context.Context, s servers, path workloads.Path, n results.N
 	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
 	var workers sync.WaitGroup
-	for worker := range warmUpConcurrency {
+	for range warmUpConcurrency {
 		workers.Go(func() {
-			for i := 0; ctx.Err() == nil; i++ {
-				key := fmt.Sprintf("%swarm-up:%d:%d", settings.Prefix, worker, i)
+			for ctx.Err() == nil {
+				key := settings.Clients.ScratchKey(settings.Prefix)
 				if lease, err := open.paths[0].Locker.TryLock(ctx, key, s.plan.TTL); err == nil {
 					_ = lease.Unlock(ctx) // if something is wrong, the measured runs will show it
 				}

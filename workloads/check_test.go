@@ -11,7 +11,6 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/process/processtest"
-	"lockcost/workloads/lock"
 )
 
 // Check rejects a server that lacks a feature, but only for the paths that need it.
@@ -72,7 +71,7 @@ func TestRedlock_NodeDown(t *testing.T) {
 	if _, err := session.Locker.TryLock(t.Context(), key, time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if err := Remove(t.Context(), stack, settings, []*lock.Service{RedlockNodes},
+	if err := NewNamespace(stack, "down", nil).removeFrom(t.Context(), RedlockNodes,
 		slices.Values([]string{key})); err != nil {
 		t.Error(err)
 	}

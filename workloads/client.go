@@ -5,11 +5,15 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"iter"
+	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"lockcost/env"
 	"lockcost/workloads/clients"
@@ -46,6 +50,51 @@ func (p Path) StoredKey(prefix, key string) string {
 	return prefix + p.client.Infix + strings.TrimPrefix(key, prefix)
 }
 
+const redissonTokenPrefix = "redisson_lock_token:"
+
+// tokenKey returns the key without a TTL in which the path's library counts a lock's
+// fencing tokens, or "" if there is none. It shares the lock's hash slot.
+func (p Path) tokenKey(name string) string {
+	switch {
+	case p.Name != "redisson" || p.value("lock") != "fenced":
+		return ""
+	case strings.Contains(name, "{"):
+		return redissonTokenPrefix + name
+	}
+	return redissonTokenPrefix + "{" + name + "}"
+}
+
+// LeavesKeys reports whether the path's library is known to write keys that never expire.
+func (p Path) LeavesKeys() bool { return p.tokenKey("") != "" }
+
+// KeyGrowth counts the keys that outlive their locks.
+type KeyGrowth struct {
+	Locks    int64 // distinct locks that were acquired and released
+	Keys     int64 // keys that remained
+	KeyBytes int64 // MEMORY USAGE of one of them; 0 if unavailable
+}
+
+// MeasureKeyGrowth acquires and releases new locks, then counts and deletes the keys that
+// remain. It requires LeavesKeys and s.Clients.
+func (p Path) MeasureKeyGrowth(ctx context.Context, session *Session, s Settings) (g KeyGrowth, err error) {
+	g.Locks = 50
+	var keys []string
+	for range g.Locks {
+		name := s.Clients.ScratchKey(s.Prefix)
+		lease, err := session.Locker.TryLock(ctx, name, s.TTL)
+		if err != nil {
+			return g, err
+		}
+		if err := lease.Unlock(ctx); err != nil {
+			return g, err
+		}
+		keys = append(keys, p.tokenKey(name))
+	}
+	g.KeyBytes, _ = session.redis.Do(ctx, keys[0], "memory", "usage", keys[0]).Int64()
+	g.Keys, err = session.redis.Remove(ctx, slices.Values(keys))
+	return g, err
+}
+
 // WithConfig returns a copy of the path whose library reads the given config file.
 func (p Path) WithConfig(file string) Path {
 	client := *p.client
@@ -75,8 +124,11 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
-		a, err := p.client.Open(ctx, target, arguments, clients.Options{SameGroup: s.SameProcessGroup,
-			Sampled: s.Clients != nil})
+		options := clients.Options{SameGroup: s.SameProcessGroup}
+		if s.Clients != nil {
+			options.SampleKey = func() string { return s.Clients.ScratchKey(s.Prefix) }
+		}
+		a, err := p.client.Open(ctx, target, arguments, options)
 		if err == nil && custom {
 			if err := checkShards(ctx, a, stack.Redis, s); err != nil {
 				return nil, errors.Join(err, a.Close())
@@ -111,7 +163,7 @@ func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 		var wg sync.WaitGroup
 		for i := range warmUpLocks {
 			wg.Go(func() {
-				if lease, err := a.TryLock(ctx, prefix+"warmup:"+strconv.Itoa(i), 0); err == nil {
+				if lease, err := a.TryLock(ctx, scratchKey(prefix, int64(i)), 0); err == nil {
 					_ = lease.Unlock(ctx)
 				}
 			})
@@ -125,6 +177,26 @@ func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 type Clients struct {
 	mu      sync.Mutex
 	running map[string]*clients.Adapter
+	scratch atomic.Int64 // number of scratch keys
+}
+
+// ScratchKey returns a new key for an unmeasured operation. Namespace.Close removes it.
+func (c *Clients) ScratchKey(prefix string) string { return scratchKey(prefix, c.scratch.Add(1)-1) }
+
+// scratchKey includes the process ID, because several drivers may share a prefix.
+func scratchKey(prefix string, i int64) string {
+	return fmt.Sprintf("%stmp:%d:%d", prefix, os.Getpid(), i)
+}
+
+// scratchKeys yields the keys that ScratchKey and warmUp have used.
+func (c *Clients) scratchKeys(prefix string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := range max(c.scratch.Load(), warmUpLocks) {
+			if !yield(scratchKey(prefix, i)) {
+				return
+			}
+		}
+	}
 }
 
 func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)) (*clients.Adapter, error) {
@@ -148,11 +220,11 @@ func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)
 func (c *Clients) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var errs []error
+	var g errgroup.Group // a JVM takes seconds to shut down
 	for _, a := range c.running {
-		errs = append(errs, a.Close())
+		g.Go(a.Close)
 	}
-	return errors.Join(errs...)
+	return g.Wait()
 }
 
 // Err returns the error that made the path's adapter unusable, if any.

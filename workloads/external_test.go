@@ -12,7 +12,6 @@ import (
 	"lockcost/env"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
-	"lockcost/workloads/lock"
 )
 
 // The minimal ACLs documented in env/README.md.
@@ -40,8 +39,8 @@ func TestPath_ExternalServers(t *testing.T) {
 			} {
 				t.Run(spec, func(t *testing.T) { testAcquire(t, mustFind(t, spec), stack, settings) })
 			}
-			if err := Remove(t.Context(), stack, settings, []*lock.Service{Redis},
-				slices.Values([]string{"lockcost:test:fencing-counter"})); err != nil {
+			n := NewNamespace(stack, "test", []Path{mustFind(t, "fencing")})
+			if err := errors.Join(n.Register(t.Context()), n.Close(t.Context(), slices.Values([]string{}))); err != nil {
 				t.Error(err)
 			}
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"strconv"
 	"time"
 
@@ -200,27 +199,6 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 		}
 	}
 	return nil
-}
-
-// Remove deletes what operations with these settings may have left in the
-// services. In Redis it deletes only the given keys, in other services
-// everything under the prefix.
-func Remove(ctx context.Context, stack *env.Stack, s Settings, services []*lock.Service, keys iter.Seq[string]) error {
-	s.Workers = 1
-	session := &Session{}
-	errs := []error{session.connect(ctx, stack, services, Path{}.config(stack.Redis, s), s)}
-	remove := func(ctx context.Context, c *redis.Client) error {
-		_, err := c.Remove(ctx, keys)
-		return err
-	}
-	if session.redis != nil {
-		errs = append(errs, remove(ctx, session.redis))
-	}
-	errs = append(errs, session.redlockNodes.Do(ctx, remove))
-	for _, client := range session.services {
-		errs = append(errs, client.RemoveAll(ctx))
-	}
-	return errors.Join(append(errs, session.Close())...)
 }
 
 func (c connections) redisClients() []*redis.Client {

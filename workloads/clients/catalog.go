@@ -140,7 +140,7 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 	}
 	o.Name, o.Command = c.Name, append(c.Command[:len(c.Command):len(c.Command)], arguments...)
 	if c.Language != "" {
-		if o.Dir, err = c.installDir(); err != nil {
+		if o.Dir, err = c.InstallDir(); err != nil {
 			return nil, err
 		}
 	}
@@ -152,8 +152,8 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 //go:embed java python node go
 var sources embed.FS
 
-// installDir returns the directory in which `make clients` installed the adapter.
-func (c Client) installDir() (string, error) {
+// InstallDir returns the directory in which `make clients` installed the adapter.
+func (c Client) InstallDir() (string, error) {
 	cache, _ := env.CacheDir() // on failure, the comparison below fails
 	dir := filepath.Join(cache, "lockcost", "clients", c.Language)
 	files, err := sources.ReadDir(c.Language)

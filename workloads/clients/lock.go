@@ -168,10 +168,10 @@ func (s *samples) fillTrace(ctx context.Context, call int64) {
 
 // sample periodically times a plain write on a dedicated worker.
 func (a *Adapter) sample() {
-	worker, prefix := strconv.Itoa(a.acquireWorker()), fmt.Sprintf("lockcost:plain:%d:", a.cmd.Process.Pid)
-	for i := 0; a.sleep(); i++ {
+	worker := strconv.Itoa(a.acquireWorker())
+	for a.sleep() {
 		select {
-		case r := <-a.send(nil, "plain", worker, prefix+strconv.Itoa(i)):
+		case r := <-a.send(nil, "plain", worker, a.options.SampleKey()):
 			a.samples.plain.Store(r.number(0))
 		case <-a.failed:
 			return

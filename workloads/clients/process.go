@@ -38,8 +38,9 @@ type Options struct {
 	// SameGroup keeps the adapter in this process group, so that SIGSTOP to the group pauses
 	// both.
 	SameGroup bool
-	// Sampled turns on the measurements for Trace.
-	Sampled     bool
+	// SampleKey, if set, enables the measurements for Trace. It returns a new key for each
+	// plain write.
+	SampleKey   func() string
 	HangTimeout time.Duration // 0 for ten seconds
 }
 
@@ -90,7 +91,7 @@ func Start(ctx context.Context, o Options) (*Adapter, error) {
 	}
 	go a.heartbeat()
 	go a.watchdog()
-	if o.Sampled {
+	if o.SampleKey != nil {
 		go a.sample()
 	}
 	return a, nil
@@ -180,7 +181,7 @@ const sampleInterval = 20 * time.Millisecond
 // sleep waits for the next sample time and reports whether the adapter is still running.
 func (a *Adapter) sleep() bool {
 	interval := sampleInterval
-	if !a.options.Sampled {
+	if a.options.SampleKey == nil {
 		interval = a.options.HangTimeout / 10
 	}
 	select {

@@ -32,7 +32,16 @@ func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, true)
 }
 
-func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables, error) {
+// DropTables drops those tables of a prefix that exist.
+func DropTables(ctx context.Context, dsn, prefix string) error {
+	t, err := openTables(dsn, prefix, false)
+	if err != nil {
+		return err
+	}
+	return errors.Join(t.Drop(ctx), t.Close())
+}
+
+func openTables(dsn, prefix string, shared bool) (*Tables, error) {
 	s, err := newSchema(dsn, prefix)
 	if err != nil {
 		return nil, err
@@ -42,8 +51,16 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 		return nil, err
 	}
 	t.pool.SetMaxOpenConns(1)
+	return t, nil
+}
+
+func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables, error) {
+	t, err := openTables(dsn, prefix, shared)
+	if err != nil {
+		return nil, err
+	}
 	if err := t.create(ctx); err != nil {
-		return nil, errors.Join(s.address.Explain(err), t.Close())
+		return nil, errors.Join(t.address.Explain(err), t.Close())
 	}
 	return t, nil
 }

@@ -26,7 +26,7 @@ import (
 const signalDebounce = 500 * time.Millisecond
 
 // offlineCommands measure nothing, so they run without CPU pinning and GC tuning.
-var offlineCommands = []string{"plot", "report", "merge", "list", "completion", cobra.ShellCompRequestCmd}
+var offlineCommands = []string{"plot", "report", "merge", "clean", "list", "completion", cobra.ShellCompRequestCmd}
 
 // version is set by release builds: -ldflags "-X main.version=1.2.3".
 var version string

@@ -135,6 +135,7 @@ system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 inte
 		newList(),
 		newDoctor(),
 		newEnv(),
+		newClean(),
 	)
 	for _, c := range root.Commands() {
 		c.Flags().VisitAll(allowSpaces)

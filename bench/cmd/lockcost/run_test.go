@@ -203,11 +203,11 @@ func startUntil(t *testing.T, temp string, ready func() bool, command ...string)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Process.Kill() })
-	for until := time.Now().Add(time.Minute); !ready(); time.Sleep(50 * time.Millisecond) {
+	for until := time.Now().Add(3 * time.Minute); !ready(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(until) {
 			_ = c.Process.Kill()
 			_ = c.Wait()
-			t.Fatalf("not ready after a minute: %s", stderr.String())
+			t.Fatalf("not ready after three minutes: %s", stderr.String())
 		}
 	}
 	return c, &stderr

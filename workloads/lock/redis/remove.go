@@ -78,3 +78,26 @@ func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted in
 	}
 	return deleted, nil
 }
+
+// Scan returns the keys that match a glob pattern on all primaries, possibly with
+// duplicates. It walks the whole keyspace, so measurements must not use it.
+func (c *Client) Scan(ctx context.Context, pattern string) (keys []string, err error) {
+	err = c.forEachPrimary(ctx, func(n *node, _ string) error {
+		it := n.Scan(ctx, 0, pattern, keysPerCommand).Iterator()
+		for it.Next(ctx) {
+			keys = append(keys, it.Val())
+		}
+		if err := it.Err(); err != nil {
+			return n.explainACL(fmt.Errorf("SCAN on %s: %w", n.name, err), "SCAN")
+		}
+		return nil
+	})
+	return keys, err
+}
+
+// Do sends a command to the primary that owns key.
+func (c *Client) Do(ctx context.Context, key string, args ...any) *redis.Cmd {
+	cmd, err := c.do(ctx, key, nil, args...)
+	cmd.SetErr(c.router.route(key).explainACL(err, aclName(cmd)))
+	return cmd
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"lockcost/env"
+	"lockcost/results/text"
+	"lockcost/workloads"
+)
+
+type cleanFlags struct {
+	output
+	external externalFlags
+	dryRun   bool
+}
+
+func newClean() *cobra.Command {
+	f := &cleanFlags{}
+	c := &cobra.Command{
+		Use:   "clean [ID...]",
+		Short: "Remove what a killed run left on your own servers",
+		Long: `A run removes its keys, znodes and tables when it ends, also after Ctrl-C. Clean does that for
+runs that were killed. Give it the same servers.
+
+It finds runs with SCAN and removes those whose heartbeat stopped over a minute ago. With IDs it
+removes exactly those runs, even running ones. A run's ID is in the names of its keys
+(lockcost:ID:...) and tables (lockcost_ID_...).`,
+		Example: `  lockcost clean --redis 10.0.0.5:6379 --dry-run
+  lockcost clean --redis 10.0.0.5:6379 --ledger postgres://lockcost@10.0.0.7/staging
+  lockcost clean --redis 10.0.0.5:6379 3fa94c01`,
+		RunE: f.run,
+	}
+	f.output.flags(c)
+	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "list the runs without removing anything")
+	f.external.flags(c)
+	return c
+}
+
+func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
+	for _, id := range ids {
+		if !workloads.ValidID(id) {
+			return usage(fmt.Errorf("invalid run ID %q: want eight hex digits, such as 3fa94c01", id))
+		}
+	}
+	provider, err := f.external.provider()
+	if err := cmp.Or(f.check(), err); err != nil {
+		return usage(err)
+	}
+	f.external.announce(c, f.quiet)
+	stack, err := provider.Start(c.Context(), env.Spec{})
+	if err != nil {
+		return err
+	}
+	found, err := workloads.Clean(c.Context(), stack, ids, f.dryRun)
+	if found == nil {
+		return err
+	}
+	return errors.Join(err, f.print(c, found, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, leftoverTable(found))
+		return err
+	}))
+}
+
+func leftoverTable(found []workloads.Leftover) string {
+	if len(found) == 0 {
+		return "No lockcost keys in Redis."
+	}
+	rows := [][]string{{"run", "state", "last heartbeat", "Redis keys", "also wrote to", "result"}}
+	hint := ""
+	for _, l := range found {
+		age := l.HeartbeatAge.Round(time.Second).String() + " ago"
+		if l.State == workloads.StateUnknown {
+			age = "none"
+		}
+		result := "kept"
+		if l.Removed {
+			result = "removed"
+		} else if l.State != workloads.StateKilled {
+			hint = "\n\nA run counts as killed a minute after its last heartbeat. To remove any other, pass its ID."
+		}
+		rows = append(rows, []string{l.ID, string(l.State), age, strconv.Itoa(l.Keys), strings.Join(l.Stores, ", "), result})
+	}
+	return strings.Join(text.Columns(rows), "\n") + hint
+}

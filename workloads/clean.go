@@ -1,0 +1,133 @@
+package workloads
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/env"
+	"lockcost/workloads/ledger"
+	"lockcost/workloads/lock/redis"
+)
+
+// StaleAfter is how long after its last heartbeat a measurement counts as killed.
+const StaleAfter = time.Minute
+
+// ownedKey matches the Redis keys of a namespace and captures its ID.
+var ownedKey = regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?lockcost:([0-9a-f]{8}):`)
+
+// ValidID reports whether id has the form of a namespace ID.
+func ValidID(id string) bool { return len(id) == 8 && ownedKey.MatchString("lockcost:"+id+":") }
+
+// State is what a namespace's heartbeat shows.
+type State string
+
+// The states of a Leftover.
+const (
+	StateRunning State = "running" // or killed less than StaleAfter ago
+	StateKilled  State = "killed"
+	StateUnknown State = "unknown" // no marker, so the keys may not even be lockcost's
+)
+
+// Leftover is a namespace that Clean found.
+type Leftover struct {
+	ID           string        `json:"id"`
+	State        State         `json:"state"`
+	HeartbeatAge time.Duration `json:"heartbeat_age_ns,omitempty"`
+	Keys         int           `json:"redis_keys"`
+	// Stores names the other servers that it wrote to: "ledger" or a lock service.
+	Stores  []string `json:"stores,omitempty"`
+	Removed bool     `json:"removed"`
+}
+
+// Clean scans Redis for namespaces and removes those of killed measurements from the stack.
+// If ids are given, it removes exactly those, whatever their state. With dryRun it only
+// lists. An error in one namespace does not stop the others.
+func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]Leftover, error) {
+	client, err := redis.Open(ctx, cleanupConfig(stack))
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	all, err := client.Scan(ctx, "*lockcost:*")
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(all)
+	keys := map[string][]string{}
+	for _, key := range slices.Compact(all) {
+		if m := ownedKey.FindStringSubmatch(key); m != nil {
+			keys[m[1]] = append(keys[m[1]], key)
+		}
+	}
+	named := len(ids) > 0
+	if !named {
+		ids = slices.Sorted(maps.Keys(keys))
+	}
+	found := []Leftover{}
+	var errs []error
+	for _, id := range ids {
+		n := &Namespace{ID: id, stack: stack}
+		l, err := n.inspect(ctx, client)
+		l.Keys = len(keys[id])
+		if err == nil && !dryRun && (named || l.State == StateKilled) {
+			err = n.purge(ctx, l.Stores, keys[id])
+			l.Removed = err == nil
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("run %s: %w", id, err))
+		}
+		found = append(found, l)
+	}
+	return found, errors.Join(errs...)
+}
+
+// inspect reads the namespace's marker.
+func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover, error) {
+	l := Leftover{ID: n.ID, State: StateUnknown}
+	ttl, err := client.Do(ctx, n.marker(), "pttl", n.marker()).Int64()
+	if err != nil || ttl < 0 {
+		return l, err
+	}
+	l.HeartbeatAge = markerTTL - time.Duration(ttl)*time.Millisecond
+	l.State = StateRunning
+	if l.HeartbeatAge > StaleAfter {
+		l.State = StateKilled
+	}
+	stores, err := client.Do(ctx, n.marker(), "get", n.marker()).Text()
+	l.Stores = strings.Fields(stores)
+	return l, err
+}
+
+// purge deletes the namespace from all servers of the stack, which must include the required
+// stores. The marker goes last, so that a failed attempt can be repeated.
+func (n *Namespace) purge(ctx context.Context, required, keys []string) error {
+	var missing []string
+	for _, store := range required {
+		if len(n.stack.Services[store].Addrs) == 0 && (store != ledgerStore || n.stack.Ledger == "") {
+			missing = append(missing, "--"+store)
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("it also wrote to other servers: set %s", strings.Join(missing, " and "))
+	}
+	var err error
+	if n.stack.Ledger != "" {
+		err = ledger.DropTables(ctx, n.stack.Ledger, n.TablePrefix())
+	}
+	for _, service := range Services() {
+		if len(n.stack.Services[service.Name].Addrs) > 0 {
+			err = errors.Join(err, n.removeFrom(ctx, service, nil))
+		}
+	}
+	keys = slices.DeleteFunc(keys, func(key string) bool { return key == n.marker() })
+	if err = errors.Join(err, n.removeFrom(ctx, Redis, slices.Values(keys))); err != nil {
+		return err
+	}
+	return n.removeFrom(ctx, Redis, slices.Values([]string{n.marker()}))
+}

@@ -1,0 +1,187 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"lockcost/env"
+	"lockcost/workloads/ledger"
+	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/redis"
+)
+
+// A registered namespace has a marker key in Redis, which lists the other stores that it
+// writes to. The heartbeat resets the marker's TTL, so the remaining TTL gives the age of
+// the last heartbeat by the server's own clock.
+const (
+	markerTTL         = 365 * 24 * time.Hour
+	heartbeatInterval = 10 * time.Second
+	ledgerStore       = "ledger"
+)
+
+// Namespace is the keys, znodes and tables that one measurement owns on a stack.
+type Namespace struct {
+	ID      string         // eight hex digits
+	Tables  *ledger.Tables // set by the caller if it has a ledger
+	Clients Clients        // adapters, which are bound to the key prefix
+
+	stack         *env.Stack
+	paths         []Path
+	stopHeartbeat func() // nil until Register
+}
+
+// NewNamespace returns a namespace for the paths. An empty id means a random one.
+func NewNamespace(stack *env.Stack, id string, paths []Path) *Namespace {
+	if id == "" {
+		var random [4]byte
+		rand.Read(random[:]) // never fails
+		id = hex.EncodeToString(random[:])
+	}
+	return &Namespace{ID: id, stack: stack, paths: paths}
+}
+
+// KeyPrefix returns the value for Settings.Prefix.
+func (n *Namespace) KeyPrefix() string { return "lockcost:" + n.ID + ":" }
+
+// TablePrefix returns the value for Settings.Tables.
+func (n *Namespace) TablePrefix() string { return "lockcost_" + n.ID + "_" }
+
+func (n *Namespace) marker() string { return n.KeyPrefix() + "heartbeat" }
+
+func (n *Namespace) uses(service *lock.Service) bool {
+	return slices.ContainsFunc(n.paths, func(p Path) bool { return slices.Contains(p.Services(), service) })
+}
+
+// Register marks the namespace as in use until Close, so that Clean can tell a running
+// measurement from a killed one. Call it after Path.Check, which explains missing
+// permissions better, and before the first lock. It is idempotent, and a no-op on servers
+// that lockcost started.
+func (n *Namespace) Register(ctx context.Context) error {
+	if n.stack.Owned || n.stopHeartbeat != nil {
+		return nil
+	}
+	var stores []string
+	if n.Tables != nil {
+		stores = append(stores, ledgerStore)
+	}
+	for _, service := range Services() {
+		if n.uses(service) && !service.InMemory {
+			stores = append(stores, service.Name)
+		}
+	}
+	client, err := redis.Open(ctx, cleanupConfig(n.stack))
+	if err != nil {
+		return err
+	}
+	beat := func() error { // never canceled, or a late SET could recreate a deleted marker
+		return client.Do(context.WithoutCancel(ctx), n.marker(),
+			"set", n.marker(), strings.Join(stores, " "), "px", markerTTL.Milliseconds()).Err()
+	}
+	if err := beat(); err != nil {
+		return errors.Join(fmt.Errorf("writing %s: %w", n.marker(), err), client.Close())
+	}
+	stop := make(chan struct{})
+	n.stopHeartbeat = sync.OnceFunc(func() { stop <- struct{}{} })
+	go func() {
+		defer client.Close()
+		for {
+			select {
+			case <-stop:
+				return
+			case <-time.After(heartbeatInterval):
+				_ = beat() // Redis may be failing over
+			}
+		}
+	}()
+	return nil
+}
+
+// Close stops the adapters and deletes everything in the namespace. It does not scan Redis,
+// so locks must yield the name of every lock that may still be held, and with a lock library
+// every name that was ever used. locks may be iterated more than once. Nothing is deleted
+// from servers that lockcost started, because they are discarded.
+func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
+	closeErr := n.Clients.Close() // first, because adapters write in the background
+	if n.stack.Owned {
+		return errors.Join(closeErr, n.Tables.Close())
+	}
+	var err error
+	if n.Tables != nil {
+		err = n.Tables.Drop(ctx)
+	}
+	if n.stopHeartbeat != nil {
+		n.stopHeartbeat()
+		for _, service := range append(Services(), RedlockNodes, Redis) {
+			if n.uses(service) {
+				err = errors.Join(err, n.removeFrom(ctx, service, n.redisKeys(locks)))
+			}
+		}
+		if err == nil { // otherwise Clean needs the marker
+			err = n.removeFrom(ctx, Redis, slices.Values([]string{n.marker()}))
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("cleanup is incomplete; finish it with `lockcost clean %s`: %w", n.ID, err)
+	}
+	return errors.Join(closeErr, err)
+}
+
+// redisKeys yields the keys that any of the paths may have written for the given locks and
+// for the adapters' warm-up and sampling.
+func (n *Namespace) redisKeys(locks iter.Seq[string]) iter.Seq[string] {
+	prefix := n.KeyPrefix()
+	return func(yield func(string) bool) {
+		for _, names := range []iter.Seq[string]{locks, n.Clients.scratchKeys(prefix)} {
+			for name := range names {
+				keys := []string{name}
+				for _, p := range n.paths {
+					keys = append(keys, p.StoredKey(prefix, name), cmp.Or(p.tokenKey(name), name))
+				}
+				slices.Sort(keys)
+				for _, key := range slices.Compact(keys) {
+					if !yield(key) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// removeFrom deletes the given keys and the fencing counters from a Redis deployment, or
+// everything under the prefix from another service.
+func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys iter.Seq[string]) error {
+	var session Session
+	defer session.Close()
+	settings := Settings{Prefix: n.KeyPrefix(), Workers: 1}
+	if err := session.connect(ctx, n.stack, []*lock.Service{service}, cleanupConfig(n.stack), settings); err != nil {
+		return err
+	}
+	remove := func(ctx context.Context, c *redis.Client) error {
+		_, err := c.Remove(ctx, keys)
+		if err == nil && slices.ContainsFunc(n.paths, func(p Path) bool { return p.tokens }) {
+			_, err = c.Remove(ctx, slices.Values(c.CounterKeys(settings.Prefix)))
+		}
+		return err
+	}
+	switch service {
+	case Redis:
+		return remove(ctx, session.redis)
+	case RedlockNodes:
+		return session.redlockNodes.Do(ctx, remove)
+	}
+	return session.services[service].RemoveAll(ctx)
+}
+
+func cleanupConfig(stack *env.Stack) redis.Config {
+	return Path{}.config(stack.Redis, Settings{Workers: 1, OpTimeout: 2 * time.Second})
+}
