@@ -67,7 +67,9 @@ func benchmark(b *testing.B, span results.SpanName) {
 // starts the servers, and they are stopped before it returns.
 func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 	plan := DefaultPlan()
-	plan.Ledger, plan.RelaxedLedger, plan.SkipUnsupported = span == results.SpanJob, true, true
+	plan.Ledger = span == results.SpanJob
+	plan.RelaxedLedger = true
+	plan.SkipUnsupported = true
 	if plan.Ledger && os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") != "" &&
 		os.Getenv("LOCKCOST_LEDGER") == "" {
 		b.Skip("LOCKCOST_LEDGER is not set")

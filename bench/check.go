@@ -78,7 +78,8 @@ func (p Plan) Check() error {
 func (p Plan) checkPaths() error {
 	seen := map[string]bool{}
 	for _, path := range p.Paths {
-		label, service := path.Label(), path.Service()
+		label := path.Label()
+		service := path.Service()
 		if err := cmp.Or(
 			ErrorIf(seen[label], "--paths: %s is listed twice", label),
 			ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: requires a ledger: set --ledger, or remove the path", label),

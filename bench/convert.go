@@ -52,7 +52,8 @@ func (p Plan) record() results.Plan {
 	}
 	if p.Shard.Count > 0 {
 		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Count
-		plan.StartAt, plan.GapNS = p.Shard.StartAt.UTC(), int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
+		plan.StartAt = p.Shard.StartAt.UTC()
+		plan.GapNS = int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
 	}
 	for _, path := range p.withControl() {
 		plan.Paths = append(plan.Paths, path.Label())

@@ -61,7 +61,9 @@ func (d *dataset) liveKeys() iter.Seq[string] {
 		first, end := max(0, d.slots-live), d.slots
 		key := func(i int64) string { return d.key(d.plan.Shard.Slot(i)) }
 		if d.distinct > 0 && d.distinct <= end-first {
-			first, end, key = 0, d.distinct, d.keyAt
+			first = 0
+			end = d.distinct
+			key = d.keyAt
 		}
 		for i := first; i < end; i++ {
 			if !yield(key(i)) {

@@ -22,7 +22,8 @@ func TestAudit_DuplicateCharge(t *testing.T) {
 		{"setnx", 1, "1 orders were charged more than once"},
 	} {
 		plan := faultPlan(mustFind(t, c.path))
-		plan.Ledger, plan.Orders = true, c.orders
+		plan.Ledger = true
+		plan.Orders = c.orders
 		testbed, err := openTestbed(t.Context(), plan, stack)
 		if err != nil {
 			t.Fatal(err)

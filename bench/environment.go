@@ -85,7 +85,8 @@ func Revision() string {
 	if !ok {
 		return "unknown"
 	}
-	revision, modified := info.Main.Version, ""
+	revision := info.Main.Version
+	modified := ""
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":

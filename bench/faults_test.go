@@ -78,7 +78,8 @@ func anyHasPrefix(reasons []string, start string) bool {
 
 func faultPlan(path workloads.Path) Plan {
 	plan := DefaultPlan()
-	plan.Ledger, plan.Paths = false, []workloads.Path{path}
+	plan.Ledger = false
+	plan.Paths = []workloads.Path{path}
 	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
 	return plan
 }
@@ -107,7 +108,7 @@ func TestMeasure_ServerStall(t *testing.T) {
 		t.Logf("retrying: %v", run.Reasons)
 	}
 	if run.Verdict == results.Invalid {
-		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
+		t.Fatalf("verdict %s: %v", run.Verdict, run.Reasons)
 	}
 	acquire := run.Spans[results.SpanAcquire]
 	want := frozen - 30*time.Millisecond
@@ -159,7 +160,10 @@ func TestMeasure_DriverStall(t *testing.T) {
 func TestMeasure_TooFewWorkers(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
-	plan.Rate, plan.Workers, plan.Duration, plan.OpTimeout = 200, 4, time.Second, time.Second
+	plan.Rate = 200
+	plan.Workers = 4
+	plan.Duration = time.Second
+	plan.OpTimeout = time.Second
 	run := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)
@@ -180,9 +184,11 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 
 // With an unresponsive Redis every operation times out, however many workers there are.
 func TestMeasure_UnresponsiveRedis(t *testing.T) {
+	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
-	plan.Rate, plan.OpTimeout = 200, 300*time.Millisecond
+	plan.Rate = 200
+	plan.OpTimeout = 300 * time.Millisecond
 	run := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Pause("primary"); err != nil {
 			t.Error(err)
@@ -246,7 +252,10 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 func TestMeasure_Contention(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
-	plan.Keys, plan.Hold, plan.Rate, plan.Duration = 1, 50*time.Millisecond, 200, time.Second
+	plan.Keys = 1
+	plan.Hold = 50 * time.Millisecond
+	plan.Rate = 200
+	plan.Duration = time.Second
 	run := measureWithFault(t, stack, plan, beforeRun, func() {})
 	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)

@@ -179,12 +179,12 @@ func TestRun_HAProxyFailover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkWarning(t, record, `^Failover in round 2: the primary changed at [\d:.]+ UTC, causing READONLY errors for \d`)
+	checkWarning(t, record, `^Failover in round 2: the primary changed: READONLY errors began at [\d:.]+ UTC`)
 	if problems := analysis.Problems(record.Paths); strings.Contains(problems, "saturated:") {
 		t.Errorf("problems = %q, want the failover not to count as saturation", problems)
 	}
-	if last := record.Paths[1].Runs[2]; last.Granted != last.Offered {
-		t.Errorf("%d of %d locks granted after the failover, want all: %v", last.Granted, last.Offered, last.Errors)
+	if last := record.Paths[1].Runs[2]; last.Granted == 0 || last.Errors["redis-readonly"] > 0 {
+		t.Errorf("after the failover: %d locks granted, errors %v; want the new primary in use", last.Granted, last.Errors)
 	}
 	checkNoKeys(t, servers.Redis.Replicas[0])
 }

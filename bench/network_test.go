@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -23,6 +24,7 @@ func rttPlan(t *testing.T) Plan {
 }
 
 func TestMeasure_ProxyRTTs(t *testing.T) {
+	envtest.Long(t)
 	plan := rttPlan(t)
 	stack := processtest.Start(t, plan.Spec())
 	for _, n := range plan.Networks() {

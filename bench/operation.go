@@ -63,7 +63,9 @@ func (t *task) job(ctx context.Context) (context.Context, load.Operation) {
 }
 
 func (c *caller) do(ctx context.Context, o *load.Op) error {
-	c.pool, c.redis, c.client = pool.Trace{}, redis.Trace{}, clients.Trace{}
+	c.pool = pool.Trace{}
+	c.redis = redis.Trace{}
+	c.client = clients.Trace{}
 	defer c.trace(o)
 	lease, err := c.session.Locker.TryLock(ctx, c.key(o.Slot), c.ttl)
 	if err != nil {

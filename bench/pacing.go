@@ -41,7 +41,9 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	}
 	defer reference.Close()
 	plan.Rate = min(plan.Rate, pacingRate)
-	plan.Arrivals, plan.Shard, plan.Stages = load.Constant, load.Shard{}, plan.Stages[:1]
+	plan.Arrivals = load.Constant
+	plan.Shard = load.Shard{}
+	plan.Stages = plan.Stages[:1]
 	all := plan
 	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
 	baseline, _ := workloads.Find(results.Baseline)

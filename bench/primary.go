@@ -97,7 +97,7 @@ func (w *primaryWatch) changes(ctx context.Context) []string {
 	if w.switches != nil {
 		changes = w.switches
 	} else if b := w.readOnly; !b.first.IsZero() {
-		changes = []string{fmt.Sprintf("the primary changed at %s, causing READONLY errors for %v",
+		changes = []string{fmt.Sprintf("the primary changed: READONLY errors began at %s and lasted %v",
 			b.first.Format(timeOfDay), b.last.Sub(b.first).Round(time.Millisecond))}
 	}
 	w.switches = nil

@@ -24,6 +24,7 @@ type Progress struct {
 
 // WithInterval adds the latest interval of a run in progress.
 func (p Progress) WithInterval(in Interval) Progress {
-	p.Path, p.Interval = in.Path, &in
+	p.Path = in.Path
+	p.Interval = &in
 	return p
 }

@@ -22,7 +22,10 @@ import (
 
 func runPlan(t *testing.T, paths ...string) Plan {
 	plan := DefaultPlan()
-	plan.Rate, plan.Rounds, plan.Ledger, plan.RelaxedLedger = 200, 6, false, true
+	plan.Rate = 200
+	plan.Rounds = 6
+	plan.Ledger = false
+	plan.RelaxedLedger = true
 	for _, path := range paths {
 		plan.Paths = append(plan.Paths, mustFind(t, path))
 	}
@@ -70,6 +73,7 @@ func checkWarning(t *testing.T, record *results.Record, pattern string) {
 }
 
 func TestRun_ServerStall(t *testing.T) {
+	envtest.Long(t)
 	const stall = 500 * time.Millisecond
 	plan, dir := runPlan(t, "setnx"), newRunDir(t)
 	plan.Warmup = 0
@@ -93,6 +97,7 @@ func TestRun_ServerStall(t *testing.T) {
 }
 
 func TestRun_OutOfMemory(t *testing.T) {
+	envtest.Long(t)
 	plan := runPlan(t, "setnx")
 	plan.Rounds = 4
 	stack := processtest.Start(t, plan.Spec())
@@ -136,7 +141,9 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 func TestRun_OneExtraRoundTrip(t *testing.T) {
 	const rtt = 5 * time.Millisecond
 	plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
-	plan.Rate, plan.Duration, plan.Ledger = 100, 400*time.Millisecond, true
+	plan.Rate = 100
+	plan.Duration = 400 * time.Millisecond
+	plan.Ledger = true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
 	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
 	if err != nil {
@@ -161,8 +168,12 @@ func TestRun_OneExtraRoundTrip(t *testing.T) {
 
 // A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
 func TestRun_JobAtLowerRate(t *testing.T) {
+	envtest.Long(t)
 	plan := runPlan(t, "setnx")
-	plan.Rate, plan.Rounds, plan.Ledger, plan.Workers = 300, 1, true, 12
+	plan.Rate = 300
+	plan.Rounds = 1
+	plan.Ledger = true
+	plan.Workers = 12
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
 	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
 	if err != nil {

@@ -17,7 +17,9 @@ func TestMeasure_SessionLost(t *testing.T) {
 	for path, node := range map[string]string{"etcd": "etcd-1", "zookeeper": "zookeeper-1"} {
 		for _, lose := range []bool{false, true} {
 			plan := faultPlan(mustFind(t, path))
-			plan.TTL, plan.Rate, plan.Duration = ttl, 20, time.Second
+			plan.TTL = ttl
+			plan.Rate = 20
+			plan.Duration = time.Second
 			if lose {
 				plan.Duration += 3 * ttl
 			}

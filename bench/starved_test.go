@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/placement/placementtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
@@ -49,7 +50,8 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 		return results.Run{}, err
 	}
 	plan := DefaultPlan()
-	plan.Ledger, plan.Paths = false, []workloads.Path{path}
+	plan.Ledger = false
+	plan.Paths = []workloads.Path{path}
 	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
 	testbed, err := openTestbed(ctx, plan, stack)
 	if err != nil {
@@ -63,6 +65,7 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 }
 
 func TestMeasure_StarvedDriver(t *testing.T) {
+	envtest.Long(t)
 	cpus := placementtest.RequireTwoCPUs(t)
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
 	var run results.Run

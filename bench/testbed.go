@@ -259,7 +259,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 	}
 	runs, err := m.run(ctx)
 	judged := t.plan.record()
-	judged.RatePerS, judged.DurationNS = s.RatePerS, int64(s.Duration)
+	judged.RatePerS = s.RatePerS
+	judged.DurationNS = int64(s.Duration)
 	for i := range runs {
 		runs[i].Clock = clock
 		runs[i].Verdict, runs[i].Reasons = analysis.Classify(runs[i], toPath(s.Paths[i]), judged)

@@ -28,7 +28,7 @@ func TestCheck_UnsupportedServers(t *testing.T) {
 	}{
 		"no replicas": {standalone, true, []string{"needs 1", "has 0", "start more"}},
 		"no WAIT":     {processtest.Redis(t, `rename-command WAIT ""`), true, []string{"needs WAIT"}},
-		"Cluster":     {cluster, false, []string{"Redis Cluster", "cluster-enabled no"}},
+		"Cluster":     {cluster, false, []string{"Redis Cluster"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stack := &env.Stack{Redis: env.Redis{Primary: c.addr}}

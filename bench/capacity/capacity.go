@@ -77,7 +77,8 @@ func (p Plan) Check() error {
 	}
 	first := p.Plan
 	if err == nil && len(p.SLOs) > 0 {
-		first.Rate, first.Duration = p.From, p.runDuration(p.From, false)
+		first.Rate = p.From
+		first.Duration = p.runDuration(p.From, false)
 	}
 	return cmp.Or(err, first.Check())
 }

@@ -44,7 +44,8 @@ func Sweep(
 		if changed := resumeConflict(previous, record); changed != "" {
 			return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
 		}
-		record, t.Driver = previous, previous.Driver
+		record = previous
+		t.Driver = previous.Driver
 	}
 	s := &sweep{plan: plan, testbed: t, dir: dir, watch: watch, record: record}
 	err = s.run(ctx, stack)

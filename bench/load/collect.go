@@ -155,7 +155,8 @@ func (c *collector) finalDrain() error {
 
 // snapshotInstrument reads the driver's state before the last drain adds to it.
 func (c *collector) snapshotInstrument() {
-	d, in := c.driver, &c.instrument
+	d := c.driver
+	in := &c.instrument
 	in.InFlightAtStart = d.carriedOver.Load()
 	in.Polled = d.poller != nil
 	in.Workers = d.plan.Workers

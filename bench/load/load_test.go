@@ -35,7 +35,7 @@ func TestRun_Accounting(t *testing.T) {
 	refusal, failure := errors.New("held"), errors.New("broken")
 	p := plan()
 	p.Classify = func(err error) (Outcome, string) {
-		if err == refusal {
+		if errors.Is(err, refusal) {
 			return Refused, "held"
 		}
 		return Failed, "broken"
@@ -217,7 +217,11 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 // Waiting for the only worker is queueing, not driver lag.
 func TestRun_QueueingIsNotLag(t *testing.T) {
 	p := plan()
-	p.Workers, p.Arrivals, p.Rate, p.Seed, p.Duration = 1, Poisson, 500, 3, time.Second
+	p.Workers = 1
+	p.Arrivals = Poisson
+	p.Rate = 500
+	p.Seed = 3
+	p.Duration = time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
 	if r.Instrument.LateByDriver > 1 {
 		t.Errorf("LateByDriver = %d, want at most 1", r.Instrument.LateByDriver)

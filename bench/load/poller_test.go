@@ -63,6 +63,7 @@ func echo(t *testing.T, n int) []net.Conn {
 
 // A poller that never yielded would leave replies to sysmon, which polls every 10 ms.
 func TestPoller_ReducesLag(t *testing.T) {
+	envtest.Long(t)
 	placementtest.RequireDedicatedCPU(t)
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {

@@ -126,7 +126,8 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {
-	all, in := &r.recording, &r.interval
+	all := &r.recording
+	in := &r.interval
 	all.Offered++
 	switch {
 	case queueing > 0:
@@ -205,7 +206,9 @@ func (r *recorder) finish(in results.DriverStats) *Recording {
 			out.Recorded[s.name] = s.record()
 		}
 	}
-	in.Queued, in.LateByDriver, in.Excluded = r.queued, r.lateByDriver, r.excluded
+	in.Queued = r.queued
+	in.LateByDriver = r.lateByDriver
+	in.Excluded = r.excluded
 	out.Instrument = in
 	return out
 }

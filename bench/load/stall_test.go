@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/results"
 )
 
@@ -17,6 +18,7 @@ import (
 // Its P50 and P99 must match an undisturbed run, and it must count the excluded
 // operations.
 func TestRun_DriverStall(t *testing.T) {
+	envtest.Long(t)
 	if os.Getenv("LOCKCOST_TEST_STOPPED") != "" {
 		baseline := driveSlowServer(t)
 		os.Stdout.WriteString("running\n")

@@ -71,20 +71,23 @@ func newWorker(d *driver) (*worker, error) {
 // run is stopped.
 func (w *worker) run() {
 	defer w.timer.Close()
-	d, o := w.driver, &w.op
+	d := w.driver
+	o := &w.op
 	for {
 		s, ok := w.claim()
 		if !ok {
 			return
 		}
 		if s.started >= s.intended+d.plan.Timeout {
-			s.done, s.expired = s.started, true
+			s.done = s.started
+			s.expired = true
 			w.store(s)
 			continue
 		}
 		job := w.jobs[s.job]
 		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.intended+d.plan.Timeout+d.plan.Hold))
-		o.Slot, o.PoolWait = s.slot, 0
+		o.Slot = s.slot
+		o.PoolWait = 0
 		for i := range o.stages {
 			o.stages[i], o.ends[i] = notReached, 0
 		}
@@ -97,7 +100,9 @@ func (w *worker) run() {
 		if err != nil {
 			s.outcome, s.kind = d.plan.Classify(err)
 		}
-		s.poolWait, s.stages, s.ends = o.PoolWait, o.stages, o.ends
+		s.poolWait = o.PoolWait
+		s.stages = o.stages
+		s.ends = o.ends
 		w.store(s)
 	}
 }

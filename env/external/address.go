@@ -180,7 +180,10 @@ func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 	if len(p.Sentinels) > 0 {
 		r.MasterName = p.MasterName
 	}
-	r.Username, r.Password, r.DB, r.TLS = data.Username, data.Password, data.db, data.TLS
+	r.Username = data.Username
+	r.Password = data.Password
+	r.DB = data.db
+	r.TLS = data.TLS
 	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
 	return r, redlockNodes, nil
 }

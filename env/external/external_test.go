@@ -65,6 +65,7 @@ func do(t *testing.T, addr string, args ...any) {
 }
 
 func TestStart_FullStack(t *testing.T) {
+	t.Parallel()
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
 	provider := external.Provider{
 		Redis: stack.Redis.Primary, ReplicasAt: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels, Ledger: stack.Ledger,
@@ -151,6 +152,7 @@ func TestStart_Unreachable(t *testing.T) {
 }
 
 func TestStart_Password(t *testing.T) {
+	t.Parallel()
 	s := processtest.Start(t, env.Spec{})
 	addr := s.Redis.Primary
 	do(t, addr, "CONFIG", "SET", "requirepass", secret)
@@ -183,6 +185,7 @@ func TestStart_RestrictedUser(t *testing.T) {
 }
 
 func TestStart_WrongRole(t *testing.T) {
+	t.Parallel()
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	other := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	primary, replica, sentinel := s.Redis.Primary, s.Redis.Replicas[0], s.Redis.Sentinels[0]
@@ -222,7 +225,7 @@ func TestStart_LedgerErrors(t *testing.T) {
 	try(func(c *mysql.Config) { c.DBName = "" }, "no database")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
 	addr := unusedAddr(t)
-	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "is unreachable")
+	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "unreachable")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
 	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db"} {
 		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "malformed")

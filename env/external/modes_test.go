@@ -44,3 +44,11 @@ func nonLoopbackIP(t *testing.T) string {
 	envtest.Missing(t, "this machine has no address but loopback")
 	return ""
 }
+
+// twemproxy disconnects on SELECT and on AUTH with a user, which must not be mistaken for TLS.
+func TestStart_TwemproxyHandshake(t *testing.T) {
+	addr := processtest.Twemproxy(t, processtest.Redis(t))
+	for _, url := range []string{"redis://" + addr + "/2", "redis://user:" + escaped + "@" + addr} {
+		wantError(t, external.Provider{Redis: url}, env.Spec{}, addr, "no user name or database number")
+	}
+}

@@ -18,7 +18,7 @@ func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (u
 	var down []error
 	for _, addr := range addrs {
 		err := check(addr)
-		_, isDown := err.(unreachableError) // if wrapped, it refers to another server
+		_, isDown := err.(unreachableError) //nolint:errorlint // if wrapped, it refers to another server
 		switch {
 		case isDown:
 			down = append(down, err)
@@ -45,7 +45,8 @@ func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (u
 func addNodes(s *env.Stack, name string, n env.Node, all, up []string) {
 	for i, a := range all {
 		if slices.Contains(up, a) {
-			n.Name, n.Addr = fmt.Sprintf("%s-%d", name, i+1), a
+			n.Name = fmt.Sprintf("%s-%d", name, i+1)
+			n.Addr = a
 			s.Nodes = append(s.Nodes, n)
 		}
 	}

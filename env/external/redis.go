@@ -24,6 +24,12 @@ func probe(ctx context.Context, r env.Redis) (env.Unavailable, error) {
 		return nil, err
 	}
 	unavailable, err := env.Probe(ctx, r)
+	if env.IsDisconnect(err) && (r.Username != "" || r.DB != 0) {
+		r.Username, r.DB = "", 0
+		if _, err := env.Probe(ctx, r); !env.IsDisconnect(err) {
+			return nil, fmt.Errorf("%s accepts no user name or database number: remove them from the address", server)
+		}
+	}
 	if err != nil {
 		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 	}

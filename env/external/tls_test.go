@@ -14,6 +14,7 @@ import (
 func certExpiry() time.Time { return time.Now().Add(time.Hour) }
 
 func TestTLS_Certificates(t *testing.T) {
+	t.Parallel()
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		ca := processtest.NewAuthority(t, certExpiry())
 		another := processtest.NewAuthority(t, certExpiry())

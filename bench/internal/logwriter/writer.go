@@ -97,7 +97,8 @@ func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 // Add queues an interval for writing. An error refers to an earlier interval.
 func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
 	if l.seconds == nil {
-		l.seconds, l.done = make(chan hlog.Second, maxBacklog), make(chan struct{})
+		l.seconds = make(chan hlog.Second, maxBacklog)
+		l.done = make(chan struct{})
 		l.run.Start = windowStart
 		go l.write(l.run)
 	}

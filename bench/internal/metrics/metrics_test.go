@@ -18,6 +18,7 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/internal/metrics"
 	"lockcost/bench/load"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/results"
@@ -68,13 +69,19 @@ func (f families) find(name string, values ...string) *dto.Metric {
 }
 
 func TestServer_MatchesRecord(t *testing.T) {
+	envtest.Long(t)
 	path, err := workloads.Find("setnx")
 	if err != nil {
 		t.Fatal(err)
 	}
 	plan := bench.DefaultPlan()
-	plan.Paths, plan.Ledger = []workloads.Path{path}, false
-	plan.Rate, plan.Duration, plan.Warmup, plan.Rounds, plan.Seed = 200, 2*time.Second, 200*time.Millisecond, 1, 1
+	plan.Paths = []workloads.Path{path}
+	plan.Ledger = false
+	plan.Rate = 200
+	plan.Duration = 2 * time.Second
+	plan.Warmup = 200 * time.Millisecond
+	plan.Rounds = 1
+	plan.Seed = 1
 	plan.Keys = 1 // so that some are refused
 	plan.Hold = 8 * time.Millisecond
 	stack := processtest.Start(t, plan.Spec())

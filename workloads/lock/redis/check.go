@@ -238,8 +238,11 @@ func (n *node) commandError(cmd redis.Cmder, needs Requirements) error {
 	if replyCode(err) == "" || !strings.Contains(err.Error(), "unknown command") {
 		return fmt.Errorf("%s cannot run %s: %w", n.name, aclName(cmd), err)
 	}
-	return fmt.Errorf("%s needs %s, which %s does not have: it was renamed, disabled "+
-		"or is not implemented; use --paths without %s", needs.Path, aclName(cmd), n.name, needs.Path)
+	switch cmd.Name() {
+	case "wait", "waitaof", "incr":
+		return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, aclName(cmd), n.name, env.Unknown)
+	}
+	return fmt.Errorf("lockcost needs %s, which %s lacks (%s)", aclName(cmd), n.name, env.Unknown)
 }
 
 // namespace returns the first segment of prefix, which all runs share.

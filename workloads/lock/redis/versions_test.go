@@ -148,8 +148,8 @@ func TestCheck_UnusableServer(t *testing.T) {
 		}{
 			"maxmemory":             {"maxmemory 100kb", []string{"SET", "maxmemory", "OOM"}},
 			"min-replicas-to-write": {"min-replicas-to-write 1", []string{"SET", "min-replicas-to-write", "NOREPLICAS"}},
-			"no WAIT":               {`rename-command WAIT ""`, []string{"setnx-wait needs WAIT", "renamed"}},
-			"no EVALSHA":            {`rename-command EVALSHA ""`, []string{"setnx-wait needs EVALSHA"}},
+			"no WAIT":               {`rename-command WAIT ""`, []string{"setnx-wait needs WAIT", "unknown command"}},
+			"no EVALSHA":            {`rename-command EVALSHA ""`, []string{"lockcost needs EVALSHA"}},
 			"a cluster of one":      {"cluster-enabled yes\ncluster-port " + processtest.OtherPort, []string{"Cluster"}},
 		} {
 			t.Run(name, func(t *testing.T) {

@@ -146,7 +146,7 @@ func TestCheck_WaitAOFUnsupported(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v, "appendonly yes", `rename-command WAITAOF ""`)
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF", addr, "renamed")
+		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF", addr, "unknown command")
 		addr = processtest.RedisOf(t, v, "appendonly yes")
 		client = open(t, redis.Config{Primary: addr, PoolSize: 1})
 		needs := needs
