@@ -20,9 +20,9 @@ func (f failoverPlotter) times() (all []chart.Page) {
 			"Dots: median of the trials. Bars: minimum to maximum.", rows))
 	}
 	if panel := f.steps(); len(panel.Lines) > 0 {
-		all = append(all, f.page("Failover time by Sentinel's down-after",
+		all = append(all, f.page("Failover time by "+f.timeoutName(),
 			"Dots: median of the trials. Bars: minimum to maximum. "+
-				"Sentinel acts only once the primary has been unreachable for down-after.",
+				"A failover begins only once the primary has been unreachable for that long.",
 			chart.Panels{Panels: []chart.Panel{panel}}))
 	}
 	return all
@@ -90,8 +90,11 @@ func (f failoverPlotter) steps() chart.Panel {
 	slices.SortFunc(shown, func(a, b results.Scenario) int { return int(a.DownAfterNS/1e6 - b.DownAfterNS/1e6) })
 	panel.Title = analysis.SteadyScenario
 	panel.Detail = "path " + shown[0].PathLabel()
-	downAfter := chart.Line{Name: "down-after", Stroke: chart.Stroke(1, chart.Gray)}
+	downAfter := chart.Line{Name: f.timeoutName(), Stroke: chart.Stroke(1, chart.Gray)}
 	for _, m := range failoverSteps {
+		if shown[0].Times[m.timing].N == 0 {
+			continue
+		}
 		line := chart.Line{Stroke: m.stroke, Dots: true}
 		for _, s := range shown {
 			point := chart.Point{X: float64(s.DownAfterNS)}
@@ -105,7 +108,9 @@ func (f failoverPlotter) steps() chart.Panel {
 		downAfter.Points = append(downAfter.Points, chart.Point{X: float64(s.DownAfterNS), Y: float64(s.DownAfterNS)})
 	}
 	panel.Lines = append(panel.Lines, downAfter)
-	panel.X = chart.Linear("down-after", chart.Duration, float64(shown[len(shown)-1].DownAfterNS))
+	panel.X = chart.Linear(f.timeoutName(), chart.Duration, float64(shown[len(shown)-1].DownAfterNS))
 	panel.Y = chart.Linear("time since the crash", chart.Duration, chart.YValues(panel.Lines...)...)
 	return panel
 }
+
+func (f failoverPlotter) timeoutName() string { return results.DownAfterName(f.record.Plan.Cluster) }

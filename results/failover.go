@@ -33,8 +33,9 @@ type FailoverPlan struct {
 	WaitReplicas  int     `json:"wait_replicas"`
 	WaitTimeoutNS int64   `json:"wait_timeout_ns"`
 	Sentinels     int     `json:"sentinels"`
-	Seed          uint64  `json:"seed"` // shuffles the trials
-	Env           string  `json:"env"`  // process or container
+	Cluster       bool    `json:"cluster,omitempty"` // Redis Cluster instead of Sentinel
+	Seed          uint64  `json:"seed"`              // shuffles the trials
+	Env           string  `json:"env"`               // process or container
 	Quick         bool    `json:"quick"`
 
 	Scenarios []string `json:"scenarios"` // names, with a variant as name:variant
@@ -77,6 +78,10 @@ type Scenario struct {
 	Timed               bool              `json:"timed"`                  // trials ran one at a time
 	Trials              int               `json:"trials"`                 // including inconclusive ones
 	Inconclusive        int               `json:"inconclusive"`
+
+	// Cluster means that all locks were on one shard of a Redis Cluster. Nodes and Replicas
+	// are those of that shard, and DownAfterNS is the cluster-node-timeout.
+	Cluster bool `json:"cluster,omitempty"`
 
 	DoubleGrants     int64 `json:"double_grants"`
 	DuplicateCharges int64 `json:"duplicate_charges"`
@@ -147,11 +152,11 @@ type Timing string
 
 // The timings, in their usual order.
 const (
-	Detected       Timing = "detected"    // a quorum of Sentinels sees the primary as down (+odown)
+	Detected       Timing = "detected"    // a quorum sees the primary as down (+odown, FAIL)
 	Elected        Timing = "elected"     // one Sentinel leads the failover (+elected-leader)
 	Promoted       Timing = "promoted"    // there is a new primary or leader (+promoted-slave)
 	FirstWrite     Timing = "first_write" // it accepts a write
-	Announced      Timing = "announced"   // Sentinel notifies clients (+switch-master)
+	Announced      Timing = "announced"   // clients can learn of it (+switch-master, slot map)
 	FirstGrant     Timing = "first_grant" // the first client gets a lock again
 	FirstGrantA    Timing = "first_grant_first_client"
 	FirstGrantB    Timing = "first_grant_second_client"

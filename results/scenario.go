@@ -57,6 +57,14 @@ type setting struct {
 	followsHold bool
 }
 
+// DownAfterName is the display name of Scenario.DownAfterNS.
+func DownAfterName(cluster bool) string {
+	if cluster {
+		return "node timeout"
+	}
+	return "down-after"
+}
+
 // settings returns the scenario's parameters in a fixed order.
 func (s Scenario) settings() []setting {
 	duration := func(name string, ns int64, followsHold bool) setting {
@@ -64,7 +72,7 @@ func (s Scenario) settings() []setting {
 	}
 	return []setting{
 		{name: "replicas", value: fmt.Sprint(s.Replicas), set: s.Replicas != 0},
-		duration("down-after", s.DownAfterNS, false),
+		duration(DownAfterName(s.Cluster), s.DownAfterNS, false),
 		duration("replica RTT", s.ReplicaRTTNS, false),
 		{name: "rate", value: fmt.Sprintf("%.6g/s", s.RatePerS), set: s.RatePerS != 0},
 		duration("hold", s.HoldNS, true),

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/topology"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -30,9 +29,19 @@ func observableServices(match func(*lock.Service) bool) []*lock.Service {
 // Catalog lists every scenario.
 func Catalog() []Scenario {
 	return slices.Concat(
-		crashes(), splitBrains(), pausedHolders(), isolatedHolders(), keyLosses(), replicaLosses(), operatorActions(),
+		crashes(), pausedHolders(), isolatedHolders(), keyLosses(),
+		onlyOn(env.TopologySentinel, splitBrains(), replicaLosses(), operatorActions()),
+		onlyOn(env.TopologyCluster, clusterScenarios()),
 		leaderLosses(), nodeLosses(), majorityLosses(),
 	)
+}
+
+func onlyOn(topology env.Topology, groups ...[]Scenario) []Scenario {
+	all := slices.Concat(groups...)
+	for i := range all {
+		all[i].Topology = topology
+	}
+	return all
 }
 
 // steadyName is the scenario that runs at every down-after, RTT and hold time.
@@ -86,7 +95,7 @@ func crashes() []Scenario {
 			Summary: "the primary and the replica that acknowledged are killed; the lagging replica is promoted",
 			Needs:   Needs{Replicas: 2, Network: true},
 			Before:  []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
-			Fault:   []step{kill(named(topology.Primary, replicaTwo))},
+			Fault:   []step{kill(union(primary, secondReplica))},
 			// Without a replica no lock is granted at all, which would mask a double grant. An
 			// operator would restore the replica too.
 			After: []step{
@@ -96,13 +105,13 @@ func crashes() []Scenario {
 		},
 		{
 			Name: "restart-empty", Class: results.ClassRestart, Core: true,
-			Summary: "the primary restarts before Sentinel notices: empty, unless it has an append-only file",
+			Summary: "the primary restarts before a failover begins: empty, unless it has an append-only file",
 			Needs:   Needs{Replicas: 1, DownAfter: 3 * time.Second, Hold: failoverMargin},
 			Fault:   []step{kill(primary), restart(primary)},
 			After:   []step{awaitWrite(primary), recordLost, awaitSecondRequests, requireUndetected, awaitAgreement},
 		},
 		{
-			Name: "twice", Class: results.ClassDoubleCrash,
+			Name: "twice", Topology: env.TopologySentinel, Class: results.ClassDoubleCrash,
 			Summary: "the primary is killed, and so is the one promoted in its place",
 			Needs:   Needs{Replicas: 2, FailoverTimeout: 3 * time.Second},
 			Fault:   []step{kill(primary)},
@@ -117,7 +126,7 @@ func crashes() []Scenario {
 			After:   []step{recordNoPromotion},
 		},
 		{
-			Name: "no-candidate", Variant: "priority-0", Class: results.ClassCrash,
+			Name: "no-candidate", Variant: "priority-0", Topology: env.TopologySentinel, Class: results.ClassCrash,
 			Summary: "the primary is killed, and its replica has priority 0",
 			Needs:   Needs{Replicas: 1},
 			Before:  []step{forbidPromotion(replicaOne)},

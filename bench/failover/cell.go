@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockcost/bench/internal/check"
+	"lockcost/bench/internal/topology"
 	"lockcost/bench/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
@@ -47,7 +48,7 @@ type variation struct {
 func (p *Plan) variations(s Scenario) (all []variation) {
 	down, hold := p.DownAfter[0], p.Holds[0]
 	if s.Name != steadyName {
-		if hold < outlastingHold(down) {
+		if hold < p.outlastingHold(down) {
 			hold = 0
 		}
 		return []variation{{downAfter: down, hold: hold}}
@@ -70,7 +71,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 		s.Needs.Rate = 0
 	}
 	rate := p.Rate
-	hold := outlastingHold(v.downAfter)
+	hold := p.outlastingHold(v.downAfter)
 	switch {
 	case !s.Timed:
 		rate = min(rate, max(untimedRate, s.Needs.Rate))
@@ -78,7 +79,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 	case s.Needs.Rate > 0:
 		rate = min(rate, s.Needs.Rate)
 	}
-	hold = cmp.Or(s.Needs.Hold, hold)
+	if s.Needs.Hold > 0 {
+		hold = s.Needs.Hold + p.clusterMargin(0)
+	}
 	if path.Client() != nil {
 		rate = min(rate, libraryRate)
 		hold += reconnectMargin
@@ -99,7 +102,7 @@ func (c *cell) setup() check.Setup {
 		Locks:     c.path.Service() != nil,
 		Load:      !s.Needs.NoLoad,
 		Degraded:  !s.Needs.NoLoad && s.Before != nil,
-		ShortHold: s.Name == steadyName && c.load.Hold < outlastingHold(c.downAfter),
+		ShortHold: s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
 		Pinned:    s.Needs.Pinned,
 	}
 }
@@ -208,6 +211,9 @@ func (c *cell) weight() int {
 	if c.path.Client() != nil {
 		weight += libraryWeight
 	}
+	if c.plan.cluster() {
+		weight += float64(spec.Replicas) // three more servers each
+	}
 	return int(math.Round(weight))
 }
 
@@ -219,7 +225,7 @@ func (c *cell) entry() results.Scenario {
 		Class: c.scenario.Class, Core: c.scenario.Core,
 		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
 		TTLNS:        int64(c.ttl()),
-		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed,
+		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
 		Runs: []results.Trial{},
 	}
 	service := c.path.Service()
@@ -256,7 +262,7 @@ func (c *cell) spec() env.Spec {
 	switch service := c.path.Service(); {
 	case service == workloads.Redis:
 		spec = env.Spec{
-			Replicas: n.Replicas, Sentinels: c.plan.Sentinels, DownAfter: c.downAfter,
+			Topology: c.plan.Topology, Replicas: n.Replicas, Sentinels: c.plan.Sentinels, DownAfter: c.downAfter,
 			FailoverTimeout: failoverTimeout, Delays: c.rtt > 0,
 		}
 		if n.Network || c.rtt > 0 {
@@ -276,3 +282,11 @@ func (c *cell) spec() env.Spec {
 
 // label names the cell in messages.
 func (c *cell) label() string { return c.scenario.Label() + " " + c.path.Label() }
+
+// hashTag returns the part of the key prefix that puts all keys on the shard under test.
+func (c *cell) hashTag() string {
+	if !c.plan.cluster() {
+		return ""
+	}
+	return env.SlotTag(topology.ClusterSlot)
+}

@@ -3,14 +3,15 @@ package failover
 import (
 	"slices"
 
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
 
 // coverage returns what it takes to test a path against each fault class.
-func coverage(path workloads.Path) map[results.FaultClass]results.Coverage {
-	scenarios := Core([]workloads.Path{path})
+func coverage(topology env.Topology, path workloads.Path) map[results.FaultClass]results.Coverage {
+	scenarios := Core(topology, []workloads.Path{path})
 	all := map[results.FaultClass]results.Coverage{}
 	for _, class := range results.FaultClasses {
 		c := results.Coverage{NotApplicable: notApplicable(class, path.Service())}

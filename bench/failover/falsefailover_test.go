@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"lockcost/bench/internal/poll"
-	"lockcost/bench/internal/topology"
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -32,7 +31,7 @@ func shortDownAfterCell(t *testing.T, change func(*Scenario)) *cell {
 // stallPrimary pauses the primary, as an overloaded machine would, until a Sentinel starts
 // a failover.
 func stallPrimary(ctx context.Context, t *trial) error {
-	if err := t.stack.Faults.Pause(topology.Primary); err != nil {
+	if err := t.stack.Faults.Pause(t.servers.Primary()); err != nil {
 		return err
 	}
 	failed := poll.Until(ctx, shortDownAfter+maxFailover, func() error {
@@ -41,7 +40,7 @@ func stallPrimary(ctx context.Context, t *trial) error {
 		}
 		return nil
 	})
-	if err := t.stack.Faults.Resume(topology.Primary); err != nil {
+	if err := t.stack.Faults.Resume(t.servers.Primary()); err != nil {
 		return err
 	}
 	if failed != nil {

@@ -1,12 +1,14 @@
 package failover
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -32,9 +34,10 @@ type Plan struct {
 	TTL         time.Duration
 	OpTimeout   time.Duration // acquire timeout
 	WaitTimeout time.Duration
+	Topology    env.Topology
 	Sentinels   int
-	// DownAfter has values for Sentinel's down-after. crash-steady runs at each
-	// of them, every other scenario at the first.
+	// DownAfter has values for down-after or cluster-node-timeout. crash-steady runs at
+	// each of them, every other scenario at the first.
 	DownAfter []time.Duration
 	// ReplicaRTTs are RTTs between primary and replica. crash-steady runs at each of them, and
 	// the replication window is measured at each.
@@ -58,7 +61,7 @@ const untimedRate = 30
 // paths, and the scenarios: see For.
 func DefaultPlan() Plan {
 	return Plan{
-		Trials: 10, Rate: 1000, TTL: 30 * time.Second, OpTimeout: time.Second,
+		Topology: env.TopologySentinel, Trials: 10, Rate: 1000, TTL: 30 * time.Second, OpTimeout: time.Second,
 		WaitTimeout: 100 * time.Millisecond, Sentinels: 3, Holds: []time.Duration{0},
 		DownAfter: []time.Duration{500 * time.Millisecond}, ReplicaRTTs: []time.Duration{0}, Windows: true,
 	}
@@ -107,15 +110,26 @@ func (p Plan) Validate() error {
 	case p.Parallel < 0 || p.Parallel > 64:
 		return fmt.Errorf("--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel)
 	}
+	return cmp.Or(p.validateSelection(), p.validateDurations())
+}
+
+func (p Plan) validateSelection() error {
+	for _, s := range p.Scenarios {
+		if !s.runsOn(p.Topology) {
+			return fmt.Errorf("--scenario %s requires --topology %s", s.Label(), s.Topology)
+		}
+	}
 	for _, path := range p.Paths {
 		switch {
 		case path.Control:
 			return fmt.Errorf("--paths %s: it takes no lock that could be lost", path.Label())
+		case p.cluster() && path.Service() != workloads.Redis:
+			return fmt.Errorf("--paths %s does not lock on a replicated Redis: run it without --topology cluster", path.Label())
 		case !AnyApplies(p.Scenarios, path):
 			return fmt.Errorf("--paths %s: none of the scenarios applies to it", path.Label())
 		}
 	}
-	return p.validateDurations()
+	return nil
 }
 
 // Uses reports whether any path of the plan takes its locks from this service.
@@ -173,7 +187,7 @@ func (p Plan) validateDurations() error {
 			}
 		}
 	}
-	outlasting := outlastingHold(slices.Max(p.DownAfter))
+	outlasting := p.outlastingHold(slices.Max(p.DownAfter))
 	if !p.HasVariations() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
 		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
 	}
@@ -192,8 +206,20 @@ func (p Plan) validateDurations() error {
 
 // outlastingHold is the shortest hold time with which the second request for an
 // order comes after the failover.
-func outlastingHold(downAfter time.Duration) time.Duration {
-	return downAfter + failoverMargin + holdMargin
+func (p Plan) outlastingHold(downAfter time.Duration) time.Duration {
+	return downAfter + failoverMargin + holdMargin + p.clusterMargin(downAfter)
+}
+
+func (p Plan) cluster() bool { return p.Topology == env.TopologyCluster }
+
+// clusterMargin is how much longer than Sentinel a cluster may take to recover. Failure
+// reports spread by gossip within another node timeout, a lagging replica delays its
+// election by a second, and a restarted primary rejects writes for two.
+func (p Plan) clusterMargin(nodeTimeout time.Duration) time.Duration {
+	if !p.cluster() {
+		return 0
+	}
+	return nodeTimeout + 1500*time.Millisecond
 }
 
 // trialsPerCPU is the default parallelism per CPU. Trials are idle most of the time.
@@ -225,6 +251,10 @@ func (p Plan) record() results.FailoverPlan {
 	if p.Uses(workloads.Redis) {
 		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, waitReplicas, int64(p.WaitTimeout)
 		r.DownAfterNS, r.ReplicaRTTsNS = nanoseconds(p.DownAfter), nanoseconds(p.ReplicaRTTs)
+	}
+	if p.cluster() {
+		r.Cluster = true
+		r.Sentinels = 0
 	}
 	for _, s := range p.Scenarios {
 		r.Scenarios = append(r.Scenarios, s.Label())

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
 )
@@ -23,7 +24,7 @@ func findPath(t *testing.T, path string) workloads.Path {
 func newPlan(t *testing.T, change func(*Plan)) Plan {
 	p := DefaultPlan()
 	p.Paths = []workloads.Path{findPath(t, "setnx")}
-	p.Scenarios = For(p.Paths)
+	p.Scenarios = For(env.TopologySentinel, p.Paths)
 	if change != nil {
 		change(&p)
 	}
@@ -99,7 +100,7 @@ func TestPlan_Variations(t *testing.T) {
 		} else if c.downAfter != max(time.Second, c.scenario.Needs.DownAfter) || c.rtt != 0 {
 			t.Errorf("%s: got down-after %v and RTT %v, want the first of each", c.label(), c.downAfter, c.rtt)
 		}
-		if c.load.Hold > outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
+		if c.load.Hold > DefaultPlan().outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
 			t.Errorf("%s: got hold %v, second request after %v", c.label(), c.load.Hold, c.load.Second)
 		}
 	}
@@ -201,7 +202,7 @@ func TestPlan_ShortHolds(t *testing.T) {
 
 func TestCoverage_EveryPathAndClass(t *testing.T) {
 	for _, path := range workloads.Catalog() {
-		classes := coverage(path)
+		classes := coverage(env.TopologySentinel, path)
 		for _, class := range results.FaultClasses {
 			if c := classes[class]; (c.NotApplicable == "") != (len(c.Scenarios) > 0) {
 				t.Errorf("%s, %s: coverage = %+v, want either scenarios or a reason", path.Name, class, c)

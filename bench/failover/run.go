@@ -55,7 +55,7 @@ func Run(
 	r.record.Plan.Env = r.shared.stack.Provider
 	r.record.Coverage = map[string]map[results.FaultClass]results.Coverage{}
 	for _, path := range r.plan.Paths {
-		r.record.Coverage[path.Label()] = coverage(path)
+		r.record.Coverage[path.Label()] = coverage(r.plan.Topology, path)
 	}
 	if previous != nil {
 		previous.Plan.Seed = r.record.Plan.Seed     // it only shuffles the remaining trials

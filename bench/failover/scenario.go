@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -34,8 +35,10 @@ type Scenario struct {
 	Core bool
 	// For lists the lock services that the scenario applies to; a nil element stands for paths
 	// without a lock. The default is the replicated Redis.
-	For   []*lock.Service
-	Needs Needs
+	For []*lock.Service
+	// Topology restricts the scenario to one Redis topology; "" for any.
+	Topology env.Topology
+	Needs    Needs
 	// Timed scenarios run alone and at the full rate, or their own, because
 	// their latencies count.
 	Timed bool
@@ -102,12 +105,19 @@ func (s Scenario) applies(p workloads.Path) bool {
 	return slices.Contains(s.For, p.Service())
 }
 
-// For returns the scenarios that apply to any of the paths.
-func For(paths []workloads.Path) []Scenario { return applicable(Catalog(), paths) }
+// runsOn reports whether the scenario is possible on a topology.
+func (s Scenario) runsOn(topology env.Topology) bool {
+	return s.Topology == "" || s.Topology == topology
+}
+
+// For returns the scenarios that apply to any of the paths on a topology.
+func For(topology env.Topology, paths []workloads.Path) []Scenario {
+	return slices.DeleteFunc(applicable(Catalog(), paths), func(s Scenario) bool { return !s.runsOn(topology) })
+}
 
 // Core returns the core scenarios that apply to any of the paths.
-func Core(paths []workloads.Path) []Scenario {
-	return slices.DeleteFunc(For(paths), func(s Scenario) bool { return !s.Core })
+func Core(topology env.Topology, paths []workloads.Path) []Scenario {
+	return slices.DeleteFunc(For(topology, paths), func(s Scenario) bool { return !s.Core })
 }
 
 func applicable(scenarios []Scenario, paths []workloads.Path) (matches []Scenario) {

@@ -46,6 +46,8 @@ func inconclusive(format string, args ...any) error {
 // nodes selects some of a trial's servers or clients.
 type nodes func(t *trial) []string
 
+func union(a, b nodes) nodes { return func(t *trial) []string { return slices.Concat(a(t), b(t)) } }
+
 func named(names ...string) nodes { return func(*trial) []string { return names } }
 
 const (
@@ -54,7 +56,6 @@ const (
 )
 
 var (
-	primary       = named(topology.Primary) // at the start
 	firstReplica  = named(replicaOne)
 	secondReplica = named(replicaTwo)
 	sentinels     = named(env.Sentinels)
@@ -63,6 +64,8 @@ var (
 	secondClient  = named(env.Clients[1])
 )
 
+// primary and replicas select by the initial role, leader by the current one.
+func primary(t *trial) []string  { return []string{t.servers.Primary()} }
 func leader(t *trial) []string   { return []string{t.topology.Leader()} }
 func replicas(t *trial) []string { return t.servers.Replicas() }
 func members(t *trial) []string  { return t.servers.Of(t.cell.path.Service()) }

@@ -12,7 +12,6 @@ import (
 	"lockcost/bench/internal/fault"
 	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
-	"lockcost/bench/internal/topology"
 	"lockcost/env"
 	"lockcost/workloads"
 	"lockcost/workloads/lock/redis"
@@ -187,7 +186,7 @@ func evictLocks(ctx context.Context, t *trial) error {
 	}
 	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
 		for _, node := range primaries {
-			if err := fault.Fill(ctx, t.servers.Redis(node), 200<<10); err != nil {
+			if err := fault.Fill(ctx, t.servers.Redis(node), t.prefix, 200<<10); err != nil {
 				return err
 			}
 		}
@@ -210,5 +209,5 @@ const pastTokens = 100_000_000
 // ageCounter sets the fencing counter as if it had been in use for a long time. A
 // new counter that falls back catches up within the trial, which hides the outage.
 func ageCounter(ctx context.Context, t *trial) error {
-	return t.servers.Redis(topology.Primary).Set(ctx, redis.CounterKey(t.prefix), pastTokens, 0).Err()
+	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
 }

@@ -46,7 +46,7 @@ const markerKey = "marker"
 // writeMarker writes a key to the primary. Replication keeps its order, so a
 // replica without the marker has no later lock either.
 func writeMarker(ctx context.Context, t *trial) error {
-	if err := t.servers.Redis(topology.Primary).Set(ctx, t.prefix+markerKey, 1, 0).Err(); err != nil {
+	if err := t.servers.Redis(t.servers.Primary()).Set(ctx, t.prefix+markerKey, 1, 0).Err(); err != nil {
 		return fmt.Errorf("writing a marker to the primary: %w", err)
 	}
 	return nil
@@ -75,7 +75,7 @@ func requireUnacknowledged(ctx context.Context, t *trial) error {
 	if err := sequence(writeMarker, wait(t.cell.plan.WaitTimeout*6/10))(ctx, t); err != nil {
 		return err
 	}
-	conn := t.servers.Redis(topology.Primary).Conn()
+	conn := t.servers.Redis(t.servers.Primary()).Conn()
 	defer conn.Close()
 	if err := conn.Set(ctx, t.prefix+markerKey, 2, 0).Err(); err != nil {
 		return err
@@ -97,10 +97,10 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	}
 	t.evidence.Partial.Intervened = true
 	start := t.clock.Now()
-	if err := t.faults.Restart(ctx, topology.Primary); err != nil {
+	if err := t.faults.Restart(ctx, t.servers.Primary()); err != nil {
 		return err
 	}
-	if err := sentinel(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
+	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
 	t.evidence.Fact("old_primary_rejoin_ns", t.clock.Now()-start)
@@ -117,6 +117,9 @@ func restoreReplica(node string) step {
 		}
 		if err := t.faults.Restart(ctx, node); err != nil {
 			return err
+		}
+		if t.stack.Redis.IsCluster() {
+			return nil // it learns of the new primary by gossip
 		}
 		if err := t.servers.Redis(node).ReplicaOf(ctx, host, port).Err(); err != nil {
 			return fmt.Errorf("REPLICAOF on %s: %w", node, err)
@@ -150,12 +153,12 @@ func rejoinReplica(restore step) step {
 // awaitFullSync waits until the restarted one of two replicas has copied the
 // primary, and records how long that took.
 func awaitFullSync(ctx context.Context, t *trial) error {
-	if err := sentinel(t).AwaitReplicas(ctx, 2, time.Minute); err != nil {
+	if err := replicated(t).AwaitReplicas(ctx, 2, time.Minute); err != nil {
 		return inconclusive("the replica did not come back: %v", err)
 	}
 	t.evidence.RecoveredNS = t.clock.Now()
 	t.evidence.Time(results.Rejoined, t.clock.Since(t.evidence.FaultNS))
-	info, err := t.servers.Info(ctx, topology.Primary, "stats")
+	info, err := t.servers.Info(ctx, t.servers.Primary(), "stats")
 	if err != nil {
 		return err
 	}

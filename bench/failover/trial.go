@@ -80,7 +80,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outcome, err error) {
 	t := &trial{
 		cell: c, exclusive: exclusive, evidence: check.NewEvidence(c.setup()),
-		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":",
+		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":" + c.hashTag(),
 	}
 	defer func() { err = errors.Join(err, t.close()) }()
 	if err := t.startServers(ctx, common.provider); err != nil {
@@ -126,7 +126,7 @@ func (t *trial) startServers(ctx context.Context, provider env.Provider) (err er
 		}
 	}
 	if bytes := c.scenario.Needs.Dataset; bytes > 0 {
-		if err := fault.Fill(ctx, t.servers.Redis(topology.Primary), bytes); err != nil {
+		if err := fault.Fill(ctx, t.servers.Redis(t.servers.Primary()), t.prefix, bytes); err != nil {
 			return err
 		}
 	}

@@ -235,8 +235,8 @@ func runVictim(dir string) {
 	}
 	stack, err := process.Provider{Dir: dir}.Start(ctx, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
 	fail(err)
-	fail(stack.Network.Set(ctx, env.Route{From: replicaOne, To: topology.Primary}, blackHole))
-	fail(stack.Faults.Pause(topology.Primary))
+	fail(stack.Network.Set(ctx, env.Route{From: replicaOne, To: "primary"}, blackHole))
+	fail(stack.Faults.Pause("primary"))
 	path, err := workloads.Find("null")
 	fail(err)
 	holder, err := client.StartHolder(ctx, path, stack, client.Options{})

@@ -16,6 +16,7 @@ type CrashSetup struct {
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
 	DownAfterNS  int64 `json:"down_after_ns"`
 	TTLNS        int64 `json:"ttl_ns"`
+	Cluster      bool  `json:"cluster,omitempty"` // see results.Scenario
 }
 
 // Crash is the measured effect of killing one lock server under load.
@@ -25,6 +26,11 @@ type Crash struct {
 	JobsPerS float64 `json:"jobs_per_s"`
 	HoldNS   int64   `json:"hold_ns"`
 	Trials   int     `json:"trials"`
+
+	// FirstWriteNS is the recovery time of the servers, and FirstGrantNS that of the clients.
+	// Both are medians since the crash, or 0 if there was no recovery.
+	FirstWriteNS int64 `json:"first_write_ns,omitempty"`
+	FirstGrantNS int64 `json:"first_grant_ns,omitempty"`
 
 	OutageNS    int64 `json:"outage_ns"` // median of the longest time without a grant
 	OutageMinNS int64 `json:"outage_min_ns"`
@@ -50,7 +56,8 @@ func Crashes(records ...*results.Failover) []Crash {
 		}
 		trials := s.Conclusive()
 		c := Crash{
-			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTTNS, s.DownAfterNS, s.TTLNS},
+			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTTNS, s.DownAfterNS, s.TTLNS, s.Cluster},
+			FirstWriteNS: s.Times[results.FirstWrite].MedianNS, FirstGrantNS: s.Times[results.FirstGrant].MedianNS,
 			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS, Trials: len(trials),
 			OutageNS: outage.MedianNS, OutageMinNS: outage.MedianNS, OutageOpen: outage.LowerBound,
 			Orphaned: meanOf(s, results.OrphanedLock), Lost: meanOf(s, results.LostGrant),

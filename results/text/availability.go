@@ -28,6 +28,11 @@ func CrashTables(crashes []analysis.Crash) []Section {
 			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
 			Outage(c), MeanCount(c.Held), optionalCount(c.Orphaned), optionalCount(c.Lost),
 		})
+		if c.Cluster && c.FirstGrantNS > 0 {
+			t.Notes = append(t.Notes,
+				fmt.Sprintf("%s: the new primary accepted writes after %s, and a client got a lock after %s.",
+					c.Path, units.Duration(c.FirstWriteNS), units.Duration(c.FirstGrantNS)))
+		}
 	}
 	return tables
 }
@@ -36,7 +41,8 @@ func CrashTables(crashes []analysis.Crash) []Section {
 func CrashSetup(s analysis.CrashSetup) string {
 	var parts []string
 	if s.Replicas > 0 {
-		parts = append(parts, units.Count(s.Replicas, "replica"), "down-after "+time.Duration(s.DownAfterNS).String())
+		parts = append(parts, units.Count(s.Replicas, "replica"), results.DownAfterName(s.Cluster)+" "+
+			time.Duration(s.DownAfterNS).String())
 	}
 	if s.ReplicaRTTNS > 0 {
 		parts = append(parts, "replica RTT "+time.Duration(s.ReplicaRTTNS).String())

@@ -50,6 +50,9 @@ func FailoverHeadline(f *results.Failover) string {
 	if counts != nil {
 		replicas = "replicas: " + List(slices.Compact(counts), "or")
 	}
+	if f.Plan.Cluster {
+		replicas = "Redis Cluster, all locks on the faulty shard · " + replicas
+	}
 	return JoinNonEmpty(" · ", units.Count(f.Plan.Trials, "trial")+" per scenario",
 		strings.Join(results.Versions(f.Environment.Servers), ", "), replicas)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/failover"
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/results/text"
@@ -44,6 +45,7 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
 		Example: `  lockcost failover --quick             # one trial of each scenario: under 5 minutes
   lockcost failover                     # ten trials each: about 35 minutes
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
+  lockcost failover --topology cluster --quick
 
   # only the safety matrix, for every path
   lockcost failover --paths all --scenario core --untimed --quick
@@ -85,9 +87,11 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, "process or container")
+		f.topologyFlag(set)
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond},
-			"`list` of Sentinel down-after times; crash-steady runs with each, other scenarios with the first")
+			"`list` of Sentinel down-after or cluster node timeouts; crash-steady runs with each, "+
+				"other scenarios with the first")
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
 			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
 		f.programFlag(set)
@@ -105,10 +109,11 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	if err := f.serverFlags.check(c, envProcess, envContainer); err != nil {
 		return err
 	}
+	p.Topology = f.topology
 	if err := f.parseSelection(); err != nil {
 		return err
 	}
-	p.Windows = f.windows && p.Uses(workloads.Redis)
+	p.Windows = f.windows && p.Uses(workloads.Redis) && p.Topology != env.TopologyCluster
 	if p.Quick && !c.Flags().Changed("trials") {
 		p.Trials = quickTrials
 	}
@@ -130,7 +135,7 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	}{
 		{"down-after", redis, "paths on a replicated Redis"},
 		{"sentinels", redis, "paths on a replicated Redis"},
-		{"replication-window", redis || !f.windows, "paths on a replicated Redis"},
+		{"replication-window", p.Windows || !f.windows, "paths on Redis with Sentinel"},
 		{"replica-rtt", redis && (p.HasVariations() || p.Windows), "crash-steady and the replication window"},
 		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "paths that wait for replicas"},
 		{"rate", timed || p.Windows || p.Rate < 30, "timed scenarios"},
@@ -154,6 +159,9 @@ func (f *failoverFlags) parseSelection() (err error) {
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
+	if p.SkipUnsupported && p.Topology == env.TopologyCluster {
+		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return path.Service() != workloads.Redis })
+	}
 	named := map[string]bool{}
 	for _, path := range p.Paths {
 		if named[path.Label()] {
@@ -163,10 +171,10 @@ func (f *failoverFlags) parseSelection() (err error) {
 	}
 	switch f.scenarios {
 	case "all":
-		p.Scenarios = failover.For(p.Paths)
+		p.Scenarios = failover.For(p.Topology, p.Paths)
 		return nil
 	case "core":
-		p.Scenarios = failover.Core(p.Paths)
+		p.Scenarios = failover.Core(p.Topology, p.Paths)
 		return nil
 	}
 	for name := range strings.SplitSeq(f.scenarios, ",") {

@@ -80,6 +80,9 @@ func listScenarios() (entries []catalogEntry) {
 		if s.Core {
 			tags = append(tags, "core")
 		}
+		if s.Topology != "" {
+			tags = append(tags, string(s.Topology))
+		}
 		for _, service := range s.For {
 			if service != nil {
 				tags = append(tags, service.Name)
@@ -117,6 +120,7 @@ func registerCompletions(c *cobra.Command) {
 		"arrivals":   oneOf("constant", "poisson"),
 		"durability": oneOf("relaxed", "strict"),
 		"env":        oneOf(envProcess, envContainer),
+		"topology":   oneOf("sentinel", "cluster"),
 		"format":     oneOf("text", "json"),
 	} {
 		_ = c.RegisterFlagCompletionFunc(name, complete) // fails if c has no such flag

@@ -76,6 +76,22 @@ func (in *Injector) SetNetwork(ctx context.Context, state env.RouteState, from, 
 	return nil
 }
 
+// Isolate blackholes replication and the cluster bus, in both directions, between a
+// cluster node and its peers until Heal.
+func (in *Injector) Isolate(ctx context.Context, node string, peers []string) error {
+	blackhole := env.RouteState{HoldRequests: true, HoldReplies: true}
+	for _, bus := range []bool{false, true} {
+		for _, peer := range peers {
+			for _, route := range []env.Route{{From: peer, To: node, Bus: bus}, {From: node, To: peer, Bus: bus}} {
+				if err := in.stack.Network.Set(ctx, route, blackhole); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
 // ProxyLedger starts a proxy in front of the ledger, and returns the data source
 // name that leads through it. Other clients of the ledger are not affected.
 func (in *Injector) ProxyLedger(ctx context.Context, dsn string) (string, error) {

@@ -22,12 +22,12 @@ const (
 
 // Fill writes about this many bytes of new cache entries with a TTL of an hour, as
 // another application on the same Redis would.
-func Fill(ctx context.Context, c *redis.Client, bytes int64) error {
+func Fill(ctx context.Context, c *redis.Client, prefix string, bytes int64) error {
 	value := make([]byte, entryBytes)
 	for ; bytes > 0; bytes -= batchEntries * entryBytes {
 		pipe := c.Pipeline()
 		for range batchEntries {
-			pipe.Set(ctx, "lockcost:cache:"+rand.Text(), value, time.Hour)
+			pipe.Set(ctx, prefix+"cache:"+rand.Text(), value, time.Hour)
 		}
 		if _, err := pipe.Exec(ctx); err != nil {
 			return fmt.Errorf("filling %s: %w", c.Options().Addr, err)

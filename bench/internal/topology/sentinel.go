@@ -12,57 +12,24 @@ import (
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/results"
-	"lockcost/workloads"
 )
 
 // Sentinel is a Redis primary with replicas and Sentinels.
 type Sentinel struct {
-	servers *Servers
-	config  Config
-	redis   env.Redis
-	events  *watcher
-	primary string // "" after a failover that promoted nobody
+	*shard
+	events *watcher
 }
 
-func openSentinel(ctx context.Context, servers *Servers, c Config) (_ Topology, err error) {
-	s := &Sentinel{servers: servers, config: c, redis: servers.stack.Redis, primary: Primary}
-	if c.MinReplicas {
-		if err := s.requireReplicas(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if c.Path.Synced() {
-		if err := env.AppendFsync(ctx, servers.stack, true); err != nil {
-			return nil, err
-		}
-	}
+func openSentinel(ctx context.Context, shard *shard) (_ Replicated, err error) {
+	s := &Sentinel{shard: shard}
 	if err := s.AwaitHealthy(ctx, SettleTimeout); err != nil {
 		return nil, err
 	}
-	if s.events, err = watch(ctx, s.redis, c.Clock.Now); err != nil {
+	if s.events, err = watch(ctx, s.redis, s.config.Clock.Now); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
-
-// requireReplicas applies Config.MinReplicas so that it survives a restart.
-func (s *Sentinel) requireReplicas(ctx context.Context) error {
-	for _, node := range s.servers.Of(workloads.Redis) {
-		c := s.servers.Redis(node)
-		for _, name := range []string{"min-replicas-max-lag", "min-replicas-to-write"} {
-			if err := c.ConfigSet(ctx, name, "1").Err(); err != nil {
-				return fmt.Errorf("%s of %s: %w", name, node, err)
-			}
-		}
-		if err := c.ConfigRewrite(ctx).Err(); err != nil {
-			return fmt.Errorf("CONFIG REWRITE on %s: %w", node, err)
-		}
-	}
-	return nil
-}
-
-// Leader implements Topology.
-func (s *Sentinel) Leader() string { return s.primary }
 
 // AwaitHealthy implements Topology.
 func (s *Sentinel) AwaitHealthy(ctx context.Context, timeout time.Duration) error {
@@ -91,47 +58,8 @@ func (s *Sentinel) Milestones(afterNS int64) map[results.Timing]int64 {
 	return reached
 }
 
-// Locks returns the locks on the current primary.
-func (s *Sentinel) Locks(ctx context.Context) (Locks, error) {
-	if s.primary == "" {
-		return nil, ErrNoPrimary
-	}
-	return s.servers.redisLocks(ctx, s.primary, s.config)
-}
-
-// Blocker implements Topology. A node that is up but not yet a replica does not
-// count as missing, because Sentinel reconfigures it without an operator.
-func (s *Sentinel) Blocker(ctx context.Context) results.Blocker {
-	if s.primary == "" {
-		return results.BlockedByNoPrimary
-	}
-	if !s.config.Path.Replicated() && !s.config.MinReplicas {
-		return results.BlockedByError
-	}
-	for _, node := range s.servers.Of(workloads.Redis) {
-		if node != s.primary && s.servers.Redis(node).Ping(ctx).Err() == nil {
-			return results.BlockedByError
-		}
-	}
-	return results.BlockedByNoReplica
-}
-
 // Close implements Topology.
 func (s *Sentinel) Close() { s.events.close() }
-
-// AwaitReplicas waits until the primary reports n replicas as online.
-func (s *Sentinel) AwaitReplicas(ctx context.Context, n int, timeout time.Duration) error {
-	return poll.Until(ctx, timeout, func() error {
-		info, err := s.servers.Info(ctx, s.primary, "replication")
-		if err != nil {
-			return err
-		}
-		if online := env.OnlineReplicas(info); online < n {
-			return fmt.Errorf("%d of %d replicas are online", online, n)
-		}
-		return nil
-	})
-}
 
 // AwaitAgreement waits until every Sentinel names the current primary.
 func (s *Sentinel) AwaitAgreement(ctx context.Context) error {
@@ -179,18 +107,6 @@ func (s *Sentinel) awaitAll(ctx context.Context, timeout time.Duration, check fu
 		}
 	}
 	return nil
-}
-
-// Probe reports whether one of the nodes accepts a write. That node is the primary
-// from then on.
-func (s *Sentinel) Probe(ctx context.Context, nodes []string) bool {
-	for _, node := range nodes {
-		if s.servers.Redis(node).Set(ctx, s.config.Prefix+"probe", 1, time.Second).Err() == nil {
-			s.primary = node
-			return true
-		}
-	}
-	return false
 }
 
 // AwaitSwitch waits until a Sentinel announces a primary other than old, after a

@@ -3,7 +3,6 @@ package topology
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -13,9 +12,6 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
-
-// Primary names the node that is the Redis primary when a trial begins.
-const Primary = "primary"
 
 // Servers finds the nodes of a stack by name, and has an administrative
 // connection to each Redis. It is not safe for concurrent use.
@@ -29,29 +25,33 @@ func NewServers(stack *env.Stack) *Servers {
 	return &Servers{stack: stack, admins: map[string]*redis.Client{}}
 }
 
-// Of names the nodes of a lock service, without Sentinels.
+// Of names the nodes of a lock service, without Sentinels. On a cluster these are the nodes
+// of the first shard: see ClusterSlot.
 func (s *Servers) Of(service *lock.Service) []string {
 	switch service {
 	case workloads.Redis:
-		return append([]string{Primary}, s.Replicas()...)
+		return append([]string{s.Primary()}, s.Replicas()...)
 	case workloads.RedlockNodes:
-		return s.numbered("redlock")
+		return s.Names(s.stack.RedlockNodes...)
 	}
-	return s.numbered(service.Name)
+	return s.Names(s.stack.Services[service.Name].Addrs...)
 }
 
-// Replicas names the nodes that are Redis replicas when a trial begins.
-func (s *Servers) Replicas() []string { return s.numbered("replica") }
+// Primary names the initial Redis primary.
+func (s *Servers) Primary() string { return s.nodeAt(s.stack.Redis.Primary) }
 
-// numbered names the nodes that are called name-1, name-2 and so on.
-func (s *Servers) numbered(name string) (names []string) {
-	for _, n := range s.stack.Nodes {
-		if strings.HasPrefix(n.Name, name+"-") {
-			names = append(names, n.Name)
-		}
+// Replicas names the initial replicas of Primary.
+func (s *Servers) Replicas() []string { return s.Names(s.stack.Redis.Replicas...) }
+
+// Names names the nodes at the given real or announced addresses.
+func (s *Servers) Names(addrs ...string) (names []string) {
+	for _, addr := range addrs {
+		names = append(names, s.nodeAt(addr))
 	}
 	return names
 }
+
+func (s *Servers) nodeAt(addr string) string { return s.stack.NodeAt(addr).Name }
 
 // Addr returns the address of a node; "" for an unknown one.
 func (s *Servers) Addr(node string) string {
@@ -61,16 +61,6 @@ func (s *Servers) Addr(node string) string {
 		}
 	}
 	return ""
-}
-
-// nodeAt names the node at an address that a Sentinel announces.
-func (s *Servers) nodeAt(addr string) string {
-	for _, n := range s.stack.Nodes {
-		if n.Addr == s.stack.Redis.DialAddr(addr) {
-			return n.Name
-		}
-	}
-	return addr
 }
 
 // Redis returns the administrative connection to a node.

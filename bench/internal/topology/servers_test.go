@@ -22,11 +22,12 @@ func TestRedisLocks_WithoutTTL(t *testing.T) {
 	servers := NewServers(processtest.Start(t, env.Spec{}))
 	defer servers.Close()
 	for order, ttl := range []time.Duration{0, time.Minute} {
-		if err := servers.Redis(Primary).Set(t.Context(), client.Key(prefix, int64(order)), "owner", ttl).Err(); err != nil {
+		if err := servers.Redis(servers.Primary()).Set(t.Context(), client.Key(prefix, int64(order)), "owner",
+			ttl).Err(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	locks, err := servers.redisLocks(t.Context(), Primary, Config{Prefix: prefix})
+	locks, err := servers.redisLocks(t.Context(), servers.Primary(), Config{Prefix: prefix})
 	if err != nil || locks[0] != forever || locks[1] <= 0 || locks[1] > time.Minute {
 		t.Errorf("locks = %v, %v; want one without a TTL and one with up to a minute", locks, err)
 	}

@@ -74,7 +74,7 @@ func Open(ctx context.Context, servers *Servers, c Config) (Topology, error) {
 	case nil:
 		return none{}, nil
 	case workloads.Redis:
-		return openSentinel(ctx, servers, c)
+		return openReplicated(ctx, servers, c)
 	case workloads.RedlockNodes:
 		r := &Redlock{servers: servers, config: c}
 		return r, r.AwaitHealthy(ctx, SettleTimeout)

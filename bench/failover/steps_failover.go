@@ -16,7 +16,10 @@ import (
 // failover-timeout is longer.
 const maxFailover = 2*failoverTimeout + 5*time.Second
 
-// sentinel returns the topology of a scenario that is for workloads.Redis only.
+// replicated returns the topology of a scenario for workloads.Redis.
+func replicated(t *trial) topology.Replicated { return t.topology.(topology.Replicated) }
+
+// sentinel returns the topology of a scenario for env.TopologySentinel.
 func sentinel(t *trial) *topology.Sentinel { return t.topology.(*topology.Sentinel) }
 
 func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx) }
@@ -34,7 +37,7 @@ func awaitWrite(targets nodes) step {
 			interval = 3 * time.Millisecond
 		}
 		for t.clock.Since(t.evidence.FaultNS) < t.cell.downAfter+maxFailover {
-			if sentinel(t).Probe(ctx, targets(t)) {
+			if replicated(t).Probe(ctx, targets(t)) {
 				return recordWritable(ctx, t)
 			}
 			if err := poll.Sleep(ctx, interval); err != nil {
@@ -45,11 +48,11 @@ func awaitWrite(targets nodes) step {
 	}
 }
 
-// awaitAnnouncement waits until a Sentinel tells clients about a new primary.
+// awaitAnnouncement waits until clients can learn of a new primary.
 func awaitAnnouncement(ctx context.Context, t *trial) error {
 	onset := t.evidence.OnsetNS()
 	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(onset), topology.SettleTimeout)
-	if err := sentinel(t).AwaitSwitch(ctx, topology.Primary, onset, timeout); err != nil {
+	if err := replicated(t).AwaitSwitch(ctx, t.servers.Primary(), onset, timeout); err != nil {
 		return inconclusive("no replica was promoted %v", err)
 	}
 	return nil
@@ -57,7 +60,7 @@ func awaitAnnouncement(ctx context.Context, t *trial) error {
 
 // awaitAgreement is awaitHealthy for scenarios that leave a server down.
 func awaitAgreement(ctx context.Context, t *trial) error {
-	if err := sentinel(t).AwaitAgreement(ctx); err != nil {
+	if err := replicated(t).AwaitAgreement(ctx); err != nil {
 		t.evidence.Notef("not healthy afterwards: %v", err)
 	}
 	return nil
@@ -71,7 +74,7 @@ func killPromoted(ctx context.Context, t *trial) error {
 		return err
 	}
 	timeout := t.cell.downAfter + 2*t.cell.scenario.Needs.FailoverTimeout + maxFailover
-	if err := sentinel(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
+	if err := replicated(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
 		return inconclusive("no replica was promoted %v", err)
 	}
 	t.evidence.Fact("second_failover_ns", t.clock.Now()-start)
@@ -84,22 +87,22 @@ func runWithoutReplica(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.CrashNS), time.Second))
 }
 
-// requireUndetected checks that the primary was back before Sentinel missed it.
+// requireUndetected checks that the primary was back before it was declared down.
 func requireUndetected(_ context.Context, t *trial) error {
 	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Detected]; ok {
-		return inconclusive("the primary was down for so long that Sentinel noticed")
+		return inconclusive("the primary was down for so long that its failure was detected")
 	}
 	return nil
 }
 
-// awaitDownAfter waits until Sentinel has noticed which servers are down.
+// awaitDownAfter waits until failed servers have been detected.
 func awaitDownAfter(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, t.cell.downAfter+time.Second)
 }
 
-// recordNoPromotion records why Sentinel promoted no replica.
+// recordNoPromotion records why no replica was promoted.
 func recordNoPromotion(ctx context.Context, t *trial) error {
-	err := sentinel(t).AwaitSwitch(ctx, topology.Primary, t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
+	err := replicated(t).AwaitSwitch(ctx, t.servers.Primary(), t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
 	if err != nil {
 		t.evidence.Notef("no replica was promoted %v", err)
 	} else {
@@ -125,11 +128,11 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 	var accepted int64
 	var last time.Duration
 	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
-		info, err := t.servers.Info(ctx, topology.Primary, "replication")
+		info, err := t.servers.Info(ctx, t.servers.Primary(), "replication")
 		if err != nil || info["role"] != "master" {
 			return err // the server closes its connections when it is demoted
 		}
-		if t.servers.Redis(topology.Primary).Set(ctx, t.prefix+"old", 1, 0).Err() == nil {
+		if t.servers.Redis(t.servers.Primary()).Set(ctx, t.prefix+"old", 1, 0).Err() == nil {
 			accepted++
 			last = t.clock.Since(start)
 		}

@@ -1,0 +1,87 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/topology"
+	"lockcost/env"
+	"lockcost/results"
+)
+
+// clusterScenarios are the faults that only a Redis Cluster has.
+func clusterScenarios() []Scenario {
+	const lag = 200 * time.Millisecond
+	lagging := []step{network(env.RouteState{Delay: lag}, firstReplica, primary), wait(2 * lag)}
+	handover := []step{awaitWrite(firstReplica), awaitAnnouncement, recordLostNow, awaitReleases, awaitHealthy}
+	return []Scenario{
+		{
+			Name: "minority-primary", Class: results.ClassPartition, Core: true,
+			Summary: "a primary and the first client are partitioned from the rest of the cluster, then healed",
+			Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true, Rate: 100},
+			Fault: []step{
+				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary), isolatePrimary,
+			},
+			After: []step{awaitFailover, wait(time.Second), rejoin(heal)},
+		},
+		{
+			Name: "cluster-failover", Timed: true, Class: results.ClassPlannedFailover,
+			Summary: "CLUSTER FAILOVER under load",
+			Needs:   Needs{Replicas: 1, Hold: time.Second},
+			Fault:   []step{clusterFailover()},
+			After:   handover,
+		},
+		{
+			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,
+			Summary: "CLUSTER FAILOVER on one of two replicas, which lags by 200 ms",
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 100},
+			Before:  lagging,
+			Fault:   []step{clusterFailover()},
+			After:   handover,
+		},
+		{
+			Name: "cluster-failover", Variant: "takeover", Class: results.ClassPlannedFailover, Core: true,
+			Summary: "CLUSTER FAILOVER TAKEOVER on one of two replicas, which lags by 200 ms",
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 100},
+			Before:  lagging,
+			Fault:   []step{clusterFailover("TAKEOVER")},
+			After:   handover,
+		},
+		{
+			Name: "slot-migration", Class: results.ClassPlannedFailover, Core: true,
+			Summary: "the locks' slot moves to another shard under load, and stays half migrated for 1 s",
+			Needs:   Needs{Replicas: 1, Hold: time.Second, Rate: 100},
+			Fault:   []step{migrateSlot},
+			After:   []step{awaitWrite(migrationTarget), recordLost, awaitReleases, awaitHealthy},
+		},
+	}
+}
+
+// clusterPeers selects all nodes of the cluster except the primary under test.
+func clusterPeers(t *trial) []string { return t.servers.Names(t.stack.Redis.Addrs()[1:]...) }
+
+func migrationTarget(t *trial) []string { return t.servers.Names(t.stack.Redis.Shards[1].Primary) }
+
+func isolatePrimary(ctx context.Context, t *trial) error {
+	return t.faults.Isolate(ctx, t.servers.Primary(), clusterPeers(t))
+}
+
+// clusterFailover sends CLUSTER FAILOVER to the first replica.
+func clusterFailover(options ...any) step {
+	return func(ctx context.Context, t *trial) error {
+		if err := t.servers.Redis(replicaOne).Do(ctx, append([]any{"CLUSTER", "FAILOVER"}, options...)...).Err(); err != nil {
+			return fmt.Errorf("CLUSTER FAILOVER on %s: %w", replicaOne, err)
+		}
+		return nil
+	}
+}
+
+// migrateSlot pauses halfway, so that clients meet ASK and TRYAGAIN.
+func migrateSlot(ctx context.Context, t *trial) error {
+	r := t.stack.Redis
+	return env.MigrateSlot(ctx, r, topology.ClusterSlot, r.Primary, t.servers.Addr(migrationTarget(t)[0]), func() {
+		_ = poll.Sleep(ctx, time.Second) // after a cancellation the next command fails
+	})
+}
