@@ -11,6 +11,14 @@ import (
 	"lockcost/results"
 )
 
+const (
+	// DefaultNodeTimeout is the default of Plan.DownAfter on a cluster. Nodes fsync their
+	// state in the event loop, so a shorter one causes spurious failovers.
+	DefaultNodeTimeout = time.Second
+	// stableNodeTimeout is for scenarios that do not depend on failure detection.
+	stableNodeTimeout = 5 * time.Second
+)
+
 // clusterScenarios are the faults that only a Redis Cluster has.
 func clusterScenarios() []Scenario {
 	const lag = 200 * time.Millisecond
@@ -29,14 +37,14 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "cluster-failover", Timed: true, Class: results.ClassPlannedFailover,
 			Summary: "CLUSTER FAILOVER under load",
-			Needs:   Needs{Replicas: 1, Hold: time.Second},
+			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout},
 			Fault:   []step{clusterFailover()},
 			After:   handover,
 		},
 		{
 			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,
 			Summary: "CLUSTER FAILOVER on one of two replicas, which lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 100},
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 100, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover()},
 			After:   handover,
@@ -44,7 +52,7 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "cluster-failover", Variant: "takeover", Class: results.ClassPlannedFailover, Core: true,
 			Summary: "CLUSTER FAILOVER TAKEOVER on one of two replicas, which lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 100},
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 100, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover("TAKEOVER")},
 			After:   handover,
@@ -52,7 +60,7 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "slot-migration", Class: results.ClassPlannedFailover, Core: true,
 			Summary: "the locks' slot moves to another shard under load, and stays half migrated for 1 s",
-			Needs:   Needs{Replicas: 1, Hold: time.Second, Rate: 100},
+			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout, Rate: 100},
 			Fault:   []step{migrateSlot},
 			After:   []step{awaitWrite(migrationTarget), recordLost, awaitReleases, awaitHealthy},
 		},
@@ -84,4 +92,13 @@ func migrateSlot(ctx context.Context, t *trial) error {
 	return env.MigrateSlot(ctx, r, topology.ClusterSlot, r.Primary, t.servers.Addr(migrationTarget(t)[0]), func() {
 		_ = poll.Sleep(ctx, time.Second) // after a cancellation the next command fails
 	})
+}
+
+// requireOneSwitch rejects a second failover, which no scenario on a cluster causes. The
+// locks that it loses must not be blamed on the injected fault.
+func requireOneSwitch(_ context.Context, t *trial) error {
+	if c, ok := t.topology.(*topology.Cluster); ok && c.Switches() > 1 {
+		return inconclusive(falseFailover)
+	}
+	return nil
 }

@@ -70,6 +70,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 		s.Timed = false
 		s.Needs.Rate = 0
 	}
+	if p.cluster() && s.Needs.NoLoad {
+		s.Needs.DownAfter = stableNodeTimeout
+	}
 	rate := p.Rate
 	hold := p.outlastingHold(v.downAfter)
 	switch {

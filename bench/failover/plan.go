@@ -219,7 +219,7 @@ func (p Plan) clusterMargin(nodeTimeout time.Duration) time.Duration {
 	if !p.cluster() {
 		return 0
 	}
-	return nodeTimeout + 1500*time.Millisecond
+	return max(nodeTimeout+time.Second, 2*time.Second)
 }
 
 // trialsPerCPU is the default parallelism per CPU. Trials are idle most of the time.

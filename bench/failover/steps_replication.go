@@ -56,12 +56,13 @@ func writeMarker(ctx context.Context, t *trial) error {
 func requireMarker(targets nodes, want bool) step {
 	return func(ctx context.Context, t *trial) error {
 		for _, node := range targets(t) {
-			switch n, err := t.servers.Redis(node).Exists(ctx, t.prefix+markerKey).Result(); {
+			// A replica in a cluster would redirect EXISTS to its primary.
+			switch keys, err := t.servers.Redis(node).Keys(ctx, t.prefix+markerKey).Result(); {
 			case err != nil:
 				return fmt.Errorf("reading the marker on %s: %w", node, err)
-			case want && n == 0:
+			case want && len(keys) == 0:
 				return inconclusive("%s lacks a write, although its replication should work", node)
-			case !want && n > 0:
+			case !want && len(keys) > 0:
 				return inconclusive("%s received a write while its replication was black-holed", node)
 			}
 		}

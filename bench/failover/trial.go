@@ -203,7 +203,7 @@ func (t *trial) runSteps(ctx context.Context) error {
 	}
 	stop := t.traffic.StartLoad(ctx, t.cell.load, t.exclusive)
 	warmup := max(minWarmup, t.cell.load.Hold+100*time.Millisecond) // until the number of held locks is steady
-	err := sequence(wait(warmup), steps)(ctx, t)
+	err := sequence(wait(warmup), steps, requireOneSwitch)(ctx, t)
 	t.evidence.EndNS = t.clock.Now()
 	expired, loadErr := stop()
 	t.evidence.Partial.Expired = expired

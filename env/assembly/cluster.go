@@ -1,7 +1,6 @@
 package assembly
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -49,7 +48,7 @@ func (d *deployment) sourceIP(srv *server) netip.Addr {
 func (b *builder) clusterConfig(srv *server) string {
 	config := b.redisConfig(srv) + fmt.Sprintf(
 		"cluster-enabled yes\ncluster-port %s\ncluster-node-timeout %d\ncluster-announce-ip %s\n",
-		portOf(srv.Peers[0]), milliseconds(cmp.Or(b.spec.DownAfter, defaultDownAfter)), loopbackIP)
+		portOf(srv.Peers[0]), milliseconds(defaultDownAfter), loopbackIP)
 	if b.network != nil {
 		config += fmt.Sprintf("bind-source-addr %s\ncluster-announce-port %s\ncluster-announce-bus-port %s\n",
 			b.sourceIP(srv), portOf(b.announcedAddr(srv)), portOf(srv.Via))
@@ -100,7 +99,16 @@ func (b *builder) startCluster(ctx context.Context) error {
 	if err := b.awaitReplication(ctx); err != nil {
 		return err
 	}
-	return b.converge(ctx, b.announcedAddr)
+	if err := b.converge(ctx, b.announcedAddr); err != nil || b.spec.DownAfter == 0 {
+		return err
+	}
+	// Set the timeout last: a short one could trigger a failover during the initial sync.
+	return forEach(ctx, b.dataNodes(), func(ctx context.Context, srv *server) error {
+		if err := srv.do(ctx, "CONFIG", "SET", "cluster-node-timeout", milliseconds(b.spec.DownAfter)); err != nil {
+			return err
+		}
+		return srv.do(ctx, "CONFIG", "REWRITE")
+	})
 }
 
 // slots returns a primary's equal share of the hash slots.

@@ -29,7 +29,7 @@ func CheckCluster(t *testing.T, s *env.Stack) time.Duration {
 }
 
 func testCluster(t *testing.T, start Start) {
-	s := start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1})
+	s := start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: time.Minute})
 	CheckCluster(t, s)
-	expectSettings(t, s, map[string]map[string]string{"primary": {"cluster-node-timeout": "5000"}})
+	expectSettings(t, s, map[string]map[string]string{"primary": {"cluster-node-timeout": "60000"}})
 }

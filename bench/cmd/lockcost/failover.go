@@ -90,7 +90,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		f.topologyFlag(set)
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond},
-			"`list` of Sentinel down-after or cluster node timeouts; crash-steady runs with each, "+
+			"`list` of Sentinel down-after times, or cluster node timeouts (there the default is 1s); "+
+				"crash-steady runs with each, "+
 				"other scenarios with the first")
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
 			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
@@ -110,6 +111,9 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 		return err
 	}
 	p.Topology = f.topology
+	if p.Topology == env.TopologyCluster && !c.Flags().Changed("down-after") {
+		p.DownAfter = []time.Duration{failover.DefaultNodeTimeout}
+	}
 	if err := f.parseSelection(); err != nil {
 		return err
 	}

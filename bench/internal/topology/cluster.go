@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ type Cluster struct {
 	stop    func()
 
 	mu         sync.Mutex
+	switches   int
 	milestones map[results.Timing]int64
 }
 
@@ -75,24 +77,26 @@ func (c *Cluster) view(ctx context.Context, node *redis.Client) (v clusterView, 
 	for _, s := range shards {
 		if s.Owns(ClusterSlot) {
 			v.owner = c.servers.nodeAt(s.Primary)
+			return v, nil
 		}
 	}
-	return v, err
+	return v, cmp.Or(err, errors.New("the slot is unassigned"))
 }
 
-// watch records the milestones of the first failover.
+// watch records the milestones of the failover.
 func (c *Cluster) watch(ctx context.Context) {
 	previous := c.initial
-	for previous.owner == c.initial.owner && poll.Sleep(ctx, witnessInterval) == nil {
+	for poll.Sleep(ctx, witnessInterval) == nil {
 		v, err := c.view(ctx, c.witness)
 		if err != nil {
 			continue
 		}
 		c.mu.Lock()
-		if v.failed && !previous.failed {
+		if v.failed && !previous.failed && c.switches == 0 {
 			c.milestones[results.Detected] = c.config.Clock.Now()
 		}
 		if v.owner != previous.owner {
+			c.switches++
 			c.milestones[results.Announced] = c.config.Clock.Now()
 		}
 		c.mu.Unlock()
@@ -107,6 +111,13 @@ func (c *Cluster) Milestones(afterNS int64) map[results.Timing]int64 {
 	reached := maps.Clone(c.milestones)
 	maps.DeleteFunc(reached, func(_ results.Timing, ns int64) bool { return ns < afterNS })
 	return reached
+}
+
+// Switches returns how often ClusterSlot has changed its owner.
+func (c *Cluster) Switches() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.switches
 }
 
 // Failovers counts the elections in all shards.

@@ -1,0 +1,86 @@
+package failover
+
+import (
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+)
+
+func clusterCell(t *testing.T, scenario, path string) *cell {
+	t.Helper()
+	found, err := Find(scenario)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := DefaultPlan()
+	p.Topology = env.TopologyCluster
+	return p.cell(found[0], findPath(t, path), variation{downAfter: DefaultNodeTimeout})
+}
+
+func TestCluster_Outcomes(t *testing.T) {
+	envtest.Long(t)
+	tests := []struct {
+		scenario, path string
+		losesLocks     bool
+		wantError      string // evidence that clients met the fault
+	}{
+		{"crash-unreplicated", "setnx", true, ""},
+		{"crash-unreplicated:two-replicas", "setnx-wait", false, ""},
+		{"minority-primary", "setnx", true, "redis-clusterdown"},
+		{"cluster-failover:lagging", "setnx", false, ""},
+		{"cluster-failover:takeover", "setnx", true, ""},
+		{"slot-migration", "fencing", false, "redis-tryagain"},
+	}
+	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
+		t.Run(v.Name, func(t *testing.T) {
+			common := newSharedWith(t, process.Provider{RedisServer: v.Program(t)})
+			var g errgroup.Group
+			g.SetLimit(3)
+			for _, test := range tests {
+				c := clusterCell(t, test.scenario, test.path)
+				g.Go(func() error {
+					o, err := runCell(t, c, common)
+					if err != nil {
+						return err
+					}
+					checkClusterTrial(t, c.label(), o.trial, test.losesLocks)
+					if test.wantError != "" && o.trial.Errors[test.wantError] == 0 {
+						t.Errorf("%s: errors = %v, want %s", c.label(), o.trial.Errors, test.wantError)
+					}
+					return nil
+				})
+			}
+			if err := g.Wait(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLocks bool) {
+	t.Helper()
+	for _, event := range []results.Event{results.LostGrant, results.DoubleGrant, results.DuplicateCharge} {
+		if n, checked := trial.Events[event]; !checked || (n > 0) != losesLocks {
+			t.Errorf("%s: %s = %d (checked: %v), want any: %v", label, event, n, checked, losesLocks)
+		}
+	}
+	for _, timing := range []results.Timing{results.FirstWrite, results.Announced, results.FirstGrantB} {
+		if trial.Times[timing] <= 0 {
+			t.Errorf("%s: times = %v, want %s", label, trial.Times, timing)
+		}
+	}
+}
+
+func TestCluster_CoversEveryFaultClass(t *testing.T) {
+	for class, c := range coverage(env.TopologyCluster, findPath(t, "setnx")) {
+		if len(c.Scenarios) == 0 {
+			t.Errorf("no core scenario for class %s", class)
+		}
+	}
+}
