@@ -15,15 +15,15 @@ import (
 func (r *Report) availability() []text.Section {
 	tables := text.CrashTables(r.Crashes)
 	if len(tables) > 0 {
-		tables[0].Notes = []string{
-			"Outage: the longest time without a grant (median). It grows with Sentinel's down-after, " +
-				"whose default is 30 s.",
-			"At risk: held at the crash. " +
-				"Orphaned: left without a holder until the TTL, mostly after the order was paid. " +
-				"Lost: still held after the failover, but missing on the new primary " +
+		tables[0].Notes = append(tables[0].Notes,
+			"Outage: the longest time without a grant (median). It grows with Sentinel's down-after "+
+				"(default 30 s) or the cluster's node timeout (default 15 s).",
+			"At risk: held at the crash. "+
+				"Orphaned: left without a holder until the TTL, mostly after the order was paid. "+
+				"Lost: still held after the failover, but missing on the new primary "+
 				"(– if no lock was held that long). All are means per crash.",
 			"These trials do not hold up replication. The matrix shows what happens if it lags.",
-		}
+		)
 	}
 	return append(tables, r.estimate(), text.Blockages(r.Blockages))
 }

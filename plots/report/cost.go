@@ -16,6 +16,8 @@ type RunCosts struct {
 	Setup       string       `json:"setup"`
 	Warnings    []string     `json:"warnings,omitempty"`
 	Comparisons []Comparison `json:"comparisons"` // the shortest RTTs first
+
+	source Source
 }
 
 // Comparison has costs that can be compared: same run, same network, same rate.
@@ -42,7 +44,7 @@ type Interval struct {
 
 func costsOf(s Source) RunCosts {
 	run := RunCosts{
-		Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
+		source: s, Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
 		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), text.Durability(s.run.Plan, s.run.Paths)),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
@@ -113,7 +115,7 @@ func (r *Report) acquireTable() text.Section {
 	if len(r.Runs) == 0 {
 		return text.Section{}
 	}
-	record := r.Sources[r.Runs[0].Source-1].run
+	record := r.Runs[0].source.run
 	var columns []Comparison
 	for _, c := range results.Comparisons(record.Paths) {
 		column := Comparison{Title: text.Conditions(record.Plan, c.Conditions)}

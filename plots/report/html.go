@@ -68,8 +68,9 @@ func (r *Report) WriteHTML(w io.Writer) error {
 
 func (r *Report) view() (*view, error) {
 	v := &view{
-		Report: r, Cases: r.Advice.sections(), Matrix: r.matrixTables(), Findings: r.findings(),
-		Sizing: r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
+		Report: r, Cases: r.Advice.sections(), Matrix: r.withCluster((*Report).matrixTables),
+		Findings: r.withCluster((*Report).findings),
+		Sizing:   r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
 		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),
 		Style: template.CSS(pageStyle), Script: template.JS(pageScript),
 	}

@@ -6,25 +6,48 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/text"
 )
 
 const defaultTitle = "What it costs to make our Redis lock safe"
 
-// Make computes the report. The trials of all directories are combined, but each run
-// stays a comparison of its own.
+// Make computes the report. The trials of all directories with the same topology are
+// combined, but each run stays a comparison of its own.
 func Make(sources []Source, o Options) *Report {
+	var cluster, others []Source
+	for i := range sources {
+		sources[i].Number = i + 1
+		switch s := sources[i]; {
+		case s.run == nil && s.capacity == nil && s.failover == nil: // nothing to combine
+		case s.onCluster():
+			cluster = append(cluster, s)
+		default:
+			others = append(others, s)
+		}
+	}
+	if others == nil {
+		others, cluster = cluster, nil
+	}
+	r := combine(others, o)
+	r.Sources = sources
+	if cluster != nil {
+		r.Cluster = combine(cluster, o)
+	}
+	return r
+}
+
+// combine computes the report for sources of one topology.
+func combine(sources []Source, o Options) *Report {
 	r := &Report{
-		Schema: Schema, Title: cmp.Or(o.Title, defaultTitle), Sources: sources,
+		Schema: Schema, Title: cmp.Or(o.Title, defaultTitle), combined: sources,
 		RatePerS: o.RatePerS, HoldNS: int64(cmp.Or(o.Hold, DefaultHold)),
 	}
 	var failovers []*results.Failover
-	for i := range r.Sources {
-		s := &r.Sources[i]
-		s.Number = i + 1
+	for _, s := range sources {
 		switch {
 		case s.run != nil:
 			r.RatePerS = cmp.Or(r.RatePerS, s.run.Plan.RatePerS)
-			r.Runs = append(r.Runs, costsOf(*s))
+			r.Runs = append(r.Runs, costsOf(s))
 		case s.capacity != nil && len(s.capacity.Down) == 0:
 			r.Limits = append(r.Limits, s.capacity.Limits...)
 		case s.failover != nil:
@@ -53,7 +76,7 @@ func Make(sources []Source, o Options) *Report {
 // baseline comes first, then the others by kind and name.
 func (r *Report) measuredPaths() []results.Path {
 	var all []results.Path
-	for _, s := range r.Sources {
+	for _, s := range r.combined {
 		for _, p := range s.paths() {
 			if !p.Control && !slices.ContainsFunc(all, func(o results.Path) bool { return o.Name() == p.Name() }) {
 				all = append(all, p)
@@ -86,3 +109,35 @@ func (r *Report) names(match func(Path) bool) (names []string) {
 	}
 	return names
 }
+
+// withCluster returns some sections of r, followed by the same sections of r.Cluster.
+func (r *Report) withCluster(sections func(*Report) []text.Section) []text.Section {
+	all := sections(r)
+	if r.onCluster() {
+		for i := range all {
+			all[i].Title = "Redis Cluster · " + all[i].Title
+		}
+	}
+	if r.Cluster == nil {
+		return all
+	}
+	var shown []string
+	for _, s := range all {
+		shown = append(shown, s.Notes...)
+	}
+	for _, s := range r.Cluster.withCluster(sections) {
+		if len(s.Rows) > 0 { // do not repeat a table's legend
+			s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool {
+				return slices.Contains(shown, note) && !r.Cluster.warns(note)
+			})
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+func (r *Report) warns(note string) bool {
+	return slices.ContainsFunc(r.Runs, func(run RunCosts) bool { return slices.Contains(run.Warnings, note) })
+}
+
+func (r *Report) onCluster() bool { return slices.ContainsFunc(r.combined, Source.onCluster) }

@@ -38,3 +38,19 @@ func TestMake_SizesFromNearestWholeJob(t *testing.T) {
 		}
 	}
 }
+
+func TestMake_KeepsTopologiesApart(t *testing.T) {
+	cluster := failoverSource(resultstest.Failover("a", resultstest.Events{results.DuplicateCharge: 1}))
+	cluster.failover.Environment.ClusterShards = 3
+	clusterRun := runSource(measured(loopback, costs{"b": 50}))
+	clusterRun.run.Environment.ClusterShards = 3
+
+	r := Make([]Source{cluster, clusterRun, guarded("a"), guarded("b")}, Options{})
+	if !r.path("a").ProtectsLedger() || len(r.Runs) > 0 {
+		t.Errorf("Sentinel: got %+v and %d runs, want nothing from the cluster", r.path("a"), len(r.Runs))
+	}
+	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
+		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
+	}
+	checkMarkdown(t, r, "Redis Cluster · Added job latency", "`lockcost failover --paths setnx,b --topology cluster`")
+}

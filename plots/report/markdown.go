@@ -28,12 +28,14 @@ func (a Advice) sections() (all []text.Section) {
 // WriteText writes the report for a terminal. A line with a command may be wider
 // than 100 columns, because commands are never wrapped.
 func (r *Report) WriteText(w io.Writer) error {
-	return render(w, text.Write, slices.Concat(r.Advice.sections(), r.compactTables(), r.findings()))
+	return render(w, text.Write, slices.Concat(r.Advice.sections(), r.withCluster((*Report).compactTables),
+		r.withCluster((*Report).findings)))
 }
 
 // WriteMarkdown writes the report without its details, for a pull request.
 func (r *Report) WriteMarkdown(w io.Writer) error {
-	sections := slices.Concat(r.Advice.sections(), r.matrixTables(), r.findings())
+	sections := slices.Concat(r.Advice.sections(), r.withCluster((*Report).matrixTables),
+		r.withCluster((*Report).findings))
 	sections = append(sections, r.exemptionsTable())
 	sections[0].Title = r.Title
 	return render(w, text.Markdown, append(sections, text.Section{Title: "Sources", Lead: []string{r.sourceSummary()}}))

@@ -57,7 +57,7 @@ func (r *Report) compactTables() []text.Section {
 func (r *Report) costTables() (tables []text.Section) {
 	for _, run := range r.Runs {
 		t := text.Section{Title: costTitle(run), Rows: r.costRows(run)}
-		t.Lead = []string{r.Sources[run.Source-1].Dir + ": " + run.Setup}
+		t.Lead = []string{run.source.Dir + ": " + run.Setup}
 		if tables == nil {
 			t.Notes = []string{costNote}
 		}

@@ -43,6 +43,11 @@ func (r *Report) missing() []Missing {
 	if len(r.Limits) == 0 {
 		all = append(all, Missing{"capacity", "lockcost sweep --slo p99=5ms"})
 	}
+	if r.onCluster() {
+		for i := range all {
+			all[i].Command += " --topology cluster"
+		}
+	}
 	return all
 }
 

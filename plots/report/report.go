@@ -42,7 +42,12 @@ type Report struct {
 	Limits    []results.Limit         `json:"capacity"`
 	Sizings   []Sizing                `json:"sizings"`
 	Missing   []Missing               `json:"not_measured"`
-	Sources   []Source                `json:"sources"`
+	Sources   []Source                `json:"sources,omitempty"`
+	// Cluster has the results on Redis Cluster if there are others too. Results on one
+	// topology say nothing about the other.
+	Cluster *Report `json:"cluster,omitempty"`
+
+	combined []Source // those that the results come from
 }
 
 // Path is a row of the safety matrix, with a description of the path.

@@ -26,7 +26,7 @@ type Sizing struct {
 // rate is nearest to the report's. Of two equally near, the first directory wins.
 func (r *Report) sizings() (all []Sizing) {
 	distance := func(s Sizing) float64 { return math.Abs(math.Log(s.MeasuredPerS / r.RatePerS)) }
-	for _, source := range r.Sources {
+	for _, source := range r.combined {
 		plan := source.sizingPlan()
 		if r.RatePerS == 0 || !doesWholeJob(plan) {
 			continue
@@ -62,7 +62,7 @@ func (s Source) sizingPlan() results.Plan {
 
 // capacityTables returns the limits of the sweeps in which all servers were up.
 func (r *Report) capacityTables() (tables []text.Section) {
-	for _, s := range r.Sources {
+	for _, s := range r.combined {
 		if s.capacity == nil || len(s.capacity.Down) > 0 {
 			continue
 		}

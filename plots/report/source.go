@@ -55,6 +55,8 @@ func Read(dir string) (Source, error) {
 // Same reports whether both sources are copies of one measurement.
 func (s Source) Same(o Source) bool { return s.Kind == o.Kind && s.StartedAt.Equal(o.StartedAt) }
 
+func (s Source) onCluster() bool { return s.environment().ClusterShards > 0 }
+
 // paths returns every entry of a path in the source. A path can have several.
 func (s Source) paths() (all []results.Path) {
 	switch {
