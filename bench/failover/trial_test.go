@@ -18,7 +18,6 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
-	"lockcost/bench/internal/topology"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process"
