@@ -27,6 +27,7 @@ func TestEnv_Command(t *testing.T) {
 
 // No signal may leave the command or the servers running.
 func TestEnv_Signals(t *testing.T) {
+	t.Parallel()
 	program := build(t)
 	for name, c := range map[string]struct {
 		signal syscall.Signal

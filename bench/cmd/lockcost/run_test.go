@@ -122,7 +122,8 @@ func TestRun_JSON(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
 		"--ledger", "none",
-		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas", "0", "--quiet")
+		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas",
+		"0", "--quiet")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -150,7 +151,7 @@ func TestRun_ExternalServersUnchanged(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	status, _, stderr := call(t, "run", "--out", dir, "--redis", stack.Redis.Primary,
 		"--replica-addrs", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
-		"--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
+		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d: %s", status, stderr)
 	}
@@ -183,7 +184,8 @@ func build(t *testing.T) string {
 func start(t *testing.T, program, dir, temp string, n int) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	return startUntil(t, temp, func() bool { return savedRuns(dir) >= n },
-		program, "run", "--out", dir, "--rounds", "12", "--duration", "500ms", "--warmup", "0s", "--paths", "setnx")
+		program, "run", "--out", dir, "--rounds", "12", "--rate", "100", "--duration", "500ms", "--warmup", "0s",
+		"--paths", "setnx")
 }
 
 // startUntil starts a command and waits until ready reports true.

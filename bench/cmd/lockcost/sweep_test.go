@@ -23,6 +23,7 @@ func smallSweep(dir string, more ...string) []string {
 }
 
 func TestSweep_SavedResults(t *testing.T) {
+	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
