@@ -64,8 +64,14 @@ func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 	}) {
 		panel.ShadeTo = float64(s.Timeline[len(s.Timeline)-1].AtNS)/1e9 + step
 	}
+	return withTimeline(panel, s.Timeline, step)
+}
+
+// withTimeline adds the lines and axes of a timeline to a panel with at least one mark. step
+// is the bucket width in seconds.
+func withTimeline(panel chart.Panel, timeline []results.Bucket, step float64) chart.Panel {
 	ends := []float64{panel.Marks[len(panel.Marks)-1].At}
-	for _, bucket := range s.Timeline {
+	for _, bucket := range timeline {
 		ends = append(ends, float64(bucket.AtNS)/1e9)
 	}
 	for _, outcome := range []struct {
@@ -78,7 +84,7 @@ func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s results.Bucket) int64 { return s.Failed }},
 	} {
 		line, sum := chart.Line{Name: outcome.name, Stroke: outcome.stroke}, int64(0)
-		for _, bucket := range s.Timeline {
+		for _, bucket := range timeline {
 			rate := math.NaN()
 			if bucket.Trials > 0 {
 				rate = float64(outcome.count(bucket)) / float64(bucket.Trials) / step

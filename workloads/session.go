@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"time"
 
@@ -199,6 +200,29 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 		}
 	}
 	return nil
+}
+
+// Probe opens the path with one connection, runs Check, and closes it.
+func (p Path) Probe(ctx context.Context, stack *env.Stack, s Settings) error {
+	s.Workers = 1
+	session, err := p.Open(ctx, stack, s)
+	if err != nil {
+		return err
+	}
+	return errors.Join(p.Check(ctx, session, s), session.Close())
+}
+
+// RemoveLocks deletes the path's locks with the given names from the replicated Redis,
+// whoever holds them, and returns how many existed.
+func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, names iter.Seq[string]) (int64, error) {
+	c, err := redis.Open(ctx, p.config(stack.Redis, s))
+	if err != nil {
+		return 0, err
+	}
+	n, err := c.Remove(ctx, func(yield func(string) bool) {
+		names(func(name string) bool { return yield(p.StoredKey(s.Prefix, name)) })
+	})
+	return n, errors.Join(err, c.Close())
 }
 
 func (c connections) redisClients() []*redis.Client {

@@ -259,7 +259,8 @@ func (r *runner) merge(entry *results.Scenario) error {
 		all = append(all, history.History{Header: head, Ops: history.WithoutRetries(ops)})
 	}
 	if len(all) > 0 {
-		entry.Phases, entry.Timeline = history.Phases(all), history.Timeline(all)
+		entry.Phases = history.Phases(all)
+		entry.Timeline = history.Timeline(all, history.BucketWidth)
 	}
 	return nil
 }

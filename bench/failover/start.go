@@ -93,7 +93,9 @@ func (r *runner) skipPaths(paths []workloads.Path, reason error) {
 // Otherwise all trials of a path could fail.
 func (r *runner) checkPaths(ctx context.Context) error {
 	settings := r.plan.settings()
-	settings.Prefix, settings.Tables, settings.Workers, settings.TTL = "lockcost:check:", tablesPrefix, 1, r.plan.TTL
+	settings.Prefix = "lockcost:check:"
+	settings.Tables = tablesPrefix
+	settings.TTL = r.plan.TTL
 	for _, path := range slices.Clone(r.plan.Paths) {
 		err := checkPath(ctx, r.shared.stack, path, settings)
 		switch {
@@ -110,19 +112,14 @@ func (r *runner) checkPaths(ctx context.Context) error {
 	return nil
 }
 
-func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, settings workloads.Settings) (err error) {
+func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, settings workloads.Settings) error {
 	if path.Synced() {
 		if err := env.AppendFsync(ctx, stack, true); err != nil {
 			return fmt.Errorf("path %s: %w", path.Label(), err)
 		}
 	}
 	settings.Ledger = path.Guarded()
-	session, err := path.Open(ctx, stack, settings)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, session.Close()) }()
-	return path.Check(ctx, session, settings)
+	return path.Probe(ctx, stack, settings)
 }
 
 // tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the

@@ -50,6 +50,8 @@ func combine(sources []Source, o Options) *Report {
 			r.Runs = append(r.Runs, costsOf(s))
 		case s.capacity != nil && len(s.capacity.Down) == 0:
 			r.Limits = append(r.Limits, s.capacity.Limits...)
+		case s.drill != nil:
+			r.Drills = append(r.Drills, drillOf(*s))
 		case s.failover != nil:
 			failovers = append(failovers, s.failover)
 		}

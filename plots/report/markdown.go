@@ -12,7 +12,7 @@ import (
 
 // findings returns the sections that follow the matrix in every format.
 func (r *Report) findings() []text.Section {
-	all := slices.Concat([]text.Section{r.acquireTable()}, r.availability(), r.capacityTables())
+	all := slices.Concat(r.drillSections(), []text.Section{r.acquireTable()}, r.availability(), r.capacityTables())
 	all = append(all, r.missingTable())
 	return slices.DeleteFunc(all, text.Section.Empty)
 }

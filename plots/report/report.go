@@ -39,6 +39,7 @@ type Report struct {
 	Crashes   []analysis.Crash        `json:"crashes"`
 	Estimate  *analysis.CrashEstimate `json:"crash_estimate"` // at RatePerS and HoldNS; nil if unsupported
 	Blockages []analysis.Blockage     `json:"unpaid_orders"`
+	Drills    []Drill                 `json:"drills,omitempty"`
 	Limits    []results.Limit         `json:"capacity"`
 	Sizings   []Sizing                `json:"sizings"`
 	Missing   []Missing               `json:"not_measured"`

@@ -20,14 +20,16 @@ type Kind string
 const (
 	KindRun      Kind = "run"
 	KindFailover Kind = "failover"
+	KindDrill    Kind = "drill"
 	KindCapacity Kind = "sweep"
 	KindClaims   Kind = "claims"
 )
 
-// content holds the record of a directory, which is one of four kinds, and its figures.
+// content holds the record of a directory, which is one of five kinds, and its figures.
 type content struct {
 	run      *results.Record
 	failover *results.Failover
+	drill    *results.Drill
 	capacity *results.Capacity
 	claims   *results.Claims
 	figures  []plots.Drawing
@@ -40,6 +42,8 @@ func Read(dir string) (Source, error) {
 	switch {
 	case store.Failovers.ExistsIn(dir):
 		err = s.readFailover(dir)
+	case store.Drills.ExistsIn(dir):
+		err = s.readDrill(dir)
 	case store.Sweeps.ExistsIn(dir):
 		err = s.readCapacity(dir)
 	case store.Claims.ExistsIn(dir):
@@ -80,7 +84,8 @@ func noRecordError(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("cannot read %s: %w", dir, errors.Unwrap(err))
 	}
-	return fmt.Errorf("%s contains no results: want the output directory of lockcost run, failover, sweep or claims",
+	return fmt.Errorf("%s contains no results: want the output directory of lockcost run, failover, drill, "+
+		"sweep or claims",
 		dir)
 }
 
@@ -152,6 +157,8 @@ func (s *Source) environment() results.Environment {
 		return s.run.Environment
 	case s.failover != nil:
 		return s.failover.Environment
+	case s.drill != nil:
+		return s.drill.Environment
 	case s.capacity != nil:
 		return s.capacity.Environment
 	}

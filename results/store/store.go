@@ -53,6 +53,10 @@ var (
 		finalize:    func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
 		resumeState: func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
 	}
+	Drills = Kind[results.Drill]{
+		file: "drill.json", schema: results.DrillSchema, noun: "a drill", subdir: results.HistoryDir,
+		resumeState: func(d *results.Drill) (*[]string, bool) { return &d.Arguments, false }, // cannot be resumed
+	}
 	Claims = Kind[results.Claims]{
 		file: "claims.json", schema: results.ClaimsSchema, noun: "claims",
 		views:       map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
@@ -66,7 +70,7 @@ const ClaimsPage = "claims.md"
 // markers identify the kind of record in a directory.
 var markers = []struct{ pattern, noun string }{
 	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun}, {Claims.file, Claims.noun},
-	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
+	{Drills.file, Drills.noun}, {"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }
 
 // Dir is an open result directory. It is locked against other writers until closed.

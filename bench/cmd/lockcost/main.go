@@ -25,15 +25,18 @@ import (
 // signalDebounce is the time within which a repeated signal is ignored.
 const signalDebounce = 500 * time.Millisecond
 
-// offlineCommands measure nothing, so they run without CPU pinning and GC tuning.
-var offlineCommands = []string{"plot", "report", "merge", "clean", "list", "completion", cobra.ShellCompRequestCmd}
+// untunedCommands run without CPU pinning and GC tuning. They measure nothing, except for
+// drill, which must use little memory and whose trigger would inherit the pinning.
+var untunedCommands = []string{
+	"drill", "clean", "plot", "report", "merge", "list", "completion", cobra.ShellCompRequestCmd,
+}
 
 // version is set by release builds: -ldflags "-X main.version=1.2.3".
 var version string
 
 func main() {
 	reexec.Main(parts()...)
-	if len(os.Args) < 2 || !slices.Contains(offlineCommands, os.Args[1]) {
+	if len(os.Args) < 2 || !slices.Contains(untunedCommands, os.Args[1]) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; continuing without CPU pinning\n", err)
 		}

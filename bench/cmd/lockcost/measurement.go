@@ -71,7 +71,8 @@ type summarizer[R any] struct {
 	write    func(io.Writer, *R) error // prints the text summary
 	problems func(*R) string           // why the result is inconclusive, or ""
 	// gate, if set, can fail a completed measurement. It takes precedence over problems.
-	gate func(*cobra.Command, *R) error
+	gate     func(*cobra.Command, *R) error
+	noResume bool // an interrupted record is final
 }
 
 // end prints the results and returns the command's error. It removes the directory if
@@ -91,6 +92,9 @@ func (m *measurement[R]) end(record *R, err error, a summarizer[R]) error {
 	next := strings.Replace(m.next, "lockcost ", m.command.Root().CommandPath()+" ", 1)
 	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, next)
 	err = errors.Join(err, printed, m.dir.Close())
+	if interrupted() && a.noResume {
+		return &statusError{exitInterrupted, errors.Join(err, errors.New("interrupted"))}
+	}
 	if interrupted() {
 		again := resumeCommand(m.command, m.output.out)
 		return &statusError{exitInterrupted, errors.Join(err, fmt.Errorf("interrupted; resume with: %s", again))}

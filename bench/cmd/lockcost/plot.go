@@ -53,6 +53,8 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 		return plot(c, f, dir, store.Failovers, plots.DrawFailover, func(w io.Writer, r *results.Failover) error {
 			return text.WriteFailover(w, r, f.details)
 		})
+	case store.Drills.ExistsIn(dir):
+		return plot(c, f, dir, store.Drills, plots.DrawDrill, text.WriteDrill)
 	case store.Sweeps.ExistsIn(dir):
 		return plot(c, f, dir, store.Sweeps, plots.DrawCapacity, text.WriteSweep)
 	case store.Claims.ExistsIn(dir):

@@ -97,6 +97,7 @@ system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 inte
 		Example: `  lockcost run                          # what does each remedy cost?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
   lockcost failover --quick             # what goes wrong when the primary dies?
+  lockcost drill --redis 10.0.0.5:6379  # does your own Redis lose locks in a failover?
   lockcost sweep --slo p99=5ms          # how much load can it take?
   lockcost report results/2026*         # one page for the capacity review`,
 		Version:       cmp.Or(version, bench.Revision()),
@@ -127,6 +128,7 @@ system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 inte
 	root.AddCommand(
 		newRun(),
 		newFailover(),
+		newDrill(),
 		newSweep(),
 		newReport(),
 		newPlot(),

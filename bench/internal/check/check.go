@@ -157,9 +157,7 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 			continue
 		}
 		total++
-		switch op.Acquire.Result {
-		case history.Granted, history.Held, history.Unreplicated:
-		default:
+		if !op.Answered() {
 			failed++
 		}
 	}

@@ -93,7 +93,11 @@ func (j *Job) checkLeaseOnce() {
 }
 
 // Read reads the order, and reports whether the job can continue.
+// Without a ledger it does nothing.
 func (j *Job) Read() bool {
+	if j.client.Guard == nil {
+		return true
+	}
 	j.Op.Read = j.step(func() (result string, err error) {
 		j.order, err = j.client.Guard.Read(j.held, j.Op.Order, j.Op.Token)
 		if j.order.Paid {
@@ -106,7 +110,7 @@ func (j *Job) Read() bool {
 
 // Charge charges the order if the client has read that it is unpaid.
 func (j *Job) Charge() {
-	if j.Op.Read.Result != history.Unpaid {
+	if j.Op.Read == nil || j.Op.Read.Result != history.Unpaid {
 		return
 	}
 	j.Op.Charge = j.step(func() (string, error) {

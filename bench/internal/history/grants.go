@@ -35,10 +35,10 @@ func grantsByOrder(ops []Op) map[int64][]*Op {
 
 func (o *Op) granted() bool { return o.Acquire.Result == Granted }
 
-// leaseEnd returns the earliest time at which the lease can have ended. It
+// LeaseEnd returns the earliest time at which the lease can have ended. It
 // began when the server wrote the lock, which was not before the client asked
 // for it.
-func (o *Op) leaseEnd() int64 {
+func (o *Op) LeaseEnd() int64 {
 	begin := o.Acquire.InvokedNS
 	if begin > 0 && o.TTLNS > math.MaxInt64-begin {
 		return math.MaxInt64
@@ -51,9 +51,9 @@ func (o *Op) leaseEnd() int64 {
 // may have arrived at once.
 func (o *Op) guaranteedUntil() int64 {
 	if o.Release == nil {
-		return o.leaseEnd()
+		return o.LeaseEnd()
 	}
-	return min(o.Release.InvokedNS, o.leaseEnd())
+	return min(o.Release.InvokedNS, o.LeaseEnd())
 }
 
 // criticalSectionEnd returns until when the holder was certainly in its critical section,

@@ -51,3 +51,9 @@ func Errors(ops []Op) map[string]int64 {
 	}
 	return kinds
 }
+
+// Answered reports whether the service said if the lock was free. Unreplicated means that
+// it was.
+func (o *Op) Answered() bool {
+	return o.granted() || o.Acquire.Result == Held || o.Acquire.Result == Unreplicated
+}

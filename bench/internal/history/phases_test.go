@@ -100,13 +100,13 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		{AtNS: 200 * ms, Trials: 1},
 		{AtNS: 300 * ms, Trials: 1, Granted: 1},
 	}
-	if got := Timeline(trials); !reflect.DeepEqual(got, want) {
+	if got := Timeline(trials, BucketWidth); !reflect.DeepEqual(got, want) {
 		t.Errorf("buckets\n%+v\nwant\n%+v", got, want)
 	}
-	if got := Timeline(trials[2:]); got != nil {
+	if got := Timeline(trials[2:], BucketWidth); got != nil {
 		t.Errorf("buckets %+v of a trial without a fault", got)
 	}
-	if got := Timeline(nil); got != nil {
+	if got := Timeline(nil, BucketWidth); got != nil {
 		t.Errorf("Timeline(nil) = %+v, want nil", got)
 	}
 }
@@ -117,7 +117,7 @@ func TestTimeline_MergesLatencies(t *testing.T) {
 	}
 	// 120 fast ones in two trials and 60 slow ones in a third return in the
 	// same bucket: the median is fast. The next bucket has nothing of them.
-	got := Timeline([]History{trial(2 * ms), trial(2 * ms), trial(90 * ms)})
+	got := Timeline([]History{trial(2 * ms), trial(2 * ms), trial(90 * ms)}, BucketWidth)
 	if len(got) != 3 || got[1].Granted != 180 || !near(got[1].P50NS, 2*ms) || got[1].P99NS != nil {
 		t.Fatalf("buckets %+v, want 180 grants in the second, P50 2 ms, too few for P99", got)
 	}
@@ -128,7 +128,7 @@ func TestTimeline_MergesLatencies(t *testing.T) {
 	for range 10 {
 		many = append(many, trial(90*ms))
 	}
-	if got := Timeline(many); !near(got[1].P99NS, 90*ms) {
+	if got := Timeline(many, BucketWidth); !near(got[1].P99NS, 90*ms) {
 		t.Errorf("P99 %v of 600 samples, want 90 ms", got[1].P99NS)
 	}
 }

@@ -17,7 +17,7 @@ func FalseRejections(ops []Op) int64 {
 	for _, grants := range grantsByOrder(ops) {
 		for _, grant := range grants {
 			rejection := grant.rejection()
-			if rejection == nil || rejection.ReturnedNS >= grant.leaseEnd() {
+			if rejection == nil || rejection.ReturnedNS >= grant.LeaseEnd() {
 				continue
 			}
 			if !slices.ContainsFunc(grants, func(other *Op) bool {

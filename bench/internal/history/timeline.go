@@ -9,8 +9,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// bucketNS is the width of a bucket of the timeline.
-const bucketNS = int64(100 * time.Millisecond)
+// BucketWidth is the usual width of a timeline's buckets.
+const BucketWidth = 100 * time.Millisecond
 
 // bucket accumulates one results.Bucket.
 type bucket struct {
@@ -18,7 +18,7 @@ type bucket struct {
 	latencies []int64 // of granted acquisitions, in nanoseconds
 }
 
-// Timeline counts the results of acquisitions in buckets of 100 ms, summed over all trials
+// Timeline counts the results of acquisitions in buckets of a given width, summed over all trials
 // and aligned at their faults. The buckets are contiguous, from the earliest start to the
 // latest end. Bucket.Trials is how many trials overlap the bucket.
 //
@@ -27,21 +27,21 @@ type bucket struct {
 //
 // Trials without a fault are left out, because they cannot be aligned. So are
 // acquisitions that returned after the end of their trial.
-func Timeline(trials []History) []results.Bucket {
+func Timeline(trials []History, width time.Duration) []results.Bucket {
 	buckets := map[int64]*bucket{} // by index; bucket 0 starts at the fault
 	for _, t := range trials {
 		if t.FaultNS < 0 || t.EndNS <= 0 {
 			continue
 		}
-		for n := t.bucket(0); n <= t.bucket(t.EndNS-1); n++ {
+		for n := t.bucket(0, width); n <= t.bucket(t.EndNS-1, width); n++ {
 			if buckets[n] == nil {
-				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * bucketNS}}
+				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * int64(width)}}
 			}
 			buckets[n].Trials++
 		}
 		for i := range t.Ops {
 			if at := t.Ops[i].Acquire.ReturnedNS; at >= 0 && at < t.EndNS {
-				buckets[t.bucket(at)].add(&t.Ops[i])
+				buckets[t.bucket(at, width)].add(&t.Ops[i])
 			}
 		}
 	}
@@ -61,12 +61,12 @@ func Timeline(trials []History) []results.Bucket {
 }
 
 // bucket returns the index of the bucket that contains a time.
-func (t *History) bucket(ns int64) int64 {
+func (t *History) bucket(ns int64, width time.Duration) int64 {
 	since := ns - t.FaultNS
 	if since < 0 {
-		since -= bucketNS - 1 // rounds down, as everywhere else
+		since -= int64(width) - 1 // rounds down, as everywhere else
 	}
-	return since / bucketNS
+	return since / int64(width)
 }
 
 func (s *bucket) add(o *Op) {

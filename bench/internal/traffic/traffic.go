@@ -1,7 +1,8 @@
 // Package traffic makes two clients compete for the same orders, and records their
-// history. It knows nothing about faults. There are three patterns: a steady load
-// (load.go), one holder whose orders the other client takes over (takeover.go),
-// and the retries at the end of a trial (retry.go).
+// history. It knows nothing about faults. There are four patterns: a steady load with a
+// fixed hold time (load.go), one that holds its locks through an outage (contest.go), one
+// holder whose orders the other client takes over (takeover.go), and the retries at the end
+// of a trial (retry.go).
 package traffic
 
 import (
@@ -44,6 +45,14 @@ func Open(ctx context.Context, c Config) (_ *Traffic, err error) {
 		}
 	}
 	return t, nil
+}
+
+// SetClock replaces the clock of the options. Call it before the first operation.
+func (t *Traffic) SetClock(clock history.Clock) {
+	t.config.Options.Clock = clock
+	for _, c := range t.Clients {
+		c.Clock = clock
+	}
 }
 
 // Orders returns the first order and the number of orders.

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"lockcost/bench/drill"
+	"lockcost/env"
+	"lockcost/env/external"
+	"lockcost/plots"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/results/text"
+	"lockcost/workloads"
+)
+
+type drillFlags struct {
+	output
+	external externalFlags
+	clients  clientFlags
+	provider external.Provider
+	plan     drill.Plan
+	paths    string
+}
+
+func newDrill() *cobra.Command {
+	f := &drillFlags{plan: drill.DefaultPlan()}
+	c := &cobra.Command{
+		Use:   "drill",
+		Short: "Check whether your own Redis loses locks in a failover",
+		Long: `Drill keeps competing lock clients running on your Redis while it fails over, and counts the locks
+that are lost. It takes a baseline, runs --trigger once, and ends when the service is healthy again.
+All paths go through the same failover. lockcost itself only writes and deletes its own keys.
+
+Exit status: 0 no lock was lost; 4 a lock was lost or granted twice; 3 inconclusive, for example
+because no failover was observed; 1 the baseline or the trigger failed.`,
+		Example: `  lockcost drill --redis rediss://staging:6379 \
+    --trigger 'aws elasticache test-failover --replication-group-id staging --node-group-id 0001'
+
+  lockcost drill --redis staging:6379 --paths redisson    # cause the failover yourself
+
+  # try it on this machine
+  lockcost env --replicas 2 --sentinels 3 -- lockcost drill \
+    --trigger 'redis-cli -u redis://${LOCKCOST_SENTINEL%%,*} sentinel failover mymaster'`,
+		Args: noArguments,
+		RunE: f.run,
+	}
+	f.output.flags(c)
+	p := &f.plan
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.StringVar(&p.Trigger, "trigger", "", "shell `command` that causes the failover; it is not stored")
+		markSecret(set.Lookup("trigger"))
+		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
+		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "maximum time from the trigger to the end")
+		f.outFlag(set)
+	})
+	f.external.flags(c)
+	c.Flag("redlock").Hidden = true
+	for _, service := range workloads.Services() {
+		c.Flag(service.Name).Hidden = true
+	}
+	group(c, groupLoad, func(set *pflag.FlagSet) {
+		set.Float64Var(&p.Rate, "rate", p.Rate, "new locks per second, divided among the paths (default 100 per path)")
+		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
+		set.DurationVar(&p.Settle, "settle", p.Settle, "healthy time after the failover that ends the drill")
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
+	})
+	group(c, groupLock, func(set *pflag.FlagSet) {
+		set.DurationVar(&p.Hold, "hold", p.Hold, "lock hold time; an outage extends it")
+		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL; must outlast the outage")
+		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
+		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "WAIT timeout in whole milliseconds")
+		f.clients.flags(set)
+	})
+	return c
+}
+
+// check validates the flags and completes the plan.
+func (f *drillFlags) check(c *cobra.Command) (err error) {
+	p := &f.plan
+	if f.provider, err = f.external.provider(); err != nil {
+		return err
+	}
+	p.Ledger = f.provider.Ledger != ""
+	var all bool
+	if p.Paths, all, err = f.clients.paths(f.paths); err != nil {
+		return err
+	}
+	if all {
+		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return p.CheckPath(path) != nil })
+	}
+	p.SkipUnsupported = all || !c.Flags().Changed("paths")
+	if !c.Flags().Changed("rate") {
+		p.Rate = drill.DefaultPathRate * float64(len(p.Paths))
+	}
+	if !c.Flags().Changed("settle") { // so that a short --timeout alone is valid
+		p.Settle = max(p.Hold, min(p.Settle, p.Timeout/2))
+	}
+	if c.Flags().Changed("trigger") && strings.TrimSpace(p.Trigger) == "" {
+		return errors.New("--trigger is empty: omit it to cause the failover yourself")
+	}
+	return p.Validate()
+}
+
+func (f *drillFlags) run(c *cobra.Command, _ []string) error {
+	m, err := begin(c, &f.output, store.Drills, f.check)
+	if err != nil {
+		return err
+	}
+	m.bar = nil // the length of a drill is unknown
+	m.next = ""
+	f.external.announce(c, f.quiet)
+	record, err := f.drill(c, m)
+	if record != nil {
+		figures, drawErr := plots.DrawDrill(f.out, f.out)
+		err = errors.Join(err, drawErr)
+		if len(figures) > 0 {
+			m.next = "Timeline: " + figures[0].Files[0]
+		}
+		if record.Unsafe() {
+			err = &statusError{exitViolation, errors.Join(errors.New("the drill found anomalies"), err)}
+		}
+	}
+	return m.end(record, err, summarizer[results.Drill]{
+		count:    func(r *results.Drill) int { return len(r.Paths) },
+		write:    text.WriteDrill,
+		problems: func(r *results.Drill) string { return strings.Join(r.Inconclusive, "; ") },
+		noResume: true,
+	})
+}
+
+func (f *drillFlags) drill(c *cobra.Command, m *measurement[results.Drill]) (*results.Drill, error) {
+	stack, err := f.provider.Start(c.Context(), env.Spec{})
+	if err != nil {
+		return nil, err
+	}
+	ready := func() { // even with --quiet: someone is waiting for it
+		fmt.Fprintf(c.ErrOrStderr(), "Ready: cause the failover now. The drill ends in %v at the latest.\n", f.plan.Timeout)
+	}
+	record, err := drill.Run(c.Context(), f.plan, stack, m.dir, drill.Output{Progress: m.show, Ready: ready})
+	return record, errors.Join(err, stack.Close())
+}

@@ -1,0 +1,104 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/results"
+)
+
+const (
+	healthInterval = 100 * time.Millisecond
+	// toleratedFailures is the share of a path's acquires that may fail in a healthy
+	// period. Without it, an occasional slow WAIT would prolong the drill to its timeout.
+	toleratedFailures = 0.005
+)
+
+// checkBaseline returns an error if a failover would be wasted. Managed services ration them.
+func (d *drill) checkBaseline() error {
+	if len(d.monitor.Changes()) > 0 {
+		return errors.New("the primary changed, or the endpoint leads to several primaries")
+	}
+	for _, p := range d.paths {
+		if err := p.baselineError(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// snapshot is the state of the service at one time.
+type snapshot struct {
+	ns      int64
+	changes []results.PrimaryChange
+	counts  []counts // by path
+}
+
+func (d *drill) snapshot() snapshot {
+	s := snapshot{ns: d.clock.Now(), changes: d.monitor.Changes()}
+	for _, p := range d.paths {
+		s.counts = append(s.counts, p.counts())
+	}
+	return s
+}
+
+// disturbance returns why the service was not healthy between two snapshots, or "".
+func (d *drill) disturbance(from, to snapshot) string {
+	if len(to.changes) > len(from.changes) {
+		return "the primary changed"
+	}
+	tolerated := int64(toleratedFailures * d.plan.pathRate() * d.plan.Settle.Seconds())
+	for i := range d.paths {
+		if to.counts[i].failed-from.counts[i].failed > tolerated {
+			return "acquires are failing"
+		}
+	}
+	if slices.ContainsFunc(to.changes, func(c results.PrimaryChange) bool { return c.DemotedNS == 0 }) {
+		return "the old primary has not been demoted"
+	}
+	for i := range d.paths {
+		if to.counts[i].lost > from.counts[i].lost {
+			return "locks were lost"
+		}
+	}
+	return ""
+}
+
+// awaitRecovery waits until the service has been healthy for Plan.Settle after a failover,
+// and returns when that period began. It returns 0 if ctx ends first.
+func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int64) {
+	since := d.snapshot()
+	reported := map[string]bool{}
+	triggerRunning := t != nil
+	for poll.Sleep(ctx, healthInterval) == nil {
+		running, failed := t.state()
+		if triggerRunning && !running {
+			d.logf("trigger: %v", t) // redis-cli, for one, exits with 0 after an error reply
+		}
+		triggerRunning = running
+
+		now := d.snapshot()
+		if reason := d.disturbance(since, now); reason != "" {
+			since = now
+			if !reported[reason] {
+				d.logf("%.1f s: %s", d.clock.Since(d.record.TriggerNS).Seconds(), reason)
+			}
+			reported[reason] = true
+		}
+		// A cloud's trigger returns long before the failover begins, so its success is no
+		// reason to stop waiting.
+		over := len(now.changes) > 0 || failed || !d.record.Observable && len(reported) > 0
+		if over && !running && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
+			return since.ns
+		}
+	}
+	return 0
+}
+
+// granting reports whether every path was granted a lock between two snapshots.
+func granting(from, to snapshot) bool {
+	return slices.EqualFunc(from.counts, to.counts, func(a, b counts) bool { return b.granted > a.granted })
+}

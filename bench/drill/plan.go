@@ -1,0 +1,110 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Plan describes a drill.
+type Plan struct {
+	Paths []workloads.Path
+	// SkipUnsupported skips the paths that the servers cannot run, instead of failing.
+	SkipUnsupported bool
+	// Trigger is a shell command that causes the failover. If it is empty, the drill waits
+	// for someone else to cause it.
+	Trigger string
+	Ledger  bool // run the job under each lock, and count duplicate charges
+
+	Rate     float64       // new locks per second, divided among the paths
+	Hold     time.Duration // see traffic.Contests
+	TTL      time.Duration // must outlast the outage
+	Baseline time.Duration // load before the trigger
+	Settle   time.Duration // healthy period that ends the drill
+	Timeout  time.Duration // from the trigger
+
+	OpTimeout    time.Duration
+	WaitReplicas int
+	WaitTimeout  time.Duration
+}
+
+// DefaultPathRate is the default of Plan.Rate, per path. Lock libraries sustain it too.
+const DefaultPathRate = 100
+
+// DefaultPlan has the defaults of `lockcost drill`, except for the paths and the rate.
+func DefaultPlan() Plan {
+	return Plan{
+		Hold: 2 * time.Second, TTL: 5 * time.Minute,
+		Baseline: 15 * time.Second, Settle: 15 * time.Second, Timeout: 10 * time.Minute,
+		OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
+	}
+}
+
+const (
+	minPathRate = 10
+	// maxHeld limits the locks held at once. Each takes a goroutine and a file descriptor.
+	maxHeld = 20_000
+	// maxLocks limits the memory of the checker to about 2 GB.
+	maxLocks = 10_000_000
+	// minHold is long enough for a lock to span several observations of the primary.
+	minHold = time.Second
+)
+
+// Validate returns an error, in terms of the command's flags, if the plan is invalid.
+func (p Plan) Validate() error {
+	for i, path := range p.Paths {
+		if slices.ContainsFunc(p.Paths[:i], func(other workloads.Path) bool { return other.Label() == path.Label() }) {
+			return fmt.Errorf("--paths: %s is listed twice", path.Label())
+		}
+		if err := p.CheckPath(path); err != nil {
+			return fmt.Errorf("--paths %s: %w", path.Label(), err)
+		}
+	}
+	minRate := float64(minPathRate * len(p.Paths))
+	minTTL := 2 * (p.Hold + p.OpTimeout)
+	return cmp.Or(
+		bench.ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
+		bench.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
+		bench.ErrorIf(p.Hold < minHold, "--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
+		bench.ErrorIf(p.Rate*p.Hold.Seconds() > maxHeld,
+			"--rate %v --hold %v: at most %d locks can be held at once", p.Rate, p.Hold, maxHeld),
+		bench.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
+		bench.ErrorIf(p.Settle < p.Hold, "--settle %v: must be at least --hold %v", p.Settle, p.Hold),
+		bench.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
+		bench.ErrorIf(p.Rate*(p.Baseline+p.Timeout).Seconds() > maxLocks,
+			"--rate %v --timeout %v: a drill can check at most %d locks", p.Rate, p.Timeout, maxLocks),
+		bench.ErrorIf(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
+		bench.ErrorIf(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
+			"--wait-timeout %v: must be whole milliseconds, at least 1ms", p.WaitTimeout),
+		bench.ErrorIf(p.OpTimeout <= p.WaitTimeout,
+			"--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout),
+		bench.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
+		checkTrigger(p.Trigger),
+	)
+}
+
+// CheckPath returns why a path cannot take part in the drill, whatever Redis supports.
+func (p Plan) CheckPath(path workloads.Path) error {
+	return cmp.Or(
+		bench.ErrorIf(path.Control || !slices.Equal(path.Services(), []*lock.Service{workloads.Redis}),
+			"a drill tests only locks on a replicated Redis"),
+		bench.ErrorIf(path.NeedsLedger() && !p.Ledger, "needs --ledger"),
+	)
+}
+
+// pathRate returns the new locks per second of each path.
+func (p Plan) pathRate() float64 { return p.Rate / float64(len(p.Paths)) }
+
+// orders returns how many orders each path can use, with a margin for stopping.
+func (p Plan) orders() int64 {
+	return int64(p.pathRate() * (p.Baseline + p.Timeout + 10*time.Second).Seconds())
+}
+
+// connections returns the pool size of each lock client. It is enough for every WAIT to
+// time out, and otherwise small, because managed services limit connections.
+func (p Plan) connections() int { return 8 + int(2*p.pathRate()*p.WaitTimeout.Seconds()) }

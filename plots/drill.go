@@ -1,0 +1,77 @@
+package plots
+
+import (
+	"fmt"
+
+	"lockcost/plots/internal/chart"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/results/text"
+	"lockcost/results/units"
+)
+
+// DrawDrill is like Draw for a drill.
+func DrawDrill(dir, out string) ([]Figure, error) {
+	record, err := store.Drills.Load(dir)
+	if err != nil {
+		return nil, fmt.Errorf("figures of %s: %w", dir, err)
+	}
+	return save(drillFigures(record), out)
+}
+
+// DrillDrawings draws the timeline of a drill.
+func DrillDrawings(record *results.Drill) ([]Drawing, error) { return drawings(drillFigures(record)) }
+
+func drillFigures(d *results.Drill) []figure {
+	if d.TriggerNS < 0 || len(d.Paths) == 0 {
+		return nil
+	}
+	marks := drillMarks(d)
+	var panels []chart.Panel
+	for i, p := range d.Paths {
+		panel := chart.Panel{
+			Title: p.Path, MinHeight: 62,
+			Detail: fmt.Sprintf("%d lost, %d at risk", p.Events[results.LostGrant], p.AtRisk),
+		}
+		if p.Unverified > 0 {
+			panel.Detail += fmt.Sprintf(", %d unverified", p.Unverified)
+		}
+		for _, mark := range marks {
+			if i > 0 {
+				mark.Name = "" // the top panel has the labels
+			}
+			panel.Marks = append(panel.Marks, mark)
+		}
+		panels = append(panels, withTimeline(panel, p.Timeline, float64(d.BucketNS)/1e9))
+	}
+	panels[len(panels)-1].X.Title = "seconds from the end of the baseline"
+	page := chart.Page{
+		Title: "Locks granted during the failover drill", Body: chart.Panels{Panels: panels},
+		Caption: []string{text.JoinNonEmpty(" · ", text.DrillConditions(d), d.Environment.Topology)},
+	}
+	if d.Unsafe() || len(d.Inconclusive) > 0 {
+		page.Warning = text.DrillVerdict(d)
+	} else {
+		page.Notes = []string{text.DrillVerdict(d)}
+	}
+	return pages("timeline", page)
+}
+
+func drillMarks(d *results.Drill) []chart.Mark {
+	marks := []chart.Mark{{Name: "trigger", Detail: "0 s"}}
+	if d.TriggerStatus == "" {
+		marks[0].Name = "ready"
+	}
+	add := func(name string, ns int64) {
+		ns -= d.TriggerNS
+		marks = append(marks, chart.Mark{At: float64(ns) / 1e9, Name: name, Detail: units.Duration(ns)})
+	}
+	const maxChanges = 6 // more labels do not fit
+	for _, c := range d.Changes[:min(len(d.Changes), maxChanges)] {
+		add("new primary", c.SeenNS)
+	}
+	if d.RecoveredNS > 0 && len(d.Changes) > 0 {
+		add("healthy", d.RecoveredNS)
+	}
+	return marks
+}

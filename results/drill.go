@@ -1,0 +1,111 @@
+package results
+
+import (
+	"slices"
+	"time"
+)
+
+// DrillSchema is the schema of drill.json.
+const DrillSchema = "lockcost/drill/v1"
+
+// Drill is the record of a failover drill on a user's servers. Points in time are
+// nanoseconds since StartedAt, as in the histories.
+type Drill struct {
+	Schema      string      `json:"schema"`
+	StartedAt   time.Time   `json:"started_at"`
+	EndedAt     time.Time   `json:"ended_at"`
+	Interrupted bool        `json:"interrupted"`
+	Arguments   []string    `json:"arguments,omitempty"` // without the trigger
+	Environment Environment `json:"environment"`
+	Plan        DrillPlan   `json:"plan"`
+
+	// TriggerNS is when the baseline ended and the trigger ran, or the drill announced
+	// that it was ready. It is -1 if the drill did not get that far.
+	TriggerNS int64 `json:"trigger_ns"`
+	// RecoveredNS is the start of the final healthy period; 0 if there was none.
+	RecoveredNS int64 `json:"recovered_ns"`
+	EndNS       int64 `json:"end_ns"`
+	// TriggerStatus says how the trigger ended, such as "exit status 0"; "" if none ran.
+	TriggerStatus string `json:"trigger_status,omitempty"`
+
+	// Observable is false if the endpoint does not identify its primary.
+	Observable bool            `json:"observable"`
+	Changes    []PrimaryChange `json:"primary_changes"`
+	BucketNS   int64           `json:"bucket_ns"` // width of the timelines' buckets
+	Paths      []DrillPath     `json:"paths"`
+
+	// Inconclusive lists why the absence of anomalies would prove nothing.
+	Inconclusive []string `json:"inconclusive"`
+}
+
+// DrillPlan has the settings of a drill.
+type DrillPlan struct {
+	RatePerS      float64  `json:"rate_per_s"` // new locks per path
+	HoldNS        int64    `json:"hold_ns"`
+	TTLNS         int64    `json:"ttl_ns"`
+	OpTimeoutNS   int64    `json:"op_timeout_ns"`
+	WaitReplicas  int      `json:"wait_replicas"`
+	WaitTimeoutNS int64    `json:"wait_timeout_ns"`
+	Shards        int      `json:"shards"`            // 0 unless the service is a Redis Cluster
+	Skipped       []string `json:"skipped,omitempty"` // paths that the servers cannot run, with reasons
+}
+
+// PrimaryChange is the evidence that another Redis process took over as the primary.
+type PrimaryChange struct {
+	Shard int          `json:"shard"` // index in slot order; 0 without a cluster
+	From  RedisProcess `json:"from"`
+	To    RedisProcess `json:"to"`
+	// The change happened between LastSeenNS, when From was still the primary, and SeenNS.
+	LastSeenNS int64 `json:"last_seen_ns"`
+	SeenNS     int64 `json:"seen_ns"`
+	// DemotedNS is when From no longer answered as a primary; 0 if it still did at the end.
+	DemotedNS int64 `json:"demoted_ns"`
+	// Restart means that To started after LastSeenNS, so it is not a promoted replica.
+	Restart bool `json:"restart"`
+}
+
+// RedisProcess identifies a running Redis server.
+type RedisProcess struct {
+	Addr  string `json:"address"`          // a proxy's, if there is one
+	RunID string `json:"run_id,omitempty"` // "" if the server does not report one
+}
+
+// DrillPath is what one path experienced in a drill.
+type DrillPath struct {
+	Path     string `json:"path"` // label, with options
+	Requests int64  `json:"requests"`
+	Granted  int64  `json:"granted"`
+	// AtRisk counts the locks that a replaced primary held when it was last seen, and any
+	// other lock that was lost.
+	AtRisk int64 `json:"at_risk"`
+	// Unverified counts the locks that are neither known to be intact nor known to be lost.
+	Unverified int64 `json:"unverified"`
+	// Events has no entry for an event that was not checked.
+	Events map[Event]int64 `json:"events"`
+	// OrphansExpired means that orphaned locks may have expired before they were counted.
+	OrphansExpired bool             `json:"orphans_expired,omitempty"`
+	Errors         map[string]int64 `json:"errors"` // by kind
+	// OutageNS is the longest time without a grant after the trigger. On a cluster it is
+	// that of the worst shard that failed over. It is a lower bound if OutageOpen is set.
+	OutageNS   int64          `json:"outage_ns"`
+	OutageOpen bool           `json:"outage_open,omitempty"`
+	Phases     map[Phase]Span `json:"phases"`   // latency of granted acquires
+	Timeline   []Bucket       `json:"timeline"` // with the trigger at 0
+	History    string         `json:"history"`  // file name, relative to the record
+}
+
+// DrillHistoryName returns DrillPath.History for a path's label.
+func DrillHistoryName(path string) string { return HistoryDir + "/" + safeName(path) + ".jsonl.gz" }
+
+// Unsafe reports whether the path lost a lock, granted one twice or charged twice.
+func (p DrillPath) Unsafe() bool {
+	return p.Events[LostGrant]+p.Events[DoubleGrant]+p.Events[DuplicateCharge] > 0
+}
+
+// Unsafe reports whether any path is unsafe. That holds even if the drill is inconclusive.
+func (d *Drill) Unsafe() bool { return slices.ContainsFunc(d.Paths, DrillPath.Unsafe) }
+
+// FailedOver reports whether there is evidence of a failover.
+func (d *Drill) FailedOver() bool {
+	return slices.ContainsFunc(d.Changes, func(c PrimaryChange) bool { return !c.Restart })
+}

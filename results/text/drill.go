@@ -1,0 +1,154 @@
+package text
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// WriteDrill writes the summary of a drill.
+func WriteDrill(w io.Writer, d *results.Drill) error { return Write(w, DrillSections(d)) }
+
+// DrillSections returns the verdict of a drill with its evidence, and its table.
+func DrillSections(d *results.Drill) []Section {
+	verdict := Section{Lead: []string{Bold(DrillVerdict(d))}}
+	for _, reason := range d.Inconclusive {
+		verdict.Notes = append(verdict.Notes, "Incomplete: "+reason+".")
+	}
+	if d.TriggerStatus != "" {
+		verdict.Notes = append(verdict.Notes, "Trigger, at 0 s: "+d.TriggerStatus+".")
+	}
+	const maxChanges = 3
+	for _, c := range d.Changes[:min(len(d.Changes), maxChanges)] {
+		verdict.Notes = append(verdict.Notes, primaryChange(d, c))
+	}
+	if more := len(d.Changes) - maxChanges; more > 0 {
+		verdict.Notes = append(verdict.Notes, fmt.Sprintf("And %d more: see drill.json.", more))
+	}
+	return []Section{verdict, drillTable(d)}
+}
+
+// DrillVerdict returns the result of a drill in a sentence or two.
+func DrillVerdict(d *results.Drill) string {
+	var unsafe []string
+	var atRisk, lost int
+	for _, p := range d.Paths {
+		atRisk += int(p.AtRisk)
+		lost += int(p.Events[results.LostGrant])
+		if p.Unsafe() {
+			unsafe = append(unsafe, p.Path)
+		}
+	}
+	switch {
+	case lost > 0:
+		return fmt.Sprintf("UNSAFE: %s lost %s.", List(unsafe, "and"), units.Count(lost, "acknowledged lock"))
+	case d.Unsafe():
+		return fmt.Sprintf("UNSAFE: %s charged orders twice after a lock had expired.", List(unsafe, "and"))
+	case len(d.Inconclusive) > 0:
+		return "INCONCLUSIVE: this drill does not show that locks survive a failover."
+	}
+	return fmt.Sprintf("CLEAN: none of %s at risk was lost. One clean failover proves no guarantee: "+
+		"a crash with replication lag can still lose locks.", units.Count(atRisk, "lock"))
+}
+
+// DrillConditions describes the load of a drill.
+func DrillConditions(d *results.Drill) string {
+	return fmt.Sprintf("%s locks/s per path for %v, each held for %v or until the outage ends",
+		units.Rate(d.Plan.RatePerS), time.Duration(d.EndNS).Round(time.Second), time.Duration(d.Plan.HoldNS))
+}
+
+func primaryChange(d *results.Drill, c results.PrimaryChange) string {
+	seconds := func(ns int64) float64 { return float64(ns-max(d.TriggerNS, 0)) / 1e9 }
+	s := "Failover"
+	if c.Restart {
+		s = "Restart"
+	}
+	if d.Plan.Shards > 0 {
+		s += fmt.Sprintf(" of shard %d of %d", c.Shard+1, d.Plan.Shards)
+	}
+	s += fmt.Sprintf(" seen at %.1f s: primary %s", seconds(c.SeenNS), c.From.Addr)
+	if c.To.Addr != c.From.Addr {
+		s += " → " + c.To.Addr
+	}
+	if c.To.RunID != "" {
+		s += fmt.Sprintf(", run_id %.8s → %.8s", c.From.RunID, c.To.RunID)
+	}
+	switch {
+	case c.DemotedNS == 0:
+		s += ". The old primary was never demoted"
+	case c.DemotedNS-c.SeenNS > d.Plan.OpTimeoutNS+int64(time.Second):
+		s += fmt.Sprintf(". Both were primaries until %.1f s", seconds(c.DemotedNS))
+	}
+	return s + "."
+}
+
+func drillTable(d *results.Drill) Section {
+	s := Section{
+		Title: DrillConditions(d),
+		Rows: [][]string{{
+			"path", "outage", "at risk", "lost", "double grants", "dup. charges", "orphaned", "P99 before → after",
+		}},
+	}
+	for _, p := range d.Paths {
+		event := func(e results.Event) string {
+			if n, checked := p.Events[e]; checked {
+				return fmt.Sprint(n)
+			}
+			return absent
+		}
+		p99 := func(phase results.Phase) string {
+			if ns := p.Phases[phase].P99NS; ns != nil {
+				return units.Duration(*ns)
+			}
+			return absent
+		}
+		outage := absent
+		if p.OutageNS > 0 {
+			outage = units.Duration(p.OutageNS)
+		}
+		s.Rows = append(s.Rows, []string{
+			p.Path, atLeast(p.OutageOpen, outage), fmt.Sprint(p.AtRisk),
+			atLeast(p.Unverified > 0, event(results.LostGrant)), event(results.DoubleGrant),
+			event(results.DuplicateCharge), atLeast(p.OrphansExpired, event(results.OrphanedLock)),
+			p99(results.Before) + " → " + p99(results.After),
+		})
+		if len(p.Errors) > 0 {
+			s.Notes = append(s.Notes, fmt.Sprintf("Errors of %s: %s.", p.Path, errorCounts(p.Errors)))
+		}
+	}
+	if len(s.Notes) == 0 {
+		s.Notes = append(s.Notes, "No errors.")
+	}
+	for _, skipped := range d.Plan.Skipped {
+		s.Notes = append(s.Notes, "Skipped "+skipped+".")
+	}
+	s.Notes = append(s.Notes, "Outage: longest time without a grant. At risk: held when the primary changed. "+
+		"Orphaned: left in Redis without a holder. P99: of acquires. "+absent+": not measured.")
+	return s
+}
+
+// atLeast marks a cell as a lower bound.
+func atLeast(lowerBound bool, cell string) string {
+	if lowerBound && cell != absent {
+		return "≥" + cell
+	}
+	return cell
+}
+
+// errorCounts lists errors by kind, the most frequent first.
+func errorCounts(counts map[string]int64) string {
+	kinds := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+	})
+	for i, kind := range kinds {
+		kinds[i] = fmt.Sprintf("%d %s", counts[kind], kind)
+	}
+	return strings.Join(kinds, ", ")
+}
