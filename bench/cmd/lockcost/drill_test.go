@@ -1,0 +1,329 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/client"
+	"lockcost/bench/internal/history"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/results/store"
+)
+
+// testDrill is a short drill that runs in the background and knows its servers only by address.
+type testDrill struct {
+	t              *testing.T
+	dir            string
+	interrupt      context.CancelFunc
+	ready, done    chan struct{}
+	status         int
+	stdout, stderr bytes.Buffer
+}
+
+func startDrill(t *testing.T, args ...string) *testDrill {
+	ctx, cancel := context.WithCancel(t.Context())
+	d := &testDrill{t: t, dir: t.TempDir(), interrupt: cancel, ready: make(chan struct{}), done: make(chan struct{})}
+	args = append([]string{
+		"drill", "--out", d.dir, "--paths=setnx", "--rate=100", "--hold=1s", "--baseline=2s", "--settle=1s",
+		"--timeout=1m", "--wait-timeout=500ms", "--op-timeout=2s",
+	}, args...)
+	go func() {
+		defer close(d.done)
+		d.status = run(ctx, args, &d.stdout, d)
+	}()
+	t.Cleanup(func() {
+		<-d.done
+		t.Logf("\n%s%s", &d.stderr, &d.stdout)
+	})
+	return d
+}
+
+// Write receives the drill's stderr.
+func (d *testDrill) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("Ready:")) {
+		close(d.ready)
+	}
+	return d.stderr.Write(p)
+}
+
+func (d *testDrill) awaitReady() {
+	d.t.Helper()
+	select {
+	case <-d.ready:
+	case <-d.done:
+		d.t.Fatal("the drill ended before it was ready")
+	}
+}
+
+// result waits for the drill, checks its exit status and returns its record.
+func (d *testDrill) result(wantStatus int) *results.Drill {
+	d.t.Helper()
+	<-d.done
+	if d.status != wantStatus {
+		d.t.Fatalf("exit status = %d, want %d", d.status, wantStatus)
+	}
+	record, err := store.Drills.Load(d.dir)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	return record
+}
+
+func (d *testDrill) history(p results.DrillPath) []history.Op {
+	d.t.Helper()
+	_, ops, err := history.Read(filepath.Join(d.dir, p.History))
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	return ops
+}
+
+// redisDo sends a command, given as space-separated words, and returns a reply that is a list.
+func redisDo(t *testing.T, addr, command string) []string {
+	t.Helper()
+	c := env.Redis{}.Client(addr)
+	defer c.Close()
+	var args []any
+	for word := range strings.FieldsSeq(command) {
+		args = append(args, word)
+	}
+	reply := c.Do(t.Context(), args...)
+	if err := reply.Err(); err != nil {
+		t.Fatalf("%s on %s: %v", command, addr, err)
+	}
+	list, _ := reply.StringSlice()
+	return list
+}
+
+func redisCLI(addr, command string) string { return "redis-cli -u redis://" + addr + " " + command }
+
+func checkNoKeys(t *testing.T, addrs ...string) {
+	t.Helper()
+	for _, addr := range addrs {
+		if keys := redisDo(t, addr, "keys *"); len(keys) > 0 {
+			t.Errorf("%s has %d keys, such as %s; want none", addr, len(keys), keys[0])
+		}
+	}
+}
+
+// grantDocumentedACL creates a user with the permissions that the documentation lists.
+func grantDocumentedACL(t *testing.T, user string, addrs ...string) {
+	t.Helper()
+	readme, err := os.ReadFile("../../../env/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, addr := range addrs {
+		redisDo(t, addr, string(regexp.MustCompile(`(?m)^ACL SETUSER `+user+` on .*`).Find(readme)))
+	}
+}
+
+func TestDrill_CrashWithReplicationCut(t *testing.T) {
+	t.Parallel()
+	s := processtest.Start(t, env.Spec{
+		Replicas: 2, Sentinels: 1, Network: true, Ledger: true, DownAfter: 3 * time.Second,
+	})
+	d := startDrill(t, "--sentinel", s.Redis.Sentinels[0], "--ledger", s.Ledger,
+		"--paths=setnx,setnx-wait,idempotent", "--hold=2s", "--baseline=4s", "--settle=2s")
+	d.awaitReady()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, replica := range []string{"replica-1", "replica-2"} {
+		must(s.Network.Set(t.Context(), env.Route{From: replica, To: "primary"}, env.RouteState{Cut: true}))
+	}
+	without := func(keys, others []string) []string {
+		return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(others, key) })
+	}
+	const listLocks = "keys *:order:*"
+	envtest.Eventually(t, "the replicas lack locks", func() error {
+		if len(without(redisDo(t, s.Redis.Primary, listLocks), redisDo(t, s.Redis.Replicas[0], listLocks))) < 20 {
+			return errors.New("too few")
+		}
+		return nil
+	})
+	// Freeze the primary's data, so that the servers themselves show which locks get lost.
+	redisDo(t, s.Redis.Primary, "client pause 60000 write")
+	locks := map[string][]string{}
+	for _, addr := range s.Redis.Addrs() {
+		locks[addr] = redisDo(t, addr, listLocks)
+	}
+	must(s.Faults.Kill("primary"))
+
+	record := d.result(exitViolation)
+	promoted := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0])
+	if len(record.Changes) != 1 || record.Changes[0].To.Addr != promoted || len(record.Inconclusive) > 0 {
+		t.Fatalf("got changes %+v, inconclusive %q; want one to %s", record.Changes, record.Inconclusive, promoted)
+	}
+	for _, p := range record.Paths {
+		ops := d.history(p)
+		var lost int64
+		for _, key := range without(locks[s.Redis.Primary], locks[promoted]) {
+			order, _ := client.ParseOrder(key)
+			if slices.ContainsFunc(ops, func(op history.Op) bool { return op.Order == order }) {
+				lost++
+			}
+		}
+		want := map[string][3]int64{ // setnx-wait wrote such keys too, but did not acknowledge them
+			"setnx": {lost, lost, lost}, "idempotent": {lost, lost, 0}, "setnx-wait": {0, 0, 0},
+		}[p.Path]
+		got := [3]int64{p.Events[results.LostGrant], p.Events[results.DoubleGrant], p.Events[results.DuplicateCharge]}
+		if got != want || lost == 0 || history.Overlaps(ops).DoubleGrants != want[1] {
+			t.Errorf("%s: lost locks, double grants, duplicate charges = %v, want %v", p.Path, got, want)
+		}
+		if p.OutageNS <= record.Plan.HoldNS || p.Events[results.OrphanedLock] == 0 {
+			t.Errorf("%s: got an outage of %d ns and %v; want one beyond the hold, and orphans", p.Path, p.OutageNS, p.Events)
+		}
+	}
+	checkNoKeys(t, promoted)
+
+	var report bytes.Buffer
+	run(t.Context(), []string{"report", d.dir, "--out", filepath.Join(d.dir, "report.html")}, &report, &report)
+	if !strings.Contains(report.String(), d.stdout.String()) {
+		t.Errorf("the report lacks the drill's summary:\n%s", &report)
+	}
+}
+
+func TestDrill_SentinelFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	r := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3}).Redis
+	grantDocumentedACL(t, "lockcost", r.Addrs()...)
+	grantDocumentedACL(t, "watcher", r.Sentinels...)
+	d := startDrill(t, "--redis", "redis://lockcost:password@"+r.Primary, "--paths=setnx,fencing",
+		"--sentinel", "redis://watcher:password@"+r.Sentinels[0],
+		"--trigger", redisCLI(r.Sentinels[0], "sentinel failover "+r.MasterName))
+	record := d.result(exitViolation)
+	if !record.FailedOver() || len(record.Inconclusive) > 0 {
+		t.Errorf("got changes %+v, inconclusive %q; want a failover", record.Changes, record.Inconclusive)
+	}
+	checkNoKeys(t, r.Replicas[0])
+}
+
+func TestDrill_FailoverBehindHAProxy(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	r := processtest.Start(t, env.Spec{Replicas: 1}).Redis
+	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--paths=setnx,setnx-wait",
+		"--trigger", redisCLI(r.Primary, "failover"))
+	if c := d.result(exitOK).Changes; len(c) != 1 || c[0].From.RunID == c[0].To.RunID {
+		t.Errorf("changes = %+v, want one to another run_id", c)
+	}
+	checkNoKeys(t, r.Replicas[0])
+}
+
+func TestDrill_ClusterFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	r := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1}).Redis
+	replica := r.Shards[1].Replicas[0]
+	d := startDrill(t, "--redis", r.Primary, "--paths=setnx,setnx-wait,fencing")
+	d.awaitReady()
+	for _, shard := range r.Shards {
+		if len(redisDo(t, shard.Primary, "keys *:order:*")) == 0 {
+			t.Errorf("%s has no locks", shard.Primary)
+		}
+	}
+	redisDo(t, replica, "cluster failover")
+	if c := d.result(exitOK).Changes; len(c) != 1 || c[0].Shard != 1 || c[0].To.Addr != replica {
+		t.Errorf("changes = %+v, want one of shard 1 to %s", c, replica)
+	}
+	checkNoKeys(t, r.Shards[0].Primary, replica, r.Shards[2].Primary)
+}
+
+func TestDrill_NoFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for _, test := range []struct {
+		name, trigger string
+		status        int
+		stderr        string
+	}{
+		{"no-op trigger", "true", exitInconclusive, "no failover was observed"},
+		{"dropped connections", redisCLI("ADDR", "client kill type normal"), exitInconclusive, "no failover was observed"},
+		{"failing trigger", "echo hunter2 denied; exit 7", exitFailed, `exit status 7, last output "hunter2 denied"`},
+		{"hanging trigger", "echo hunter2; sleep 600", exitFailed, `ended (signal: killed), last output "hunter2"`},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			addr := processtest.Redis(t)
+			d := startDrill(t, "--redis", addr, "--timeout=2s", "--trigger", strings.ReplaceAll(test.trigger, "ADDR", addr))
+			if p := d.result(test.status).Paths[0]; p.AtRisk > 0 || !strings.Contains(d.stderr.String(), test.stderr) {
+				t.Errorf("got %d locks at risk, want 0 and the message %s", p.AtRisk, test.stderr)
+			}
+			if saved, _ := os.ReadFile(filepath.Join(d.dir, "drill.json")); bytes.Contains(saved, []byte("hunter2")) {
+				t.Error("the record contains the trigger or its output")
+			}
+			checkNoKeys(t, addr)
+		})
+	}
+}
+
+func TestDrill_RestartIsNoFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	s := processtest.Start(t, env.Spec{Durability: env.Strict})
+	d := startDrill(t, "--redis", s.Redis.Primary)
+	d.awaitReady()
+	envtest.Kill(t, s, "primary")
+	envtest.Restart(t, s, "primary")
+	if c := d.result(exitInconclusive).Changes; len(c) != 1 || !c[0].Restart {
+		t.Errorf("changes = %+v, want one restart", c)
+	}
+}
+
+func TestDrill_ServerNeverReturns(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Redis(t)
+	d := startDrill(t, "--redis", addr, "--timeout=3s", "--trigger", redisCLI(addr, "shutdown nosave"))
+	p := d.result(exitInconclusive).Paths[0]
+	if _, counted := p.Events[results.OrphanedLock]; counted || !p.OutageOpen || p.Unverified == 0 {
+		t.Errorf("got %v, open outage %v, %d unverified; want no orphan count, true, some",
+			p.Events, p.OutageOpen, p.Unverified)
+	}
+	if got := history.CountOutcomes(d.history(p)).Granted; got != p.Granted {
+		t.Errorf("the history has %d grants, want %d", got, p.Granted)
+	}
+}
+
+func TestDrill_Interrupted(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Redis(t)
+	d := startDrill(t, "--redis", addr, "--paths=fencing")
+	d.awaitReady()
+	d.interrupt()
+	p := d.result(exitInterrupted).Paths[0]
+	if got := history.CountOutcomes(d.history(p)).Granted; got == 0 || got != p.Granted {
+		t.Errorf("the history has %d grants, want %d", got, p.Granted)
+	}
+	checkNoKeys(t, addr)
+}
+
+func TestDrill_UnhealthyBaseline(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	s := processtest.Start(t, env.Spec{Replicas: 1})
+	if err := s.Faults.Pause("replica-1"); err != nil {
+		t.Fatal(err)
+	}
+	d := startDrill(t, "--redis", s.Redis.Primary, "--paths=setnx-wait",
+		"--trigger", redisCLI(s.Redis.Primary, "set triggered 1"))
+	d.result(exitFailed)
+	checkNoKeys(t, s.Redis.Primary)
+}
