@@ -151,7 +151,8 @@ func splitBrains() []Scenario {
 		After: []step{awaitFailover, wait(time.Second), heal, awaitDemotion, awaitAgreement},
 	}
 	guarded := partition
-	guarded.Variant, guarded.Needs.MinReplicas = "min-replicas", true
+	guarded.Variant = "min-replicas"
+	guarded.Needs.MinReplicas = true
 	guarded.Core = false
 	return []Scenario{
 		{
@@ -196,7 +197,8 @@ func replicaLosses() []Scenario {
 			},
 		}
 		guarded := s
-		guarded.Variant, guarded.Needs.MinReplicas = l.variant+"+min-replicas", true
+		guarded.Variant = l.variant + "+min-replicas"
+		guarded.Needs.MinReplicas = true
 		all = append(all, s, guarded)
 	}
 	return all

@@ -134,7 +134,8 @@ func (r *runner) trials(ctx context.Context) error {
 			}
 		}
 	}
-	r.total, r.startedAt = len(light)+len(heavy)+len(exclusive), time.Now()
+	r.total = len(light) + len(heavy) + len(exclusive)
+	r.startedAt = time.Now()
 	r.progress(bench.Progress{Step: "injecting faults", Unit: "trials", Total: r.total})
 	shuffle := rand.New(rand.NewPCG(r.plan.Seed, 0))
 	run := func(tasks []task, parallelism int) {

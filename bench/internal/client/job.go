@@ -52,12 +52,14 @@ func (j *Job) lost() bool {
 func (j *Job) step(do func() (result string, err error)) *history.Step {
 	step := &history.Step{InvokedNS: j.client.now()}
 	if j.lost() {
-		step.ReturnedNS, step.Result = step.InvokedNS, history.Lost
+		step.ReturnedNS = step.InvokedNS
+		step.Result = history.Lost
 		step.Skipped = true
 		return step
 	}
 	result, err := do()
-	step.ReturnedNS, step.Result = j.client.now(), result
+	step.ReturnedNS = j.client.now()
+	step.Result = result
 	switch {
 	case err == nil:
 	case errors.Is(err, ledger.ErrStale):
@@ -136,7 +138,8 @@ func (j *Job) Release(ctx context.Context) {
 	default:
 		step.Result = lock.Kind(err)
 	}
-	j.Op.Release, j.Op.NoticedNS = step, j.noticed.Load()
+	j.Op.Release = step
+	j.Op.NoticedNS = j.noticed.Load()
 }
 
 // EachGranted calls do concurrently for every job whose lock was granted.

@@ -24,7 +24,8 @@ func sortedByReturn(ops []Op) []Op {
 
 // grantsByOrder returns the grants of each order, sorted by when they returned.
 func grantsByOrder(ops []Op) map[int64][]*Op {
-	sorted, grants := sortedByReturn(ops), map[int64][]*Op{}
+	sorted := sortedByReturn(ops)
+	grants := map[int64][]*Op{}
 	for i := range sorted {
 		if o := &sorted[i]; o.granted() {
 			grants[o.Order] = append(grants[o.Order], o)

@@ -1,6 +1,9 @@
 package history
 
-import "sync"
+import (
+	"slices"
+	"sync"
+)
 
 // chunkOps is how many operations one chunk holds. A single growing slice would
 // copy everything each time it grows, and stop every worker for milliseconds.
@@ -35,10 +38,7 @@ func (r *Recorder) Add(o Op) {
 // acquisitions returned.
 func (r *Recorder) Ops() []Op {
 	r.mu.Lock()
-	var all []Op
-	for _, chunk := range r.chunks {
-		all = append(all, chunk...)
-	}
+	all := slices.Concat(r.chunks...)
 	r.mu.Unlock()
 	return sortedByReturn(all)
 }

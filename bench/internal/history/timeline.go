@@ -53,7 +53,8 @@ func Timeline(trials []History, width time.Duration) []results.Bucket {
 		for _, ns := range buckets[n].latencies {
 			latency.Record(ns)
 		}
-		span, slice := latency.Span(), buckets[n].Bucket
+		span := latency.Span()
+		slice := buckets[n].Bucket
 		slice.P50NS, slice.P99NS = span.P50NS, span.P99NS
 		timeline = append(timeline, slice)
 	}

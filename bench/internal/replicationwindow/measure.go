@@ -40,7 +40,9 @@ func Measure(ctx context.Context, plan Plan, provider env.Provider) (results.Win
 	if err != nil {
 		return w, fmt.Errorf("measuring the replication window: %w", err)
 	}
-	w.RatePerS, w.ReplicaRTTNS, w.Path = plan.Rate, int64(plan.ReplicaRTT), pathName
+	w.RatePerS = plan.Rate
+	w.ReplicaRTTNS = int64(plan.ReplicaRTT)
+	w.Path = pathName
 	return w, nil
 }
 
