@@ -19,8 +19,8 @@ func WriteDrill(w io.Writer, d *results.Drill) error { return Write(w, DrillSect
 // DrillSections returns the verdict of a drill with its evidence, and its table.
 func DrillSections(d *results.Drill) []Section {
 	verdict := Section{Lead: []string{Bold(DrillVerdict(d))}}
-	for _, reason := range d.Inconclusive {
-		verdict.Notes = append(verdict.Notes, "Incomplete: "+reason+".")
+	if len(d.Inconclusive) > 0 {
+		verdict.Notes = []string{"Evidence is missing: " + strings.Join(d.Inconclusive, "; ") + "."}
 	}
 	if d.TriggerStatus != "" {
 		verdict.Notes = append(verdict.Notes, "Trigger, at 0 s: "+d.TriggerStatus+".")
@@ -129,7 +129,12 @@ func drillTable(d *results.Drill) Section {
 	for _, skipped := range d.Plan.Skipped {
 		s.Notes = append(s.Notes, "Skipped "+skipped+".")
 	}
-	s.Notes = append(s.Notes, "Outage: longest time without a grant. At risk: held when the primary changed. "+
+	outage := "Outage: longest time without a grant"
+	if d.Plan.Shards > 0 && len(d.Changes) > 0 {
+		outage += fmt.Sprintf(" on a shard that failed over, which gets about %.0f requests/s",
+			d.Plan.RatePerS/float64(d.Plan.Shards))
+	}
+	s.Notes = append(s.Notes, outage+". At risk: held when the primary changed. "+
 		"Orphaned: left in Redis without a holder. P99: of acquires. "+absent+": not measured.")
 	return s
 }

@@ -153,7 +153,7 @@ func DrillInconclusive(d *results.Drill) []string {
 	case !d.Observable:
 		reasons = append(reasons, "the endpoint does not report its run_id, so there is no evidence of a failover")
 	case len(d.Changes) == 0:
-		reasons = append(reasons, "no failover was observed: no other Redis process became the primary")
+		reasons = append(reasons, "no failover was observed (no other Redis process became the primary)")
 	case !d.FailedOver():
 		reasons = append(reasons, "the primary restarted, but no replica was promoted")
 	case d.RecoveredNS == 0 && !d.Interrupted:
@@ -172,7 +172,7 @@ func DrillInconclusive(d *results.Drill) []string {
 	}
 	if unverified > 0 {
 		reasons = append(reasons, fmt.Sprintf(
-			"%d locks could not be verified: the service did not answer before they expired or the drill ended", unverified))
+			"%d locks could not be verified before they expired or the drill ended", unverified))
 	}
 	return reasons
 }
