@@ -30,6 +30,11 @@ func Make(sources []Source, o Options) *Report {
 	}
 	r := combine(others, o)
 	r.Sources = sources
+	for _, s := range sources {
+		if s.drill != nil {
+			r.Drills = append(r.Drills, drillOf(s))
+		}
+	}
 	if cluster != nil {
 		r.Cluster = combine(cluster, o)
 	}
@@ -50,8 +55,6 @@ func combine(sources []Source, o Options) *Report {
 			r.Runs = append(r.Runs, costsOf(s))
 		case s.capacity != nil && len(s.capacity.Down) == 0:
 			r.Limits = append(r.Limits, s.capacity.Limits...)
-		case s.drill != nil:
-			r.Drills = append(r.Drills, drillOf(*s))
 		case s.failover != nil:
 			failovers = append(failovers, s.failover)
 		}
