@@ -32,7 +32,7 @@ var benchPaths = flag.String("paths", "",
 const defaultBenchtime = "4000x"
 
 func TestMain(m *testing.M) {
-	reexec.Main(append(Parts(), starvedPart())...)
+	reexec.Main(append(Subprocesses(), starvedWorker())...)
 	_ = flag.Set("test.benchtime", defaultBenchtime) // the command line overrides it
 	flag.Parse()
 	if flag.Lookup("test.bench").Value.String() != "" {
@@ -107,7 +107,7 @@ func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
 	}
 }
 
-// measureArrivals measures b.N arrivals in one long slice.
+// measureArrivals measures b.N arrivals in a solo run.
 func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) results.Run {
 	if !slices.ContainsFunc(testbed.Paths, func(p workloads.Path) bool { return p.Label() == path.Label() }) {
 		envtest.Missing(b, testbed.skipped)

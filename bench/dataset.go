@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/workloads/ledger"
 )
@@ -111,7 +112,7 @@ func (d *dataset) seedInBackground(ctx context.Context) (stop func()) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		start := time.Now()
-		for d.seeded < d.orders && sleepUntil(ctx, time.Now().Add(seedInterval)) == nil {
+		for d.seeded < d.orders && poll.Sleep(ctx, seedInterval) == nil {
 			from, n := d.nextOrders(time.Since(start))
 			if n > 0 && d.tables.SeedMissing(ctx, d.firstOrder+from, int(n)) == nil {
 				d.seeded = from + n

@@ -9,8 +9,8 @@ import (
 	"lockcost/env/reexec"
 )
 
-// idlePart spins at the lowest priority, so that its CPU never halts.
-func idlePart() reexec.Worker {
+// idleWorker spins at the lowest priority, so that its CPU never halts.
+func idleWorker() reexec.Worker {
 	return reexec.Worker{Name: "idle loop", Run: func(ctx context.Context, c *reexec.Child) error {
 		if err := c.Config(&struct{}{}); err != nil {
 			return err
@@ -38,6 +38,6 @@ func keepAwake(ctx context.Context, stack *env.Stack) (*reexec.Process, error) {
 		return nil, nil
 	}
 	return reexec.Start(ctx, reexec.Options{
-		Worker: idlePart().Name, Config: struct{}{}, CPUs: stack.Pinned, Policy: placement.Idle,
+		Worker: idleWorker().Name, Config: struct{}{}, CPUs: stack.Pinned, Policy: placement.Idle,
 	}, nil)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
 )
@@ -21,7 +22,7 @@ type primaryWatch struct {
 	redis  env.Redis
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	last   map[string]sighting // by address
+	last   map[string]observation // by address
 
 	mu        sync.Mutex
 	announced string // the primary in the latest Sentinel event
@@ -29,8 +30,8 @@ type primaryWatch struct {
 	readOnly  errorBurst
 }
 
-// sighting is the server that answered at an address.
-type sighting struct {
+// observation is the server that answered at an address.
+type observation struct {
 	runID, role string
 	at          time.Time
 }
@@ -40,7 +41,7 @@ type errorBurst struct {
 }
 
 func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
-	w := &primaryWatch{redis: r, last: map[string]sighting{}}
+	w := &primaryWatch{redis: r, last: map[string]observation{}}
 	w.poll(ctx)
 	ctx, w.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	for _, addr := range r.Sentinels {
@@ -63,7 +64,7 @@ func (w *primaryWatch) listen(ctx context.Context, addr string) {
 	for ctx.Err() == nil {
 		m, err := pubsub.ReceiveMessage(ctx)
 		if err != nil {
-			_ = sleepUntil(ctx, time.Now().Add(time.Second))
+			_ = poll.Sleep(ctx, time.Second)
 			continue
 		}
 		name, from, to := env.ParseSwitch(m.Payload)
@@ -116,7 +117,7 @@ func (w *primaryWatch) poll(ctx context.Context) (changes []string) {
 		if info == nil {
 			continue
 		}
-		now := sighting{info["run_id"], info["role"], time.Now().UTC()}
+		now := observation{info["run_id"], info["role"], time.Now().UTC()}
 		if was, ok := w.last[addr]; ok && (was.runID != now.runID || was.role != now.role) {
 			changes = append(changes, fmt.Sprintf("the primary at %s changed or restarted between %s and %s",
 				addr, was.at.Format(timeOfDay), now.at.Format(timeOfDay)))

@@ -48,7 +48,7 @@ func toResources(used usage.Usage, recording *load.Recording, drivers int) map[s
 	}
 	var driver results.Resources
 	if recording.InWindow > 0 { // the driver's CPU time was measured in the window
-		cpu := float64(recording.Instrument.CPUNS) / float64(recording.InWindow)
+		cpu := float64(recording.Stats.CPUNS) / float64(recording.InWindow)
 		driver.CPUNS = &cpu
 	}
 	all := map[string]results.Resources{results.DriverResources: driver}

@@ -77,7 +77,7 @@ func TestToResources_PerOperation(t *testing.T) {
 		Values:  map[env.Counter]float64{env.BytesIn: 1000},
 		Unknown: map[env.Counter]string{env.BytesOut: "no such counter"},
 	}}
-	recording := &load.Recording{Slots: 100, InWindow: 50, Instrument: results.DriverStats{CPUNS: 5000}}
+	recording := &load.Recording{Slots: 100, InWindow: 50, Stats: results.DriverStats{CPUNS: 5000}}
 	want := map[string]results.Resources{
 		results.DriverResources: {CPUNS: new(100.0)},
 		"primary":               {BytesIn: new(5.0), Unknown: map[string]string{"bytes_out_per_op": "no such counter"}},

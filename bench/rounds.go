@@ -98,7 +98,7 @@ func (p Plan) remaining(c results.Comparison) int {
 	return max(0, min(extra, 2*p.Rounds-c.Rounds()))
 }
 
-// round measures one interleaved schedule and the long slices, in random order.
+// round measures one interleaved schedule and the solo runs, in random order.
 func (r Rounds) round(ctx context.Context, c results.Comparison, progress Progress) error {
 	t, number := r.Testbed, 0
 	groups := make([][]*results.Path, 1)

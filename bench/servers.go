@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/placement"
@@ -113,7 +114,7 @@ func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...work
 	const pause = 500 * time.Millisecond
 	for deadline := time.Now().Add(failoverTimeout); ; {
 		open, err := s.open(ctx, c, paths...)
-		if err == nil || time.Now().After(deadline) || sleepUntil(ctx, time.Now().Add(pause)) != nil {
+		if err == nil || time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
 			return open, err
 		}
 	}

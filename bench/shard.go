@@ -9,6 +9,7 @@ import (
 	"math"
 	"time"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
@@ -48,15 +49,15 @@ func (s Shard) toLoad() load.Shard {
 	return load.Shard{Index: s.Number - 1, Count: s.Count}
 }
 
-// timetable gives each schedule the same start time on every driver.
-type timetable struct {
+// shardSchedule gives each schedule the same start time on every driver.
+type shardSchedule struct {
 	next time.Time
 	gap  time.Duration
 }
 
 // reserve returns when the schedule begins. A nil timetable returns the zero time: a
 // single driver begins when it is ready.
-func (t *timetable) reserve(schedule load.Plan) time.Time {
+func (t *shardSchedule) reserve(schedule load.Plan) time.Time {
 	if t == nil {
 		return time.Time{}
 	}
@@ -94,16 +95,7 @@ func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*resul
 	}
 
 	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)},
-		sleepUntil(ctx, start.Add(-startupTime))
-}
-
-func sleepUntil(ctx context.Context, at time.Time) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Until(at)):
-		return nil
-	}
+		poll.Sleep(ctx, time.Until(start.Add(-startupTime)))
 }
 
 // shardOrderStride separates the orders of different drivers in the tables that they

@@ -19,9 +19,9 @@ func shardPlan(number, count int) Plan {
 	return p
 }
 
-func TestShard_SharedTimetable(t *testing.T) {
+func TestShard_SharedSchedule(t *testing.T) {
 	first, last := shardPlan(1, 3), shardPlan(3, 3)
-	times := &timetable{next: first.Shard.StartAt, gap: 7 * time.Second}
+	times := &shardSchedule{next: first.Shard.StartAt, gap: 7 * time.Second}
 	for turn := range 3 {
 		got := times.reserve(load.Plan{Warmup: time.Second, Duration: 2 * time.Second})
 		if want := first.Shard.StartAt.Add(time.Duration(turn) * 10 * time.Second); !got.Equal(want) {

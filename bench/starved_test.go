@@ -18,9 +18,9 @@ import (
 	"lockcost/workloads"
 )
 
-// starvedPart is a driver that gets a tenth of a CPU and needs more: it runs
+// starvedWorker is a driver that gets a tenth of a CPU and needs more: it runs
 // at a lower priority than a loop on the same CPU.
-func starvedPart() reexec.Worker {
+func starvedWorker() reexec.Worker {
 	return reexec.Worker{Name: "starved driver", Run: func(ctx context.Context, c *reexec.Child) error {
 		var redis env.Redis
 		if err := c.Config(&redis); err != nil {

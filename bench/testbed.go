@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockcost/bench/internal/logwriter"
+	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/env/reexec"
 	"lockcost/env/usage"
@@ -28,18 +29,18 @@ type Testbed struct {
 	Paths       []workloads.Path // the control, and those of the plan that the servers can run
 
 	servers
-	skipped   []string                      // the other paths, each with the reason
-	replicas  *int                          // nil if unknown
-	growth    map[string]*results.KeyGrowth // by path label
-	meter     *usage.Meter
-	primary   *primaryWatch
-	logs      *logwriter.Writer // nil until a schedule needs it
-	idle      *reexec.Process   // see keepAwake; may be nil
-	timetable *timetable        // nil for a single driver
+	skipped       []string                      // the other paths, each with the reason
+	replicas      *int                          // nil if unknown
+	growth        map[string]*results.KeyGrowth // by path label
+	meter         *usage.Meter
+	primary       *primaryWatch
+	logs          *logwriter.Writer // nil until a schedule needs it
+	idle          *reexec.Process   // see keepAwake; may be nil
+	shardSchedule *shardSchedule    // nil for a single driver
 }
 
 // Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
-// paths take turns in slices; a single path has one long slice.
+// paths take turns in slices; a single path has a solo run.
 type Schedule struct {
 	Paths []workloads.Path
 	results.Conditions
@@ -171,15 +172,15 @@ func (t *Testbed) join(ctx context.Context) error {
 		}
 		open.close()
 	}
-	t.timetable = &timetable{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
+	t.shardSchedule = &shardSchedule{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
 	return nil
 }
 
 // Close removes lockcost's keys and tables, and nothing else. If other drivers share them,
 // it first waits until their last schedule has ended.
 func (t *Testbed) Close(ctx context.Context) error {
-	if t.timetable != nil {
-		_ = sleepUntil(ctx, t.timetable.next)
+	if t.shardSchedule != nil {
+		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
 	}
 	err := errors.Join(t.namespace.remove(ctx), t.meter.Close(), t.logs.Close())
 	t.primary.close()
@@ -227,7 +228,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 	}
 	plan := t.plan.load(s)
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
-	plan.Start = t.timetable.reserve(plan)
+	plan.Start = t.shardSchedule.reserve(plan)
 	data := t.namespace.allocate(t.plan, plan, s.Effect)
 	if run := missedRun(plan, s.Round); run != nil {
 		return []results.Run{*run}, nil

@@ -123,16 +123,6 @@ func (r Redis) AllShards() []Shard {
 	return []Shard{{Primary: r.Primary, Replicas: r.Replicas, Slots: []SlotRange{{End: SlotCount - 1}}}}
 }
 
-// ShardFor returns the shard that owned key when the stack started.
-func (r Redis) ShardFor(key string) Shard {
-	for _, s := range r.AllShards() {
-		if s.Owns(KeySlot(key)) {
-			return s
-		}
-	}
-	return Shard{}
-}
-
 // Addrs returns the address of every primary, each followed by those of its replicas.
 func (r Redis) Addrs() []string {
 	var addrs []string

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 )
@@ -91,24 +92,11 @@ const waitTimeout = time.Minute
 func awaitStack(t *testing.T, provider external.Provider) *env.Stack {
 	t.Helper()
 	var stack *env.Stack
-	eventually(t, func() (err error) {
+	envtest.Eventually(t, "connect", func() (err error) {
 		stack, err = provider.Start(t.Context(), env.Spec{Replicas: 1, Sentinels: 1})
 		return err
 	})
 	return stack
-}
-
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
 }
 
 // failOver retries SENTINEL FAILOVER until the Sentinel has discovered the replica.
@@ -116,7 +104,7 @@ func failOver(t *testing.T, admin env.Redis) {
 	t.Helper()
 	sentinel := redis.NewSentinelClient(admin.SentinelOptions(admin.Sentinels[0]))
 	defer sentinel.Close()
-	eventually(t, func() error { return sentinel.Failover(t.Context(), "mymaster").Err() })
+	envtest.Eventually(t, "start the failover", func() error { return sentinel.Failover(t.Context(), "mymaster").Err() })
 }
 
 func awaitLockOnPromoted(t *testing.T, session *Session, admin env.Redis) {
@@ -124,7 +112,7 @@ func awaitLockOnPromoted(t *testing.T, session *Session, admin env.Redis) {
 	const key = "lockcost:test:followed"
 	promoted := redis.NewClient(admin.Options(admin.Replicas[0]))
 	defer promoted.Close()
-	eventually(t, func() error {
+	envtest.Eventually(t, "await the failover", func() error {
 		lease, err := session.Locker.TryLock(t.Context(), key, time.Minute)
 		if err != nil {
 			return err

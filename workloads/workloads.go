@@ -220,10 +220,6 @@ func (p Path) guardFunc() func(*ledger.DB) ledger.Guard {
 	return p.guard
 }
 
-// Remote reports whether the path uses a lock service, so that its cost depends on the
-// client RTT.
-func (p Path) Remote() bool { return p.service != nil }
-
 // Synced reports whether the path needs Redis to run with appendfsync always.
 func (p Path) Synced() bool { return p.needsFsync }
 

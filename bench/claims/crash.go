@@ -117,21 +117,22 @@ func judgePromotions(all list[promotion]) Judgment {
 	if p.insufficient() {
 		return p.notRun()
 	}
-	about := 0
+	matching := 0
 	for _, ns := range p.FirstWriteNS {
 		if d := time.Duration(ns) - statedWrite; d.Abs() <= margin {
-			about++
+			matching++
 		}
 	}
 	took := time.Duration(median(p.FirstWriteNS))
-	switch about {
+	switch matching {
 	case p.Trials:
 		return holds("every first write came within %s of %s", duration(margin), duration(statedWrite))
 	case 0:
 		return fails("no first write came within %s of %s: the median is down-after plus %s",
 			duration(margin), duration(statedWrite), duration(took-statedDownAfter))
 	}
-	return limited("%s the first write came within %s of %s", p.inTrials(about), duration(margin), duration(statedWrite))
+	return limited("%s the first write came within %s of %s",
+		p.inTrials(matching), duration(margin), duration(statedWrite))
 }
 
 var reconnect = Claim{

@@ -47,10 +47,11 @@ type crash struct {
 }
 
 func measureWindows(ctx context.Context, r *runner) (m replicationWindows, err error) {
-	const far, farther = 10 * time.Millisecond, 100 * time.Millisecond
+	const shortRTT, longRTT = 10 * time.Millisecond, 100 * time.Millisecond
 	for _, p := range []replicationwindow.Plan{
-		{Rate: 150}, {Rate: 1000}, {Rate: 1000, ReplicaRTT: time.Millisecond}, {Rate: 1000, ReplicaRTT: far},
-		{Rate: 1000, ReplicaRTT: far, Jitter: 9 * far / 10}, {Rate: 1000, ReplicaRTT: farther, Jitter: 9 * farther / 10},
+		{Rate: 150}, {Rate: 1000}, {Rate: 1000, ReplicaRTT: time.Millisecond}, {Rate: 1000, ReplicaRTT: shortRTT},
+		{Rate: 1000, ReplicaRTT: shortRTT, Jitter: 9 * shortRTT / 10},
+		{Rate: 1000, ReplicaRTT: longRTT, Jitter: 9 * longRTT / 10},
 	} {
 		p.Duration = 3 * time.Second
 		p.TTL = 30 * time.Second
@@ -68,7 +69,7 @@ func measureWindows(ctx context.Context, r *runner) (m replicationWindows, err e
 	}
 	// Two clients ask for each lock.
 	m.Crashes, err = withFaults(faultPlan{
-		scenarios: "crash-steady", paths: "setnx", trials: 4, rate: 1000, replicaRTTs: []time.Duration{0, far},
+		scenarios: "crash-steady", paths: "setnx", trials: 4, rate: 1000, replicaRTTs: []time.Duration{0, shortRTT},
 	}, func(found []scenario) (all []crash, err error) {
 		for _, s := range found {
 			all = append(all, crash{s.count(), s.ReplicaRTTNS, s.trialsWith(results.LostGrant)})
@@ -276,18 +277,18 @@ func (m afterFailover) String() string {
 // twice. With two replicas that takes about a second after the first write,
 // until Sentinel has notified the clients. So three seconds is the limit.
 func judgeAfterFailover(m afterFailover) Judgment {
-	const soon = 3 * time.Second
+	const maxRecovery = 3 * time.Second
 	grants := m.One.FirstGrantNS
 	switch {
 	case m.One.insufficient():
 		return m.One.notRun()
 	case m.One.DoubleGrantTrials > 0:
 		return fails("a lock was granted twice %s", m.One.inTrials(m.One.DoubleGrantTrials))
-	case len(grants) == m.One.Trials && time.Duration(median(grants)) <= soon:
+	case len(grants) == m.One.Trials && time.Duration(median(grants)) <= maxRecovery:
 		return holds("locks were granted again %s after the first write, and none twice", units.Duration(median(grants)))
 	}
 	reason := "safe but unavailable: nothing is granted until the promoted node has a replica"
-	if two := m.Two.FirstGrantNS; len(two) > 0 && time.Duration(median(two)) <= soon {
+	if two := m.Two.FirstGrantNS; len(two) > 0 && time.Duration(median(two)) <= maxRecovery {
 		reason += "; with two replicas it has one at once"
 	}
 	return limited("%s", reason)

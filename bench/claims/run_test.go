@@ -24,7 +24,7 @@ import (
 
 // Proxies and pausable clients re-execute the test binary.
 func TestMain(m *testing.M) {
-	reexec.Main(slices.Concat(bench.Parts(), failover.Parts())...)
+	reexec.Main(slices.Concat(bench.Subprocesses(), failover.Subprocesses())...)
 	m.Run()
 }
 

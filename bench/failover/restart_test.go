@@ -31,7 +31,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 			}
 			after := 0
 			for _, op := range history.WithoutRetries(o.ops.Ops) {
-				if op.Acquire.InvokedNS > o.ops.DuringEndNS && op.Acquire.Result == history.Granted {
+				if op.Acquire.InvokedNS > o.ops.RecoveryNS && op.Acquire.Result == history.Granted {
 					after++
 				}
 			}

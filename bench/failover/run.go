@@ -25,8 +25,8 @@ import (
 	"lockcost/workloads"
 )
 
-// Parts returns the subprocesses of fault injection.
-func Parts() []reexec.Worker { return client.Parts() }
+// Subprocesses returns the subprocesses of fault injection.
+func Subprocesses() []reexec.Worker { return client.Subprocesses() }
 
 // maxFailures, times the parallelism, is how many consecutive trials may fail to run
 // before Run gives up.

@@ -188,7 +188,7 @@ func recordLostBefore(ctx context.Context, t *trial, ns int64) error {
 			t.evidence.Lost[order] = ns
 		}
 	}
-	t.evidence.Fact("held_at_promotion", int64(len(held)))
+	t.evidence.SetMetric("held_at_promotion", int64(len(held)))
 	return nil
 }
 

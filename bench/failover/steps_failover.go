@@ -77,7 +77,7 @@ func killPromoted(ctx context.Context, t *trial) error {
 	if err := replicated(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
 		return inconclusive("no replica was promoted %v", err)
 	}
-	t.evidence.Fact("second_failover_ns", t.clock.Now()-start)
+	t.evidence.SetMetric("second_failover_ns", t.clock.Now()-start)
 	return poll.Sleep(ctx, time.Second)
 }
 
@@ -138,7 +138,7 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 		}
 		return errors.New("it is still a primary")
 	})
-	t.evidence.Fact("old_primary_writes", accepted)
+	t.evidence.SetMetric("old_primary_writes", accepted)
 	if err != nil {
 		t.evidence.Notef("the old primary was not demoted %v", err)
 		return nil

@@ -91,10 +91,10 @@ func awaitJobs(_ context.Context, t *trial) error {
 
 // takeOver makes the second client request the holder's orders while the given
 // steps run, and waits until it has done their jobs or is blocked in the ledger.
-func takeOver(meanwhile ...step) step {
+func takeOver(during ...step) step {
 	return func(ctx context.Context, t *trial) error {
 		t.takeover.Start(ctx, t.cell.ttl()+expiryTimeout)
-		if err := sequence(meanwhile...)(ctx, t); err != nil {
+		if err := sequence(during...)(ctx, t); err != nil {
 			return err
 		}
 		if t.takeover.Await(blockedAfter) == 0 {

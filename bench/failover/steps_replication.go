@@ -104,7 +104,7 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
-	t.evidence.Fact("old_primary_rejoin_ns", t.clock.Now()-start)
+	t.evidence.SetMetric("old_primary_rejoin_ns", t.clock.Now()-start)
 	return sequence(awaitGrant, wait(500*time.Millisecond))(ctx, t)
 }
 
@@ -164,7 +164,7 @@ func awaitFullSync(ctx context.Context, t *trial) error {
 		return err
 	}
 	if us, err := strconv.ParseInt(info["latest_fork_usec"], 10, 64); err == nil {
-		t.evidence.Fact("fork_ns", us*1000)
+		t.evidence.SetMetric("fork_ns", us*1000)
 	}
 	if n, err := strconv.ParseInt(info["sync_full"], 10, 64); err == nil && n < 3 {
 		return inconclusive("the replica did not need a full sync: there were %d in all", n)

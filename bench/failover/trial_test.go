@@ -29,7 +29,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(slices.Concat(bench.Parts(), Parts())...)
+	reexec.Main(slices.Concat(bench.Subprocesses(), Subprocesses())...)
 	if dir := os.Getenv(victimDirEnv); dir != "" {
 		runVictim(dir)
 	}

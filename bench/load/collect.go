@@ -29,7 +29,7 @@ type collector struct {
 
 	// Totals over all jobs:
 	offered, inWindow int64
-	instrument        results.DriverStats
+	stats             results.DriverStats
 }
 
 func newCollector(d *driver) (*collector, error) {
@@ -107,9 +107,9 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	c.offered++
 	switch end := c.end(); {
 	case s.done >= end:
-		c.instrument.InFlightAtEnd++
+		c.stats.InFlightAtEnd++
 		if s.started >= end && queueing == 0 {
-			c.instrument.LateAtEnd++
+			c.stats.LateAtEnd++
 		}
 	case !s.expired:
 		c.inWindow++
@@ -145,7 +145,7 @@ func stallOverlap(stalls []driverStall, from, to time.Duration) (sum time.Durati
 // sums do not cover every planned slot.
 func (c *collector) finalDrain() error {
 	d := c.driver
-	c.snapshotInstrument()
+	c.snapshotStats()
 	err := c.drain(max(d.clock.Now(), c.from))
 	if planned := Slots(d.plan) - WarmupSlots(d.plan); !d.stopped.Load() && c.offered != planned {
 		err = errors.Join(err, fmt.Errorf("load generator bug: %d slots planned, %d accounted for", planned, c.offered))
@@ -153,10 +153,10 @@ func (c *collector) finalDrain() error {
 	return errors.Join(err, c.timer.Close())
 }
 
-// snapshotInstrument reads the driver's state before the last drain adds to it.
-func (c *collector) snapshotInstrument() {
+// snapshotStats reads the driver's state before the last drain adds to it.
+func (c *collector) snapshotStats() {
 	d := c.driver
-	in := &c.instrument
+	in := &c.stats
 	in.InFlightAtStart = d.carriedOver.Load()
 	in.Polled = d.poller != nil
 	in.Workers = d.plan.Workers
@@ -171,11 +171,11 @@ func (c *collector) snapshotInstrument() {
 func (c *collector) finish() (all []*Recording) {
 	d := c.driver
 	for _, recorder := range c.recorders {
-		r := recorder.finish(c.instrument)
+		r := recorder.finish(c.stats)
 		r.Interrupted = d.stopped.Load()
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
-		r.InWindow = c.inWindow + c.instrument.InFlightAtStart
+		r.InWindow = c.inWindow + c.stats.InFlightAtStart
 		all = append(all, r)
 	}
 	return all

@@ -197,11 +197,11 @@ type Recording struct {
 	WindowStart time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
 	// Spans has each operation's times as the driver saw them, except for
-	// those excluded after driver stalls (Instrument.Excluded).
+	// those excluded after driver stalls (Stats.Excluded).
 	Spans map[results.SpanName]*hlog.Histogram
 	// Recorded has the same spans in the form that is stored, with their bounds.
-	Recorded   map[results.SpanName]results.Span
-	Instrument results.DriverStats
+	Recorded map[results.SpanName]results.Span
+	Stats    results.DriverStats
 }
 
 // Check validates the plan. Its errors name fields by their command-line flags.
@@ -229,7 +229,7 @@ func (p Plan) Check() error {
 
 // Run drives job on the plan's schedule, and returns when every operation has ended.
 // When ctx ends, Run starts no further slot, lets operations in flight finish,
-// and marks the recording as interrupted; that is no error. If Run returns both
+// and marks the recording as interrupted; that is not an error. If Run returns both
 // an error and a recording, the recording ends where the error occurred.
 func Run(ctx context.Context, plan Plan, job Job) (*Recording, error) {
 	recordings, err := Interleave(ctx, plan, []Job{job})

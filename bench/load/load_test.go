@@ -91,12 +91,12 @@ func TestRun_BusyWorkers(t *testing.T) {
 	p := plan()
 	p.Rate = 100
 	quick := mustRun(t, p, func(context.Context, *Op) error { return nil })
-	if in := quick.Instrument; in.WorkersBusyMax > 20 || in.WorkersStarted > initialWorkers {
+	if in := quick.Stats; in.WorkersBusyMax > 20 || in.WorkersStarted > initialWorkers {
 		t.Errorf("an operation that takes no time: %d busy at once, %d started", in.WorkersBusyMax, in.WorkersStarted)
 	}
 	p.Rate, p.Duration = 1000, 300*time.Millisecond
 	slow := mustRun(t, p, func(context.Context, *Op) error { time.Sleep(150 * time.Millisecond); return nil })
-	if in := slow.Instrument; in.WorkersBusyMax < 100 || in.WorkersStarted < in.WorkersBusyMax {
+	if in := slow.Stats; in.WorkersBusyMax < 100 || in.WorkersStarted < in.WorkersBusyMax {
 		t.Errorf("150 ms at 1000/s: %d busy at once, %d started", in.WorkersBusyMax, in.WorkersStarted)
 	}
 }
@@ -170,21 +170,21 @@ func TestRun_NoCoordinatedOmission(t *testing.T) {
 		})
 		acquire := r.Spans[results.SpanAcquire]
 		// On a busy machine, driver stalls add to the error.
-		slack := 25e6 + float64(r.Instrument.Stalls*r.Instrument.StallMaxNS)
+		slack := 25e6 + float64(r.Stats.Stalls*r.Stats.StallMaxNS)
 		for q, want := range map[float64]float64{0.99: 290e6, 0.90: 200e6} {
 			if got := float64(acquire.Quantile(q)); math.Abs(got-want) > slack {
 				t.Errorf("%d workers: latency P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
 			}
 		}
 		if workers == 1 {
-			if r.Instrument.Queued < 250 {
-				t.Errorf("one worker: %d slots queued, want about 299", r.Instrument.Queued)
+			if r.Stats.Queued < 250 {
+				t.Errorf("one worker: %d slots queued, want about 299", r.Stats.Queued)
 			}
 			if service := r.Spans[results.SpanAcquireService].Quantile(0.99); service > 100e6 {
 				t.Errorf("one worker: service P99 is %.0f ms, but only one operation met the stall", float64(service)/1e6)
 			}
-		} else if r.Instrument.Queued > 0 {
-			t.Errorf("%d slots queued despite idle workers, want 0", r.Instrument.Queued)
+		} else if r.Stats.Queued > 0 {
+			t.Errorf("%d slots queued despite idle workers, want 0", r.Stats.Queued)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 	if r.Completed != 100 || r.InWindow > 60 || r.InWindow < 30 {
 		t.Errorf("completed %d, of which %d inside the window; want 100 and about 50", r.Completed, r.InWindow)
 	}
-	in := r.Instrument
+	in := r.Stats
 	if in.InFlightAtStart+r.Offered != r.InWindow+in.InFlightAtEnd {
 		t.Errorf("%d in flight at the start + %d offered is not %d completed in the window + %d in flight at its end",
 			in.InFlightAtStart, r.Offered, r.InWindow, in.InFlightAtEnd)
@@ -223,11 +223,11 @@ func TestRun_QueueingIsNotLag(t *testing.T) {
 	p.Seed = 3
 	p.Duration = time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
-	if r.Instrument.LateByDriver > 1 {
-		t.Errorf("LateByDriver = %d, want at most 1", r.Instrument.LateByDriver)
+	if r.Stats.LateByDriver > 1 {
+		t.Errorf("LateByDriver = %d, want at most 1", r.Stats.LateByDriver)
 	}
-	if r.Instrument.Queued < r.Offered/3 {
-		t.Errorf("%d of %d slots queued, with the worker busy three quarters of the time", r.Instrument.Queued, r.Offered)
+	if r.Stats.Queued < r.Offered/3 {
+		t.Errorf("%d of %d slots queued, with the worker busy three quarters of the time", r.Stats.Queued, r.Offered)
 	}
 }
 

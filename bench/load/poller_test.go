@@ -79,8 +79,8 @@ func TestPoller_ReducesLag(t *testing.T) {
 			o.End(0)
 			return err
 		})
-		if r.Instrument.Polled != polled || r.Done != r.Offered {
-			t.Fatalf("polled %v, want %v; %d of %d done", r.Instrument.Polled, polled, r.Done, r.Offered)
+		if r.Stats.Polled != polled || r.Done != r.Offered {
+			t.Fatalf("polled %v, want %v; %d of %d done", r.Stats.Polled, polled, r.Done, r.Offered)
 		}
 		return r
 	}
@@ -114,7 +114,7 @@ func TestPoller_CPUAccounting(t *testing.T) {
 			}
 			return nil
 		})
-		return r.Instrument.CPUBusyRatio
+		return r.Stats.CPUBusyRatio
 	}
 	// The poller measures wall time, so preemption by another process looks like work. That
 	// only ever adds, so one undisturbed sample shows that polling is not counted.
@@ -140,7 +140,7 @@ func TestPoller_DetectsStall(t *testing.T) {
 		}
 		return nil
 	})
-	if in := r.Instrument; in.Stalls == 0 || in.StallMaxNS < int64(7*time.Millisecond) {
+	if in := r.Stats; in.Stalls == 0 || in.StallMaxNS < int64(7*time.Millisecond) {
 		t.Errorf("%d stalls, the longest %d ns; want one of 8 ms", in.Stalls, in.StallMaxNS)
 	}
 }
@@ -149,7 +149,7 @@ func TestPoller_DisabledAtHighRate(t *testing.T) {
 	placementtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
-	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Instrument.Polled {
+	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Stats.Polled {
 		t.Error("the driver polled above maxPollRate")
 	}
 }

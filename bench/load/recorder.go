@@ -209,6 +209,6 @@ func (r *recorder) finish(in results.DriverStats) *Recording {
 	in.Queued = r.queued
 	in.LateByDriver = r.lateByDriver
 	in.Excluded = r.excluded
-	out.Instrument = in
+	out.Stats = in
 	return out
 }

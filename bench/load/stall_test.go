@@ -29,7 +29,7 @@ func TestRun_DriverStall(t *testing.T) {
 				t.Errorf("P%v is %v, and %v when the driver is stopped", 100*q, time.Duration(a), time.Duration(b))
 			}
 		}
-		if in := stopped.Instrument; in.StallMaxNS < int64(250*time.Millisecond) || in.Excluded < 600 {
+		if in := stopped.Stats; in.StallMaxNS < int64(250*time.Millisecond) || in.Excluded < 600 {
 			t.Errorf("longest stall %v, %d operations excluded; want 300ms and at least 600",
 				time.Duration(in.StallMaxNS), in.Excluded)
 		}

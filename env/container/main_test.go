@@ -97,7 +97,7 @@ func leftovers(t *testing.T, cli *client.Client) (items []string) {
 	dir := filepath.Join(cache, "lockcost", "containers")
 	ctx := context.Background() // it is also called after the test
 	add := func(kind, name string, labels map[string]string) {
-		if strings.HasPrefix(labels["lockcost.folder"], dir) {
+		if strings.HasPrefix(labels["lockcost.dir"], dir) {
 			items = append(items, kind+name)
 		}
 	}

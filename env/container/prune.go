@@ -21,7 +21,7 @@ import (
 // share an engine may not see each other's directories, for example drivers of
 // other users or in containers. So each driver removes only stacks whose directory
 // it finds itself.
-const labelDir = "lockcost.folder"
+const labelDir = "lockcost.dir"
 
 // stateDir returns the parent of the stack directories for the engine at the given
 // address. It is per engine, because prune can only remove containers of the engine in

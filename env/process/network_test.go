@@ -28,7 +28,7 @@ func TestNetwork(t *testing.T) {
 		s := processtest.Start(t, networkSpec)
 		t.Run("routes", func(t *testing.T) { testRoutes(t, s) })
 		t.Run("client cut off", func(t *testing.T) { testClientCut(t, s) })
-		t.Run("held acknowledgements", func(t *testing.T) { testHeldAcks(t, s) })
+		t.Run("held acknowledgments", func(t *testing.T) { testHeldAcks(t, s) })
 		t.Run("held replication", func(t *testing.T) { testHeldReplication(t, s) })
 		t.Run("faults", func(t *testing.T) { testNodeFaults(t, s) })
 		t.Run("proxy bypass", func(t *testing.T) { testReplicaBypass(t, s) })
@@ -147,7 +147,7 @@ func testHeldAcks(t *testing.T, s *env.Stack) {
 		setRoute(t, s, replica, "primary", env.RouteState{HoldRequests: true})
 	}
 	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 0 || err != nil {
-		t.Errorf("WAIT counts %d acknowledgements that are held: %v", n, err)
+		t.Errorf("WAIT counts %d acknowledgments that are held: %v", n, err)
 	}
 	for _, addr := range s.Redis.Replicas {
 		envtest.Eventually(t, "a replica has the write", func() error {

@@ -53,7 +53,7 @@ func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
 		return usage(err)
 	}
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
-	found, err := f.examine(c.Context(), progress)
+	found, err := f.calibrate(c.Context(), progress)
 	progress.close()
 	if c.Context().Err() != nil {
 		return &statusError{exitInterrupted, errors.New("interrupted")}
@@ -70,7 +70,7 @@ func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
 	return nil
 }
 
-func (f *doctorFlags) examine(ctx context.Context, p *progress) (found results.Doctor, err error) {
+func (f *doctorFlags) calibrate(ctx context.Context, p *progress) (found results.Doctor, err error) {
 	p.show(bench.Progress{Step: "starting Redis"})
 	cpus := placement.Current().Pin()
 	stack, err := f.provider(p.show).Start(ctx, env.Spec{Pin: cpus})

@@ -52,5 +52,5 @@ func main() {
 
 // parts returns the helper processes that this binary can be re-executed as.
 func parts() []reexec.Worker {
-	return append(bench.Parts(), failover.Parts()...)
+	return append(bench.Subprocesses(), failover.Subprocesses()...)
 }

@@ -77,8 +77,8 @@ func NewEvidence(s Setup) *Evidence {
 	}
 }
 
-// Fact records a number that only this scenario has.
-func (e *Evidence) Fact(name string, value int64) { e.Partial.Metrics[name] = value }
+// SetMetric records a number that only this scenario has.
+func (e *Evidence) SetMetric(name string, value int64) { e.Partial.Metrics[name] = value }
 
 // Time records a duration that only this scenario has.
 func (e *Evidence) Time(m results.Timing, d time.Duration) { e.Partial.Times[m] = int64(d) }
@@ -121,7 +121,7 @@ func Trial(e *Evidence) results.Trial {
 // anomalies counts the events that can happen to the path and were checked.
 func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 	events := map[results.Event]int64{
-		results.DuplicateCharge: history.DoubleCharges(e.Charges),
+		results.DuplicateCharge: history.DuplicateCharges(e.Charges),
 		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
 		results.DuplicateCall:   history.DuplicateCalls(ops),
 		results.FalseRejection:  history.FalseRejections(ops),

@@ -92,7 +92,7 @@ func (t *Tally) BaselineError() error {
 func DrillHeader(d *results.Drill, path string) history.Header {
 	return history.Header{
 		Scenario: "drill", Path: path, StartedAt: d.StartedAt, TTLNS: d.Plan.TTLNS,
-		FaultNS: d.TriggerNS, DuringEndNS: cmp.Or(d.RecoveredNS, d.EndNS), EndNS: d.EndNS,
+		FaultNS: d.TriggerNS, RecoveryNS: cmp.Or(d.RecoveredNS, d.EndNS), EndNS: d.EndNS,
 	}
 }
 

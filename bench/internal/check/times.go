@@ -28,8 +28,8 @@ func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		r.Metrics["promoted_after_crash_ns"] = e.PromotedNS - onset
 		return
 	}
-	for moment, at := range e.Milestones {
-		r.Times[moment] = at - onset
+	for timing, at := range e.Milestones {
+		r.Times[timing] = at - onset
 	}
 	if e.FirstWriteNS == 0 {
 		return
@@ -44,9 +44,9 @@ func failoverTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		clients[results.FirstGrant] = ""
 		clients[results.FirstGrantA] = env.Clients[0]
 	}
-	for moment, client := range clients {
+	for timing, client := range clients {
 		if at, ok := history.FirstGrant(ops, client, from); ok {
-			r.Times[moment] = at - onset
+			r.Times[timing] = at - onset
 		}
 	}
 }
@@ -137,7 +137,7 @@ func countGrants(ops []history.Op, from, to int64) (n int64) {
 // holderTimes records when holders that were still working lost their locks, and
 // when they learned it. Both are medians, counted from the fault.
 func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
-	var lost, noticed, delays []int64
+	var lost, notified, delays []int64
 	aborted := int64(0) // jobs that stopped before they had an effect
 	for _, op := range ops {
 		if op.Read != nil && op.Read.Result == history.Lost || op.Charge != nil && op.Charge.Result == history.Lost {
@@ -145,24 +145,24 @@ func holderTimes(r *results.Trial, e *Evidence, ops []history.Op) {
 		}
 		at, known := e.Ended[op.Order]
 		if !known || op.Acquire.Result != history.Granted || op.Acquire.InvokedNS >= e.FaultNS ||
-			op.NoticedNS == 0 && op.Release != nil && op.Release.InvokedNS <= at {
+			op.NotifiedNS == 0 && op.Release != nil && op.Release.InvokedNS <= at {
 			continue
 		}
 		lost = append(lost, at-e.FaultNS)
-		if op.NoticedNS > 0 {
-			noticed = append(noticed, op.NoticedNS-e.FaultNS)
-			delays = append(delays, op.NoticedNS-at)
+		if op.NotifiedNS > 0 {
+			notified = append(notified, op.NotifiedNS-e.FaultNS)
+			delays = append(delays, op.NotifiedNS-at)
 		}
 	}
 	if len(lost) == 0 {
 		return
 	}
 	r.Times[results.LockLost] = median(lost)
-	r.Metrics["holders_notified"] = int64(len(noticed))
-	r.Metrics["holders_not_notified"] = int64(len(lost) - len(noticed))
+	r.Metrics["holders_notified"] = int64(len(notified))
+	r.Metrics["holders_not_notified"] = int64(len(lost) - len(notified))
 	r.Metrics["jobs_aborted"] = aborted
-	if len(noticed) > 0 {
-		r.Times[results.LossDetected] = median(noticed)
+	if len(notified) > 0 {
+		r.Times[results.LossDetected] = median(notified)
 		r.Metrics["notification_delay_ns"] = median(delays)
 	}
 }

@@ -18,8 +18,8 @@ type Holder struct{ *reexec.Process }
 
 const holderName = "holder"
 
-// Parts returns the holder subprocess.
-func Parts() []reexec.Worker {
+// Subprocesses returns the holder subprocess.
+func Subprocesses() []reexec.Worker {
 	return []reexec.Worker{{Name: holderName, Run: runHolder}}
 }
 
@@ -38,7 +38,7 @@ type holderConfig struct {
 	Path         string
 	Clients      []clients.Client // the path's lock library, if any
 	Redis        env.Redis
-	Independents []string
+	RedlockNodes []string
 	Services     map[string]env.Access
 	Ledger       string
 	Options      Options
@@ -54,7 +54,7 @@ type beginRequest struct {
 // and ledger.
 func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Holder, error) {
 	h := holderConfig{
-		Path: path.Label(), Redis: stack.Redis, Independents: stack.RedlockNodes, Services: stack.Services,
+		Path: path.Label(), Redis: stack.Redis, RedlockNodes: stack.RedlockNodes, Services: stack.Services,
 		Ledger: stack.Ledger, Options: opts,
 	}
 	h.Options.Settings.SameProcessGroup = true
@@ -110,7 +110,7 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 	if err != nil {
 		return err
 	}
-	stack := &env.Stack{Redis: h.Redis, RedlockNodes: h.Independents, Services: h.Services, Ledger: h.Ledger}
+	stack := &env.Stack{Redis: h.Redis, RedlockNodes: h.RedlockNodes, Services: h.Services, Ledger: h.Ledger}
 	c, err := Open(ctx, path, stack, h.Options)
 	if err != nil {
 		return err

@@ -16,12 +16,12 @@ import (
 type Job struct {
 	Op history.Op // complete after the release
 
-	client  *Client
-	lease   lock.Lease // nil if the lock was not granted
-	order   ledger.Order
-	held    context.Context // ends when the client learns that the lock is lost
-	done    func()
-	noticed atomic.Int64 // when the client learned it; 0 if it did not
+	client   *Client
+	lease    lock.Lease // nil if the lock was not granted
+	order    ledger.Order
+	held     context.Context // ends when the client learns that the lock is lost
+	done     func()
+	notified atomic.Int64 // when the client learned it; 0 if it did not
 }
 
 // Granted reports whether the client got the lock.
@@ -32,7 +32,7 @@ func (j *Job) hold(ctx context.Context, lease lock.Lease) {
 	held, done := lock.Hold(ctx, lease)
 	j.held, j.done = held, done
 	if alive := lease.Alive(); alive != nil {
-		stop := context.AfterFunc(alive, func() { j.noticed.CompareAndSwap(0, j.client.now()) })
+		stop := context.AfterFunc(alive, func() { j.notified.CompareAndSwap(0, j.client.now()) })
 		j.done = func() { stop(); done() }
 	}
 }
@@ -42,7 +42,7 @@ func (j *Job) lost() bool {
 	if !errors.Is(context.Cause(j.held), lock.ErrLost) {
 		return false
 	}
-	j.noticed.CompareAndSwap(0, j.client.now()) // in case the AfterFunc of hold has not run yet
+	j.notified.CompareAndSwap(0, j.client.now()) // in case the AfterFunc of hold has not run yet
 	return true
 }
 
@@ -139,7 +139,7 @@ func (j *Job) Release(ctx context.Context) {
 		step.Result = lock.Kind(err)
 	}
 	j.Op.Release = step
-	j.Op.NoticedNS = j.noticed.Load()
+	j.Op.NotifiedNS = j.notified.Load()
 }
 
 // EachGranted calls do concurrently for every job whose lock was granted.

@@ -75,7 +75,7 @@ func (s *suite) run(ctx context.Context) error {
 	probes := s.probes()
 	total := s.rounds * len(probes)
 	if s.Full {
-		total += ceilingRounds
+		total += throughputRounds
 	}
 	done := 0
 	for range s.rounds {
@@ -97,9 +97,9 @@ func (s *suite) run(ctx context.Context) error {
 	if !s.Full || s.client == nil {
 		return nil
 	}
-	for range ceilingRounds {
+	for range throughputRounds {
 		s.Progress(done, total)
-		if err := s.ceiling(ctx); err != nil {
+		if err := s.measureThroughput(ctx); err != nil {
 			return fmt.Errorf("throughput: %w", err)
 		}
 		done++

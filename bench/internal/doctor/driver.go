@@ -54,9 +54,9 @@ func (s *suite) drive(ctx context.Context, n int64, operation load.Operation) (*
 		return nil, fmt.Errorf("%d of %d operations failed (%v): the server is down or the machine is overloaded",
 			recording.Offered-recording.Done, recording.Offered, slices.Sorted(maps.Keys(recording.Failed)))
 	}
-	in := recording.Instrument
-	s.instrument.GCCycles += in.GCCycles
-	s.instrument.GCPauseMaxNS = max(s.instrument.GCPauseMaxNS, in.GCPauseMaxNS)
-	s.instrument.SchedP99NS = max(s.instrument.SchedP99NS, in.SchedP99NS)
+	in := recording.Stats
+	s.stats.GCCycles += in.GCCycles
+	s.stats.GCPauseMaxNS = max(s.stats.GCPauseMaxNS, in.GCPauseMaxNS)
+	s.stats.SchedP99NS = max(s.stats.SchedP99NS, in.SchedP99NS)
 	return recording, nil
 }

@@ -16,8 +16,8 @@ func (s *suite) report() results.Doctor {
 		PacerLagP50NS: s.pacer.Quantile(0.5), PacerLagP90NS: s.pacer.Quantile(0.9),
 		PacerLagP99NS: s.pacer.Quantile(0.99), PacerLagP999NS: s.pacer.Quantile(0.999),
 		PacerSamples: s.pacer.Count(),
-		GCCycles:     s.instrument.GCCycles, GCPauseMaxNS: s.instrument.GCPauseMaxNS,
-		SchedLatencyP99NS: s.instrument.SchedP99NS,
+		GCCycles:     s.stats.GCCycles, GCPauseMaxNS: s.stats.GCPauseMaxNS,
+		SchedLatencyP99NS: s.stats.SchedP99NS,
 		Linearity:         []results.Linearity{},
 	}
 	d.RawPingP50NS, d.DriverPingP50NS, d.PingOverheadRatio = compareMedians(&s.rawPing, &s.driverPing)
@@ -65,7 +65,7 @@ func (s *suite) reportLinearity(d *results.Doctor) {
 }
 
 func (s *suite) reportThroughput(d *results.Doctor) {
-	driver, ok := total(s.ceilings)
+	driver, ok := total(s.driverRuns)
 	if !ok {
 		return
 	}

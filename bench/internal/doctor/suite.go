@@ -34,14 +34,14 @@ type suite struct {
 	keys        int64        // keys used so far
 	delayServer *DelayServer // nil if this system does not support it
 
-	timer, pacer         hlog.Histogram
-	interrupted          hlog.Histogram // time off the CPU
-	busy                 time.Duration  // total spin time
-	rawPing, driverPing  hlog.Histogram
-	rawSet, driverSet    hlog.Histogram
-	linearity            []*hlog.Histogram   // by delay
-	instrument           results.DriverStats // worst values over all probes
-	ceilings, benchmarks []throughput
+	timer, pacer           hlog.Histogram
+	interrupted            hlog.Histogram // time off the CPU
+	busy                   time.Duration  // total spin time
+	rawPing, driverPing    hlog.Histogram
+	rawSet, driverSet      hlog.Histogram
+	linearity              []*hlog.Histogram   // by delay
+	stats                  results.DriverStats // worst values over all probes
+	driverRuns, benchmarks []throughput
 }
 
 func newSuite(ctx context.Context, o Options) (_ *suite, err error) {

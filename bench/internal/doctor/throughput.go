@@ -17,9 +17,9 @@ import (
 // Peak throughput is measured in rounds that alternate between the driver and
 // redis-benchmark.
 const (
-	ceilingRounds  = 4
-	ceilingTime    = 1500 * time.Millisecond // driver run time per round
-	benchmarkCalls = 60_000                  // redis-benchmark requests per round
+	throughputRounds = 4
+	throughputTime   = 1500 * time.Millisecond // driver run time per round
+	benchmarkCalls   = 60_000                  // redis-benchmark requests per round
 )
 
 // throughput is the result of a closed-loop run at full speed.
@@ -45,13 +45,13 @@ func (t throughput) cpuPerOp() *float64 {
 	return new(float64(t.cpu) / float64(t.operations))
 }
 
-// ceiling runs one round of the peak throughput measurement.
-func (s *suite) ceiling(ctx context.Context) error {
-	driver, err := s.driverCeiling(ctx)
+// measureThroughput runs one round of the peak throughput measurement.
+func (s *suite) measureThroughput(ctx context.Context) error {
+	driver, err := s.driverThroughput(ctx)
 	if err != nil {
 		return err
 	}
-	s.ceilings = append(s.ceilings, driver)
+	s.driverRuns = append(s.driverRuns, driver)
 	benchmark, err := s.redisBenchmark(ctx)
 	if errors.Is(err, exec.ErrNotFound) {
 		return nil
@@ -63,14 +63,14 @@ func (s *suite) ceiling(ctx context.Context) error {
 	return nil
 }
 
-// driverCeiling measures the driver's peak throughput. Offering far more load than it can
+// driverThroughput measures the driver's peak throughput. Offering far more load than it can
 // handle, with one worker per connection, turns it into a closed loop.
-func (s *suite) driverCeiling(ctx context.Context) (throughput, error) {
+func (s *suite) driverThroughput(ctx context.Context) (throughput, error) {
 	plan := s.plan
 	plan.Rate, plan.Warmup = load.MaxRate, 0
 	plan.Duration, plan.Timeout = time.Minute, time.Minute // runCtx expires first
 	ping := redis.NewPing(s.client)
-	runCtx, cancel := context.WithTimeout(ctx, ceilingTime)
+	runCtx, cancel := context.WithTimeout(ctx, throughputTime)
 	defer cancel()
 	before := cpuTime()
 	recording, err := load.Run(runCtx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {

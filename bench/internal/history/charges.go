@@ -19,10 +19,10 @@ func LostCharges(ops []Op, charges map[int64]int64) int64 {
 	return lost
 }
 
-// DoubleCharges counts the orders that were charged more than once. charges has the number
+// DuplicateCharges counts the orders that were charged more than once. charges has the number
 // of charges in the ledger, by order. Acknowledgments do not matter: a charge whose reply
 // was lost is still a charge.
-func DoubleCharges(charges map[int64]int64) int64 {
+func DuplicateCharges(charges map[int64]int64) int64 {
 	var double int64
 	for _, n := range charges {
 		if n > 1 {
@@ -43,5 +43,5 @@ func DuplicateCalls(ops []Op) int64 {
 			calls[ops[i].Order]++
 		}
 	}
-	return DoubleCharges(calls)
+	return DuplicateCharges(calls)
 }

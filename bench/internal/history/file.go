@@ -29,10 +29,10 @@ type Header struct {
 	StartedAt time.Time `json:"started_at"` // the times count from here
 	// FaultNS is when the fault was injected. If it is below 0, there was no
 	// fault, and everything counts as before it.
-	FaultNS     int64 `json:"fault_ns"`
-	DuringEndNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
-	EndNS       int64 `json:"end_ns"`      // when the trial ended, and clients stopped asking
-	TTLNS       int64 `json:"ttl_ns"`
+	FaultNS    int64 `json:"fault_ns"`
+	RecoveryNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
+	EndNS      int64 `json:"end_ns"`      // when the trial ended, and clients stopped asking
+	TTLNS      int64 `json:"ttl_ns"`
 }
 
 // Write writes a trial's history to the file at path, compressed by gzip. The

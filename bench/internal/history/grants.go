@@ -69,8 +69,8 @@ func (o *Op) criticalSectionEnd() int64 {
 		}
 	}
 	switch {
-	case o.NoticedNS > 0:
-		return max(last, o.NoticedNS)
+	case o.NotifiedNS > 0:
+		return max(last, o.NotifiedNS)
 	case o.Release != nil:
 		return o.Release.InvokedNS
 	}

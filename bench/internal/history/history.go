@@ -18,9 +18,9 @@ type Op struct {
 	// is no guarantee; such a lock is never reported as granted twice.
 	TTLNS int64  `json:"ttl_ns"`
 	Token uint64 `json:"token,omitempty"` // 0 if the lock has no tokens
-	// NoticedNS is when the holder was notified that its lock is lost, if that was before its
+	// NotifiedNS is when the holder was notified that its lock is lost, if that was before its
 	// release; otherwise 0. The job takes no further step after that.
-	NoticedNS int64 `json:"notified_ns,omitempty"`
+	NotifiedNS int64 `json:"notified_ns,omitempty"`
 	// Retry marks an attempt after the end of the scenario, which tests whether an
 	// unpaid order can still be paid.
 	Retry bool `json:"retry,omitempty"`

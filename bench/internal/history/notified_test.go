@@ -5,9 +5,9 @@ import "testing"
 // A holder leaves its critical section when it is notified of a lost lock, or when the
 // step in progress returns.
 func TestOverlaps_NotifiedHolder(t *testing.T) {
-	op := func(charge *Step, noticed int64) Op {
+	op := func(charge *Step, notified int64) Op {
 		return Op{
-			Client: "first", Order: 1, TTLNS: 10, NoticedNS: noticed,
+			Client: "first", Order: 1, TTLNS: 10, NotifiedNS: notified,
 			Acquire: Step{InvokedNS: 0, ReturnedNS: 1, Result: Granted},
 			Read:    &Step{InvokedNS: 2, ReturnedNS: 3, Result: Unpaid}, Charge: charge,
 			Release: &Step{InvokedNS: 50, ReturnedNS: 51, Result: Lost},

@@ -13,7 +13,7 @@ type History struct {
 
 // Phases returns the latency of granted acquisitions before, during and after the fault,
 // from the merged samples of all trials. An acquisition belongs to the phase in which it
-// was invoked; "during" is [FaultNS, DuringEndNS). Phases without grants are omitted.
+// was invoked; "during" is [FaultNS, RecoveryNS). Phases without grants are omitted.
 //
 // Latency counts from the invocation. There is no coordinated omission, because operations
 // never wait for a worker here; those that could not start in time are counted as expired.
@@ -43,7 +43,7 @@ func (t *History) phase(invokedNS int64) results.Phase {
 	switch {
 	case t.FaultNS < 0 || invokedNS < t.FaultNS:
 		return results.Before
-	case invokedNS < t.DuringEndNS:
+	case invokedNS < t.RecoveryNS:
 		return results.During
 	}
 	return results.After

@@ -35,7 +35,7 @@ func TestPhases_MergesTrials(t *testing.T) {
 			before = append(steady(89, 0, 2*ms), steady(11, 100*ms, 500*ms)...)
 		}
 		trials = append(trials,
-			History{Ops: before, Header: Header{FaultNS: 200 * ms, DuringEndNS: 300 * ms, EndNS: 1000 * ms}})
+			History{Ops: before, Header: Header{FaultNS: 200 * ms, RecoveryNS: 300 * ms, EndNS: 1000 * ms}})
 	}
 	got := Phases(trials)
 	before := got[results.Before]
@@ -55,7 +55,7 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 		with(grant(4, 200, 203, 1, never), func(o *Op) { o.IntendedNS = 0 }), // at the end of during
 		attempt(5, 50, 60, Held), attempt(5, 150, 160, "x"), attempt(5, 250, 260, Unreplicated),
 	}
-	got := Phases([]History{{Ops: ops, Header: Header{FaultNS: 100, DuringEndNS: 200, EndNS: 1000}}})
+	got := Phases([]History{{Ops: ops, Header: Header{FaultNS: 100, RecoveryNS: 200, EndNS: 1000}}})
 	want := map[results.Phase][3]int64{ // count, min and max latency
 		results.Before: {1, 301, 301}, results.During: {2, 1, 301}, results.After: {1, 3, 3},
 	}

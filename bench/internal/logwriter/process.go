@@ -11,10 +11,10 @@ import (
 	"lockcost/results/hlog"
 )
 
-const partName = "log writer"
+const workerName = "log writer"
 
-// Part returns the helper process that New starts.
-func Part() reexec.Worker { return reexec.Worker{Name: partName, Run: run} }
+// Worker returns the helper process that New starts.
+func Worker() reexec.Worker { return reexec.Worker{Name: workerName, Run: run} }
 
 // request asks the process to write an interval or to finish the run. The reply is the
 // log's new end offset.

@@ -24,7 +24,7 @@ const (
 	maxBacklog = 600
 )
 
-// Writer writes interval logs. The program must pass Part to reexec.Main.
+// Writer writes interval logs. The program must pass Worker to reexec.Main.
 type Writer struct {
 	mu      sync.Mutex // serializes the logs of interleaved runs
 	process *reexec.Process
@@ -38,7 +38,7 @@ func New(ctx context.Context) (*Writer, error) {
 
 func (w *Writer) start(ctx context.Context) (err error) {
 	w.process, err = reexec.Start(ctx, reexec.Options{
-		Worker: partName, Config: struct{}{}, CPUs: placement.Current().Pin(), Policy: placement.Idle,
+		Worker: workerName, Config: struct{}{}, CPUs: placement.Current().Pin(), Policy: placement.Idle,
 	}, nil)
 	return err
 }
@@ -86,7 +86,7 @@ type Log struct {
 	failed  chan error    // the first failure
 }
 
-// Begin prepares the log of a run. run.Began and run.End may be unset.
+// Begin prepares the log of a run. run.Start and run.End may be unset.
 func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 	if err := run.Open(); err != nil {
 		return nil, err

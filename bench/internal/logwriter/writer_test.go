@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(Part())
+	reexec.Main(Worker())
 	os.Exit(m.Run())
 }
 
@@ -72,7 +72,7 @@ func await(t *testing.T, dir string, n int64) {
 // killChild kills the helper process.
 func killChild(t *testing.T) {
 	t.Helper()
-	out, err := exec.Command("pgrep", "-P", strconv.Itoa(os.Getpid()), "-f", "^lockcost "+partName).Output()
+	out, err := exec.Command("pgrep", "-P", strconv.Itoa(os.Getpid()), "-f", "^lockcost "+workerName).Output()
 	if err != nil {
 		t.Fatalf("looking for the process: %v", err)
 	}

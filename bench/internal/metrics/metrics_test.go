@@ -27,7 +27,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(bench.Parts()...)
+	reexec.Main(bench.Subprocesses()...)
 	m.Run()
 }
 

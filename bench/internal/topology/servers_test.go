@@ -13,7 +13,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(bench.Parts()...)
+	reexec.Main(bench.Subprocesses()...)
 	os.Exit(m.Run())
 }
 

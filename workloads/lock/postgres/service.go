@@ -19,14 +19,14 @@ var Service = &lock.Service{
 		one := 0
 		return queryRow(ctx, access, addr, "SELECT 1", &one)
 	},
-	Observe: func(access env.Access, addr, prefix string) (lock.Observer, error) {
-		return observer{access, addr, prefix}, nil
+	Observe: func(access env.Access, addr, _ string) (lock.Observer, error) {
+		return observer{access, addr}, nil
 	},
 }
 
 type observer struct {
-	access       env.Access
-	addr, prefix string
+	access env.Access
+	addr   string
 }
 
 func (observer) Close() {}

@@ -37,7 +37,7 @@ func NewFencing(client *Client, prefix string) *Locker {
 	return &Locker{client: client, script: &fencingScript, counter: CounterKey(prefix)}
 }
 
-// NewFencingWait is NewFencing with the WAIT of NewSetNXWait. An acknowledgement covers
+// NewFencingWait is NewFencing with the WAIT of NewSetNXWait. An acknowledgment covers
 // both the lock and its token. A rollback leaves a gap in the tokens.
 //
 // A failover to a replica that had not acknowledged loses both, and the token is issued

@@ -13,7 +13,7 @@ import (
 )
 
 // Locker implements the locks that are a single key with a TTL and a unique owner value.
-// The constructors differ in how the key is written and which acknowledgement they wait
+// The constructors differ in how the key is written and which acknowledgment they wait
 // for.
 type Locker struct {
 	client  *Client
@@ -41,7 +41,7 @@ func (l *Locker) write(ctx context.Context, key, owner string, ttlMS int64) (*re
 // TryLock makes one round trip, plus one if the script is not cached, as after a restart
 // or failover, and one per cluster redirection. The ttl must be at least 1 ms.
 //
-// After a lost reply, too few acknowledgements or a script error, it rolls the write back
+// After a lost reply, too few acknowledgments or a script error, it rolls the write back
 // within the client's ResolveTimeout. A delayed request can still arrive after the
 // rollback and leave an orphaned lock until the TTL expires. That costs availability, not
 // safety.

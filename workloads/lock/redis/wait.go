@@ -31,7 +31,7 @@ type WaitOptions struct {
 // reply. Two round trips avoid that. If too few replicas acknowledge, the key is
 // deleted in another round trip, and the error is an ErrUnreplicated.
 //
-// WAIT counts the acknowledgements for the last write on its own connection
+// WAIT counts the acknowledgments for the last write on its own connection
 // (waitCommand in Redis's replication.c). On another connection it would count
 // those for an older write, and report too many. In a transaction it does not
 // wait, and in a script it is an error on Redis 7.0. It makes a lost lock less

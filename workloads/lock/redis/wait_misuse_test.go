@@ -15,8 +15,8 @@ import (
 )
 
 // WAIT is meaningful only after the write and on the same connection. With the replica
-// stopped, it reports false acknowledgements elsewhere, while setnx-wait reports none.
-func TestWait_FalseAcknowledgements(t *testing.T) {
+// stopped, it reports false acknowledgments elsewhere, while setnx-wait reports none.
+func TestWait_FalseAcknowledgments(t *testing.T) {
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	ctx := t.Context()
@@ -46,7 +46,7 @@ func TestWait_FalseAcknowledgements(t *testing.T) {
 		"in a script %v (%v)",
 		version, fresh, onUsed, inTransaction.Val(), inScript, scriptErr)
 
-	// In a transaction it does not wait, and it counts the acknowledgements
+	// In a transaction it does not wait, and it counts the acknowledgments
 	// of what was written before it.
 	if inTransaction.Val() != 1 {
 		t.Errorf("in a transaction: %d, want 1", inTransaction.Val())

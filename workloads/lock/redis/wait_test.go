@@ -64,7 +64,7 @@ func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		if err == nil || !strings.Contains(err.Error(), "0 of 1") {
-			t.Errorf("got %v, want the acknowledgement count", err)
+			t.Errorf("got %v, want the acknowledgment count", err)
 		}
 		for range 3 { // on connections that have been used, too
 			s.wantUnreplicated(t, locker, key)

@@ -179,12 +179,12 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 	two := s.open(t, longSession)
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	ctx, leave := context.WithCancel(testContext(t))
-	leaver := lockAsync(ctx, two, t.Name())
+	canceled := lockAsync(ctx, two, t.Name())
 	s.awaitQueueLen(t, t.Name(), 2)
 	next := lockAsync(testContext(t), two, t.Name())
 	s.awaitQueueLen(t, t.Name(), 3)
 	leave()
-	g := awaitGrant(t, leaver)
+	g := awaitGrant(t, canceled)
 	if !errors.Is(g.err, lock.ErrHeld) || !errors.Is(g.err, context.Canceled) || lock.Kind(g.err) != "held" {
 		t.Errorf("the canceled waiter got %v, want ErrHeld and %v", g.err, context.Canceled)
 	}

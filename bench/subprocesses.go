@@ -1,0 +1,14 @@
+package bench
+
+import (
+	"lockcost/bench/internal/doctor"
+	"lockcost/bench/internal/logwriter"
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
+)
+
+// Subprocesses returns the helper processes of a run. A program that calls Run must first pass
+// them to reexec.Main.
+func Subprocesses() []reexec.Worker {
+	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Worker(), idleWorker()}
+}
