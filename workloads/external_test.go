@@ -86,8 +86,6 @@ func hostSpacePort(t *testing.T, addr string) string {
 	return host + " " + port
 }
 
-const waitTimeout = time.Minute
-
 // awaitStack retries until the servers have discovered each other.
 func awaitStack(t *testing.T, provider external.Provider) *env.Stack {
 	t.Helper()

@@ -71,3 +71,14 @@ func FuzzLoad_Claims(f *testing.F) {
 		Claims: []results.Claim{{ID: "a", Statement: "**b**", Measured: "1 ms", Verdict: results.Holds}},
 	}, text.WriteClaims)
 }
+
+func FuzzLoad_Drill(f *testing.F) {
+	fuzzRecord(f, Drills, &results.Drill{
+		Schema: results.DrillSchema, TriggerNS: 1e9, RecoveredNS: 3e9, EndNS: 5e9, Observable: true,
+		Changes: []results.PrimaryChange{{To: results.RedisProcess{Addr: "a:1", RunID: "abc"}, SeenNS: 2e9}},
+		Paths: []results.DrillPath{{
+			Path: "setnx", AtRisk: 9, Events: resultstest.Events{results.LostGrant: 1},
+			Errors: map[string]int64{"redis-timeout": 2},
+		}},
+	}, text.WriteDrill)
+}
