@@ -122,7 +122,7 @@ func TestLoad_Errors(t *testing.T) {
 		`{"schema": "lockcost/run/v4", `:            "incomplete or corrupt",
 		`{"schema": "lockcost/run/v1"}`:             "measure again with this version, or use the older lockcost",
 		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v4"`,
-		`{"schema": "lockcost/claims/v2"}`:          "lockcost/claims/v1",
+		`{"schema": "lockcost/claims/v2"}`:          "lockcost/claims/v2",
 		`{"a": 1}`:                                  `has the schema ""`,
 		`{"schema": "lockcost/run/v4", "paths": 3}`: "does not match its schema",
 	} {
