@@ -83,7 +83,7 @@ func nodeLosses() []Scenario {
 			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
 			// The connections are reset. A black hole would delay every attempt
 			// until its timeout.
-			Before: []step{network(reset, firstClient, unreachableNodes), awaitReleases, requireBareMajority},
+			Before: []step{network(reset, firstClient, unreachableNodes), awaitReleases, awaitBareMajority},
 			Fault:  []step{kill(lostNode), restart(lostNode), requireEmptyNode},
 			After:  []step{awaitService, awaitHealthy},
 		},

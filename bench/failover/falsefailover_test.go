@@ -59,7 +59,7 @@ func TestTrial_FalseFailover(t *testing.T) {
 		s.Before = []step{stallPrimary}
 		s.Fault = []step{func(context.Context, *trial) error { injected = true; return nil }}
 	})
-	first, err := early.run(t.Context(), common, false)
+	first, err := runAttempt(t, early, common, parallelTrials)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lockcost/bench/internal/history"
+	"lockcost/env/envtest"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 )
@@ -12,6 +13,7 @@ import (
 // WAITAOF takes up to a second on an idle replica. Both clients must still get all their
 // locks.
 func TestHolder_WaitAOF(t *testing.T) {
+	envtest.Long(t)
 	t.Parallel()
 	for _, v := range processtest.Versions() {
 		if v == processtest.Installed {
@@ -19,13 +21,13 @@ func TestHolder_WaitAOF(t *testing.T) {
 		}
 		common := newSharedWith(t, process.Provider{RedisServer: v.Program(t)})
 		for _, scenario := range []string{"paused-holder:before-read", "holder-cut-off"} {
-			o, err := trialSpec{scenario, "waitaof"}.cell(t).run(t.Context(), common, false)
+			o, err := runCell(t, trialSpec{scenario, "waitaof"}.cell(t), common)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o.trial.Inconclusive != "" || o.trial.Granted != 2*holderOrders {
-				t.Errorf("%s, %s: got %d grants, want %d per client; inconclusive: %q",
-					v.Name, scenario, o.trial.Granted, holderOrders, o.trial.Inconclusive)
+			if o.trial.Granted != 2*holderOrders {
+				t.Errorf("%s, %s: got %d grants, want %d per client",
+					v.Name, scenario, o.trial.Granted, holderOrders)
 			}
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"lockcost/env/envtest"
-	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
@@ -119,8 +118,6 @@ func TestScenarios_Anomalies(t *testing.T) {
 			case testing.Short() && service == "setnx":
 				cases = cases[:4]
 			default:
-				// Not in parallel: the trials of several services at once overload two CPUs,
-				// and all become inconclusive.
 				requireServer(t, service)
 			}
 			var all []trialSpec
@@ -145,15 +142,9 @@ func TestScenarios_Anomalies(t *testing.T) {
 func requireServer(t *testing.T, path string) {
 	t.Helper()
 	envtest.Long(t)
-	spec := findPath(t, path).Needs(DefaultPlan().settings())
-	spec.Ledger = false
-	stack, err := process.Provider{}.Start(t.Context(), spec)
-	processtest.SkipIfMissing(t, err)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := stack.Close(); err != nil {
-		t.Error(err)
+	for service := range findPath(t, path).Needs(DefaultPlan().settings()).Services {
+		_, err := service.Program()
+		processtest.SkipIfMissing(t, err)
 	}
 }
 

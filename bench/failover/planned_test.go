@@ -113,7 +113,7 @@ func TestManual_RefusesPriority0(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	c := manualCell(t, func(s *Scenario) { s.Before = []step{forbidPromotion(replicaOne)} })
-	o, err := c.run(t.Context(), newShared(t), false)
+	o, err := runAttempt(t, c, newShared(t), parallelTrials)
 	if err == nil || !strings.Contains(err.Error(), "SENTINEL FAILOVER") || !strings.Contains(err.Error(), "NOGOODSLAVE") {
 		t.Fatalf("got %v, want Sentinel's refusal", err)
 	}

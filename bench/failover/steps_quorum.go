@@ -14,6 +14,11 @@ var (
 	unreachableNodes = named("redlock-4", "redlock-5") // the first client cannot reach them in node-empty
 )
 
+// awaitBareMajority allows for holders that a slow ledger has delayed.
+func awaitBareMajority(ctx context.Context, t *trial) error {
+	return poll.Until(ctx, topology.SettleTimeout, func() error { return requireBareMajority(ctx, t) })
+}
+
 // requireBareMajority checks that the first client holds locks, and that none is on
 // a Redlock node that it cannot reach.
 func requireBareMajority(ctx context.Context, t *trial) error {

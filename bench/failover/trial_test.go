@@ -43,8 +43,12 @@ const maxAttempts = 4
 // trialSpec names a trial.
 type trialSpec struct{ scenario, path string }
 
-// parallelTrials is how many trials a test runs at once. They are idle most of the time.
+// parallelTrials is how many light trials run at once. They are idle most of the time.
 const parallelTrials = 6
+
+// trialSlots is shared by all tests, because parallel tests would otherwise overload the
+// machine and spoil each other's trials.
+var trialSlots = semaphore.NewWeighted(parallelTrials)
 
 // runTrials runs each trial on real servers, and repeats inconclusive ones.
 func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
@@ -53,15 +57,9 @@ func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	var mu sync.Mutex
 	outcomes := map[trialSpec]*outcome{}
 	var running errgroup.Group
-	slots := semaphore.NewWeighted(parallelTrials)
 	for _, w := range all {
 		c := w.cell(t)
-		weight := int64(min(c.weight(), parallelTrials))
-		if err := slots.Acquire(t.Context(), weight); err != nil {
-			t.Fatal(err)
-		}
 		running.Go(func() error {
-			defer slots.Release(weight)
 			o, err := runCell(t, c, common)
 			mu.Lock()
 			defer mu.Unlock()
@@ -87,12 +85,17 @@ func (w trialSpec) cell(t *testing.T) *cell {
 	hold := p.DownAfter[0] + 2*failoverMargin
 	c := p.cell(found[0], findPath(t, w.path), variation{downAfter: p.DownAfter[0], hold: hold})
 	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
+	if c.scenario.Timed { // its rate serves only precision, and can swamp a cold JVM
+		c.load.Rate = min(c.load.Rate, untimedRate)
+	}
 	return c
 }
 
+// runCell repeats a trial until it is conclusive. The usual cause is overload, so each
+// attempt takes more slots, and the last ones run alone.
 func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
-	for range maxAttempts {
-		o, err := c.run(t.Context(), common, false)
+	for attempt := range maxAttempts {
+		o, err := runAttempt(t, c, common, c.weight()+attempt*parallelTrials/2)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.label(), err)
 		}
@@ -102,6 +105,24 @@ func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
 		t.Logf("%s is inconclusive: %s", c.label(), o.trial.Inconclusive)
 	}
 	return nil, fmt.Errorf("%s: %d trials were inconclusive", c.label(), maxAttempts)
+}
+
+// runAttempt runs one trial. The ledger's guarantees do not depend on timing, so violating
+// them is an error even in an inconclusive trial.
+func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, error) {
+	slots := int64(min(weight, parallelTrials))
+	if err := trialSlots.Acquire(t.Context(), slots); err != nil {
+		return nil, err
+	}
+	defer trialSlots.Release(slots)
+	o, err := c.run(t.Context(), common, false)
+	if err != nil {
+		return o, err
+	}
+	if n := o.trial.Events; n[results.LostCharge] > 0 || c.path.Guarded() && n[results.DuplicateCharge] > 0 {
+		return o, fmt.Errorf("safety violation: %v", n)
+	}
+	return o, nil
 }
 
 // newShared starts a ledger for the test.
