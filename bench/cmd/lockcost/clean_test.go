@@ -84,7 +84,7 @@ func deploy(t *testing.T, spec env.Spec) *deployment {
 	d.router = redis.NewUniversalClient(&redis.UniversalOptions{
 		Addrs: []string{s.Redis.Primary}, IsClusterMode: s.Redis.IsCluster(),
 	})
-	d.db = must(must(database.Parse(s.Ledger))(t).Open(database.Options{}))(t)
+	d.db = must(must(database.Parse(s.Ledger))(t).Open(database.Options{Timeout: envtest.Timeout}))(t)
 	t.Cleanup(func() { _, _ = d.router.Close(), d.db.Close() })
 
 	for _, key := range []string{"lockcost:notes", "lockcost:20260131:report", "redisson_lock_token:{order:1}"} {
@@ -128,11 +128,11 @@ func (d *deployment) checkContents(t *testing.T, want []string) {
 	}
 }
 
-// runArgs uses a TTL that outlasts the test, so that expiry cannot hide a leaked lock.
+// runArgs uses the longest TTL that all paths accept, so that expiry cannot hide a leaked lock.
 func (d *deployment) runArgs(paths, dir string, rounds int) []string {
 	return append([]string{
 		"run", "--paths", paths, "--out", dir, "--rounds", strconv.Itoa(rounds), "--rate", "20", "--duration", "200ms",
-		"--warmup", "0s", "--hold", "50ms", "--ttl", "10m", "--op-timeout", "5s",
+		"--warmup", "0s", "--hold", "50ms", "--ttl", "40s", "--op-timeout", "5s",
 	}, d.flags...)
 }
 

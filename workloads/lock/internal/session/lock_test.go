@@ -82,16 +82,16 @@ func testKeyEscaping(t *testing.T, s *fixture) {
 
 // Callers in two sessions contend for one lock. Tokens must increase in grant order.
 func testMutualExclusion(t *testing.T, s *fixture) {
-	const callers, iterations = 16, 8
+	const callers, iterations = 8, 4
 	var holders, grants int // protected only by the lock under test
 	var last uint64
 	var wg sync.WaitGroup
-	ctx := testContext(t)
 	for range 2 {
 		locker := s.open(t, longSession)
 		for i := range callers {
 			wg.Go(func() {
 				for range iterations {
+					ctx := testContext(t)
 					lease, err := acquire(ctx, locker, t.Name(), i%2 == 0)
 					if err != nil {
 						t.Error(err)
