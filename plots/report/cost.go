@@ -64,7 +64,6 @@ func costsOf(s Source) RunCosts {
 	if slices.ContainsFunc(s.run.Paths, results.Path.IsClient) {
 		run.Warnings = append(run.Warnings,
 			"A library that runs in its own process also pays for IPC with the driver, which your service would not.")
-		run.Warnings = append(run.Warnings, text.KeyGrowthNotes(s.run)...)
 	}
 	return run
 }

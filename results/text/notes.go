@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/units"
@@ -32,12 +34,32 @@ func Warnings(r *results.Record) []string {
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
 		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths),
-		notRunNote(r.Plan), unavailableNote(r.Environment),
+		notRunNote(r.Plan), unavailableNote(r.Environment), keyGrowthNote(paths),
 	})
 }
 
 func nonEmpty(texts []string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+// keyGrowthNote reports the keys that a library never expires, extrapolated to a day.
+func keyGrowthNote(paths []*results.Path) string {
+	var sentences []string
+	for _, name := range names(paths) {
+		p := named(paths, name)[0]
+		g := p.KeyGrowth
+		if g == nil || g.Keys == 0 || g.Locks == 0 {
+			continue
+		}
+		perDay := int64(float64(g.Keys) / float64(g.Locks) * p.RatePerS * 24 * 60 * 60)
+		growth := units.Int(perDay) + " keys"
+		if g.KeyBytes > 0 {
+			growth += " (" + humanize.Bytes(uint64(perDay*g.KeyBytes)) + ")"
+		}
+		sentences = append(sentences, fmt.Sprintf("%s wrote %d keys that never expire for %d lock names: "+
+			"at %s new names/s, Redis would grow by %s a day.", name, g.Keys, g.Locks, units.Rate(p.RatePerS), growth))
+	}
+	return strings.Join(sentences, " ")
 }
 
 func errorNote(paths []*results.Path) string {

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/dustin/go-humanize"
-
 	"lockcost/results"
 	"lockcost/results/units"
 )
@@ -189,30 +187,5 @@ func clientTable(r *results.Record) []string {
 	if len(rows) == 1 {
 		return nil
 	}
-	lines := append([]string{""}, Columns(rows)...)
-	for _, note := range KeyGrowthNotes(r) {
-		lines = append(lines, Wrap("", "", note)...)
-	}
-	return lines
-}
-
-// KeyGrowthNotes describes the keys that each library never expires, extrapolated to a day.
-func KeyGrowthNotes(r *results.Record) (notes []string) {
-	for _, p := range r.Paths {
-		g := p.KeyGrowth
-		if g == nil || g.Keys == 0 || g.Locks == 0 {
-			continue
-		}
-		perDay := float64(g.Keys) / float64(g.Locks) * r.Plan.RatePerS * 24 * 60 * 60
-		growth := units.Int(int64(perDay)) + " keys"
-		if g.KeyBytes > 0 {
-			growth += " (" + humanize.Bytes(uint64(perDay)*uint64(g.KeyBytes)) + ")"
-		}
-		note := fmt.Sprintf("%s left %d keys without a TTL for %d lock names. At %s/s with a new name each time, "+
-			"Redis would grow by %s a day.", p.Name(), g.Keys, g.Locks, units.Rate(r.Plan.RatePerS), growth)
-		if !slices.Contains(notes, note) {
-			notes = append(notes, note)
-		}
-	}
-	return notes
+	return append([]string{""}, Columns(rows)...)
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"database/sql"
-	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -118,7 +117,10 @@ func (d *deployment) contents(t *testing.T) []string {
 		names = append(names, must(children, err)(t)...)
 	}
 	slices.Sort(names)
-	return names
+	// An interrupted Redisson may leave an unlock latch, which has a random name but expires.
+	return slices.DeleteFunc(names, func(name string) bool {
+		return strings.HasPrefix(name, "redisson_unlock_latch:") && d.router.PTTL(t.Context(), name).Val() != -1
+	})
 }
 
 func (d *deployment) checkContents(t *testing.T, want []string) {
@@ -203,13 +205,7 @@ func (d *deployment) testKill(t *testing.T, paths string) {
 	if must(d.router.Del(t.Context(), "backup:"+markers[0]).Result())(t) != 1 {
 		t.Error("clean removed a foreign key that contains the run's prefix")
 	}
-	// Redisson's unlock latches have random names and a short TTL.
-	envtest.Eventually(t, "only foreign keys remain", func() error {
-		if diff := cmp.Diff(d.before, d.contents(t)); diff != "" {
-			return errors.New(diff)
-		}
-		return nil
-	})
+	d.checkContents(t, d.before)
 }
 
 func needClients(t *testing.T) {
@@ -259,7 +255,7 @@ func TestCleanup_EveryPath(t *testing.T) {
 			t.Errorf("%s: key growth = %+v, want one key per lock: %v", p.Name(), g, fenced)
 		}
 	}
-	if want := "redisson:lock=fenced left 50 keys without a TTL"; !strings.Contains(summary, want) {
+	if want := "redisson:lock=fenced wrote 50 keys that never expire"; !strings.Contains(summary, want) {
 		t.Errorf("the summary lacks %q", want)
 	}
 	d.testInterrupt(t, paths)
