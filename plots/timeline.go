@@ -82,6 +82,7 @@ func withTimeline(panel chart.Panel, timeline []results.Bucket, step float64) ch
 		{"granted", chart.Stroke(1.8, chart.Blue), func(s results.Bucket) int64 { return s.Granted }},
 		{"held", chart.Stroke(1.1, chart.Orange, 4, 4), func(s results.Bucket) int64 { return s.Held }},
 		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s results.Bucket) int64 { return s.Failed }},
+		{"lost later", chart.Stroke(1.6, chart.Black), func(s results.Bucket) int64 { return s.Lost }},
 	} {
 		line, sum := chart.Line{Name: outcome.name, Stroke: outcome.stroke}, int64(0)
 		for _, bucket := range timeline {

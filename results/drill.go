@@ -46,6 +46,7 @@ type DrillPlan struct {
 	OpTimeoutNS   int64    `json:"op_timeout_ns"`
 	WaitReplicas  int      `json:"wait_replicas"`
 	WaitTimeoutNS int64    `json:"wait_timeout_ns"`
+	Sentinels     int      `json:"sentinels"`
 	Shards        int      `json:"shards"`            // 0 unless the service is a Redis Cluster
 	Skipped       []string `json:"skipped,omitempty"` // paths that the servers cannot run, with reasons
 }

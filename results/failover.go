@@ -197,7 +197,8 @@ type Bucket struct {
 	// Failed counts unreplicated locks, errors and timeouts, at the time they
 	// returned.
 	Failed int64  `json:"failed"`
-	P50NS  *int64 `json:"p50_ns"` // latency of granted acquisitions; nil with too few samples
+	Lost   int64  `json:"lost,omitempty"` // grants whose lock was lost later; only in drills
+	P50NS  *int64 `json:"p50_ns"`         // latency of granted acquisitions; nil with too few samples
 	P99NS  *int64 `json:"p99_ns"`
 }
 

@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"lockcost/bench"
@@ -37,7 +36,8 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 	}
 	r.Plan = results.DrillPlan{
 		HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
-		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout), Shards: len(d.stack.Redis.Shards),
+		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),
+		Sentinels: len(d.stack.Redis.Sentinels), Shards: len(d.stack.Redis.Shards),
 	}
 	for _, step := range []func(context.Context) error{d.openLedger, d.checkPaths, d.namespace.Register, d.connect} {
 		if err := step(ctx); err != nil {
@@ -86,8 +86,8 @@ func (d *drill) checkPaths(ctx context.Context) error {
 		case err == nil:
 			supported = append(supported, path)
 		case d.plan.SkipUnsupported && errors.Is(err, lock.ErrUnsupported):
-			skipped = fmt.Errorf("%s: %w", path.Label(), err)
-			d.warnf("Skipping %v.", skipped)
+			skipped = err
+			d.warnf("Skipped: %v.", skipped)
 			d.record.Plan.Skipped = append(d.record.Plan.Skipped, skipped.Error())
 		default:
 			return err

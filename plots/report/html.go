@@ -68,7 +68,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 
 func (r *Report) view() (*view, error) {
 	v := &view{
-		Report: r, Cases: r.Advice.sections(), Matrix: r.withCluster((*Report).matrixTables),
+		Report: r, Cases: r.adviceSections(), Matrix: r.withCluster((*Report).matrixTables),
 		Findings: r.withCluster((*Report).findings),
 		Sizing:   r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
 		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),

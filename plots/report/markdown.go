@@ -17,9 +17,12 @@ func (r *Report) findings() []text.Section {
 	return slices.DeleteFunc(all, text.Section.Empty)
 }
 
-// sections returns the two cases, without titles.
-func (a Advice) sections() (all []text.Section) {
-	for _, c := range []Recommendation{a.InDatabase, a.Outside} {
+// adviceSections returns the two cases, without titles. Drills alone support no advice.
+func (r *Report) adviceSections() (all []text.Section) {
+	if len(r.Paths) == 0 && len(r.Drills) > 0 {
+		return []text.Section{{}} // for the page's title
+	}
+	for _, c := range []Recommendation{r.Advice.InDatabase, r.Advice.Outside} {
 		all = append(all, text.Section{Lead: []string{text.Bold(c.Lead)}, Notes: c.Reasons})
 	}
 	return all
@@ -28,13 +31,13 @@ func (a Advice) sections() (all []text.Section) {
 // WriteText writes the report for a terminal. A line with a command may be wider
 // than 100 columns, because commands are never wrapped.
 func (r *Report) WriteText(w io.Writer) error {
-	return render(w, text.Write, slices.Concat(r.Advice.sections(), r.withCluster((*Report).compactTables),
+	return render(w, text.Write, slices.Concat(r.adviceSections(), r.withCluster((*Report).compactTables),
 		r.withCluster((*Report).findings)))
 }
 
 // WriteMarkdown writes the report without its details, for a pull request.
 func (r *Report) WriteMarkdown(w io.Writer) error {
-	sections := slices.Concat(r.Advice.sections(), r.withCluster((*Report).matrixTables),
+	sections := slices.Concat(r.adviceSections(), r.withCluster((*Report).matrixTables),
 		r.withCluster((*Report).findings))
 	sections = append(sections, r.exemptionsTable())
 	sections[0].Title = r.Title

@@ -37,20 +37,28 @@ func DrillSections(d *results.Drill) []Section {
 
 // DrillVerdict returns the result of a drill in a sentence or two.
 func DrillVerdict(d *results.Drill) string {
-	var unsafe []string
+	var losing, chargingTwice []string
 	var atRisk, lost int
 	for _, p := range d.Paths {
 		atRisk += int(p.AtRisk)
-		lost += int(p.Events[results.LostGrant])
-		if p.Unsafe() {
-			unsafe = append(unsafe, p.Path)
+		if n := p.Events[results.LostGrant]; n > 0 {
+			lost += int(n)
+			losing = append(losing, p.Path)
+		}
+		if p.Events[results.DuplicateCharge] > 0 {
+			chargingTwice = append(chargingTwice, p.Path)
 		}
 	}
+	var findings []string
+	if losing != nil {
+		findings = append(findings, List(losing, "and")+" lost "+units.Count(lost, "acknowledged lock"))
+	}
+	if chargingTwice != nil {
+		findings = append(findings, List(chargingTwice, "and")+" charged orders twice")
+	}
 	switch {
-	case lost > 0:
-		return fmt.Sprintf("UNSAFE: %s lost %s.", List(unsafe, "and"), units.Count(lost, "acknowledged lock"))
 	case d.Unsafe():
-		return fmt.Sprintf("UNSAFE: %s charged orders twice after a lock had expired.", List(unsafe, "and"))
+		return "ANOMALIES: " + strings.Join(findings, "; ") + "."
 	case len(d.Inconclusive) > 0:
 		return "INCONCLUSIVE: this drill does not show that locks survive a failover."
 	}
@@ -126,8 +134,11 @@ func drillTable(d *results.Drill) Section {
 	if len(s.Notes) == 0 {
 		s.Notes = append(s.Notes, "No errors.")
 	}
+	if d.Unsafe() && d.Plan.Sentinels > 1 && len(d.Paths) > 1 {
+		s.Notes = append(s.Notes, "Counts also differ by chance: the Sentinels notify their clients at different times.")
+	}
 	for _, skipped := range d.Plan.Skipped {
-		s.Notes = append(s.Notes, "Skipped "+skipped+".")
+		s.Notes = append(s.Notes, "Skipped: "+skipped+".")
 	}
 	outage := "Outage: longest time without a grant"
 	if d.Plan.Shards > 0 && len(d.Changes) > 0 {

@@ -327,3 +327,15 @@ func TestDrill_UnhealthyBaseline(t *testing.T) {
 	d.result(exitFailed)
 	checkNoKeys(t, s.Redis.Primary)
 }
+
+func TestDrill_BrokenCustomClient(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	const alwaysGrants = `echo - ready; while read id command rest; do case $command in ` +
+		`acquire) echo $id granted;; release) echo $id released;; *) echo $id done;; esac; done`
+	record := startDrill(t, "--redis", processtest.Redis(t), "--client", "broken="+alwaysGrants).result(exitViolation)
+	if setnx, broken := record.Paths[0], record.Paths[1]; setnx.Unsafe() || !broken.Unsafe() || record.TriggerNS >= 0 {
+		t.Errorf("got %v and %v, trigger at %d; want anomalies only for the custom client, and no trigger",
+			setnx.Events, broken.Events, record.TriggerNS)
+	}
+}

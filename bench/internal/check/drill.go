@@ -129,8 +129,14 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 	}
 	all := []history.History{{Header: DrillHeader(d, path), Ops: ops}}
 	p.Phases = history.Phases(all)
+	p.Timeline = history.Timeline(all, time.Duration(d.BucketNS))
+	for _, s := range t.samples {
+		if s.lost && d.TriggerNS >= 0 && s.returnedNS < d.EndNS {
+			p.Timeline[(s.returnedNS-d.TriggerNS-p.Timeline[0].AtNS)/d.BucketNS].Lost++
+		}
+	}
 	// A partial bucket at either end would look like a drop in throughput.
-	p.Timeline = slices.DeleteFunc(history.Timeline(all, time.Duration(d.BucketNS)), func(b results.Bucket) bool {
+	p.Timeline = slices.DeleteFunc(p.Timeline, func(b results.Bucket) bool {
 		return d.TriggerNS+b.AtNS < d.BucketNS || d.TriggerNS+b.AtNS+d.BucketNS > d.EndNS
 	})
 	return p
@@ -151,7 +157,7 @@ func DrillInconclusive(d *results.Drill) []string {
 	case d.TriggerNS < 0:
 		return append(reasons, "the drill ended with its baseline")
 	case !d.Observable:
-		reasons = append(reasons, "the endpoint does not report its run_id, so there is no evidence of a failover")
+		reasons = append(reasons, "the endpoint does not report its run_id, which would show a failover")
 	case len(d.Changes) == 0:
 		reasons = append(reasons, "no failover was observed (no other Redis process became the primary)")
 	case !d.FailedOver():
