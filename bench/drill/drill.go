@@ -77,7 +77,7 @@ func (d *drill) run(ctx context.Context) error {
 		g.Go(func() (err error) {
 			// Stagger the paths, so that none always queues behind another.
 			time.Sleep(time.Duration(float64(i) / d.plan.Rate * float64(time.Second)))
-			contests := traffic.Contests{Rate: d.plan.pathRate(), Hold: d.plan.Hold, Record: p.record}
+			contests := traffic.Contests{Rate: d.plan.pathRate(), Hold: d.plan.Hold, Workers: d.plan.workers(), Record: p.record}
 			p.expired, err = p.traffic.RunContests(running, contests)
 			return errors.Join(err, p.traffic.Err())
 		})

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"lockcost/bench"
+	"lockcost/bench/load"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -47,8 +49,6 @@ func DefaultPlan() Plan {
 
 const (
 	minPathRate = 10
-	// maxHeld limits the locks held at once. Each takes a goroutine and a file descriptor.
-	maxHeld = 20_000
 	// maxLocks limits the memory of the checker to about 2 GB.
 	maxLocks = 10_000_000
 	// minHold is long enough for a lock to span several observations of the primary.
@@ -71,8 +71,6 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
 		bench.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
 		bench.ErrorIf(p.Hold < minHold, "--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
-		bench.ErrorIf(p.Rate*p.Hold.Seconds() > maxHeld,
-			"--rate %v --hold %v: at most %d locks can be held at once", p.Rate, p.Hold, maxHeld),
 		bench.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
 		bench.ErrorIf(p.Settle < p.Hold, "--settle %v: must be at least --hold %v", p.Settle, p.Hold),
 		bench.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
@@ -84,6 +82,7 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(p.OpTimeout <= p.WaitTimeout,
 			"--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout),
 		bench.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
+		p.checkOpenFiles(),
 		checkTrigger(p.Trigger),
 	)
 }
@@ -108,3 +107,23 @@ func (p Plan) orders() int64 {
 // connections returns the pool size of each lock client. It is enough for every WAIT to
 // time out, and otherwise small, because managed services limit connections.
 func (p Plan) connections() int { return 8 + int(2*p.pathRate()*p.WaitTimeout.Seconds()) }
+
+// workers returns how many contests of a path can be in progress during an outage: those
+// that hold a lock, and those that wait for a timeout and its rollback.
+func (p Plan) workers() int {
+	return int(p.pathRate() * (p.Hold + 2*(p.OpTimeout+time.Second)).Seconds())
+}
+
+// checkOpenFiles makes sure that the drill cannot run out of file descriptors in the middle
+// of the failover. Each worker needs one for its timer.
+func (p Plan) checkOpenFiles() error {
+	const reserve = 256
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return err
+	}
+	available := int(min(limit.Cur, load.MaxWorkers))
+	need := reserve + len(p.Paths)*(p.workers()+2*p.connections())
+	return bench.ErrorIf(need > available,
+		"--rate %v --hold %v: needs %d open files in an outage, and the limit is %d", p.Rate, p.Hold, need, available)
+}

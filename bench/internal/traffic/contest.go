@@ -14,8 +14,9 @@ import (
 // the service answers. Only then does the holder charge and release. So the locks that are
 // held when an outage begins are tested when it ends, unless they expire first.
 type Contests struct {
-	Rate float64 // new contests per second
-	Hold time.Duration
+	Rate    float64 // new contests per second
+	Hold    time.Duration
+	Workers int // maximum number of contests in progress
 	// Record receives each finished contest: the holder's operation, then the challenges.
 	// It is called concurrently.
 	Record func(contest []history.Op)
@@ -31,7 +32,7 @@ func (t *Traffic) RunContests(ctx context.Context, c Contests) (expired int64, e
 
 	schedule := Schedule{Rate: c.Rate}
 	plan := load.Plan{
-		Rate: c.Rate, Start: time.Now(), Duration: schedule.start(t.config.Orders), Workers: load.MaxWorkers,
+		Rate: c.Rate, Start: time.Now(), Duration: schedule.start(t.config.Orders), Workers: c.Workers,
 		Timeout: o.Timeout, Sleep: true, NoStallDetection: true,
 	}
 	recording, err := load.Run(ctx, plan, load.Operation(func(_ context.Context, op *load.Op) error {
