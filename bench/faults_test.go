@@ -158,6 +158,7 @@ func TestMeasure_DriverStall(t *testing.T) {
 // With the replica stopped, each WAIT takes its full 100 ms timeout, so four workers
 // complete 40 of the 200 operations a second.
 func TestMeasure_TooFewWorkers(t *testing.T) {
+	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Rate = 200
