@@ -45,7 +45,7 @@ func TestRun_SignalMidRound(t *testing.T) {
 				!after.Interrupted {
 				t.Errorf("want an interrupted run of at least %d operations, got %+v", during.Offered, after)
 			}
-			killed := strings.Contains(strings.Join(after.Warnings, ""), "had not ended")
+			killed := strings.Contains(strings.Join(after.Warnings, ""), "unfinished")
 			if killed != (signal == syscall.SIGKILL) {
 				t.Errorf("warnings: %v", after.Warnings)
 			}

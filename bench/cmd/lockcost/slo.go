@@ -30,7 +30,8 @@ func (f *runFlags) checkSLOs() error {
 	p := f.plan
 	samples := int64(p.Rate * p.Duration.Seconds() * float64(p.Rounds))
 	for _, slo := range f.slos {
-		need := int64(results.MinSamples(slo.Percentile))
+		// A run without a P99 is inconclusive, whatever the SLO.
+		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
 			bench.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
 			bench.ErrorIf(!slices.Contains(results.PooledSpans, slo.Span), "--slo %s: run supports only acquire and job", slo),
