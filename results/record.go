@@ -107,6 +107,16 @@ type Environment struct {
 	Notes        []string `json:"notes,omitempty"` // caveats
 }
 
+// Ledger returns the ledger's product name, such as "PostgreSQL", or "" without a ledger.
+func (e Environment) Ledger() string {
+	for _, s := range e.Servers {
+		if s.Name == "ledger" {
+			return s.Kind
+		}
+	}
+	return ""
+}
+
 // UnavailableCommand is a Redis command that a managed service, a proxy or an ACL removed.
 type UnavailableCommand struct {
 	Command string `json:"command"`

@@ -64,6 +64,9 @@ func Run(
 			return previous, fmt.Errorf("cannot resume %s: the flags differ from those of its first run",
 				dir.Name())
 		}
+		if was, now := previous.Environment.Ledger(), environment.Ledger(); was != now {
+			return previous, fmt.Errorf("cannot resume %s: the ledger was %s, now %s", dir.Name(), was, now)
+		}
 		r.record = previous
 	}
 	if err := r.trials(ctx); err != nil || ctx.Err() != nil {

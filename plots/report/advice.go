@@ -70,6 +70,10 @@ func (r *Report) adviseInDatabase() Recommendation {
 			text.List(lockless, "and")+" kept the ledger correct without one. "+
 			"Concurrent attempts at an order then repeat the work or wait in the database.")
 	}
+	if ledgers := r.ledgers(); len(ledgers) > 1 {
+		a.Reasons = append(a.Reasons, "The results come from different ledgers ("+strings.Join(ledgers, ", ")+
+			"). Costs are not compared across them, and a failover trial tests only the ledger it ran on.")
+	}
 	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && len(p.Corrupted()) == 0 })
 	if len(untested) > 0 {
 		a.Reasons = append(a.Reasons, "Not considered, because fault classes are untested: "+pathList(untested)+".")
@@ -91,6 +95,9 @@ func (r *Report) rank(candidates []string) (Comparison, []Cost) {
 			})
 			if len(ranked) > 0 {
 				slices.SortStableFunc(ranked, func(a, b Cost) int { return cmp.Compare(a.Diff.NS, b.Diff.NS) })
+				if len(r.ledgers()) > 1 {
+					network.Title += ", " + r.Sources[run.Source-1].environment().Ledger()
+				}
 				return network, ranked
 			}
 		}

@@ -146,3 +146,13 @@ func (r *Report) warns(note string) bool {
 }
 
 func (r *Report) onCluster() bool { return slices.ContainsFunc(r.combined, Source.onCluster) }
+
+// ledgers returns the distinct ledger products of the sources.
+func (r *Report) ledgers() (names []string) {
+	for _, s := range r.combined {
+		if name := s.environment().Ledger(); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -48,6 +48,11 @@ func (r *Report) missing() []Missing {
 			all[i].Command += " --topology cluster"
 		}
 	}
+	if slices.Equal(r.ledgers(), []string{"PostgreSQL"}) {
+		for i := range all {
+			all[i].Command += " --ledger postgres"
+		}
+	}
 	return all
 }
 

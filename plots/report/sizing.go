@@ -18,11 +18,12 @@ import (
 type Sizing struct {
 	Path string `json:"path"`
 	results.Network
+	Ledger     string `json:"ledger,omitempty"`
 	Conditions string `json:"measured_at"`
 	analysis.Sizing
 }
 
-// sizings sizes each path and network from the measurement of the whole job whose
+// sizings sizes each path, network and ledger from the measurement of the whole job whose
 // rate is nearest to the report's. Of two equally near, the first directory wins.
 func (r *Report) sizings() (all []Sizing) {
 	distance := func(s Sizing) float64 { return math.Abs(math.Log(s.MeasuredPerS / r.RatePerS)) }
@@ -36,8 +37,13 @@ func (r *Report) sizings() (all []Sizing) {
 			if size == nil || p.Control {
 				continue
 			}
-			s := Sizing{p.Name(), p.Network, text.Conditions(plan, p.Conditions), *size}
-			i := slices.IndexFunc(all, func(o Sizing) bool { return o.Path == s.Path && o.Network == s.Network })
+			s := Sizing{p.Name(), p.Network, source.environment().Ledger(), text.Conditions(plan, p.Conditions), *size}
+			if len(r.ledgers()) > 1 {
+				s.Conditions += ", " + s.Ledger
+			}
+			i := slices.IndexFunc(all, func(o Sizing) bool {
+				return o.Path == s.Path && o.Network == s.Network && o.Ledger == s.Ledger
+			})
 			if i < 0 {
 				all = append(all, s)
 			} else if distance(s) < distance(all[i]) {
