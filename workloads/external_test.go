@@ -26,6 +26,7 @@ const (
 // Paths work on external servers of every version, with mutual TLS and minimal ACLs, and
 // follow a failover.
 func TestPath_ExternalServers(t *testing.T) {
+	envtest.Long(t)
 	for _, v := range processtest.Versions() {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel() // Sentinel refreshes INFO only every ten seconds

@@ -78,7 +78,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
 		session.adapter, err = p.openClient(ctx, stack, s)
-		session.Locker, session.sharedAdapter = session.adapter, s.Clients != nil
+		session.Locker = session.adapter
+		session.sharedAdapter = s.Clients != nil
 	} else {
 		session.Locker, err = p.locker(lockerDeps{p, s, session.connections})
 	}
@@ -300,6 +301,7 @@ func (s *Session) SessionsLost() (n int64) {
 	return n
 }
 
+// Close releases everything that the session does not share with others.
 func (s *Session) Close() error {
 	var errs []error
 	if s.adapter != nil && !s.sharedAdapter {

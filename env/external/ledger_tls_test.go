@@ -7,12 +7,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
+	"lockcost/workloads/lock/postgres"
 
 	"github.com/go-sql-driver/mysql"
 )
@@ -126,4 +129,43 @@ func TestLedger_TLSRequired(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "requires TLS", "tls=true")
+}
+
+func TestLedger_PostgresTLS(t *testing.T) {
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{Ledger: true, LedgerService: postgres.Servers})
+	ca := processtest.NewAuthority(t, certExpiry())
+	p := external.Provider{Redis: s.Redis.Primary, Ledger: strings.Replace(s.Ledger, "disable", "verify-full", 1)}
+	wantError(t, p, env.Spec{}, "refused TLS")
+
+	db, err := env.OpenLedger(s.Ledger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	mustExec := func(statement string, args ...any) {
+		t.Helper()
+		if _, err := db.ExecContext(t.Context(), statement, args...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cert, key := ca.Issue(t, certExpiry(), "127.0.0.1")
+	for name, file := range map[string]string{"server.crt": cert, "server.key": key} {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// The server must own its key, so it writes the files itself.
+		mustExec("COPY (SELECT unnest(string_to_array($1, chr(10)))) TO PROGRAM 'cat >"+name+"'", string(pem))
+	}
+	mustExec("ALTER SYSTEM SET ssl = on")
+	mustExec("SELECT pg_reload_conf()")
+
+	trusting := p
+	trusting.TLS.CA = ca.File
+	envtest.Eventually(t, "a verified connection", func() error {
+		_, err := trusting.Start(t.Context(), env.Spec{Ledger: true})
+		return err
+	})
+	wantError(t, p, env.Spec{}, "unknown authority", "--tls-ca FILE")
 }

@@ -21,6 +21,7 @@ var fullSpec = env.Spec{Replicas: 1, Sentinels: 1, Ledger: true, RedlockNodes: 1
 	Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}
 
 func TestMeter_Counters(t *testing.T) {
+	envtest.Long(t)
 	s := processtest.Start(t, fullSpec)
 	m := NewMeter(s)
 	defer m.Close()
@@ -113,6 +114,7 @@ func TestMeter_ServerDown(t *testing.T) {
 
 // Without a PID, CPU time is known only if the server reports it.
 func TestMeter_ExternalServers(t *testing.T) {
+	envtest.Long(t)
 	s := processtest.Start(t, env.Spec{Ledger: true, Services: env.Services{etcd.Servers: 1}})
 	for i := range s.Nodes {
 		s.Nodes[i].PID = 0

@@ -63,3 +63,21 @@ func TestAdvice_Outside(t *testing.T) {
 	}
 	checkMarkdown(t, r, "idempotency key", "except in the trials of b", "20 orders with a duplicate call")
 }
+
+func TestAdvice_DifferentLedgers(t *testing.T) {
+	on := func(ledger string, c costs) Source {
+		s := runSource(measured(loopback, c))
+		s.run.Environment.Servers = []results.Server{{Name: "ledger", Kind: ledger}}
+		return s
+	}
+	postgres := on("PostgreSQL", costs{"a": 300, "b": 200})
+	r := Make([]Source{postgres, on("MariaDB", costs{"a": 5, "b": 400}), guarded("a"), guarded("b")}, Options{})
+	if got := r.Advice.InDatabase.Paths; !slices.Equal(got, []string{"b"}) {
+		t.Errorf("recommends %q, want b, the cheaper one on the first ledger", got)
+	}
+	if got := len(r.Sizings); got != 6 {
+		t.Errorf("got %d sizings, want 3 paths on each of 2 ledgers", got)
+	}
+	checkMarkdown(t, r, "loopback, PostgreSQL): b +200", "different ledgers (PostgreSQL, MariaDB)")
+	checkMarkdown(t, Make([]Source{postgres}, Options{}), "failover --paths setnx,a,b --ledger postgres")
+}

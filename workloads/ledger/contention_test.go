@@ -20,7 +20,7 @@ func (f *fixture) beginOther(t *testing.T, statement string, args ...any) *sql.T
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { tx.Rollback() })
+	t.Cleanup(func() { _ = tx.Rollback() })
 	if _, err := tx.ExecContext(t.Context(), f.dialect.bind(statement), args...); err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestCharge_KilledInTransaction(t *testing.T) {
 		if r := <-done; Kind(r.err) != "ledger-connection" {
 			t.Errorf("%v, %v (%s), want a lost connection", r.outcome, r.err, Kind(r.err))
 		}
-		lock.Rollback()
+		_ = lock.Rollback()
 		if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers); n != 0 {
 			t.Errorf("%d markers without a charge", n)
 		}
@@ -132,7 +132,7 @@ func TestCharge_DeadlockIsRetried(t *testing.T) {
 			a := chargeAsync(t.Context(), g, mustRead(t, g, id, 0))
 			b := chargeAsync(t.Context(), g, mustRead(t, g, id, 0))
 			f.awaitStatements(t, "INSERT", 2)
-			first.Rollback()
+			_ = first.Rollback()
 			counts := make(map[Outcome]int)
 			for _, r := range []result{<-a, <-b} {
 				if r.err != nil {
@@ -165,7 +165,7 @@ func TestCharge_LockWaitTimeout(t *testing.T) {
 			if Kind(err) != "ledger-lock-timeout" {
 				t.Errorf("order %d: %v, %v (%s), want a lock timeout", o.ID, outcome, err, Kind(err))
 			}
-			other.Rollback()
+			_ = other.Rollback()
 			mustCharge(t, g, o, 0, Charged) // the failed attempt left no marker
 		}
 	})
@@ -181,7 +181,7 @@ func TestCharge_Deadline(t *testing.T) {
 		if Kind(r.err) != "ledger-timeout" {
 			t.Errorf("%v, %v (%s), want a timeout", r.outcome, r.err, Kind(r.err))
 		}
-		lock.Rollback()
+		_ = lock.Rollback()
 		mustCharge(t, f.UniqueKey(), o, 0, Charged)
 	})
 }
@@ -272,7 +272,7 @@ func TestRead_TracesPoolWait(t *testing.T) {
 		if Kind(err) != "ledger-pool-timeout" || trace.Wait == 0 {
 			t.Errorf("exhausted pool: got %v (%s) after waiting %v, want a pool timeout", err, Kind(err), trace.Wait)
 		}
-		lock.Rollback()
+		_ = lock.Rollback()
 		if r := <-done; r.err != nil {
 			t.Error(r.err)
 		}

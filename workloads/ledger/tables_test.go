@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"context"
 	"fmt"
 	"net/url"
 	"strings"
@@ -35,10 +34,7 @@ func TestCreateTables_AlreadyExist(t *testing.T) {
 		mustRead(t, f.Plain(), 1, 0) // still there
 
 		// If only the last table exists, it is kept and the others are dropped again.
-		if err := f.admin.exec(t.Context(), "CREATE TABLE "+f.prefix+"_tokens (id INT)"); err != nil {
-			t.Fatal(err)
-		}
-		defer f.admin.exec(context.Background(), "DROP TABLE "+f.prefix+"_tokens")
+		f.mustExec(t, "CREATE TABLE %s_tokens (id INT)", f.prefix)
 		_, err = CreateTables(t.Context(), f.dsn, f.prefix+"_")
 		checkMessage(t, err, "already exists")
 		const query = "SELECT COUNT(*) FROM information_schema.tables WHERE  table_name LIKE ?"

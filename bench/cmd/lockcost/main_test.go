@@ -16,7 +16,9 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
+	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
+	"lockcost/workloads/lock/postgres"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")
@@ -44,6 +46,13 @@ func TestScripts_Servers(t *testing.T) {
 	envtest.Long(t)
 	needServers(t)
 	runScripts(t, "testdata/servers")
+}
+
+func TestScripts_Postgres(t *testing.T) {
+	envtest.Long(t)
+	_, err := postgres.Servers.Program()
+	processtest.SkipIfMissing(t, err)
+	runScripts(t, "testdata/postgres")
 }
 
 func runScripts(t *testing.T, dir string) {
