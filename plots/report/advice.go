@@ -96,7 +96,7 @@ func (r *Report) rank(candidates []string) (Comparison, []Cost) {
 			if len(ranked) > 0 {
 				slices.SortStableFunc(ranked, func(a, b Cost) int { return cmp.Compare(a.Diff.NS, b.Diff.NS) })
 				if len(r.ledgers()) > 1 {
-					network.Title += ", " + r.Sources[run.Source-1].environment().Ledger()
+					network.Title += ", " + run.ledger
 				}
 				return network, ranked
 			}

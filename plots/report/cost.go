@@ -18,6 +18,8 @@ type RunCosts struct {
 	Comparisons []Comparison `json:"comparisons"` // the shortest RTTs first
 
 	source Source
+
+	ledger string // product name
 }
 
 // Comparison has costs that can be compared: same run, same network, same rate.
@@ -44,6 +46,7 @@ type Interval struct {
 
 func costsOf(s Source) RunCosts {
 	run := RunCosts{
+		ledger: s.run.Environment.Ledger(),
 		source: s, Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
 		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), text.Durability(s.run.Plan, s.run.Paths)),
 	}
