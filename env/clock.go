@@ -22,7 +22,8 @@ func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duratio
 			return 0, 0, fmt.Errorf("TIME on %s: %w", r.Primary, err)
 		}
 		if i == 0 || half < uncertainty {
-			offset, uncertainty = start.Add(half).Sub(serverTime), half
+			offset = start.Add(half).Sub(serverTime)
+			uncertainty = half
 		}
 	}
 	return offset, uncertainty + time.Microsecond, nil // TIME counts microseconds

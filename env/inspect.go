@@ -55,7 +55,8 @@ func Inspect(ctx context.Context, s *Stack) ([]Server, error) {
 		if err != nil {
 			return nil, fmt.Errorf("inspecting %s at %s: %w", n.Name, n.Addr, err)
 		}
-		v.Name, v.Address = n.Name, n.Addr
+		v.Name = n.Name
+		v.Address = n.Addr
 		servers = append(servers, v)
 	}
 	return servers, nil

@@ -2,7 +2,6 @@ package assembly
 
 import (
 	"context"
-	"fmt"
 
 	"lockcost/env"
 )
@@ -15,7 +14,7 @@ func (b *builder) allocateAll() (err error) {
 		}
 	}
 	if b.spec.Ledger {
-		if b.ledger, err = b.allocate("ledger", env.KindLedger, b.spec.LedgerService); err != nil {
+		if b.ledger, err = b.allocate("ledger", 0, env.KindLedger, b.spec.LedgerService); err != nil {
 			return err
 		}
 	}
@@ -41,7 +40,7 @@ func (b *builder) allocateAll() (err error) {
 func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.Service) ([]*server, error) {
 	var servers []*server
 	for i := range n {
-		srv, err := b.allocate(fmt.Sprintf("%s-%d", name, i+1), kind, service)
+		srv, err := b.allocate(name, i+1, kind, service)
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +55,7 @@ func (b *builder) allocateRedis() (err error) {
 		b.primaries, err = b.allocateN(env.ClusterShards, "primary", env.KindRedis, nil)
 	} else {
 		b.primaries = make([]*server, 1)
-		b.primaries[0], err = b.allocate("primary", env.KindRedis, nil)
+		b.primaries[0], err = b.allocate("primary", 0, env.KindRedis, nil)
 	}
 	if err != nil {
 		return err

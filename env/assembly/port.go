@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -57,9 +56,6 @@ type portAllocator struct {
 // allocate returns an Instance with its client and peer addresses set.
 func (p *portAllocator) allocate(name string, service *env.Service) (srv env.Instance, err error) {
 	srv.Name = name
-	if _, number, numbered := strings.Cut(name, "-"); numbered {
-		srv.Number, _ = strconv.Atoi(number)
-	}
 	port, err := p.next()
 	if err != nil {
 		return srv, err

@@ -50,7 +50,8 @@ func (l *proxyGroup) set(ctx context.Context, rtt, jitter time.Duration) error {
 	if err != nil {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}
-	l.rtt, l.calibration = rtt, c
+	l.rtt = rtt
+	l.calibration = c
 	return nil
 }
 

@@ -39,7 +39,8 @@ func quorumError(servers []*server, errs []error) error {
 			first = err
 		}
 		if notListening := (*notListeningError)(nil); errors.As(err, &notListening) {
-			dialErrs, names = append(dialErrs, err), append(names, servers[i].Name)
+			dialErrs = append(dialErrs, err)
+			names = append(names, servers[i].Name)
 		}
 	}
 	if len(dialErrs) == 0 {

@@ -22,7 +22,7 @@ func withProbeTimeouts(o *redis.Options) *redis.Options {
 	return o
 }
 
-// checkRedis checks that the server is ready and is not another Redis on the same port.
+// checkRedis checks that a Redis or Sentinel is ready and is not another Redis on the same port.
 func (srv *server) checkRedis(ctx context.Context) error {
 	if err := srv.checkListening(ctx); err != nil {
 		return err
@@ -31,8 +31,8 @@ func (srv *server) checkRedis(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := srv.checkIdentity(info); err != nil {
-		return err
+	if file := info["config_file"]; file != srv.File {
+		return fmt.Errorf("the server on %s has config_file %q, want %s", srv.Addr, file, srv.File)
 	}
 	// A server that is still loading its dataset answers INFO but not PING.
 	c := srv.client()
@@ -48,13 +48,6 @@ func (srv *server) checkListening(ctx context.Context) error {
 		return &notListeningError{err}
 	}
 	return c.Close()
-}
-
-func (srv *server) checkIdentity(info map[string]string) error {
-	if file := info["config_file"]; file != srv.File {
-		return fmt.Errorf("the server on %s has config_file %q, want %s", srv.Addr, file, srv.File)
-	}
-	return nil
 }
 
 // checkReplicasOnline checks that the primary has n replicas online. Only then does
@@ -101,20 +94,6 @@ func (srv *server) info(ctx context.Context, section string) (map[string]string,
 
 func (srv *server) client() *redis.Client {
 	return redis.NewClient(withProbeTimeouts(env.Redis{}.Options(srv.Addr)))
-}
-
-// checkSentinel is checkRedis for a Sentinel.
-func (srv *server) checkSentinel(ctx context.Context) error {
-	if err := srv.checkListening(ctx); err != nil {
-		return err
-	}
-	c := redis.NewClient(withProbeTimeouts(env.Redis{}.SentinelOptions(srv.Addr)))
-	defer c.Close()
-	text, err := c.Info(ctx, "server").Result()
-	if err != nil {
-		return err
-	}
-	return srv.checkIdentity(env.ParseInfo(text))
 }
 
 // checkSentinelView checks that a Sentinel knows the primary, all replicas and the

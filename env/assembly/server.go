@@ -36,7 +36,8 @@ type server struct {
 func (srv *server) node() env.Node {
 	n := env.Node{Name: srv.Name, Kind: srv.kind, Service: srv.service, Addr: srv.Addr}
 	if proc := srv.process(); proc != nil {
-		n.PID, n.Container = proc.PID, proc.Container
+		n.PID = proc.PID
+		n.Container = proc.Container
 	}
 	return n
 }

@@ -31,22 +31,24 @@ var _ env.Faults = (*stack)(nil)
 
 var errClosed = errors.New("the stack is closed")
 
-// allocate adds a server and assigns its addresses and directory.
-func (s *stack) allocate(name string, kind env.Kind, service *env.Service) (*server, error) {
+// allocate adds a server and assigns its addresses and directory. number is 0 for the only
+// server of its kind.
+func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Service) (*server, error) {
+	if number > 0 {
+		name = fmt.Sprintf("%s-%d", name, number)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, fmt.Errorf("%s: %w", name, errClosed)
 	}
 	srv := &server{kind: kind, service: service}
-	switch kind {
-	case env.KindRedis:
+	if kind == env.KindRedis || kind == env.KindSentinel {
 		srv.ready = srv.checkRedis
-	case env.KindSentinel:
-		srv.ready = srv.checkSentinel
 	}
 	var err error
 	if srv.Instance, err = s.ports.allocate(name, service); err == nil {
+		srv.Number = number
 		srv.runner, err = s.host.Prepare(&srv.Instance, kind, service)
 	}
 	if err != nil {

@@ -89,7 +89,8 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, err
 	}
-	s.Provider, s.Notes = "container", append(s.Notes, p.note(ctx, cli, spec))
+	s.Provider = "container"
+	s.Notes = append(s.Notes, p.note(ctx, cli, spec))
 	if !remote.Load() { // CPU numbers inside a VM are meaningless here
 		s.Pinned = spec.Pin
 	}

@@ -69,7 +69,8 @@ func TestPrune_KilledDriver(t *testing.T) {
 
 	nodes, kill = startDriver(t)
 	kill()
-	p, steps := containertest.Provider(), []string(nil)
+	p := containertest.Provider()
+	steps := []string(nil)
 	p.Progress = func(step string) { steps = append(steps, step) }
 	s := containertest.StartWith(t, p, env.Spec{})
 	assertRemoved(t, cli, nodes)

@@ -77,7 +77,8 @@ func (u *runner) start(ctx context.Context, text string) (*assembly.Process, err
 	if err != nil {
 		return nil, err
 	}
-	exited, status := make(chan struct{}), int64(0)
+	exited := make(chan struct{})
+	status := int64(0)
 	go func() {
 		defer close(exited)
 		status = u.wait()

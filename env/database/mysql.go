@@ -93,7 +93,8 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 
 func (m mysqlConnector) Via(proxy string) string {
 	c := m.config.Clone()
-	c.Net, c.Addr = "tcp", proxy
+	c.Net = "tcp"
+	c.Addr = proxy
 	return c.FormatDSN()
 }
 

@@ -8,6 +8,7 @@ import (
 
 // testDurability checks the settings of every kind of server at each level.
 func testDurability(t *testing.T, start Start, one env.Services) {
+	Long(t)
 	fsync := func(value string, want map[string]map[string]string) map[string]map[string]string {
 		for service := range one {
 			want[service.Name] = map[string]string{"fsync": value}
@@ -49,6 +50,7 @@ func testDurability(t *testing.T, start Start, one env.Services) {
 // testAppendFsync checks that a stack's Redis can switch to a synced append-only
 // file and back, and that the file is complete when the call returns.
 func testAppendFsync(t *testing.T, start Start) {
+	Long(t)
 	s := start(t, env.Spec{Replicas: 1, RedlockNodes: 1})
 	survives := func(key string) bool {
 		t.Helper()

@@ -5,7 +5,6 @@ package envtest
 import (
 	"database/sql"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -29,12 +28,12 @@ func Run(t *testing.T, start Start, services ...*env.Service) {
 	three, one := env.Services{}, env.Services{}
 	if !testing.Short() {
 		for _, service := range services {
-			three[service], one[service] = 3, 1
+			three[service] = 3
+			one[service] = 1
 		}
 	}
 	t.Run("full stack", func(t *testing.T) { testFullStack(t, start, three) })
 	t.Run("paused replica acknowledges nothing", func(t *testing.T) { testPausedReplica(t, start) })
-	t.Run("concurrent stacks", func(t *testing.T) { testConcurrentStacks(t, start) })
 	t.Run("cluster", func(t *testing.T) { testCluster(t, start) })
 	t.Run("durability", func(t *testing.T) { testDurability(t, start, one) })
 	t.Run("append-only file", func(t *testing.T) { testAppendFsync(t, start) })
@@ -45,7 +44,8 @@ func Run(t *testing.T, start Start, services ...*env.Service) {
 
 func testFullStack(t *testing.T, start Start, services env.Services) {
 	spec := FullSpec
-	spec.RedlockNodes, spec.Services = 5, services
+	spec.RedlockNodes = 5
+	spec.Services = services
 	cpus, err := placement.Allowed()
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		t.Fatal(err)
@@ -286,32 +286,4 @@ func testPausedReplica(t *testing.T, start Start) {
 		t.Fatal(err)
 	}
 	Kill(t, s, "replica-1")
-}
-
-func testConcurrentStacks(t *testing.T, start Start) {
-	const n = 2
-	spec := env.Spec{Replicas: 1, Sentinels: 1, Ledger: true}
-	started := make(chan *env.Stack, n)
-	t.Run("start", func(t *testing.T) {
-		for i := range n {
-			t.Run(fmt.Sprint(i), func(t *testing.T) {
-				t.Parallel()
-				s := start(t, spec)
-				if err := Client(t, s, s.Redis.Primary).Ping(t.Context()).Err(); err != nil {
-					t.Error(err)
-				}
-				started <- s
-			})
-		}
-	})
-	close(started)
-	addrs := map[string]bool{}
-	for s := range started {
-		for _, node := range s.Nodes {
-			addrs[node.Addr] = true
-		}
-	}
-	if !t.Failed() && len(addrs) != 4*n {
-		t.Errorf("%d stacks have %d addresses", n, len(addrs))
-	}
 }

@@ -137,6 +137,7 @@ func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 }
 
 func TestDelayer_Watch(t *testing.T) {
+	envtest.Long(t)
 	s := processtest.Start(t, delayedSpec)
 	for _, c := range []struct{ replica, client time.Duration }{
 		{0, 0}, {10 * time.Millisecond, 0}, {0, 20 * time.Millisecond}, {20 * time.Millisecond, 10 * time.Millisecond},

@@ -30,7 +30,8 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	case service == nil:
 		u.program = h.programs.redis
 	case service.Script == "":
-		u.command[0], u.writeConfig = h.programs.services[service], true
+		u.command[0] = h.programs.services[service]
+		u.writeConfig = true
 	}
 	if err := os.Mkdir(inst.Dir, 0o700); err != nil {
 		return nil, err

@@ -51,7 +51,8 @@ type driverState struct {
 }
 
 func drive(dir string) error {
-	ctx, spec := context.Background(), envtest.FullSpec
+	ctx := context.Background()
+	spec := envtest.FullSpec
 	spec.Network = os.Getenv(driverNetwork) != ""
 	spec.Delays = !spec.Network
 	if os.Getenv(driverServices) != "" {

@@ -64,7 +64,8 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, withDiskHint(err, dir)
 	}
-	stack.Provider, stack.Pinned = "process", pin
+	stack.Provider = "process"
+	stack.Pinned = pin
 	return stack, nil
 }
 

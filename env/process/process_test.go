@@ -36,7 +36,8 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 	})
 	t.Run("services", func(t *testing.T) {
 		// installed?
-		processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}).Close()
+		_ = processtest.Start(t,
+			env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}).Close()
 		killedDriver(t, 2+3+1+1, driverServices+"=1")
 	})
 }
@@ -44,7 +45,7 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 // killedDriver starts a driver whose clients have this many proxies, and kills it.
 func killedDriver(t *testing.T, routes int, environ ...string) {
 	dir := publicTempDir(t)
-	processtest.Start(t, env.Spec{Ledger: true}).Close() // installed?
+	_ = processtest.Start(t, env.Spec{Ledger: true}).Close() // installed?
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +171,8 @@ func TestStart_ServerCrashes(t *testing.T) {
 	if err != nil {
 		processtest.SkipIfMissing(t, &env.MissingError{Program: "redis-server", Package: "redis-server"})
 	}
-	bin, dir := t.TempDir(), publicTempDir(t)
+	bin := t.TempDir()
+	dir := publicTempDir(t)
 	script := fmt.Sprintf("#!/bin/sh\ncase $1 in */replica-1/*) exec sleep 60 ;; esac\nexec %s \"$@\"\n", real)
 	if err := os.WriteFile(bin+"/redis-server", []byte(script), 0o755); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,8 @@ func findPrograms(spec env.Spec, redis string) (p programs, err error) {
 func findRedis(override string) (string, error) {
 	from := "the requested redis-server"
 	if override == "" {
-		override, from = os.Getenv(redisVariable), redisVariable
+		override = os.Getenv(redisVariable)
+		from = redisVariable
 	}
 	if override == "" {
 		return env.FindProgram("redis-server", "redis-server")

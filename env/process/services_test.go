@@ -17,7 +17,8 @@ func TestNetwork_Services(t *testing.T) {
 	three := env.Services{etcd.Servers: 3, zookeeper.Servers: 3}
 	s := processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: 1, Services: three, Network: true,
 		MinSession: time.Second})
-	first, second := env.Clients[0], env.Clients[1]
+	first := env.Clients[0]
+	second := env.Clients[1]
 	for _, n := range s.Nodes {
 		for _, client := range env.Clients {
 			if err := pingNode(t, s, n, s.Network.Address(client, n.Name)); err != nil {
@@ -88,7 +89,8 @@ func TestDelayer_Services(t *testing.T) {
 			via := s.Delayer.Via()
 			for _, n := range s.Nodes {
 				ask := func(at string) time.Duration { return envtest.Median(t, func() error { return pingNode(t, s, n, at) }) }
-				baseline, delayed := ask(n.Addr), ask(via[n.Addr])
+				baseline := ask(n.Addr)
+				delayed := ask(via[n.Addr])
 				if delayed < testRTT || delayed < 2*baseline {
 					t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
 				}

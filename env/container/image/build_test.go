@@ -159,7 +159,7 @@ func TestBuild_SIGTERM(t *testing.T) {
 	requireBuilder(t)
 	tmp := t.TempDir()
 	c := command(tmp, nil, "--tag", testTag(t), "--packages", "redis-server")
-	c.Stderr = &trigger{at: "Unpacking required", do: func() { c.Process.Signal(syscall.SIGTERM) }}
+	c.Stderr = &trigger{at: "Unpacking required", do: func() { _ = c.Process.Signal(syscall.SIGTERM) }}
 	err := c.Run()
 	if status := c.ProcessState.ExitCode(); status != 128+int(syscall.SIGTERM) {
 		t.Errorf("%v; stderr: %s", err, c.Stderr)

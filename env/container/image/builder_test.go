@@ -32,7 +32,8 @@ func command(tmp string, env []string, args ...string) *exec.Cmd {
 func run(t *testing.T, c *exec.Cmd) result {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	c.Stdout, c.Stderr = &stdout, &stderr
+	c.Stdout = &stdout
+	c.Stderr = &stderr
 	if err := c.Run(); c.ProcessState == nil {
 		t.Fatal(err)
 	}

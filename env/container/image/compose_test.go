@@ -15,6 +15,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/redis/go-redis/v9"
+
+	"lockcost/env/envtest"
 )
 
 const (
@@ -38,9 +40,9 @@ func TestCompose(t *testing.T) {
 			awaitReplication(t, primary, "before")
 
 			docker(t, "kill", p.container(t, "primary"))
-			eventually(t, "the replica is promoted", func(ctx context.Context) error { return hasRole(ctx, replica, "master") })
+			envtest.Eventually(t, "the replica is promoted", func() error { return hasRole(t.Context(), replica, "master") })
 			docker(t, "start", p.container(t, "primary"))
-			eventually(t, "the old primary follows", func(ctx context.Context) error { return hasRole(ctx, primary, "slave") })
+			envtest.Eventually(t, "the old primary follows", func() error { return hasRole(t.Context(), primary, "slave") })
 			awaitReplication(t, replica, "after")
 			if got := primary.Get(t.Context(), "before").Val(); got != "1" {
 				t.Errorf("key written before the failover: got %q, want 1", got)
@@ -58,9 +60,9 @@ func (p *project) awaitSentinels(t *testing.T) {
 	t.Helper()
 	for _, port := range p.sentinels {
 		c := redis.NewSentinelClient(&redis.Options{Addr: loopback(port)})
-		t.Cleanup(func() { c.Close() })
-		eventually(t, "Sentinels agree", func(ctx context.Context) error {
-			m, err := c.Master(ctx, masterName).Result()
+		t.Cleanup(func() { _ = c.Close() })
+		envtest.Eventually(t, "Sentinels agree", func() error {
+			m, err := c.Master(t.Context(), masterName).Result()
 			if err != nil {
 				return err
 			}
@@ -70,7 +72,7 @@ func (p *project) awaitSentinels(t *testing.T) {
 			if m["ip"] != "127.0.0.1" || m["port"] != strconv.Itoa(p.primary) {
 				return fmt.Errorf("Sentinel at port %d announces %s:%s", port, m["ip"], m["port"])
 			}
-			return c.CkQuorum(ctx, masterName).Err()
+			return c.CkQuorum(t.Context(), masterName).Err()
 		})
 	}
 }
@@ -90,7 +92,7 @@ func (p *project) awaitLedger(t *testing.T) {
 	}
 	db := sql.OpenDB(connector)
 	defer db.Close()
-	eventually(t, "ledger login", db.PingContext)
+	envtest.Eventually(t, "ledger login", db.Ping)
 	for _, query := range []string{"CREATE TABLE probe (id INT PRIMARY KEY)", "DROP TABLE probe"} {
 		if _, err := db.ExecContext(t.Context(), query); err != nil {
 			t.Errorf("%s: %v", query, err)
@@ -100,20 +102,20 @@ func (p *project) awaitLedger(t *testing.T) {
 
 func (p *project) redis(t *testing.T, port int) *redis.Client {
 	c := redis.NewClient(&redis.Options{Addr: loopback(port), MaxRetries: -1, DialTimeout: time.Second})
-	t.Cleanup(func() { c.Close() })
+	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
 // awaitReplication writes a key until a replica acknowledges it.
 func awaitReplication(t *testing.T, c *redis.Client, key string) {
 	t.Helper()
-	eventually(t, "WAIT 1 counts the replica", func(ctx context.Context) error {
+	envtest.Eventually(t, "WAIT 1 counts the replica", func() error {
 		conn := c.Conn()
 		defer conn.Close()
-		if err := conn.Set(ctx, key, 1, 0).Err(); err != nil {
+		if err := conn.Set(t.Context(), key, 1, 0).Err(); err != nil {
 			return err
 		}
-		n, err := conn.Wait(ctx, 1, time.Second).Result()
+		n, err := conn.Wait(t.Context(), 1, time.Second).Result()
 		if err == nil && n != 1 {
 			err = fmt.Errorf("WAIT = %d, want 1", n)
 		}
@@ -133,24 +135,6 @@ func hasRole(ctx context.Context, c *redis.Client, role string) error {
 		return errors.New(info)
 	}
 	return nil
-}
-
-// eventually repeats try until it succeeds.
-func eventually(t *testing.T, what string, try func(context.Context) error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	defer cancel()
-	for {
-		err := try(ctx)
-		if err == nil {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("%s: not in %v: %v", what, timeout, err)
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

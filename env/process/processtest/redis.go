@@ -53,7 +53,8 @@ func startSingle(t testing.TB, v Version, kind env.Kind, settings []string) stri
 	p := process.Provider{RedisServer: v.Program(t)}
 	var log string
 	for range portAttempts { // another program may take the port before the server does
-		port, other := freePort(t), freePort(t)
+		port := freePort(t)
+		other := freePort(t)
 		ports := strings.NewReplacer(Port, strconv.Itoa(port), OtherPort, strconv.Itoa(other))
 		s, err := p.StartSingle(t.Context(), kind, port, ports.Replace(strings.Join(settings, "\n")))
 		if err != nil {

@@ -29,7 +29,8 @@ func NewAuthority(t testing.TB, notAfter time.Time) *Authority {
 	t.Helper()
 	a := &Authority{next: 1}
 	a.cert = a.template("CA of "+t.Name()+" "+rand.Text(), notAfter)
-	a.cert.IsCA, a.cert.KeyUsage = true, x509.KeyUsageCertSign|x509.KeyUsageDigitalSignature
+	a.cert.IsCA = true
+	a.cert.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
 	a.key = newKey(t)
 	a.File = filepath.Join(t.TempDir(), "ca.pem")
 	writePEM(t, a.File, "CERTIFICATE", a.sign(t, a.cert, a.key.Public()))
