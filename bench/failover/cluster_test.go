@@ -66,7 +66,11 @@ func TestCluster_Outcomes(t *testing.T) {
 func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLocks bool) {
 	t.Helper()
 	for _, event := range []results.Event{results.LostGrant, results.DoubleGrant, results.DuplicateCharge} {
-		if n, checked := trial.Events[event]; !checked || (n > 0) != losesLocks {
+		n, checked := trial.Events[event]
+		if !checked && losesLocks && event == results.LostGrant {
+			continue // not counted if the failover outlasts the hold time
+		}
+		if !checked || (n > 0) != losesLocks {
 			t.Errorf("%s: %s = %d (checked: %v), want any: %v", label, event, n, checked, losesLocks)
 		}
 	}
