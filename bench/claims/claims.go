@@ -25,7 +25,7 @@ func Catalog() []Claim {
 	return []Claim{
 		asyncLoss, promoteTime, reconnect, watchdogSilent,
 		replicationWindow, waitCrash, waitResidual, waitAfterFailover,
-		waitShort, waitOtherConnection, bareDelete,
+		waitShort, waitOtherConnection, waitCluster, bareDelete,
 		minReplicas, minReplicasPromoted, sentinelHostname,
 		waitCost, waitLatency, waitSharedConnection, zookeeperCost, p99At1000,
 		fencingRejects, fencingOnce, fencingSource, idempotentOnce, idempotentODKU,
@@ -51,6 +51,7 @@ const (
 	OneReplica   Need = "Redis with a replica"
 	TwoReplicas  Need = "Redis with two replicas"
 	Sentinels    Need = "Sentinels"
+	Cluster      Need = "Redis Cluster"
 	Ledger       Need = "ledger"
 	RedlockNodes Need = "Redlock nodes"
 	Etcd         Need = "etcd"

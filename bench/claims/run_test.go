@@ -63,6 +63,7 @@ func TestRun_KnownVerdicts(t *testing.T) {
 		"wait-short": results.Holds, "wait-other-connection": results.DoesNotHold, "bare-delete": results.DoesNotHold,
 		"watchdog-silent": results.Holds, "fencing-once": results.DoesNotHold, "fencing-source": results.DoesNotHold,
 		"idempotent-odku": results.DoesNotHold, "redlock": results.Holds, "sentinel-hostname": results.DoesNotHold,
+		"wait-cluster": results.DoesNotHold,
 	}
 	if testing.Short() { // those that need no failover
 		want = map[string]results.ClaimVerdict{"wait-short": results.Holds, "idempotent-odku": results.DoesNotHold}

@@ -90,6 +90,7 @@ func (r *runner) recordServers(e results.Environment) {
 		r.record.Environment = e
 		r.record.Environment.Servers = servers
 		r.record.Environment.Topology = ""
+		r.record.Environment.ClusterShards = 0
 	}
 	for i, name := range r.record.AddServers(e.Servers) {
 		if i == 0 {

@@ -121,6 +121,13 @@ func waitExamples() map[string][]example {
 			{"none", short(0, 0, 0), results.DoesNotHold},
 			{"short before too", short(20, 20, 0), results.NotRun},
 		},
+		"wait-cluster": {
+			{"none confirmed", clusterWaits{Attempts: 60, Healthy: 60}, results.Holds},
+			{"only as two calls", clusterWaits{Attempts: 60, Healthy: 60, Sequential: 1}, results.HoldsWithLimit},
+			{"in a pipeline", clusterWaits{Attempts: 60, Healthy: 60, Pipelined: 1}, results.DoesNotHold},
+			{"not paused", clusterWaits{Attempts: 60, Healthy: 60, Pipelined: 60, MasterForKey: 60}, results.NotRun},
+			{"never replicated", clusterWaits{Attempts: 60}, results.NotRun},
+		},
 		"wait-other-connection": {
 			{"each 0", elsewhere(0, 0), results.Holds},
 			{"one 0", elsewhere(0, 1), results.HoldsWithLimit},
