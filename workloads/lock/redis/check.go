@@ -202,7 +202,7 @@ func (n *node) probeError(cmds []redis.Cmder, needs Requirements) error {
 	var failed error
 	for _, cmd := range cmds {
 		switch err := cmd.Err(); {
-		case err == nil || err == redis.Nil:
+		case err == nil || errors.Is(err, redis.Nil):
 		case slotMoved(err): // Redis checks the ACL before it redirects
 		case !redis.IsPermissionError(err):
 			failed = cmp.Or(failed, n.commandError(cmd, needs))

@@ -30,7 +30,7 @@ const (
 	DefaultResolveTimeout = time.Second
 )
 
-// bufferBytes is the size of each connection's two buffers. With the library's
+// bufferBytes is the size of each connection's two buffers. With go-redis's
 // default of 32 KiB, 4096 connections would need 256 MB. No reply here is that
 // long.
 const bufferBytes = 4 << 10
@@ -226,8 +226,8 @@ func (c *Client) InUse() int { return c.gate.InUse() }
 // PoolSize returns the number of connections.
 func (c *Client) PoolSize() int { return c.gate.Size() }
 
-// enter waits until a connection is free, unless ctx is over. Between enter and
-// leave, a caller may use one connection. The library's own pool has the same
+// enter waits until a connection is free, unless ctx is done. Between enter and
+// leave, a caller may use one connection. go-redis's own pool has the same
 // size, so it never makes callers wait.
 func (c *Client) enter(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {

@@ -2,6 +2,7 @@ package redis_test
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"strings"
 	"sync"
@@ -34,7 +35,8 @@ func TestFill_OpensAllConnections(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if _, err := locker.TryLock(t.Context(), prefix+variant.name, time.Second); err != nil && err != lock.ErrHeld {
+				if _, err := locker.TryLock(t.Context(), prefix+variant.name, time.Second); err != nil &&
+					!errors.Is(err, lock.ErrHeld) {
 					t.Errorf("%s: %v", variant.name, err)
 				}
 			})
@@ -68,7 +70,7 @@ func TestClient_NoErrorReplies(t *testing.T) {
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		for range 3 {
 			lease := must(locker.TryLock(t.Context(), key, time.Second))(t)
-			if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+			if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 				t.Errorf("got %v, want ErrHeld", err)
 			}
 			if err := lease.Unlock(t.Context()); err != nil {

@@ -23,13 +23,13 @@ func newNode(config Config, name string) *node {
 //
 //   - MaxRetries -1: a retried SET NX would find the key that its first attempt
 //     wrote, and report our own lock as held by another.
-//   - ContextTimeoutEnabled: otherwise the library ignores a context's
+//   - ContextTimeoutEnabled: otherwise go-redis ignores a context's
 //     deadline.
 //   - PipelinePoolSize -1: pipelines use the same open connections as single
 //     commands, not a second pool of 10.
 //   - No identity and no maintenance notifications: servers before 7.2 answer
 //     them with errors on each new connection.
-//   - RESP2: with RESP3 the library looks for push messages around each
+//   - RESP2: with RESP3 go-redis looks for push messages around each
 //     command, and there are none.
 func clientOptions(config Config) *redis.UniversalOptions {
 	options := &redis.UniversalOptions{
@@ -67,7 +67,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 
 // dialVia dials the address that via gives for a server, but makes the
-// connection report the original address. Otherwise the library would close it
+// connection report the original address. Otherwise go-redis would close it
 // in a failover, because its remote address is not the one that the Sentinels
 // announce.
 func dialVia(dial dialer, via map[string]string) dialer {
@@ -91,7 +91,7 @@ func dialVia(dial dialer, via map[string]string) dialer {
 }
 
 // proxiedTCPConn is a TCP connection that reports another remote address. It keeps
-// the methods of a TCP connection, because the library uses them to check
+// the methods of a TCP connection, because go-redis uses them to check
 // whether the other side has closed an idle one.
 type proxiedTCPConn struct {
 	*net.TCPConn
@@ -111,7 +111,7 @@ func (d proxiedConn) RemoteAddr() net.Addr { return d.remote }
 // deferDialErrors turns a failed dial into a connection whose first write returns the
 // error.
 //
-// The library counts failed dials. After PoolSize of them it refuses all
+// go-redis counts failed dials. After PoolSize of them it refuses all
 // connections until a test dial succeeds, which it tries once a second. We
 // would notice a restarted server up to a second late, and count that second as
 // part of the failover.

@@ -21,7 +21,7 @@ func TestLockers_LockAndUnlock(t *testing.T) {
 		if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl <= 0 || ttl > 30*time.Second {
 			t.Errorf("TTL of %v, want up to 30s", ttl)
 		}
-		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock: %v, want ErrHeld", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {

@@ -57,7 +57,7 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 	defer c.leave()
 	granted := &lease{client: c, key: key, owner: c.newOwner()}
 	written, err := l.write(ctx, key, granted.owner, ttlMS)
-	if err == redis.Nil {
+	if errors.Is(err, redis.Nil) {
 		return nil, lock.ErrHeld
 	}
 	if err == nil && l.counter != "" {

@@ -124,7 +124,7 @@ func TestRedlock(t *testing.T) {
 		if lease.Token() != 0 || lease.Alive() != nil {
 			t.Errorf("token %d, alive %v; want 0, nil", lease.Token(), lease.Alive())
 		}
-		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock: %v, want ErrHeld", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
@@ -178,7 +178,7 @@ func TestRedlock_MinorityDown(t *testing.T) {
 	s.inject(t, s.Faults.Kill, 2, 5)
 	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock: %v, want ErrHeld", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
@@ -285,7 +285,7 @@ func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
 	s.inject(t, s.Faults.Kill, 4, 5)
 	first := must(locker.TryLock(t.Context(), key, time.Hour))(t)
 	s.restart(t, 4, 5)
-	if _, err := locker.TryLock(t.Context(), key, time.Hour); err != lock.ErrHeld {
+	if _, err := locker.TryLock(t.Context(), key, time.Hour); !errors.Is(err, lock.ErrHeld) {
 		t.Fatalf("before the restart: %v, want ErrHeld", err)
 	}
 	s.inject(t, s.Faults.Kill, 3)

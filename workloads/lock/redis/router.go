@@ -2,6 +2,7 @@ package redis
 
 import (
 	"context"
+	"errors"
 
 	"lockcost/env"
 
@@ -57,7 +58,7 @@ func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...
 	for redirects := 0; ; redirects++ {
 		cmd := redis.NewCmd(ctx, args...)
 		err := to.send(ctx, cmd, wait)
-		if cmd.Err() == nil || cmd.Err() == redis.Nil || redirects == maxRedirects {
+		if cmd.Err() == nil || errors.Is(cmd.Err(), redis.Nil) || redirects == maxRedirects {
 			return cmd, err
 		}
 		var ok bool

@@ -1,6 +1,7 @@
 package redis_test
 
 import (
+	"errors"
 	"net"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func TestLockers_MinimalACL(t *testing.T) {
 		}
 		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 			lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-			if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+			if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 				t.Errorf("second lock: %v, want ErrHeld", err)
 			}
 			if err := lease.Unlock(t.Context()); err != nil {

@@ -78,7 +78,7 @@ func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
 	s.pauseReplica(t)
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		noError(t, s.raw.Set(t.Context(), key, "another", 0).Err())
-		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
 		if !s.exists(t, key) {

@@ -24,7 +24,7 @@ type WaitAOFOptions struct {
 //
 //   - always: the primary has synced before it answers SET, so its own disk
 //     costs one fdatasync. A replica's disk costs a second if there is only one
-//     client. The replica answers WAITAOF's question before it has synced the
+//     client. The replica replies to REPLCONF GETACK before it has synced the
 //     write that came with it. It reports the sync only when it is asked again,
 //     by the next client's WAITAOF, or by itself once a second. A single client
 //     took 1.0 s for a lock on Redis 8 and Valkey 8, while eight clients took

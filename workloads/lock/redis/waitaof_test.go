@@ -55,7 +55,7 @@ func TestWaitAOF_MinimalACL(t *testing.T) {
 		noError(t, prepareAndCheck(t, client, needs))
 		locker, key := must(redis.NewWaitAOF(client, allDisks))(t), prefix+t.Name()
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock: %v, want ErrHeld", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
@@ -85,7 +85,7 @@ func TestWaitAOF_ReplicaStopped(t *testing.T) {
 			}
 		}
 		s.raw.Set(t.Context(), key, "another", 0)
-		if _, err := locker.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+		if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("got %v, want ErrHeld", err)
 		}
 		localOnly := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: waitTimeout}))(t)

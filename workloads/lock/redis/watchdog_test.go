@@ -52,7 +52,7 @@ func TestWatchdog_Renews(t *testing.T) {
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, time.Second))(t)
 		eventually(t, "renewed beyond its TTL", func() bool { return watchdog.Renewals().Count >= 4 })
-		if _, err := watchdog.TryLock(t.Context(), key, time.Second); err != lock.ErrHeld {
+		if _, err := watchdog.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock after its TTL: %v, want ErrHeld", err)
 		}
 		if notify && lease.Alive().Err() != nil {

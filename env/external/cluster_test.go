@@ -1,0 +1,51 @@
+package external_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/external"
+	"lockcost/env/process/processtest"
+)
+
+func TestStart_Cluster(t *testing.T) {
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1})
+	seed, last := s.Redis.Primary, s.Redis.Shards[2]
+	provider := external.Provider{Redis: seed}
+	start := func() *env.Stack { return envtest.StartWith(t, provider, env.Spec{}, processtest.SkipIfMissing) }
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if diff := cmp.Diff(s.Redis.Shards, start().Redis.Shards); diff != "" {
+		t.Errorf("shards (-want +got):\n%s", diff)
+	}
+	wantError(t, provider, env.Spec{Replicas: 2}, "needs 2")
+	wantError(t, external.Provider{Redis: "redis://" + seed + "/1"}, env.Spec{}, "cluster mode")
+	wantError(t, external.Provider{Redis: seed, Sentinels: []string{"h:1"}}, env.Spec{}, "remove --sentinel")
+	wantError(t, external.Provider{Redis: seed, RedlockNodes: []string{last.Primary}}, env.Spec{}, "standalone")
+	wantError(t, external.Provider{Redis: seed, Via: []string{last.Primary + "=127.0.0.1:1"}}, env.Spec{},
+		"127.0.0.1:1", "--nat-map "+last.Primary)
+
+	must(s.Faults.Kill(s.NodeAt(last.Replicas[0]).Name))
+	if found := start(); len(found.Nodes) != 5 {
+		t.Errorf("got %d nodes with a replica down, want 5", len(found.Nodes))
+	}
+
+	admin := envtest.Client(t, s, seed)
+	must(admin.ACLSetUser(t.Context(), "default", "-cluster").Err())
+	wantError(t, provider, env.Spec{}, "+cluster|slots")
+	must(admin.ACLSetUser(t.Context(), "default", "+cluster", "-info").Err())
+	if !start().Redis.IsCluster() {
+		t.Error("the cluster was not detected without INFO")
+	}
+
+	must(admin.ClusterDelSlots(t.Context(), 7).Err())
+	wantError(t, provider, env.Spec{}, "no primary for 1 of its 16384 slots")
+}
