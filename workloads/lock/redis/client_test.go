@@ -156,6 +156,7 @@ func TestClient_NoGoroutineLeak(t *testing.T) {
 
 // The client follows Sentinel to the promoted replica, whose script cache is empty.
 func TestClient_SentinelFailover(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	client := open(t, redis.Config{
 		Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, PoolSize: 4,

@@ -208,6 +208,7 @@ func TestRedlock_NoQuorum(t *testing.T) {
 
 // Paused nodes time out after 5 % of the TTL.
 func TestRedlock_NodeTimeout(t *testing.T) {
+	t.Parallel()
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
 	s.inject(t, s.Faults.Pause, 2, 4, 5)
 	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 2, 4, 5) })
@@ -221,6 +222,7 @@ func TestRedlock_NodeTimeout(t *testing.T) {
 // The deadline expires while paused nodes are awaited. redsync then does not release the
 // nodes that granted the lock.
 func TestRedlock_RollbackAfterDeadline(t *testing.T) {
+	t.Parallel()
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
 	s.inject(t, s.Faults.Pause, 2, 4, 5)
 	resumed := false

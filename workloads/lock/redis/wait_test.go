@@ -58,6 +58,7 @@ func (s *server) wantRolledBack(t *testing.T, err error, key string) {
 }
 
 func TestWait_RollbackWhenUnreplicated(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
@@ -135,6 +136,7 @@ func (s *server) wantTimeout(t *testing.T, locker lock.Locker) {
 }
 
 func TestWait_ReplicaRestart(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	online := func() int {

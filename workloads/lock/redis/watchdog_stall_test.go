@@ -77,6 +77,7 @@ func (s *stallingProxy) forwardRequests(server, client net.Conn) {
 
 // A stalled renewal does not delay those of other locks.
 func TestWatchdog_StalledRenewal(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	relay := newStallingProxy(t, s.Redis.Primary)
 	client := s.open(t, redis.Config{Primary: relay.Addr().String(), PoolSize: 8, ReadTimeout: testTimeout})

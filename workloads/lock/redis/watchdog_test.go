@@ -48,6 +48,7 @@ func wantLossNotified(t *testing.T, lease lock.Lease, notify bool) {
 }
 
 func TestWatchdog_Renews(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, time.Second))(t)
@@ -94,6 +95,7 @@ func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 
 // A renewal in flight during Unlock is counted and does not bring the key back.
 func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		eventually(t, "a renewal is answered before the release", func() bool {
@@ -155,6 +157,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 
 // While the server is unresponsive, the holder is notified by the client's own clock.
 func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
@@ -166,6 +169,7 @@ func TestWatchdog_NotifiesOnExpiry(t *testing.T) {
 }
 
 func TestWatchdog_RetriesRenewal(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, 1500*time.Millisecond))(t)
@@ -201,6 +205,7 @@ func TestWatchdog_NoGoroutinePerLock(t *testing.T) {
 }
 
 func TestWatchdog_Close(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
 		lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
