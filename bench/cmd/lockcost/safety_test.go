@@ -26,7 +26,9 @@ func referenceFailovers(t *testing.T) (records []*results.Failover) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		records = append(records, record)
+		if !record.Plan.Cluster { // a matrix never mixes topologies
+			records = append(records, record)
+		}
 	}
 	return records
 }
