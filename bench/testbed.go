@@ -102,11 +102,6 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if err := t.describe(ctx); err != nil {
 		return err
 	}
-	if t.plan.Ledger && t.stack.Owned {
-		if err := t.namespace.Tables.KeepOpen(ctx); err != nil {
-			return err
-		}
-	}
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
 	}
