@@ -10,6 +10,10 @@ linters:
     - nolintlint
     - rowserrcheck
   settings:
+    errorlint:
+      errorf: false # %v is how we format an error that may be nil, or must not be matched
+    staticcheck:
+      checks: [all, -QF1008] # naming the embedded struct says whose method it is
     gocyclo:
       min-complexity: 25
     lll:
@@ -22,6 +26,9 @@ linters:
   exclusions:
     presets:
       - std-error-handling # Close, Remove and printing
+    rules:
+      - path: _test\.go # tests may require the very error, with no cleanup error joined to it
+        linters: [errorlint]
 
 formatters:
   enable:

@@ -23,6 +23,7 @@ help:
 
 ##@ Measure (QUICK=1 for a short version)
 
+# --env process keeps these targets off the servers in the LOCKCOST_* variables.
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 
@@ -30,7 +31,7 @@ OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms,--rounds 18)
 
 plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_FLAGS='--rate 2000')
-	$(BIN) run --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
 
@@ -39,7 +40,7 @@ plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_
 PATH_FLAGS ?= --rate 200 $(if $(QUICK),--rounds 2)
 
 paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (10 min)
-	$(BIN) run --out $(RUN) --paths all $(PATH_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) run --env process --out $(RUN) --paths all $(PATH_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
@@ -59,7 +60,7 @@ VARY           := --vary replica-rtt=0,1ms,5ms --rate 500 --duration 300ms --rou
 CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
 
 capacity: core-deps build ## highest rate that meets an SLO, and the cost of WAIT by RTT (15 min)
-	$(BIN) sweep --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
+	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 

@@ -65,7 +65,7 @@ func (s Shard) Owns(slot int) bool {
 // ReadShards returns one node's view of its cluster, ordered by slot. It fails if the node
 // knows no slots. CLUSTER SLOTS omits replicas that have failed or never synchronized.
 func ReadShards(ctx context.Context, node *redis.Client) ([]Shard, error) {
-	ranges, err := node.ClusterSlots(ctx).Result()
+	ranges, err := node.ClusterSlots(ctx).Result() //nolint:staticcheck // CLUSTER SHARDS needs Redis 7.0
 	if err != nil {
 		return nil, err
 	}

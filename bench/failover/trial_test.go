@@ -280,8 +280,10 @@ func TestTrial_DriverKilled(t *testing.T) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer c.Wait()
-	defer c.Process.Kill()
+	defer func() {
+		_ = c.Process.Kill()
+		_ = c.Wait()
+	}()
 	var pids []int
 	if err := json.NewDecoder(out).Decode(&pids); err != nil {
 		t.Fatal(err)

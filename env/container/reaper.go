@@ -37,7 +37,7 @@ func configureReaper(ctx context.Context, cli *client.Client) {
 }
 
 func hasReaper(ctx context.Context, cli *client.Client) bool {
-	//lint:ignore SA1019 only this constant has the name of the image that testcontainers will use
+	//nolint:staticcheck // only this constant has the name of the image that testcontainers will use
 	image := testcontainers.ReaperDefaultImage
 	ctx, cancel := context.WithTimeout(ctx, reaperPullTimeout)
 	defer cancel()

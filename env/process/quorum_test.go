@@ -32,7 +32,7 @@ func wrapProgram(t *testing.T, name, real, script string) {
 func programOf(t *testing.T, spec env.Spec, name string) string {
 	t.Helper()
 	s := processtest.Start(t, spec)
-	defer s.Close()
+	defer func() { _ = s.Close() }()
 	for _, n := range s.Nodes {
 		if path, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", n.PID)); n.Name == name && err == nil {
 			return path

@@ -134,7 +134,7 @@ func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
 	}
 	// This also clears an earlier expiry of the timer.
 	if err := unix.TimerfdSettime(p.timer, 0, &spec, nil); err != nil {
-		return 0, err.(unix.Errno)
+		return 0, err.(unix.Errno) //nolint:errorlint // a system call returns a bare Errno
 	}
 	var n uintptr
 	var errno unix.Errno

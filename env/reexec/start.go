@@ -106,7 +106,7 @@ func (p *Process) exchange(ctx context.Context, value, reply any) error {
 		return err
 	case <-ctx.Done():
 		p.kill()
-		<-done
+		<-done //nolint:errcheck // it only reports the kill
 		return context.Cause(ctx)
 	}
 }

@@ -75,5 +75,6 @@ func interrupted(ctx context.Context, err error) bool {
 		return false
 	}
 	kind := Kind(err)
+	//nolint:errorlint // only the bare cause, not a failure that wraps it
 	return strings.HasSuffix(kind, "timeout") || kind == "canceled" || err == context.Cause(ctx)
 }

@@ -184,7 +184,7 @@ func (l *Redlock) count(err error) tally {
 }
 
 func (t *tally) add(err error) {
-	switch e := err.(type) {
+	switch e := err.(type) { //nolint:errorlint // visits every node of the error tree
 	case nil:
 	case *redsync.ErrTaken:
 		t.taken += len(e.Nodes)
@@ -197,7 +197,7 @@ func (t *tally) add(err error) {
 			t.add(inner)
 		}
 	default:
-		if err == redsync.ErrLockAlreadyExpired {
+		if err == redsync.ErrLockAlreadyExpired { //nolint:errorlint // a leaf of that tree
 			t.absent++
 		}
 	}

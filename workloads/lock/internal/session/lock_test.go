@@ -76,7 +76,7 @@ func testKeyEscaping(t *testing.T, s *fixture) {
 			t.Errorf("%q: %v", key, err)
 			continue
 		}
-		defer lease.Unlock(context.Background())
+		defer func() { _ = lease.Unlock(context.Background()) }()
 	}
 }
 
