@@ -4,7 +4,6 @@
 //
 // If the driver is killed, its servers die with it, and the next start removes the
 // directory.
-
 package process
 
 import (

@@ -18,7 +18,6 @@ type dialect struct {
 
 	insertIgnore string // format of an INSERT that skips existing rows
 	sumIf        string // format of an aggregate that counts the rows matching a condition
-	keepOpen     string // format for Tables.KeepOpen; "" if not needed
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
 	connectionLimits string
@@ -36,7 +35,6 @@ var dialects = map[database.Engine]dialect{
 		ddl:              strings.NewReplacer(),
 		insertIgnore:     "INSERT IGNORE INTO %s",
 		sumIf:            "SUM(%s)",
-		keepOpen:         "HANDLER %s OPEN",
 		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")

@@ -125,7 +125,10 @@ func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 
 func memberStatus(ctx context.Context, access env.Access, addr string) (m env.Member, err error) {
 	var status struct {
-		Header   struct{ Member_ID, Cluster_ID string }
+		Header struct {
+			MemberID  string `json:"member_id"`
+			ClusterID string `json:"cluster_id"`
+		}
 		Leader   string
 		RaftTerm string
 	}
@@ -135,7 +138,7 @@ func memberStatus(ctx context.Context, access env.Access, addr string) (m env.Me
 	if status.Leader == "" || status.Leader == "0" {
 		return m, env.ErrNoLeader
 	}
-	m.Ensemble, m.Leader = status.Header.Cluster_ID, status.Leader == status.Header.Member_ID
+	m.Ensemble, m.Leader = status.Header.ClusterID, status.Leader == status.Header.MemberID
 	if m.Epoch, err = strconv.ParseUint(status.RaftTerm, 10, 64); err != nil {
 		return m, fmt.Errorf("invalid raft term %q", status.RaftTerm)
 	}
