@@ -24,7 +24,7 @@ func durability(path workloads.Path, e results.Environment, settings workloads.S
 	ledger := ""
 	for i, v := range e.Servers {
 		servers[i] = env.Server{Name: v.Name, Settings: v.Settings}
-		if v.Name == "ledger" && settings.Ledger {
+		if results.RoleOf(v.Name) == results.RoleLedger && settings.Ledger {
 			ledger = string(env.CommitModeOf(v.Settings))
 		}
 	}

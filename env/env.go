@@ -205,7 +205,7 @@ type Faults interface {
 	// Pause stops a node as SIGSTOP does. Its connections stay open, and data
 	// sent to it waits in its socket buffers.
 	Pause(node string) error
-	// Resume continues a paused node.
+	// Resume resumes a paused node, as SIGCONT does.
 	Resume(node string) error
 	// Terminate asks a node to shut down, as SIGTERM does, and returns at once.
 	Terminate(node string) error

@@ -18,7 +18,7 @@ type Server struct {
 	// Settings has the server's own names and values. Settings that the server
 	// lacks or hides are left out.
 	//
-	// lockcost adds some: fsync (yes or no) reports whether a lock service that
+	// lockcost adds some: fsync (yes or no) is whether a lock service that
 	// lockcost started syncs its log. datadir_filesystem is where a server on
 	// this machine keeps its data (see Filesystem); a Redis has it only with an
 	// append-only file.

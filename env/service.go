@@ -20,7 +20,7 @@ type Service struct {
 	Port     string // default port of an address without one
 	MaxNodes int    // maximum ensemble size; odd
 
-	// Scheme and Secure are the URL schemes of an address with a user, without
+	// Scheme and TLSScheme are the URL schemes of an address with a user, without
 	// and with TLS: http, https. "" if the service has no such addresses.
 	Scheme, TLSScheme string
 
@@ -57,7 +57,7 @@ type Service struct {
 
 	// Config returns the text of a server's configuration.
 	Config func(v Instance, c Ensemble) string
-	// Ready checks that a server serves and is the one we started.
+	// Ready checks that a server is healthy and is the one we started.
 	Ready func(ctx context.Context, v Instance, c Ensemble) error
 	// Status asks a server for its role in the ensemble. It works without a
 	// majority, but returns ErrNoLeader if the server knows no leader.

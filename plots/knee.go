@@ -10,8 +10,7 @@ import (
 )
 
 const kneeCaption = "Each dot is a rate that was tried; hollow if it missed the SLO (dotted line) or was not " +
-	"sustained. " +
-	"Vertical lines: the range of the limit."
+	"sustained. Vertical lines: the range of the limit."
 
 // knees draws the percentile of each SLO by rate, with a panel for each limit.
 func (s sweepPlotter) knees() (all []chart.Page) {

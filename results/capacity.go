@@ -7,7 +7,7 @@ const CapacitySchema = "lockcost/capacity/v4"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points and Series have the measurements. Limits are computed from them by
-// analysis.Conclude.
+// analysis.SummarizeSweep.
 type Capacity struct {
 	Schema      string      `json:"schema"`
 	StartedAt   time.Time   `json:"started_at"`
@@ -18,8 +18,7 @@ type Capacity struct {
 	// The rate, duration and rounds of Plan apply to Series.
 	Plan   Plan   `json:"plan"`
 	Search Search `json:"search"`
-	// Arguments are the command-line flags, saved for resuming. They are empty for external
-	// servers because they may contain passwords.
+	// Arguments are the command-line flags, saved for resuming, with secrets redacted.
 	Arguments []string `json:"arguments,omitempty"`
 	// Down lists the nodes that were stopped before the measurements began.
 	Down   []string `json:"down,omitempty"`

@@ -210,7 +210,7 @@ type Trial struct {
 	// Reason is the servers' explanation for an unexpected outcome, such as a failed
 	// promotion.
 	Reason string `json:"reason,omitempty"`
-	// Events describes how often each event happened. If an event cannot happen in this
+	// Events counts the occurrences of each event. If an event cannot happen in this
 	// trial, or was not checked, it is absent, not 0.
 	Events         map[Event]int64  `json:"events"`
 	Granted        int64            `json:"granted"`

@@ -34,7 +34,7 @@ func (c FaultClass) Title() string {
 	}[c]
 }
 
-// Coverage describes what it takes to test a path against a fault class. It depends on
+// Coverage lists the scenarios that test a path against a fault class. It depends on
 // the path's lock service only, and not on which scenarios were run.
 //
 // The class is tested if Scenarios is not empty and each of them has a conclusive

@@ -22,7 +22,7 @@ func (p Percentile) Valid() bool { return p.Quantile() > 0 }
 func ParsePercentile(text string) (Percentile, error) {
 	p := Percentile(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(text)), ".", "_"))
 	if !p.Valid() {
-		return "", fmt.Errorf("the percentiles are p50, p90, p99 and p99.9, not %q", text)
+		return "", fmt.Errorf("unknown percentile %q: want p50, p90, p99 or p99.9", text)
 	}
 	return p, nil
 }

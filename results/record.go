@@ -110,7 +110,7 @@ type Environment struct {
 // Ledger returns the ledger's product name, such as "PostgreSQL", or "" without a ledger.
 func (e Environment) Ledger() string {
 	for _, s := range e.Servers {
-		if s.Name == "ledger" {
+		if RoleOf(s.Name) == RoleLedger {
 			return s.Kind
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Verdict reports whether the numbers of a run can be trusted.
+// Verdict classifies whether the numbers of a run can be trusted.
 type Verdict string
 
-// The verdicts. See analysis.Judge.
+// The verdicts. See analysis.Classify.
 const (
 	Valid     Verdict = "valid"
 	Saturated Verdict = "saturated" // the system did not keep up
@@ -127,7 +127,7 @@ type Span struct {
 	Stalls []Stall `json:"stalls,omitempty"`
 }
 
-// Stall is the slowest of a cluster of slow operations that overlapped in time.
+// Stall is the slowest of a burst of slow operations that overlapped in time.
 type Stall struct {
 	StartNS   int64 `json:"start_ns"`   // since Run.StartedAt
 	LatencyNS int64 `json:"latency_ns"` // without driver stalls

@@ -56,11 +56,11 @@ func (p Plan) Check() error {
 		bench.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
 		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
-			"--paths: the controls null and ping have no lock, and so no limit to find"),
+			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
 	)
 	for i, slo := range p.SLOs {
 		err = cmp.Or(err,
-			bench.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo %s: is given twice", slo),
+			bench.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
 			bench.ErrorIf(slo.Span != results.SpanAcquire && slo.Span != results.SpanRelease && !p.Ledger,
 				"--slo %s: requires a ledger", slo),
 			bench.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
@@ -68,7 +68,7 @@ func (p Plan) Check() error {
 	}
 	for i, v := range p.Vary {
 		duplicate := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Hop == v.Hop })
-		err = cmp.Or(err, bench.ErrorIf(duplicate, "--vary %s: is given twice", v.Hop), v.check(p.Plan))
+		err = cmp.Or(err, bench.ErrorIf(duplicate, "--vary: %s is listed twice", v.Hop), v.check(p.Plan))
 	}
 	for _, node := range p.Down {
 		role := results.RoleOf(node)

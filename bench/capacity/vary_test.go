@@ -66,7 +66,7 @@ func TestPlanCheck_Invalid(t *testing.T) {
 		"--repeat":            func(p *Plan) { p.Repeat = 0 },
 		"controls":            func(p *Plan) { p.Paths = paths(t, "ping") },
 		"below --op-timeout":  func(p *Plan) { p.SLOs[0].LimitNS = 1e9 },
-		"is given twice":      func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
+		"is listed twice":     func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
 		"requires a ledger":   func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },
 		"at least two values": func(p *Plan) { p.Vary = []Variation{variation(t, "client-rtt=1ms")} },
 		"none depends on it": func(p *Plan) {

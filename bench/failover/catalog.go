@@ -188,7 +188,7 @@ func replicaLosses() []Scenario {
 	} {
 		s := Scenario{
 			Name: "replica-loss", Variant: l.variant, Class: results.ClassCrash,
-			Summary: l.summary + " and comes back; then the primary is killed",
+			Summary: l.summary + " and recovers; then the primary is killed",
 			Needs:   Needs{Replicas: 1, Network: l.network},
 			Fault:   []step{l.lose},
 			After: []step{

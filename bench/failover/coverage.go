@@ -9,7 +9,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// coverage returns what it takes to test a path against each fault class.
+// coverage returns the scenarios that test a path against each fault class.
 func coverage(topology env.Topology, path workloads.Path) map[results.FaultClass]results.Coverage {
 	scenarios := Core(topology, []workloads.Path{path})
 	all := map[results.FaultClass]results.Coverage{}

@@ -122,7 +122,7 @@ func (p Plan) validateSelection() error {
 	for _, path := range p.Paths {
 		switch {
 		case path.Control:
-			return fmt.Errorf("--paths %s: it takes no lock that could be lost", path.Label())
+			return fmt.Errorf("--paths %s: a control takes no lock", path.Label())
 		case p.cluster() && path.Service() != workloads.Redis:
 			return fmt.Errorf("--paths %s does not lock on a replicated Redis: run it without --topology cluster", path.Label())
 		case !AnyApplies(p.Scenarios, path):
@@ -183,7 +183,7 @@ func (p Plan) validateDurations() error {
 				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.lower, list.upper)
 			}
 			if slices.Contains(list.values[:i], d) {
-				return fmt.Errorf("%s: %v is given twice", list.flag, d)
+				return fmt.Errorf("%s: %v is listed twice", list.flag, d)
 			}
 		}
 	}

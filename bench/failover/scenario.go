@@ -56,8 +56,7 @@ type Scenario struct {
 type Needs struct {
 	Replicas int
 	Network  bool // proxies between the servers, for network faults
-	// MinReplicas makes every Redis refuse writes unless it has heard from a
-	// replica within a second.
+	// MinReplicas makes every Redis reject writes unless a replica lags by at most a second.
 	MinReplicas bool
 	// ClientProxies gives each client its own proxies to the lock servers.
 	ClientProxies bool

@@ -48,7 +48,7 @@ func requireEmptyNode(ctx context.Context, t *trial) error {
 	}
 	held := t.traffic.Held(t.evidence.FaultNS)
 	if surviving := len(held) - len(locks.Missing(held)); 2*surviving > len(held) {
-		return inconclusive("%s came back with %d of %d locks", node, surviving, len(held))
+		return inconclusive("%s restarted with %d of %d locks", node, surviving, len(held))
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func rejoin(restore step) step {
 			return err
 		}
 		if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
-			return inconclusive("the servers did not come back: %v", err)
+			return inconclusive("the servers did not recover: %v", err)
 		}
 		t.evidence.Time(results.Rejoined, t.clock.Since(start))
 		return nil
@@ -81,7 +81,7 @@ func rejoin(restore step) step {
 }
 
 // runWithoutQuorum lasts until the first acquisitions have timed out, and their
-// clients have given up undoing them.
+// clients have given up on the rollback.
 func runWithoutQuorum(ctx context.Context, t *trial) error {
 	t.evidence.QuorumLostNS = t.clock.Now()
 	err := poll.Sleep(ctx, 3*time.Second)

@@ -140,7 +140,7 @@ func rejoinReplica(restore step) step {
 			return err
 		}
 		if err := poll.Until(ctx, topology.RecoveryTimeout, func() error { return caughtUp(ctx, t) }); err != nil {
-			return inconclusive("the replica did not come back: %v", err)
+			return inconclusive("the replica did not rejoin: %v", err)
 		}
 		t.evidence.Time(results.Rejoined, t.clock.Since(start))
 		t.evidence.RecoveredNS = t.clock.Now()
@@ -155,7 +155,7 @@ func rejoinReplica(restore step) step {
 // primary, and records how long that took.
 func awaitFullSync(ctx context.Context, t *trial) error {
 	if err := replicated(t).AwaitReplicas(ctx, 2, time.Minute); err != nil {
-		return inconclusive("the replica did not come back: %v", err)
+		return inconclusive("the replica did not rejoin: %v", err)
 	}
 	t.evidence.RecoveredNS = t.clock.Now()
 	t.evidence.Time(results.Rejoined, t.clock.Since(t.evidence.FaultNS))

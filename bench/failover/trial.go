@@ -25,7 +25,7 @@ import (
 
 const (
 	// Unpaid orders are retried for retryPeriod at the end of a trial. That is
-	// repeated up to maxRetry while some fail for no lasting reason, for example
+	// repeated up to maxRetry while some fail for a transient reason, for example
 	// because a replica is still being reconfigured.
 	retryPeriod = 2 * time.Second
 	maxRetry    = 16 * time.Second
@@ -196,7 +196,7 @@ func (t *trial) runSteps(ctx context.Context) error {
 	if s.Needs.NoLoad {
 		ctx, cancel := context.WithCancel(ctx)
 		defer t.traffic.Wait()
-		defer cancel() // after a failed step, jobs may be blocked for good
+		defer cancel() // after a failed step, jobs may be blocked forever
 		err := sequence(steps, awaitJobs, requireNoFailover)(ctx, t)
 		t.evidence.EndNS = t.clock.Now()
 		return err

@@ -114,7 +114,7 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	case !s.expired:
 		c.inWindow++
 	}
-	// A long wait for a worker collects many short driver stalls, but is the system's doing.
+	// A long wait for a worker collects many short driver stalls, but is caused by the system.
 	s.excluded = s.excluded || lag >= max(c.driver.backlog.minLag, queueing)
 	c.recorders[s.job].add(s, lag, queueing, stalls)
 }

@@ -168,7 +168,7 @@ func (o *Op) Sleep(d time.Duration) {
 type Interval struct {
 	Job           int                          // index in the jobs of Interleave
 	WindowStart   time.Time                    // start of the window
-	Start, Length time.Duration                // Start is counted from Began
+	Start, Length time.Duration                // Start counts from WindowStart
 	Samples       map[results.SpanName][]int64 // nanoseconds
 	Completed     int64
 	Expired       int64

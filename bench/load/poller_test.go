@@ -97,10 +97,10 @@ func TestPoller_ReducesLag(t *testing.T) {
 		withoutPolling(t, func() { add(1, measure(false)) })
 	}
 	if polled, asleep := lag[0].Quantile(0.5), lag[1].Quantile(0.5); polled >= asleep {
-		t.Errorf("lag at P50: %d ns polled, %d ns asleep", polled, asleep)
+		t.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 	if polled, asleep := reply[0].Quantile(0.5), reply[1].Quantile(0.5); polled > 2*asleep {
-		t.Errorf("a round trip at P50: %d ns polled, %d ns asleep", polled, asleep)
+		t.Errorf("a round trip at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 }
 

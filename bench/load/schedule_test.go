@@ -98,7 +98,7 @@ func TestPoisson_Deterministic(t *testing.T) {
 	p.Seed = 8
 	other := slots(p)
 	if len(first) != len(second) || first[100] != second[100] {
-		t.Error("the same seed gave another schedule")
+		t.Error("the same seed gave a different schedule")
 	}
 	if first[100] == other[100] {
 		t.Error("another seed gave the same schedule")

@@ -9,7 +9,7 @@ import (
 	"lockcost/env/timer"
 )
 
-// worker claims slots and runs them one after the other.
+// worker claims slots and runs them sequentially.
 type worker struct {
 	driver   *driver
 	timer    timer.Timer
@@ -67,8 +67,7 @@ func newWorker(d *driver) (*worker, error) {
 	return w, nil
 }
 
-// run does one operation after the other, until there are no more slots or the
-// run is stopped.
+// run executes operations until there are no more slots or the run is stopped.
 func (w *worker) run() {
 	defer w.timer.Close()
 	d := w.driver

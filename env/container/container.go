@@ -44,7 +44,7 @@ type Provider struct {
 	// name. A missing one means $LOCKCOST_<NAME>_IMAGE, or else the service's
 	// own.
 	ServiceImages map[string]string
-	// Progress is called before steps that can take long; nil is fine.
+	// Progress is called before steps that can take long; it may be nil.
 	Progress func(step string)
 
 	port    func() (int, error) // a port to try; nil means assembly.FreePort

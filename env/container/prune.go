@@ -16,11 +16,9 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// labelDir is the label of a stack's containers and volumes. It names the
-// stack's directory, which reports whether the driver is still running. Drivers that
-// share an engine may not see each other's directories, for example drivers of
-// other users or in containers. So each driver removes only stacks whose directory
-// it finds itself.
+// labelDir labels a stack's containers and volumes with the stack's directory, whose lock
+// file shows whether the driver is still running. Drivers that share an engine may not see
+// each other's directories, so each prunes only the stacks whose directory it finds.
 const labelDir = "lockcost.dir"
 
 // stateDir returns the parent of the stack directories for the engine at the given

@@ -18,15 +18,14 @@ const (
 	reaperDisabled    = "TESTCONTAINERS_RYUK_DISABLED"
 )
 
-// reaperOnce makes sure that settle runs once, because testcontainers reads its
-// settings only once per process.
+// reaperOnce is needed because testcontainers reads its settings only once per process.
 var reaperOnce sync.Once
 
 // configureReaper must run before anything else uses testcontainers. It silences
 // testcontainers, and enables its reaper if the reaper's image is available.
 // The reaper is a container that removes ours soon after this process has died.
-// Without its image testcontainers would start nothing, so settle disables it;
-// then our next start removes what was left.
+// Without its image testcontainers would start nothing, so it is disabled, and
+// the next start prunes instead.
 func configureReaper(ctx context.Context, cli *client.Client) {
 	reaperOnce.Do(func() {
 		log.SetDefault(nopLogger)

@@ -201,7 +201,7 @@ func testRestart(t *testing.T, s *env.Stack) {
 		}
 		if restarted := Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
 			restarted.Name != n.Name {
-			t.Errorf("%+v came back as %+v", n, restarted)
+			t.Errorf("%+v restarted as %+v", n, restarted)
 		}
 	}
 	// No wait is needed: Restart returns only after a member has rejoined its ensemble.
@@ -210,7 +210,7 @@ func testRestart(t *testing.T, s *env.Stack) {
 	}
 	// Redis had saved nothing: by default it saves at most once a minute.
 	if HasKey(t, s, s.RedlockNodes[1], "own") {
-		t.Error("a Redis that was killed came back with its keys")
+		t.Error("a killed Redis restarted with its keys, want none")
 	}
 	if err := s.Faults.Kill("replica-9"); err == nil {
 		t.Error("Kill of an unknown node succeeded, want an error")

@@ -25,7 +25,7 @@ type Provider struct {
 	// ReplicasAt lists replicas to inspect. They share the primary's credentials and TLS
 	// settings.
 	ReplicasAt []string
-	// Sentinels watch the primary. If they need a password, give it in their
+	// Sentinels monitor the primary. If they need a password, give it in their
 	// URLs.
 	Sentinels []string
 	// RedlockNodes are standalone Redis servers. They share the credentials and TLS settings

@@ -44,7 +44,7 @@ func currentPrimary(ctx context.Context, r env.Redis) (string, error) {
 	return announced, nil
 }
 
-// discoverPrimary asks one Sentinel after the other for the primary, and returns
+// discoverPrimary asks each Sentinel in turn for the primary, and returns
 // the address to dial. It fails with all their errors if none answers, and if
 // the first announced address cannot be reached.
 func discoverPrimary(ctx context.Context, r env.Redis) (string, error) {
@@ -64,7 +64,7 @@ func discoverPrimary(ctx context.Context, r env.Redis) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// checkSentinel checks that a Sentinel watches primary and considers it up. It
+// checkSentinel checks that a Sentinel monitors primary and considers it up. It
 // compares the process's run id, because the Sentinel may reach the primary at
 // another address than we do.
 func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identity) error {

@@ -43,16 +43,16 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		s := mustStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 		servers, err := env.Inspect(t.Context(), s)
 		if err != nil || len(servers) != 3 {
-			t.Fatalf("inspected: %+v, %v", servers, err)
+			t.Fatalf("Inspect = %+v, %v; want 3 servers", servers, err)
 		}
 		kind, version, _ := strings.Cut(v.Name, "-")
 		for _, server := range servers[:2] {
 			if strings.ToLower(server.Kind) != kind || !strings.HasPrefix(server.Version, version) {
-				t.Errorf("%s is called %s %s", v.Name, server.Kind, server.Version)
+				t.Errorf("got %s %s, want %s", server.Kind, server.Version, v.Name)
 			}
 		}
 		if servers[2].Settings["quorum"] != "1" {
-			t.Errorf("inspected: %+v", servers[2])
+			t.Errorf("Sentinel = %+v, want quorum 1", servers[2])
 		}
 		provider.MasterName = "bills"
 		wantError(t, provider, env.Spec{}, sentinel, "no primary named bills")
@@ -100,7 +100,7 @@ func TestVia_RemapsPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := found.Redis; r.Primary != l.Addr() || r.Via[s.Redis.Primary] != l.Addr() || found.Nodes[0].Addr != l.Addr() {
-		t.Errorf("found %+v", found)
+		t.Errorf("stack = %+v, want the primary at %s", found, l.Addr())
 	}
 	provider.Redis = l.Addr()
 	if _, err := provider.Start(t.Context(), env.Spec{}); err != nil {
@@ -151,16 +151,16 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 	if err := stack.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
-	another := func() error {
+	discoversNewPrimary := func() error {
 		s, err := p.Start(t.Context(), env.Spec{})
 		if err == nil && s.Redis.Primary == stack.Redis.Primary {
 			err = errors.New("still the old primary")
 		}
 		return err
 	}
-	envtest.Eventually(t, "the primary was killed", another)
+	envtest.Eventually(t, "Sentinel reports a new primary", discoversNewPrimary)
 	if _, err := stack.Faults.Restart(t.Context(), "primary"); err != nil {
 		t.Fatal(err)
 	}
-	envtest.Eventually(t, "the primary is a replica now", another)
+	envtest.Eventually(t, "the restarted primary is demoted", discoversNewPrimary)
 }

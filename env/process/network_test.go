@@ -131,7 +131,7 @@ func testClientCut(t *testing.T, s *env.Stack) {
 		t.Errorf("the other client: %v", err)
 	}
 	if n, err := envtest.SetAndWait(t, s, "key", envtest.Timeout); n != 2 || err != nil {
-		t.Errorf("WAIT 2 beside a client that is cut off: %d, %v", n, err)
+		t.Errorf("WAIT 2 while a client is cut off: %d, %v", n, err)
 	}
 	heal(t, s)
 	if err := ping(env.Clients[0]); err != nil {

@@ -44,7 +44,7 @@ func TestNetwork_LostWrite(t *testing.T) {
 	envtest.Restart(t, s, "primary")
 	envtest.AwaitReplicaOf(t, s, s.Redis.Primary, promoted)
 	if envtest.HasKey(t, s, promoted, key) || envtest.HasKey(t, s, other, key) {
-		t.Error("a write that was lost is back")
+		t.Error("a lost write reappeared")
 	}
 	info, err := envtest.Replication(t, s, promoted)
 	if err != nil {

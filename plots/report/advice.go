@@ -83,7 +83,7 @@ func (r *Report) adviseInDatabase() Recommendation {
 
 // rank orders the candidates by cost within one network of one run, because other
 // costs cannot be compared. It takes the first run that has a candidate, and there
-// the farthest network, on which extra round trips cost most.
+// the network with the highest RTTs.
 func (r *Report) rank(candidates []string) (Comparison, []Cost) {
 	for _, run := range r.Runs {
 		if !run.WholeJob {

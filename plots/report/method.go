@@ -6,7 +6,8 @@ type term struct{ Name, Text string }
 // method explains how the numbers were measured.
 var method = []term{
 	{"Job", "acquire the lock, read the order in the ledger (the SQL database), charge it if it is unpaid, release."},
-	{"Load", "open loop: operations start on schedule, whether or not earlier ones have finished."},
+	{"Load", "open loop: operations start on schedule, whether or not earlier ones have finished. " +
+		"This avoids coordinated omission."},
 	{"Cost", "in each round the paths take turns in random order. A cost is the difference from setnx " +
 		"in the same round, and its interval comes from the variation between rounds."},
 	{"Percentiles", "come from merged histograms and are never averaged."},

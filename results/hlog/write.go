@@ -27,7 +27,7 @@ import (
 //
 //   - StartTime is the start of the first run, to the millisecond.
 //   - BaseTime is a whole second, and timestamps count from it. The standard
-//     readers add the two as floating-point numbers and cut the sum to
+//     readers add the two as floating-point numbers and truncate the sum to
 //     milliseconds. Because BaseTime is a whole second, the result is correct.
 //   - A comment has the start of the run to the nanosecond, so that readers can
 //     restore the exact times within the run.

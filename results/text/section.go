@@ -162,7 +162,7 @@ func dropEmptyColumns(rows [][]string) [][]string {
 	return out
 }
 
-// width is the width of the text, in characters.
+// width is the maximum line length, in columns.
 const width = 100
 
 // Wrap breaks text at spaces, but not between a number and its unit. The first line

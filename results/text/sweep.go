@@ -15,8 +15,7 @@ import (
 )
 
 // WriteSweep writes the highest rate of each path for each SLO, what limited it,
-// and how costs depend on round trips. The record must have been through
-// analysis.Conclude.
+// and how costs depend on round trips. The record must be summarized.
 func WriteSweep(w io.Writer, c *results.Capacity) error {
 	paths := make([]results.Path, len(c.Points))
 	for i, p := range c.Points {

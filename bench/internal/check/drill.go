@@ -27,7 +27,7 @@ type Tally struct {
 }
 
 // sample has the times of a holder. It contains no pointers, so that the garbage collector
-// does not slow the clients down as the drill goes on.
+// does not slow the clients down in a long drill.
 type sample struct {
 	invokedNS, returnedNS, releasedNS int64
 	shard                             int32

@@ -1,6 +1,6 @@
 package history
 
-// Fate is what became of an acknowledged lock.
+// Fate is the final state of an acknowledged lock.
 type Fate uint8
 
 const (

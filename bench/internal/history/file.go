@@ -15,11 +15,10 @@ import (
 // Schema names the format of history files.
 const Schema = "lockcost/history/v2"
 
-// Extension is the end of a history file's name.
+// Extension is the file extension of histories.
 const Extension = ".jsonl.gz"
 
-// Header is the first line of a history. It says which trial the history
-// belongs to.
+// Header is the first line of a history, and identifies its trial.
 type Header struct {
 	Schema    string    `json:"schema"` // Write sets it
 	Scenario  string    `json:"scenario"`
@@ -31,14 +30,12 @@ type Header struct {
 	// fault, and everything counts as before it.
 	FaultNS    int64 `json:"fault_ns"`
 	RecoveryNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
-	EndNS      int64 `json:"end_ns"`      // when the trial ended, and clients stopped asking
+	EndNS      int64 `json:"end_ns"`      // when the load stopped
 	TTLNS      int64 `json:"ttl_ns"`
 }
 
-// Write writes a trial's history to the file at path, compressed by gzip. The
-// first line is the header. Then comes a line of JSON for each operation, in
-// the order in which the acquisitions returned. After an error the file is as
-// it was before.
+// Write atomically writes a trial's history as gzipped JSON Lines: the header, then the
+// operations in the order in which their acquisitions returned.
 func Write(path string, h Header, ops []Op) error {
 	return disk.Replace(path, func(w io.Writer) error { return encode(w, h, ops) })
 }

@@ -7,8 +7,7 @@ import (
 )
 
 // sortedByReturn returns a copy of ops, ordered by when their acquisitions
-// returned. Ties are broken by the other fields, so that the order never
-// depends on chance.
+// returned. Ties are broken by the other fields, so that the order is deterministic.
 func sortedByReturn(ops []Op) []Op {
 	sorted := slices.Clone(ops)
 	slices.SortStableFunc(sorted, func(a, b Op) int {

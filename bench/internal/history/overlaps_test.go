@@ -17,7 +17,7 @@ func TestOverlaps(t *testing.T) {
 		{"one after the other", []Op{grant(1, 0, 10, 100, 50), grant(1, 60, 70, 100, 90)}, 0, 0},
 		{"granted within the other's hold", []Op{grant(1, 0, 10, 100, 50), grant(1, 20, 30, 100, 40)}, 1, 0},
 		{"recorded in the other order", []Op{grant(1, 20, 30, 100, 40), grant(1, 0, 10, 100, 50)}, 1, 0},
-		{"of different orders", []Op{grant(1, 0, 10, 100, 50), grant(2, 20, 30, 100, 40)}, 0, 0},
+		{"different orders", []Op{grant(1, 0, 10, 100, 50), grant(2, 20, 30, 100, 40)}, 0, 0},
 		{"refused within the other's hold", []Op{grant(1, 0, 10, 100, 50), attempt(1, 20, 30, Held)}, 0, 0},
 		{"unreplicated within the other's hold", []Op{grant(1, 0, 10, 100, 50), attempt(1, 20, 30, Unreplicated)}, 0, 0},
 		{"failed within the other's hold", []Op{grant(1, 0, 10, 100, 50), attempt(1, 20, 30, "redis-timeout")}, 0, 0},
@@ -33,14 +33,14 @@ func TestOverlaps(t *testing.T) {
 		{"no release recorded, after the lease", []Op{grant(1, 0, 10, 100, never), grant(1, 90, 110, 100, 140)}, 0, 0},
 
 		{"just within the lease", []Op{grant(1, 0, 10, 100, 500), grant(1, 20, 99, 100, 120)}, 1, 0},
-		{"when the lease can have ended", []Op{grant(1, 0, 10, 100, 500), grant(1, 20, 100, 100, 120)}, 0, 1},
+		{"at the earliest lease expiry", []Op{grant(1, 0, 10, 100, 500), grant(1, 20, 100, 100, 120)}, 0, 1},
 		{"past the lease, working until a step returned", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read, o.Charge = step(11, 12, Unpaid), step(13, 131, Charged) }),
 			grant(1, 110, 130, 100, 140)}, 0, 1},
-		{"past the lease, working reading", []Op{
+		{"past the lease, still reading", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read = step(11, 131, "connection") }),
 			grant(1, 110, 130, 100, 140)}, 0, 1},
-		{"past the lease, its last step before", []Op{
+		{"past the lease, finished before the next grant", []Op{
 			with(grant(1, 0, 10, 100, never), func(o *Op) { o.Read = step(11, 130, "connection") }),
 			grant(1, 110, 130, 100, 140)}, 0, 0},
 		{"no guaranteed TTL", []Op{grant(1, 0, 10, 0, 50), grant(1, 20, 30, 0, 40)}, 0, 1},
@@ -60,14 +60,14 @@ func TestOverlaps(t *testing.T) {
 			grant(1, 0, 10, 100, 90), grant(1, 20, 30, 100, 35), grant(1, 40, 50, 100, 70)}, 2, 0},
 		{"the third overlaps none", []Op{
 			grant(1, 0, 10, 100, 38), grant(1, 20, 30, 100, 35), grant(1, 40, 50, 100, 70)}, 1, 0},
-		{"double with one, past the lease of another", []Op{
+		{"one double grant and one outlived lease", []Op{
 			grant(1, 0, 10, 50, 500), grant(1, 60, 70, 100, 500), grant(1, 80, 90, 100, 500)}, 1, 1},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			want := Overlap{DoubleGrants: test.double, OutlivedLeases: test.outlived}
 			if got := Overlaps(test.ops); got != want {
-				t.Errorf("found %+v, want %+v", got, want)
+				t.Errorf("got %+v, want %+v", got, want)
 			}
 		})
 	}

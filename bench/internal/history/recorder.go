@@ -9,9 +9,8 @@ import (
 // copy everything each time it grows, and stop every worker for milliseconds.
 const chunkOps = 1024
 
-// Recorder collects the operations of a running trial. The zero value is ready
-// to use. Any number of workers may use it at once; it is locked only while it
-// copies one operation.
+// Recorder collects the operations of a running trial. It is safe for concurrent use,
+// and the zero value is ready to use.
 //
 // Add every operation, even one that was canceled, with the steps that it
 // reached. If a grant were missing, another one could wrongly look like the
@@ -21,8 +20,7 @@ type Recorder struct {
 	chunks [][]Op // all but the last are full
 }
 
-// Add adds an operation that has ended. Do not change what it points to
-// afterwards.
+// Add adds a finished operation. The caller must not modify its steps afterwards.
 func (r *Recorder) Add(o Op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

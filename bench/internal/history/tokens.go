@@ -4,8 +4,7 @@ package history
 // had. Tokens are compared across all orders, because they have a common
 // counter. Grants without a token do not count.
 //
-// This needs no times. Each token may be given only once, so all grants with
-// the same token but one are too many, whichever came first.
+// The count does not depend on timing: n grants with one token are n-1 repeats.
 func RepeatedTokens(ops []Op) int64 {
 	seen := make(map[uint64]struct{})
 	var repeated int64

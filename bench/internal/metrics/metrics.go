@@ -61,7 +61,7 @@ func Serve(address, revision string) (*Server, error) {
 		errors:     counter("errors", "Failed operations by error kind.", "kind"),
 		runs:       counter("runs", "Finished runs by verdict.", "verdict"),
 
-		remaining: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Rounds that remain."}),
+		remaining: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Remaining rounds."}),
 	}
 	build := gauge("build_info", "Always 1; labeled with the build's versions.", "revision", "goversion")
 	build.WithLabelValues(revision, runtime.Version()).Set(1)

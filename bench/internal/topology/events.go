@@ -31,7 +31,7 @@ const (
 	notElected      = "-failover-abort-not-elected"
 )
 
-// watcher listens to every Sentinel.
+// watcher subscribes to the events of every Sentinel.
 type watcher struct {
 	now    func() int64
 	close  func()

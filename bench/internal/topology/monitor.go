@@ -209,7 +209,7 @@ func (s *shardMonitor) locate(ctx context.Context) (string, error) {
 	return "", errors.Join(ErrNoPrimary, err)
 }
 
-// identify asks a server who it is. It fails if the server is a replica.
+// identify reads a server's run_id and uptime. It fails if the server is a replica.
 func (m *Monitor) identify(ctx context.Context, conn *redis.Client) (sighting, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

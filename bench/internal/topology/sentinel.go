@@ -69,7 +69,7 @@ func (s *Sentinel) AwaitAgreement(ctx context.Context) error {
 			return err
 		}
 		if reported := s.servers.nodeAt(net.JoinHostPort(at[0], at[1])); reported != s.primary {
-			return fmt.Errorf("it names %s as the primary, not %s", reported, s.primary)
+			return fmt.Errorf("reports %s as the primary, want %s", reported, s.primary)
 		}
 		return nil
 	})

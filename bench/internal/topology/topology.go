@@ -55,8 +55,7 @@ type Config struct {
 	Prefix string        // of all keys
 	TTL    time.Duration // of locks and sessions
 	Clock  history.Clock
-	// MinReplicas makes a Redis primary refuse writes unless it has heard from a
-	// replica within a second.
+	// MinReplicas makes a Redis primary reject writes unless a replica lags by at most a second.
 	MinReplicas bool
 }
 

@@ -71,12 +71,12 @@ func (p *project) remove(t *testing.T) {
 	}
 	for _, list := range [][]string{{"container", "ls", "-aq"}, {"network", "ls", "-q"}, {"volume", "ls", "-q"}} {
 		if left := docker(t, append(list, "--filter", filter)...); left != "" {
-			t.Errorf("a %s is left: %s", list[0], left)
+			t.Errorf("leftover %s: %s", list[0], left)
 		}
 	}
 	for _, name := range strings.Fields(docker(t, "volume", "ls", "-q")) {
 		if slices.Contains(volumes, name) {
-			t.Errorf("volume %s is left", name)
+			t.Errorf("leftover volume %s", name)
 		}
 	}
 }

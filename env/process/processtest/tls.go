@@ -40,7 +40,7 @@ func NewAuthority(t testing.TB, notAfter time.Time) *Authority {
 // Issue creates a certificate for host names and IP addresses, with its key.
 func (a *Authority) Issue(t testing.TB, notAfter time.Time, names ...string) (certFile, keyFile string) {
 	t.Helper()
-	c := a.template("a test's certificate", notAfter)
+	c := a.template("test certificate", notAfter)
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
 			c.IPAddresses = append(c.IPAddresses, ip)

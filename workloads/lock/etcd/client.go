@@ -122,7 +122,7 @@ func unreachable(endpoints []string) string {
 
 const probeTimeout = 500 * time.Millisecond
 
-// connect creates the library's client. It connects only to log in. The scheme
+// connect creates the library's client. It connects only to authenticate. The scheme
 // of each endpoint tells the library whether to use TLS.
 func (c *Client) connect(ctx context.Context, config Config) error {
 	scheme := "http://"

@@ -102,7 +102,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	return f.String()
 }
 
-// ready checks that a member serves and is the one we started. No other cluster
+// ready checks that a member is healthy and is the one we started. No other cluster
 // has a member with the address Via.
 func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 	var list struct {
@@ -182,7 +182,7 @@ var counters = map[env.Counter][]string{
 	env.Fsyncs:      {"etcd_disk_wal_fsync_duration_seconds_count", "etcd_disk_backend_commit_duration_seconds_count"},
 }
 
-// usage reads a member's metrics, which needs no login.
+// usage reads a member's metrics, which needs no authentication.
 func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
 	text, err := get(ctx, access, addr, "/metrics", "", nil)
 	if err != nil {
@@ -233,7 +233,7 @@ func Call(ctx context.Context, access env.Access, addr, path string, request, re
 		var granted struct{ Token string }
 		login := map[string]string{"name": access.Username, "password": access.Password}
 		if err := exchange(ctx, access, addr, "/v3/auth/authenticate", "", login, &granted); err != nil {
-			return fmt.Errorf("logging in as %s: %w", access.Username, err)
+			return fmt.Errorf("authenticating as %s: %w", access.Username, err)
 		}
 		token = granted.Token
 	}

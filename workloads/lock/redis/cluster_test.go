@@ -289,7 +289,7 @@ func TestCluster_Failover(t *testing.T) {
 }
 
 // acquireMedians returns the median latency of setnx on a single primary and on a cluster.
-// The two alternate, so that noise affects both alike. next reports whether to go on.
+// The two alternate, so that noise affects both alike. next reports whether to continue.
 func acquireMedians(tb testing.TB, next func() bool) (single, cluster time.Duration) {
 	var lockers []lock.Locker
 	for _, config := range []redis.Config{

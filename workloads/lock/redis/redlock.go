@@ -238,7 +238,7 @@ func (l *redlockLease) Alive() context.Context { return nil }
 // Unlock makes one round trip to every node. It succeeds if a majority had the
 // lock and has deleted it. It returns ErrLost if a majority no longer had it.
 // If too few nodes answered to know either, it returns an ErrNoQuorum that
-// names the others. If ctx is already over, it still releases the lock, within
+// names the others. If ctx is already done, it still releases the lock, within
 // the ResolveTimeout.
 func (l *redlockLease) Unlock(ctx context.Context) error {
 	r := l.redlock

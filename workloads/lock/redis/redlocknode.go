@@ -42,16 +42,12 @@ type redlockNode struct {
 	pool   redsyncredis.Pool
 }
 
+// Get reserves a connection.
+//
 // Nodes are contacted concurrently and a pool.Trace is not safe for that, so only
 // Client.PoolWait records the wait. Requests honor ctx's deadline but not its
 // cancellation: with FailFast, redsync cancels ctx once it has a quorum, which would abort
 // releases in flight.
-//
-// The nodes are asked at the same time, but a trace is for one goroutine. So
-// the nodes do not use the caller's trace, and only Client.PoolWait has their
-// waits. Their requests end at ctx's deadline, not when ctx is canceled. With
-// FailFast, redsync cancels ctx when it knows enough, and would leave locks
-// behind that it was about to release.
 func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {

@@ -37,7 +37,7 @@ func TestRemove(t *testing.T) {
 	}
 	for _, none := range [][]string{nil, keys[:500]} {
 		if n := must(client.Remove(ctx, slices.Values(none)))(t); n != 0 {
-			t.Errorf("removed %d of %d keys that are not there", n, len(none))
+			t.Errorf("removed %d of %d missing keys, want 0", n, len(none))
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestRemove_DoesNotScan(t *testing.T) {
 		t.Error("no UNLINK")
 	}
 	if calls := s.infoField(t, "cmdstat_scan") + s.infoField(t, "cmdstat_keys"); calls != "" {
-		t.Errorf("looked for keys: %s", calls)
+		t.Errorf("Remove scanned the keyspace: %s", calls)
 	}
 }
 

@@ -62,7 +62,7 @@ func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
 			t.Errorf("got %v, want redis-connection", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
-			t.Errorf("the holder lost it: %v", err)
+			t.Errorf("holder's Unlock = %v, want nil", err)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func TestUnlock_Retries(t *testing.T) {
 			err := lease.Unlock(t.Context())
 			<-fired
 			if err != nil {
-				t.Errorf("unlock, whose %s was lost: %v", lost, err)
+				t.Errorf("Unlock with a lost %s = %v, want nil", lost, err)
 			}
 			if s.exists(t, key) {
 				t.Errorf("key still exists after an unlock whose %s was lost", lost)

@@ -111,7 +111,7 @@ func TestWaitAOF_Everysec(t *testing.T) {
 		shortTimeout := must(redis.NewWaitAOF(client, redis.WaitAOFOptions{Local: 1, Timeout: time.Millisecond}))(t)
 		unreplicated := 0
 		for i := range 10 {
-			key := fmt.Sprint(prefix, "hasty", i)
+			key := fmt.Sprint(prefix, "short", i)
 			if _, err := shortTimeout.TryLock(t.Context(), key, 30*time.Second); errors.Is(err, lock.ErrUnreplicated) {
 				unreplicated++
 				if s.exists(t, key) {

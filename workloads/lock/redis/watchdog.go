@@ -34,10 +34,9 @@ type WatchdogOptions struct {
 	Notify bool
 }
 
-// Watchdog takes the locks of NewSetNX, and keeps them from expiring while their
-// holder is running. It renews the lease every third of its length, which is the
-// ttl of TryLock, until the lock is released. Redisson does the same with its
-// lockWatchdogTimeout of 30 s (https://redisson.pro/docs/configuration/).
+// Watchdog is the lock of NewSetNX with lease renewal: it extends the lease every TTL/3
+// until the lock is released, as Redisson does with its lockWatchdogTimeout of 30 s
+// (https://redisson.pro/docs/configuration/).
 //
 // It prevents a lock from expiring under a slow holder. It does not help if a
 // failover has lost the lock, or if the lock expired while the holder's process
@@ -120,7 +119,7 @@ type watchedLease struct {
 	cancel   context.CancelCauseFunc
 
 	next     *time.Timer // the next renewal
-	expires  time.Time   // by our own clock, counted from the sending of the last successful renewal
+	expires  time.Time   // local clock; one TTL after the last successful renewal was sent
 	released bool
 }
 
@@ -141,9 +140,8 @@ func (l *watchedLease) startRenewals(start time.Time) bool {
 // without Notify.
 func (l *watchedLease) Alive() context.Context { return l.alive }
 
-// Unlock stops the renewals and releases the lock. If a renewal reaches the
-// server after the lock was deleted, it does no harm, because it renews only our
-// own lock.
+// Unlock stops the renewals and releases the lock. A renewal in flight is harmless, because
+// it checks the owner.
 func (l *watchedLease) Unlock(ctx context.Context) error {
 	l.watchdog.mu.Lock()
 	l.released = true
@@ -154,8 +152,7 @@ func (l *watchedLease) Unlock(ctx context.Context) error {
 	return err
 }
 
-// renew makes one renewal and schedules the next. If the lock is lost, it does
-// not take it again.
+// renew extends the lease and schedules the next renewal. It never reacquires a lost lock.
 func (l *watchedLease) renew() {
 	w, c := l.watchdog, l.client
 	w.mu.Lock()

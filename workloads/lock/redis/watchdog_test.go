@@ -86,7 +86,7 @@ func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 				t.Fatalf("%d renewals after the release", n)
 			}
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl < time.Minute {
-				t.Fatalf("the next holder's TTL is %v, it was 1h", ttl)
+				t.Fatalf("the next holder's TTL is %v, want about 1h", ttl)
 			}
 			s.raw.Del(t.Context(), key)
 		}
@@ -112,7 +112,7 @@ func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 			return watchdog.Renewals().Count > 0
 		})
 		if r := watchdog.Renewals(); r.Lost != 0 {
-			t.Errorf("%+v: a renewal went out after the release", r)
+			t.Errorf("%+v: a renewal was sent after the release", r)
 		}
 	})
 }
@@ -122,7 +122,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	for name, lose := range map[string]func(t *testing.T, key string){
-		"gone": func(t *testing.T, key string) {
+		"deleted": func(t *testing.T, key string) {
 			noError(t, s.raw.Del(t.Context(), key).Err())
 		},
 		"new owner": func(t *testing.T, key string) {
@@ -135,12 +135,12 @@ func TestWatchdog_LostLock(t *testing.T) {
 				lose(t, key)
 				eventually(t, "a renewal finds it lost", func() bool { return watchdog.Renewals().Lost == 1 })
 				wantLossNotified(t, lease, notify)
-				if name == "gone" && s.exists(t, key) {
+				if name == "deleted" && s.exists(t, key) {
 					t.Error("the lock was reacquired")
 				}
-				if name != "gone" {
+				if name != "deleted" {
 					if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl < time.Minute {
-						t.Errorf("the other's TTL is %v, it was 1h", ttl)
+						t.Errorf("the new owner's TTL is %v, want about 1h", ttl)
 					}
 				}
 				time.Sleep(shortLease)
@@ -216,7 +216,7 @@ func TestWatchdog_Close(t *testing.T) {
 		}
 		wantLossNotified(t, lease, notify)
 		before := watchdog.Renewals()
-		eventually(t, "the lock runs out", func() bool { return !s.exists(t, key) })
+		eventually(t, "the lock expires", func() bool { return !s.exists(t, key) })
 		if r := watchdog.Renewals(); r != before {
 			t.Errorf("renewals after Close: %+v, then %+v", before, r)
 		}

@@ -75,7 +75,7 @@ func TestUndoer_Retries(t *testing.T) {
 		select {
 		case <-done:
 		case <-time.After(30 * time.Second):
-			t.Fatalf("%d is not undone", n)
+			t.Fatalf("entry %d was not rolled back", n)
 		}
 	}
 	if tries[0] != 3 || tries[7] != 0 || tries[19] != 1 {

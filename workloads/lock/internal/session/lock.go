@@ -47,7 +47,7 @@ const (
 	// DialTimeout limits the opening of a session, and each request whose
 	// context does not end earlier.
 	DialTimeout = 5 * time.Second
-	// ResolveTimeout limits undoing a request whose reply was lost. It applies even after the
+	// ResolveTimeout limits the rollback of a request whose reply was lost. It applies even after the
 	// request's context is done.
 	ResolveTimeout = time.Second
 )
@@ -127,9 +127,8 @@ func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.C
 // TryLock makes one attempt. It ignores the ttl, because the lock ends with the
 // client's session.
 //
-// If a reply is lost, TryLock undoes what may have been written before it
-// returns. If ctx ends or the ResolveTimeout is over first, it returns earlier,
-// and the undoing continues in the background for as long as the session lives.
+// If a reply is lost, TryLock rolls the attempt back. If ctx or the ResolveTimeout ends
+// first, the rollback continues in the background for as long as the session lives.
 func (c *Client) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
 	return c.acquire(ctx, key, true)
 }
@@ -238,7 +237,7 @@ func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, 
 		cause = c.Classify(cause)
 	}
 	if mayExist && !c.undo(ctx, e) && !lock.Expired(ctx) {
-		cause = lock.WithCleanupError(cause, fmt.Errorf("not undone within %v; retrying in the background", ResolveTimeout))
+		cause = lock.WithCleanupError(cause, fmt.Errorf("not rolled back within %v; retrying in the background", ResolveTimeout))
 	}
 	return c.wrapError(key, cause)
 }
