@@ -144,7 +144,7 @@ func report(b *testing.B, run results.Run, span results.SpanName) {
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
 	provider := external.Provider{
-		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicasAt: getenvList("LOCKCOST_REPLICAS"),
+		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicaAddrs: getenvList("LOCKCOST_REPLICAS"),
 		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
 		Via:          getenvList("LOCKCOST_VIA"),

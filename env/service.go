@@ -81,7 +81,7 @@ func (s *Service) Variable(suffix string) string {
 
 // ConfigVariable names the environment variable that passes the configuration to a Script.
 // An argument would expose passwords in ps.
-const ConfigVariable = "LOCKCOST_TEXT"
+const ConfigVariable = "LOCKCOST_SERVER_CONFIG"
 
 // Instance has a server's addresses and files.
 type Instance struct {

@@ -88,7 +88,7 @@ func TestLibraries_ConfigFile(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if ttl := lease.(interface{ Lasts() time.Duration }).Lasts(); ttl != c.ttl {
+			if ttl := lease.(interface{ LeaseTime() time.Duration }).LeaseTime(); ttl != c.ttl {
 				t.Errorf("TTL = %v, want %v", ttl, c.ttl)
 			}
 			if err := lease.Unlock(t.Context()); err != nil {

@@ -70,7 +70,7 @@ func startExternalServers(t *testing.T, v processtest.Version) (provider externa
 		"user watcher on >of-watcher resetchannels "+sentinelACL)...)
 	cert, key := ca.Issue(t, time.Now().Add(time.Hour))
 	provider = external.Provider{
-		Redis: "rediss://app:of-app@" + primary, ReplicasAt: []string{replica},
+		Redis: "rediss://app:of-app@" + primary, ReplicaAddrs: []string{replica},
 		Sentinels: []string{"rediss://watcher:of-watcher@" + sentinel},
 		TLS:       external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
 	}

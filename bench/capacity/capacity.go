@@ -22,8 +22,8 @@ import (
 type Plan struct {
 	bench.Plan
 	SLOs []results.SLO // none: no search for the highest rate
-	// From is the first rate to try, To the highest and Min the lowest, per second.
-	From, To, Min float64
+	// The first, the highest and the lowest rate to try, per second.
+	StartRate, MaxRate, MinRate float64
 	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
@@ -35,7 +35,8 @@ type Plan struct {
 // DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths, SLOs
 // and what to vary.
 func DefaultPlan() Plan {
-	p := Plan{Plan: bench.DefaultPlan(), From: 500, To: 64000, Min: 10, Step: 10 * time.Second, Repeat: 2}
+	p := Plan{Plan: bench.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10,
+		Step: 10 * time.Second, Repeat: 2}
 	p.Warmup = 300 * time.Millisecond
 	return p
 }
@@ -46,13 +47,13 @@ func (p Plan) Check() error {
 	err := cmp.Or(
 		bench.ErrorIf(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
 		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to measure: give --slo, such as p99=5ms, or --vary"),
-		bench.ErrorIf(!(p.From >= 1 && p.From <= load.MaxRate), "--start-rate %v: must be from 1 to %d per second",
-			p.From, load.MaxRate),
-		bench.ErrorIf(!(p.To >= p.From && p.To <= load.MaxRate),
+		bench.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate), "--start-rate %v: must be from 1 to %d per second",
+			p.StartRate, load.MaxRate),
+		bench.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
 			"--max-rate %v: must be from --start-rate %v to %d per second",
-			p.To, p.From, load.MaxRate),
-		bench.ErrorIf(!(p.Min >= 0.1 && p.Min <= p.From), "--min-rate %v: must be from 0.1 to --start-rate %v per second",
-			p.Min, p.From),
+			p.MaxRate, p.StartRate, load.MaxRate),
+		bench.ErrorIf(!(p.MinRate >= 0.1 && p.MinRate <= p.StartRate), "--min-rate %v: must be from 0.1 to --start-rate %v per second",
+			p.MinRate, p.StartRate),
 		bench.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
 		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
@@ -77,8 +78,8 @@ func (p Plan) Check() error {
 	}
 	first := p.Plan
 	if err == nil && len(p.SLOs) > 0 {
-		first.Rate = p.From
-		first.Duration = p.runDuration(p.From, false)
+		first.Rate = p.StartRate
+		first.Duration = p.runDuration(p.StartRate, false)
 	}
 	return cmp.Or(err, first.Check())
 }
@@ -108,7 +109,7 @@ func (p Plan) runDuration(rate float64, long bool) time.Duration {
 // search returns the plan in the form that is stored.
 func (p Plan) search() results.Search {
 	return results.Search{
-		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.From, MinPerS: p.Min, MaxPerS: p.To,
+		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.StartRate, MinPerS: p.MinRate, MaxPerS: p.MaxRate,
 		StepNS: int64(p.Step), Repeat: p.Repeat,
 	}
 }

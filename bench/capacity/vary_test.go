@@ -60,8 +60,8 @@ func TestPlanCheck_Invalid(t *testing.T) {
 	}
 	for want, change := range map[string]func(*Plan){
 		"nothing to measure":  func(p *Plan) { p.SLOs = nil },
-		"--start-rate":        func(p *Plan) { p.From = 0 },
-		"--max-rate 100":      func(p *Plan) { p.To = 100 },
+		"--start-rate":        func(p *Plan) { p.StartRate = 0 },
+		"--max-rate 100":      func(p *Plan) { p.MaxRate = 100 },
 		"--step":              func(p *Plan) { p.Step = time.Millisecond },
 		"--repeat":            func(p *Plan) { p.Repeat = 0 },
 		"controls":            func(p *Plan) { p.Paths = paths(t, "ping") },

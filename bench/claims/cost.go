@@ -184,8 +184,8 @@ func searchShared(ctx context.Context, r *runner) (m sharedRates, err error) {
 	plan := capacity.DefaultPlan()
 	plan.Plan = lockOnlyPlan(500, 1)
 	plan.SLOs = []results.SLO{slo}
-	plan.From = 500
-	plan.To = 4000
+	plan.StartRate = 500
+	plan.MaxRate = 4000
 	plan.Repeat = 1
 	plan.ReplicaRTTs = []time.Duration{time.Millisecond}
 	record, err := r.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")

@@ -1,6 +1,6 @@
 # Runs MariaDB or MySQL with its data in a directory: DIR OPTION...
 # The first start creates the system tables, removes accounts without a
-# password, and runs the SQL in $LOCKCOST_TEXT.
+# password, and runs the SQL in $LOCKCOST_SERVER_CONFIG.
 set -eu
 dir=$1
 shift
@@ -13,8 +13,8 @@ server=${LOCKCOST_PROGRAM:-$(command -v mariadbd || command -v mysqld)} || {
 # long for a socket.
 set -- --no-defaults --user="$(id -un)" --datadir="$dir/data" --tmpdir="$dir/tmp" \
 	--socket=socket --pid-file="$dir/pid" "$@"
-text=$LOCKCOST_TEXT
-unset LOCKCOST_TEXT
+text=$LOCKCOST_SERVER_CONFIG
+unset LOCKCOST_SERVER_CONFIG
 
 case $("$server" --no-defaults --version) in
 *MariaDB*)

@@ -1,5 +1,5 @@
 # Runs Redis or Valkey, or a Sentinel: FILE [--sentinel].
-# The first start writes $LOCKCOST_TEXT to FILE. After that the server rewrites
+# The first start writes $LOCKCOST_SERVER_CONFIG to FILE. After that the server rewrites
 # it.
 set -eu
 file=$1
@@ -11,7 +11,7 @@ server=${LOCKCOST_PROGRAM:-$(command -v redis-server || command -v valkey-server
 if [ ! -e "$file" ]; then
 	umask 077
 	[ -e "${file%/*}" ] || mkdir -p "${file%/*}"
-	printf '%s' "$LOCKCOST_TEXT" >"$file"
+	printf '%s' "$LOCKCOST_SERVER_CONFIG" >"$file"
 fi
-unset LOCKCOST_TEXT
+unset LOCKCOST_SERVER_CONFIG
 exec "$server" "$@"

@@ -163,7 +163,7 @@ func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
 		r.Primary = data.Addrs[0]
 	}
 	password := data.Password
-	if r.Replicas, err = p.add(&data, "replica", redisFormat, p.ReplicasAt); err != nil {
+	if r.Replicas, err = p.add(&data, "replica", redisFormat, p.ReplicaAddrs); err != nil {
 		return r, nil, err
 	}
 	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown

@@ -22,9 +22,9 @@ const DefaultMasterName = "mymaster"
 type Provider struct {
 	// Redis is the primary, or any node of a Redis Cluster. If it is "", the Sentinels are asked.
 	Redis string
-	// ReplicasAt lists replicas to inspect. They share the primary's credentials and TLS
+	// ReplicaAddrs lists replicas to inspect. They share the primary's credentials and TLS
 	// settings.
-	ReplicasAt []string
+	ReplicaAddrs []string
 	// Sentinels monitor the primary. If they need a password, give it in their
 	// URLs.
 	Sentinels []string

@@ -68,7 +68,7 @@ func TestStart_FullStack(t *testing.T) {
 	t.Parallel()
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
 	provider := external.Provider{
-		Redis: stack.Redis.Primary, ReplicasAt: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels, Ledger: stack.Ledger,
+		Redis: stack.Redis.Primary, ReplicaAddrs: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels, Ledger: stack.Ledger,
 	}
 	discovered := provider
 	discovered.Redis = ""
@@ -110,7 +110,7 @@ func TestStart_MalformedAddress(t *testing.T) {
 		{Redis: "unix://:" + escaped + "@/tmp/r.sock"},   // no host and port
 		{Redis: "redis://:" + escaped + "@h:1/first"},    // non-numeric database
 		{Redis: "redis://:" + escaped + "@h:1?pool=sss"}, // settings
-		{Redis: "h:1", ReplicasAt: []string{"redis://:" + escaped + "@h:2"}},
+		{Redis: "h:1", ReplicaAddrs: []string{"redis://:" + escaped + "@h:2"}},
 		{Redis: "h:1", Sentinels: []string{"rediss://h:2"}},
 		{Redis: "h:1", Sentinels: []string{"redis://:" + escaped + "@h:2", "redis://:x" + escaped + "@h:3"}},
 	} {
@@ -120,11 +120,11 @@ func TestStart_MalformedAddress(t *testing.T) {
 
 func TestCheck_SharedCredentials(t *testing.T) {
 	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1",
-		ReplicasAt: []string{"redis://:" + escaped + "@h:2", "h:3"}}
+		ReplicaAddrs: []string{"redis://:" + escaped + "@h:2", "h:3"}}
 	if err := p.Check(); err != nil {
 		t.Error(err)
 	}
-	p.ReplicasAt = append(p.ReplicasAt, "redis://other:"+escaped+"@h:4")
+	p.ReplicaAddrs = append(p.ReplicaAddrs, "redis://other:"+escaped+"@h:4")
 	wantError(t, p, env.Spec{}, "replica 3", "the same user and password")
 }
 
@@ -192,9 +192,9 @@ func TestStart_WrongRole(t *testing.T) {
 	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
 	wantError(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
 	wantError(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
-	wantError(t, external.Provider{Redis: primary, ReplicasAt: []string{primary}}, env.Spec{},
+	wantError(t, external.Provider{Redis: primary, ReplicaAddrs: []string{primary}}, env.Spec{},
 		"replica at "+primary, "is a primary")
-	wantError(t, external.Provider{Redis: primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
+	wantError(t, external.Provider{Redis: primary, ReplicaAddrs: other.Redis.Replicas}, env.Spec{},
 		other.Redis.Replicas[0], other.Redis.Primary, "not of "+primary)
 	wantError(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
 		other.Redis.Sentinels[0], ", not "+primary)
@@ -206,7 +206,7 @@ func TestStart_WrongRole(t *testing.T) {
 	}
 	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
 	do(t, other.Redis.Replicas[0], "REPLICAOF", "127.0.0.1", strings.Split(unusedAddr(t), ":")[1])
-	wantError(t, external.Provider{Redis: other.Redis.Primary, ReplicasAt: other.Redis.Replicas}, env.Spec{},
+	wantError(t, external.Provider{Redis: other.Redis.Primary, ReplicaAddrs: other.Redis.Replicas}, env.Spec{},
 		other.Redis.Replicas[0], "has lost its primary")
 }
 

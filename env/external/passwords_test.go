@@ -26,9 +26,9 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sentinel := processtest.Sentinel(t, append(watch, c.setting)...)
 			provider := external.Provider{
-				Redis:      "redis://:" + escaped + "@" + primary,
-				ReplicasAt: []string{replica},
-				Sentinels:  []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
+				Redis:        "redis://:" + escaped + "@" + primary,
+				ReplicaAddrs: []string{replica},
+				Sentinels:    []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
 			}
 			s := mustStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {

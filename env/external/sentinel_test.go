@@ -36,7 +36,7 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			"user watcher on >sss-Sentinel resetchannels -@all "+sentinelACL, "user default off")...)
 		cert, key := ca.Issue(t, certExpiry())
 		provider := external.Provider{
-			Redis: "rediss://app:" + escaped + "@" + primary, ReplicasAt: []string{replica},
+			Redis: "rediss://app:" + escaped + "@" + primary, ReplicaAddrs: []string{replica},
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
 			TLS: external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
 		}

@@ -107,8 +107,8 @@ type lease struct {
 func (l *lease) Token() uint64          { return l.token }
 func (l *lease) Alive() context.Context { return l.alive }
 
-// Lasts is how long the library keeps the lock without renewing it; 0 means forever.
-func (l *lease) Lasts() time.Duration { return l.ttl }
+// LeaseTime is how long the library keeps the lock without renewing it; 0 means forever.
+func (l *lease) LeaseTime() time.Duration { return l.ttl }
 
 // Unlock releases the lock on the worker that acquired it. The release continues if ctx is
 // done first.

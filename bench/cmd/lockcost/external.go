@@ -39,7 +39,7 @@ func (f *externalFlags) flags(c *cobra.Command) {
 			"ledger `URL` (postgres://… or mysql://…); postgres or mysql to start one; none to measure only the locks")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
-		set.StringSliceVar(&s.ReplicasAt, "replica-addrs", nil, "`list` of replicas whose settings to record")
+		set.StringSliceVar(&s.ReplicaAddrs, "replica-addrs", nil, "`list` of replicas whose settings to record")
 		set.StringSliceVar(&s.Via, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
 		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")

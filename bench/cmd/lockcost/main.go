@@ -35,7 +35,7 @@ var untunedCommands = []string{
 var version string
 
 func main() {
-	reexec.Main(parts()...)
+	reexec.Main(subprocesses()...)
 	if len(os.Args) < 2 || !slices.Contains(untunedCommands, os.Args[1]) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; continuing without CPU pinning\n", err)
@@ -50,7 +50,7 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// parts returns the helper processes that this binary can be re-executed as.
-func parts() []reexec.Worker {
+// subprocesses returns the helper processes that this binary can be re-executed as.
+func subprocesses() []reexec.Worker {
 	return append(bench.Subprocesses(), failover.Subprocesses()...)
 }

@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 // TestMain puts the test binary on the PATH as "lockcost".
 func TestMain(m *testing.M) {
-	reexec.Main(parts()...)
+	reexec.Main(subprocesses()...)
 	testscript.Main(isolated{m}, map[string]func(){"lockcost": main})
 }
 

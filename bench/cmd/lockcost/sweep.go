@@ -55,9 +55,9 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	p := &f.sweep
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringArrayVar(&f.vary, "vary", nil, "RTT to vary, as `NAME=LIST`: replica-rtt, ledger-rtt or client-rtt")
-		set.Float64Var(&p.From, "start-rate", p.From, "first rate to try, per second")
-		set.Float64Var(&p.To, "max-rate", p.To, "highest rate to try")
-		set.Float64Var(&p.Min, "min-rate", p.Min, "lowest rate to try")
+		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
+		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
+		set.Float64Var(&p.MinRate, "min-rate", p.MinRate, "lowest rate to try")
 		set.DurationVar(&p.Step, "step", p.Step, "length of a confirming run; a probe takes a tenth")
 		set.IntVar(&p.Repeat, "repeat", p.Repeat, "number of confirming runs at each end of the range")
 	})

@@ -84,8 +84,8 @@ func (c *Client) Acquire(ctx context.Context, order int64) *Job {
 		return j
 	}
 	j.Op.Token = lease.Token()
-	if library, ok := lease.(interface{ Lasts() time.Duration }); ok && library.Lasts() > 0 {
-		j.Op.TTLNS = int64(library.Lasts()) // the library's own setting overrides the requested TTL
+	if library, ok := lease.(interface{ LeaseTime() time.Duration }); ok && library.LeaseTime() > 0 {
+		j.Op.TTLNS = int64(library.LeaseTime()) // the library's own setting overrides the requested TTL
 	}
 	j.hold(ctx, lease)
 	c.mu.Lock()

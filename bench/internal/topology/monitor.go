@@ -43,14 +43,14 @@ type shardMonitor struct {
 	*Monitor
 	index   int
 	lookups int
-	current sighting
+	current observation
 	// former has the replaced primaries that have not been demoted yet, by index in changes.
 	// Clients that are still connected to one have yet to go through the failover.
-	former map[int]sighting
+	former map[int]observation
 }
 
-// sighting is a successful observation of a primary, with the connection that made it.
-type sighting struct {
+// observation is a primary that answered, with the connection to it.
+type observation struct {
 	results.RedisProcess
 	conn      *redis.Client
 	invokedNS int64
@@ -69,9 +69,9 @@ func NewMonitor(ctx context.Context, r env.Redis, clock history.Clock) (*Monitor
 		}
 	}
 	for i := range r.AllShards() {
-		s := &shardMonitor{Monitor: m, index: i, lookups: i, former: map[int]sighting{}}
+		s := &shardMonitor{Monitor: m, index: i, lookups: i, former: map[int]observation{}}
 		err := poll.Until(ctx, SettleTimeout, func() (err error) {
-			s.current, err = s.sight(ctx)
+			s.current, err = s.probe(ctx)
 			return err
 		})
 		if err != nil {
@@ -121,7 +121,7 @@ func (m *Monitor) Close() {
 }
 
 func (s *shardMonitor) observe(ctx context.Context) {
-	next, err := s.sight(ctx)
+	next, err := s.probe(ctx)
 	if err != nil {
 		return // expected during a failover
 	}
@@ -164,16 +164,16 @@ func (s *shardMonitor) observeFormer(ctx context.Context) {
 	}
 }
 
-// is reports whether two sightings are of the same process.
-func (s sighting) is(other sighting) bool {
+// is reports whether two observations are of the same process.
+func (s observation) is(other observation) bool {
 	return s.RunID == other.RunID && (s.RunID != "" || s.Addr == other.Addr)
 }
 
-// sight locates and identifies the shard's primary, on a new connection.
-func (s *shardMonitor) sight(ctx context.Context) (sighting, error) {
+// probe locates and identifies the shard's primary, on a new connection.
+func (s *shardMonitor) probe(ctx context.Context) (observation, error) {
 	addr, err := s.locate(ctx)
 	if err != nil {
-		return sighting{}, err
+		return observation{}, err
 	}
 	conn := s.redis.Client(s.redis.DialAddr(addr))
 	seen, err := s.identify(ctx, conn)
@@ -210,10 +210,10 @@ func (s *shardMonitor) locate(ctx context.Context) (string, error) {
 }
 
 // identify reads a server's run_id and uptime. It fails if the server is a replica.
-func (m *Monitor) identify(ctx context.Context, conn *redis.Client) (sighting, error) {
+func (m *Monitor) identify(ctx context.Context, conn *redis.Client) (observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	s := sighting{conn: conn, invokedNS: m.clock.Now(), uptime: -1}
+	s := observation{conn: conn, invokedNS: m.clock.Now(), uptime: -1}
 	s.Addr = conn.Options().Addr
 	if !m.redis.Supports(env.CmdInfo) {
 		return s, conn.Ping(ctx).Err()

@@ -1,5 +1,5 @@
 # Runs PostgreSQL: FILE NUMBER
-# $LOCKCOST_TEXT is the text of FILE. Its first line has the password.
+# $LOCKCOST_SERVER_CONFIG is the text of FILE. Its first line has the password.
 set -eu
 file=$1
 dir=${file%/*}
@@ -14,7 +14,7 @@ done
 umask 077
 if [ ! -e "$dir/data" ]; then
 	mkdir -p "$dir"
-	printf '%s' "$LOCKCOST_TEXT" >"$file"
+	printf '%s' "$LOCKCOST_SERVER_CONFIG" >"$file"
 	# The user probe has no privileges. It is for measuring round trips.
 	printf '%s\n' 'host all probe 127.0.0.1/32 trust' 'host all all 127.0.0.1/32 scram-sha-256' >"$dir/hba.conf"
 	sed -n '1s/^# //p' "$file" >"$dir/password"
@@ -23,5 +23,5 @@ if [ ! -e "$dir/data" ]; then
 elif [ -e "$dir/data/postmaster.pid" ]; then
 	sleep 0.2 # after a kill, the server's processes end a moment later
 fi
-unset LOCKCOST_TEXT
+unset LOCKCOST_SERVER_CONFIG
 exec postgres -D "$dir/data" -c config_file="$file"

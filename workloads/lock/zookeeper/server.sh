@@ -1,5 +1,5 @@
 # Runs ZooKeeper: FILE NUMBER
-# $LOCKCOST_TEXT is the text of FILE, which is in the dataDir. NUMBER is the
+# $LOCKCOST_SERVER_CONFIG is the text of FILE, which is in the dataDir. NUMBER is the
 # server's myid.
 set -eu
 file=$1
@@ -27,9 +27,9 @@ fi
 
 umask 077
 mkdir -p "$dir"
-printf '%s' "$LOCKCOST_TEXT" >"$file"
+printf '%s' "$LOCKCOST_SERVER_CONFIG" >"$file"
 echo "$2" >"$dir/myid"
-unset LOCKCOST_TEXT
+unset LOCKCOST_SERVER_CONFIG
 # Otherwise ZooKeeper would log each session during the measurement.
 cat >"$dir/logback.xml" <<'END'
 <configuration>
