@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -19,10 +17,9 @@ import (
 
 type claimsFlags struct {
 	output
-	only   string
-	redis  string // path of redis-server
-	seed   uint64
-	chosen []claims.Claim
+	only     string
+	provider process.Provider
+	plan     claims.Plan
 }
 
 // formatMarkdown is a value of --format that only this command has.
@@ -48,35 +45,27 @@ Exit status 3 means that a claim could not be tested or decided on this machine.
 	f.output.flags(c, formatMarkdown)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&f.only, "only", "", "`list` of claims to test (default all)")
-		set.StringVar(&f.redis, "redis-server", "", "`path` of the Redis or Valkey binary (default redis-server)")
-		set.Uint64Var(&f.seed, "seed", 0, "seed for the order of slices and trials (default random)")
+		redisServerFlag(set, &f.provider)
+		set.Uint64Var(&f.plan.Seed, "seed", 0, "seed for the order of slices and trials (default random)")
 		f.outFlag(set)
 	})
 	return c
 }
 
 // check validates the flags and selects the claims.
-func (f *claimsFlags) check(c *cobra.Command) error {
+func (f *claimsFlags) check(c *cobra.Command) (err error) {
 	if c.Flags().Changed("only") && f.only == "" {
 		return errors.New("--only is empty: omit it to test all claims")
 	}
-	if f.redis != "" {
-		if _, err := (process.Provider{RedisServer: f.redis}).RedisServers(); err != nil {
+	if f.provider.RedisServer != "" {
+		if _, err := f.provider.RedisServers(); err != nil {
 			return err
 		}
 	}
-	if f.seed == 0 {
-		f.seed = uint64(time.Now().UnixNano())
-	}
-	if f.chosen = claims.Catalog(); f.only == "" {
-		return nil
-	}
-	ids := strings.Split(f.only, ",")
-	for i, id := range ids {
-		ids[i] = strings.TrimSpace(id)
-	}
-	var err error
-	if f.chosen, err = claims.Find(ids...); err != nil {
+	f.plan.Provider, f.plan.Seed = f.provider, seedOrRandom(f.plan.Seed)
+	if f.only == "" {
+		f.plan.Claims = claims.Catalog()
+	} else if f.plan.Claims, err = claims.Find(splitList(f.only)...); err != nil {
 		return fmt.Errorf("--only: %w", err)
 	}
 	return nil
@@ -88,8 +77,7 @@ func (f *claimsFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	m.next = "The report is " + store.ClaimsPage + "."
-	plan := claims.Plan{Claims: f.chosen, Provider: process.Provider{RedisServer: f.redis}, Seed: f.seed}
-	record, err := claims.Run(c.Context(), plan, m.dir, m.previous, m.show)
+	record, err := claims.Run(c.Context(), f.plan, m.dir, m.previous, m.show)
 	return m.end(record, err, summarizer[results.Claims]{
 		count: func(r *results.Claims) int { return len(r.Claims) },
 		write: func(w io.Writer, r *results.Claims) error {

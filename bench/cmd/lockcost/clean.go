@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -41,6 +40,7 @@ removes exactly those runs, even running ones. A run's ID is in the names of its
 	f.output.flags(c)
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "list the runs without removing anything")
 	f.external.flags(c)
+	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…) [$LOCKCOST_LEDGER]"
 	return c
 }
 
@@ -51,7 +51,7 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 		}
 	}
 	provider, err := f.external.provider()
-	if err := cmp.Or(f.check(), err); err != nil {
+	if err != nil {
 		return usage(err)
 	}
 	f.external.announce(c, f.quiet)

@@ -31,8 +31,10 @@ func (f *clientFlags) flags(set *pflag.FlagSet) {
 		"configuration `file` of the lock library in --paths, such as redisson.yaml")
 }
 
-// paths parses --paths and appends the custom clients. See findPaths.
+// paths parses --paths and appends the custom clients. all reports whether the list contains
+// "all", in which case unsupported paths are skipped instead of rejected.
 func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err error) {
+	names := splitList(list)
 	var custom []clients.Client
 	for _, arg := range f.custom {
 		name, command, ok := strings.Cut(arg, "=")
@@ -43,18 +45,28 @@ func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err 
 			return nil, false, fmt.Errorf("--client %s: a built-in path has that name", name)
 		}
 		custom = append(custom, clients.Custom(name, command))
-		if !slices.Contains(strings.Split(list, ","), name) {
-			list += "," + name
+		if !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
-	if paths, all, err = findPaths(list, custom...); err != nil || f.config == "" {
-		return paths, all, err
+	for _, name := range names {
+		if name == "all" {
+			all = true
+			paths = append(paths, workloads.All()...)
+		} else if path, err := workloads.Find(name, custom...); err == nil {
+			paths = append(paths, path)
+		} else {
+			return nil, false, fmt.Errorf("--paths: %w", err)
+		}
 	}
 	return paths, all, f.configure(paths)
 }
 
 // configure applies --client-config to the one lock library among paths.
 func (f *clientFlags) configure(paths []workloads.Path) error {
+	if f.config == "" {
+		return nil
+	}
 	file, err := filepath.Abs(f.config)
 	if err == nil {
 		_, err = os.Stat(file)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,22 +41,19 @@ redis-benchmark. Exit status 3 means that it missed a target.`,
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.BoolVar(&f.quick, "quick", false, "take fewer samples and skip the throughput test")
-		f.envFlag(set, "process or container")
-		f.redisImageFlags(set)
+		f.envFlag(set)
+		f.redisImageFlag(set)
 	})
 	return c
 }
 
 func (f *doctorFlags) run(c *cobra.Command, _ []string) error {
-	if err := cmp.Or(f.output.check(), f.serverFlags.check(c, envProcess, envContainer)); err != nil {
+	if err := f.check(c); err != nil {
 		return usage(err)
 	}
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
 	found, err := f.calibrate(c.Context(), progress)
 	progress.close()
-	if c.Context().Err() != nil {
-		return &statusError{exitInterrupted, errors.New("interrupted")}
-	}
 	if err == nil {
 		err = f.print(c, found, func(w io.Writer) error { return text.WriteDoctor(w, found) })
 	}

@@ -27,7 +27,6 @@ type envFlags struct {
 	output
 	serverFlags
 	spec       env.Spec
-	nodes      nodeFlags
 	replicaRTT time.Duration
 }
 
@@ -50,16 +49,10 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
 	}
 	f.output.flags(c)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		f.envFlag(set, "process or container")
-		f.topologyFlag(set)
-		set.IntVar(&f.spec.Replicas, "replicas", 1, "number of replicas per Redis primary")
-		set.IntVar(&f.spec.Sentinels, "sentinels", 3, "number of Sentinels")
+		f.envFlag(set)
 		set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "RTT to add between the primary and its replicas")
 		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql, postgres or none")
-		f.nodes = newNodeFlags(set, func(*lock.Service) int { return 0 })
-		set.StringVar((*string)(&f.spec.Durability), "durability", "", durabilityHelp)
-		f.programFlag(set)
-		f.imageFlags(set)
+		f.stackFlags(set, &f.spec.Durability, func(*lock.Service) int { return 0 })
 	})
 	return c
 }
@@ -68,20 +61,14 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
 const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
-	f.spec.Ledger = f.ledger != noLedger
-	f.spec.Topology = f.topology
-	f.spec.Delays = f.replicaRTT > 0
-	f.spec.Pin = placement.Current().Pin()
-	nodes := f.nodes.counts()
-	f.spec.RedlockNodes = nodes[workloads.RedlockNodes.Name]
-	f.spec.Services = env.Services{}
+	nodes := values(f.nodes)
+	f.spec = env.Spec{
+		Topology: f.topology, Replicas: f.replicas, Sentinels: f.sentinels, Ledger: f.ledger != noLedger,
+		RedlockNodes: nodes[workloads.RedlockNodes.Name], Services: env.Services{},
+		Durability: f.spec.Durability, Delays: f.replicaRTT > 0, Pin: placement.Current().Pin(),
+	}
 	if err := cmp.Or(
-		f.output.check(),
-		f.serverFlags.check(c, envProcess, envContainer),
-		bench.ErrorIf(f.spec.Replicas < 0 || f.spec.Replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d",
-			f.spec.Replicas, assembly.MaxReplicas),
-		bench.ErrorIf(f.spec.Sentinels < 0 || f.spec.Sentinels > assembly.MaxSentinels,
-			"--sentinels %d: must be from 0 to %d", f.spec.Sentinels, assembly.MaxSentinels),
+		f.serverFlags.check(c),
 		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
 			f.replicaRTT, maxRTT),
 		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
@@ -95,12 +82,8 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 			return fmt.Errorf("--%s-nodes: %w", s.Name, err)
 		}
 	}
-	for flag, part := range map[string]env.Spec{
-		"--redlock-nodes": {RedlockNodes: f.spec.RedlockNodes}, "--durability": {Durability: f.spec.Durability},
-	} {
-		if err := assembly.Check(part); err != nil {
-			return fmt.Errorf("%s: %w", flag, err)
-		}
+	if err := assembly.Check(env.Spec{RedlockNodes: f.spec.RedlockNodes}); err != nil {
+		return fmt.Errorf("--redlock-nodes: %w", err)
 	}
 	if len(command) == 0 {
 		return nil
@@ -121,14 +104,6 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 	}
 	ctx, stderr := c.Context(), c.ErrOrStderr()
 	stack, err := f.start(ctx, stderr)
-	if ctx.Err() != nil {
-		if err == nil {
-			err = stack.Close()
-		} else {
-			err = nil // the error is the interruption itself
-		}
-		return &statusError{exitInterrupted, errors.Join(errors.New("interrupted before the servers were ready"), err)}
-	}
 	if err != nil {
 		return err
 	}
@@ -155,13 +130,16 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	defer progress.close()
 	progress.show(bench.Progress{Step: "starting the servers"})
 	stack, err := f.provider(progress.show).Start(ctx, f.spec)
-	if err != nil || f.replicaRTT == 0 {
-		return stack, err
+	if err != nil {
+		return nil, err
 	}
-	if err := stack.Delayer.Set(ctx, f.replicaRTT, 0, 0); err != nil {
+	if f.replicaRTT > 0 {
+		err = stack.Delayer.Set(ctx, f.replicaRTT, 0, 0)
+		stack.Redis.Via = stack.Delayer.Via()
+	}
+	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
-	stack.Redis.Via = stack.Delayer.Via()
 	return stack, nil
 }
 

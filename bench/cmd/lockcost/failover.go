@@ -28,9 +28,6 @@ type failoverFlags struct {
 	windows          bool
 }
 
-// quickTrials is the value of --trials with --quick.
-const quickTrials = 1
-
 func newFailover() *cobra.Command {
 	f := &failoverFlags{plan: failover.DefaultPlan()}
 	c := &cobra.Command{
@@ -79,23 +76,23 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationSliceVar(&p.Holds, "hold", p.Holds,
-			"`list` of lock hold times for crash-steady; 0 means --down-after + 2.1s, the minimum in other scenarios")
+			"`list` of lock hold times for crash-steady; 0 outlasts the failover (--down-after + 2.1s), "+
+				"as the other scenarios always do")
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, except in scenarios that test expiry")
 		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout,
-			"WAIT timeout in whole milliseconds; WAITAOF alone gets at least 2s")
+			"WAIT timeout in whole milliseconds; WAITAOF gets at least 2s in scenarios without load")
 		f.clients.flags(set)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		f.envFlag(set, "process or container")
+		f.envFlag(set)
 		f.topologyFlag(set)
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond},
-			"`list` of Sentinel down-after times, or cluster node timeouts (there the default is 1s); "+
-				"crash-steady runs with each, "+
-				"other scenarios with the first")
+			"`list` of Sentinel down-after times, or cluster node timeouts (default 1s on a cluster); "+
+				"crash-steady runs with each, other scenarios with the first")
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
 			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
-		f.programFlag(set)
+		redisServerFlag(set, &f.processes)
 		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")
 		f.imageFlags(set)
 	})
@@ -107,7 +104,7 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	if !isLedgerEngine(f.ledger) {
 		return errors.New("--ledger: must be mysql or postgres")
 	}
-	if err := f.serverFlags.check(c, envProcess, envContainer); err != nil {
+	if err := f.serverFlags.check(c); err != nil {
 		return err
 	}
 	p.Topology = f.topology
@@ -119,11 +116,9 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	}
 	p.Windows = f.windows && p.Uses(workloads.Redis) && p.Topology != env.TopologyCluster
 	if p.Quick && !c.Flags().Changed("trials") {
-		p.Trials = quickTrials
+		p.Trials = 1
 	}
-	if p.Seed == 0 {
-		p.Seed = uint64(time.Now().UnixNano())
-	}
+	p.Seed = seedOrRandom(p.Seed)
 	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 

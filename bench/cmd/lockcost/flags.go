@@ -7,9 +7,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"lockcost/results/text"
 )
 
 // Keys of flag annotations.
@@ -17,6 +20,7 @@ const (
 	keyGroup    = "group"    // heading in the help
 	keyVariable = "variable" // environment variable; only flags of existing servers have one
 	keyOrigin   = "origin"   // the variable or file that set the flag
+	keyChoices  = "choices"  // the allowed values
 	keySecret   = "secret"   // the whole value is confidential
 )
 
@@ -28,6 +32,22 @@ func annotate(flag *pflag.Flag, key, value string) {
 }
 
 func annotation(flag *pflag.Flag, key string) string { return strings.Join(flag.Annotations[key], "") }
+
+// oneOf restricts a flag to some values, which shell completion then offers.
+func oneOf(set *pflag.FlagSet, name string, values ...string) {
+	_ = set.SetAnnotation(name, keyChoices, values) // fails only for an undefined flag
+}
+
+// checkChoices enforces oneOf.
+func checkChoices(c *cobra.Command) (err error) {
+	c.Flags().Visit(func(flag *pflag.Flag) {
+		value, choices := flag.Value.String(), flag.Annotations[keyChoices]
+		if choices != nil && value != flag.DefValue && !slices.Contains(choices, value) {
+			err = fmt.Errorf("--%s %q: must be %s", flag.Name, value, text.List(choices, "or"))
+		}
+	})
+	return err
+}
 
 // origin names a flag the way the user set it, for messages.
 func origin(flag *pflag.Flag) string { return cmp.Or(annotation(flag, keyOrigin), "--"+flag.Name) }
@@ -116,7 +136,13 @@ type spacedList struct {
 	pflag.SliceValue
 }
 
-func (s spacedList) Set(text string) error { return s.Value.Set(strings.ReplaceAll(text, " ", "")) }
+func (s spacedList) Set(list string) error { return s.Value.Set(strings.ReplaceAll(list, " ", "")) }
+
+// splitList splits a comma-separated list of names, ignoring spaces.
+func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
+
+// seedOrRandom implements the default of --seed.
+func seedOrRandom(seed uint64) uint64 { return cmp.Or(seed, uint64(time.Now().UnixNano())) }
 
 // firstSet returns the first of the named flags that is set, or "".
 func firstSet(c *cobra.Command, names ...string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench/claims"
 	"lockcost/bench/failover"
@@ -38,9 +39,6 @@ A path takes options as name:option=value. Core scenarios decide the safety matr
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 || catalogs[args[0]] == nil {
 				return usage(errors.New("list takes one argument: paths, scenarios or claims"))
-			}
-			if err := o.check(); err != nil {
-				return usage(err)
 			}
 			entries := catalogs[args[0]]()
 			return o.print(c, entries, func(w io.Writer) error { return writeCatalog(w, entries) })
@@ -110,21 +108,15 @@ func listClaims() (entries []catalogEntry) {
 
 // registerCompletions adds shell completion for the values of a command's flags.
 func registerCompletions(c *cobra.Command) {
-	oneOf := func(values ...string) cobra.CompletionFunc {
-		return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
-	}
-	for name, complete := range map[string]cobra.CompletionFunc{
-		"paths":      completeList(listPaths, "all"),
-		"scenario":   completeList(listScenarios, "all", "core"),
-		"only":       completeList(listClaims),
-		"arrivals":   oneOf("constant", "poisson"),
-		"durability": oneOf("relaxed", "strict"),
-		"env":        oneOf(envProcess, envContainer),
-		"topology":   oneOf("sentinel", "cluster"),
-		"format":     oneOf("text", "json"),
-	} {
-		_ = c.RegisterFlagCompletionFunc(name, complete) // fails if c has no such flag
-	}
+	// Registering fails if c has no such flag.
+	_ = c.RegisterFlagCompletionFunc("paths", completeList(listPaths, "all"))
+	_ = c.RegisterFlagCompletionFunc("scenario", completeList(listScenarios, "all", "core"))
+	_ = c.RegisterFlagCompletionFunc("only", completeList(listClaims))
+	c.Flags().VisitAll(func(flag *pflag.Flag) {
+		if choices := flag.Annotations[keyChoices]; choices != nil {
+			_ = c.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))
+		}
+	})
 }
 
 // completeList completes the last item of a comma-separated list. keywords are offered

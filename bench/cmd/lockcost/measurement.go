@@ -43,10 +43,7 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 		}
 	}
 	arguments := storedArgs(c)
-	if err = o.check(); err == nil {
-		err = check(c)
-	}
-	if err != nil {
+	if err := check(c); err != nil {
 		return nil, usage(errors.Join(err, m.dir.Close()))
 	}
 	if m.dir == nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockcost/bench"
 	"lockcost/results/analysis"
 	"lockcost/results/merge"
 	"lockcost/results/store"
@@ -45,8 +44,8 @@ shards, and shards with different plans, servers or lockcost versions.`,
 }
 
 func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
-	if err := cmp.Or(f.check(), bench.ErrorIf(f.out == "", "--out is required")); err != nil {
-		return usage(err)
+	if f.out == "" {
+		return usage(errors.New("--out is required"))
 	}
 	shards, err := merge.Open(dirs)
 	if err != nil {

@@ -29,12 +29,6 @@ servers, and also works on a run in progress.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
   lockcost plot results/20260131T120000Z --out figures`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usage(fmt.Errorf("plot takes one results directory, got %d arguments", len(args)))
-			}
-			return nil
-		},
 		RunE: f.run,
 	}
 	f.output.flags(c)
@@ -44,8 +38,8 @@ servers, and also works on a run in progress.`,
 }
 
 func (f *plotFlags) run(c *cobra.Command, args []string) error {
-	if err := f.check(); err != nil {
-		return usage(err)
+	if len(args) != 1 {
+		return usage(fmt.Errorf("plot takes one results directory, got %d arguments", len(args)))
 	}
 	dir := args[0]
 	switch {

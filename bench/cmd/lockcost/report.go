@@ -27,24 +27,17 @@ func newReport() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "report DIR...",
 		Short: "Write a one-page report for a capacity review",
-		Long: `Report makes one page from the results of lockcost run, failover, sweep and
-claims. It recommends the cheapest path that kept the ledger correct in every
-fault class, and says what to do about effects outside the database. Then come
-the safety matrix with the costs, and one failover at your --rate and --hold.
-If something was not measured, it names the command.
+		Long: `Report makes one page from the results of lockcost run, failover, drill, sweep and claims. It
+recommends the cheapest path that kept the ledger correct in every fault class, and says what to do
+about effects outside the database. The safety matrix with the costs follows, and an estimate for
+one failover at your --rate and --hold. For anything that was not measured, it names the command.
 
-The page is one HTML file, with a Markdown version beside it. Paths are ranked
-within one run and one network: name the run that is most like production first.`,
+The page is one HTML file, with a Markdown version beside it. Paths are ranked within one run and
+one network: list the run that is most like production first.`,
 		Example: `  lockcost report results/20260131T120000Z
   lockcost report results/run results/failovers results/sweep --out review.html
   lockcost report results/run results/failovers --rate 3000 --hold 250ms --title "Order locks"
   lockcost report results/run --format json > summary.json`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return usage(errors.New("report takes at least one results directory"))
-			}
-			return nil
-		},
 		RunE: f.run,
 	}
 	f.output.flags(c)
@@ -87,6 +80,9 @@ func (f *reportFlags) run(c *cobra.Command, dirs []string) error {
 
 // complete checks the flags before anything is read.
 func (f *reportFlags) complete(dirs []string) error {
+	if len(dirs) == 0 {
+		return errors.New("report takes at least one results directory")
+	}
 	f.out = cmp.Or(f.out, filepath.Join(dirs[0], "report.html"))
 	for i, dir := range dirs {
 		if slices.ContainsFunc(dirs[:i], func(other string) bool { return filepath.Clean(other) == filepath.Clean(dir) }) {
@@ -94,7 +90,6 @@ func (f *reportFlags) complete(dirs []string) error {
 		}
 	}
 	if err := cmp.Or(
-		f.check(),
 		bench.ErrorIf(!strings.HasSuffix(f.out, ".html"), "--out %s: must end in .html", f.out),
 		bench.ErrorIf(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9",
 			f.options.RatePerS),

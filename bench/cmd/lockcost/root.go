@@ -17,6 +17,7 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
+	"lockcost/results/text"
 )
 
 // Exit statuses. Scripts depend on them.
@@ -56,9 +57,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	var status *statusError
-	if !errors.As(err, &status) {
-		status = &statusError{exitFailed, err}
+	status := &statusError{exitFailed, err}
+	if !errors.As(err, &status) && ctx.Err() != nil {
+		status = &statusError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
 	}
 	if status.error != nil {
 		fmt.Fprintf(stderr, "lockcost: %s\n", oneLine(status.error))
@@ -103,20 +104,20 @@ system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 inte
 		Version:       cmp.Or(version, bench.Revision()),
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Args:          noArguments,
+		Args:          cobra.ArbitraryArgs,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			for _, name := range []string{placement.PinEnv, load.PollEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}
 			}
-			return usage(loadSettings(c))
+			return usage(cmp.Or(loadSettings(c), checkChoices(c)))
 		},
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := c.Help(); err != nil {
-				return err
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usage(fmt.Errorf("unknown subcommand %q", args[0]))
 			}
-			return usage(errors.New("missing subcommand"))
+			return cmp.Or(c.Help(), usage(errors.New("missing subcommand")))
 		},
 	}
 	root.SetFlagErrorFunc(flagError)
@@ -151,35 +152,27 @@ func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	if c.HasSubCommands() {
-		return usage(fmt.Errorf("unknown subcommand %q", args[0]))
-	}
 	return usage(fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0]))
 }
 
 // output holds the output flags that all subcommands share.
 type output struct {
-	formats []string
-	format  string
-	quiet   bool
-	out     string // file or directory to write
+	format string
+	quiet  bool
+	out    string // file or directory to write
 }
 
 // flags defines --format and --quiet. more are formats besides text and JSON.
 func (o *output) flags(c *cobra.Command, more ...string) {
-	o.formats = append([]string{"text", "json"}, more...)
-	c.Flags().StringVar(&o.format, "format", "text", "output format: "+strings.Join(o.formats, " or "))
+	formats := append([]string{"text", "json"}, more...)
+	c.Flags().StringVar(&o.format, "format", "text", "output format: "+text.List(formats, "or"))
+	oneOf(c.Flags(), "format", formats...)
 	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
 }
 
 // outFlag defines --out for a command that saves a resumable measurement.
 func (o *output) outFlag(set *pflag.FlagSet) {
 	set.StringVar(&o.out, "out", "", "results `directory` to create or resume (default results/<UTC time>)")
-}
-
-func (o *output) check() error {
-	return bench.ErrorIf(!slices.Contains(o.formats, o.format), "--format %q: must be %s",
-		o.format, strings.Join(o.formats, " or "))
 }
 
 // log prints a line to stderr unless --quiet is set.
@@ -189,10 +182,10 @@ func (o *output) log(c *cobra.Command, what, name string) {
 	}
 }
 
-// print writes result to stdout as JSON, or calls text for any other format.
-func (o *output) print(c *cobra.Command, result any, text func(io.Writer) error) error {
+// print writes result to stdout as JSON, or calls write for any other format.
+func (o *output) print(c *cobra.Command, result any, write func(io.Writer) error) error {
 	if o.format != "json" {
-		return text(c.OutOrStdout())
+		return write(c.OutOrStdout())
 	}
 	encoder := json.NewEncoder(c.OutOrStdout())
 	encoder.SetIndent("", "  ")

@@ -27,11 +27,8 @@ type runFlags struct {
 	clients          clientFlags
 	plan             *bench.Plan
 	paths            string
-	replicas         int
-	sentinels        int
 	explicitTopology bool // --replicas or --sentinels is set
 	external         externalFlags
-	nodes            nodeFlags
 	sloArgs          []string
 	slos             []results.SLO
 	shard            string
@@ -61,7 +58,7 @@ yours. The load is open-loop. In each round the paths take turns in short slices
 	f.output.flags(c)
 	f.flags(c)
 	group(c, "Multiple drivers", f.shardFlags)
-	c.Flag("durability").Usage += ", but the ledger does not sync"
+	c.Flag("durability").Usage += ", except that the ledger does not fsync"
 	c.Flags().StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics on `[host:]port` (default host 127.0.0.1)")
 	detailsFlag(c, &f.details)
 	return c
@@ -71,15 +68,16 @@ func (f *runFlags) flags(c *cobra.Command) {
 	p := f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
-		set.Float64Var(&p.Rate, "rate", p.Rate, fmt.Sprintf("jobs per second; %d with out-of-process lock clients",
-			clientsRate))
-		set.IntVar(&p.Rounds, "rounds", p.Rounds, "number of rounds; a confidence interval needs 6")
-		set.DurationVar(&p.Duration, "duration", p.Duration, "measured time per path and round; longer below 1000/s")
+		set.Float64Var(&p.Rate, "rate", p.Rate,
+			fmt.Sprintf("jobs per second; the default is %d with lock libraries or --client", clientsRate))
+		set.IntVar(&p.Rounds, "rounds", p.Rounds, "number of rounds; a confidence interval needs at least 6")
+		set.DurationVar(&p.Duration, "duration", p.Duration,
+			"measured time per path and round; the default is longer at a --rate below 1000")
 		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		f.outFlag(set)
 	})
 	f.external.flags(c)
-	group(c, "Added RTTs (the n-th values form the n-th network)", func(set *pflag.FlagSet) {
+	group(c, "Added RTTs (a list such as 0,1ms measures one network per value)", func(set *pflag.FlagSet) {
 		loopback := []time.Duration{0}
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs between primary and replicas")
 		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs between client and ledger")
@@ -99,6 +97,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.IntVar(&p.Keys, "keys", p.Keys, "number of lock keys to draw from (default a new key per job)")
 		set.IntVar(&p.Orders, "orders", p.Orders, "number of orders to draw from (default a new order per job)")
 		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
+		oneOf(set, "arrivals", "constant", "poisson")
 		set.IntVar(&p.Workers, "workers", p.Workers, "maximum jobs in flight (default 64 to 4096, by rate and timeout)")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one operation")
 		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "unmeasured load before each round")
@@ -106,21 +105,16 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the slice order and Poisson arrivals (default random)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		f.envFlag(set, "process, container, or external, which an address implies")
-		f.topologyFlag(set)
-		set.IntVar(&f.replicas, "replicas", 1, "number of replicas of each primary")
-		set.IntVar(&f.sentinels, "sentinels", 3, "number of Sentinels")
-		f.nodes = newNodeFlags(set, func(s *lock.Service) int { return s.Nodes })
-		set.StringVar((*string)(&p.Durability), "durability", "", durabilityHelp)
-		f.programFlag(set)
-		f.imageFlags(set)
+		f.envFlag(set, envExternal)
+		set.Lookup("env").Usage += " (implied by --redis)"
+		f.stackFlags(set, &p.Durability, func(s *lock.Service) int { return s.Nodes })
 	})
 }
 
 // check validates the flags and completes the plan.
 func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
-	p.Nodes = f.nodes.counts()
+	p.Nodes = values(f.nodes)
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
@@ -143,9 +137,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("rounds") {
 		p.Rounds = p.DefaultRounds()
 	}
-	if p.Seed == 0 {
-		p.Seed = uint64(time.Now().UnixNano())
-	}
+	p.Seed = seedOrRandom(p.Seed)
 	if f.slos, err = parseSLOs(f.sloArgs); err != nil {
 		return err
 	}

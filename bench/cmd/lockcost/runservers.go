@@ -24,7 +24,7 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	if named != "" && !c.Flags().Changed("env") {
 		f.env = envExternal
 	}
-	if err := f.serverFlags.check(c, envProcess, envContainer, envExternal); err != nil {
+	if err := f.serverFlags.check(c); err != nil {
 		return err
 	}
 	if f.env == envExternal {
@@ -39,23 +39,18 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	need := p.Spec().Replicas
 	return cmp.Or(
 		bench.ErrorIf(named != "", "%s cannot be used with --env %s", named, f.env),
-		bench.ErrorIf(f.replicas < 0 || max(f.replicas, p.WaitReplicas) > assembly.MaxReplicas,
-			"--replicas %d, --wait-replicas %d: must be from 0 to %d", f.replicas, p.WaitReplicas, assembly.MaxReplicas),
+		bench.ErrorIf(p.WaitReplicas > assembly.MaxReplicas,
+			"--wait-replicas %d: must be at most %d", p.WaitReplicas, assembly.MaxReplicas),
 		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
 			"--replicas %d: a path waits for %d", f.replicas, need),
-		bench.ErrorIf(f.sentinels < 0 || f.sentinels > assembly.MaxSentinels,
-			"--sentinels %d: must be from 0 to %d", f.sentinels, assembly.MaxSentinels),
 		f.checkCluster(),
 	)
 }
 
 // checkCluster rejects paths that cannot run with --topology cluster.
 func (f *runFlags) checkCluster() error {
-	if f.topology != env.TopologyCluster {
-		return nil
-	}
 	for _, path := range f.plan.Paths {
-		if err := path.CheckCluster(); err != nil {
+		if err := path.CheckCluster(); err != nil && f.topology == env.TopologyCluster {
 			return fmt.Errorf("--topology cluster: %w", err)
 		}
 	}
