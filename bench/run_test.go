@@ -3,6 +3,7 @@ package bench
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -103,7 +104,11 @@ func TestRun_OutOfMemory(t *testing.T) {
 	stack := processtest.Start(t, plan.Spec())
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
 		c.ConfigSet(t.Context(), "maxmemory", "1")
-		time.Sleep(700 * time.Millisecond)
+		// Well over 1 % of the run's operations must fail.
+		for rejected := 0; rejected < 50 && t.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
+			stat := c.InfoMap(t.Context(), "errorstats").Item("Errorstats", "errorstat_OOM")
+			rejected, _ = strconv.Atoi(strings.TrimPrefix(stat, "count="))
+		}
 		c.ConfigSet(t.Context(), "maxmemory", "0")
 	}))
 	if err != nil {

@@ -17,10 +17,10 @@ func TestMeasure_SessionLost(t *testing.T) {
 	for path, node := range map[string]string{"etcd": "etcd-1", "zookeeper": "zookeeper-1"} {
 		for _, lose := range []bool{false, true} {
 			plan := faultPlan(mustFind(t, path))
-			plan.TTL = ttl
 			plan.Rate = 20
 			plan.Duration = time.Second
 			if lose {
+				plan.TTL = ttl // otherwise it is long enough to survive a stall of the machine
 				plan.Duration += 3 * ttl
 			}
 			run := measureWithFault(t, stack, plan, duringRun, func() {

@@ -52,9 +52,12 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 			if deleted := admin.Del(t.Context(), path.StoredKey(settings.Prefix, key)).Val(); deleted != 1 {
 				t.Errorf("DEL of StoredKey removed %d keys, want 1", deleted)
 			}
-			select { // rueidislock learns of the loss from an invalidation message
-			case <-lease.Alive().Done():
-			case <-time.After(200 * time.Millisecond):
+			if spec == "rueidislock" { // it learns of the loss from an invalidation message
+				select {
+				case <-lease.Alive().Done():
+				case <-time.After(envtest.Timeout):
+					t.Error("the holder was not notified")
+				}
 			}
 			if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
 				t.Errorf("Unlock of a deleted lock = %v, want ErrLost", err)

@@ -19,10 +19,14 @@ var delayedSpec = env.Spec{Replicas: 2, Sentinels: 3, Delays: true, DownAfter: 2
 
 const testRTT = 20 * time.Millisecond
 
-func TestDelayer(t *testing.T) {
+func TestDelayer_RTTs(t *testing.T) {
 	s := processtest.Start(t, delayedSpec)
 	t.Run("replicas", func(t *testing.T) { testReplicaRTT(t, s) })
 	t.Run("clients", func(t *testing.T) { testClientRTT(t, s) })
+}
+
+func TestDelayer_Lifecycle(t *testing.T) {
+	s := processtest.Start(t, delayedSpec)
 	t.Run("proxy bypass", func(t *testing.T) { testProxyBypass(t, s) })
 	t.Run("closed", func(t *testing.T) { testDelayerClosed(t, s) })
 	t.Run("disabled", func(t *testing.T) {

@@ -54,17 +54,25 @@ func TestRelay_SlowReceiver(t *testing.T) {
 	r := startRelay(t, startEcho(t))
 	r.SetDelay(time.Millisecond, 0)
 	conn := dial(t, r.Addrs()[0]).conn
-	const size = 64 << 20 // more than the queues and the sockets' buffers can take
+	// Fill the queues and the socket buffers, until a write makes no progress.
+	chunk, sent := make([]byte, 1<<20), 0
+	for n := len(chunk); n > 0; sent += n {
+		if sent > 1<<30 {
+			t.Fatalf("sent %d bytes without reading, want backpressure", sent)
+		}
+		_ = conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+		n, _ = conn.Write(chunk)
+	}
+	_ = conn.SetWriteDeadline(time.Now().Add(time.Minute))
 	var sending sync.WaitGroup
 	sending.Go(func() {
-		if _, err := conn.Write(make([]byte, size)); err != nil {
+		if _, err := conn.Write(chunk); err != nil {
 			t.Error(err)
 		}
 	})
-	time.Sleep(300 * time.Millisecond)
-	n, err := io.CopyN(io.Discard, conn, size)
-	if err != nil {
-		t.Errorf("got %d bytes: %v", n, err)
+	want := int64(sent + len(chunk))
+	if n, err := io.CopyN(io.Discard, conn, want); err != nil {
+		t.Errorf("got %d bytes, %v; want %d", n, err, want)
 	}
 	sending.Wait()
 }

@@ -90,7 +90,7 @@ func TestAdapter_LostRightAfterGrant(t *testing.T) {
 	}
 	select {
 	case <-lease.Alive().Done():
-	case <-time.After(5 * time.Second):
+	case <-time.After(envtest.Timeout):
 		t.Error("the lease is still alive")
 	}
 }

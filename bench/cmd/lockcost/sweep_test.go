@@ -45,13 +45,8 @@ func TestSweep_SavedResults(t *testing.T) {
 		}
 	}
 	checkPlot(t, dir, table, "knee", "rtt", "rtt-2")
-	if status, _, stderr := call(t, smallSweep(dir)...); status != exitUsage || !strings.Contains(stderr, "finished") {
-		t.Errorf("resuming a finished sweep: status %d: %s", status, stderr)
-	}
-	if status, _, stderr := call(t, "run", "--out", dir); status != exitUsage ||
-		!strings.Contains(stderr, "holds a sweep") {
-		t.Errorf("a run into a sweep's directory: status %d: %s", status, stderr)
-	}
+	wantUsageError(t, "is already finished", smallSweep(dir)...)
+	wantUsageError(t, "already holds a sweep", "run", "--out", dir)
 }
 
 // A sweep resumes from its directory alone, after SIGINT and after SIGKILL.
@@ -76,10 +71,7 @@ func TestSweep_Resume(t *testing.T) {
 			}
 			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--repeat", "6")...)
 			c, stderr := startUntil(t, temp, func() bool { return known() >= 3 }, command...)
-			if status, _, errs := call(t, smallSweep(dir)...); status != exitUsage ||
-				!strings.Contains(errs, "another lockcost") {
-				t.Errorf("concurrent sweep: status %d: %s", status, errs)
-			}
+			wantUsageError(t, "is locked by another lockcost", smallSweep(dir)...)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			before, err := store.Sweeps.Load(dir)
@@ -96,10 +88,7 @@ func TestSweep_Resume(t *testing.T) {
 			if !before.Interrupted {
 				t.Error("Interrupted = false, want true")
 			}
-			if status, _, errs := call(t, smallSweep(dir, "--paths", "setnx", "--repeat", "5")...); status != exitUsage ||
-				!strings.Contains(errs, "--repeat was 6, now 5") {
-				t.Errorf("resuming with other flags: status %d: %s", status, errs)
-			}
+			wantUsageError(t, "--repeat was 6, now 5", smallSweep(dir, "--paths", "setnx", "--repeat", "5")...)
 			status, _, errs := call(t, "sweep", "--out", dir, "--quiet")
 			if status != exitOK && status != exitInconclusive {
 				t.Fatalf("resuming: status %d: %s", status, errs)
@@ -147,11 +136,11 @@ func TestSweep_NodeDown(t *testing.T) {
 	}
 	for _, a := range record.Limits {
 		if a.Path == "setnx-wait" && a.LowPerS != nil || a.Path == "setnx" && !busy && a.LowPerS == nil {
-			t.Errorf("%+v", a)
+			t.Errorf("limit = %+v, want one for setnx and none for setnx-wait", a)
 		}
 	}
 	if !strings.Contains(table, "Nodes down during the sweep: replica-1") {
-		t.Error(table)
+		t.Errorf("the summary does not name the node that is down:\n%s", table)
 	}
 }
 
@@ -178,6 +167,6 @@ func TestSweep_ClosedStdout(t *testing.T) {
 		}
 	}
 	if status != exitInterrupted {
-		t.Errorf("status %d", status)
+		t.Errorf("status = %d, want %d", status, exitInterrupted)
 	}
 }

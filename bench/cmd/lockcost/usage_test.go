@@ -23,6 +23,14 @@ func call(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	return status, out.String(), errs.String()
 }
 
+// wantUsageError checks a usage error that depends on a live run. The others are in usage.golden.
+func wantUsageError(t *testing.T, want string, args ...string) {
+	t.Helper()
+	if status, _, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, want) {
+		t.Errorf("lockcost %q: got status %d and %q, want status 2 and %q", args, status, stderr, want)
+	}
+}
+
 // checkGolden compares got with a file in testdata, or rewrites the file with -update.
 func checkGolden(t *testing.T, name, got string) {
 	t.Helper()
@@ -123,13 +131,15 @@ func TestDurationList_Spaces(t *testing.T) {
 	}
 }
 
-func TestRun_InterruptedAtStart(t *testing.T) {
+func TestInterruptedAtStart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	var out, errs bytes.Buffer
-	if status := run(ctx, []string{"run", "--quiet"}, &out, &errs); status != exitInterrupted {
-		t.Errorf("status %d: %s", status, errs.String())
+	for _, command := range []string{"run", "doctor", "env -- true", "clean --redis 127.0.0.1:1"} {
+		var out bytes.Buffer
+		if status := run(ctx, strings.Fields(command), &out, &out); status != exitInterrupted {
+			t.Errorf("%s: got status %d, want %d: %s", command, status, exitInterrupted, &out)
+		}
 	}
 	if left, _ := filepath.Glob("results/*"); len(left) > 0 {
 		t.Errorf("left %v behind, want no directory", left)

@@ -225,6 +225,7 @@ func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 	t.Parallel()
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
 	s.inject(t, s.Faults.Pause, 2, 4, 5)
+	const deadline = 500 * time.Millisecond // the running nodes must reply within it
 	resumed := false
 	resume := func() {
 		if !resumed {
@@ -234,7 +235,7 @@ func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 	}
 	t.Cleanup(resume)
 	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), deadline)
 		defer cancel()
 		_, err := locker.TryLock(ctx, key, time.Hour)
 		s.wantNoQuorum(t, err, 2, 4, 5)
@@ -246,7 +247,7 @@ func TestRedlock_RollbackAfterDeadline(t *testing.T) {
 	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 1) })
 	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
 	s.setForeignLock(t, key, 2, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), deadline)
 	defer cancel()
 	_, err := locker.TryLock(ctx, key, time.Hour)
 	if kind := lock.Kind(err); kind != "redis-timeout" || !errors.Is(err, context.DeadlineExceeded) {

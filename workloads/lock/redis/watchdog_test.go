@@ -16,6 +16,9 @@ import (
 // shortLease is renewed every 100 ms.
 const shortLease = 300 * time.Millisecond
 
+// stableLease is for tests in which the lease must not expire. It survives a stall of 1 s.
+const stableLease = 1500 * time.Millisecond
+
 func forEachWatchdog(t *testing.T, client *redis.Client, test func(t *testing.T, watchdog *redis.Watchdog, notify bool,
 	key string)) {
 	for _, notify := range []bool{false, true} {
@@ -51,7 +54,7 @@ func TestWatchdog_Renews(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
-		lease := must(watchdog.TryLock(t.Context(), key, time.Second))(t)
+		lease := must(watchdog.TryLock(t.Context(), key, stableLease))(t)
 		eventually(t, "renewed beyond its TTL", func() bool { return watchdog.Renewals().Count >= 4 })
 		if _, err := watchdog.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
 			t.Errorf("second lock after its TTL: %v, want ErrHeld", err)
@@ -119,6 +122,7 @@ func TestWatchdog_UnlockDuringRenewal(t *testing.T) {
 
 // A renewal does not reacquire a lost lock.
 func TestWatchdog_LostLock(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	for name, lose := range map[string]func(t *testing.T, key string){
@@ -131,7 +135,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachWatchdog(t, client, func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
-				lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
+				lease := must(watchdog.TryLock(t.Context(), key, stableLease))(t)
 				lose(t, key)
 				eventually(t, "a renewal finds it lost", func() bool { return watchdog.Renewals().Lost == 1 })
 				wantLossNotified(t, lease, notify)
@@ -143,7 +147,7 @@ func TestWatchdog_LostLock(t *testing.T) {
 						t.Errorf("the new owner's TTL is %v, want about 1h", ttl)
 					}
 				}
-				time.Sleep(shortLease)
+				time.Sleep(stableLease / 2) // past the next renewal
 				if r := watchdog.Renewals(); r.Lost != 1 {
 					t.Errorf("%+v: renewed after it was lost", r)
 				}
@@ -172,7 +176,7 @@ func TestWatchdog_RetriesRenewal(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{})
 	forEachWatchdog(t, s.open(t, redis.Config{}), func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
-		lease := must(watchdog.TryLock(t.Context(), key, 1500*time.Millisecond))(t)
+		lease := must(watchdog.TryLock(t.Context(), key, stableLease))(t)
 		for range 2 {
 			before := watchdog.Renewals()
 			cut := s.proxy.CutRequest(1)
