@@ -108,7 +108,7 @@ func TestMeasure_ServerStall(t *testing.T) {
 		t.Logf("retrying: %v", run.Reasons)
 	}
 	if run.Verdict == results.Invalid {
-		t.Fatalf("verdict %s: %v", run.Verdict, run.Reasons)
+		t.Fatalf("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
 	}
 	acquire := run.Spans[results.SpanAcquire]
 	want := frozen - 30*time.Millisecond
@@ -172,7 +172,7 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 	})
 	// On a noisy machine the verdict may be invalid, which outranks saturated.
 	if run.Verdict == results.Valid {
-		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
+		t.Errorf("verdict %s: %v; want saturated or invalid", run.Verdict, run.Reasons)
 	}
 	if !anyHasPrefix(run.Reasons, "workers") {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
@@ -201,7 +201,7 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 	})
 	if run.Verdict == results.Valid ||
 		!slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
-		t.Errorf("verdict %s: %v", run.Verdict, run.Reasons)
+		t.Errorf("verdict %s: %v; want timeouts", run.Verdict, run.Reasons)
 	}
 	if run.Censored() < run.Offered/3 {
 		t.Errorf("%d of %d operations timed out, want at least a third: %v", run.Censored(), run.Offered, run.Errors)

@@ -57,7 +57,8 @@ func TestMeasure_ProxyBypassed(t *testing.T) {
 		}
 	})
 	if run.Verdict != results.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
-		t.Errorf("verdict %s, reasons %v, fault %q", run.Verdict, run.Reasons, run.ProxyFault)
+		t.Errorf("verdict %s, reasons %v, fault %q; want invalid because of replica-1",
+			run.Verdict, run.Reasons, run.ProxyFault)
 	}
 }
 

@@ -104,6 +104,6 @@ func TestPools_Quantiles(t *testing.T) {
 	found := all.results()
 	c := found["lock"]
 	if len(found) != 1 || c.Max != 7 || c.P50 != 0 || c.P999 == nil || *c.P999 != 5 || c.Samples != 10002 {
-		t.Errorf("%+v", found)
+		t.Errorf("got %+v; want P50 0, P99.9 5 and max 7 of 10002 samples", found)
 	}
 }

@@ -34,7 +34,7 @@ func variation(t *testing.T, text string) Variation {
 func TestParseVariation(t *testing.T) {
 	v := variation(t, "replica-rtt=1ms,0,250us")
 	if !slices.Equal(v.RTTs, []time.Duration{0, 250 * time.Microsecond, time.Millisecond}) {
-		t.Errorf("%+v", v.RTTs)
+		t.Errorf("got %+v; want 0, 250µs and 1ms", v.RTTs)
 	}
 	for text, want := range map[string]string{
 		"keys=10,100":          "only replica-rtt, ledger-rtt and client-rtt can be varied",

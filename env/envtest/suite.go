@@ -147,7 +147,7 @@ func expectSettings(t *testing.T, s *env.Stack, want map[string]map[string]strin
 		seen[name] = true
 		if v.Name != s.Nodes[i].Name || strings.Trim(strings.TrimPrefix(v.Version, "Valkey ")[:1], "0123456789") != "" ||
 			len(v.Settings) == 0 {
-			t.Errorf("%s: %+v", s.Nodes[i].Name, v)
+			t.Errorf("%s: %+v; want its name, a version and settings", s.Nodes[i].Name, v)
 		}
 		for setting, value := range want[name] {
 			if v.Settings[setting] != value {

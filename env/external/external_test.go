@@ -82,7 +82,7 @@ func TestStart_FullStack(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 		if s.Ledger != stack.Ledger || len(s.Nodes) != len(stack.Nodes) {
-			t.Errorf("%s: %+v", name, s)
+			t.Errorf("%s: %+v; want the same ledger and nodes", name, s)
 		}
 		for i, n := range s.Nodes {
 			if w := stack.Nodes[i]; n.PID != 0 || n.Name != w.Name || n.Kind != w.Kind || n.Addr != w.Addr {

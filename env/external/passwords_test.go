@@ -36,7 +36,7 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 			}
 			servers, err := env.Inspect(t.Context(), s)
 			if err != nil || len(servers) != 3 || servers[2].Settings["quorum"] != "1" {
-				t.Errorf("inspected: %+v, %v", servers, err)
+				t.Errorf("inspected: %+v, %v; want 3 servers and quorum 1", servers, err)
 			}
 
 			without, wrong := provider, provider

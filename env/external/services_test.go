@@ -33,7 +33,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 	}
 	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(stack.RedlockNodes,
 		stack.Services) {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v; want only the given services, not owned", s)
 	}
 	servers, err := env.Inspect(t.Context(), s)
 	if err != nil || len(servers) != 9 {
@@ -41,7 +41,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 	}
 	for i, v := range servers {
 		if v.Version == "" || v.Name != stack.Nodes[i].Name {
-			t.Errorf("%+v", v)
+			t.Errorf("got %+v; want its name and a version", v)
 		}
 		if fsync, known := v.Settings["fsync"]; known {
 			t.Errorf("%s: fsync = %s, want unknown for an external server", v.Name, fsync)
@@ -207,7 +207,7 @@ func TestServices_EtcdAuth(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a := s.Services["etcd"]; a.Username != "root" || a.Password != secret || s.Nodes[0].Addr != addr {
-		t.Errorf("%+v, %+v", a, s.Nodes)
+		t.Errorf("got %+v, %+v; want the credentials and address of the URL", a, s.Nodes)
 	}
 	if _, err := env.Inspect(t.Context(), s); err != nil {
 		t.Error(err)

@@ -29,7 +29,7 @@ func TestTLS_Certificates(t *testing.T) {
 			t.Fatal(err)
 		}
 		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 1 || servers[0].Version == "" {
-			t.Errorf("inspected: %+v, %v", servers, err)
+			t.Errorf("inspected: %+v, %v; want one server with a version", servers, err)
 		}
 		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
 		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "not signed")

@@ -102,7 +102,7 @@ func testProxyBypass(t *testing.T, s *env.Stack) {
 	}
 	err = s.Delayer.Check(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "replica-2") || !strings.Contains(err.Error(), s.Redis.Primary) {
-		t.Errorf("Check: %v", err)
+		t.Errorf("Check: %v; want a proxy bypass by replica-2", err)
 	}
 	setRTT(t, s, 5*time.Millisecond, 0) // brings the replica back
 	envtest.Kill(t, s, "replica-1")
@@ -188,7 +188,7 @@ func checkRTT(t *testing.T, name string, got env.RTT, want time.Duration) {
 	}
 	if got.Requested != want || got.Failed > 0 || got.Probes == 0 || got.Upstream.Chunks < got.Probes ||
 		got.Downstream.Chunks < got.Probes {
-		t.Errorf("%s: %+v", name, got)
+		t.Errorf("%s: %+v; want successful probes at the requested RTT", name, got)
 	}
 	if got.P50 < want/2 || got.P50 > want+want/2 {
 		t.Errorf("%s: want an RTT of %v, got %+v", name, want, got)

@@ -224,7 +224,7 @@ func testReplicaBypass(t *testing.T, s *env.Stack) {
 	follow(host, port)
 	if err := s.Network.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-2") ||
 		!strings.Contains(err.Error(), s.Redis.Primary) {
-		t.Errorf("Check: %v", err)
+		t.Errorf("Check: %v; want a proxy bypass by replica-2", err)
 	}
 	follow(info["master_host"], info["master_port"])
 	awaitReplicas(t, s)

@@ -105,7 +105,7 @@ func TestStart_InvalidSpec(t *testing.T) {
 		s, err := process.Provider{Dir: dir}.Start(t.Context(), spec)
 		if err == nil {
 			_ = s.Close()
-			t.Errorf("%+v: started", spec)
+			t.Errorf("%+v: started; want an error", spec)
 		}
 		if err := checkEmpty(dir); err != nil {
 			t.Errorf("%+v: %v", spec, err)

@@ -185,7 +185,7 @@ func TestUnfinished_RecoversRun(t *testing.T) {
 	}
 	runs, err := Unfinished(dir, results.Path{Path: "setnx-wait"}, time.Minute)
 	if err != nil || len(runs) != 1 {
-		t.Fatalf("%+v, %v", runs, err)
+		t.Fatalf("got %+v, %v; want one unfinished run", runs, err)
 	}
 	run := runs[0]
 	if run.Offered != 10 || run.Expired != 1 || run.Errors["timeout"] != 2 || run.Granted != 7 || run.AchievedPerS != 4.5 {

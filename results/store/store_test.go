@@ -158,7 +158,7 @@ func TestResume(t *testing.T) {
 		}
 		var saved *results.Capacity
 		if f, saved, err = Sweeps.Resume(dir); err != nil || (saved == nil) != interrupted {
-			t.Fatalf("%+v, %v", saved, err)
+			t.Fatalf("got %+v, %v; want no error, and a record only if one was saved", saved, err)
 		}
 		sweep := &results.Capacity{Schema: results.CapacitySchema}
 		sweep.Interrupted = interrupted

@@ -21,7 +21,7 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--redlock-nodes", "3", "--out", dir, "--quiet")
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	record, err := store.Runs.Load(dir)
 	if err != nil {
@@ -68,7 +68,7 @@ func TestRun_WaitAOF(t *testing.T) {
 		status, _, stderr := call(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
 		if status != exitOK && status != exitInconclusive {
-			t.Errorf("%s: status %d: %s", v.Name, status, stderr)
+			t.Errorf("%s: status %d, want 0 or 3: %s", v.Name, status, stderr)
 			continue
 		}
 		record, err := store.Runs.Load(dir)

@@ -92,7 +92,7 @@ func TestEnv_NoCommand(t *testing.T) {
 			out, errs)
 		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) ||
 			strings.Contains(text, "LOCKCOST_LEDGER") {
-			t.Errorf("status %d: %s%s", status, text, errs)
+			t.Errorf("status %d, want 0, and no ledger: %s%s", status, text, errs)
 		}
 	}
 }

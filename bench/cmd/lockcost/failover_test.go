@@ -20,7 +20,7 @@ func TestFailover_SavedResults(t *testing.T) {
 	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--replication-window=false",
 		"--scenario", "paused-holder:between-read-and-write,crash-steady", "--paths", "setnx,idempotent", "--rate", "200")
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	record, err := store.Failovers.Load(dir)
 	if err != nil {
@@ -115,7 +115,8 @@ func TestFailover_Signals(t *testing.T) {
 				return
 			}
 			if status := c.ProcessState.ExitCode(); status != exitInterrupted || !record.Interrupted {
-				t.Errorf("status %d, interrupted %v: %s", status, record.Interrupted, stderr.String())
+				t.Errorf("status %d, interrupted %v, want 130 and an interrupted record: %s",
+					status, record.Interrupted, stderr.String())
 			}
 			checkNoLeftovers(t, dir, temp)
 			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitOK &&

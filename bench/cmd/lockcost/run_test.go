@@ -41,7 +41,7 @@ func TestRun_SavedResults(t *testing.T) {
 	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
 		"--duration", "1s", "--warmup", "200ms", "--quiet")
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	record, err := store.Runs.Load(dir)
 	if err != nil {
@@ -125,7 +125,7 @@ func TestRun_JSON(t *testing.T) {
 		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas",
 		"0", "--quiet")
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	var printed results.Record
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {
@@ -153,7 +153,7 @@ func TestRun_ExternalServersUnchanged(t *testing.T) {
 		"--replica-addrs", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
 		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	if after := contents(t, stack); after != before {
 		t.Errorf("before: %s\nafter: %s", before, after)
@@ -165,7 +165,7 @@ func TestRun_MissingReplica(t *testing.T) {
 	t.Chdir(t.TempDir())
 	status, _, stderr := call(t, "run", "--redis", stack.Redis.Primary, "--paths", "setnx-wait", "--quiet")
 	if status != exitFailed || !strings.Contains(stderr, "replica") || !strings.Contains(stderr, stack.Redis.Primary) {
-		t.Errorf("status %d: %s", status, stderr)
+		t.Errorf("status %d, want 1 and the missing replica: %s", status, stderr)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestRun_Resume(t *testing.T) {
 	_ = c.Process.Signal(os.Interrupt)
 	_ = c.Wait()
 	if status := c.ProcessState.ExitCode(); status != exitInterrupted {
-		t.Errorf("status %d: %s", status, stderr.String())
+		t.Errorf("status %d, want 130: %s", status, stderr.String())
 	}
 	record, err := store.Runs.Load(dir)
 	if err != nil {

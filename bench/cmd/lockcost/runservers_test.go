@@ -35,7 +35,7 @@ func TestRunFlags_RelaxedDurability(t *testing.T) {
 		t.Errorf("got %d paths, want at least 5 and none that needs fsync", len(plan.Paths))
 	}
 	if len(plan.Skipped) != 1 || !strings.HasPrefix(plan.Skipped[0], "path waitaof: needs fsync") {
-		t.Errorf("not run: %q", plan.Skipped)
+		t.Errorf("not run: %q; want waitaof", plan.Skipped)
 	}
 	if _, err := planOf(t, "--paths", "setnx,waitaof", "--durability", "relaxed"); err == nil {
 		t.Error("--paths waitaof: got no error, want one")

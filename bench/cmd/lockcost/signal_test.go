@@ -47,13 +47,13 @@ func TestRun_SignalMidRound(t *testing.T) {
 			}
 			killed := strings.Contains(strings.Join(after.Warnings, ""), "unfinished")
 			if killed != (signal == syscall.SIGKILL) {
-				t.Errorf("warnings: %v", after.Warnings)
+				t.Errorf("warnings: %v; want one about an unfinished run only after SIGKILL", after.Warnings)
 			}
 			if status, _, text := call(t, "plot", dir, "--out", filepath.Join(t.TempDir(), "figures")); status != exitOK {
 				t.Errorf("plot: status %d: %s", status, text)
 			}
 			if signal == syscall.SIGINT && c.ProcessState.ExitCode() != exitInterrupted {
-				t.Errorf("status %d: %s", c.ProcessState.ExitCode(), stderr)
+				t.Errorf("status %d, want 130: %s", c.ProcessState.ExitCode(), stderr)
 			}
 			if signal == syscall.SIGKILL { // the next start removes what is left
 				c, _ = start(t, program, filepath.Join(t.TempDir(), "next"), temp, 1)

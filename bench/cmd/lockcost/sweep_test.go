@@ -30,7 +30,7 @@ func TestSweep_SavedResults(t *testing.T) {
 	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms",
 		"--vary", "client-rtt=0,1ms", "--quiet")...)
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d: %s", status, stderr)
+		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	record, err := store.Sweeps.Load(dir)
 	if err != nil {
@@ -41,7 +41,7 @@ func TestSweep_SavedResults(t *testing.T) {
 	}
 	for _, a := range record.Limits {
 		if !a.Confirmed {
-			t.Errorf("%s: %+v", a.Label(), a)
+			t.Errorf("%s: %+v; want a confirmed limit", a.Label(), a)
 		}
 	}
 	checkPlot(t, dir, table, "knee", "rtt", "rtt-2")
@@ -81,7 +81,7 @@ func TestSweep_Resume(t *testing.T) {
 			if signal == os.Interrupt {
 				if status := c.ProcessState.ExitCode(); status != exitInterrupted ||
 					!strings.Contains(stderr.String(), "resume with") {
-					t.Errorf("status %d: %s", status, stderr.String())
+					t.Errorf("status %d, want 130 and how to resume: %s", status, stderr.String())
 				}
 				checkNoLeftovers(t, "", temp)
 			}
@@ -132,7 +132,7 @@ func TestSweep_NodeDown(t *testing.T) {
 		return a.Bottleneck == results.BottleneckDriver
 	})
 	if status != exitInconclusive || !busy && !strings.Contains(stderr, "no rate met") {
-		t.Errorf("status %d: %s\n%s", status, stderr, table)
+		t.Errorf("status %d, want 3: %s\n%s", status, stderr, table)
 	}
 	for _, a := range record.Limits {
 		if a.Path == "setnx-wait" && a.LowPerS != nil || a.Path == "setnx" && !busy && a.LowPerS == nil {

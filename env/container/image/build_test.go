@@ -122,7 +122,7 @@ func TestBuild_WithoutGo(t *testing.T) {
 	tmp := t.TempDir()
 	got := run(t, command(tmp, []string{path, "XDG_CACHE_HOME=" + t.TempDir()}, "--tag", testTag(t)))
 	if got.status != 1 || !strings.Contains(got.stderr, "go not found") {
-		t.Errorf("status %d, stderr: %s", got.status, got.stderr)
+		t.Errorf("status %d, want 1 because go is missing, stderr: %s", got.status, got.stderr)
 	}
 	assertEmpty(t, tmp)
 }
@@ -146,7 +146,7 @@ func TestBuild_FileSystemErrors(t *testing.T) {
 			})
 			got := build(t, tmp, "--tag", testTag(t))
 			if got.status != 1 || !strings.Contains(got.stderr, wantErr) {
-				t.Errorf("status %d, stderr: %s", got.status, got.stderr)
+				t.Errorf("status %d, want 1, stderr: %s", got.status, got.stderr)
 			}
 			assertEmpty(t, tmp)
 		})
