@@ -33,6 +33,6 @@ func (d *intervalLog) add(in load.Interval) error {
 		}
 		total.Errors = errors
 	}
-	return d.log.Add(in.WindowStart, hlog.Second{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples),
+	return d.log.Add(in.WindowStart, hlog.Entry{Start: in.Start, Length: in.Length, Samples: hlog.PackSamples(in.Samples),
 		Counts: d.total})
 }

@@ -27,7 +27,8 @@ func ParseSwitch(text string) (name, from, to string) {
 	return fields[0], net.JoinHostPort(fields[1], fields[2]), net.JoinHostPort(fields[3], fields[4])
 }
 
-// OnlineReplicas counts the replicas that WAIT counts, from a primary's INFO. A replica in its initial full sync is connected but not online.
+// OnlineReplicas counts the replicas that WAIT counts, from a primary's INFO. A replica in
+// its initial full sync is connected but not online.
 func OnlineReplicas(info map[string]string) int {
 	online := 0
 	for name, value := range info {

@@ -35,8 +35,7 @@ type Plan struct {
 // DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths, SLOs
 // and what to vary.
 func DefaultPlan() Plan {
-	p := Plan{Plan: bench.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10,
-		Step: 10 * time.Second, Repeat: 2}
+	p := Plan{Plan: bench.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10, Step: 10 * time.Second, Repeat: 2}
 	p.Warmup = 300 * time.Millisecond
 	return p
 }
@@ -47,13 +46,13 @@ func (p Plan) Check() error {
 	err := cmp.Or(
 		bench.ErrorIf(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
 		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to measure: give --slo, such as p99=5ms, or --vary"),
-		bench.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate), "--start-rate %v: must be from 1 to %d per second",
-			p.StartRate, load.MaxRate),
+		bench.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate),
+			"--start-rate %v: must be from 1 to %d per second", p.StartRate, load.MaxRate),
 		bench.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
 			"--max-rate %v: must be from --start-rate %v to %d per second",
 			p.MaxRate, p.StartRate, load.MaxRate),
-		bench.ErrorIf(!(p.MinRate >= 0.1 && p.MinRate <= p.StartRate), "--min-rate %v: must be from 0.1 to --start-rate %v per second",
-			p.MinRate, p.StartRate),
+		bench.ErrorIf(!(p.MinRate >= 0.1 && p.MinRate <= p.StartRate),
+			"--min-rate %v: must be from 0.1 to --start-rate %v per second", p.MinRate, p.StartRate),
 		bench.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
 		bench.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
 		bench.ErrorIf(slices.ContainsFunc(p.Paths, isControl),

@@ -68,7 +68,8 @@ func TestStart_FullStack(t *testing.T) {
 	t.Parallel()
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
 	provider := external.Provider{
-		Redis: stack.Redis.Primary, ReplicaAddrs: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels, Ledger: stack.Ledger,
+		Redis: stack.Redis.Primary, ReplicaAddrs: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels,
+		Ledger: stack.Ledger,
 	}
 	discovered := provider
 	discovered.Redis = ""

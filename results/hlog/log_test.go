@@ -23,7 +23,7 @@ var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
 	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
-	end, err := l.Write(Second{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
+	end, err := l.Write(Entry{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestWrite_DiskFull(t *testing.T) {
 	if err := os.Symlink("/dev/full", filepath.Join(dir, "setnx.hlog")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Second{}); err == nil ||
+	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Entry{}); err == nil ||
 		!strings.Contains(err.Error(), "disk full") {
 		t.Errorf("got %v, want a disk full error", err)
 	}
@@ -322,19 +322,19 @@ func BenchmarkPackSamples(b *testing.B) {
 
 func BenchmarkWrite(b *testing.B) {
 	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
-	second := Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}
+	entry := Entry{Length: time.Second, Samples: PackSamples(secondOfSamples())}
 	for b.Loop() {
 		var err error
-		if l.End, err = l.Write(second); err != nil {
+		if l.End, err = l.Write(entry); err != nil {
 			b.Fatal(err)
 		}
-		second.Start += time.Second
+		entry.Start += time.Second
 	}
 }
 
 func BenchmarkRead(b *testing.B) {
 	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
-	if _, err := l.Write(Second{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {
+	if _, err := l.Write(Entry{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {

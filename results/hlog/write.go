@@ -31,7 +31,7 @@ import (
 //     milliseconds. Because BaseTime is a whole second, the result is correct.
 //   - A comment has the start of the run to the nanosecond, so that readers can
 //     restore the exact times within the run.
-//   - A comment with each second has the run's cumulative Counts.
+//   - A comment with each interval has the run's cumulative Counts.
 //   - Interval_Max is exact, while the histogram only knows the bucket.
 const (
 	logBanner = "#[Histogram log format version 1.3]\n"
@@ -57,8 +57,8 @@ type RunLog struct {
 	End int64
 }
 
-// Second is one interval of a run, to be written to the log.
-type Second struct {
+// Entry is one interval of a run, to be written to the log.
+type Entry struct {
 	Start, Length time.Duration // since the start of the measured window
 	Samples       PackedSamples
 	Counts        Counts
@@ -143,8 +143,8 @@ func (l *RunLog) Open() error {
 	return nil
 }
 
-// Write appends a second to the run's log, and returns the new end.
-func (l RunLog) Write(s Second) (end int64, err error) {
+// Write appends an entry to the run's log, and returns the new end.
+func (l RunLog) Write(s Entry) (end int64, err error) {
 	text, err := json.Marshal(s.Counts)
 	if err != nil {
 		return l.End, err

@@ -84,7 +84,7 @@ func (m fixture) run(dir string, run, shard, shards int) results.Run {
 			}
 		}
 		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: subset, results.SpanJob: subset})
-		end, err := log.Write(hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
+		end, err := log.Write(hlog.Entry{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
 		if err != nil {
 			m.t.Fatal(err)
 		}

@@ -15,7 +15,8 @@ import (
 const delayServerName = "fixed-delay server"
 
 // Worker returns the fixed-delay server, which listens on one port per delay and replies
-// to each request after that delay. It records its own lag, so that its error can be separated from the driver's.
+// to each request after that delay. It records its own lag, so that its error can be
+// separated from the driver's.
 func Worker() reexec.Worker {
 	return reexec.Worker{Name: delayServerName, Run: func(_ context.Context, c *reexec.Child) error {
 		var delays []time.Duration

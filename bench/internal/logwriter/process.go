@@ -20,8 +20,8 @@ func Worker() reexec.Worker { return reexec.Worker{Name: workerName, Run: run} }
 // log's new end offset.
 type request struct {
 	Log     hlog.RunLog
-	Second  *hlog.Second // nil to finish the run
-	Backlog int          // intervals still queued
+	Entry   *hlog.Entry // nil to finish the run
+	Backlog int         // intervals still queued
 }
 
 // maxIdleBacklog is the backlog at which the process leaves idle priority, so that busy
@@ -29,10 +29,10 @@ type request struct {
 const maxIdleBacklog = 10
 
 func (req request) do() (end int64, err error) {
-	if req.Second == nil {
+	if req.Entry == nil {
 		return req.Log.End, req.Log.Sync()
 	}
-	return req.Log.Write(*req.Second)
+	return req.Log.Write(*req.Entry)
 }
 
 // gcPercent makes the process collect garbage once every few seconds,

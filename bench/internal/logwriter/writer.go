@@ -81,8 +81,8 @@ func (w *Writer) do(req request) (end int64, err error) {
 type Log struct {
 	writer  *Writer
 	run     hlog.RunLog
-	seconds chan hlog.Second
-	done    chan struct{} // closed when all seconds are written
+	entries chan hlog.Entry
+	done    chan struct{} // closed when all entries are written
 	failed  chan error    // the first failure
 }
 
@@ -95,9 +95,9 @@ func (w *Writer) Begin(run hlog.RunLog) (*Log, error) {
 }
 
 // Add queues an interval for writing. An error refers to an earlier interval.
-func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
-	if l.seconds == nil {
-		l.seconds = make(chan hlog.Second, maxBacklog)
+func (l *Log) Add(windowStart time.Time, entry hlog.Entry) error {
+	if l.entries == nil {
+		l.entries = make(chan hlog.Entry, maxBacklog)
 		l.done = make(chan struct{})
 		l.run.Start = windowStart
 		go l.write(l.run)
@@ -105,18 +105,18 @@ func (l *Log) Add(windowStart time.Time, second hlog.Second) error {
 	select {
 	case err := <-l.failed:
 		return err
-	case l.seconds <- second:
+	case l.entries <- entry:
 		return nil
 	}
 }
 
-// write writes seconds until there are no more, or one fails.
+// write writes entries until there are no more, or one fails.
 func (l *Log) write(run hlog.RunLog) {
 	defer close(l.done)
 	var err error
-	for second := range l.seconds {
+	for entry := range l.entries {
 		if err == nil {
-			if run.End, err = l.writer.do(request{run, &second, len(l.seconds)}); err != nil {
+			if run.End, err = l.writer.do(request{run, &entry, len(l.entries)}); err != nil {
 				l.failed <- err
 			}
 		}
@@ -130,13 +130,13 @@ func (l *Log) write(run hlog.RunLog) {
 
 // End waits until the run is written and fsynced. It is idempotent.
 func (l *Log) End() error {
-	if l == nil || l.seconds == nil {
+	if l == nil || l.entries == nil {
 		return nil
 	}
 	select {
 	case <-l.done:
 	default:
-		close(l.seconds)
+		close(l.entries)
 		<-l.done
 	}
 	select {

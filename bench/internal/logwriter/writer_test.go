@@ -43,7 +43,7 @@ func add(t *testing.T, l *Log, second int) error {
 	t.Helper()
 	samples := hlog.PackSamples(
 		map[results.SpanName][]int64{results.SpanJob: slices.Repeat([]int64{int64(second+1) * 1000}, 10)})
-	return l.Add(time.Unix(1e9, 0), hlog.Second{Start: time.Duration(second) * time.Second, Length: time.Second,
+	return l.Add(time.Unix(1e9, 0), hlog.Entry{Start: time.Duration(second) * time.Second, Length: time.Second,
 		Samples: samples})
 }
 

@@ -78,11 +78,13 @@ func (q *queue) Lock(ctx context.Context, key string, ttl time.Duration) (lock.L
 }
 
 func TestRetry_UsesQueuer(t *testing.T) {
+	t.Parallel()
 	_, w, holder, key := contended(t)
 	q := &queue{Locker: w.Locker}
-	_, err := lock.Retry(q, 30*time.Millisecond).TryLock(t.Context(), key, time.Minute)
+	const timeout = 500 * time.Millisecond // at least one attempt must finish
+	_, err := lock.Retry(q, timeout).TryLock(t.Context(), key, time.Minute)
 	wantHeld(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	_, err = lock.Retry(q, time.Hour).TryLock(ctx, key, time.Minute)
 	wantHeld(t, err)

@@ -237,7 +237,8 @@ func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, 
 		cause = c.Classify(cause)
 	}
 	if mayExist && !c.undo(ctx, e) && !lock.Expired(ctx) {
-		cause = lock.WithCleanupError(cause, fmt.Errorf("not rolled back within %v; retrying in the background", ResolveTimeout))
+		cause = lock.WithCleanupError(cause,
+			fmt.Errorf("not rolled back within %v; retrying in the background", ResolveTimeout))
 	}
 	return c.wrapError(key, cause)
 }
