@@ -29,14 +29,14 @@ func TestParseSLO(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"p99=5":        "unit",
-		"p95=5ms":      "p50, p90, p99 and p99.9",
+		"p95=5ms":      "p50, p90, p99 or p99.9",
 		"5ms":          "such as p99=5ms",
 		"p99=0s":       "above 0",
 		"p99=-1ms":     "above 0",
 		"lag:p99=1ms":  "unknown span",
 		"p99=quick":    "unit",
 		"":             "such as p99=5ms",
-		"job:=20ms":    "not \"\"",
+		"job:=20ms":    `unknown percentile ""`,
 		"p99<5ms":      "such as",
 		"p99=5ms=10ms": "unit",
 	} {

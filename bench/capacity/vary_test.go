@@ -73,7 +73,7 @@ func TestPlanCheck_Invalid(t *testing.T) {
 			p.Paths = paths(t, "setnx")
 			p.Vary = []Variation{variation(t, "replica-rtt=0,1ms")}
 		},
-		"--vary client-rtt: is given": func(p *Plan) {
+		"client-rtt is listed twice": func(p *Plan) {
 			p.Vary = []Variation{variation(t, "client-rtt=0,1ms"), variation(t, "client-rtt=0,2ms")}
 		},
 		"repeats an earlier one": func(p *Plan) { p.Vary = []Variation{variation(t, "replica-rtt=0,0ms")} },
