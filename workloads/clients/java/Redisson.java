@@ -54,7 +54,7 @@ final class Redisson implements Adapter.Library {
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
 			return config;
-		} catch (IllegalStateException e) { // the file configures another topology
+		} catch (IllegalStateException e) { // the file has another kind of servers
 			String part = cluster != null ? "clusterServersConfig"
 				: sentinels == null ? "singleServerConfig" : "sentinelServersConfig";
 			throw new IllegalArgumentException("for this run, give the settings for the servers in " + file + " as " + part, e);
