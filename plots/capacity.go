@@ -7,6 +7,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
+	"lockcost/results/units"
 )
 
 // sweepPlotter draws the figures of a sweep.
@@ -41,7 +42,11 @@ func (s sweepPlotter) figures() []figure {
 
 // page returns a page with the text that all figures of a sweep share.
 func (s sweepPlotter) page(title, caption string, body chart.Body) chart.Page {
-	page := chart.Page{Title: title, Caption: []string{environmentCaption(s.record.Environment), caption}, Body: body}
+	machine := s.record.Environment.Topology
+	if cpus := s.record.Environment.CPUs; cpus > 0 {
+		machine = text.JoinNonEmpty(" · ", machine, units.Count(cpus, "CPU"))
+	}
+	page := chart.Page{Title: title, Caption: []string{machine, caption}, Body: body}
 	if s.record.Interrupted {
 		page.Warning = "INTERRUPTED: partial results"
 	}

@@ -5,22 +5,9 @@ import (
 
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
-	"lockcost/results/store"
 	"lockcost/results/text"
 	"lockcost/results/units"
 )
-
-// DrawDrill is like Draw for a drill.
-func DrawDrill(dir, out string) ([]Figure, error) {
-	record, err := store.Drills.Load(dir)
-	if err != nil {
-		return nil, fmt.Errorf("figures of %s: %w", dir, err)
-	}
-	return save(drillFigures(record), out)
-}
-
-// DrillDrawings draws the timeline of a drill.
-func DrillDrawings(record *results.Drill) ([]Drawing, error) { return drawings(drillFigures(record)) }
 
 func drillFigures(d *results.Drill) []figure {
 	if d.TriggerNS < 0 || len(d.Paths) == 0 {

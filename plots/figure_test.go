@@ -2,39 +2,40 @@ package plots
 
 import (
 	"bytes"
-	"errors"
 	"image/png"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/hlog"
 	"lockcost/results/store"
 )
 
 const reference = "../results/reference/"
 
-// editedRun loads the reference run and applies change to it.
-func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
+// load loads a reference run.
+func load(t *testing.T, name string) *results.Record {
 	t.Helper()
-	dir := reference + "charge"
-	record, err := store.Runs.Load(dir)
+	record, err := store.Runs.Load(reference + name)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return record
+}
+
+// editedRun loads the reference run and applies change to it.
+func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
+	t.Helper()
+	record := load(t, "charge")
 	change(record)
 	if err := analysis.Summarize(record.Paths); err != nil {
 		t.Fatal(err)
 	}
-	s, err := newRunPlotter(record, func(p results.Path) ([]hlog.Interval, error) {
-		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS))
-	})
+	s, err := newRunPlotter(record, reference+"charge")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,11 +76,11 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		}},
 		"every path": {
 			func(t *testing.T) []figure {
-				s, err := load(reference + "paths")
+				figures, err := figuresOf(load(t, "paths"), reference+"paths")
 				if err != nil {
 					t.Fatal(err)
 				}
-				return s.figures()
+				return figures
 			},
 			map[string][]string{
 				"cost": {"token=etcd"}, "job": nil, "percentiles": {"zookeeper"},
@@ -191,11 +192,12 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 }
 
 func TestDraw_Deterministic(t *testing.T) {
-	first, err := Draw(reference+"charge", filepath.Join(t.TempDir(), "made", "by", "draw"))
+	record := load(t, "charge")
+	first, err := Draw(record, reference+"charge", filepath.Join(t.TempDir(), "made", "by", "draw"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := Draw(reference+"charge", t.TempDir())
+	second, err := Draw(record, reference+"charge", t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,21 +218,31 @@ func TestDraw_Deterministic(t *testing.T) {
 }
 
 func TestRunPlotter_MissingLogs(t *testing.T) {
-	record, err := store.Runs.Load(reference + "charge")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for want, missing := range map[string]error{
-		"fencing has no interval log": os.ErrNotExist, "fencing: its interval log is corrupt and lacks ": nil,
-	} {
-		s, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, missing })
-		if err != nil || !slices.ContainsFunc(s.notes, func(note string) bool { return strings.HasPrefix(note, want) }) {
-			t.Errorf("notes %q, %v; want %q", s.notes, err, want)
+	record := load(t, "charge")
+	dir := t.TempDir()
+	expectNote := func(want string) {
+		t.Helper()
+		s, err := newRunPlotter(record, dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.ContainsFunc(s.notes, func(note string) bool { return strings.HasPrefix(note, want) }) {
+			t.Errorf("got notes %q, want %q", s.notes, want)
 		}
 	}
-	broken := errors.New("line 7: broken")
-	if _, err := newRunPlotter(record, func(results.Path) ([]hlog.Interval, error) { return nil, broken }); !errors.Is(err,
-		broken) {
+	writeLogs := func(content string) {
+		t.Helper()
+		for _, p := range record.Paths {
+			if err := os.WriteFile(filepath.Join(dir, p.FileName()), []byte(content), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	expectNote("fencing has no interval log")
+	writeLogs("")
+	expectNote("fencing: its interval log is corrupt and lacks ")
+	writeLogs("Tag=broken\n")
+	if _, err := newRunPlotter(record, dir); err == nil || !strings.Contains(err.Error(), "line 1 is corrupt") {
 		t.Errorf("got %v, want the read error", err)
 	}
 }
@@ -240,21 +252,10 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	empty := t.TempDir()
-	for name, c := range map[string]struct {
-		draw     func(dir, out string) ([]Figure, error)
-		dir, out string
-		want     string
-	}{
-		"below a file":           {Draw, reference + "charge", filepath.Join(blocked, "figures"), blocked},
-		"without a run":          {Draw, empty, empty, empty},
-		"without failovers":      {DrawFailover, empty, empty, empty},
-		"without a sweep":        {DrawCapacity, empty, empty, empty},
-		"a sweep below a file":   {DrawCapacity, reference + "capacity", filepath.Join(blocked, "figures"), blocked},
-		"failovers below a file": {DrawFailover, reference + "failover/matrix", filepath.Join(blocked, "figures"), blocked},
-	} {
-		if _, err := c.draw(c.dir, c.out); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: got %v, want an error naming %s", name, err, c.want)
+	for _, record := range []any{load(t, "charge"), &results.Capacity{}, &results.Failover{}} {
+		_, err := Draw(record, reference+"charge", filepath.Join(blocked, "figures"))
+		if err == nil || !strings.Contains(err.Error(), blocked) {
+			t.Errorf("%T: got %v, want an error naming %s", record, err, blocked)
 		}
 	}
 }

@@ -13,9 +13,6 @@ import (
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/disk"
-	"lockcost/results/store"
-	"lockcost/results/text"
-	"lockcost/results/units"
 )
 
 // Figure is a figure that was saved.
@@ -40,52 +37,50 @@ type Drawing struct {
 	Body    []byte   // SVG of the chart only, for embedding
 }
 
-// Draw draws the figures of the run in dir and saves them in out, which it creates if
-// necessary.
-func Draw(dir, out string) ([]Figure, error) {
-	s, err := load(dir)
+// Draw draws the figures of a record that was loaded from dir, and saves them in out, which
+// it creates if necessary. After an error, it returns the figures that it has written.
+func Draw(record any, dir, out string) ([]Figure, error) {
+	figures, err := figuresOf(record, dir)
 	if err != nil {
-		return nil, fmt.Errorf("figures of %s: %w", dir, err)
+		return nil, err
 	}
-	return save(s.figures(), out)
+	return save(figures, out)
 }
 
-// DrawFailover is like Draw for failover trials.
-func DrawFailover(dir, out string) ([]Figure, error) {
-	record, err := store.Failovers.Load(dir)
+// Drawings is like Draw, but keeps the figures in memory.
+func Drawings(record any, dir string) ([]Drawing, error) {
+	figures, err := figuresOf(record, dir)
 	if err != nil {
-		return nil, fmt.Errorf("figures of %s: %w", dir, err)
+		return nil, err
 	}
-	return save(failoverPlotter{record}.figures(), out)
-}
-
-// DrawCapacity is like Draw for a sweep.
-func DrawCapacity(dir, out string) ([]Figure, error) {
-	record, err := store.Sweeps.Load(dir)
-	if err != nil {
-		return nil, fmt.Errorf("figures of %s: %w", dir, err)
+	var all []Drawing
+	for _, f := range figures {
+		body, err := f.BodySVG()
+		if err != nil {
+			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
+		}
+		all = append(all, Drawing{f.name, f.Title, f.Warning, f.Caption, f.Notes, body})
 	}
-	return save(newSweepPlotter(record).figures(), out)
+	return all, nil
 }
 
-// RunDrawings loads the run in dir and draws its figures.
-func RunDrawings(dir string) (*results.Record, []Drawing, error) {
-	s, err := load(dir)
-	if err != nil {
-		return nil, nil, err
+// figuresOf returns the figures of a record in reading order. Claims have none.
+func figuresOf(record any, dir string) ([]figure, error) {
+	switch r := record.(type) {
+	case *results.Record:
+		s, err := newRunPlotter(r, dir)
+		if err != nil {
+			return nil, fmt.Errorf("figures of %s: %w", dir, err)
+		}
+		return s.figures(), nil
+	case *results.Failover:
+		return failoverPlotter{r}.figures(), nil
+	case *results.Capacity:
+		return newSweepPlotter(r).figures(), nil
+	case *results.Drill:
+		return drillFigures(r), nil
 	}
-	drawn, err := drawings(s.figures())
-	return s.record, drawn, err
-}
-
-// FailoverDrawings draws the figures of failovers. The record must be summarized.
-func FailoverDrawings(record *results.Failover) ([]Drawing, error) {
-	return drawings(failoverPlotter{record}.figures())
-}
-
-// CapacityDrawings draws the figures of a sweep.
-func CapacityDrawings(record *results.Capacity) ([]Drawing, error) {
-	return drawings(newSweepPlotter(record).figures())
+	return nil, fmt.Errorf("%s: a %T has no figures", dir, record)
 }
 
 // figure is a page with its file name.
@@ -116,8 +111,7 @@ func numbered(all []chart.Page) []chart.Page {
 	return all
 }
 
-// save writes figures into a directory, and creates it if necessary. After an error,
-// it returns the figures that it has written.
+// save writes each figure as PNG and as SVG.
 func save(figures []figure, out string) ([]Figure, error) {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return nil, fmt.Errorf("create figure directory: %w", err)
@@ -142,26 +136,4 @@ func save(figures []figure, out string) ([]Figure, error) {
 		drawn = append(drawn, saved)
 	}
 	return drawn, nil
-}
-
-func drawings(figures []figure) ([]Drawing, error) {
-	all := make([]Drawing, len(figures))
-	for i, f := range figures {
-		body, err := f.BodySVG()
-		if err != nil {
-			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
-		}
-		all[i] = Drawing{Name: f.name, Title: f.Title, Warning: f.Warning, Caption: f.Caption, Notes: f.Notes,
-			Body: body}
-	}
-	return all, nil
-}
-
-// environmentCaption describes the servers and the machine in one line.
-func environmentCaption(env results.Environment, parts ...string) string {
-	parts = append(parts, env.Topology)
-	if env.CPUs > 0 {
-		parts = append(parts, units.Count(env.CPUs, "CPU"))
-	}
-	return text.JoinNonEmpty(" · ", parts...)
 }

@@ -12,7 +12,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/hlog"
-	"lockcost/results/store"
 	"lockcost/results/text"
 	"lockcost/results/units"
 )
@@ -30,17 +29,6 @@ type series struct {
 	path  *results.Path
 	style style
 	logSummary
-}
-
-// load reads a run's directory.
-func load(dir string) (*runPlotter, error) {
-	record, err := store.Runs.Load(dir)
-	if err != nil {
-		return nil, err
-	}
-	return newRunPlotter(record, func(p results.Path) ([]hlog.Interval, error) {
-		return hlog.Read(p, dir, time.Duration(record.Plan.DurationNS), plottedSpans...)
-	})
 }
 
 // figures returns the figures of the run in reading order.
@@ -91,9 +79,9 @@ func warning(p results.Path) string {
 	return "INCONCLUSIVE"
 }
 
-// newRunPlotter selects the paths to draw from a summarized record. It gets their intervals
-// from read.
-func newRunPlotter(record *results.Record, read func(results.Path) ([]hlog.Interval, error)) (*runPlotter, error) {
+// newRunPlotter selects the paths to draw from a summarized record. Their interval
+// logs are in dir.
+func newRunPlotter(record *results.Record, dir string) (*runPlotter, error) {
 	s := &runPlotter{record: record, comparisons: results.Comparisons(record.Paths)}
 	styles := stylesOf(record.Paths)
 	for i, path := range record.Paths {
@@ -102,7 +90,7 @@ func newRunPlotter(record *results.Record, read func(results.Path) ([]hlog.Inter
 			continue
 		}
 		ser := series{path: &record.Paths[i], style: styles[path.Name()]}
-		missing, err := ser.readLog(read)
+		missing, err := ser.readLog(dir, time.Duration(record.Plan.DurationNS))
 		if err != nil {
 			return nil, fmt.Errorf("interval log of %s: %w", path.Label(), err)
 		}
@@ -127,8 +115,8 @@ func stylesOf(paths []results.Path) map[string]style {
 }
 
 // readLog reads the intervals of the path's usable runs. missing says what the log lacks.
-func (ser *series) readLog(read func(results.Path) ([]hlog.Interval, error)) (missing string, err error) {
-	intervals, err := read(*ser.path)
+func (ser *series) readLog(dir string, window time.Duration) (missing string, err error) {
+	intervals, err := hlog.Read(*ser.path, dir, window, plottedSpans...)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ser.path.Label() + " has no interval log, so its percentiles and time series are not drawn.", nil
 	}

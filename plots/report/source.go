@@ -90,7 +90,10 @@ func noRecordError(dir string) error {
 }
 
 func (s *Source) readRun(dir string) (err error) {
-	if s.run, s.figures, err = plots.RunDrawings(dir); err != nil {
+	if s.run, err = store.Runs.Load(dir); err != nil {
+		return err
+	}
+	if s.figures, err = plots.Drawings(s.run, dir); err != nil {
 		return err
 	}
 	if s.run.Plan.Shard > 0 {
@@ -110,7 +113,7 @@ func (s *Source) readFailover(dir string) (err error) {
 	if s.failover, err = store.Failovers.Load(dir); err != nil {
 		return err
 	}
-	if s.figures, err = plots.FailoverDrawings(s.failover); err != nil {
+	if s.figures, err = plots.Drawings(s.failover, dir); err != nil {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindFailover, s.failover.StartedAt, s.failover.EndedAt
@@ -127,7 +130,7 @@ func (s *Source) readCapacity(dir string) (err error) {
 	if s.capacity, err = store.Sweeps.Load(dir); err != nil {
 		return err
 	}
-	if s.figures, err = plots.CapacityDrawings(s.capacity); err != nil {
+	if s.figures, err = plots.Drawings(s.capacity, dir); err != nil {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindCapacity, s.capacity.StartedAt, s.capacity.EndedAt

@@ -44,30 +44,30 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	dir := args[0]
 	switch {
 	case store.Failovers.ExistsIn(dir):
-		return plot(c, f, dir, store.Failovers, plots.DrawFailover, func(w io.Writer, r *results.Failover) error {
+		return plot(c, f, dir, store.Failovers, func(w io.Writer, r *results.Failover) error {
 			return text.WriteFailover(w, r, f.details)
 		})
 	case store.Drills.ExistsIn(dir):
-		return plot(c, f, dir, store.Drills, plots.DrawDrill, text.WriteDrill)
+		return plot(c, f, dir, store.Drills, text.WriteDrill)
 	case store.Sweeps.ExistsIn(dir):
-		return plot(c, f, dir, store.Sweeps, plots.DrawCapacity, text.WriteSweep)
+		return plot(c, f, dir, store.Sweeps, text.WriteSweep)
 	case store.Claims.ExistsIn(dir):
 		return usage(fmt.Errorf("%s contains claims, which have no figures: read %s, or plot a subdirectory",
 			dir, filepath.Join(dir, store.ClaimsPage)))
 	}
-	return plot(c, f, dir, store.Runs, plots.Draw, func(w io.Writer, r *results.Record) error {
+	return plot(c, f, dir, store.Runs, func(w io.Writer, r *results.Record) error {
 		return writeRun(w, r, f.details)
 	})
 }
 
 // plot draws the figures of a results directory and prints its summary.
 func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
-	draw func(dir, out string) ([]plots.Figure, error), write func(io.Writer, *R) error) error {
+	write func(io.Writer, *R) error) error {
 	record, err := kind.Load(dir)
 	if err != nil {
 		return usage(err)
 	}
-	figures, err := draw(dir, cmp.Or(f.out, dir))
+	figures, err := plots.Draw(record, dir, cmp.Or(f.out, dir))
 	if err != nil {
 		return err
 	}
