@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 
 	"lockcost/env"
 	"lockcost/env/placement"
@@ -11,20 +10,14 @@ import (
 
 // idleWorker spins at the lowest priority, so that its CPU never halts.
 func idleWorker() reexec.Worker {
-	return reexec.Worker{Name: "idle loop", Run: func(ctx context.Context, c *reexec.Child) error {
-		if err := c.Config(&struct{}{}); err != nil {
-			return err
-		}
-		if err := c.Ready(struct{}{}); err != nil {
-			return err
-		}
+	return reexec.NewWorker("idle loop", func(ctx context.Context, _ struct{}, c *reexec.Child) error {
 		go func() {
 			for ctx.Err() == nil {
 				continue
 			}
 		}()
-		return c.Serve(func(json.RawMessage) (any, error) { return nil, nil })
-	}}
+		return reexec.Serve(c, nil, func(any) (any, error) { return nil, nil })
+	})
 }
 
 // keepAwake keeps the servers' CPU from halting, like the kernel's idle=poll. It returns nil

@@ -21,11 +21,7 @@ import (
 // starvedWorker is a driver that gets a tenth of a CPU and needs more: it runs
 // at a lower priority than a loop on the same CPU.
 func starvedWorker() reexec.Worker {
-	return reexec.Worker{Name: "starved driver", Run: func(ctx context.Context, c *reexec.Child) error {
-		var redis env.Redis
-		if err := c.Config(&redis); err != nil {
-			return err
-		}
+	return reexec.NewWorker("starved driver", func(ctx context.Context, redis env.Redis, c *reexec.Child) error {
 		loop := exec.Command("sh", "-c", "while :; do :; done")
 		loop.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		if err := loop.Start(); err != nil {
@@ -40,8 +36,8 @@ func starvedWorker() reexec.Worker {
 		if err != nil {
 			return err
 		}
-		return c.Ready(run)
-	}}
+		return reexec.Serve(c, run, func(any) (any, error) { return nil, nil })
+	})
 }
 
 func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) {

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
@@ -18,7 +17,7 @@ const workerName = "proxy"
 const memoryBytes = 1 << 30
 
 // Worker returns the proxy process, for reexec.Main.
-func Worker() reexec.Worker { return reexec.Worker{Name: workerName, Run: run} }
+func Worker() reexec.Worker { return reexec.NewWorker(workerName, run) }
 
 // The commands of the control protocol.
 const (
@@ -36,26 +35,19 @@ type command struct {
 	State               State
 }
 
-func run(ctx context.Context, c *reexec.Child) error {
+func run(ctx context.Context, o Options, c *reexec.Child) error {
 	// One thread for the relay and one for the rest: more would spin and steal CPU from the
 	// servers. GC is off because there is hardly any garbage.
 	runtime.GOMAXPROCS(2)
 	debug.SetGCPercent(-1)
 	debug.SetMemoryLimit(memoryBytes)
-	var o Options
-	if err := c.Config(&o); err != nil {
-		return err
-	}
 	ctl, err := newController(o)
 	if err != nil {
 		return err
 	}
-	if err := c.Ready(ctl.relay.Addrs()); err != nil {
-		return errors.Join(err, ctl.close())
-	}
 	served := make(chan error, 1)
 	go func() {
-		served <- c.Serve(func(request json.RawMessage) (any, error) { return ctl.handle(ctx, request) })
+		served <- reexec.Serve(c, ctl.relay.Addrs(), func(o command) (any, error) { return ctl.handle(ctx, o) })
 	}()
 	select {
 	case err := <-served:
@@ -90,11 +82,7 @@ func (ctl *controller) close() error {
 	return ctl.relay.Close()
 }
 
-func (ctl *controller) handle(ctx context.Context, request json.RawMessage) (any, error) {
-	var o command
-	if err := json.Unmarshal(request, &o); err != nil {
-		return nil, err
-	}
+func (ctl *controller) handle(ctx context.Context, o command) (any, error) {
 	switch o.Op {
 	case opDelay:
 		ctl.relay.SetDelay(o.OneWay, o.Jitter)
@@ -112,7 +100,7 @@ func (ctl *controller) handle(ctx context.Context, request json.RawMessage) (any
 	case opStop:
 		return ctl.stopWatch()
 	}
-	return nil, fmt.Errorf("unknown command: %s", request)
+	return nil, fmt.Errorf("unknown command %q", o.Op)
 }
 
 func (ctl *controller) checkProbe() error {

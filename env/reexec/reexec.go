@@ -25,8 +25,19 @@ const workerEnv = "LOCKCOST_WORKER"
 // Worker is an entry point that runs in its own process.
 type Worker struct {
 	Name string
-	// Run is the worker's main function. ctx is canceled when stdin is closed.
-	Run func(ctx context.Context, c *Child) error
+	run  func(ctx context.Context, c *Child) error
+}
+
+// NewWorker returns a worker whose main function is run. config is what the parent passed to
+// Start. ctx is canceled when stdin is closed.
+func NewWorker[C any](name string, run func(ctx context.Context, config C, c *Child) error) Worker {
+	return Worker{name, func(ctx context.Context, c *Child) error {
+		var config C
+		if err := c.in.Decode(&config); err != nil {
+			return fmt.Errorf("reading the configuration: %w", err)
+		}
+		return run(ctx, config, c)
+	}}
 }
 
 // Child is the worker's connection to its parent.
@@ -46,20 +57,20 @@ func Main(workers ...Worker) {
 	_ = os.Unsetenv(workerEnv) // the worker's own children are not workers
 	for _, w := range workers {
 		if w.Name == name {
-			os.Exit(w.run())
+			os.Exit(w.main())
 		}
 	}
 	fmt.Fprintf(os.Stderr, "unknown worker %q\n", name)
 	os.Exit(2)
 }
 
-func (w Worker) run() int {
+func (w Worker) main() int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	// The parent handles these signals and may need the worker while it shuts down.
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	c := &Child{in: json.NewDecoder(os.Stdin), out: json.NewEncoder(os.Stdout), cancel: cancel}
-	if err := w.Run(ctx, c); err != nil && ctx.Err() == nil {
+	if err := w.run(ctx, c); err != nil && ctx.Err() == nil {
 		// Fall back to stderr if the parent has stopped reading.
 		if c.out.Encode(message{Error: err.Error()}) != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -75,34 +86,22 @@ type message struct {
 	Error string          `json:"error,omitempty"`
 }
 
-// Config reads the configuration that was passed to Start.
-func (c *Child) Config(v any) error {
-	if err := c.in.Decode(v); err != nil {
-		return fmt.Errorf("reading the configuration: %w", err)
-	}
-	return nil
-}
-
-// Ready sends v to the parent, which lets Start return.
-func (c *Child) Ready(v any) error { return c.send(v, nil) }
-
-// Serve handles requests sequentially until stdin is closed, then cancels the worker's
-// context. Errors from handle are returned by the parent's Call.
-func (c *Child) Serve(handle func(request json.RawMessage) (any, error)) error {
-	for {
-		var request json.RawMessage
-		err := c.in.Decode(&request)
-		if errors.Is(err, io.EOF) {
+// Serve sends ready to the parent, which lets Start return. It then handles requests
+// sequentially until stdin is closed, and cancels the worker's context. Errors from handle are
+// returned by the parent's Call.
+func Serve[R any](c *Child, ready any, handle func(request R) (any, error)) error {
+	err := c.send(ready, nil)
+	for err == nil {
+		var request R
+		if err := c.in.Decode(&request); errors.Is(err, io.EOF) {
 			c.cancel()
 			return nil
-		}
-		if err != nil {
+		} else if err != nil {
 			return fmt.Errorf("reading a request: %w", err)
 		}
-		if err := c.send(handle(request)); err != nil {
-			return err
-		}
+		err = c.send(handle(request))
 	}
+	return err
 }
 
 func (c *Child) send(v any, failure error) error {

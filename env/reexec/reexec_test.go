@@ -2,7 +2,6 @@ package reexec
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -14,27 +13,20 @@ import (
 
 func TestMain(m *testing.M) {
 	Main(
-		Worker{"echo", echo},
-		Worker{"broken", func(context.Context, *Child) error { return errors.New("bad config") }},
-		Worker{"crash", func(context.Context, *Child) error { panic("boom") }},
-		Worker{"mute", func(context.Context, *Child) error { time.Sleep(time.Minute); return nil }},
+		NewWorker("echo", echo),
+		NewWorker("broken", func(context.Context, any, *Child) error { return errors.New("bad config") }),
+		NewWorker("crash", func(context.Context, any, *Child) error { panic("boom") }),
+		NewWorker("mute", func(context.Context, any, *Child) error { time.Sleep(time.Minute); return nil }),
 	)
 	os.Exit(m.Run())
 }
 
 // echo greets the name in its configuration, and then repeats each request.
-func echo(_ context.Context, c *Child) error {
-	var name string
-	if err := c.Config(&name); err != nil {
-		return err
-	}
-	if err := c.Ready("hello " + name); err != nil {
-		return err
-	}
-	return c.Serve(func(request json.RawMessage) (any, error) {
-		var text string
-		if err := json.Unmarshal(request, &text); err != nil {
-			return nil, fmt.Errorf("not a string: %s", request)
+func echo(_ context.Context, name string, c *Child) error {
+	return Serve(c, "hello "+name, func(request any) (any, error) {
+		text, ok := request.(string)
+		if !ok {
+			return nil, fmt.Errorf("not a string: %v", request)
 		}
 		return text + "!", nil
 	})

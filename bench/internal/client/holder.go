@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"syscall"
 
@@ -20,7 +19,7 @@ const holderName = "holder"
 
 // Subprocesses returns the holder subprocess.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{{Name: holderName, Run: runHolder}}
+	return []reexec.Worker{reexec.NewWorker(holderName, runHolder)}
 }
 
 // Point is where in its job a holder is paused.
@@ -101,11 +100,7 @@ func (h *Holder) Close() {
 	_ = h.signal(syscall.SIGKILL) // the lock library may have survived
 }
 
-func runHolder(ctx context.Context, child *reexec.Child) error {
-	var h holderConfig
-	if err := child.Config(&h); err != nil {
-		return err
-	}
+func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 	path, err := workloads.Find(h.Path, h.Clients...)
 	if err != nil {
 		return err
@@ -116,16 +111,9 @@ func runHolder(ctx context.Context, child *reexec.Child) error {
 		return err
 	}
 	defer c.Close()
-	if err := child.Ready(nil); err != nil {
-		return err
-	}
 	var jobs []*Job
-	return child.Serve(func(request json.RawMessage) (any, error) {
-		var begin *beginRequest // nil means Finish
-		if err := json.Unmarshal(request, &begin); err != nil {
-			return nil, err
-		}
-		if begin == nil {
+	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
+		if begin == nil { // Finish
 			return finish(ctx, jobs), nil
 		}
 		jobs = c.AcquireAll(ctx, begin.First, begin.Orders)

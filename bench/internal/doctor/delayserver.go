@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -18,21 +17,14 @@ const delayServerName = "fixed-delay server"
 // to each request after that delay. It records its own lag, so that its error can be
 // separated from the driver's.
 func Worker() reexec.Worker {
-	return reexec.Worker{Name: delayServerName, Run: func(_ context.Context, c *reexec.Child) error {
-		var delays []time.Duration
-		if err := c.Config(&delays); err != nil {
-			return err
-		}
+	return reexec.NewWorker(delayServerName, func(_ context.Context, delays []time.Duration, c *reexec.Child) error {
 		server, err := newDelayLoop(delays)
 		if err != nil {
 			return err
 		}
 		go server.serve()
-		if err := c.Ready(server.addrs()); err != nil {
-			return err
-		}
-		return c.Serve(func(json.RawMessage) (any, error) { return server.lags(), nil })
-	}}
+		return reexec.Serve(c, server.addrs(), func(any) (any, error) { return server.lags(), nil })
+	})
 }
 
 // DelayServer is a running fixed-delay server and the driver's connections to it.

@@ -2,7 +2,6 @@ package logwriter
 
 import (
 	"context"
-	"encoding/json"
 	"runtime"
 	"runtime/debug"
 
@@ -14,7 +13,7 @@ import (
 const workerName = "log writer"
 
 // Worker returns the helper process that New starts.
-func Worker() reexec.Worker { return reexec.Worker{Name: workerName, Run: run} }
+func Worker() reexec.Worker { return reexec.NewWorker(workerName, run) }
 
 // request asks the process to write an interval or to finish the run. The reply is the
 // log's new end offset.
@@ -39,22 +38,11 @@ func (req request) do() (end int64, err error) {
 // instead of several times a second.
 const gcPercent = 800
 
-func run(_ context.Context, c *reexec.Child) error {
+func run(_ context.Context, _ struct{}, c *reexec.Child) error {
 	debug.SetGCPercent(gcPercent)
-	var empty struct{}
-	if err := c.Config(&empty); err != nil {
-		return err
-	}
-	if err := c.Ready(empty); err != nil {
-		return err
-	}
 	runtime.LockOSThread() // the priority is set for this thread
 	policy := placement.Idle
-	return c.Serve(func(message json.RawMessage) (any, error) {
-		var req request
-		if err := json.Unmarshal(message, &req); err != nil {
-			return nil, err
-		}
+	return reexec.Serve(c, nil, func(req request) (any, error) {
 		want := placement.Idle
 		if req.Backlog >= maxIdleBacklog {
 			want = placement.Normal
