@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/child"
 	"lockcost/env/proxy"
 )
 
@@ -71,14 +72,7 @@ func (l *proxyGroup) start(ctx context.Context) error {
 	return nil
 }
 
-func (l *proxyGroup) running() bool {
-	select {
-	case <-l.process.Done():
-		return false
-	default:
-		return true
-	}
-}
+func (l *proxyGroup) running() bool { return !child.Wait(l.process.Done(), 0) }
 
 // checkRunning fails if the proxies are in use but their process has exited.
 func (l *proxyGroup) checkRunning() error {

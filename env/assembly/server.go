@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/child"
 )
 
 const (
@@ -50,15 +51,7 @@ func (srv *server) process() *Process {
 
 func (srv *server) running() bool {
 	proc := srv.process()
-	if proc == nil {
-		return false
-	}
-	select {
-	case <-proc.Exited:
-		return false
-	default:
-		return true
-	}
+	return proc != nil && !child.Wait(proc.Exited, 0)
 }
 
 func (srv *server) signal(s syscall.Signal) error {
@@ -74,12 +67,10 @@ func (srv *server) kill() error {
 		return nil
 	}
 	err := srv.signal(syscall.SIGKILL) // it may have just exited
-	select {
-	case <-srv.process().Exited:
-		return nil
-	case <-time.After(killTimeout):
+	if !child.Wait(srv.process().Exited, killTimeout) {
 		return errors.Join(fmt.Errorf("%s is still running %v after SIGKILL", srv.Name, killTimeout), err)
 	}
+	return nil
 }
 
 // stop shuts the server down, giving a process the chance to remove its shared memory
@@ -87,10 +78,7 @@ func (srv *server) kill() error {
 func (srv *server) stop() error {
 	if srv.service != nil && srv.service.QuitSignal != 0 && srv.running() && srv.process().Container == "" {
 		_ = srv.signal(srv.service.QuitSignal)
-		select {
-		case <-srv.process().Exited:
-		case <-time.After(quitTimeout):
-		}
+		child.Wait(srv.process().Exited, quitTimeout)
 	}
 	return srv.kill()
 }

@@ -4,9 +4,12 @@ package child
 import (
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"syscall"
+	"time"
 
 	"lockcost/env/placement"
 )
@@ -27,6 +30,38 @@ func Start(cmd *exec.Cmd, o Options) (exited <-chan struct{}, err error) {
 	started, done := make(chan error, 1), make(chan struct{})
 	go supervise(cmd, o, started, done)
 	return done, <-started
+}
+
+// StartPiped is Start with pipes to the child's stdin and from its stdout. Unlike with
+// cmd.StdoutPipe, stdout stays readable after the exit, until the caller closes it.
+func StartPiped(cmd *exec.Cmd, o Options) (stdin io.WriteCloser, stdout *os.File, exited <-chan struct{}, err error) {
+	if stdin, err = cmd.StdinPipe(); err != nil {
+		return nil, nil, nil, err
+	}
+	stdout, w, err := os.Pipe()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	defer w.Close()
+	cmd.Stdout = w
+	if exited, err = Start(cmd, o); err != nil {
+		return nil, nil, nil, errors.Join(err, stdout.Close())
+	}
+	return stdin, stdout, exited, nil
+}
+
+// Wait reports whether exited is closed, waiting for at most timeout, which may be 0.
+func Wait(exited <-chan struct{}, timeout time.Duration) bool {
+	select {
+	case <-exited:
+	case <-time.After(timeout):
+	}
+	select {
+	case <-exited:
+		return true
+	default:
+		return false
+	}
 }
 
 // supervise starts the child and waits for it on the same thread. On Linux a child

@@ -9,6 +9,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/assembly"
+	"lockcost/env/child"
 )
 
 // Single is a standalone Redis or Sentinel with a custom configuration.
@@ -56,9 +57,7 @@ func (s *Single) Log() string { return s.runner.Log() }
 
 // Close kills the server and removes its files.
 func (s *Single) Close() error {
-	select {
-	case <-s.Exited: // the PID may have been reused
-	default:
+	if !child.Wait(s.Exited, 0) { // otherwise the PID may have been reused
 		_ = s.proc.Signal(syscall.SIGKILL) // it may have exited meanwhile
 		<-s.Exited
 	}

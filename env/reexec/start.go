@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -37,11 +38,10 @@ type Process struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
 	out    *json.Decoder
-	pipe   io.Closer       // what out reads
+	pipe   io.ReadCloser   // what out reads
 	stderr *bytes.Buffer   // valid once done is closed
 	done   <-chan struct{} // closed when the process has exited
 	callMu sync.Mutex      // one request at a time
-	close  sync.Once
 }
 
 // Start starts a worker and waits for its ready message, which it decodes into ready
@@ -57,32 +57,24 @@ func Start(ctx context.Context, o Options, ready any) (*Process, error) {
 	return p, nil
 }
 
-func launch(o Options) (*Process, error) {
-	path, err := self()
-	if err != nil {
-		return nil, err
+func launch(o Options) (_ *Process, err error) {
+	path := "/proc/self/exe" // works even if go run or a rebuild has removed the file
+	if runtime.GOOS != "linux" {
+		if path, err = os.Executable(); err != nil {
+			return nil, err
+		}
 	}
 	cmd := exec.Command(path)
 	cmd.Args[0] = "lockcost " + o.Worker
 	cmd.Env = append(placement.Environ(), workerEnv+"="+o.Worker)
 	p := &Process{worker: o.Worker, cmd: cmd, stderr: new(bytes.Buffer)}
 	cmd.Stderr = p.stderr
-	if p.in, err = cmd.StdinPipe(); err != nil {
-		return nil, err
-	}
-	// Do not use cmd.StdoutPipe, because Wait would close it while we are
-	// reading.
-	out, w, err := os.Pipe()
+	p.in, p.pipe, p.done, err = child.StartPiped(cmd, child.Options{CPUs: o.CPUs, Policy: o.Policy, NewGroup: true})
 	if err != nil {
 		return nil, err
-	}
-	defer w.Close()
-	cmd.Stdout, p.out, p.pipe = w, json.NewDecoder(out), out
-	p.done, err = child.Start(cmd, child.Options{CPUs: o.CPUs, Policy: o.Policy, NewGroup: true})
-	if err != nil {
-		return nil, errors.Join(err, out.Close())
 	}
 	p.PID = cmd.Process.Pid
+	p.out = json.NewDecoder(p.pipe)
 	return p, nil
 }
 
@@ -131,9 +123,7 @@ func (p *Process) roundTrip(value, reply any) error {
 
 // exitError replaces an I/O error with the reason that the worker exited, if it has.
 func (p *Process) exitError(err error) error {
-	select {
-	case <-p.done:
-	case <-time.After(time.Second):
+	if !child.Wait(p.done, time.Second) {
 		return err
 	}
 	detail := strings.TrimSpace(p.stderr.String())
@@ -149,21 +139,15 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 // Close closes the worker's stdin and waits for it to exit, killing it after a timeout. It
 // is idempotent.
 func (p *Process) Close() error {
-	p.close.Do(func() {
-		_ = p.in.Close()
-		select {
-		case <-p.done:
-		case <-time.After(exitTimeout):
-			p.kill()
-		}
-	})
-	select {
-	case <-p.done:
-		_ = p.pipe.Close()
-		return nil
-	case <-time.After(exitTimeout):
+	_ = p.in.Close()
+	if !child.Wait(p.done, exitTimeout) {
+		p.kill()
+	}
+	if !child.Wait(p.done, exitTimeout) {
 		return fmt.Errorf("%s (pid %d) did not exit", p.worker, p.PID)
 	}
+	_ = p.pipe.Close()
+	return nil
 }
 
 func (p *Process) kill() { _ = p.cmd.Process.Kill() }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -138,7 +139,7 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 	if o.Env, err = c.environment(target); err != nil {
 		return nil, err
 	}
-	o.Name, o.Command = c.Name, append(c.Command[:len(c.Command):len(c.Command)], arguments...)
+	o.Name, o.Command = c.Name, slices.Concat(c.Command, arguments)
 	if c.Language != "" {
 		if o.Dir, err = c.InstallDir(); err != nil {
 			return nil, err

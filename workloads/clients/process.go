@@ -1,11 +1,11 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -70,9 +70,7 @@ type Adapter struct {
 
 // Start starts an adapter, and returns when it is ready for requests.
 func Start(ctx context.Context, o Options) (*Adapter, error) {
-	if o.HangTimeout == 0 {
-		o.HangTimeout = defaultHangTimeout
-	}
+	o.HangTimeout = cmp.Or(o.HangTimeout, defaultHangTimeout)
 	a := newAdapter(o)
 	if err := a.launch(); err != nil {
 		return nil, fmt.Errorf("starting the lock client %s: %w", o.Name, err)
@@ -113,26 +111,15 @@ func (a *Adapter) launch() (err error) {
 	a.cmd.Env = append(a.cmd.Env, a.options.Env...)
 	a.cmd.Stderr = a.stderr
 	a.cmd.WaitDelay = 100 * time.Millisecond // its child processes may keep its standard error open
-	if a.in, err = a.cmd.StdinPipe(); err != nil {
-		return err
-	}
-	// We do not use cmd.StdoutPipe, because Wait would close it while we still
-	// read.
-	out, w, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer w.Close()
-	a.cmd.Stdout = w
 	// The adapter runs on the driver's CPUs, since a production client does not share the
 	// servers' machine either. It needs the driver's priority, or a busy driver starves it.
 	opts := child.Options{NewGroup: !a.options.SameGroup}
 	if place := placement.Current(); place.Pinned {
 		opts.CPUs, opts.Policy = place.Driver, placement.HighPriority
 	}
-	a.exited, err = child.Start(a.cmd, opts)
-	if err != nil {
-		return errors.Join(err, out.Close())
+	var out io.ReadCloser
+	if a.in, out, a.exited, err = child.StartPiped(a.cmd, opts); err != nil {
+		return err
 	}
 	go a.read(out)
 	go func() {
@@ -223,10 +210,7 @@ func (a *Adapter) fail(reason error) {
 		return
 	}
 	a.kill()
-	select {
-	case <-a.exited: // stderr is now complete
-	case <-time.After(exitTimeout):
-	}
+	child.Wait(a.exited, exitTimeout) // so that stderr is complete
 	a.failure = &lock.Error{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
 		a.options.Name, strings.Join(a.options.Command, " "), reason, a.stderr)}
 	if a.closing {
@@ -258,17 +242,12 @@ func (a *Adapter) Close() error {
 	a.closing = true
 	a.mu.Unlock()
 	_ = a.in.Close()
-	select {
-	case <-a.exited:
-	case <-time.After(exitTimeout):
-	}
+	child.Wait(a.exited, exitTimeout)
 	a.kill() // also kills child processes that it left behind
-	select {
-	case <-a.exited:
-		return nil
-	case <-time.After(exitTimeout):
+	if !child.Wait(a.exited, exitTimeout) {
 		return fmt.Errorf("lock client %s (pid %d) did not exit", a.options.Name, a.cmd.Process.Pid)
 	}
+	return nil
 }
 
 // tailBuffer retains the end of an adapter's stderr.
