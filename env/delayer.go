@@ -33,19 +33,10 @@ type Delayer interface {
 type RTT struct {
 	Requested time.Duration // as passed to Set; 0 if the proxy is unused
 	// P50, P90 and P99 are percentiles of the proxied probes minus the direct median. They
-	// include server jitter, which grows with load; Upstream and Downstream do not.
-	P50, P90, P99        time.Duration
-	Direct               time.Duration // median of the direct probes
-	Overhead             time.Duration // P50 with a delay of 0
-	Upstream, Downstream Delay         // to the servers, and from them
-	Probes               int64         // proxied probes
-	Failed               int64         // proxied or direct probes without a reply
-}
-
-// Delay is the time from reading a chunk to forwarding it, in one direction.
-type Delay struct {
-	Requested time.Duration // without jitter
-	P50, P99  time.Duration
-	Max       time.Duration
-	Chunks    int64 // chunks forwarded
+	// include server jitter, which grows with load.
+	P50, P90, P99 time.Duration
+	Direct        time.Duration // median of the direct probes
+	Overhead      time.Duration // P50 with a delay of 0
+	Probes        int64         // proxied probes
+	Failed        int64         // proxied or direct probes without a reply
 }

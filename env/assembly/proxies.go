@@ -23,9 +23,9 @@ type proxyGroup struct {
 	cpus    []int
 	sources map[int]netip.Addr // see proxy.Options
 
-	process     *proxy.Process // nil before the first start
-	rtt         time.Duration  // 0: not in use
-	calibration proxy.Calibration
+	process  *proxy.Process // nil before the first start
+	rtt      time.Duration  // 0: not in use
+	overhead time.Duration  // as in env.RTT
 }
 
 func (l *proxyGroup) add(srv *server) {
@@ -52,7 +52,7 @@ func (l *proxyGroup) set(ctx context.Context, rtt, jitter time.Duration) error {
 		return fmt.Errorf("for %s: %w", l.name, err)
 	}
 	l.rtt = rtt
-	l.calibration = c
+	l.overhead = c.Overhead
 	return nil
 }
 
@@ -105,12 +105,7 @@ func (l *proxyGroup) summarize(samples proxy.RTTStats) env.RTT {
 	return env.RTT{
 		Requested: l.rtt,
 		P50:       samples.Proxied.P50 - direct, P90: samples.Proxied.P90 - direct, P99: samples.Proxied.P99 - direct,
-		Direct: direct, Overhead: l.calibration.Overhead,
-		Upstream: l.delay(samples.Upstream), Downstream: l.delay(samples.Downstream),
+		Direct: direct, Overhead: l.overhead,
 		Probes: samples.Proxied.Count, Failed: samples.Failed,
 	}
-}
-
-func (l *proxyGroup) delay(q proxy.Quantiles) env.Delay {
-	return env.Delay{Requested: l.calibration.OneWay, P50: q.P50, P99: q.P99, Max: q.Max, Chunks: q.Count}
 }

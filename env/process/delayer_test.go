@@ -155,9 +155,9 @@ func TestDelayer_Watch(t *testing.T) {
 	if err := s.Delayer.Set(t.Context(), 0, 10*time.Millisecond, jitter); err != nil {
 		t.Fatal(err)
 	}
-	_, client := watch(t, s)
+	_, client := watchFor(t, s, 3*time.Second)
 	checkRTT(t, "clients", client, 10*time.Millisecond)
-	if out := client.Upstream; out.P99-out.P50 < jitter/4 {
+	if client.P99-client.P50 < jitter/4 {
 		t.Errorf("a jitter of %v: %+v", jitter, client)
 	}
 }
@@ -165,11 +165,16 @@ func TestDelayer_Watch(t *testing.T) {
 // watch measures the RTTs for half a second.
 func watch(t *testing.T, s *env.Stack) (replica, client env.RTT) {
 	t.Helper()
+	return watchFor(t, s, 500*time.Millisecond)
+}
+
+func watchFor(t *testing.T, s *env.Stack, d time.Duration) (replica, client env.RTT) {
+	t.Helper()
 	stop, err := s.Delayer.Watch(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(500 * time.Millisecond)
+	time.Sleep(d)
 	if replica, client, err = stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -186,8 +191,7 @@ func checkRTT(t *testing.T, name string, got env.RTT, want time.Duration) {
 		}
 		return
 	}
-	if got.Requested != want || got.Failed > 0 || got.Probes == 0 || got.Upstream.Chunks < got.Probes ||
-		got.Downstream.Chunks < got.Probes {
+	if got.Requested != want || got.Failed > 0 || got.Probes == 0 {
 		t.Errorf("%s: %+v; want successful probes at the requested RTT", name, got)
 	}
 	if got.P50 < want/2 || got.P50 > want+want/2 {

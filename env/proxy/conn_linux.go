@@ -83,8 +83,7 @@ func (c *conn) refused() {
 	server.close()
 	c.connecting = false
 	server.in.discarding, server.out.eof = true, true
-	now := c.relay.clock.Now()
-	server.out.chunks.push(chunk{readAt: now, sendAt: now, eof: true})
+	server.out.chunks.push(chunk{sendAt: c.relay.clock.Now(), eof: true})
 	server.out.reschedule()
 }
 

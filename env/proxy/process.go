@@ -131,8 +131,6 @@ func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Cal
 type RTTStats struct {
 	Proxied, Direct Quantiles // RTT to the first target
 	Failed          int64     // probes without a reply
-	// Upstream and Downstream are the delays applied to all traffic to and from the servers.
-	Upstream, Downstream Quantiles
 }
 
 // Watch samples the RTT to the first target until stop is called: up to 40 times a second

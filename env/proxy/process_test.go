@@ -65,10 +65,10 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 			t.Errorf("%v: %+v; want a positive overhead and a delay of under half the RTT", rtt, c)
 		}
 		trips := watch(t, p, func(s proxy.RTTStats) bool { return min(s.Proxied.Count, s.Direct.Count) >= 10 })
-		if trips.Failed != 0 || trips.Upstream.Count < trips.Proxied.Count || trips.Downstream.Count < trips.Proxied.Count {
-			t.Errorf("%v: %+v; want every probe forwarded both ways", rtt, trips)
+		if trips.Failed != 0 {
+			t.Errorf("%v: %+v; want no failed probe", rtt, trips)
 		}
-		if trips.Upstream.P10 < c.OneWay || trips.Downstream.P10 < c.OneWay {
+		if trips.Proxied.P50 < 2*c.OneWay {
 			t.Errorf("%v: applied delay is below %v: %+v", rtt, c.OneWay, trips)
 		}
 		seen[rtt] = trips.Proxied.P50 - trips.Direct.P50

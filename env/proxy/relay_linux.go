@@ -23,9 +23,8 @@ var errClosed = errors.New("proxy is closed")
 // relay is the proxy's event loop. It is single-threaded to minimize the CPU that it takes
 // from the servers: two wake-ups, a read and a write per chunk.
 type relay struct {
-	addrs   []string
-	delay   atomic.Pointer[delay]
-	applied [2]reservoir // actual delays, by direction
+	addrs []string
+	delay atomic.Pointer[delay]
 
 	wakeMu  sync.Mutex
 	wakeFD  int         // eventfd that interrupts the poller; none after Close
@@ -107,18 +106,6 @@ func (r *relay) Addrs() []string { return r.addrs }
 // SetDelay is Process.SetDelay.
 func (r *relay) SetDelay(oneWay, jitter time.Duration) {
 	r.delay.Store(&delay{max(oneWay, 0), max(jitter, 0)})
-}
-
-// Delays returns the delays applied upstream and downstream since the last ResetDelays.
-func (r *relay) Delays() (out, back Quantiles) {
-	return r.applied[request].quantiles(), r.applied[reply].quantiles()
-}
-
-// ResetDelays clears the statistics of Delays.
-func (r *relay) ResetDelays() {
-	for i := range r.applied {
-		r.applied[i].reset()
-	}
 }
 
 // Done returns a channel that is closed when the relay stops forwarding: after

@@ -20,7 +20,5 @@ func newRelay(Options) (*relay, error)               { return nil, Supported() }
 func (*relay) Addrs() []string                       { return nil }
 func (*relay) SetDelay(oneWay, jitter time.Duration) {}
 func (*relay) SetState(int, State) error             { return Supported() }
-func (*relay) Delays() (out, back Quantiles)         { return Quantiles{}, Quantiles{} }
-func (*relay) ResetDelays()                          {}
 func (*relay) Done() <-chan struct{}                 { return nil }
 func (*relay) Close() error                          { return Supported() }

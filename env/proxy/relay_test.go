@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -53,19 +54,9 @@ func TestRelay_Delay(t *testing.T) {
 	rtts := map[time.Duration]time.Duration{}
 	for _, oneWay := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
 		r.SetDelay(oneWay, 0)
-		r.ResetDelays()
 		rtts[oneWay] = medianRTT(t, proxied)
 		if rtts[oneWay] < 2*oneWay {
 			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, rtts[oneWay])
-		}
-		out, back := r.Delays()
-		for name, q := range map[string]time.Duration{"out": out.P10, "back": back.P10} {
-			if q < oneWay {
-				t.Errorf("%s: delay = %v, want at least %v", name, q, oneWay)
-			}
-		}
-		if out.Count != 15 || back.Count != 15 {
-			t.Errorf("%d chunks out and %d back, want 15", out.Count, back.Count)
 		}
 	}
 	if ratio := float64(rtts[20*time.Millisecond]) / float64(rtts[10*time.Millisecond]); ratio < 1.6 || ratio > 2.2 {
@@ -77,18 +68,50 @@ func TestRelay_Delay(t *testing.T) {
 	}
 }
 
+// oneWayDelays returns the sorted times that n bytes take through a relay in each direction.
+func oneWayDelays(t *testing.T, n int, oneWay, jitter time.Duration) (delays [2][]time.Duration) {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	r := startRelay(t, listener.Addr().String())
+	r.SetDelay(oneWay, jitter)
+	ends := [2]net.Conn{dial(t, r.Addrs()[0]).conn}
+	if ends[1], err = listener.Accept(); err != nil {
+		t.Fatal(err)
+	}
+	defer ends[1].Close()
+	for from := range ends {
+		for range n {
+			start := time.Now()
+			send(t, ends[from], "x")
+			if _, err := ends[1-from].Read(make([]byte, 1)); err != nil {
+				t.Fatal(err)
+			}
+			delays[from] = append(delays[from], time.Since(start))
+		}
+		slices.Sort(delays[from])
+	}
+	return delays
+}
+
+func TestRelay_DelaysBothDirections(t *testing.T) {
+	const oneWay = 10 * time.Millisecond
+	for direction, delays := range oneWayDelays(t, 15, oneWay, 0) {
+		if delays[1] < oneWay {
+			t.Errorf("direction %d: got %v, want at least %v", direction, delays, oneWay)
+		}
+	}
+}
+
 func TestRelay_Jitter(t *testing.T) {
 	const oneWay, jitter = 6 * time.Millisecond, 8 * time.Millisecond
-	server := startLineServer(t)
-	r := startRelay(t, server.listener.Addr().String())
-	r.SetDelay(oneWay, jitter)
-	c := dial(t, r.Addrs()[0])
-	for range 30 {
-		c.mustEcho(t, "x")
-	}
-	out, _ := r.Delays()
-	if out.P10 < oneWay-jitter/2 || out.P10 > oneWay || out.P90 < oneWay || out.P90-out.P10 < jitter/4 {
-		t.Errorf("delay %v, jitter %v: unexpected distribution: %+v", oneWay, jitter, out)
+	for direction, delays := range oneWayDelays(t, 50, oneWay, jitter) {
+		if p10, p90 := delays[4], delays[44]; p10 < oneWay-jitter/2 || p10 > oneWay || p90 < oneWay || p90-p10 < jitter/4 {
+			t.Errorf("direction %d: got %v, want %v ± %v", direction, delays, oneWay, jitter/2)
+		}
 	}
 }
 

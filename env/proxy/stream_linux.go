@@ -20,10 +20,9 @@ const (
 
 // chunk is what one read returned.
 type chunk struct {
-	bytes          int           // bytes still to forward
-	readAt, sendAt time.Duration // on the relay's clock; sendAt excludes State.Delay
-	started        bool          // forwarding has started
-	eof            bool          // carries no data
+	bytes  int           // bytes still to forward
+	sendAt time.Duration // on the relay's clock; sendAt excludes State.Delay
+	eof    bool          // carries no data
 }
 
 // stream is one direction of a connection. Each chunk gets its send time when it is read,
@@ -64,7 +63,7 @@ func (s *stream) read(at time.Duration) {
 		s.conn.watch()
 		return
 	}
-	c := chunk{readAt: at, sendAt: r.delay.Load().sendAt(at), eof: s.eof}
+	c := chunk{sendAt: r.delay.Load().sendAt(at), eof: s.eof}
 	if !s.eof {
 		c.bytes = n
 		s.bytes.push(r.buffer[:n]...)
@@ -85,16 +84,10 @@ func (s *stream) queuedBytes() int { return s.bytes.length + s.chunks.length*chu
 
 // forward passes on the next chunk, or as much of it as the socket accepts.
 func (s *stream) forward() {
-	r := s.conn.relay
 	c := s.chunks.head()
 	if c.eof {
 		s.conn.close()
 		return
-	}
-	now := r.clock.Now()
-	if !c.started {
-		c.started = true
-		r.applied[s.direction].add(now - c.readAt)
 	}
 	n, errno := write(s.to.fd, s.bytes.front(c.bytes))
 	switch errno {

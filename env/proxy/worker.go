@@ -118,7 +118,6 @@ func (ctl *controller) startWatch(ctx context.Context) error {
 		return errors.New("RTT watch already running")
 	}
 	runtime.GC()
-	ctl.relay.ResetDelays()
 	ctl.watch = newWatch(ctx, ctl.targets)
 	return nil
 }
@@ -129,6 +128,5 @@ func (ctl *controller) stopWatch() (RTTStats, error) {
 	}
 	t := ctl.watch.stop()
 	ctl.watch = nil
-	t.Upstream, t.Downstream = ctl.relay.Delays()
 	return t, nil
 }
