@@ -89,11 +89,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 
 func TestVia_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
-	l, err := proxytest.New(s.Redis.Primary)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := proxytest.New(t, s.Redis.Primary)
 	provider := external.Provider{Sentinels: s.Redis.Sentinels, Via: []string{s.Redis.Primary + "=" + l.Addr()}}
 	found, err := provider.Start(t.Context(), env.Spec{Replicas: 1, Sentinels: 1})
 	if err != nil {

@@ -87,23 +87,9 @@ func (c *client) mustEcho(t *testing.T, line string) {
 	}
 }
 
-func startProxy(t *testing.T, target string) *proxytest.Proxy {
-	t.Helper()
-	l, err := proxytest.New(target)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := l.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return l
-}
-
 func TestProxy_Forwards(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	a, b := dial(t, l.Addr()), dial(t, l.Addr())
 	a.mustEcho(t, "one")
 	b.mustEcho(t, "two")
@@ -112,7 +98,7 @@ func TestProxy_Forwards(t *testing.T) {
 
 func TestCutReply_RequestExecuted(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	a, b := dial(t, l.Addr()), dial(t, l.Addr())
 	fired := l.CutReply(3)
 	a.mustEcho(t, "one")
@@ -135,7 +121,7 @@ func TestCutReply_RequestExecuted(t *testing.T) {
 
 func TestCutRequest_NotExecuted(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	a := dial(t, l.Addr())
 	a.mustEcho(t, "one")
 	fired := l.CutRequest(1)
@@ -151,7 +137,7 @@ func TestCutRequest_NotExecuted(t *testing.T) {
 
 func TestCutReply_Consecutive(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	first, second := l.CutReply(1), l.CutReply(1)
 	for i, fired := range []<-chan struct{}{first, second} {
 		if _, err := dial(t, l.Addr()).roundTrip("x"); err == nil {
@@ -164,7 +150,7 @@ func TestCutReply_Consecutive(t *testing.T) {
 
 func TestHeal_CancelsCuts(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	fired := l.CutReply(1)
 	l.CutRequest(1)
 	l.Heal()
@@ -181,7 +167,7 @@ func TestProxy_ServerDown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := startProxy(t, listener.Addr().String())
+	l := proxytest.New(t, listener.Addr().String())
 	listener.Close()
 	if got, err := dial(t, l.Addr()).roundTrip("one"); err == nil {
 		t.Errorf("answered without a server: %q", got)
@@ -190,22 +176,12 @@ func TestProxy_ServerDown(t *testing.T) {
 
 func TestProxy_Close(t *testing.T) {
 	server := startLineServer(t)
-	l := startProxy(t, server.listener.Addr().String())
+	l := proxytest.New(t, server.listener.Addr().String())
 	a := dial(t, l.Addr())
 	a.mustEcho(t, "one")
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	l.Close()
 	if _, err := a.roundTrip("two"); err == nil {
 		t.Error("connection survived Close")
 	}
-	if err := l.Close(); err != nil {
-		t.Errorf("second Close: %v", err)
-	}
-}
-
-func TestNew_MissingPort(t *testing.T) {
-	if _, err := proxytest.New("localhost"); err == nil {
-		t.Error("New succeeded, want an error")
-	}
+	l.Close() // idempotent
 }

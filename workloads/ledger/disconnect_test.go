@@ -14,11 +14,7 @@ import (
 // openProxied opens a pool through a proxy that can drop messages.
 func (f *fixture) openProxied(t *testing.T, size int, options ...Option) (*DB, *proxytest.Proxy) {
 	t.Helper()
-	l, err := proxytest.New(f.address.Addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
+	l := proxytest.New(t, f.address.Addr)
 	return f.open(t, f.address.Via(l.Addr()), size, options...), l
 }
 

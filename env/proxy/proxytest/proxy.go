@@ -4,10 +4,9 @@ package proxytest
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"sync"
+	"testing"
 	"time"
 )
 
@@ -29,21 +28,20 @@ type Proxy struct {
 	cuts []*cut
 }
 
-// New listens on a free loopback port and forwards each connection to target, a
-// host:port. It dials the server only when a client connects. If that fails, it
+// New listens on a free loopback port until the test ends, and forwards each connection to
+// target, a host:port. It dials the server only when a client connects. If that fails, it
 // closes the client's connection.
-func New(target string) (*Proxy, error) {
-	if _, _, err := net.SplitHostPort(target); err != nil {
-		return nil, fmt.Errorf("proxy to %q: %w", target, err)
-	}
+func New(t testing.TB, target string) *Proxy {
+	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("proxy to %s: %w", target, err)
+		t.Fatal(err)
 	}
 	p := &Proxy{listener: listener, target: target}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.wg.Go(p.accept)
-	return p, nil
+	t.Cleanup(p.Close)
+	return p
 }
 
 // Addr returns the host:port that clients dial.
@@ -51,14 +49,10 @@ func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
 // Close closes the listener and all connections and waits for their goroutines. It is
 // idempotent.
-func (p *Proxy) Close() error {
+func (p *Proxy) Close() {
 	p.cancel()
-	err := p.listener.Close()
+	_ = p.listener.Close()
 	p.wg.Wait()
-	if err != nil && !errors.Is(err, net.ErrClosed) {
-		return fmt.Errorf("closing the proxy to %s: %w", p.target, err)
-	}
-	return nil
 }
 
 func (p *Proxy) accept() {

@@ -51,7 +51,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 func TestFill_ServerUnreachable(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 8})
-	noError(t, s.proxy.Close())
+	s.proxy.Close()
 	err := client.Fill(t.Context())
 	if kind := lock.Kind(err); kind != "redis-connection" {
 		t.Errorf("got %v (%s), want redis-connection", err, kind)

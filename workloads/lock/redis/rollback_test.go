@@ -182,7 +182,7 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: testTimeout})
 	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), 30*time.Second))(t)
-	noError(t, s.proxy.Close())
+	s.proxy.Close()
 	wantDialError := func(t *testing.T, err error) {
 		t.Helper()
 		if kind := lock.Kind(err); kind != "redis-connection" {

@@ -32,12 +32,8 @@ type server struct {
 func start(t *testing.T, spec env.Spec) *server {
 	t.Helper()
 	stack := processtest.Start(t, spec)
-	l, err := proxytest.New(stack.Redis.Primary)
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := proxytest.New(t, stack.Redis.Primary)
 	raw := rawClient(t, stack.Redis.Primary)
-	t.Cleanup(func() { l.Close() })
 	return &server{Stack: stack, raw: raw, proxy: l}
 }
 

@@ -19,11 +19,7 @@ func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies ma
 	t.Helper()
 	via, proxies = map[string]string{}, map[string]*proxytest.Proxy{}
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
-		l, err := proxytest.New(addr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = l.Close() })
+		l := proxytest.New(t, addr)
 		via[addr], proxies[addr] = l.Addr(), l
 	}
 	return via, proxies
@@ -53,7 +49,7 @@ func TestVia_ErrorNamesServer(t *testing.T) {
 	s := start(t, env.Spec{})
 	via, proxies := startProxies(t, s.Stack)
 	client := open(t, redis.Config{Primary: s.Redis.Primary, Via: via, PoolSize: 2})
-	noError(t, proxies[s.Redis.Primary].Close())
+	proxies[s.Redis.Primary].Close()
 	err := client.Fill(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "cannot connect to "+s.Redis.Primary) {
 		t.Errorf("got %v, want a dial error with the server's address", err)

@@ -155,11 +155,7 @@ func testDelayedRequests(t *testing.T, s *fixture) {
 
 // Losing any reply leaves no orphaned entry in a live session.
 func testLostReplies(t *testing.T, s *fixture) {
-	l, err := proxytest.New(s.servers[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
+	l := proxytest.New(t, s.servers[0])
 	locker := s.openAt(t, []string{l.Addr()}, longSession)
 	var granted, lost int
 	for i := range 12 {
