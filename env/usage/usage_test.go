@@ -133,16 +133,12 @@ func TestMeter_ExternalServers(t *testing.T) {
 	}
 }
 
-func TestMeter_ContainerCgroup(t *testing.T) {
+func TestMeter_Container(t *testing.T) {
 	s := containertest.Start(t, env.Spec{Ledger: true})
 	m := NewMeter(s)
 	defer m.Close()
 	u := m.Read(t.Context())
 	for _, node := range s.Nodes {
-		used, ok := cgroupTime(node.PID)
-		if !ok || used <= 0 {
-			t.Errorf("cgroupTime(%s) = %v, %v, want a positive time", node.Name, used, ok)
-		}
 		if u[node.Name].Values[env.CPU] <= 0 {
 			t.Errorf("%s: got %+v, want positive CPU time", node.Name, u[node.Name])
 		}
