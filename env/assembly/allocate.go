@@ -2,6 +2,7 @@ package assembly
 
 import (
 	"context"
+	"crypto/rand"
 
 	"lockcost/env"
 )
@@ -23,7 +24,7 @@ func (b *builder) allocateAll() (err error) {
 	}
 	for _, service := range b.spec.Services.Enabled() {
 		c := &ensemble{Service: service, Ensemble: env.Ensemble{
-			Secret: randomHex(8), Durability: b.spec.Durability, MinSession: b.spec.MinSession,
+			Secret: rand.Text(), Durability: b.spec.Durability, MinSession: b.spec.MinSession,
 		}}
 		if c.servers, err = b.allocateN(b.spec.Services[service], service.Name, env.Kind(service.Name), service); err != nil {
 			return err

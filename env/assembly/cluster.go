@@ -11,13 +11,11 @@ import (
 
 // allocateBusPorts sets Peers[0] of each node to its cluster bus. The default, the client
 // port plus 10000, might be in use.
-func (b *builder) allocateBusPorts() error {
+func (b *builder) allocateBusPorts() (err error) {
 	for _, srv := range b.dataNodes() {
-		port, err := b.ports.next()
-		if err != nil {
+		if srv.Peers, err = b.freeAddrs(1); err != nil {
 			return err
 		}
-		srv.Peers = []string{Loopback(port)}
 	}
 	return nil
 }

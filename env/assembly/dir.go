@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/gofrs/flock"
 )
@@ -16,12 +16,8 @@ import (
 const (
 	dirPrefix = "lockcost-stack-"
 	lockFile  = "lock"
-	// lockGracePeriod protects a new directory from Prune until its owner has created the lock
-	// file.
-	lockGracePeriod = time.Minute
-	// dirAttempts limits retries when a concurrent Prune removes a new directory before it is
-	// locked.
-	dirAttempts = 10
+	// newSuffix hides a directory from Prune until it is locked.
+	newSuffix = ".new"
 )
 
 // Dir is a stack's private directory. Its owner holds a flock, which the kernel releases
@@ -33,47 +29,19 @@ type Dir struct {
 
 // NewDir creates and locks a directory in dir.
 func NewDir(dir string) (*Dir, error) {
-	for range dirAttempts {
-		f, err := tryNewDir(dir)
-		if err != nil {
-			return nil, fmt.Errorf("creating the stack directory: %w", err)
-		}
-		if f != nil {
-			return f, nil
-		}
-	}
-	return nil, fmt.Errorf("creating the stack directory in %s: removed by another process %d times", dir, dirAttempts)
-}
-
-// tryNewDir returns nil, nil if a concurrent Prune removed the directory.
-func tryNewDir(dir string) (*Dir, error) {
-	path, err := os.MkdirTemp(dir, dirPrefix)
+	path, err := os.MkdirTemp(dir, dirPrefix+"*"+newSuffix)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("creating the stack directory: %w", err)
 	}
+	f := &Dir{Path: strings.TrimSuffix(path, newSuffix), lock: flock.New(filepath.Join(path, lockFile))}
 	// Servers that run as another user must be able to enter it.
-	if err := os.Chmod(path, 0o711); err != nil {
-		return nil, err
-	}
-	f := &Dir{Path: path, lock: flock.New(filepath.Join(path, lockFile))}
-	ok, err := f.lock.TryLock()
-	if errors.Is(err, fs.ErrNotExist) || (err == nil && (!ok || !f.holdsLock())) {
-		return nil, nil
+	if err = cmp.Or(os.Chmod(path, 0o711), f.lock.Lock()); err == nil {
+		err = os.Rename(path, f.Path)
 	}
 	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(path))
+		return nil, errors.Join(fmt.Errorf("creating the stack directory: %w", err), os.RemoveAll(path), f.lock.Close())
 	}
 	return f, nil
-}
-
-// holdsLock reports whether the locked file still exists in the directory.
-func (f *Dir) holdsLock() bool {
-	held, err := f.lock.Stat()
-	if err != nil {
-		return false
-	}
-	onDisk, err := os.Stat(f.lock.Path())
-	return err == nil && os.SameFile(held, onDisk)
 }
 
 // Remove deletes the directory and releases its lock.
@@ -87,7 +55,7 @@ func (f *Dir) Remove() error {
 func Prune(dir string, cleanup func(dir string) error) (removed int) {
 	entries, _ := os.ReadDir(dir) // not Glob: dir may contain metacharacters
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), dirPrefix) {
+		if !strings.HasPrefix(e.Name(), dirPrefix) || strings.HasSuffix(e.Name(), newSuffix) {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
@@ -110,13 +78,7 @@ func lockIfOrphaned(path string) (release func(), ok bool) {
 	if st, ok := i.Sys().(*syscall.Stat_t); !ok || int(st.Uid) != os.Geteuid() {
 		return nil, false // another user's
 	}
-	file := filepath.Join(path, lockFile)
-	if _, err := os.Lstat(file); err != nil {
-		return func() {}, time.Since(i.ModTime()) > lockGracePeriod
-	}
-	lock := flock.New(file, flock.SetFlag(os.O_RDWR)) // without O_CREATE
-	if ok, err := lock.TryLock(); err != nil || !ok {
-		return nil, false
-	}
-	return func() { _ = lock.Close() }, true
+	lock := flock.New(filepath.Join(path, lockFile), flock.SetFlag(os.O_RDWR)) // without O_CREATE
+	ok, err = lock.TryLock()
+	return func() { _ = lock.Close() }, ok || errors.Is(err, fs.ErrNotExist) // a removal was interrupted
 }

@@ -1,10 +1,11 @@
 package assembly
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
-	"time"
 )
 
 func TestPrune_OnlyOrphanedDirs(t *testing.T) {
@@ -20,17 +21,11 @@ func TestPrune_OnlyOrphanedDirs(t *testing.T) {
 	if err := dead.lock.Close(); err != nil {
 		t.Fatal(err)
 	}
-	recent := filepath.Join(dir, dirPrefix+"young")
+	recent := filepath.Join(dir, dirPrefix+"young"+newSuffix)
 	abandoned := filepath.Join(dir, dirPrefix+"old")
 	unrelated := filepath.Join(dir, "another-stack-1")
 	for _, d := range []string{recent, abandoned, unrelated} {
 		if err := os.Mkdir(d, 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	long := time.Now().Add(-2 * lockGracePeriod)
-	for _, d := range []string{abandoned, unrelated} {
-		if err := os.Chtimes(d, long, long); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -46,5 +41,25 @@ func TestPrune_OnlyOrphanedDirs(t *testing.T) {
 	}
 	if err := live.Remove(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestNewDir_ConcurrentPrune(t *testing.T) {
+	dir := t.TempDir()
+	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait)
+	wg.Go(func() {
+		for t.Context().Err() == nil {
+			Prune(dir, func(string) error { return nil })
+		}
+	})
+	for range 200 {
+		d, err := NewDir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(os.Mkdir(filepath.Join(d.Path, "primary"), 0o700), d.Remove()); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -3,7 +3,6 @@ package assembly
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 
@@ -19,7 +18,7 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledger == nil {
 		return nil
 	}
-	password := randomHex(16)
+	password := rand.Text()
 	if b.ledger.service != nil {
 		return b.startPostgresLedger(ctx, password)
 	}
@@ -81,11 +80,4 @@ func ping(ctx context.Context, dsn string, statements ...string) error {
 		}
 	}
 	return nil
-}
-
-// randomHex returns n random bytes in hexadecimal.
-func randomHex(n int) string {
-	b := make([]byte, n)
-	rand.Read(b) // never returns an error
-	return hex.EncodeToString(b)
 }

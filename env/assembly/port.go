@@ -4,12 +4,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
-
-	"lockcost/env"
 )
 
 // Ports are below Linux's ephemeral range. Otherwise an outgoing connection could occupy
@@ -38,54 +35,21 @@ func FreePort() (int, error) {
 		if err != nil {
 			continue
 		}
-		if err := l.Close(); err != nil {
-			return 0, fmt.Errorf("probing port %d: %w", port, err)
-		}
-		return port, nil
+		return port, l.Close()
 	}
 	return 0, fmt.Errorf("no free port among %d tried from %d to %d", portAttempts, minPort, maxPort)
 }
 
-// portAllocator allocates the ports of one stack. It remembers them because they are not
-// bound until the servers start.
-type portAllocator struct {
-	pick      func() (int, error) // a port to try; nil means FreePort
-	allocated []int
-}
-
-// allocate returns an Instance with its client and peer addresses set.
-func (p *portAllocator) allocate(name string, service *env.Service) (srv env.Instance, err error) {
-	srv.Name = name
-	port, err := p.next()
-	if err != nil {
-		return srv, err
-	}
-	srv.Addr = Loopback(port)
-	for service != nil && len(srv.Peers) < service.PeerPorts {
-		if port, err = p.next(); err != nil {
-			return srv, err
-		}
-		srv.Peers = append(srv.Peers, Loopback(port))
-	}
-	return srv, nil
-}
-
-func (p *portAllocator) next() (int, error) {
-	pick := p.pick
-	if pick == nil {
-		pick = FreePort
-	}
-	for range portAttempts {
-		port, err := pick()
+// freeAddrs returns n loopback addresses with unused ports.
+func (s *stack) freeAddrs(n int) (addrs []string, err error) {
+	for range n {
+		port, err := s.port()
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		if !slices.Contains(p.allocated, port) {
-			p.allocated = append(p.allocated, port)
-			return port, nil
-		}
+		addrs = append(addrs, Loopback(port))
 	}
-	return 0, fmt.Errorf("no unallocated port after %d attempts", portAttempts)
+	return addrs, nil
 }
 
 const loopbackIP = "127.0.0.1"

@@ -14,9 +14,9 @@ import (
 
 // stack owns the servers and proxies of a running stack.
 type stack struct {
-	dir   *Dir
-	host  Host
-	ports portAllocator
+	dir  *Dir
+	host Host
+	port func() (int, error) // see Options.Port
 
 	// mu is locked for reading while a server starts, so that Close waits for
 	// it.
@@ -37,21 +37,20 @@ func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Se
 	if number > 0 {
 		name = fmt.Sprintf("%s-%d", name, number)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return nil, fmt.Errorf("%s: %w", name, errClosed)
+	ports := 1
+	if service != nil {
+		ports += service.PeerPorts
+	}
+	addrs, err := s.freeAddrs(ports)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	srv := &server{kind: kind, service: service}
+	srv.Instance = env.Instance{Name: name, Number: number, Addr: addrs[0], Peers: addrs[1:]}
 	if kind == env.KindRedis || kind == env.KindSentinel {
 		srv.ready = srv.checkRedis
 	}
-	var err error
-	if srv.Instance, err = s.ports.allocate(name, service); err == nil {
-		srv.Number = number
-		srv.runner, err = s.host.Prepare(&srv.Instance, kind, service)
-	}
-	if err != nil {
+	if srv.runner, err = s.host.Prepare(&srv.Instance, kind, service); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	s.servers = append(s.servers, srv)

@@ -98,6 +98,9 @@ func CheckCount(service *env.Service, n int) error {
 // ready or ctx is done. On failure it cleans up, and the error names the server that was
 // not ready and includes the tail of its log.
 func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
+	if o.Port == nil {
+		o.Port = FreePort
+	}
 	for attempt := 1; ; attempt++ {
 		s, err := start(ctx, spec, o)
 		if err == nil {
@@ -114,7 +117,7 @@ func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err err
 	if err != nil {
 		return nil, err
 	}
-	b := builder{stack: &stack{dir: dir, host: o.NewHost(dir.Path), ports: portAllocator{pick: o.Port}}, spec: spec}
+	b := builder{stack: &stack{dir: dir, host: o.NewHost(dir.Path), port: o.Port}, spec: spec}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.stack.Close())
