@@ -8,7 +8,6 @@ package etcd
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -21,20 +20,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
+	"lockcost/env"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/internal/session"
 )
-
-// Config configures a Client.
-type Config struct {
-	Endpoints          []string // host:port of each member; there is no discovery
-	Username, Password string   // both "" for none
-	TLS                *tls.Config
-	Prefix             string // key prefix
-	// TTL is the lease TTL, rounded up to whole seconds. etcd enforces a minimum of 1.5
-	// election timeouts. 0 means session.DefaultTTL.
-	TTL time.Duration
-}
 
 // Client is a client of an etcd cluster. Its lockers share a lease and one
 // connection to each member.
@@ -60,22 +49,20 @@ const (
 var reconnectBackoff = backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
 	MaxDelay: time.Second}
 
-// Open connects, authenticates and opens a session, within session.DialTimeout.
-func Open(ctx context.Context, config Config) (*Client, error) {
-	switch {
-	case len(config.Endpoints) == 0:
-		return nil, errors.New("etcd client: no endpoints")
-	case config.TTL < 0:
-		return nil, errors.New("etcd client: negative TTL")
-	}
+// Open connects, authenticates and opens a session, within session.DialTimeout. It uses only
+// the members in access.
+//
+// The lease's TTL is rounded up to whole seconds, and etcd enforces a minimum of 1.5 election
+// timeouts. 0 means session.DefaultTTL.
+func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
 	c := &Client{
-		name: strings.Join(config.Endpoints, ", "), user: config.Username, prefix: config.Prefix,
-		ttl: int64((cmp.Or(config.TTL, session.DefaultTTL) + time.Second - 1) / time.Second),
+		name: strings.Join(access.Addrs, ", "), user: access.Username, prefix: o.Prefix,
+		ttl: int64((cmp.Or(o.TTL, session.DefaultTTL) + time.Second - 1) / time.Second),
 	}
 	c.closing, c.cancel = context.WithCancel(context.Background())
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()
-	err := c.connect(ctx, config)
+	err := c.connect(ctx, access)
 	var first session.Session
 	if err == nil {
 		first, err = c.openSession(ctx)
@@ -85,7 +72,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 		if c.etcd != nil {
 			c.etcd.Close()
 		}
-		return nil, fmt.Errorf("cannot use etcd at %s: %w%s", c.name, err, unreachable(config.Endpoints))
+		return nil, fmt.Errorf("cannot use etcd at %s: %w%s", c.name, err, unreachable(access.Addrs))
 	}
 	c.Client = session.New(first, session.Service{
 		Name: "etcd at " + c.name,
@@ -124,13 +111,13 @@ const probeTimeout = 500 * time.Millisecond
 
 // connect creates the library's client. It connects only to authenticate. The scheme
 // of each endpoint tells the library whether to use TLS.
-func (c *Client) connect(ctx context.Context, config Config) error {
+func (c *Client) connect(ctx context.Context, access env.Access) error {
 	scheme := "http://"
-	if config.TLS != nil {
+	if access.TLS != nil {
 		scheme = "https://"
 	}
-	endpoints := make([]string, len(config.Endpoints))
-	for i, endpoint := range config.Endpoints {
+	endpoints := make([]string, len(access.Addrs))
+	for i, endpoint := range access.Addrs {
 		endpoints[i] = scheme + endpoint
 	}
 	var err error
@@ -139,9 +126,9 @@ func (c *Client) connect(ctx context.Context, config Config) error {
 		defer close(done)
 		c.etcd, err = clientv3.New(clientv3.Config{
 			Endpoints:            endpoints,
-			Username:             config.Username,
-			Password:             config.Password,
-			TLS:                  config.TLS,
+			Username:             access.Username,
+			Password:             access.Password,
+			TLS:                  access.TLS,
 			DialTimeout:          session.DialTimeout,
 			DialKeepAliveTime:    pingInterval,
 			DialKeepAliveTimeout: pingTimeout,
@@ -184,5 +171,3 @@ func (c *Client) Close() error {
 	}
 	return revokeErr
 }
-
-var _ lock.Client = (*Client)(nil)

@@ -15,12 +15,7 @@ var Service = &lock.Service{
 	Service: Servers, Nodes: 3, Weight: 2. / 3,
 	Path: "etcd", Summary: "an etcd key attached to the session's lease",
 	Sessions: true, Tokens: true,
-	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
-		return Open(ctx, Config{
-			Endpoints: access.Addrs, Username: access.Username, Password: access.Password, TLS: access.TLS,
-			Prefix: o.Prefix, TTL: o.TTL,
-		})
-	},
+	Open: Open,
 	Write: func(ctx context.Context, access env.Access, addr, prefix string) error {
 		put := struct {
 			Key []byte `json:"key"`

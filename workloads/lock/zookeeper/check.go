@@ -30,7 +30,7 @@ func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	}
 	token, err := c.mint(ctx, s)
 	if errors.Is(err, zk.ErrNoNode) {
-		if err = c.makeCounter(ctx, s); err == nil {
+		if err = s.create(ctx, c.counter(), zk.FlagPersistent); err == nil {
 			token, err = c.mint(ctx, s)
 		}
 	}
@@ -48,16 +48,6 @@ func (c *Client) mint(ctx context.Context, s *connection) (uint64, error) {
 		}
 		return uint64(stat.Mzxid), nil
 	})
-}
-
-func (c *Client) makeCounter(ctx context.Context, s *connection) error {
-	if err := c.makeRoot(ctx, s); err != nil {
-		return err
-	}
-	_, err := await(ctx, s, func() (string, error) {
-		return s.conn.Create(c.counter(), nil, zk.FlagPersistent, openACL)
-	})
-	return ignore(err, zk.ErrNodeExists)
 }
 
 // connection returns the connection of the current session.

@@ -10,7 +10,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"strings"
@@ -49,15 +48,11 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	switch {
 	case len(config.Servers) == 0:
 		return nil, errors.New("ZooKeeper client: no servers")
-	case config.SessionTimeout < 0:
-		return nil, errors.New("ZooKeeper client: negative session timeout")
 	case !strings.HasPrefix(config.Root, "/") || strings.HasSuffix(config.Root, "/"):
 		return nil, fmt.Errorf("ZooKeeper client: invalid root %q, want a path such as /lockcost", config.Root)
 	}
 	config.SessionTimeout = cmp.Or(config.SessionTimeout, session.DefaultTTL)
-	var seed [12]byte
-	rand.Read(seed[:]) // never fails, see its documentation
-	c := &Client{config: config, name: strings.Join(config.Servers, ", "), seed: hex.EncodeToString(seed[:])}
+	c := &Client{config: config, name: strings.Join(config.Servers, ", "), seed: rand.Text()[:24]}
 	first, err := c.openSession(ctx)
 	if err != nil {
 		return nil, err

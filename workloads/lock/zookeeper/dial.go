@@ -4,14 +4,13 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 	"net"
-	"sync"
 	"time"
 
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/internal/session"
 )
 
-// hostProvider dials the servers round-robin.
+// hostProvider dials the servers round-robin. The library calls it from one goroutine.
 //
 // The library's default would inflate failover times: it resolves names only once, sleeps
 // for a second after each round, and waits seven session timeouts for a handshake.
@@ -20,7 +19,6 @@ type hostProvider struct {
 	servers []string
 	timeout time.Duration // session timeout
 
-	mu      sync.Mutex
 	next    int
 	tried   int           // attempts since the last connection
 	backoff time.Duration // after the next round
@@ -51,8 +49,6 @@ func (h *hostProvider) Len() int { return len(h.servers) }
 // its unsent requests and checks whether it was closed. While it cannot
 // connect, it does so nowhere else.
 func (h *hostProvider) Next() (string, bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	server := h.servers[h.next%len(h.servers)]
 	h.next++
 	return server, h.session.Expired()
@@ -60,15 +56,11 @@ func (h *hostProvider) Next() (string, bool) {
 
 // Connected is called when there is a session.
 func (h *hostProvider) Connected() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	h.tried, h.backoff = 0, minDialBackoff
 }
 
 // nextBackoff returns the delay before the next dial.
 func (h *hostProvider) nextBackoff() time.Duration {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	h.tried++
 	if h.tried <= len(h.servers) {
 		return 0

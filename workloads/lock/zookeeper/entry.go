@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"strconv"
 	"strings"
 	"sync"
@@ -65,7 +66,9 @@ func (e *entry) Enqueue(ctx context.Context, _ bool) (first bool, err error) {
 				return false, o.err
 			}
 		}
-		if err := e.client.makeParents(ctx, e.connection, e.dir); err != nil {
+		// As in Curator (creatingParentContainersIfNeeded), the lock's node is a container:
+		// ZooKeeper removes it some time after its last child.
+		if err := e.create(ctx, e.dir, zk.FlagContainer); err != nil {
 			return false, err
 		}
 	}
@@ -195,47 +198,21 @@ func (e *entry) find(ctx context.Context) (string, error) {
 	return "", ignore(err, zk.ErrNoNode)
 }
 
-// makeParents creates a lock's node and the nodes above it. The lock's node is
-// a container, as in Curator (creatingParentContainersIfNeeded): ZooKeeper
-// removes it some time after its last child. The others stay.
-func (c *Client) makeParents(ctx context.Context, s *connection, dir string) error {
-	container := func() error {
-		_, err := await(ctx, s, func() (string, error) {
-			return s.conn.CreateContainer(dir, nil, zk.FlagContainer, openACL)
-		})
-		return ignore(err, zk.ErrNodeExists)
+// create creates a znode and its missing ancestors, which are persistent. It is not an error
+// if the znode exists.
+func (s *connection) create(ctx context.Context, name string, flags int32) error {
+	create := s.conn.Create
+	if flags == zk.FlagContainer {
+		create = s.conn.CreateContainer
 	}
-	err := container()
-	if !errors.Is(err, zk.ErrNoNode) {
-		return err
-	}
-	if err := c.makeRoot(ctx, s); err != nil {
-		return err
-	}
-	return container()
-}
-
-// makeRoot creates the root and its ancestors. Existing ones need no create permission.
-func (c *Client) makeRoot(ctx context.Context, s *connection) error {
-	root := c.config.Root
-	for i := 1; i <= len(root); i++ {
-		if i < len(root) && root[i] != '/' {
-			continue
-		}
-		_, err := await(ctx, s, func() (string, error) {
-			_, err := s.conn.Create(root[:i], nil, zk.FlagPersistent, openACL)
-			if errors.Is(err, zk.ErrNoAuth) {
-				if exists, _, _ := s.conn.Exists(root[:i]); exists {
-					err = nil
-				}
-			}
-			return "", err
-		})
-		if err := ignore(err, zk.ErrNodeExists); err != nil {
-			return err
+	try := func() (string, error) { return create(name, nil, flags, openACL) }
+	_, err := await(ctx, s, try)
+	if errors.Is(err, zk.ErrNoNode) {
+		if err = s.create(ctx, path.Dir(name), zk.FlagPersistent); err == nil {
+			_, err = await(ctx, s, try)
 		}
 	}
-	return nil
+	return ignore(err, zk.ErrNodeExists)
 }
 
 // ignore returns nil if err matches target, and err otherwise.

@@ -114,12 +114,13 @@ func TestEtcd_Permissions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	options := lock.Options{Prefix: prefix}
 	for user, c := range map[string]struct{ kind, want string }{
 		"reader": {"etcd-noperm", "may not write"},
 		"nobody": {"etcd-noperm", "may not read"},
 		"locker": {},
 	} {
-		client, err := etcd.Open(ctx, etcd.Config{Endpoints: s.servers, Username: user, Password: "secret", Prefix: prefix})
+		client, err := etcd.Open(ctx, env.Access{Addrs: s.servers, Username: user, Password: "secret"}, options)
 		if err != nil {
 			t.Errorf("%s: %v", user, err)
 			continue
@@ -137,11 +138,11 @@ func TestEtcd_Permissions(t *testing.T) {
 			t.Errorf("%s: %v", user, err)
 		}
 	}
-	_, err := etcd.Open(ctx, etcd.Config{Endpoints: s.servers, Username: "locker", Password: "wrong", Prefix: prefix})
+	_, err := etcd.Open(ctx, env.Access{Addrs: s.servers, Username: "locker", Password: "wrong"}, options)
 	if lock.Kind(err) != "etcd-noauth" || !strings.Contains(err.Error(), s.servers[0]) {
 		t.Errorf("wrong password: %v (%s)", err, lock.Kind(err))
 	}
-	if client, err := etcd.Open(ctx, etcd.Config{Endpoints: s.servers, Prefix: prefix}); err == nil {
+	if client, err := etcd.Open(ctx, env.Access{Addrs: s.servers}, options); err == nil {
 		if err = client.Check(ctx); err == nil || lock.Kind(err) != "etcd-noauth" {
 			t.Errorf("without a user: %v (%s)", err, lock.Kind(err))
 		}
