@@ -99,7 +99,7 @@ func (s *suite) run(ctx context.Context) error {
 	}
 	for range throughputRounds {
 		s.Progress(done, total)
-		if err := s.measureThroughput(ctx); err != nil {
+		if err := cmp.Or(s.driverThroughput(ctx), s.redisBenchmark(ctx)); err != nil {
 			return fmt.Errorf("throughput: %w", err)
 		}
 		done++

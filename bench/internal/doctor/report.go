@@ -65,16 +65,14 @@ func (s *suite) reportLinearity(d *results.Doctor) {
 }
 
 func (s *suite) reportThroughput(d *results.Doctor) {
-	driver, ok := total(s.driverRuns)
-	if !ok {
+	driver, benchmark := s.driverRuns, s.benchmarks
+	if driver.operations == 0 {
 		return
 	}
 	d.DriverThroughputPerS, d.DriverCPUNSPerOp = driver.perS(), driver.cpuPerOp()
-	benchmark, ok := total(s.benchmarks)
-	if !ok {
+	if benchmark.operations == 0 {
 		return
 	}
 	d.RedisBenchmarkPerS, d.RedisBenchmarkCPUNSPerOp = benchmark.perS(), benchmark.cpuPerOp()
-	ratio := *d.DriverThroughputPerS / *d.RedisBenchmarkPerS
-	d.ThroughputRatio = &ratio
+	d.ThroughputRatio = new(*d.DriverThroughputPerS / *d.RedisBenchmarkPerS)
 }

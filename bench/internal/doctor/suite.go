@@ -41,7 +41,7 @@ type suite struct {
 	rawSet, driverSet      hlog.Histogram
 	linearity              []*hlog.Histogram   // by delay
 	stats                  results.DriverStats // worst values over all probes
-	driverRuns, benchmarks []throughput
+	driverRuns, benchmarks throughput
 }
 
 func newSuite(ctx context.Context, o Options) (_ *suite, err error) {

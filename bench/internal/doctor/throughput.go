@@ -22,19 +22,16 @@ const (
 	benchmarkCalls   = 60_000                  // redis-benchmark requests per round
 )
 
-// throughput is the result of a closed-loop run at full speed.
+// throughput is the sum of closed-loop runs at full speed.
 type throughput struct {
 	operations   int64
 	elapsed, cpu time.Duration
 }
 
-func total(rounds []throughput) (sum throughput, ok bool) {
-	for _, r := range rounds {
-		sum.operations += r.operations
-		sum.elapsed += r.elapsed
-		sum.cpu += r.cpu
-	}
-	return sum, sum.operations > 0
+func (t *throughput) add(operations int64, elapsed, cpu time.Duration) {
+	t.operations += operations
+	t.elapsed += elapsed
+	t.cpu += cpu
 }
 
 func (t throughput) perS() *float64 {
@@ -45,27 +42,9 @@ func (t throughput) cpuPerOp() *float64 {
 	return new(float64(t.cpu) / float64(t.operations))
 }
 
-// measureThroughput runs one round of the peak throughput measurement.
-func (s *suite) measureThroughput(ctx context.Context) error {
-	driver, err := s.driverThroughput(ctx)
-	if err != nil {
-		return err
-	}
-	s.driverRuns = append(s.driverRuns, driver)
-	benchmark, err := s.redisBenchmark(ctx)
-	if errors.Is(err, exec.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	s.benchmarks = append(s.benchmarks, benchmark)
-	return nil
-}
-
 // driverThroughput measures the driver's peak throughput. Offering far more load than it can
 // handle, with one worker per connection, turns it into a closed loop.
-func (s *suite) driverThroughput(ctx context.Context) (throughput, error) {
+func (s *suite) driverThroughput(ctx context.Context) error {
 	plan := s.plan
 	plan.Rate, plan.Warmup = load.MaxRate, 0
 	plan.Duration, plan.Timeout = time.Minute, time.Minute // runCtx expires first
@@ -80,21 +59,22 @@ func (s *suite) driverThroughput(ctx context.Context) (throughput, error) {
 	}).Job)
 	switch {
 	case err != nil:
-		return throughput{}, err
+		return err
 	case ctx.Err() != nil:
-		return throughput{}, context.Cause(ctx)
+		return context.Cause(ctx)
 	case recording.Done < recording.Completed:
-		return throughput{}, fmt.Errorf("%d of %d PINGs failed", recording.Completed-recording.Done, recording.Completed)
+		return fmt.Errorf("%d of %d PINGs failed", recording.Completed-recording.Done, recording.Completed)
 	}
-	return throughput{recording.Done, recording.Window, cpuTime() - before}, nil
+	s.driverRuns.add(recording.Done, recording.Window, cpuTime()-before)
+	return nil
 }
 
 // redisBenchmark runs Redis's own load generator on the driver's CPUs, with the
-// driver's priority. As a child process it inherits both.
-func (s *suite) redisBenchmark(ctx context.Context) (throughput, error) {
+// driver's priority. As a child process it inherits both. It is skipped if it is not installed.
+func (s *suite) redisBenchmark(ctx context.Context) error {
 	host, port, err := net.SplitHostPort(s.Redis.Primary)
 	if err != nil {
-		return throughput{}, err
+		return err
 	}
 	cmd := exec.CommandContext(ctx, "redis-benchmark", "-h", host, "-p", port, "-q",
 		"-c", strconv.Itoa(connections), "-P", "1", "-n", strconv.Itoa(benchmarkCalls), "PING")
@@ -102,13 +82,14 @@ func (s *suite) redisBenchmark(ctx context.Context) (throughput, error) {
 	out, err := cmd.CombinedOutput()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return throughput{}, err
+		return nil
 	case ctx.Err() != nil:
-		return throughput{}, context.Cause(ctx)
+		return context.Cause(ctx)
 	case err != nil:
-		return throughput{}, fmt.Errorf("redis-benchmark: %w: %s", err, out)
+		return fmt.Errorf("redis-benchmark: %w: %s", err, out)
 	}
-	return throughput{benchmarkCalls, time.Since(start), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}, nil
+	s.benchmarks.add(benchmarkCalls, time.Since(start), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+	return nil
 }
 
 // cpuTime returns the CPU time that this process has used.

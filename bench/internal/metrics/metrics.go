@@ -63,8 +63,11 @@ func Serve(address, revision string) (*Server, error) {
 
 		remaining: prometheus.NewGauge(prometheus.GaugeOpts{Name: "lockcost_rounds_left", Help: "Remaining rounds."}),
 	}
-	build := gauge("build_info", "Always 1; labeled with the build's versions.", "revision", "goversion")
-	build.WithLabelValues(revision, runtime.Version()).Set(1)
+	build := prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "lockcost_build_info", Help: "Always 1; labeled with the build's versions.",
+		ConstLabels: prometheus.Labels{"revision": revision, "goversion": runtime.Version()},
+	})
+	build.Set(1)
 	s.registry.MustRegister(s.operations, s.errors, s.runs, s.remaining, build)
 	for _, h := range s.spans {
 		s.registry.MustRegister(h)
@@ -84,10 +87,6 @@ func histogram(name, help string) *prometheus.HistogramVec {
 func counter(name, help, label string) *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "lockcost_" + name + "_total", Help: help},
 		[]string{"path", label})
-}
-
-func gauge(name, help string, labels ...string) *prometheus.GaugeVec {
-	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "lockcost_" + name, Help: help}, labels)
 }
 
 // parse reads the address to listen on: host:port, or port or :port for
