@@ -40,8 +40,15 @@ func WriteBench(w io.Writer, r *results.Record) error {
 	config("goarch", r.Environment.Arch)
 	config("pkg", benchPackage)
 	config("cpu", r.Environment.CPU)
-	for _, job := range benchConfig(r.Plan) {
-		config(job[0], job[1])
+	// Conditions that change what an operation does, by the names of their flags.
+	if r.Plan.Orders > 0 {
+		config("orders", fmt.Sprint(r.Plan.Orders))
+	}
+	if r.Plan.Keys > 0 {
+		config("keys", fmt.Sprint(r.Plan.Keys))
+	}
+	if r.Plan.HoldNS > 0 {
+		config("hold", time.Duration(r.Plan.HoldNS).String())
 	}
 	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Failing, results.Invalid} {
 		if lines := benchLines(r, verdict); len(lines) > 0 {
@@ -50,20 +57,6 @@ func WriteBench(w io.Writer, r *results.Record) error {
 		}
 	}
 	return out.Flush()
-}
-
-// benchConfig returns the conditions that differ from the default and change what an
-// operation does, by the names of their flags.
-func benchConfig(p results.Plan) (all [][2]string) {
-	add := func(flag string, set bool, value any) {
-		if set {
-			all = append(all, [2]string{flag, fmt.Sprint(value)})
-		}
-	}
-	add("orders", p.Orders > 0, p.Orders)
-	add("keys", p.Keys > 0, p.Keys)
-	add("hold", p.HoldNS > 0, time.Duration(p.HoldNS))
-	return all
 }
 
 // benchLines returns the lines of all runs with this verdict.

@@ -120,7 +120,7 @@ func shortPercent(ratio float64) string {
 
 // JoinNonEmpty is like strings.Join but skips empty strings.
 func JoinNonEmpty(sep string, texts ...string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" }), sep)
+	return strings.Join(nonEmpty(slices.Clone(texts)), sep)
 }
 
 // List formats names as "a, b or c".

@@ -39,7 +39,7 @@ func runHeader(r *results.Record) Section {
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "Sharded: "+drivers)
 	}
-	lead = append(lead, describeServers(r.Environment, Durability(r.Plan, r.Paths)))
+	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, Durability(r.Plan, r.Paths)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
@@ -66,10 +66,6 @@ func contention(plan results.Plan) string {
 	add(plan.HoldNS > 0, "; each lock held for %v", time.Duration(plan.HoldNS))
 	add(plan.AcquireTimeoutNS > 0, "; acquire timeout %v", time.Duration(plan.AcquireTimeoutNS))
 	return text
-}
-
-func describeServers(e results.Environment, durability string) string {
-	return JoinNonEmpty("; ", e.Topology, durability)
 }
 
 // Durability describes the servers' fsync settings, or returns "" if they are unknown.

@@ -26,7 +26,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	header := Section{Lead: []string{
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
-		describeServers(c.Environment, Durability(c.Plan, paths)),
+		JoinNonEmpty("; ", c.Environment.Topology, Durability(c.Plan, paths)),
 	}}
 	if len(c.Down) > 0 {
 		header.Lead = append(header.Lead, "Nodes down during the sweep: "+strings.Join(c.Down, ", "))
