@@ -31,7 +31,10 @@ func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, aofTimeout, fmt.Errorf("timed out after %v", aofTimeout))
 	defer cancel()
-	want := aofConfigFor(always || s.Durability == Strict)
+	want := aofConfig{"no", "everysec"} // the defaults
+	if always || s.Durability == Strict {
+		want = aofConfig{"yes", "always"}
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	for _, addr := range s.Redis.Addrs() {
 		g.Go(func() error {
@@ -47,15 +50,6 @@ func AppendFsync(ctx context.Context, s *Stack, always bool) error {
 
 // aofConfig holds the values of appendonly and appendfsync.
 type aofConfig struct{ enabled, fsync string }
-
-// aofConfigFor returns the settings for syncing each write, or Redis's
-// defaults.
-func aofConfigFor(always bool) aofConfig {
-	if always {
-		return aofConfig{"yes", "always"}
-	}
-	return aofConfig{"no", "everysec"}
-}
 
 func (a aofConfig) apply(ctx context.Context, r Redis, addr string) error {
 	c := redis.NewClient(r.Options(addr))

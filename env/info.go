@@ -32,16 +32,9 @@ func ParseSwitch(text string) (name, from, to string) {
 func OnlineReplicas(info map[string]string) int {
 	online := 0
 	for name, value := range info {
-		if isReplica(name) && strings.Contains(","+value+",", ",state=online,") {
+		if strings.HasPrefix(name, "slave") && strings.Contains(","+value+",", ",state=online,") {
 			online++
 		}
 	}
 	return online
-}
-
-// isReplica accepts fields such as slave0, and rejects others such as
-// slave_repl_offset.
-func isReplica(name string) bool {
-	number, found := strings.CutPrefix(name, "slave")
-	return found && number != "" && strings.Trim(number, "0123456789") == ""
 }

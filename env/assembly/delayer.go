@@ -111,8 +111,13 @@ func (d *delayer) replicationAddr(srv *server) string {
 	return srv.Addr
 }
 
+// checkReplica checks that a replica is connected to its primary at the right address.
 func (d *delayer) checkReplica(ctx context.Context, srv *server) error {
-	return srv.checkReplicating(ctx, d.replicationAddr(srv.primary))
+	info, err := srv.checkUpstream(ctx, d.replicationAddr(srv.primary))
+	if s := info["master_link_status"]; err == nil && s != "up" {
+		return fmt.Errorf("master_link_status is %q, want up", s)
+	}
+	return err
 }
 
 func (d *delayer) Via() map[string]string {

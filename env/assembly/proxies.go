@@ -96,16 +96,10 @@ func (l *proxyGroup) watch(ctx context.Context) (stop func(context.Context) (env
 		if err != nil {
 			return env.RTT{}, fmt.Errorf("for %s: %w", l.name, err)
 		}
-		return l.summarize(samples), nil
+		proxied, direct := samples.Proxied, samples.Direct.P50
+		return env.RTT{
+			Requested: l.rtt, P50: proxied.P50 - direct, P90: proxied.P90 - direct, P99: proxied.P99 - direct,
+			Direct: direct, Overhead: l.overhead, Probes: proxied.Count, Failed: samples.Failed,
+		}, nil
 	}, nil
-}
-
-func (l *proxyGroup) summarize(samples proxy.RTTStats) env.RTT {
-	direct := samples.Direct.P50
-	return env.RTT{
-		Requested: l.rtt,
-		P50:       samples.Proxied.P50 - direct, P90: samples.Proxied.P90 - direct, P99: samples.Proxied.P99 - direct,
-		Direct: direct, Overhead: l.overhead,
-		Probes: samples.Proxied.Count, Failed: samples.Failed,
-	}
 }

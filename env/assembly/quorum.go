@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,15 +29,11 @@ func (b *builder) startQuorum(ctx context.Context, servers []*server) error {
 // quorumError summarizes readiness errors. If some servers are not even listening, it
 // blames only those, because the others are waiting for them.
 func quorumError(servers []*server, errs []error) error {
-	var first error
 	var dialErrs []error
 	var names []string
 	for i, err := range errs {
 		if exited := (*exitError)(nil); errors.As(err, &exited) {
 			return exited
-		}
-		if first == nil {
-			first = err
 		}
 		if notListening := (*notListeningError)(nil); errors.As(err, &notListening) {
 			dialErrs = append(dialErrs, err)
@@ -44,7 +41,7 @@ func quorumError(servers []*server, errs []error) error {
 		}
 	}
 	if len(dialErrs) == 0 {
-		return first
+		return cmp.Or(errs...)
 	}
 	msg := fmt.Sprintf("%d of %d servers do not listen", len(dialErrs), len(servers))
 	if 2*len(dialErrs) > len(servers) {

@@ -78,10 +78,6 @@ func (b *builder) startRedis(ctx context.Context) error {
 	return b.awaitReplication(ctx)
 }
 
-func (b *builder) startRedlockNodes(ctx context.Context) error {
-	return b.launchAll(ctx, b.redlockNodes, b.redisConfig)
-}
-
 // redisConfig returns the directives that all Redis servers share. By default the first
 // full sync would be delayed by 5 s, during which WAIT does not count the replica.
 func (b *builder) redisConfig(srv *server) string {

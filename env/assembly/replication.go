@@ -33,15 +33,6 @@ func (srv *server) do(ctx context.Context, args ...any) error {
 	return nil
 }
 
-// checkReplicating checks that a replica reaches its primary at addr and is connected.
-func (srv *server) checkReplicating(ctx context.Context, addr string) error {
-	info, err := srv.checkUpstream(ctx, addr)
-	if s := info["master_link_status"]; err == nil && s != "up" {
-		return fmt.Errorf("master_link_status is %q, want up", s)
-	}
-	return err
-}
-
 // checkUpstream checks that a replica dials its primary at addr, and returns its INFO.
 func (srv *server) checkUpstream(ctx context.Context, addr string) (map[string]string, error) {
 	info, err := srv.info(ctx, "replication")

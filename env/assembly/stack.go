@@ -112,19 +112,10 @@ func (s *stack) Close() error {
 		return s.err
 	}
 	s.closed = true
-	var closers []func() error
-	for _, srv := range s.servers {
-		closers = append(closers, srv.stop)
-	}
+	errs := []error{checkAll(s.servers, (*server).stop)}
 	for _, p := range s.proxies {
-		closers = append(closers, p.Close)
+		errs = append(errs, p.Close())
 	}
-	errs := make([]error, len(closers))
-	var wg sync.WaitGroup
-	for i, closer := range closers {
-		wg.Go(func() { errs[i] = closer() })
-	}
-	wg.Wait()
 	cleanupErr := s.host.Close()
 	if cleanupErr == nil {
 		cleanupErr = s.dir.Remove()

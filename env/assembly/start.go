@@ -130,16 +130,15 @@ func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err err
 		return nil, err
 	}
 	ctx, b.fail = context.WithCancelCause(ctx)
-	b.done = make(chan struct{})
+	b.done = ctx.Done()
 	defer b.fail(nil)
-	defer close(b.done)
 	g, gctx := errgroup.WithContext(ctx)
 	for _, c := range b.ensembles {
 		g.Go(func() error { return b.startService(gctx, c) })
 	}
-	for _, kind := range []func(context.Context) error{b.startRedis, b.startRedlockNodes, b.startLedger} {
-		g.Go(func() error { return kind(gctx) })
-	}
+	g.Go(func() error { return b.startRedis(gctx) })
+	g.Go(func() error { return b.launchAll(gctx, b.redlockNodes, b.redisConfig) })
+	g.Go(func() error { return b.startLedger(gctx) })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -188,7 +187,7 @@ type builder struct {
 	*stack
 	spec env.Spec
 	fail context.CancelCauseFunc // aborts startup
-	done chan struct{}           // closed after startup
+	done <-chan struct{}         // closed after startup
 
 	deployment
 

@@ -104,8 +104,10 @@ func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client
 		return nil, "", err
 	}
 	configureReaper(ctx, cli)
-	if err := p.ensureAll(ctx, cli, spec); err != nil {
-		return nil, "", err
+	for _, image := range p.images(spec) {
+		if err := p.ensure(ctx, cli, image); err != nil {
+			return nil, "", err
+		}
 	}
 	if dir, err = stateDir(cli.DaemonHost()); err != nil {
 		return nil, "", err

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,9 +53,7 @@ func findEngine(ctx context.Context) (*client.Client, error) {
 		if err == nil {
 			return cli, nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 	}
 	if first == nil {
 		first = &UnavailableError{Reason: "no socket found (" + sockets()[0] +
@@ -90,20 +89,19 @@ func connect(ctx context.Context, host string) (*client.Client, error) {
 	pingCtx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
 	ping, err := cli.Ping(pingCtx, client.PingOptions{})
-	if ctx.Err() != nil {
-		_ = cli.Close()
-		return nil, fmt.Errorf("looking for a Docker engine: %w", context.Cause(ctx))
-	}
-	if err != nil {
-		_ = cli.Close()
-		return nil, unreachable(host, err)
-	}
-	if v := ping.APIVersion; v != "" && versions.LessThan(v, client.MinAPIVersion) {
-		_ = cli.Close()
-		return nil, &UnavailableError{Reason: fmt.Sprintf("%s is too old: API version %s, need %s (%s) or newer",
+	switch v := ping.APIVersion; {
+	case ctx.Err() != nil:
+		err = fmt.Errorf("looking for a Docker engine: %w", context.Cause(ctx))
+	case err != nil:
+		err = unreachable(host, err)
+	case v != "" && versions.LessThan(v, client.MinAPIVersion):
+		err = &UnavailableError{Reason: fmt.Sprintf("%s is too old: API version %s, need %s (%s) or newer",
 			host, v, client.MinAPIVersion, minDockerVersion)}
+	default:
+		return cli, nil
 	}
-	return cli, nil
+	_ = cli.Close()
+	return nil, err
 }
 
 // withCallTimeout adds the timeout for one call to the engine.

@@ -90,16 +90,6 @@ func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) s
 		version, strings.Join(from, " and "))
 }
 
-// ensureAll calls ensure for all images that spec needs.
-func (p Provider) ensureAll(ctx context.Context, cli *client.Client, spec env.Spec) error {
-	for _, image := range p.images(spec) {
-		if err := p.ensure(ctx, cli, image); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // ensure pulls an image if it is missing, and checks that the engine's machine
 // can run it.
 func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) error {

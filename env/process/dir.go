@@ -14,14 +14,6 @@ import (
 	"github.com/shirou/gopsutil/v4/disk"
 )
 
-// root returns the parent of the stacks' directories.
-func (p Provider) root() (string, error) {
-	if p.Dir != "" {
-		return filepath.Abs(p.Dir)
-	}
-	return filepath.Abs(diskTempDir())
-}
-
 // diskTempDir returns the system's temporary directory. If that is in memory, where a
 // durable commit costs nothing, and the user has not chosen it, it returns
 // /var/tmp.

@@ -7,9 +7,11 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"lockcost/env"
@@ -68,9 +70,9 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return stack, nil
 }
 
-// prunedRoot returns root after removing orphaned stack directories from it.
+// prunedRoot returns the parent of the stacks' directories, after removing orphaned ones.
 func (p Provider) prunedRoot() (string, error) {
-	dir, err := p.root()
+	dir, err := filepath.Abs(cmp.Or(p.Dir, diskTempDir()))
 	if err == nil {
 		assembly.Prune(dir, func(string) error { return nil })
 	}
