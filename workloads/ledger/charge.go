@@ -27,38 +27,6 @@ type charge struct {
 	errNoMatch error  // returned if update matches no row
 }
 
-// newCharge returns the charge for o without any condition.
-func (d *DB) newCharge(o Order, token uint64) charge {
-	if o.attempt == 0 { // o did not come from Read
-		o.attempt = newID()
-	}
-	return charge{
-		order: o.ID, attempt: o.attempt, token: token,
-		update: d.payOrder(""), args: []any{o.ID},
-		errNoMatch: ErrUnknownOrder,
-	}
-}
-
-// payOrder returns the statement that marks an order as paid. It always changes
-// the version, so every matching row changes, and the number of affected rows
-// does not depend on clientFoundRows.
-func (d *DB) payOrder(conditions string) string {
-	return d.dialect.bind("UPDATE " + d.tables.orders + " SET paid = 1, version = version + 1 WHERE id = ?" + conditions)
-}
-
-// read reads the order without a guard.
-func (d *DB) read(ctx context.Context, id int64) (Order, error) {
-	o := Order{ID: id, attempt: newID()}
-	err := d.retryIdempotent(ctx, func(c *sql.Conn) error {
-		row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?", id)
-		return orderError(row.Scan(&o.Paid, &o.Version))
-	})
-	if err != nil {
-		return Order{}, fmt.Errorf("reading order %d: %w", id, err)
-	}
-	return o, nil
-}
-
 // orderError turns a missing row into ErrUnknownOrder.
 func orderError(err error) error {
 	if errors.Is(err, sql.ErrNoRows) {
@@ -70,19 +38,9 @@ func orderError(err error) error {
 // pay makes the charge exactly once, even if connections are lost.
 func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
 	err := d.withSlot(ctx, func() error {
-		var r retries
-		for {
-			err := d.withConn(ctx, func(conn *sql.Conn) error { return d.transact(ctx, conn, c) })
-			if lost, ok := errors.AsType[*commitError](err); ok {
-				err = d.recoverCommit(ctx, c, lost)
-			}
-			if errors.Is(err, ErrUnresolved) {
-				return err
-			}
-			if err == nil || !r.allow(ctx, err) {
-				return err
-			}
-		}
+		return retry(ctx, func() error {
+			return d.recoverCommit(ctx, c, d.withConn(ctx, func(conn *sql.Conn) error { return d.transact(ctx, conn, c) }))
+		})
 	})
 	switch {
 	case err == nil:
@@ -124,11 +82,7 @@ func (d *DB) transact(ctx context.Context, conn *sql.Conn, c charge) error {
 // writeAndCommit makes the charge in an open transaction, and commits or rolls back.
 func (d *DB) writeAndCommit(ctx context.Context, conn *sql.Conn, c charge) error {
 	if err := d.write(ctx, conn, c); err != nil {
-		// If the rollback fails, the server undoes the transaction when the
-		// connection closes.
-		if _, rollbackErr := conn.ExecContext(ctx, "ROLLBACK"); rollbackErr != nil {
-			discard(conn)
-		}
+		rollback(ctx, conn)
 		return err
 	}
 	if _, err := conn.ExecContext(ctx, "COMMIT"); err != nil {
@@ -136,6 +90,13 @@ func (d *DB) writeAndCommit(ctx context.Context, conn *sql.Conn, c charge) error
 		return &commitError{err}
 	}
 	return nil
+}
+
+// rollback ends the open transaction, if need be by closing the connection.
+func rollback(ctx context.Context, conn *sql.Conn) {
+	if _, err := conn.ExecContext(ctx, "ROLLBACK"); err != nil {
+		discard(conn)
+	}
 }
 
 // write runs the statements inside the transaction.
@@ -167,9 +128,13 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	return err
 }
 
-// recoverCommit returns nil if an unacknowledged COMMIT took effect, and lost if it did
-// not.
-func (d *DB) recoverCommit(ctx context.Context, c charge, lost *commitError) error {
+// recoverCommit returns nil if err is an unacknowledged COMMIT that took effect, and err if
+// the order was not charged.
+func (d *DB) recoverCommit(ctx context.Context, c charge, err error) error {
+	lost, ok := errors.AsType[*commitError](err)
+	if !ok {
+		return err
+	}
 	charged, err := d.resolve(ctx, c)
 	switch {
 	case err != nil:
@@ -214,19 +179,13 @@ func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, 
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return false, err
 	}
-	defer func() {
-		if _, err := conn.ExecContext(ctx, "ROLLBACK"); err != nil {
-			discard(conn)
-		}
-	}()
+	defer rollback(ctx, conn)
 	if _, err := d.exec(ctx, conn, "SELECT id FROM "+d.tables.orders+" WHERE id = ? FOR UPDATE", c.order); err != nil {
 		return false, err
 	}
 	var found int
 	row := d.queryRow(ctx, conn, "SELECT COUNT(*) FROM "+d.tables.charges+" WHERE order_id = ? AND attempt = ?",
 		c.order, c.attempt)
-	if err := row.Scan(&found); err != nil {
-		return false, err
-	}
-	return found > 0, nil
+	err := row.Scan(&found)
+	return found > 0, err
 }

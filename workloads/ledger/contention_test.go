@@ -211,7 +211,7 @@ func TestCharge_CanceledDuringCommit(t *testing.T) {
 func TestResolve_WaitsForPendingTransaction(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
 		for order, end := range map[int64]func(*sql.Tx) error{1: (*sql.Tx).Commit, 2: (*sql.Tx).Rollback} {
-			c := f.newCharge(Order{ID: order}, 0)
+			c := guard{db: f.DB}.charge(Order{ID: order}, 0)
 			pending := f.beginOther(t, c.update, c.args...)
 			insert := f.dialect.bind("INSERT INTO " + f.tables.charges + " (order_id, attempt, token) VALUES (?, ?, 0)")
 			if _, err := pending.ExecContext(t.Context(), insert, order, c.attempt); err != nil {

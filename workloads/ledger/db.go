@@ -92,7 +92,12 @@ func (d *DB) Fill(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		return func() { _ = conn.Close() }, execEach(ctx, conn, d.dialect.warmUp, d.tables.all())
+		for _, table := range d.tables.all() {
+			if err == nil && d.dialect.warmUp != "" {
+				_, err = conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table))
+			}
+		}
+		return func() { _ = conn.Close() }, err
 	})
 	if err != nil {
 		return fmt.Errorf("opening %d connections: %w", d.sem.Size(), d.address.Explain(err))
@@ -125,13 +130,7 @@ func (d *DB) withSlot(ctx context.Context, f func() error) error {
 // a deadlock.
 func (d *DB) retryIdempotent(ctx context.Context, f func(*sql.Conn) error) error {
 	return d.withSlot(ctx, func() error {
-		var r retries
-		for {
-			err := d.withConn(ctx, f)
-			if err == nil || !r.allow(ctx, err) {
-				return err
-			}
-		}
+		return retry(ctx, func() error { return d.withConn(ctx, f) })
 	})
 }
 
@@ -169,9 +168,6 @@ func discard(c *sql.Conn) {
 	_ = c.Raw(func(any) error { return driver.ErrBadConn })
 }
 
-// retries counts the retries of one Read or Charge.
-type retries struct{ lost, deadlocks int }
-
 // Retry limits. A second lost connection in one operation suggests that the server is
 // down.
 const (
@@ -179,19 +175,20 @@ const (
 	maxDeadlocks  = 5
 )
 
-// allow reports whether to retry after err.
-func (r *retries) allow(ctx context.Context, err error) bool {
-	switch {
-	case ctx.Err() != nil:
-		return false
-	case isDeadlock(err):
-		r.deadlocks++
-		return r.deadlocks <= maxDeadlocks
-	case isConnLost(err):
-		r.lost++
-		return r.lost <= maxReconnects
+// retry repeats f after a deadlock or a lost connection, unless a commit is in doubt.
+func retry(ctx context.Context, f func() error) error {
+	for reconnects, deadlocks := 0, 0; ; {
+		switch err := f(); {
+		case err == nil || ctx.Err() != nil || errors.Is(err, ErrUnresolved):
+			return err
+		case isDeadlock(err) && deadlocks < maxDeadlocks:
+			deadlocks++
+		case isConnLost(err) && reconnects < maxReconnects:
+			reconnects++
+		default:
+			return err
+		}
 	}
-	return false
 }
 
 // Mint returns a fencing token from the ledger's sequence, greater than all earlier ones.

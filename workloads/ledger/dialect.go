@@ -17,7 +17,6 @@ type dialect struct {
 	ddl   *strings.Replacer         // translates the schema from MySQL's dialect
 
 	insertIgnore string // format of an INSERT that skips existing rows
-	sumIf        string // format of an aggregate that counts the rows matching a condition
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
 	connectionLimits string
@@ -34,7 +33,6 @@ var dialects = map[database.Engine]dialect{
 		bind:             func(query string) string { return query },
 		ddl:              strings.NewReplacer(),
 		insertIgnore:     "INSERT IGNORE INTO %s",
-		sumIf:            "SUM(%s)",
 		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
@@ -57,7 +55,6 @@ var dialects = map[database.Engine]dialect{
 			" ENGINE=InnoDB", "",
 		),
 		insertIgnore:     "INSERT INTO %s ON CONFLICT DO NOTHING",
-		sumIf:            "COUNT(*) FILTER (WHERE %s)",
 		warmUp:           "SELECT * FROM %s ORDER BY 1 LIMIT 1",
 		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {

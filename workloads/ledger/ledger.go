@@ -1,5 +1,5 @@
 // Package ledger stores orders and their charges in MySQL, MariaDB or PostgreSQL, and
-// implements the guards against duplicate charges, one per file. It knows nothing about
+// implements the guards against duplicate charges. It knows nothing about
 // locks: a fencing token is a number that the caller passes in.
 //
 // All guards run the same job, so that their costs are comparable:

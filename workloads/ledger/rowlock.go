@@ -28,65 +28,47 @@ type rowLockTx struct {
 func (g rowLock) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
 	if err := g.db.sem.Acquire(ctx); err != nil {
-		return Order{}, fmt.Errorf("reading order %d: %w", order, err)
+		return Order{}, readError(order, err)
 	}
-	var r retries
-	for {
-		conn, err := g.lock(ctx, &o)
-		switch {
-		case conn != nil:
-			o.tx = &rowLockTx{conn, context.AfterFunc(ctx, func() { g.abort(conn) })}
-			return o, nil
-		case err != nil && r.allow(ctx, err):
-			continue
-		}
+	if err := retry(ctx, func() error { return g.lock(ctx, &o) }); err != nil {
 		g.db.sem.Release()
-		if err != nil {
-			return Order{}, fmt.Errorf("reading order %d: %w", order, err)
-		}
-		return o, nil
+		return Order{}, readError(order, err)
 	}
+	if o.Paid {
+		g.db.sem.Release()
+	}
+	return o, nil
 }
 
-// lock reads o and returns the connection that has locked it, or nil if the
-// order is paid.
-func (g rowLock) lock(ctx context.Context, o *Order) (*sql.Conn, error) {
+// lock reads o and, if it is unpaid, leaves the transaction open in o.tx.
+func (g rowLock) lock(ctx context.Context, o *Order) error {
 	conn, err := g.db.pool.Conn(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if _, err = conn.ExecContext(ctx, "START TRANSACTION"); err == nil {
-		row := g.db.queryRow(ctx, conn, "SELECT paid, version FROM "+g.db.tables.orders+" WHERE id = ? FOR UPDATE", o.ID)
-		err = orderError(row.Scan(&o.Paid, &o.Version))
+		err = g.db.selectOrder(ctx, conn, o, " FOR UPDATE")
 	}
-	if err == nil && !o.Paid {
-		return conn, nil
+	if err != nil || o.Paid {
+		rollback(ctx, conn)
+		_ = conn.Close()
+		return err
 	}
-	if _, rollbackErr := conn.ExecContext(ctx, "ROLLBACK"); rollbackErr != nil {
+	o.tx = &rowLockTx{conn, context.AfterFunc(ctx, func() {
 		discard(conn)
-	}
-	_ = conn.Close()
-	return nil, err
-}
-
-// abort closes the transaction's connection. If the transaction is still open,
-// the server rolls it back.
-func (g rowLock) abort(conn *sql.Conn) {
-	discard(conn)
-	g.db.sem.Release()
+		g.db.sem.Release()
+	})}
+	return nil
 }
 
 // Charge commits the transaction that Read began. If the connection and thus the row lock
 // was lost, it falls back to the check of Version and may return Stale.
 func (g rowLock) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
-	c := version{plain(g)}.charge(o, token)
+	c := guard{db: g.db, version: true}.charge(o, token)
 	if o.tx == nil || !o.tx.stop() {
 		return g.db.pay(ctx, c)
 	}
-	err := g.db.writeAndCommit(ctx, o.tx.conn, c)
-	if lost, ok := errors.AsType[*commitError](err); ok {
-		err = g.db.recoverCommit(ctx, c, lost)
-	}
+	err := g.db.recoverCommit(ctx, c, g.db.writeAndCommit(ctx, o.tx.conn, c))
 	_ = o.tx.conn.Close()
 	g.db.sem.Release()
 	switch {

@@ -185,8 +185,8 @@ const perOrder = " WHERE order_id >= ? AND order_id < ? GROUP BY order_id"
 // Audit counts the charges of n orders, beginning with first.
 func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 	var a Audit
-	query := "SELECT COUNT(*), COALESCE(SUM(charges), 0), COALESCE(" + fmt.Sprintf(t.dialect.sumIf, "charges > 1") +
-		", 0) FROM (SELECT COUNT(*) AS charges FROM " + t.tables.charges + perOrder + ") AS per_order"
+	query := "SELECT COUNT(*), COALESCE(SUM(charges), 0), COUNT(CASE WHEN charges > 1 THEN 1 END) " +
+		"FROM (SELECT COUNT(*) AS charges FROM " + t.tables.charges + perOrder + ") AS per_order"
 	row := t.pool.QueryRowContext(ctx, t.dialect.bind(query), first, first+int64(n))
 	if err := row.Scan(&a.Orders, &a.Charges, &a.Duplicated); err != nil {
 		return Audit{}, fmt.Errorf("auditing %d orders from %d: %w", n, first, t.address.Explain(err))
@@ -231,20 +231,8 @@ func (t *Tables) Drop(ctx context.Context) error {
 }
 
 func (t *Tables) drop(ctx context.Context, tables []string) error {
-	return execEach(ctx, t.pool, "DROP TABLE IF EXISTS %s", tables)
-}
-
-type execer interface {
-	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
-}
-
-// execEach formats and executes a statement for each table, unless format is empty.
-func execEach(ctx context.Context, db execer, format string, tables []string) error {
-	if format == "" {
-		return nil
-	}
 	for _, table := range tables {
-		if _, err := db.ExecContext(ctx, fmt.Sprintf(format, table)); err != nil {
+		if err := t.exec(ctx, "DROP TABLE IF EXISTS "+table); err != nil {
 			return err
 		}
 	}

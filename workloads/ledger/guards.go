@@ -1,0 +1,130 @@
+package ledger
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+)
+
+// guard is a set of checks that are added to the job. It implements all guards but RowLock.
+type guard struct {
+	db      *DB
+	fence   bool // Read raises the order's fence, and Charge requires it to be unchanged
+	version bool // Charge requires the version that was read
+	unpaid  bool // Charge requires the order to be unpaid
+	marker  bool // Charge first inserts a marker row
+	unique  bool // the charge is subject to the unique key of its table
+}
+
+// Plain returns the guard that does nothing: after a double grant, both holders read the
+// order as unpaid and both charge it.
+//
+// Round trips: Read 1, Charge 4 (begin, update, insert, commit). The other guards make the
+// same number unless they say otherwise.
+func (d *DB) Plain() Guard { return guard{db: d} }
+
+// Token returns the guard that rejects stale lock holders with Stale (Kleppmann, "How to do
+// distributed locking", 2016). Each order stores a fence: the highest token it was read
+// with, and the reader's ID. Only a strictly greater token raises the fence, because a
+// failover can roll the counter back and issue a token twice.
+//
+// The fence is raised on read, in another round trip with its own commit. If only writes
+// raised it, a stale holder could charge between its successor's read and write.
+func (d *DB) Token() Guard { return guard{db: d, fence: true} }
+
+// UniqueKey returns the guard that makes the charge idempotent. In one more round trip, the
+// transaction first inserts a marker row, whose primary key rejects a Duplicate.
+//
+// It uses a plain INSERT. ON DUPLICATE KEY UPDATE gives no such error, and its
+// number of affected rows is 0 or 1 for the same duplicate, depending on
+// clientFoundRows (https://mariadb.com/kb/en/insert-on-duplicate-key-update/).
+func (d *DB) UniqueKey() Guard { return guard{db: d, marker: true} }
+
+// UniqueCharge is like UniqueKey with the key on the charge itself, which saves the marker
+// row and its round trip.
+func (d *DB) UniqueCharge() Guard { return guard{db: d, unique: true} }
+
+// Combined returns the guard that combines Token and UniqueKey. The fence stops a stale
+// holder; the unique key stops a second charge even if the fence was reset, for example by
+// restoring a backup.
+func (d *DB) Combined() Guard { return guard{db: d, fence: true, marker: true} }
+
+// Conditional returns the guard that adds "AND paid = 0" to the update, and needs no schema
+// change. UPDATE locks the row and evaluates its condition on the latest version, in InnoDB
+// and in PostgreSQL, so the second of two concurrent charges is a Duplicate. This relies on
+// an order never going back to unpaid; if it can, use Version.
+func (d *DB) Conditional() Guard { return guard{db: d, unpaid: true} }
+
+// Version returns the guard of optimistic locking: a charge is Stale if the order has
+// changed since it was read. With this guard, a lock only avoids wasted work.
+func (d *DB) Version() Guard { return guard{db: d, version: true} }
+
+func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, error) {
+	o := Order{ID: order, attempt: newID()}
+	read := func(c *sql.Conn) error { return g.db.selectOrder(ctx, c, &o, "") }
+	if g.fence {
+		if token == 0 {
+			return Order{}, readError(order, ErrNoToken)
+		}
+		o.holder = newID()
+		read = func(c *sql.Conn) error { return g.db.raiseFence(ctx, c, &o, token) }
+	}
+	if err := g.db.retryIdempotent(ctx, read); err != nil {
+		return Order{}, readError(order, err)
+	}
+	return o, nil
+}
+
+func readError(order int64, err error) error { return fmt.Errorf("reading order %d: %w", order, err) }
+
+func (d *DB) selectOrder(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
+	row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
+	return orderError(row.Scan(&o.Paid, &o.Version))
+}
+
+// raiseFence raises the fence to token and reads the order. It checks success by reading
+// back the token and holder ID instead of using the row count, so that a retry after a lost
+// reply can distinguish its own update from another holder's with the same token.
+func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
+	_, err := d.exec(ctx, c, "UPDATE "+d.tables.orders+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
+		token, o.holder, o.ID, token)
+	if err != nil {
+		return err
+	}
+	var fence, holder uint64
+	row := d.queryRow(ctx, c, "SELECT paid, version, fence, fence_holder FROM "+d.tables.orders+" WHERE id = ?", o.ID)
+	if err := row.Scan(&o.Paid, &o.Version, &fence, &holder); err != nil {
+		return orderError(err)
+	}
+	if fence != token || holder != o.holder {
+		return ErrStale
+	}
+	return nil
+}
+
+func (g guard) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
+	return g.db.pay(ctx, g.charge(o, token))
+}
+
+// charge returns the transaction for o. Its update always changes the version, so every
+// matching row changes, and the number of affected rows does not depend on clientFoundRows.
+func (g guard) charge(o Order, token uint64) charge {
+	if o.attempt == 0 { // o did not come from Read
+		o.attempt = newID()
+	}
+	c := charge{order: o.ID, attempt: o.attempt, token: token, marker: g.marker, unique: g.unique}
+	var condition string
+	switch {
+	case g.fence:
+		condition, c.args, c.errNoMatch = " AND fence = ? AND fence_holder = ?", []any{o.ID, token, o.holder}, ErrStale
+	case g.version:
+		condition, c.args, c.errNoMatch = " AND version = ?", []any{o.ID, o.Version}, ErrStale
+	case g.unpaid:
+		condition, c.args, c.errNoMatch = " AND paid = 0", []any{o.ID}, errDuplicate
+	default:
+		c.args, c.errNoMatch = []any{o.ID}, ErrUnknownOrder
+	}
+	c.update = g.db.dialect.bind("UPDATE " + g.db.tables.orders +
+		" SET paid = 1, version = version + 1 WHERE id = ?" + condition)
+	return c
+}
