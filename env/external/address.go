@@ -2,6 +2,7 @@ package external
 
 import (
 	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -102,30 +103,29 @@ func withPort(addr, defaultPort string) (string, error) {
 // group is a set of servers that share credentials, TLS settings and database.
 type group struct {
 	env.Access
-	db       int
-	tlsKnown bool // the first address decides
+	db        int
+	tlsConfig *tls.Config // becomes Access.TLS if the addresses ask for TLS
+	tlsKnown  bool        // the first address decides
 }
 
-// add parses addresses into g and returns them as host:port. server names them in errors.
-func (p Provider) add(g *group, server string, f addressFormat, inputs []string) (addrs []string, err error) {
+// addAll parses addresses into g and returns them as host:port. server names them in errors.
+func (g *group) addAll(server string, f addressFormat, inputs []string) (addrs []string, err error) {
 	before := len(g.Addrs)
 	for i, s := range inputs {
-		if err := p.addOne(g, f, s); err != nil {
+		if err := g.add(f, s); err != nil {
 			return nil, fmt.Errorf("the address of %s %d: %w", server, i+1, err)
 		}
 	}
 	return slices.Clone(g.Addrs[before:]), nil
 }
 
-func (p Provider) addOne(g *group, f addressFormat, s string) error {
+func (g *group) add(f addressFormat, s string) error {
 	e, err := f.parse(s)
 	switch {
 	case err != nil:
 		return err
 	case e.tls && !g.tlsKnown:
-		if g.TLS, err = p.TLS.load(); err != nil {
-			return err
-		}
+		g.TLS = g.tlsConfig
 	case e.tls && g.TLS == nil, e.plain && g.TLS != nil:
 		return fmt.Errorf("TLS must be used with every server or with none: %s:// for all, or %s://", f.tlsScheme, f.scheme)
 	}
@@ -148,50 +148,76 @@ func (p Provider) addOne(g *group, f addressFormat, s string) error {
 
 // redis parses the addresses of all Redis servers and Sentinels. Either all of
 // them use TLS or none. The Sentinels have their own user and password.
-func (p Provider) redis() (r env.Redis, redlockNodes []string, err error) {
-	if _, err := p.TLS.load(); err != nil {
-		return r, nil, err
-	}
+func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
 	if r.Via, err = p.via(); err != nil {
 		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
-	var data, sentinels group
+	data := group{tlsConfig: tlsConfig}
+	sentinels := data
 	if p.Redis != "" {
-		if err := p.addOne(&data, redisFormat, p.Redis); err != nil {
+		if err := data.add(redisFormat, p.Redis); err != nil {
 			return r, nil, fmt.Errorf("the primary's address: %w", err)
 		}
 		r.Primary = data.Addrs[0]
 	}
 	password := data.Password
-	if r.Replicas, err = p.add(&data, "replica", redisFormat, p.ReplicaAddrs); err != nil {
+	if r.Replicas, err = data.addAll("replica", redisFormat, p.ReplicaAddrs); err != nil {
 		return r, nil, err
 	}
 	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
-	if r.Sentinels, err = p.add(&sentinels, "Sentinel", sentinelFormat, p.Sentinels); err != nil {
+	if r.Sentinels, err = sentinels.addAll("Sentinel", sentinelFormat, p.Sentinels); err != nil {
 		return r, nil, err
 	}
 	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
-	if redlockNodes, err = p.add(&data, "Redlock node", redisFormat, p.RedlockNodes); err != nil {
+	if redlockNodes, err = data.addAll("Redlock node", redisFormat, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}
 	if p.Redis != "" && data.Password != password {
 		return r, nil, errors.New("all Redis servers share one password: put it in the primary's address")
 	}
 	if len(p.Sentinels) > 0 {
-		r.MasterName = p.MasterName
+		r.MasterName = cmp.Or(p.MasterName, DefaultMasterName)
 	}
-	r.Username = data.Username
-	r.Password = data.Password
+	r.Username, r.Password = data.Username, data.Password
 	r.DB = data.db
 	r.TLS = data.TLS
 	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
 	return r, redlockNodes, nil
 }
 
-// access parses the addresses of a service's servers.
-func (p Provider) access(service *env.Service) (env.Access, error) {
-	var g group
-	_, err := p.add(&g, service.Title, addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme,
-		port: service.Port}, p.Services[service])
-	return g.Access, err
+// via parses the pairs of --nat-map. It returns nil if there are none.
+func (p Provider) via() (map[string]string, error) {
+	if len(p.Via) == 0 {
+		return nil, nil
+	}
+	via := make(map[string]string, len(p.Via))
+	for _, pair := range p.Via {
+		announced, dial, ok := strings.Cut(pair, "=")
+		if !ok {
+			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port",
+				pair)
+		}
+		for _, addr := range []string{announced, dial} {
+			if err := checkHostPort(addr); err != nil {
+				return nil, fmt.Errorf("%q: %w", pair, err)
+			}
+		}
+		if _, duplicate := via[announced]; duplicate {
+			return nil, fmt.Errorf("%q: %s is listed twice", pair, announced)
+		}
+		via[announced] = dial
+	}
+	return via, nil
+}
+
+// checkHostPort checks that addr has both a host and a port.
+func checkHostPort(addr string) error {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil || host == "" {
+		return fmt.Errorf("%q is not host:port", addr)
+	}
+	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+		return fmt.Errorf("%q has no port from 1 to 65535", addr)
+	}
+	return nil
 }

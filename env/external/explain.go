@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -59,17 +60,12 @@ func closeReason(ctx context.Context, o *redis.Options, err error) error {
 	if !env.IsDisconnect(err) || o.TLSConfig != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	c, dialErr := (&net.Dialer{}).DialContext(ctx, "tcp", o.Addr)
+	c, dialErr := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", o.Addr)
 	if dialErr != nil {
 		return err
 	}
 	defer c.Close()
-	deadline, _ := ctx.Deadline()
-	if c.SetReadDeadline(deadline) != nil {
-		return err
-	}
+	_ = c.SetReadDeadline(time.Now().Add(time.Second)) // fails only if the read will too
 	if line, _ := bufio.NewReader(c).ReadString('\n'); strings.HasPrefix(line, "-") {
 		return errors.New(firstLine(line))
 	}
@@ -83,8 +79,8 @@ func explain(server string, err error, tlsConfig *tls.Config) error {
 			return fmt.Errorf("%s %s", server, r.advice)
 		}
 	}
-	if rule := missingACLRule(err); rule != "" {
-		return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, rule)
+	if redis.IsPermissionError(err) {
+		return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, missingACLRule(err))
 	}
 	var reply redis.Error
 	if errors.As(err, &reply) && !errors.Is(err, redis.Nil) {
@@ -92,6 +88,11 @@ func explain(server string, err error, tlsConfig *tls.Config) error {
 	}
 	return explainNetwork(server, err, tlsConfig)
 }
+
+// unreachableError means that a server is down or cannot be reached.
+type unreachableError struct{ error }
+
+func (e unreachableError) Unwrap() error { return e.error }
 
 // explainNetwork explains a connection error. tlsConfig is nil for plaintext.
 func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
@@ -136,4 +137,17 @@ func isTimeout(err error) bool {
 func firstLine(s string) string {
 	line, _, _ := strings.Cut(s, "\n")
 	return strings.TrimSpace(line)
+}
+
+var deniedCommand = regexp.MustCompile(`'([^']+)' command`)
+
+// missingACLRule returns the rule that would fix a NOPERM error.
+func missingACLRule(err error) string {
+	if m := deniedCommand.FindStringSubmatch(err.Error()); m != nil {
+		return "+" + m[1]
+	}
+	if strings.Contains(err.Error(), "channel") {
+		return "&+switch-master &+replica-reconf-done"
+	}
+	return "with a rule for: " + firstLine(err.Error())
 }

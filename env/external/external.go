@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"lockcost/env"
 	"lockcost/env/database"
@@ -51,47 +52,57 @@ var _ env.Provider = Provider{}
 
 // Check validates the addresses and TLS files without connecting.
 func (p Provider) Check() error {
-	r, _, err := p.redis()
+	_, err := p.parse()
+	return err
+}
+
+// parse returns a stack with the given addresses and no nodes.
+func (p Provider) parse() (s *env.Stack, err error) {
+	s = &env.Stack{Provider: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
+	tlsConfig, err := p.TLS.load()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if _, err := p.secureLedger(); err != nil {
-		return err
+	if s.Redis, s.RedlockNodes, err = p.redis(tlsConfig); err != nil {
+		return nil, err
 	}
-	usesTLS := r.TLS != nil || verifiesTLS(p.Ledger)
-	for service := range p.Services {
-		a, err := p.access(service)
-		if err != nil {
-			return err
+	usesTLS := s.Redis.TLS != nil
+	if s.Ledger = p.Ledger; p.Ledger != "" {
+		address, err := database.Parse(p.Ledger)
+		// It gets no client certificate: a MariaDB without a CA disconnects a client that has one.
+		if err == nil && address.VerifiesTLS && p.TLS.CA != "" {
+			s.Ledger, err = address.WithCA(p.TLS.CA)
 		}
-		usesTLS = usesTLS || a.TLS != nil
+		if err != nil {
+			return nil, fmt.Errorf("ledger: %w", err)
+		}
+		usesTLS = usesTLS || address.VerifiesTLS
 	}
-	if p.TLS.isSet() && !usesTLS {
-		return errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
+	for service, addrs := range p.Services {
+		g := group{tlsConfig: tlsConfig}
+		format := addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme, port: service.Port}
+		if _, err := g.addAll(service.Title, format, addrs); err != nil {
+			return nil, err
+		}
+		s.Services[service.Name] = g.Access
+		usesTLS = usesTLS || g.TLS != nil
+	}
+	if p.TLS != (TLSFiles{}) && !usesTLS {
+		return nil, errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
 			"or tls=true or sslmode=verify-full for the ledger")
 	}
-	return nil
+	return s, nil
 }
 
 // Start checks every server and returns the stack. spec lists the servers that must be
 // given, and how many replicas the primary must have online. Its server settings are
 // ignored.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	if p.MasterName == "" {
-		p.MasterName = DefaultMasterName
-	}
 	if err := p.checkRequired(spec); err != nil {
 		return nil, err
 	}
-	if err := p.Check(); err != nil {
-		return nil, err
-	}
-	s := &env.Stack{Provider: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
-	var err error
-	if s.Redis, s.RedlockNodes, err = p.redis(); err != nil {
-		return nil, err
-	}
-	if s.Ledger, err = p.secureLedger(); err != nil {
+	s, err := p.parse()
+	if err != nil {
 		return nil, err
 	}
 	if err := addReplicated(ctx, s, spec.Replicas); err != nil {
@@ -129,19 +140,6 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 	return checkRedis(ctx, s, required)
 }
 
-// addRedlockNodes checks and adds the Redlock nodes. s.RedlockNodes keeps unreachable
-// ones, which count toward the quorum size.
-func addRedlockNodes(ctx context.Context, s *env.Stack) error {
-	if len(s.RedlockNodes) == 0 {
-		return nil
-	}
-	up, err := checkRedlockNodes(ctx, s)
-	if err == nil {
-		addNodes(s, "redlock", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
-	}
-	return err
-}
-
 // addServices checks the other lock services, and adds their nodes.
 func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
 	counts := env.Services{}
@@ -149,10 +147,7 @@ func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
 		counts[service] = len(addrs)
 	}
 	for _, service := range counts.Enabled() {
-		access, err := p.access(service)
-		if err != nil {
-			return err
-		}
+		access := s.Services[service.Name]
 		up, err := checkService(ctx, s, service, access)
 		if err != nil {
 			return err
@@ -206,4 +201,70 @@ func checkRedis(ctx context.Context, s *env.Stack, required int) error {
 	addNodes(s, "sentinel", env.Node{Kind: env.KindSentinel}, r.Sentinels, up)
 	s.Redis.Sentinels = up
 	return nil
+}
+
+// addLedger logs in to the ledger, if there is one, and adds its node.
+func addLedger(ctx context.Context, s *env.Stack) error {
+	if s.Ledger == "" {
+		return nil
+	}
+	db, err := env.OpenLedger(s.Ledger)
+	if err != nil {
+		return fmt.Errorf("ledger: %w", err)
+	}
+	defer db.Close()
+	address := db.Address
+	if err := db.PingContext(ctx); err != nil {
+		if address.TLS != nil {
+			if err := explainTLS("ledger at "+address.Addr, err, address.TLS); err != nil {
+				return err
+			}
+		}
+		return address.Explain(err)
+	}
+	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: address.Addr})
+	if address.TLS != nil {
+		s.Notes = append(s.Notes, "The ledger is reached over TLS.")
+	}
+	return nil
+}
+
+// checkQuorum checks each server and returns the reachable ones. An unreachable minority
+// only adds warnings. Any other error is fatal.
+func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (up []string, err error) {
+	var down []error
+	for _, addr := range addrs {
+		err := check(addr)
+		_, isDown := err.(unreachableError) //nolint:errorlint // if wrapped, it refers to another server
+		switch {
+		case isDown:
+			down = append(down, err)
+		case err != nil:
+			return nil, err
+		default:
+			up = append(up, addr)
+		}
+	}
+	for _, err := range down {
+		if len(addrs) == 1 {
+			return nil, err
+		}
+		if 2*len(up) <= len(addrs) {
+			return nil, fmt.Errorf("%w; no quorum: only %d of %d are reachable", err, len(up), len(addrs))
+		}
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%v. Continuing with the other %d of %d.", err, len(up), len(addrs)))
+	}
+	return up, nil
+}
+
+// addNodes adds a node like n for each server that is up. Its number is its
+// position among all given addresses.
+func addNodes(s *env.Stack, name string, n env.Node, all, up []string) {
+	for i, a := range all {
+		if slices.Contains(up, a) {
+			n.Name = fmt.Sprintf("%s-%d", name, i+1)
+			n.Addr = a
+			s.Nodes = append(s.Nodes, n)
+		}
+	}
 }

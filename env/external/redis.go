@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"lockcost/env"
 )
 
@@ -50,16 +52,9 @@ func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error
 	n := env.OnlineReplicas(info)
 	if n < online {
 		return identity{}, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
-			"or wait until those it has are synchronized", server, formatReplicas(n), online)
+			"or wait until those it has are synchronized", server, english.Plural(n, "replica", ""), online)
 	}
 	return identity{addr: r.Primary, runID: info["run_id"], replID: info["master_replid"]}, nil
-}
-
-func formatReplicas(n int) string {
-	if n == 1 {
-		return "1 replica"
-	}
-	return fmt.Sprintf("%d replicas", n)
 }
 
 // checkReplica checks that addr is a replica of primary and has its data. It
@@ -104,19 +99,19 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 	return info, nil
 }
 
-// checkRedlockNodes checks that each server is a primary and that no server is
-// given twice, so that one crash costs only one vote. It returns the servers
-// that answer.
-func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err error) {
+// addRedlockNodes checks that each server is a primary and that no server is given twice, so
+// that one crash costs only one vote. s.RedlockNodes keeps unreachable ones, which count
+// toward the quorum size.
+func addRedlockNodes(ctx context.Context, s *env.Stack) error {
 	seen := map[string]string{} // addresses, by run id
-	if s.Redis.Primary != "" {
+	if s.Redis.Primary != "" && len(s.RedlockNodes) > 0 {
 		info, err := serverInfo(ctx, s.Redis, "Redis at "+s.Redis.Primary, s.Redis.Primary)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		seen[info["run_id"]] = s.Redis.Primary
 	}
-	return checkQuorum(s, s.RedlockNodes, func(addr string) error {
+	up, err := checkQuorum(s, s.RedlockNodes, func(addr string) error {
 		server := "Redlock node at " + addr
 		info, err := serverInfo(ctx, s.Redis, server, addr)
 		if err != nil || info["role"] == "" {
@@ -135,6 +130,8 @@ func checkRedlockNodes(ctx context.Context, s *env.Stack) (up []string, err erro
 		seen[info["run_id"]] = addr
 		return nil
 	})
+	addNodes(s, "redlock", env.Node{Kind: env.KindRedis}, s.RedlockNodes, up)
+	return err
 }
 
 // warnEviction warns about each Redis that may evict a lock while it is held.

@@ -124,3 +124,59 @@ func monitoredNames(ctx context.Context, c *redis.SentinelClient) string {
 	}
 	return "; it monitors " + strings.Join(names, ", ")
 }
+
+// checkAnnounced checks that we can reach the primary at the address that a
+// Sentinel announces, because the lock client will dial that address.
+func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string, primary identity) error {
+	dial := r.DialAddr(announced)
+	if dial == primary.addr {
+		return nil
+	}
+	info, err := serverInfo(ctx, r, "Redis at "+dial, dial)
+	if err == nil && primary.runID != "" && info["run_id"] != primary.runID {
+		err = fmt.Errorf("the Redis at %s is not the primary at %s", dial, primary.addr)
+	}
+	if err != nil {
+		return explainAnnounced(err, r, sentinel, announced)
+	}
+	return nil
+}
+
+// explainAnnounced adds to an error where the announced address came from.
+func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
+	if other, ok := r.Via[announced]; ok {
+		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --nat-map replaces by %s",
+			err, sentinel, announced, other)
+	}
+	return fmt.Errorf("%w; Sentinel at %s announces this address: to dial a different one, add --nat-map %s=HOST:PORT",
+		err, sentinel, announced)
+}
+
+// checkSentinelACL names the ACL rules that the Sentinel user lacks. Without them the lock
+// client would still work, but would notice a failover late.
+func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
+	c := redis.NewClient(r.SentinelOptions(addr))
+	defer c.Close()
+	events := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done") // those that go-redis uses
+	defer events.Close()
+	_, subscribeErr := events.ReceiveTimeout(ctx, replyTimeout)
+	server := "Sentinel at " + addr
+	var rules []string
+	for _, err := range []error{
+		c.Do(ctx, "sentinel", "get-master-addr-by-name", r.MasterName).Err(),
+		c.Do(ctx, "sentinel", "sentinels", r.MasterName).Err(),
+		c.Info(ctx, "server").Err(),
+		c.Ping(ctx).Err(),
+		subscribeErr,
+	} {
+		if redis.IsPermissionError(err) {
+			rules = append(rules, missingACLRule(err))
+		} else if err != nil {
+			return explain(server, err, r.TLS)
+		}
+	}
+	if rules == nil {
+		return nil
+	}
+	return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, strings.Join(rules, " "))
+}
