@@ -54,12 +54,12 @@ func Catalog() []Path {
 			Name: "setnx", Kind: KindSingleNode,
 			Summary: "SET NX PX, released by compare-and-delete; no guard in the ledger",
 			options: []option{
-				{name: "form", values: []string{string(redis.FormCommand), string(redis.FormScript)},
+				{name: "form", values: []string{"command", "script"},
 					help: "one command, or SETNX and PEXPIRE in a script"},
 				poolOption,
 			},
 			service: Redis,
-			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.Form(p.value("form"))) },
+			locker:  newSetNX,
 		},
 		{
 			Name: "redislock", Kind: KindSingleNode,
@@ -134,7 +134,7 @@ func Catalog() []Path {
 				poolOption,
 			},
 			service: Redis,
-			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
+			locker:  newSetNX,
 			guard:   (*ledger.DB).UniqueKey, schemaChange: "a unique key on the charge",
 		},
 		{
@@ -142,7 +142,7 @@ func Catalog() []Path {
 			Summary: "setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
 			options: []option{poolOption},
 			service: Redis,
-			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewSetNX(p.redis, redis.FormCommand) },
+			locker:  newSetNX,
 			guard:   (*ledger.DB).Conditional,
 		},
 		{
@@ -206,15 +206,18 @@ func (p lockerDeps) waitOptions() redis.WaitOptions {
 	return redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout}
 }
 
+func newSetNX(p lockerDeps) (lock.Locker, error) {
+	if p.value("form") == "script" {
+		return redis.NewSetNXScript(p.redis), nil
+	}
+	return redis.NewSetNX(p.redis), nil
+}
+
 func newFencing(p lockerDeps) (lock.Locker, error) {
 	if p.value("token") == "redis" {
 		return redis.NewFencing(p.redis, p.Prefix), nil
 	}
-	plain, err := redis.NewSetNX(p.redis, redis.FormCommand)
-	if err != nil {
-		return nil, err
-	}
-	return p.withMinter(plain)
+	return p.withMinter(redis.NewSetNX(p.redis))
 }
 
 func newCombined(p lockerDeps) (lock.Locker, error) {
@@ -241,14 +244,10 @@ func (p lockerDeps) withMinter(locker lock.Locker) (lock.Locker, error) {
 
 // DefaultControls returns the controls that are measured in every round.
 func DefaultControls() []Path {
-	return filterCatalog(func(p Path) bool { return p.Name == "ping" })
+	return slices.DeleteFunc(Catalog(), func(p Path) bool { return p.Name != "ping" })
 }
 
 // All returns all paths except the controls and the libraries that need an adapter.
 func All() []Path {
-	return filterCatalog(func(p Path) bool { return !p.Control && p.client == nil })
-}
-
-func filterCatalog(match func(Path) bool) []Path {
-	return slices.DeleteFunc(Catalog(), func(p Path) bool { return !match(p) })
+	return slices.DeleteFunc(Catalog(), func(p Path) bool { return p.Control || p.client != nil })
 }

@@ -2,7 +2,6 @@ package workloads
 
 import (
 	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,7 +71,7 @@ func TestRedlock_NodeDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := NewNamespace(stack, "down", nil).removeFrom(t.Context(), RedlockNodes,
-		slices.Values([]string{key})); err != nil {
+		[]string{key}); err != nil {
 		t.Error(err)
 	}
 	mustHaveNoKeys(t, nodes[0])

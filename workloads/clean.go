@@ -126,8 +126,8 @@ func (n *Namespace) purge(ctx context.Context, required, keys []string) error {
 		}
 	}
 	keys = slices.DeleteFunc(keys, func(key string) bool { return key == n.marker() })
-	if err = errors.Join(err, n.removeFrom(ctx, Redis, slices.Values(keys))); err != nil {
+	if err = errors.Join(err, n.removeFrom(ctx, Redis, keys)); err != nil {
 		return err
 	}
-	return n.removeFrom(ctx, Redis, slices.Values([]string{n.marker()}))
+	return n.removeFrom(ctx, Redis, []string{n.marker()})
 }

@@ -5,9 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"iter"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -91,7 +89,7 @@ func (p Path) MeasureKeyGrowth(ctx context.Context, session *Session, s Settings
 		keys = append(keys, p.tokenKey(name))
 	}
 	g.KeyBytes, _ = session.redis.Do(ctx, keys[0], "memory", "usage", keys[0]).Int64()
-	g.Keys, err = session.redis.Remove(ctx, slices.Values(keys))
+	g.Keys, err = session.redis.Remove(ctx, keys)
 	return g, err
 }
 
@@ -118,17 +116,12 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL,
 	}
-	var arguments []string
-	for name, value := range p.chosen {
-		arguments = append(arguments, name+"="+value)
-	}
-	slices.Sort(arguments)
 	start := func() (*clients.Adapter, error) {
 		options := clients.Options{SameGroup: s.SameProcessGroup}
 		if s.Clients != nil {
 			options.SampleKey = func() string { return s.Clients.ScratchKey(s.Prefix) }
 		}
-		a, err := p.client.Open(ctx, target, arguments, options)
+		a, err := p.client.Open(ctx, target, p.arguments(), options)
 		if err == nil && custom {
 			if err := checkShards(ctx, a, stack.Redis, s); err != nil {
 				return nil, errors.Join(err, a.Close())
@@ -186,17 +179,6 @@ func (c *Clients) ScratchKey(prefix string) string { return scratchKey(prefix, c
 // scratchKey includes the process ID, because several drivers may share a prefix.
 func scratchKey(prefix string, i int64) string {
 	return fmt.Sprintf("%stmp:%d:%d", prefix, os.Getpid(), i)
-}
-
-// scratchKeys yields the keys that ScratchKey and warmUp have used.
-func (c *Clients) scratchKeys(prefix string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i := range max(c.scratch.Load(), warmUpLocks) {
-			if !yield(scratchKey(prefix, i)) {
-				return
-			}
-		}
-	}
 }
 
 func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)) (*clients.Adapter, error) {

@@ -107,8 +107,8 @@ func (n *Namespace) Register(ctx context.Context) error {
 
 // Close stops the adapters and deletes everything in the namespace. It does not scan Redis,
 // so locks must yield the name of every lock that may still be held, and with a lock library
-// every name that was ever used. locks may be iterated more than once. Nothing is deleted
-// from servers that lockcost started, because they are discarded.
+// every name that was ever used. Nothing is deleted from
+// servers that lockcost started, because they are discarded.
 func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	closeErr := n.Clients.Close() // first, because adapters write in the background
 	if n.stack.Owned {
@@ -120,13 +120,14 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	}
 	if n.stopHeartbeat != nil {
 		n.stopHeartbeat()
+		keys := n.redisKeys(locks)
 		for _, service := range append(Services(), RedlockNodes, Redis) {
 			if n.uses(service) {
-				err = errors.Join(err, n.removeFrom(ctx, service, n.redisKeys(locks)))
+				err = errors.Join(err, n.removeFrom(ctx, service, keys))
 			}
 		}
 		if err == nil { // otherwise Clean needs the marker
-			err = n.removeFrom(ctx, Redis, slices.Values([]string{n.marker()}))
+			err = n.removeFrom(ctx, Redis, []string{n.marker()})
 		}
 	}
 	if err != nil {
@@ -135,47 +136,44 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	return errors.Join(closeErr, err)
 }
 
-// redisKeys yields the keys that any of the paths may have written for the given locks and
+// redisKeys returns the keys that any of the paths may have written for the given locks and
 // for the adapters' warm-up and sampling.
-func (n *Namespace) redisKeys(locks iter.Seq[string]) iter.Seq[string] {
+func (n *Namespace) redisKeys(locks iter.Seq[string]) (all []string) {
 	prefix := n.KeyPrefix()
-	return func(yield func(string) bool) {
-		for _, names := range []iter.Seq[string]{locks, n.Clients.scratchKeys(prefix)} {
-			for name := range names {
-				keys := []string{name}
-				for _, p := range n.paths {
-					keys = append(keys, p.StoredKey(prefix, name), cmp.Or(p.tokenKey(name), name))
-				}
-				slices.Sort(keys)
-				for _, key := range slices.Compact(keys) {
-					if !yield(key) {
-						return
-					}
-				}
-			}
-		}
+	names := slices.Collect(locks)
+	for i := range max(n.Clients.scratch.Load(), warmUpLocks) {
+		names = append(names, scratchKey(prefix, i))
 	}
+	for _, name := range names {
+		keys := []string{name}
+		for _, p := range n.paths {
+			keys = append(keys, p.StoredKey(prefix, name), cmp.Or(p.tokenKey(name), name))
+		}
+		slices.Sort(keys)
+		all = append(all, slices.Compact(keys)...)
+	}
+	return all
 }
 
 // removeFrom deletes the given keys and the fencing counters from a Redis deployment, or
 // everything under the prefix from another service.
-func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys iter.Seq[string]) error {
+func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys []string) error {
 	var session Session
 	defer session.Close()
 	settings := Settings{Prefix: n.KeyPrefix(), Workers: 1}
 	if err := session.connect(ctx, n.stack, []*lock.Service{service}, cleanupConfig(n.stack), settings); err != nil {
 		return err
 	}
-	remove := func(ctx context.Context, c *redis.Client) error {
+	remove := func(c *redis.Client) error {
 		_, err := c.Remove(ctx, keys)
 		if err == nil && slices.ContainsFunc(n.paths, func(p Path) bool { return p.tokens }) {
-			_, err = c.Remove(ctx, slices.Values(c.CounterKeys(settings.Prefix)))
+			_, err = c.Remove(ctx, c.CounterKeys(settings.Prefix))
 		}
 		return err
 	}
 	switch service {
 	case Redis:
-		return remove(ctx, session.redis)
+		return remove(session.redis)
 	case RedlockNodes:
 		return session.redlockNodes.Do(ctx, remove)
 	}

@@ -190,7 +190,7 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 			return err
 		}
 	}
-	if err := session.redlockNodes.Do(ctx, func(ctx context.Context, client *redis.Client) error {
+	if err := session.redlockNodes.Do(ctx, func(client *redis.Client) error {
 		return redis.Check(ctx, client, redis.Requirements{Path: p.Label(), Prefix: s.Prefix})
 	}); err != nil {
 		return err
@@ -220,9 +220,11 @@ func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, nam
 	if err != nil {
 		return 0, err
 	}
-	n, err := c.Remove(ctx, func(yield func(string) bool) {
-		names(func(name string) bool { return yield(p.StoredKey(s.Prefix, name)) })
-	})
+	var keys []string
+	for name := range names {
+		keys = append(keys, p.StoredKey(s.Prefix, name))
+	}
+	n, err := c.Remove(ctx, keys)
 	return n, errors.Join(err, c.Close())
 }
 

@@ -161,15 +161,14 @@ func (p Path) Options() map[string]string {
 }
 
 // Label returns the path's name with its options, sorted by name.
-func (p Path) Label() string {
-	label := p.Name
-	for _, o := range slices.SortedFunc(slices.Values(p.options),
-		func(a, b option) int { return strings.Compare(a.name, b.name) }) {
-		if value, given := p.chosen[o.name]; given {
-			label += ":" + o.name + "=" + value
-		}
+func (p Path) Label() string { return strings.Join(append([]string{p.Name}, p.arguments()...), ":") }
+
+// arguments returns the options that were given as name=value, sorted by name.
+func (p Path) arguments() (arguments []string) {
+	for _, name := range slices.Sorted(maps.Keys(p.chosen)) {
+		arguments = append(arguments, name+"="+p.chosen[name])
 	}
-	return label
+	return arguments
 }
 
 // value returns an option's value, or its default if it was not given.

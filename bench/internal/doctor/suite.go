@@ -84,11 +84,8 @@ func (s *suite) connect(ctx context.Context) (err error) {
 	if s.client, err = redis.Open(ctx, redis.Config{Primary: s.Redis.Primary, PoolSize: connections}); err != nil {
 		return err
 	}
-	if err := s.client.Fill(ctx); err != nil {
-		return err
-	}
-	s.set, err = redis.NewSetNX(s.client, redis.FormCommand)
-	return err
+	s.set = redis.NewSetNX(s.client)
+	return s.client.Fill(ctx)
 }
 
 func (s *suite) close() {

@@ -37,8 +37,11 @@ func Check(ctx context.Context, client *Client, needs Requirements) error {
 
 // check verifies one primary, which must own key.
 func (n *node) check(ctx context.Context, needs Requirements, key string, clustered bool) error {
-	if command, reason := needs.missing(n.unavailable); reason != "" {
-		return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, command, n.name, reason)
+	switch u := n.unavailable; {
+	case needs.WaitAOF && u[env.CmdInfo] != "": // for checkAOF
+		return n.lacks(needs, string(env.CmdInfo), u[env.CmdInfo])
+	case !needs.WaitAOF && needs.Replicas > 0 && u[env.CmdWait] != "":
+		return n.lacks(needs, string(env.CmdWait), u[env.CmdWait])
 	}
 	var fields map[string]string
 	if n.unavailable[env.CmdInfo] == "" {
@@ -69,19 +72,15 @@ func (n *node) check(ctx context.Context, needs Requirements, key string, cluste
 			return err
 		}
 	}
-	return n.checkReplicas(needs, fields)
+	if online := env.OnlineReplicas(fields); fields["connected_slaves"] != "" && online < needs.Replicas {
+		return lock.Unsupportedf("too few replicas are online: %s needs %d, and %s has %d; start more",
+			needs.Path, needs.Replicas, n.name, online)
+	}
+	return nil
 }
 
-// missing returns an optional command that the path needs, and why it is unavailable. The
-// reason is empty if nothing is missing.
-func (r Requirements) missing(u env.Unavailable) (env.Command, env.Reason) {
-	switch {
-	case r.WaitAOF:
-		return env.CmdInfo, u[env.CmdInfo] // for checkAOF
-	case r.Replicas > 0:
-		return env.CmdWait, u[env.CmdWait]
-	}
-	return "", ""
+func (n *node) lacks(needs Requirements, command string, reason env.Reason) error {
+	return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, command, n.name, reason)
 }
 
 // checkUnsharded fails behind a sharding proxy. twemproxy routes a script by its first key, so
@@ -123,15 +122,6 @@ func versionBefore(version string, major, minor int) bool {
 		return false
 	}
 	return a < major || a == major && b < minor
-}
-
-// checkReplicas checks that the replicas that WAIT needs are online.
-func (n *node) checkReplicas(needs Requirements, fields map[string]string) error {
-	if online := env.OnlineReplicas(fields); fields["connected_slaves"] != "" && online < needs.Replicas {
-		return lock.Unsupportedf("too few replicas are online: %s needs %d, and %s has %d; start more",
-			needs.Path, needs.Replicas, n.name, online)
-	}
-	return nil
 }
 
 // checkCommands tries every command that the path uses on a probe key.
@@ -207,8 +197,9 @@ func (n *node) probeError(cmds []redis.Cmder, needs Requirements) error {
 		case !redis.IsPermissionError(err):
 			failed = cmp.Or(failed, n.commandError(cmd, needs))
 		case strings.Contains(err.Error(), "key"):
-			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s*",
-				n.user, needs.Prefix, n.name, n.user, namespace(needs.Prefix))
+			shared, _, _ := strings.Cut(needs.Prefix, ":") // by all runs
+			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s:*",
+				n.user, needs.Prefix, n.name, n.user, shared)
 		default:
 			denied = append(denied, aclName(cmd))
 		}
@@ -240,15 +231,9 @@ func (n *node) commandError(cmd redis.Cmder, needs Requirements) error {
 	}
 	switch cmd.Name() {
 	case "wait", "waitaof", "incr":
-		return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, aclName(cmd), n.name, env.Unknown)
+		return n.lacks(needs, aclName(cmd), env.Unknown)
 	}
 	return fmt.Errorf("lockcost needs %s, which %s lacks (%s)", aclName(cmd), n.name, env.Unknown)
-}
-
-// namespace returns the first segment of prefix, which all runs share.
-func namespace(prefix string) string {
-	first, _, _ := strings.Cut(prefix, ":")
-	return first + ":"
 }
 
 // explainACL replaces a NOPERM error with one that names the missing permission.

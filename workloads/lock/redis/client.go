@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"strconv"
@@ -93,14 +92,34 @@ func init() { logging.Disable() }
 // Open creates a client and checks that the server answers. Connections are
 // opened when they are needed, or all at once by Fill.
 func Open(ctx context.Context, config Config) (*Client, error) {
+	return open(ctx, config, (*Client).Ping)
+}
+
+// OpenWarm is like Open, but also loads the lockers' scripts and opens all connections, so
+// that none of this is measured.
+func OpenWarm(ctx context.Context, config Config) (*Client, error) {
+	return open(ctx, config, (*Client).warmUp)
+}
+
+func open(ctx context.Context, config Config, prepare func(*Client, context.Context) error) (*Client, error) {
 	c, err := New(config)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Ping(ctx); err != nil {
+	if err := prepare(c, ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
+}
+
+func (c *Client) warmUp(ctx context.Context) error {
+	if err := c.Ping(ctx); err != nil {
+		return err
+	}
+	if err := c.LoadScripts(ctx); err != nil {
+		return err
+	}
+	return c.Fill(ctx)
 }
 
 // New creates a client without contacting the server, which may be down.
@@ -111,14 +130,12 @@ func New(config Config) (*Client, error) {
 	config.PoolSize = cmp.Or(config.PoolSize, DefaultPoolSize)
 	config.ReadTimeout = cmp.Or(config.ReadTimeout, DefaultReadTimeout)
 	config.DialTimeout = cmp.Or(config.DialTimeout, DefaultDialTimeout)
-	var seed [8]byte
-	rand.Read(seed[:]) // never fails, see its documentation
 	c := &Client{
 		gate:           pool.NewSemaphore(config.PoolSize),
 		name:           config.Primary,
 		readTimeout:    config.ReadTimeout,
 		resolveTimeout: cmp.Or(config.ResolveTimeout, DefaultResolveTimeout),
-		ownerPrefix:    hex.EncodeToString(seed[:]) + "-",
+		ownerPrefix:    rand.Text()[:16] + "-",
 	}
 	switch {
 	case len(config.Cluster) > 0 && (len(config.Sentinels) > 0 || config.DB != 0):
@@ -206,16 +223,7 @@ func (c *Client) fill(ctx context.Context, n *node) error {
 }
 
 // Close closes every connection.
-func (c *Client) Close() error {
-	if err := c.router.close(); err != nil {
-		return fmt.Errorf("closing connections to %s: %w", c.name, err)
-	}
-	return nil
-}
-
-// Name returns the server's address, or the Sentinels' name for it, for
-// messages.
-func (c *Client) Name() string { return c.name }
+func (c *Client) Close() error { return c.router.close() }
 
 // PoolWait returns the total time that callers have waited for a connection.
 func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }

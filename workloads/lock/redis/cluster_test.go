@@ -125,7 +125,7 @@ func (c *testCluster) testCounterPerSlot(t *testing.T) {
 		slots[env.KeySlot(key)] = true
 		wantLock(t, locker, key, "")
 	}
-	if n := must(client.Remove(t.Context(), slices.Values(client.CounterKeys(prefix))))(t); int(n) != len(slots) {
+	if n := must(client.Remove(t.Context(), client.CounterKeys(prefix)))(t); int(n) != len(slots) {
 		t.Errorf("removed %d counters, want one for each of %d slots", n, len(slots))
 	}
 	for shard := range c.shards {
@@ -157,7 +157,7 @@ func (c *testCluster) testMinimalACL(t *testing.T) {
 func (c *testCluster) testHalfMigratedSlot(t *testing.T) {
 	client := c.open(t)
 	fencing := redis.NewFencing(client, prefix)
-	setnx := must(redis.NewSetNX(client, redis.FormScript))(t)
+	setnx := redis.NewSetNXScript(client)
 	key := c.newKey(0)
 	held := map[string]lock.Lease{}
 	for i := range 6 {
@@ -172,7 +172,7 @@ func (c *testCluster) testHalfMigratedSlot(t *testing.T) {
 		wantLock(t, fencing, key, "redis-tryagain")
 		must(setnx.TryLock(t.Context(), key, time.Minute))(t)
 		wantLock(t, setnx, key, "held")
-		if n := must(client.Remove(t.Context(), slices.Values([]string{key, key + "absent"})))(t); n != 1 {
+		if n := must(client.Remove(t.Context(), []string{key, key + "absent"}))(t); n != 1 {
 			t.Errorf("removed %d keys, want 1", n)
 		}
 		if got := client.NodeFor(key); got != c.shards[0].Primary {
@@ -192,7 +192,7 @@ func (c *testCluster) testMigrationUnderContention(t *testing.T) {
 	defer wg.Wait()
 	defer done.Store(true)
 	for range 3 {
-		locker := must(redis.NewSetNX(c.open(t), redis.FormCommand))(t)
+		locker := redis.NewSetNX(c.open(t))
 		wg.Go(func() {
 			for ; !done.Load(); time.Sleep(time.Millisecond) {
 				lease, err := locker.TryLock(t.Context(), key, time.Minute)
@@ -267,9 +267,9 @@ func TestCluster_Failover(t *testing.T) {
 			shard, key := c.shards[0], c.newKey(0)
 			idle := must(redis.NewSetNXWait(c.open(t), redis.WaitOptions{Replicas: 1, Timeout: waitTimeout}))(t)
 			lease := must(idle.TryLock(t.Context(), key, time.Hour))(t)
-			busy := must(redis.NewSetNX(open(t, redis.Config{
+			busy := redis.NewSetNX(open(t, redis.Config{
 				Cluster: []string{shard.Primary}, ReadTimeout: time.Second, ResolveTimeout: 100 * time.Millisecond,
-			}), redis.FormCommand))(t)
+			}))
 
 			noError(t, fault(c.Faults, c.NodeAt(shard.Primary).Name))
 			eventually(t, "the promoted replica reports the lock as held", func() bool {
@@ -298,7 +298,7 @@ func acquireMedians(tb testing.TB, next func() bool) (single, cluster time.Durat
 	} {
 		client := must(redis.OpenWarm(tb.Context(), config))(tb)
 		defer client.Close()
-		lockers = append(lockers, must(redis.NewSetNX(client, redis.FormCommand))(tb))
+		lockers = append(lockers, redis.NewSetNX(client))
 	}
 	var latencies [2][]time.Duration
 	for n := 0; next(); n++ {

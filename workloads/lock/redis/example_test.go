@@ -31,8 +31,7 @@ func ExampleNewSetNX() {
 	ctx := context.Background()
 	client, stop := exampleClient(ctx)
 	defer stop()
-	locker, err := redis.NewSetNX(client, redis.FormCommand)
-	check(err)
+	locker := redis.NewSetNX(client)
 
 	lease, err := locker.TryLock(ctx, "order:42", 30*time.Second)
 	check(err)

@@ -50,7 +50,7 @@ func TestHold_CanceledWithParent(t *testing.T) {
 		}
 	})
 	// An unmonitored lease needs no child context.
-	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), time.Hour))(t)
+	lease := must(redis.NewSetNX(client).TryLock(t.Context(), prefix+t.Name(), time.Hour))(t)
 	ctx, done := lock.Hold(t.Context(), lease)
 	if ctx != t.Context() {
 		t.Error("got a new context for an unmonitored lease, want the parent")

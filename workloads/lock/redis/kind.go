@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -13,25 +14,12 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// rejections maps error codes to kinds. Redis returns these codes before it writes
-// anything, so no rollback is needed. In a script they can occur only at the first write
+// rejections are the error codes that Redis returns before it writes anything, so no
+// rollback is needed. In a script they can occur only at the first write
 // (scriptVerifyWriteCommandAllow in Redis's script.c).
-var rejections = map[string]string{
-	"READONLY":    "redis-readonly",
-	"NOREPLICAS":  "redis-noreplicas",
-	"OOM":         "redis-oom",
-	"LOADING":     "redis-loading",
-	"MASTERDOWN":  "redis-masterdown",
-	"CLUSTERDOWN": "redis-clusterdown",
-	"MOVED":       "redis-moved",
-	"ASK":         "redis-ask",
-	"TRYAGAIN":    "redis-tryagain",
-	"CROSSSLOT":   "redis-crossslot",
-	"MISCONF":     "redis-misconf",
-	"BUSY":        "redis-busy",
-	"NOAUTH":      "redis-noauth",
-	"WRONGPASS":   "redis-noauth",
-	"NOSCRIPT":    "redis-noscript",
+var rejections = []string{
+	"READONLY", "NOREPLICAS", "OOM", "LOADING", "MASTERDOWN", "MISCONF", "BUSY", "NOAUTH", "WRONGPASS", "NOSCRIPT",
+	"CLUSTERDOWN", "MOVED", "ASK", "TRYAGAIN", "CROSSSLOT",
 }
 
 // classify wraps err in a lock.Error whose kind is "redis-" plus the error code (such as
@@ -44,41 +32,27 @@ func classify(err error) error {
 	default:
 		return err
 	}
-	first := lock.Cause(err)
-	kind := transportKind(first)
-	if code := replyCode(first); code != "" {
-		kind = replyKind(code)
-	}
-	return &lock.Error{Kind: kind, Err: err}
+	return &lock.Error{Kind: kindOf(lock.Cause(err)), Err: err}
 }
 
-func replyKind(code string) string {
-	if kind, ok := rejections[code]; ok {
-		return kind
-	}
-	switch code {
-	case "NOPERM":
-		return "redis-noperm"
-	case "UNBLOCKED":
-		return "redis-unblocked"
-	}
-	return "redis-error"
-}
-
-// transportKind returns the kind of a failure without a reply.
-func transportKind(err error) string {
+func kindOf(err error) string {
 	var dial *dialError
 	var network net.Error
-	switch {
+	switch code := replyCode(err); {
+	case code == "WRONGPASS":
+		return "redis-noauth"
+	case slices.Contains(rejections, code), code == "NOPERM", code == "UNBLOCKED":
+		return "redis-" + strings.ToLower(code)
+	case code != "":
+		return "redis-error"
 	case errors.As(err, &dial):
 		return "redis-connection"
 	case errors.Is(err, redis.ErrPoolTimeout):
 		return "pool-timeout"
 	case errors.Is(err, context.Canceled):
 		return "canceled"
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return "redis-timeout"
-	case errors.As(err, &network) && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded),
+		errors.As(err, &network) && network.Timeout():
 		return "redis-timeout"
 	case errors.As(err, &network), errors.Is(err, net.ErrClosed), errors.Is(err, redis.ErrClosed),
 		errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):

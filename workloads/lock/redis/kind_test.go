@@ -44,7 +44,7 @@ func TestKind_ErrorReplies(t *testing.T) {
 func TestKind_Timeout(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{ReadTimeout: 20 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
-	locker := must(redis.NewSetNX(client, ""))(t)
+	locker := redis.NewSetNX(client)
 	noError(t, s.Faults.Pause("primary"))
 	_, err := locker.TryLock(t.Context(), prefix+"slow", time.Second)
 	if kind := lock.Kind(err); kind != "redis-timeout" {

@@ -96,7 +96,7 @@ func (s *server) calls(t *testing.T, command string) (n int) {
 func TestTryLock_SendsPX(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
-	locker := must(redis.NewSetNX(client, ""))(t)
+	locker := redis.NewSetNX(client)
 	noError(t, s.raw.ConfigSet(t.Context(), "slowlog-log-slower-than", "0").Err())
 	for ttl, px := range map[time.Duration]string{
 		30 * time.Second:               "30000",
@@ -218,7 +218,7 @@ func TestWithMinter_ReleasesOnError(t *testing.T) {
 				minter.cancel = cancel
 			}
 			key := prefix + t.Name()
-			locker := lock.WithMinter(must(redis.NewSetNX(client, ""))(t), minter)
+			locker := lock.WithMinter(redis.NewSetNX(client), minter)
 			_, err := locker.TryLock(ctx, key, 30*time.Second)
 			if !errors.Is(err, lock.ErrMint) || !errors.Is(err, errNoToken) {
 				t.Errorf("got %v", err)

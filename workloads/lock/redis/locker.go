@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -94,7 +95,7 @@ func (l *Locker) token(written *redis.Cmd) (uint64, error) {
 // mayBeWritten reports whether the lock may exist after the command returned err.
 func (l *Locker) mayBeWritten(err error) bool {
 	if code := replyCode(err); code != "" {
-		return l.script != nil && rejections[code] == ""
+		return l.script != nil && !slices.Contains(rejections, code)
 	}
 	return err == nil || indeterminate(err)
 }

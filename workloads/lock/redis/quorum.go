@@ -16,19 +16,6 @@ const redlockDialTimeout = time.Second
 // Quorum holds one client per Redlock node. Its operations need a majority to succeed.
 type Quorum []*Client
 
-// OpenWarm opens a client of one Redis, loads the lockers' scripts, and opens
-// all connections, so that none of this is measured.
-func OpenWarm(ctx context.Context, config Config) (*Client, error) {
-	client, err := New(config)
-	if err != nil {
-		return nil, err
-	}
-	if err := prepare(ctx, client); err != nil {
-		return nil, errors.Join(err, client.Close())
-	}
-	return client, nil
-}
-
 // OpenQuorum calls OpenWarm's steps for each Redlock node in addrs. A minority may be
 // down.
 func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
@@ -42,28 +29,18 @@ func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, e
 		}
 		m = append(m, client)
 	}
-	if err := m.Do(ctx, prepare); err != nil {
+	if err := m.Do(ctx, func(c *Client) error { return c.warmUp(ctx) }); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
 	return m, nil
 }
 
-func prepare(ctx context.Context, client *Client) error {
-	if err := client.Ping(ctx); err != nil {
-		return err
-	}
-	if err := client.LoadScripts(ctx); err != nil {
-		return err
-	}
-	return client.Fill(ctx)
-}
-
 // Do calls do for every node. It tolerates an unreachable minority, as Redlock does.
-func (m Quorum) Do(ctx context.Context, do func(context.Context, *Client) error) error {
+func (m Quorum) Do(ctx context.Context, do func(*Client) error) error {
 	answered := 0
 	var lastErr error
 	for _, client := range m {
-		err := do(ctx, client)
+		err := do(client)
 		switch {
 		case err == nil:
 			answered++

@@ -90,7 +90,13 @@ func (l *Redlock) TryLock(ctx context.Context, key string, ttl time.Duration) (l
 	}
 	ttl = time.Duration(ttlMS) * time.Millisecond
 	owner := l.clients[0].newOwner()
-	mutex := l.mutex(key, owner, ttl)
+	mutex := l.nodes.NewMutex(key,
+		redsync.WithExpiry(ttl),
+		redsync.WithTimeoutFactor(redlockTimeoutFactor),
+		redsync.WithFailFast(l.options.FailFast),
+		redsync.WithValue(owner),
+		redsync.WithGenValueFunc(func() (string, error) { return owner, nil }),
+	)
 	if err := mutex.TryLockContext(ctx); err != nil {
 		return nil, l.acquireError(ctx, mutex, l.count(err))
 	}
@@ -102,23 +108,16 @@ func contextError(ctx context.Context) error {
 	return classify(cmp.Or(context.Cause(ctx), context.DeadlineExceeded))
 }
 
-// mutex returns redsync's mutex for one attempt.
-func (l *Redlock) mutex(key, owner string, ttl time.Duration) *redsync.Mutex {
-	return l.nodes.NewMutex(key,
-		redsync.WithExpiry(ttl),
-		redsync.WithTimeoutFactor(redlockTimeoutFactor),
-		redsync.WithFailFast(l.options.FailFast),
-		redsync.WithValue(owner),
-		redsync.WithGenValueFunc(func() (string, error) { return owner, nil }),
-	)
-}
-
 // acquireError explains a failed attempt. redsync rolls back partial grants unless ctx has
 // expired, in which case they are rolled back here.
 func (l *Redlock) acquireError(ctx context.Context, mutex *redsync.Mutex, got tally) error {
 	late := lock.Expired(ctx)
 	if late {
-		got = l.release(ctx, mutex).or(got, l.quorum())
+		cleanup, cancel := l.clients[0].cleanupContext(ctx)
+		defer cancel()
+		if released := l.unlock(cleanup, mutex); got.taken < l.quorum() {
+			got = released
+		}
 	}
 	key, n := mutex.Name(), len(l.clients)
 	switch {
@@ -132,14 +131,6 @@ func (l *Redlock) acquireError(ctx context.Context, mutex *redsync.Mutex, got ta
 		return fmt.Errorf("locking %s at %d nodes: %w", key, n, errValidityExpired)
 	}
 	return lock.ErrHeld
-}
-
-// release deletes the lock from every node that has it, within the
-// ResolveTimeout.
-func (l *Redlock) release(ctx context.Context, mutex *redsync.Mutex) tally {
-	ctx, cancel := l.clients[0].cleanupContext(ctx)
-	defer cancel()
-	return l.unlock(ctx, mutex)
 }
 
 func (l *Redlock) unlock(ctx context.Context, mutex *redsync.Mutex) tally {
@@ -166,14 +157,6 @@ type tally struct {
 }
 
 func (t tally) replied() int { return t.ok + t.taken + t.absent }
-
-// or returns t, unless another holder had a majority before.
-func (t tally) or(before tally, quorum int) tally {
-	if before.taken >= quorum {
-		return before
-	}
-	return t
-}
 
 // count tallies the tree of errors that redsync returns.
 func (l *Redlock) count(err error) tally {
@@ -211,9 +194,7 @@ func (l *Redlock) noQuorum(t tally) error {
 	for i, c := range l.clients {
 		if err, ok := t.failed[i]; ok {
 			names = append(names, c.name)
-			if first == nil {
-				first = err
-			}
+			first = cmp.Or(first, err)
 		}
 	}
 	return fmt.Errorf("%w: %d of %d nodes replied, need %d; no reply from %s: %w",

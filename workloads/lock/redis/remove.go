@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
@@ -20,13 +19,13 @@ const (
 // Remove deletes the given keys, whatever their values, and returns how many
 // existed. It does not scan other keys, so it is fast even on a server with
 // millions of them. After an error, some keys may have been deleted.
-func (c *Client) Remove(ctx context.Context, keys iter.Seq[string]) (int64, error) {
+func (c *Client) Remove(ctx context.Context, keys []string) (int64, error) {
 	if err := c.enter(ctx); err != nil {
 		return 0, err
 	}
 	defer c.leave()
 	byNode := map[*node][]string{}
-	for key := range keys {
+	for _, key := range keys {
 		n := c.router.route(key)
 		byNode[n] = append(byNode[n], key)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -29,14 +28,14 @@ func TestRemove(t *testing.T) {
 		}
 	}
 	noError(t, s.raw.Set(ctx, others, "x", 0).Err())
-	if n := must(client.Remove(ctx, slices.Values(keys)))(t); n != int64(held)+1 {
+	if n := must(client.Remove(ctx, keys))(t); n != int64(held)+1 {
 		t.Errorf("removed %d keys, want %d locks and the counter", n, held)
 	}
 	if left := must(s.raw.Keys(ctx, "*").Result())(t); len(left) != 1 || left[0] != others {
 		t.Errorf("left %q", left)
 	}
 	for _, none := range [][]string{nil, keys[:500]} {
-		if n := must(client.Remove(ctx, slices.Values(none)))(t); n != 0 {
+		if n := must(client.Remove(ctx, none))(t); n != 0 {
 			t.Errorf("removed %d of %d missing keys, want 0", n, len(none))
 		}
 	}
@@ -46,7 +45,7 @@ func TestRemove_DoesNotScan(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{})
 	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
-	must(client.Remove(t.Context(), slices.Values([]string{"a", "b"})))(t)
+	must(client.Remove(t.Context(), []string{"a", "b"}))(t)
 	if calls := s.infoField(t, "cmdstat_unlink"); calls == "" {
 		t.Error("no UNLINK")
 	}
@@ -58,12 +57,12 @@ func TestRemove_DoesNotScan(t *testing.T) {
 func TestRemove_Errors(t *testing.T) {
 	addr := processtest.Redis(t, "user app on >secret ~* +@all -unlink")
 	client := open(t, redis.Config{Primary: addr, Username: "app", Password: "secret", PoolSize: 1})
-	_, err := client.Remove(t.Context(), slices.Values([]string{"a"}))
+	_, err := client.Remove(t.Context(), []string{"a"})
 	wantError(t, err, addr, "UNLINK", "+unlink")
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := client.Remove(ctx, slices.Values([]string{"a"})); !errors.Is(err, context.Canceled) {
+	if _, err := client.Remove(ctx, []string{"a"}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }

@@ -32,7 +32,7 @@ func (w *countingLocker) TryLock(ctx context.Context, key string, ttl time.Durat
 func contended(t *testing.T) (s *server, w *countingLocker, holder lock.Lease, key string) {
 	t.Helper()
 	s = start(t, env.Spec{})
-	locker := must(redis.NewSetNX(s.open(t, redis.Config{ResolveTimeout: testTimeout}), ""))(t)
+	locker := redis.NewSetNX(s.open(t, redis.Config{ResolveTimeout: testTimeout}))
 	key = prefix + t.Name()
 	return s, &countingLocker{Locker: locker}, must(locker.TryLock(t.Context(), key, time.Hour))(t), key
 }
@@ -110,7 +110,7 @@ func TestRetry_ContextDone(t *testing.T) {
 func TestRetry_UnresponsiveServer(t *testing.T) {
 	s, _, _, key := contended(t)
 	client := s.open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 1, ResolveTimeout: 10 * time.Millisecond})
-	w := &countingLocker{Locker: must(redis.NewSetNX(client, ""))(t)}
+	w := &countingLocker{Locker: redis.NewSetNX(client)}
 	// On a busy machine the deadline may pass before a second attempt is on its way.
 	eventually(t, "a retry times out on the paused server", func() bool {
 		before := w.attempts.Load()

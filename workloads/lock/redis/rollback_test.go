@@ -88,7 +88,7 @@ func TestUnlock_Retries(t *testing.T) {
 
 func TestUnlock_CanceledContext(t *testing.T) {
 	s := start(t, env.Spec{})
-	locker := must(redis.NewSetNX(s.open(t, redis.Config{}), ""))(t)
+	locker := redis.NewSetNX(s.open(t, redis.Config{}))
 	ctx, cancel := context.WithCancel(t.Context())
 	key := prefix + t.Name()
 	lease := must(locker.TryLock(ctx, key, 30*time.Second))(t)
@@ -181,7 +181,7 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s := start(t, env.Spec{})
 	client := s.open(t, redis.Config{PoolSize: 1, ResolveTimeout: testTimeout})
-	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+t.Name(), 30*time.Second))(t)
+	lease := must(redis.NewSetNX(client).TryLock(t.Context(), prefix+t.Name(), 30*time.Second))(t)
 	s.proxy.Close()
 	wantDialError := func(t *testing.T, err error) {
 		t.Helper()

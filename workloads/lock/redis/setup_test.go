@@ -88,9 +88,9 @@ var variants = []struct {
 	tokens    bool
 	newLocker func(*redis.Client) (lock.Locker, error)
 }{
-	{name: "setnx", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c, redis.FormCommand) }},
+	{name: "setnx", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c), nil }},
 	{name: "setnx form=script", newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewSetNX(c, redis.FormScript)
+		return redis.NewSetNXScript(c), nil
 	}},
 	{name: "setnx-wait", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
 		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 1})
@@ -114,8 +114,7 @@ var variants = []struct {
 		return redis.NewFencing(c, prefix), nil
 	}},
 	{name: "fencing external minter", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		locker, err := redis.NewSetNX(c, redis.FormCommand)
-		return lock.WithMinter(locker, new(counter)), err
+		return lock.WithMinter(redis.NewSetNX(c), new(counter)), nil
 	}},
 }
 

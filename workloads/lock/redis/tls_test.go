@@ -28,7 +28,7 @@ func TestOpen_TLS(t *testing.T) {
 		TLS: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	})
 	noError(t, client.Fill(t.Context()))
-	lease := must(must(redis.NewSetNX(client, ""))(t).TryLock(t.Context(), prefix+"tls", time.Second))(t)
+	lease := must(redis.NewSetNX(client).TryLock(t.Context(), prefix+"tls", time.Second))(t)
 	if err := lease.Unlock(t.Context()); err != nil {
 		t.Error(err)
 	}

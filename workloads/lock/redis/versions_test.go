@@ -81,17 +81,13 @@ func TestLockers_MinimalACL(t *testing.T) {
 		if _, err := redis.NewPing(client).TryLock(t.Context(), prefix, time.Second); err != nil {
 			t.Error(err)
 		}
-		if n := must(client.Remove(t.Context(), singleKey(redis.CounterKey(prefix))))(t); n != 1 {
+		if n := must(client.Remove(t.Context(), client.CounterKeys(prefix)))(t); n != 1 {
 			t.Errorf("removed %d keys, want the counter", n)
 		}
 		if n := must(s.raw.DBSize(t.Context()).Result())(t); n != 0 {
 			t.Errorf("%d keys are left", n)
 		}
 	})
-}
-
-func singleKey(key string) func(func(string) bool) {
-	return func(yield func(string) bool) { yield(key) }
 }
 
 // Check names each missing permission, but only if the path needs it.

@@ -35,7 +35,7 @@ func TestVia_DialsProxy(t *testing.T) {
 		config.Via, config.PoolSize = via, 2
 		client := open(t, config)
 		passed := proxies[s.Redis.Primary].CutReply(1)
-		locker := must(redis.NewSetNX(client, redis.FormCommand))(t)
+		locker := redis.NewSetNX(client)
 		if _, err := locker.TryLock(t.Context(), prefix+name, time.Second); lock.Kind(err) != "redis-connection" {
 			t.Errorf("%s: %v, want redis-connection", name, err)
 		}
@@ -63,7 +63,7 @@ func TestVia_SentinelFailover(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	via, proxies := startProxies(t, s.Stack)
 	client := open(t, redis.Config{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, Via: via, PoolSize: 4})
-	locker := must(redis.NewSetNX(client, redis.FormCommand))(t)
+	locker := redis.NewSetNX(client)
 	var passed []<-chan struct{}
 	for _, addr := range s.Redis.Replicas {
 		passed = append(passed, proxies[addr].CutReply(1))

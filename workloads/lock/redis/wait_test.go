@@ -180,7 +180,4 @@ func TestWait_InvalidOptions(t *testing.T) {
 	if _, err := redis.NewFencingWait(client, prefix, redis.WaitOptions{}); err == nil {
 		t.Error("fencing with zero options was accepted")
 	}
-	if _, err := redis.NewSetNX(client, "sideways"); err == nil {
-		t.Error("an unknown form of setnx was accepted")
-	}
 }
