@@ -56,9 +56,11 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		return e, want
 	case unescaped(rest):
 		return e, errUnescaped
+	case strings.Contains(rest, "?"):
+		return e, errors.New("parameters are not supported: remove the ? and what follows it; for TLS, see --tls-ca")
 	}
 	u, err := url.Parse("x://" + rest)
-	if err != nil || u.Hostname() == "" || u.RawQuery != "" {
+	if err != nil || u.Hostname() == "" {
 		return e, want
 	}
 	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}

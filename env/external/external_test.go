@@ -119,6 +119,11 @@ func TestStart_MalformedAddress(t *testing.T) {
 	}
 }
 
+func TestStart_AddressWithParameters(t *testing.T) {
+	wantError(t, external.Provider{Redis: "rediss://:" + escaped + "@h:1?ssl_cert_reqs=none"}, env.Spec{},
+		"parameters are not supported")
+}
+
 func TestCheck_SharedCredentials(t *testing.T) {
 	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1",
 		ReplicaAddrs: []string{"redis://:" + escaped + "@h:2", "h:3"}}

@@ -17,6 +17,12 @@ func TestStart_ClusterWithoutSlots(t *testing.T) {
 	})
 }
 
+func TestStart_SentinelAsRedis(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, v processtest.Version) {
+		wantError(t, external.Provider{Redis: processtest.SentinelOf(t, v)}, env.Spec{}, "pass it with --sentinel")
+	})
+}
+
 func TestStart_ProtectedMode(t *testing.T) {
 	ip := nonLoopbackIP(t)
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {

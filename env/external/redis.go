@@ -93,7 +93,7 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
 	}
 	info := env.ParseInfo(text)
-	if info["redis_mode"] == "sentinel" {
+	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // the latter in Valkey
 		return nil, fmt.Errorf("%s is a Sentinel: pass it with --sentinel", server)
 	}
 	return info, nil
