@@ -99,6 +99,19 @@ func redact(address string) string {
 	return prefix + rest
 }
 
+var credentials = regexp.MustCompile(`://[^/]*:.*@`)
+
+// redactArguments hides the credentials of a URL that a message quotes from the command line,
+// such as one that lacks its flag. A script may have expanded it from a secret variable.
+func redactArguments(message string, args []string) string {
+	for _, arg := range args {
+		if found := credentials.FindString(arg); found != "" {
+			message = strings.ReplaceAll(message, found, "://"+redacted+"@")
+		}
+	}
+	return message
+}
+
 // flagError makes a parse error a usage error that does not quote a sensitive value.
 func flagError(_ *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {

@@ -62,7 +62,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		status = &statusError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
 	}
 	if status.error != nil {
-		fmt.Fprintf(stderr, "lockcost: %s\n", oneLine(status.error))
+		fmt.Fprintf(stderr, "lockcost: %s\n", redactArguments(oneLine(status.error), args))
 	}
 	if status.status == exitUsage && status.error != nil { // a child of lockcost env may exit with 2 too
 		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
