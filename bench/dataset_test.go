@@ -57,7 +57,9 @@ func TestAudit_DuplicateCharge(t *testing.T) {
 
 func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 	const attempts = 20
-	stack := &env.Stack{Ledger: "user@tcp(127.0.0.1:1)/absent", Nodes: []env.Node{{Name: "ledger", Kind: env.KindLedger}}}
+	stack := &env.Stack{
+		Owned: true, Ledger: "user@tcp(127.0.0.1:1)/absent", Nodes: []env.Node{{Name: "ledger", Kind: env.KindLedger}},
+	}
 	before := runtime.NumGoroutine()
 	for range attempts {
 		if _, err := openTestbed(t.Context(), Plan{Ledger: true}, stack); err == nil {

@@ -2,13 +2,13 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
-	"lockcost/workloads/ledger"
 )
 
 // namespace divides a workloads.Namespace into datasets.
@@ -22,18 +22,15 @@ type namespace struct {
 // other driver has created yet.
 func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (n *namespace, err error) {
 	n = &namespace{Namespace: workloads.NewNamespace(stack, sharedID, plan.withControl())}
-	create := ledger.CreateTables
 	if sharedID != "" {
-		create = ledger.ShareTables
 		n.nextOrder = int64(plan.Shard.Number) * shardOrderStride
 	}
 	if plan.Ledger {
-		// A canceled CREATE TABLE may still take effect, and nobody would drop that table.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-		defer cancel()
-		n.Tables, err = create(ctx, stack.Ledger, n.TablePrefix())
+		if err := n.CreateTables(ctx, sharedID != ""); err != nil {
+			return nil, errors.Join(err, n.remove(ctx))
+		}
 	}
-	return n, err
+	return n, nil
 }
 
 // settings returns the plan's settings with the namespace's prefixes.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/database"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock/redis"
 )
@@ -76,7 +77,7 @@ func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]
 		l, err := n.inspect(ctx, client)
 		l.Keys = len(keys[id])
 		if err == nil && !dryRun && (named || l.State == StateKilled) {
-			err = n.purge(ctx, l.Stores, keys[id])
+			err = n.purge(ctx, l.Stores, keys[id], named)
 			l.Removed = err == nil
 		}
 		if err != nil {
@@ -105,8 +106,9 @@ func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover
 }
 
 // purge deletes the namespace from all servers of the stack, which must include the required
-// stores. The marker goes last, so that a failed attempt can be repeated.
-func (n *Namespace) purge(ctx context.Context, required, keys []string) error {
+// stores. The marker goes last, so that a failed attempt can be repeated. Unless forced, it
+// keeps the marker of tables that it cannot find, because nothing else leads to them.
+func (n *Namespace) purge(ctx context.Context, required, keys []string, force bool) error {
 	var missing []string
 	for _, store := range required {
 		if len(n.stack.Services[store].Addrs) == 0 && (store != ledgerStore || n.stack.Ledger == "") {
@@ -118,7 +120,10 @@ func (n *Namespace) purge(ctx context.Context, required, keys []string) error {
 	}
 	var err error
 	if n.stack.Ledger != "" {
-		err = ledger.DropTables(ctx, n.stack.Ledger, n.TablePrefix())
+		err = ledger.DropTables(ctx, n.stack.Ledger, n.TablePrefix(), !force && slices.Contains(required, ledgerStore))
+	}
+	if database.Classify(err) == database.MissingTable {
+		return errors.New("its tables are not in this database: set the run's --ledger, or pass its ID to remove the rest")
 	}
 	for _, service := range Services() {
 		if len(n.stack.Services[service.Name].Addrs) > 0 {

@@ -31,7 +31,7 @@ const (
 // Namespace is the keys, znodes and tables that one measurement owns on a stack.
 type Namespace struct {
 	ID      string         // eight hex digits
-	Tables  *ledger.Tables // set by the caller if it has a ledger
+	Tables  *ledger.Tables // nil until CreateTables
 	Clients Clients        // adapters, which are bound to the key prefix
 
 	stack         *env.Stack
@@ -61,17 +61,28 @@ func (n *Namespace) uses(service *lock.Service) bool {
 	return slices.ContainsFunc(n.paths, func(p Path) bool { return slices.Contains(p.Services(), service) })
 }
 
+// CreateTables creates the ledger's tables, after the marker by which Clean finds them. If
+// shared, it accepts those that another driver has created. Call Close even if it fails.
+func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
+	if err := n.register(ctx, []string{ledgerStore}); err != nil {
+		return err
+	}
+	create := ledger.CreateTables
+	if shared {
+		create = ledger.ShareTables
+	}
+	n.Tables, err = create(ctx, n.stack.Ledger, n.TablePrefix())
+	return err
+}
+
 // Register marks the namespace as in use until Close, so that Clean can tell a running
-// measurement from a killed one. Call it after Path.Check, which explains missing
-// permissions better, and before the first lock. It is idempotent, and a no-op on servers
-// that lockcost started.
-func (n *Namespace) Register(ctx context.Context) error {
+// measurement from a killed one. Call it before the first lock. It is idempotent, and a
+// no-op on servers that lockcost started.
+func (n *Namespace) Register(ctx context.Context) error { return n.register(ctx, nil) }
+
+func (n *Namespace) register(ctx context.Context, stores []string) error {
 	if n.stack.Owned || n.stopHeartbeat != nil {
 		return nil
-	}
-	var stores []string
-	if n.Tables != nil {
-		stores = append(stores, ledgerStore)
 	}
 	for _, service := range Services() {
 		if n.uses(service) && !service.InMemory {
@@ -81,6 +92,10 @@ func (n *Namespace) Register(ctx context.Context) error {
 	client, err := redis.Open(ctx, cleanupConfig(n.stack))
 	if err != nil {
 		return err
+	}
+	// Write no marker that could not be removed again.
+	if err := redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()}); err != nil {
+		return errors.Join(err, client.Close())
 	}
 	beat := func() error { // never canceled, or a late SET could recreate a deleted marker
 		return client.Do(context.WithoutCancel(ctx), n.marker(),

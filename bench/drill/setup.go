@@ -14,7 +14,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/workloads"
-	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 )
 
@@ -68,7 +67,7 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	if !d.plan.Ledger {
 		return nil
 	}
-	if d.namespace.Tables, err = ledger.CreateTables(ctx, d.stack.Ledger, d.settings.Tables); err != nil {
+	if err := d.namespace.CreateTables(ctx, false); err != nil {
 		return err
 	}
 	settings := d.settings

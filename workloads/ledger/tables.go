@@ -32,13 +32,20 @@ func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, true)
 }
 
-// DropTables drops those tables of a prefix that exist.
-func DropTables(ctx context.Context, dsn, prefix string) error {
+// DropTables drops those tables of a prefix that exist. With mustExist it fails if there is
+// no table of orders, as in the wrong database.
+func DropTables(ctx context.Context, dsn, prefix string, mustExist bool) error {
 	t, err := openTables(dsn, prefix, false)
 	if err != nil {
 		return err
 	}
-	return errors.Join(t.Drop(ctx), t.Close())
+	defer t.Close()
+	if mustExist {
+		if err := t.exec(ctx, "SELECT 1 FROM "+t.tables.orders+" LIMIT 0"); err != nil {
+			return t.address.Explain(err)
+		}
+	}
+	return t.Drop(ctx)
 }
 
 func openTables(dsn, prefix string, shared bool) (*Tables, error) {
@@ -83,7 +90,8 @@ func (t *Tables) create(ctx context.Context) (err error) {
 		if t.shared {
 			statement = strings.Replace(statement, "CREATE TABLE", "CREATE TABLE IF NOT EXISTS", 1)
 		}
-		err := t.exec(ctx, t.dialect.ddl.Replace(statement))
+		// A canceled CREATE TABLE may still take effect, and nobody would drop that table.
+		err := t.exec(context.WithoutCancel(ctx), t.dialect.ddl.Replace(statement))
 		// In PostgreSQL, IF NOT EXISTS can still lose a race with another driver.
 		lostRace := t.shared && (isDuplicateKey(err) || database.Classify(err) == database.TableExists)
 		if err != nil && !lostRace {

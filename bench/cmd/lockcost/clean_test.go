@@ -200,6 +200,12 @@ func (d *deployment) testKill(t *testing.T, paths string) {
 	if !slices.Contains(d.contents(t), table) {
 		t.Fatalf("%s was removed too early", table)
 	}
+	must(d.db.Exec("ALTER TABLE " + table + " RENAME TO elsewhere"))(t) // as if this were another database
+	status, _, stderr = call(t, append([]string{"clean"}, d.flags...)...)
+	if status != exitFailed || !strings.Contains(stderr, "not in this database") {
+		t.Errorf("clean with the wrong ledger: got status %d, %q; want it to keep the run", status, stderr)
+	}
+	must(d.db.Exec("ALTER TABLE elsewhere RENAME TO " + table))(t)
 
 	d.clean(t)
 	if must(d.router.Del(t.Context(), "backup:"+markers[0]).Result())(t) != 1 {
@@ -226,6 +232,36 @@ func TestCleanup_InterruptAndKill(t *testing.T) {
 
 	d.clean(t, "20260131") // a namespace without a marker is removed only by ID
 	d.checkContents(t, slices.DeleteFunc(d.before, func(name string) bool { return strings.Contains(name, "20260131") }))
+}
+
+// A run that is killed as soon as it has a table can be found, and an interrupted one drops it.
+func TestCleanup_SignalDuringSetup(t *testing.T) {
+	t.Parallel()
+	d := deploy(t, env.Spec{})
+	hasTable := func() bool {
+		return slices.ContainsFunc(d.contents(t), func(name string) bool {
+			return strings.HasSuffix(name, "_orders") && !slices.Contains(d.before, name)
+		})
+	}
+	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
+		// The RTT keeps the run busy with opening its connections to the ledger.
+		args := append(d.runArgs("setnx", filepath.Join(t.TempDir(), "run"), 1), "--ledger-rtt", "300ms")
+		c, _ := startUntil(t, t.TempDir(), hasTable, append([]string{build(t)}, args...)...)
+		must(0, syscall.Kill(-c.Process.Pid, signal))(t)
+		_ = c.Wait()
+		if signal == syscall.SIGINT {
+			d.checkContents(t, d.before)
+		} else if markers := d.keys(t, "lockcost:*:heartbeat"); len(markers) != 1 {
+			t.Errorf("got markers %q after SIGKILL, want one that leads clean to the tables", markers)
+		}
+	}
+}
+
+func TestClean_BehindTwemproxy(t *testing.T) {
+	status, _, stderr := call(t, "clean", "--redis", processtest.Twemproxy(t, processtest.Redis(t)))
+	if want := "use the address of each backend"; status != exitFailed || !strings.Contains(stderr, want) {
+		t.Errorf("got status %d, %q; want %d, %q", status, stderr, exitFailed, want)
+	}
 }
 
 func TestCleanup_ClusterAndPostgres(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/redis/go-redis/v9"
+
+	"lockcost/env"
 )
 
 // Batch sizes for Remove. A single command would block the server, and one round trip per
@@ -86,7 +88,10 @@ func (c *Client) Scan(ctx context.Context, pattern string) (keys []string, err e
 		for it.Next(ctx) {
 			keys = append(keys, it.Val())
 		}
-		if err := it.Err(); err != nil {
+		switch err := it.Err(); {
+		case env.IsDisconnect(err):
+			return fmt.Errorf("%s closes the connection on SCAN: if it is a proxy, use the address of each backend", n.name)
+		case err != nil:
 			return n.explainACL(fmt.Errorf("SCAN on %s: %w", n.name, err), "SCAN")
 		}
 		return nil
