@@ -81,6 +81,8 @@ func (a Address) Explain(err error) error {
 		message = "timed out"
 	case Classify(err) == ConnectionLost:
 		message = "connection failed (" + err.Error() + "): check that a " + string(a.Engine) + " server is running there"
+	case strings.Contains(err.Error(), "received unexpected message"): // pgx has no type for it
+		message = "unexpected reply: check that a " + string(a.Engine) + " server is running there"
 	default:
 		message = err.Error()
 	}

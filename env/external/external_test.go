@@ -238,6 +238,8 @@ func TestStart_LedgerErrors(t *testing.T) {
 	}
 	ledger := s.Nodes[len(s.Nodes)-1].Addr
 	wantError(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)
+	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: "postgres://app@" + ledger + "/db"}, env.Spec{},
+		ledger, "check that a postgres server")
 }
 
 func TestStart_Canceled(t *testing.T) {
