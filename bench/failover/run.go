@@ -33,7 +33,7 @@ func Subprocesses() []reexec.Worker { return client.Subprocesses() }
 const maxFailures = 3
 
 // Run runs the plan's trials on the provider's servers, and saves each to dir when it
-// ends. If previous is not nil, Run resumes that unfinished run. After cancellation or an
+// ends. If previous is not nil, Run resumes or extends that run. After cancellation or an
 // error it returns what was saved so far.
 func Run(
 	ctx context.Context, plan Plan, provider env.Provider, dir *store.Dir[results.Failover],
@@ -48,7 +48,6 @@ func Run(
 	defer func() { err = errors.Join(err, r.shared.close()) }()
 	r.record = &results.Failover{
 		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
-		Scenarios:   []results.Scenario{},
 		Interrupted: true, // until the end: a driver that is killed cannot write it
 	}
 	r.record.Plan = r.plan.record() // without the skipped paths
@@ -57,17 +56,14 @@ func Run(
 	for _, path := range r.plan.Paths {
 		r.record.Coverage[path.Label()] = coverage(r.plan.Topology, path)
 	}
+	r.cells = r.plan.cells()
+	for _, c := range r.cells {
+		r.record.Scenarios = append(r.record.Scenarios, c.entry())
+	}
 	if previous != nil {
-		previous.Plan.Seed = r.record.Plan.Seed     // it only shuffles the remaining trials
-		previous.Plan.NotRun = r.record.Plan.NotRun // its reasons may quote a log, which differs each time
-		if !reflect.DeepEqual(previous.Plan, r.record.Plan) {
-			return previous, fmt.Errorf("cannot resume %s: the flags differ from those of its first run",
-				dir.Name())
+		if err := r.resume(previous); err != nil {
+			return previous, fmt.Errorf("cannot resume %s: %w", dir.Name(), err)
 		}
-		if was, now := previous.Environment.Ledger(), environment.Ledger(); was != now {
-			return previous, fmt.Errorf("cannot resume %s: the ledger was %s, now %s", dir.Name(), was, now)
-		}
-		r.record = previous
 	}
 	if err := r.trials(ctx); err != nil || ctx.Err() != nil {
 		return r.interrupted(err)
@@ -79,6 +75,37 @@ func Run(
 	}
 	r.record.Interrupted = false
 	return r.record, r.save()
+}
+
+// resume replaces the new record with an earlier one, which may have fewer trials.
+func (r *runner) resume(previous *results.Failover) error {
+	was, now := previous.Plan, r.record.Plan
+	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
+		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
+	}
+	now.Parallel = max(was.Parallel, now.Parallel)
+	was.Trials, was.Parallel = now.Trials, now.Parallel
+	was.Seed = now.Seed           // it only shuffles the remaining trials
+	was.NotRun = now.NotRun       // its reasons may quote a log, which differs each time
+	was.Scenarios = now.Scenarios // compared below, in any order and with their settings
+	if !reflect.DeepEqual(was, now) || len(previous.Scenarios) != len(r.record.Scenarios) {
+		return errors.New("the flags differ from those of its first run")
+	}
+	for i, s := range r.record.Scenarios {
+		found := slices.IndexFunc(previous.Scenarios, func(old results.Scenario) bool {
+			return old.HistoryName(0) == s.HistoryName(0) // the name has all settings
+		})
+		if found < 0 {
+			return fmt.Errorf("%s had other settings in its first run", r.cells[i].label())
+		}
+		r.record.Scenarios[i] = previous.Scenarios[found]
+	}
+	if was, now := previous.Environment.Ledger(), r.record.Environment.Ledger(); was != now {
+		return fmt.Errorf("the ledger was %s, now %s", was, now)
+	}
+	previous.Plan, previous.Scenarios, previous.Interrupted = now, r.record.Scenarios, true
+	r.record = previous
+	return nil
 }
 
 // runner is one call of Run.
@@ -112,12 +139,6 @@ type task struct {
 func (r *runner) trials(ctx context.Context) error {
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	defer r.cancel(nil)
-	r.cells = r.plan.cells()
-	if len(r.record.Scenarios) == 0 {
-		for _, c := range r.cells {
-			r.record.Scenarios = append(r.record.Scenarios, c.entry())
-		}
-	}
 	if err := r.save(); err != nil {
 		return err
 	}

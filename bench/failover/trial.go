@@ -102,7 +102,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, common.tables))
 	header := history.Header{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Partial.StartedAt,
-		FaultNS: e.FaultNS, RecoveryNS: check.Recovered(e), EndNS: e.EndNS, TTLNS: int64(c.ttl()),
+		FaultNS: e.FaultNS, RecoveryNS: check.Recovered(e), EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges,
 	}
 	return &outcome{trial: check.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
 }

@@ -126,8 +126,8 @@ func (k Kind[R]) open(dir string) (*Dir[R], error) {
 }
 
 // Resume opens the directory of an interrupted record and restores its Arguments. The
-// record is nil if nothing was measured yet.
-func (k Kind[R]) Resume(dir string) (*Dir[R], *R, error) {
+// record is nil if nothing was measured yet. With extend, it may also be a finished one.
+func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	if err != nil {
 		return nil, nil, disk.WrapError("resume", dir, err)
@@ -141,7 +141,7 @@ func (k Kind[R]) Resume(dir string) (*Dir[R], *R, error) {
 		return nil, nil, errors.Join(err, out.Close())
 	}
 	arguments, interrupted := k.resumeState(saved)
-	if !interrupted {
+	if !interrupted && !extend {
 		err = fmt.Errorf("%s is already finished: view it with lockcost plot, or choose another directory", dir)
 		return nil, nil, errors.Join(err, out.Close())
 	}

@@ -149,7 +149,7 @@ func TestResume(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "another lockcost") {
+	if _, _, err := Sweeps.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "another lockcost") {
 		t.Errorf("got %v, want a lock error", err)
 	}
 	for _, interrupted := range []bool{true, false} {
@@ -157,7 +157,7 @@ func TestResume(t *testing.T) {
 			t.Fatal(err)
 		}
 		var saved *results.Capacity
-		if f, saved, err = Sweeps.Resume(dir); err != nil || (saved == nil) != interrupted {
+		if f, saved, err = Sweeps.Resume(dir, false); err != nil || (saved == nil) != interrupted {
 			t.Fatalf("got %+v, %v; want no error, and a record only if one was saved", saved, err)
 		}
 		sweep := &results.Capacity{Schema: results.CapacitySchema}
@@ -169,7 +169,7 @@ func TestResume(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Resume(dir); err == nil || !strings.Contains(err.Error(), "finished") {
+	if _, _, err := Sweeps.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
 		t.Errorf("got %v, want an already-finished error", err)
 	}
 }

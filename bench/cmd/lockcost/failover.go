@@ -43,6 +43,7 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover                     # ten trials each: about 35 minutes
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --topology cluster --quick
+  lockcost failover --out DIR --trials 3   # add trials to earlier results
 
   # only the safety matrix, for every path
   lockcost failover --paths all --scenario core --untimed --quick
@@ -96,6 +97,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")
 		f.imageFlags(set)
 	})
+	annotate(c.Flag("trials"), keyAdjust, "true")
+	annotate(c.Flag("parallel"), keyAdjust, "true")
 }
 
 // check validates the flags and completes the plan.

@@ -22,6 +22,7 @@ const (
 	keyOrigin   = "origin"   // the variable or file that set the flag
 	keyChoices  = "choices"  // the allowed values
 	keySecret   = "secret"   // the whole value is confidential
+	keyAdjust   = "adjust"   // the value may change on resume, and the command checks how
 )
 
 func annotate(flag *pflag.Flag, key, value string) {

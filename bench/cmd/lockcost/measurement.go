@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +36,8 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	m := &measurement[R]{command: c, output: o}
 	var err error
 	if o.out != "" && kind.ExistsIn(o.out) {
-		if m.dir, m.previous, err = kind.Resume(o.out); err != nil {
+		extend := slices.ContainsFunc(storedFlags(c), adjustable)
+		if m.dir, m.previous, err = kind.Resume(o.out, extend); err != nil {
 			return nil, usage(err)
 		}
 		if err := resume(c, m.dir.Arguments, m.previous != nil); err != nil {

@@ -14,6 +14,8 @@ import (
 // transientFlags do not affect the measurement, so they may change on resume.
 var transientFlags = []string{"out", "quiet", "format", "details", "metrics", "config"}
 
+func adjustable(flag *pflag.Flag) bool { return annotation(flag, keyAdjust) != "" }
+
 // storedFlags returns the flags that are set and define the measurement.
 func storedFlags(c *cobra.Command) (flags []*pflag.Flag) {
 	c.Flags().Visit(func(flag *pflag.Flag) {
@@ -35,7 +37,7 @@ func storedArgs(c *cobra.Command) (args []string) {
 }
 
 // resume restores the flags of an interrupted measurement from its storedArgs. Once
-// something was measured, flags may be repeated but not changed.
+// something was measured, flags may be repeated, but only adjustable ones changed.
 func resume(c *cobra.Command, args []string, measured bool) error {
 	current := storedFlags(c)
 	if !measured && len(current) > 0 {
@@ -71,7 +73,7 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 	was := cmp.Or(strings.Join(stored, ","), "not set")
 	now := safeValues(flag)
 	switch {
-	case slices.Equal(stored, now), stored == nil && flag.Value.String() == flag.DefValue:
+	case adjustable(flag), slices.Equal(stored, now), stored == nil && flag.Value.String() == flag.DefValue:
 		return nil
 	case sensitive(flag): // not validated yet, so redaction could miss a password
 		return fmt.Errorf("%s has changed: it was %s", origin(flag), was)
