@@ -27,34 +27,22 @@ func (f failoverPlotter) page(title, caption string, body chart.Body) chart.Page
 	return page
 }
 
-// paths returns the tested paths, grouped by kind.
-func (f failoverPlotter) paths() (labels []string) {
-	for _, g := range results.GroupByKind(f.record.Scenarios, func(s results.Scenario) results.Kind { return s.Kind }) {
-		for _, s := range g.Items {
-			if !slices.Contains(labels, s.PathLabel()) {
-				labels = append(labels, s.PathLabel())
-			}
-		}
-	}
-	return labels
-}
-
 // eachPath picks one matching scenario per path. It prefers plain crash-steady, then any
 // timed scenario.
 func (f failoverPlotter) eachPath(match func(results.Scenario) bool) (chosen []results.Scenario) {
 	rank := func(s results.Scenario) int {
 		switch {
-		case s.Scenario == analysis.SteadyScenario && s.Variant == "":
+		case s.ID() == analysis.SteadyScenario:
 			return 0
 		case s.Timed:
 			return 1
 		}
 		return 2
 	}
-	for _, path := range f.paths() {
+	for _, row := range analysis.SafetyMatrix(f.record) {
 		var matches []results.Scenario
 		for _, s := range f.record.Scenarios {
-			if s.PathLabel() == path && match(s) {
+			if s.PathLabel() == row.Path && match(s) {
 				matches = append(matches, s)
 			}
 		}

@@ -49,32 +49,15 @@ func (f failoverPlotter) outages() chart.Rows {
 	return rows
 }
 
-// rangeOf returns the median, minimum and maximum of a timing over the trials, in
-// nanoseconds. The median is NaN if no trial has it.
-func rangeOf(s results.Scenario, timing results.Timing) (median, low, high float64) {
-	stat := s.Times[timing]
-	if stat.N == 0 {
-		return math.NaN(), 0, 0
-	}
-	median = float64(stat.MedianNS)
-	low, high = median, median
-	for _, trial := range s.Runs {
-		if ns, ok := trial.Times[timing]; ok && trial.Inconclusive == "" {
-			low, high = min(low, float64(ns)), max(high, float64(ns))
-		}
-	}
-	return median, low, high
-}
-
 // steps draws how each step of a failover depends on Sentinel's down-after. It uses
 // the path with the most values, and draws nothing if there is only one value.
 func (f failoverPlotter) steps() chart.Panel {
 	var shown []results.Scenario
-	for _, path := range f.paths() {
+	for _, row := range analysis.SafetyMatrix(f.record) {
 		var matches []results.Scenario
 		for _, s := range f.record.Scenarios {
 			same := func(o results.Scenario) bool { return o.DownAfterNS == s.DownAfterNS }
-			if s.PathLabel() == path && s.Scenario == analysis.SteadyScenario &&
+			if s.PathLabel() == row.Path && s.Scenario == analysis.SteadyScenario &&
 				s.Times[results.FirstGrant].N > 0 && !slices.ContainsFunc(matches, same) {
 				matches = append(matches, s)
 			}
@@ -95,12 +78,14 @@ func (f failoverPlotter) steps() chart.Panel {
 		if shown[0].Times[m.timing].N == 0 {
 			continue
 		}
-		line := chart.Line{Stroke: m.stroke, Dots: true}
+		line := chart.Line{Name: m.name, Stroke: m.stroke, Dots: true}
 		for _, s := range shown {
-			point := chart.Point{X: float64(s.DownAfterNS)}
-			point.Y, point.Low, point.High = rangeOf(s, m.timing)
+			point := chart.Point{X: float64(s.DownAfterNS), Y: math.NaN()}
+			if all := s.Durations(m.timing); all != nil {
+				point.Y = float64(s.Times[m.timing].MedianNS)
+				point.Low, point.High = float64(all[0]), float64(all[len(all)-1])
+			}
 			line.Points = append(line.Points, point)
-			line.Name = m.name
 		}
 		panel.Lines = append(panel.Lines, line)
 	}

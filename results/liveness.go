@@ -21,12 +21,13 @@ const (
 	BlockedByNoReplica    Blocker = "no_replica"    // a grant needs a replica, and the primary has none
 	BlockedByNoPrimary    Blocker = "no_primary"    // no replica could be promoted
 	BlockedByStaleToken   Blocker = "stale_token"   // the fencing counter is behind the ledger
+	BlockedByLateAck      Blocker = "late_ack"      // a replica is up, but WAIT or WAITAOF timed out
 	BlockedByError        Blocker = "error"         // any other failure; how long it lasts is unknown
 )
 
 // Blockers lists the blockers in the order of the tables.
 var Blockers = []Blocker{
-	BlockedByNoPrimary, BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByError,
+	BlockedByNoPrimary, BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByLateAck, BlockedByError,
 }
 
 // NeedsOperator reports whether orders stay blocked until an operator restores a

@@ -22,14 +22,8 @@ func (s Scenario) ID() string {
 // JobsPerS is the rate of new orders. Both clients request each order.
 func (s Scenario) JobsPerS() float64 { return s.RatePerS / 2 }
 
-// Label names the scenario and its variant, without the path: "partition" or
-// "partition, min-replicas".
-func (s Scenario) Label() string {
-	if s.Variant == "" {
-		return s.Scenario
-	}
-	return s.Scenario + ", " + s.Variant
-}
+// Label is ID for running text: "partition, min-replicas".
+func (s Scenario) Label() string { return strings.Replace(s.ID(), ":", ", ", 1) }
 
 // Label names the scenario and its variant. If the record has it with several
 // settings, the label also has those that differ: "crash-steady, down-after 500ms".
@@ -86,11 +80,7 @@ const HistoryDir = "histories"
 // HistoryName returns the file of one trial's history, relative to the directory of
 // the record and with forward slashes. Each group of settings has its own names.
 func (s Scenario) HistoryName(trial int) string {
-	parts := []string{s.Scenario}
-	if s.Variant != "" {
-		parts = append(parts, s.Variant)
-	}
-	parts = append(parts, s.PathLabel())
+	parts := []string{strings.Replace(s.ID(), ":", ".", 1), s.PathLabel()}
 	for _, t := range s.settings() {
 		if t.set {
 			parts = append(parts, fileNamePart(t))
@@ -145,13 +135,19 @@ func (s *Scenario) EventSum(event Event) *int64 {
 	}[event]
 }
 
-// Title returns the timing's display name.
-func (m Timing) Title() string {
-	switch m {
-	case FirstGrantA:
-		return "grant, 1st client"
-	case FirstGrantB:
-		return "grant, 2nd client"
+// CorruptedLedger reports whether the trial left a duplicate or a lost charge.
+func (t Trial) CorruptedLedger() bool { return t.Events[DuplicateCharge]+t.Events[LostCharge] > 0 }
+
+// Durations returns a timing's values in the conclusive trials, sorted, in nanoseconds.
+func (s Scenario) Durations(m Timing) (all []int64) {
+	for _, t := range s.Conclusive() {
+		if ns, ok := t.Times[m]; ok {
+			all = append(all, ns)
+		}
 	}
-	return strings.ReplaceAll(string(m), "_", " ")
+	slices.Sort(all)
+	return all
 }
+
+// Title returns the timing's display name.
+func (m Timing) Title() string { return strings.ReplaceAll(string(m), "_", " ") }

@@ -94,7 +94,9 @@ const (
 
 func timePromotions(found []scenario) (all list[promotion], err error) {
 	for _, s := range found {
-		all = append(all, promotion{s.count(), s.DownAfterNS, s.times(results.FirstWrite), s.times(results.FirstGrant)})
+		all = append(all, promotion{
+			s.count(), s.DownAfterNS, s.Durations(results.FirstWrite), s.Durations(results.FirstGrant),
+		})
 	}
 	return all, nil
 }

@@ -92,17 +92,6 @@ type scenario struct {
 // trialsWith returns the number of trials in which an event happened.
 func (s scenario) trialsWith(e results.Event) int { return s.Proportions[e].Trials }
 
-// times returns the sorted values of a timing in all conclusive trials, in nanoseconds.
-func (s scenario) times(m results.Timing) (ns []int64) {
-	for _, t := range s.Conclusive() {
-		if at, ok := t.Times[m]; ok {
-			ns = append(ns, at)
-		}
-	}
-	slices.Sort(ns)
-	return ns
-}
-
 func (s scenario) metrics(name string) (values []int64) {
 	for _, t := range s.Conclusive() {
 		if v, ok := t.Metrics[name]; ok {

@@ -36,7 +36,7 @@ type missingReplica struct {
 func countMissing(found []scenario) (all list[missingReplica], err error) {
 	for _, s := range found {
 		loss, _, _ := strings.Cut(s.Variant, "+")
-		all = append(all, missingReplica{s.count(), loss, s.times(results.FirstRejection),
+		all = append(all, missingReplica{s.count(), loss, s.Durations(results.FirstRejection),
 			s.metrics("grants_before_rejection")})
 	}
 	return all, nil

@@ -59,7 +59,7 @@ type outcome struct {
 }
 
 // runConclusive repeats an inconclusive trial, which a busy machine or a split vote
-// of the Sentinels can cause. It never discards an attempt that charged twice.
+// of the Sentinels can cause. It never discards an attempt that left the ledger wrong.
 func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	var reasons []string
 	for {
@@ -68,7 +68,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 			return o, err
 		}
 		o.trial.Retries = reasons
-		if o.trial.Inconclusive == "" || o.trial.Events[results.DuplicateCharge] > 0 || len(reasons) == maxRepeats {
+		if o.trial.Inconclusive == "" || o.trial.CorruptedLedger() || len(reasons) == maxRepeats {
 			return o, nil
 		}
 		reasons = append(reasons, o.trial.Inconclusive)
@@ -244,8 +244,11 @@ func (t *trial) retryUnpaid(ctx context.Context, tables *ledger.Tables) error {
 		}
 		e.RetryLimit += retryPeriod
 		e.Blocker = t.topology.Blocker(ctx)
-		if err := t.collect(ctx, tables); err != nil || check.Liveness(e).Unpaid[results.BlockedByError] == 0 {
+		if err := t.collect(ctx, tables); err != nil {
 			return err
+		}
+		if unpaid := check.Liveness(e).Unpaid; unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] == 0 {
+			break
 		}
 	}
 	return nil

@@ -76,7 +76,13 @@ func (r *Report) adviseInDatabase() Recommendation {
 	}
 	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && len(p.Corrupted()) == 0 })
 	if len(untested) > 0 {
-		a.Reasons = append(a.Reasons, "Not considered, because fault classes are untested: "+pathList(untested)+".")
+		a.Reasons = append(a.Reasons, "Not considered, because fault classes are untested: "+
+			text.PathNames(untested)+".")
+	}
+	if r.Cluster != nil {
+		safe, _ := r.Cluster.candidates()
+		a.Reasons = append(a.Reasons, "Redis Cluster has its own results, below. "+
+			"Correct in every fault class there: "+cmp.Or(text.PathNames(safe), "no path tested")+".")
 	}
 	return a
 }
@@ -128,7 +134,7 @@ func cheapest(network Comparison, ranked []Cost, candidates []string) (paths, re
 	}
 	reasons = []string{reason}
 	if len(unranked) > 0 {
-		reasons = append(reasons, "Also correct in every fault class, but without a cost under these conditions: "+
+		reasons = append(reasons, "Also correct in every fault class, but not measured under these conditions: "+
 			strings.Join(unranked, ", ")+".")
 	}
 	return paths, reasons
@@ -166,7 +172,7 @@ func (r *Report) adviseOutside(recommended []string) Recommendation {
 	case len(clean) == 0:
 		a.Reasons = append(a.Reasons, seen+".")
 	default:
-		a.Reasons = append(a.Reasons, seen+", except in the trials of "+pathList(clean)+".")
+		a.Reasons = append(a.Reasons, seen+", except in the trials of "+text.PathNames(clean)+".")
 	}
 	for _, path := range recommended {
 		if p := r.path(path); p.DuplicateCalls > 0 {
@@ -181,12 +187,4 @@ func (r *Report) adviseOutside(recommended []string) Recommendation {
 		"commit. That is reasoning, not a measurement: the trials have no provider, and count the clients "+
 		"that read an order as unpaid and went on to charge it.")
 	return a
-}
-
-// pathList names a few paths, and counts many.
-func pathList(paths []string) string {
-	if len(paths) > 4 {
-		return units.Count(len(paths), "path")
-	}
-	return strings.Join(paths, ", ")
 }

@@ -22,7 +22,8 @@ func (r *Report) availability() []text.Section {
 				"Orphaned: left without a holder until the TTL, mostly after the order was paid. "+
 				"Lost: still held after the failover, but missing on the new primary "+
 				"(– if no lock was held that long). All are means per crash.",
-			"These trials do not hold up replication. The matrix shows what happens if it lags.",
+			"No replication lag is injected in these trials, so “lost” does not rank the paths. "+
+				"The matrix shows what happens with lag.",
 		)
 	}
 	return append(tables, r.estimate(), text.Blockages(r.Blockages))

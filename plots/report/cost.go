@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -131,9 +132,12 @@ func (r *Report) acquireTable() text.Section {
 			columns = append(columns, column)
 		}
 	}
-	return text.Section{
-		Title: "Acquire latency in the first run, P50 / P99 of all operations",
+	t := text.Section{
+		Title: "Acquire latency, P50 / P99 of all operations: " + r.Runs[0].source.Dir,
 		Rows:  r.costRows(RunCosts{Comparisons: columns}),
-		Notes: []string{"A ≤ marks a value that driver stalls inflated, a ≥ one that timeouts or a backlog cut short."},
 	}
+	if strings.ContainsAny(strings.Join(slices.Concat(t.Rows...), ""), "≤≥") {
+		t.Notes = []string{"A ≤ marks a value that driver stalls inflated, a ≥ one that timeouts or a backlog cut short."}
+	}
+	return t
 }

@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"slices"
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
 )
@@ -35,21 +37,22 @@ type gallery struct {
 // view is the data for the template.
 type view struct {
 	*Report
-	Cases, Matrix, Findings []text.Section
-	Sizing, Exemptions      text.Section
-	Method                  []term
-	Galleries               []gallery
-	Claims                  []text.Section
-	Numbers                 []numbers
-	SourceTable, Settings   text.Section
-	Style                   template.CSS
-	Script                  template.JS
-	JSON                    template.URL
+	Cases, Findings       []text.Section
+	Appendices            []text.Section
+	Sizing                text.Section
+	Method                []term
+	Galleries             []gallery
+	Claims                []text.Section
+	Numbers               []numbers
+	SourceTable, Settings text.Section
+	Style                 template.CSS
+	Script                template.JS
+	JSON                  template.URL
 }
 
 // WriteHTML writes the page.
 func (r *Report) WriteHTML(w io.Writer) error {
-	funcs := template.FuncMap{"marked": marked, "shade": shade}
+	funcs := template.FuncMap{"marked": marked, "shade": shade, "isMatrix": isMatrix}
 	page, err := template.New("page").Funcs(funcs).Parse(pageTemplate)
 	if err != nil {
 		return err
@@ -68,9 +71,9 @@ func (r *Report) WriteHTML(w io.Writer) error {
 
 func (r *Report) view() (*view, error) {
 	v := &view{
-		Report: r, Cases: r.adviceSections(), Matrix: r.withCluster((*Report).matrixTables),
-		Findings: r.withCluster((*Report).findings),
-		Sizing:   r.sizingTable(), Exemptions: r.exemptionsTable(), Method: method, Galleries: r.galleries(),
+		Report: r, Cases: r.adviceSections(), Findings: r.findings((*Report).matrixTables),
+		Appendices: []text.Section{r.pathsTable(), r.exemptionsTable()},
+		Sizing:     r.sizingTable(), Method: method, Galleries: r.galleries(),
 		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),
 		Style: template.CSS(pageStyle), Script: template.JS(pageScript),
 	}
@@ -100,6 +103,11 @@ func marked(cell string) template.HTML {
 		plain = "<code>" + plain + "</code>"
 	}
 	return template.HTML(plain)
+}
+
+// isMatrix reports whether a section has the columns of the safety matrix.
+func isMatrix(s text.Section) bool {
+	return len(s.Rows) > 0 && slices.Contains(s.Rows[0], results.ClassCrash.Title())
 }
 
 // shade returns the CSS class for a cell of the safety matrix, and "" for other cells.

@@ -6,7 +6,6 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 const defaultTitle = "What it costs to make our Redis lock safe"
@@ -28,24 +27,24 @@ func Make(sources []Source, o Options) *Report {
 	if others == nil {
 		others, cluster = cluster, nil
 	}
-	r := combine(others, o)
+	r := combine(others, cluster, o)
 	r.Sources = sources
 	for _, s := range sources {
 		if s.drill != nil {
 			r.Drills = append(r.Drills, drillOf(s))
 		}
 	}
-	if cluster != nil {
-		r.Cluster = combine(cluster, o)
-	}
 	return r
 }
 
-// combine computes the report for sources of one topology.
-func combine(sources []Source, o Options) *Report {
+// combine computes the report for sources of one topology, and Report.Cluster for the others.
+func combine(sources, cluster []Source, o Options) *Report {
 	r := &Report{
 		Schema: Schema, Title: cmp.Or(o.Title, defaultTitle), combined: sources,
 		RatePerS: o.RatePerS, HoldNS: int64(cmp.Or(o.Hold, DefaultHold)),
+	}
+	if cluster != nil {
+		r.Cluster = combine(cluster, nil, o)
 	}
 	var failovers []*results.Failover
 	for _, s := range sources {
@@ -113,36 +112,6 @@ func (r *Report) names(match func(Path) bool) (names []string) {
 		}
 	}
 	return names
-}
-
-// withCluster returns some sections of r, followed by the same sections of r.Cluster.
-func (r *Report) withCluster(sections func(*Report) []text.Section) []text.Section {
-	all := sections(r)
-	if r.onCluster() {
-		for i := range all {
-			all[i].Title = "Redis Cluster · " + all[i].Title
-		}
-	}
-	if r.Cluster == nil {
-		return all
-	}
-	var shown []string
-	for _, s := range all {
-		shown = append(shown, s.Notes...)
-	}
-	for _, s := range r.Cluster.withCluster(sections) {
-		if len(s.Rows) > 0 { // do not repeat a table's legend
-			s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool {
-				return slices.Contains(shown, note) && !r.Cluster.warns(note)
-			})
-		}
-		all = append(all, s)
-	}
-	return all
-}
-
-func (r *Report) warns(note string) bool {
-	return slices.ContainsFunc(r.Runs, func(run RunCosts) bool { return slices.Contains(run.Warnings, note) })
 }
 
 func (r *Report) onCluster() bool { return slices.ContainsFunc(r.combined, Source.onCluster) }

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,5 +54,27 @@ func TestMake_KeepsTopologiesApart(t *testing.T) {
 	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
 		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
 	}
-	checkMarkdown(t, r, "Redis Cluster · Added job latency", "`lockcost failover --paths setnx,b --topology cluster`")
+	checkMarkdown(t, r, "Redis Cluster · Added job latency", "`lockcost failover --paths setnx,b --topology cluster`",
+		"Correct in every fault class there: no path tested")
+}
+
+func TestMake_HeadingsDistinctAndClusterLast(t *testing.T) {
+	var sources []Source
+	for _, dir := range []string{"cluster", "first", "second"} {
+		s := runSource(measured(loopback, costs{"a": 50}))
+		s.Dir = dir
+		sources = append(sources, s)
+	}
+	sources[0].run.Environment.ClusterShards = 3
+	var titles []string
+	for _, s := range Make(append(sources, guarded("a")), Options{}).findings((*Report).matrixTables) {
+		if slices.Contains(titles, s.Title) {
+			t.Errorf("heading %q is repeated", s.Title)
+		}
+		titles = append(titles, s.Title)
+	}
+	onCluster := func(title string) bool { return strings.HasPrefix(title, "Redis Cluster") }
+	if rest := slices.DeleteFunc(titles[slices.IndexFunc(titles, onCluster):], onCluster); len(rest) != 1 {
+		t.Errorf("got %q after the first section on Redis Cluster, want only what is not measured", rest)
+	}
 }

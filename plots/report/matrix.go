@@ -3,7 +3,9 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
 )
@@ -15,10 +17,12 @@ const costNote = "Costs are differences from setnx in a typical round, with 95 %
 var faultNotes = []string{
 	"The faults are scripted: a cell shows the worst that happened, not how often it will, " +
 		"and “none” is no proof. The ledger itself never crashed or failed over.",
-	"A partition cuts off a lock server or a holder. Except in the last two classes, a holder has time to notice " +
-		"a lost lock and checks its lease before it writes, which favors clients that report the loss.",
+	"A partition cuts off a lock server, or a holder for longer than its lease. " +
+		"Except in the last two classes, a holder has time to notice a lost lock and checks its lease " +
+		"before it writes, which favors clients that report the loss.",
 	"A crash kills the process, not the machine: servers with a log on disk recover from it, and Redis without " +
-		"one restarts empty. Lag is injected only for Redis replicas, of which a scenario has one or two.",
+		"one restarts empty. In the first class the Redis replicas lag but stay connected, and a path that " +
+		"waits for them grants nothing meanwhile. Other lock services crash without injected lag.",
 }
 
 // matrixTables returns the safety matrix with the costs beside it. There is one
@@ -31,7 +35,7 @@ func (r *Report) matrixTables() []text.Section {
 	tables := r.costTables()
 	for i, run := range r.Runs {
 		t := &tables[i]
-		t.Title += ", and worst anomaly in each fault class"
+		t.Title = costTitle(run, " and worst anomaly")
 		for n, row := range text.SafetyRows(r.matrix(run.has)) {
 			t.Rows[n] = append(t.Rows[n], row[1:]...)
 		}
@@ -56,8 +60,7 @@ func (r *Report) compactTables() []text.Section {
 // costTables returns a table for each run, with a column for each network.
 func (r *Report) costTables() (tables []text.Section) {
 	for _, run := range r.Runs {
-		t := text.Section{Title: costTitle(run), Rows: r.costRows(run)}
-		t.Lead = []string{run.source.Dir + ": " + run.Setup}
+		t := text.Section{Title: costTitle(run, ""), Lead: []string{run.Setup}, Rows: r.costRows(run)}
 		if tables == nil {
 			t.Notes = []string{costNote}
 		}
@@ -67,7 +70,9 @@ func (r *Report) costTables() (tables []text.Section) {
 	return tables
 }
 
-func costTitle(run RunCosts) string { return fmt.Sprintf("Added %s latency at P50", run.span()) }
+func costTitle(run RunCosts, more string) string {
+	return fmt.Sprintf("Added %s latency at P50%s: %s", run.span(), more, run.source.Dir)
+}
 
 func (r *Report) costRows(run RunCosts) [][]string {
 	rows := [][]string{{"path"}}
@@ -88,12 +93,30 @@ func (r *Report) costRows(run RunCosts) [][]string {
 	return rows
 }
 
+// pathsTable explains the names of the paths.
+func (r *Report) pathsTable() text.Section {
+	t := text.Section{Title: "The paths", Rows: [][]string{{"path", "what it does"}}}
+	for _, p := range r.Paths {
+		name, _, _ := strings.Cut(p.Path, ":")
+		if row := []string{text.Code(name), p.Summary}; p.Summary != "" && !slices.Equal(row, t.Rows[len(t.Rows)-1]) {
+			t.Rows = append(t.Rows, row)
+			t.Notes = []string{"A colon introduces an option. The command “lockcost list” explains them."}
+		}
+	}
+	return t
+}
+
 // exemptionsTable gives the reason for every cell that says "does not apply".
 func (r *Report) exemptionsTable() text.Section {
-	t := text.Section{Title: "Fault classes that do not apply", Rows: [][]string{{"fault class", "reason", "paths"}}}
+	t := text.Section{Title: "Fault classes that do not apply", Rows: [][]string{{"fault classes", "reason", "paths"}}}
 	for _, p := range r.Paths {
-		for _, class := range p.Classes(func(c analysis.SafetyCell) bool { return c.NotApplicable != "" }) {
-			key := []string{class.Title(), p.Cells[class].NotApplicable}
+		for _, class := range results.FaultClasses {
+			reason := p.Cells[class].NotApplicable
+			classes := p.Classes(func(c analysis.SafetyCell) bool { return c.NotApplicable == reason })
+			if reason == "" || class != classes[0] {
+				continue
+			}
+			key := []string{strings.Join(text.ClassTitles(classes), "; "), reason}
 			if i := slices.IndexFunc(t.Rows, func(row []string) bool { return slices.Equal(row[:2], key) }); i >= 0 {
 				t.Rows[i][2] += ", " + p.Path
 			} else {

@@ -28,10 +28,10 @@ func (r *Report) missing() []Missing {
 			command += fmt.Sprintf(" --rate %.6g", r.RatePerS)
 		}
 		command += pathsFlag(append([]string{results.Baseline}, paths...))
-		all = append(all, Missing{"job cost of " + pathList(paths), command})
+		all = append(all, Missing{"job cost of " + text.PathNames(paths), command})
 	}
 	if paths := r.names(func(p Path) bool { return len(p.Untested()) > 0 }); len(paths) > 0 {
-		all = append(all, Missing{"safety of " + pathList(paths), "lockcost failover" + pathsFlag(paths)})
+		all = append(all, Missing{"safety of " + text.PathNames(paths), "lockcost failover" + pathsFlag(paths)})
 	}
 	atPlannedLoad := func(c analysis.Crash) bool { return c.JobsPerS == r.RatePerS && c.HoldNS == r.HoldNS }
 	if r.RatePerS > 0 && r.Estimate == nil && !slices.ContainsFunc(r.Crashes, atPlannedLoad) {
@@ -66,6 +66,11 @@ func (r *Report) missingTable() text.Section {
 	t := text.Section{Title: "Not measured", Rows: [][]string{{"what", "command"}}}
 	for _, m := range r.Missing {
 		t.Rows = append(t.Rows, []string{m.What, text.Code(m.Command)})
+	}
+	if r.Cluster != nil {
+		for _, m := range r.Cluster.Missing {
+			t.Rows = append(t.Rows, []string{m.What + ", on Redis Cluster", text.Code(m.Command)})
+		}
 	}
 	return t
 }

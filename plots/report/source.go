@@ -12,6 +12,7 @@ import (
 	"lockcost/results/analysis"
 	"lockcost/results/store"
 	"lockcost/results/text"
+	"lockcost/results/units"
 )
 
 // Kind is the type of record in a Source.
@@ -105,7 +106,8 @@ func (s *Source) readRun(dir string) (err error) {
 	for _, p := range s.run.Paths {
 		usable += len(p.Usable())
 	}
-	s.Unfinished, s.Validity = s.run.Interrupted, fmt.Sprintf("%d of %d runs usable", usable, count)
+	s.Unfinished = s.run.Interrupted
+	s.Validity = fmt.Sprintf("%s, %d of %d measurements usable", units.Count(s.run.Plan.Rounds, "round"), usable, count)
 	return nil
 }
 

@@ -44,39 +44,47 @@ type Crash struct {
 	Lost          *float64 `json:"lost_locks"`     // still held, but missing on the new primary; likewise
 }
 
-// Crashes returns an entry for each path, setup and load. It uses only timed
-// trials, because trials that share the CPUs distort each other's outage. The
-// records must be summarized.
+// Crashes returns an entry for each path, setup and load, with the trials of all records.
+// It uses only timed trials, because trials that share the CPUs distort each other's outage.
 func Crashes(records ...*results.Failover) []Crash {
 	var all []Crash
+	trials := map[Crash][]results.Trial{}
 	for _, s := range scenariosByKind(records) {
-		outage, measured := s.Times[results.Outage]
-		if !measured || !s.Timed || !slices.Contains(crashScenarios, s.ID()) {
+		if !s.Timed || !slices.Contains(crashScenarios, s.ID()) || s.Durations(results.Outage) == nil {
 			continue
 		}
-		trials := s.Conclusive()
 		c := Crash{
 			Path: s.PathLabel(), CrashSetup: CrashSetup{s.Replicas, s.ReplicaRTTNS, s.DownAfterNS, s.TTLNS, s.Cluster},
-			FirstWriteNS: s.Times[results.FirstWrite].MedianNS, FirstGrantNS: s.Times[results.FirstGrant].MedianNS,
-			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS, Trials: len(trials),
-			OutageNS: outage.MedianNS, OutageMinNS: outage.MedianNS, OutageOpen: outage.LowerBound,
-			Orphaned: meanOf(s, results.OrphanedLock), Lost: meanOf(s, results.LostGrant),
+			JobsPerS: s.JobsPerS(), HoldNS: s.HoldNS,
 		}
-		for _, trial := range trials {
-			if ns, ok := trial.Times[results.Outage]; ok {
-				c.OutageMinNS = min(c.OutageMinNS, ns)
-				c.OutageMaxNS = max(c.OutageMaxNS, ns)
-			}
-			c.Held += float64(trial.HeldAtFault) / float64(len(trials))
-			for _, cause := range results.Blockers {
-				if c.OutageOpen && cause.NeedsOperator() && unpaid(trial, cause) > 0 {
-					c.NeedsOperator = true
-				}
-			}
+		if trials[c] == nil {
+			all = append(all, c)
 		}
-		all = append(all, c)
+		trials[c] = append(trials[c], s.Conclusive()...)
+	}
+	for i, c := range all {
+		all[i].measure(trials[c])
 	}
 	return all
+}
+
+func (c *Crash) measure(trials []results.Trial) {
+	s := &results.Scenario{Runs: trials}
+	summarizeScenario(s)
+	outages := s.Durations(results.Outage)
+	c.Trials = len(trials)
+	c.FirstWriteNS, c.FirstGrantNS = s.Times[results.FirstWrite].MedianNS, s.Times[results.FirstGrant].MedianNS
+	c.OutageNS, c.OutageOpen = s.Times[results.Outage].MedianNS, s.Times[results.Outage].LowerBound
+	c.OutageMinNS, c.OutageMaxNS = outages[0], outages[len(outages)-1]
+	c.Orphaned, c.Lost = meanOf(s, results.OrphanedLock), meanOf(s, results.LostGrant)
+	for _, trial := range trials {
+		c.Held += float64(trial.HeldAtFault) / float64(len(trials))
+		for _, cause := range results.Blockers {
+			if c.OutageOpen && cause.NeedsOperator() && unpaid(trial, cause) > 0 {
+				c.NeedsOperator = true
+			}
+		}
+	}
 }
 
 // meanOf returns an event's mean count in the trials that report it, or nil if none does.

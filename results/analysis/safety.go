@@ -59,6 +59,9 @@ type Safety struct {
 	Trials           int   `json:"trials"`            // conclusive ones
 	DuplicateCharges int64 `json:"duplicate_charges"` // orders, in all trials together
 	DuplicateCalls   int64 `json:"duplicate_calls"`   // likewise
+	// Unattributed counts the inconclusive trials that left the ledger wrong. Their fault
+	// may not have been the scripted one, so they are in no cell.
+	Unattributed int `json:"unattributed_trials,omitempty"`
 }
 
 // Untested returns the classes that apply to the path but were not fully tested.
@@ -81,10 +84,10 @@ func (s Safety) Classes(match func(SafetyCell) bool) (classes []results.FaultCla
 	return classes
 }
 
-// ProtectsLedger reports whether every class that applies was tested, and none
-// left the ledger wrong.
+// ProtectsLedger reports whether every class that applies was tested, and no
+// trial left the ledger wrong.
 func (s Safety) ProtectsLedger() bool {
-	return s.Trials > 0 && len(s.Untested()) == 0 && len(s.Corrupted()) == 0
+	return s.Trials > 0 && len(s.Untested()) == 0 && len(s.Corrupted()) == 0 && s.Unattributed == 0
 }
 
 // SafetyMatrix returns a row for each path with trials, ordered by kind. An anomaly
@@ -110,7 +113,13 @@ func SafetyOf(path string, records ...*results.Failover) Safety {
 		if s.PathLabel() != path {
 			continue
 		}
-		for _, trial := range s.Conclusive() {
+		for _, trial := range s.Runs {
+			if trial.Inconclusive != "" {
+				if trial.CorruptedLedger() {
+					row.Unattributed++
+				}
+				continue
+			}
 			for event, n := range trial.Events {
 				if n > 0 && anomalyOf[event].AtLeast(worst[s.Class]) {
 					worst[s.Class] = anomalyOf[event]

@@ -49,6 +49,16 @@ func TestSafetyOf_Untested(t *testing.T) {
 	}
 }
 
+func TestSafetyOf_InconclusiveDuplicateCharge(t *testing.T) {
+	f := resultstest.Failover("p", nil)
+	f.Scenarios[0].Runs = append(f.Scenarios[0].Runs, results.Trial{
+		Inconclusive: "false failover", Events: resultstest.Events{results.DuplicateCharge: 1},
+	})
+	if s := SafetyOf("p", f); s.ProtectsLedger() || len(s.Corrupted()) > 0 {
+		t.Errorf("protects %v, corrupted %v; want false and no class", s.ProtectsLedger(), s.Corrupted())
+	}
+}
+
 func TestSafetyOf_NotApplicable(t *testing.T) {
 	f := resultstest.Failover("p", nil)
 	f.Scenarios = f.Scenarios[1:]

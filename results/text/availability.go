@@ -81,20 +81,25 @@ func optionalCount(n *float64) string {
 const blockagesTitle = "Orders still unpaid after the fault has healed and clients have retried"
 
 // briefBlockages lists each cause once, from the core scenarios if they show it.
-func briefBlockages(all []analysis.Blockage, totalPaths int) Section {
+func briefBlockages(all []analysis.Blockage) Section {
 	t := Section{Title: blockagesTitle}
 	for _, b := range slices.CompactFunc(all, func(a, b analysis.Blockage) bool { return a.Cause == b.Cause }) {
-		paths := pathNames(b.Paths)
-		if totalPaths > 1 && len(b.Paths) == totalPaths {
-			paths = "all paths"
-		}
-		t.Notes = append(t.Notes, paths+": "+BlockageCause(b)+".")
+		t.Notes = append(t.Notes, blockedPaths(b)+": "+BlockageCause(b)+".")
 	}
 	return t
 }
 
-// pathNames lists a few paths, and counts many.
-func pathNames(paths []string) string {
+// blockedPaths names the paths of a blockage. Whether a lock is orphaned before its order
+// is paid depends on when the fault hits, so the paths that it happened to are no worse.
+func blockedPaths(b analysis.Blockage) string {
+	if b.Cause == results.BlockedByOrphanedLock {
+		return "any path with a lock"
+	}
+	return PathNames(b.Paths)
+}
+
+// PathNames lists a few paths, and counts many.
+func PathNames(paths []string) string {
 	if len(paths) > 6 {
 		return units.Count(len(paths), "path")
 	}
@@ -105,7 +110,7 @@ func pathNames(paths []string) string {
 func Blockages(all []analysis.Blockage) Section {
 	t := Section{Title: blockagesTitle}
 	for _, b := range all {
-		paths := pathNames(b.Paths)
+		paths := blockedPaths(b)
 		if !b.Core {
 			paths += ", only outside the core scenarios"
 		}
@@ -114,7 +119,7 @@ func Blockages(all []analysis.Blockage) Section {
 		if w.JobsPerS > 0 {
 			conditions += fmt.Sprintf(", %s jobs/s, hold %v", units.Rate(w.JobsPerS), time.Duration(w.HoldNS))
 		}
-		t.Notes = append(t.Notes, fmt.Sprintf("%s: %s. Worst trial: %s (%s).",
+		t.Notes = append(t.Notes, fmt.Sprintf("%s: %s. Unpaid at the end of the worst trial: %s (%s).",
 			paths, BlockageCause(b), units.Count(int(w.Unpaid), "order"), conditions))
 	}
 	return t
@@ -132,6 +137,9 @@ func BlockageCause(b analysis.Blockage) string {
 			"until it catches up or an operator raises it"
 	case results.BlockedByOrphanedLock:
 		return fmt.Sprintf("an orphaned lock blocks its order until it expires (TTL %v)", time.Duration(b.Worst.TTLNS))
+	case results.BlockedByLateAck:
+		return fmt.Sprintf("a replica was up, but for %v it acknowledged no retry in time",
+			time.Duration(b.Worst.RetryNS))
 	}
 	return fmt.Sprintf("retries still failed with errors after %v", time.Duration(b.Worst.RetryNS))
 }

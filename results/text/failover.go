@@ -30,7 +30,7 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	safety.Notes = append(safety.Notes, duplicates(matrix)...)
 	sections := append([]Section{header, safety}, CrashTables(analysis.Crashes(f))...)
 	if !details {
-		return Write(w, append(sections, briefBlockages(analysis.Blockages(f), len(matrix))))
+		return Write(w, append(sections, briefBlockages(analysis.Blockages(f))))
 	}
 	sections = append(sections, Blockages(analysis.Blockages(f)))
 	return Write(w, append(sections, scenarios(f)...))

@@ -10,8 +10,10 @@ import (
 
 // anomalyNames has each anomaly's name, its abbreviation for a terminal, and its meaning.
 var anomalyNames = map[analysis.Anomaly]struct{ long, short, meaning string }{
-	analysis.NoAnomaly:  {"none", "none", ""},
-	analysis.TwoHolders: {"two holders", "holders", "two clients held one lock, but only one went on to charge"},
+	analysis.NoAnomaly: {"none", "none", ""},
+	analysis.TwoHolders: {
+		"two holders", "holders", "two clients held one lock; that only one went on to charge can be due to timing",
+	},
 	analysis.DuplicateCall: {
 		"duplicate call", "call", "the ledger is right, but two clients would have called a payment provider",
 	},
@@ -80,7 +82,17 @@ func SafetyLegend(matrix []analysis.Safety) (legend []string) {
 	if anyCell(matrix, partlyTested) {
 		legend = append(legend, "Or worse: not all scenarios of the class were tested.")
 	}
-	return legend
+	return append(legend, unattributed(matrix)...)
+}
+
+// unattributed has a note for each path whose cells omit a wrong ledger.
+func unattributed(matrix []analysis.Safety) (notes []string) {
+	for _, s := range matrix {
+		if s.Unattributed > 0 && len(s.Corrupted()) == 0 {
+			notes = append(notes, s.Path+" is not safe: an inconclusive trial left the ledger wrong.")
+		}
+	}
+	return notes
 }
 
 // CompactSafety returns the matrix with its legend, abbreviated for a terminal.
@@ -108,6 +120,7 @@ func CompactSafety(matrix []analysis.Safety) Section {
 	if anyCell(matrix, partlyTested) {
 		t.Notes = append(t.Notes, "+: or worse; not all scenarios of the class were tested.")
 	}
+	t.Notes = append(t.Notes, unattributed(matrix)...)
 	return t
 }
 

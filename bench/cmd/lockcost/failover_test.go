@@ -39,6 +39,40 @@ func TestFailover_SavedResults(t *testing.T) {
 	}
 }
 
+func TestFailover_AddTrials(t *testing.T) {
+	t.Parallel()
+	needServers(t)
+	dir := filepath.Join(t.TempDir(), "trials")
+	var first results.Trial
+	for _, c := range []struct {
+		flags  string
+		trials int
+		err    string
+	}{
+		{"--trials 1 --scenario eviction --paths setnx --replication-window=false", 1, ""},
+		{"--trials 1", 1, "--trials must exceed 1"},
+		{"--trials 2 --ttl 20s", 1, "--ttl was not set"},
+		{"--trials 2 --parallel 1", 2, ""},
+	} {
+		status, _, stderr := call(t, append([]string{"failover", "--out", dir}, strings.Fields(c.flags)...)...)
+		if (status == exitOK) != (c.err == "") || !strings.Contains(stderr, c.err) {
+			t.Fatalf("%s: status %d, want error %q: %s", c.flags, status, c.err, stderr)
+		}
+		record, err := store.Failovers.Load(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first.StartedAt.IsZero() {
+			first = record.Scenarios[0].Runs[0]
+		}
+		if record.Count() != c.trials || record.Plan.Trials != c.trials || record.Interrupted ||
+			!record.Scenarios[0].Runs[0].StartedAt.Equal(first.StartedAt) {
+			t.Errorf("%s: got %d of %d trials, interrupted %v; want %d, with the first unchanged",
+				c.flags, record.Count(), record.Plan.Trials, record.Interrupted, c.trials)
+		}
+	}
+}
+
 // checkTrials compares the recorded counts with the trials' histories.
 func checkTrials(t *testing.T, dir string, s results.Scenario) {
 	t.Helper()
@@ -47,10 +81,14 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 			t.Logf("%s %s is inconclusive: %s", s.Label(), s.Path, trial.Inconclusive)
 			continue
 		}
-		_, ops, err := history.Read(filepath.Join(dir, trial.History))
+		header, ops, err := history.Read(filepath.Join(dir, trial.History))
 		if err != nil {
 			t.Error(err)
 			continue
+		}
+		if n := history.DuplicateCharges(header.Charges); n != trial.Events[results.DuplicateCharge] {
+			t.Errorf("%s %s: %d duplicate charges in the record, %d by the history",
+				s.Label(), s.Path, trial.Events[results.DuplicateCharge], n)
 		}
 		ops = history.WithoutRetries(ops)
 		granted := int64(0)

@@ -99,7 +99,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
-	if r.Events[results.DuplicateCharge] == 0 { // these reasons only invalidate a clean result
+	if !r.CorruptedLedger() { // these reasons only invalidate a clean result
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
 	}
 	r.Liveness = Liveness(e)

@@ -78,6 +78,16 @@ func TestLiveness_Blockers(t *testing.T) {
 	}
 }
 
+func TestLiveness_LateAcknowledgment(t *testing.T) {
+	got := Liveness(&Evidence{
+		RetryLimit: 1, Blocker: results.BlockedByError,
+		Ops: []history.Op{{Retry: true, Acquire: history.Step{Result: history.Unreplicated}}},
+	})
+	if got.Unpaid[results.BlockedByLateAck] != 1 {
+		t.Errorf("unpaid = %v, want one late acknowledgment", got.Unpaid)
+	}
+}
+
 func TestOrphanedSince_IgnoresLaterRefusals(t *testing.T) {
 	since, granted := orphanedSince([]history.Op{attempt(10, "redis-timeout"), attempt(50, history.Held)})
 	if since[1] != 11 || granted[1] {

@@ -39,6 +39,8 @@ func Liveness(e *Evidence) *results.Liveness {
 		case e.Charges[order] > 0:
 		case op.Acquire.Result == history.Held:
 			l.Unpaid[results.BlockedByOrphanedLock]++
+		case op.Acquire.Result == history.Unreplicated && e.Blocker == results.BlockedByError:
+			l.Unpaid[results.BlockedByLateAck]++
 		case op.Acquire.Result != history.Granted:
 			l.Unpaid[e.Blocker]++
 		case op.Read.Result == history.Stale && fence[order] > counter:

@@ -23,6 +23,7 @@ import (
 var header = Header{
 	Scenario: "crash-once", Variant: "min-replicas", Path: "fencing", Trial: 7,
 	StartedAt: time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC), FaultNS: -1, TTLNS: 30_000_000_000,
+	Charges: map[int64]int64{1: 2},
 }
 
 // sampleOps returns operations that use every field, sorted by return time.
@@ -47,7 +48,7 @@ func TestFile_RoundTrip(t *testing.T) {
 	}
 	wantHeader := header
 	wantHeader.Schema = Schema
-	if h != wantHeader {
+	if !reflect.DeepEqual(h, wantHeader) {
 		t.Errorf("header %+v, want %+v", h, wantHeader)
 	}
 	if !reflect.DeepEqual(ops, want) {
