@@ -191,15 +191,30 @@ func (p Plan) validateDurations() error {
 	if !p.HasVariations() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
 		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
 	}
-	if hold := max(outlasting, slices.Max(p.Holds)); p.TTL < hold+2*time.Second {
-		return fmt.Errorf("--ttl %v: must be at least %v, or locks expire while they are held (%v)",
-			p.TTL, hold+2*time.Second, hold)
-	}
 	for _, path := range p.Paths {
 		if s := path.Service(); s != nil && s.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL) {
 			return fmt.Errorf("--ttl %v: must be from %v to %v for the sessions of %s, which must outlast every fault",
 				p.TTL, minSessionTTL, maxSessionTTL, s.Title)
 		}
+	}
+	return p.validateHolds()
+}
+
+// validateHolds checks the hold times that scenarios and paths derive from the flags.
+func (p Plan) validateHolds() error {
+	var hold time.Duration
+	for _, c := range p.cells() {
+		if c.scenario.Needs.NoLoad {
+			continue
+		}
+		hold = max(hold, c.load.Hold)
+		if c.load.Hold+max(c.load.Hold, p.outlastingHold(c.downAfter)) > 2*maxHold {
+			return fmt.Errorf("--down-after %v: a trial with a hold time of %v would be too long; "+
+				"lower it, or run only crash-steady with a short --hold", c.downAfter, c.load.Hold)
+		}
+	}
+	if minTTL := hold + 2*time.Second; p.TTL < minTTL {
+		return fmt.Errorf("--ttl %v: must be at least %v, or locks expire while they are held (%v)", p.TTL, minTTL, hold)
 	}
 	return nil
 }

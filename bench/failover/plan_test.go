@@ -54,10 +54,25 @@ func TestPlan_Invalid(t *testing.T) {
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
 		"--op-timeout":     func(p *Plan) { p.OpTimeout = p.WaitTimeout },
 		"--parallel":       func(p *Plan) { p.Parallel = -1 },
+		"--down-after 30s": func(p *Plan) { p.DownAfter[0], p.TTL = 30*time.Second, time.Minute },
+		"--ttl 10s": func(p *Plan) { // no-majority holds its locks for longer
+			p.Paths, p.TTL = []workloads.Path{findPath(t, "redlock")}, 10*time.Second
+			p.Scenarios = For(env.TopologySentinel, p.Paths)
+		},
 	} {
 		if err := newPlan(t, change).Validate(); err == nil || !strings.Contains(err.Error(), flag) {
 			t.Errorf("%s: %v", flag, err)
 		}
+	}
+}
+
+func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
+	p := newPlan(t, func(p *Plan) {
+		p.Scenarios, _ = Find(steadyName)
+		p.DownAfter[0], p.Holds[0], p.TTL = 30*time.Second, 100*time.Millisecond, 10*time.Second
+	})
+	if err := p.Validate(); err != nil {
+		t.Error(err)
 	}
 }
 

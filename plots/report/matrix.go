@@ -100,7 +100,7 @@ func (r *Report) pathsTable() text.Section {
 		name, _, _ := strings.Cut(p.Path, ":")
 		if row := []string{text.Code(name), p.Summary}; p.Summary != "" && !slices.Equal(row, t.Rows[len(t.Rows)-1]) {
 			t.Rows = append(t.Rows, row)
-			t.Notes = []string{"A colon introduces an option. The command “lockcost list” explains them."}
+			t.Notes = []string{"A colon introduces an option. The command “lockcost list paths” explains them."}
 		}
 	}
 	return t
