@@ -10,17 +10,20 @@ import (
 
 	"lockcost/bench"
 	"lockcost/bench/capacity"
+	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/store"
 	"lockcost/results/units"
 )
 
 var waitCost = Claim{
-	ID:         "wait-cost",
-	Statement:  "WAIT costs one to a few milliseconds per acquire.",
-	Method:     "Compare setnx and setnx-wait in interleaved rounds at 500 acquires/s, at replica RTTs of 0 to 10 ms.",
-	Needs:      []Need{OneReplica, Sentinels, Quiet},
-	Estimate:   105 * time.Second,
-	experiment: newExperiment(measureWaitCost, judgeWaitCost),
+	ID:        "wait-cost",
+	Statement: "WAIT costs one to a few milliseconds per acquire.",
+	Method:    "Compare setnx and setnx-wait in interleaved rounds at 500 acquires/s, at replica RTTs of 0 to 10 ms.",
+	Needs:     []Need{OneReplica, Sentinels, Quiet},
+	Estimate:  105 * time.Second,
+	experiment: newExperiment(withRun(lockOnlyPlan(500, results.MinRounds, 0, 500*time.Microsecond, time.Millisecond,
+		2*time.Millisecond, 5*time.Millisecond, 10*time.Millisecond), "setnx,setnx-wait", readWaitCosts), judgeWaitCost),
 }
 
 // waitCosts is the latency that WAIT adds to an acquire, by replica RTT.
@@ -33,30 +36,23 @@ type waitCostAt struct {
 	P99NS        int64 `json:"p99_ns"`
 }
 
-func measureWaitCost(ctx context.Context, r *runner) (costs waitCosts, err error) {
-	plan := lockOnlyPlan(500, results.MinRounds)
-	plan.ReplicaRTTs = []time.Duration{0, 500 * time.Microsecond, time.Millisecond, 2 * time.Millisecond,
-		5 * time.Millisecond, 10 * time.Millisecond}
-	measured, err := r.run(ctx, plan, "setnx", "setnx-wait")
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range measured {
-		if p.IsBaseline() {
-			continue
-		}
+func readWaitCosts(measured []results.Path) (costs waitCosts) {
+	for _, p := range slices.DeleteFunc(measured, results.Path.IsBaseline) {
 		cost := p.Cost[results.SpanAcquire]
 		costs = append(costs, waitCostAt{p.ReplicaRTTNS, cost[results.P50].Rounds, cost[results.P50].DiffNS,
 			cost[results.P99].DiffNS})
 	}
-	return costs, nil
+	return costs
 }
 
 // lockOnlyPlan is a plan for runs that only acquire and release.
-func lockOnlyPlan(rate float64, rounds int) bench.Plan {
+func lockOnlyPlan(rate float64, rounds int, replicaRTTs ...time.Duration) bench.Plan {
 	plan := bench.DefaultPlan()
 	plan.Rate, plan.Rounds, plan.Ledger = rate, rounds, false
 	plan.Duration = plan.DefaultDuration()
+	if replicaRTTs != nil {
+		plan.ReplicaRTTs = replicaRTTs
+	}
 	return plan
 }
 
@@ -107,7 +103,7 @@ var waitLatency = Claim{
 	Method:     "Send SET and WAIT in separate round trips on loopback at 500/s, and time only the WAIT.",
 	Needs:      []Need{OneReplica, Sentinels, Quiet},
 	Estimate:   36 * time.Second,
-	experiment: newExperiment(measureWaitLatency, judgeWaitLatency),
+	experiment: newExperiment(withRun(lockOnlyPlan(500, 10), "setnx-wait:round-trips=2", readWaitTimes), judgeWaitLatency),
 }
 
 // waitTimes has the percentiles of a WAIT, over all runs.
@@ -120,11 +116,7 @@ type waitTimes struct {
 	MaxNS int64 `json:"max_ns"`
 }
 
-func measureWaitLatency(ctx context.Context, r *runner) (m waitTimes, err error) {
-	measured, err := r.run(ctx, lockOnlyPlan(500, 10), "setnx-wait:round-trips=2")
-	if err != nil {
-		return m, err
-	}
+func readWaitTimes(measured []results.Path) (m waitTimes) {
 	percentiles := measured[0].Summary[results.SpanWait]
 	m.Runs = len(measured[0].Usable())
 	m.P50NS, m.P90NS, m.P99NS = percentiles[results.P50].ValueNS, percentiles[results.P90].ValueNS,
@@ -133,7 +125,7 @@ func measureWaitLatency(ctx context.Context, r *runner) (m waitTimes, err error)
 		m.Count += run.Spans[results.SpanWait].Count
 		m.MaxNS = max(m.MaxNS, run.Spans[results.SpanWait].MaxNS)
 	}
-	return m, nil
+	return m
 }
 
 func (m waitTimes) String() string {
@@ -163,9 +155,10 @@ var waitSharedConnection = Claim{
 	Statement: "One shared connection is the right way to pair the lock and its WAIT.",
 	Method: "Search for the highest rate with an acquire P99 below 20 ms and no queueing for connections, " +
 		"with one shared connection and with a pool, at a replica RTT of 1 ms.",
-	Needs:      []Need{OneReplica, Sentinels, Quiet},
-	Estimate:   55 * time.Second,
-	experiment: newExperiment(searchShared, judgeShared),
+	Needs:    []Need{OneReplica, Sentinels, Quiet},
+	Estimate: 55 * time.Second,
+	experiment: newExperiment(
+		withPaths(lockOnlyPlan(500, 1, time.Millisecond), "setnx-wait:pool=1,setnx-wait", searchShared), judgeShared),
 }
 
 // sharedRates are the highest rates that meet the SLO, per second.
@@ -176,19 +169,20 @@ type sharedRates struct {
 	PooledBottleneck results.Bottleneck `json:"pooled_bottleneck"` // if empty or the driver, Pooled is a lower bound
 }
 
-func searchShared(ctx context.Context, r *runner) (m sharedRates, err error) {
+func searchShared(ctx context.Context, r *runner, runs bench.Plan, stack *env.Stack) (m sharedRates, err error) {
 	slo, err := results.ParseSLO("p99=20ms")
-	if err != nil {
+	plan := capacity.DefaultPlan()
+	plan.Plan = runs
+	plan.SLOs = []results.SLO{slo}
+	plan.StartRate, plan.MaxRate = 500, 4000
+	plan.Repeat = 1
+	if err := cmp.Or(err, plan.Check()); err != nil {
 		return m, err
 	}
-	plan := capacity.DefaultPlan()
-	plan.Plan = lockOnlyPlan(500, 1)
-	plan.SLOs = []results.SLO{slo}
-	plan.StartRate = 500
-	plan.MaxRate = 4000
-	plan.Repeat = 1
-	plan.ReplicaRTTs = []time.Duration{time.Millisecond}
-	record, err := r.sweep(ctx, plan, "setnx-wait:pool=1", "setnx-wait")
+	record, err := withEvidenceDir(r, store.Sweeps, func(c *results.Capacity) int { return len(c.Points) },
+		func(dir *store.Dir[results.Capacity]) (*results.Capacity, error) {
+			return capacity.Sweep(ctx, plan, stack, dir, nil, r.forwardProgress)
+		})
 	if err != nil {
 		return m, err
 	}
@@ -253,7 +247,7 @@ var zookeeperCost = Claim{
 		"Keys are reused, so parent znodes already exist. ZooKeeper fsyncs its log; Redis does not.",
 	Needs:      []Need{OneReplica, Sentinels, ZooKeeper, Quiet, DedicatedCPUs},
 	Estimate:   90 * time.Second,
-	experiment: newExperiment(measureZooKeeperCost, judgeZooKeeperCost),
+	experiment: newExperiment(withRun(zookeeperPlan(), "setnx,zookeeper", readServiceCost), judgeZooKeeperCost),
 }
 
 // serviceCost compares what an acquire costs on two services.
@@ -269,21 +263,20 @@ type latencyRatio struct {
 	Ratio       float64 `json:"ratio"` // median over rounds
 }
 
-func measureZooKeeperCost(ctx context.Context, r *runner) (m serviceCost, err error) {
+func zookeeperPlan() bench.Plan {
 	plan := lockOnlyPlan(200, 4)
-	// With 50 keys at 200 per second, each key is drawn about four times a second.
-	plan.Keys = 50
-	measured, err := r.run(ctx, plan, "setnx", "zookeeper")
-	if err != nil {
-		return m, err
-	}
+	plan.Keys = 50 // each is drawn about four times a second
+	return plan
+}
+
+func readServiceCost(measured []results.Path) serviceCost {
 	redis := measured[0].Summary[results.SpanAcquire]
 	other := measured[1].Summary[results.SpanAcquire]
 	at := func(percentile results.Percentile) latencyRatio {
 		cost := measured[1].Cost[results.SpanAcquire][percentile]
 		return latencyRatio{cost.Rounds, redis[percentile].ValueNS, other[percentile].ValueNS, cost.Ratio}
 	}
-	return serviceCost{at(results.P50), at(results.P99)}, nil
+	return serviceCost{at(results.P50), at(results.P99)}
 }
 
 func (m serviceCost) String() string {
@@ -321,9 +314,10 @@ var p99At1000 = Claim{
 	Statement: "At 1000 acquisitions a second each of the four strategies acquires within 5 ms at P99.",
 	Method: "Run the whole job with setnx, setnx-wait, fencing and idempotent in interleaved rounds at 1000/s, " +
 		"on loopback and with an RTT of 1 ms to replica and ledger.",
-	Needs:      []Need{OneReplica, Sentinels, Ledger, Quiet},
-	Estimate:   85 * time.Second,
-	experiment: newExperiment(acquireAt1000, judgeAt1000),
+	Needs:    []Need{OneReplica, Sentinels, Ledger, Quiet},
+	Estimate: 85 * time.Second,
+	experiment: newExperiment(
+		withRun(planAt1000(), "setnx,setnx-wait,fencing,idempotent", readAcquireLatencies), judgeAt1000),
 }
 
 // acquireLatency has the P99 of a path's acquire.
@@ -336,17 +330,16 @@ type acquireLatency struct {
 	AtLeast   bool   `json:"at_least"` // P99NS is a lower bound: the slowest operations timed out
 }
 
-func acquireAt1000(ctx context.Context, r *runner) (all list[acquireLatency], err error) {
-	plan := lockOnlyPlan(1000, 10)
+func planAt1000() bench.Plan {
+	plan := lockOnlyPlan(1000, 10, 0, time.Millisecond)
 	plan.Ledger, plan.RelaxedLedger = true, true
-	plan.ReplicaRTTs = []time.Duration{0, time.Millisecond}
 	plan.LedgerRTTs = plan.ReplicaRTTs
-	measured, err := r.run(ctx, plan, "setnx", "setnx-wait", "fencing", "idempotent")
-	if err != nil {
-		return nil, err
-	}
+	return plan
+}
+
+func readAcquireLatencies(measured []results.Path) (all list[acquireLatency]) {
 	for _, p := range measured {
-		if p.RatePerS < plan.Rate {
+		if p.RatePerS < planAt1000().Rate {
 			continue
 		}
 		percentiles := p.Summary[results.SpanAcquire]
@@ -355,7 +348,7 @@ func acquireAt1000(ctx context.Context, r *runner) (all list[acquireLatency], er
 			P99NS: percentiles[results.P99].ValueNS, AtLeast: percentiles[results.P99].LowerBound,
 		})
 	}
-	return all, nil
+	return all
 }
 
 func (p acquireLatency) String() string {

@@ -2,15 +2,14 @@ package claims
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"lockcost/bench/failover"
+	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
@@ -39,10 +38,10 @@ type lostLocks struct {
 	DoubleGrants      int64 `json:"double_grants"`
 }
 
-func countLost(found []scenario) (lostLocks, error) {
+func countLost(found []scenario) lostLocks {
 	s := found[0]
 	return lostLocks{s.count(), s.trialsWith(results.LostGrant), s.LostGrants, s.trialsWith(results.DoubleGrant),
-		s.DoubleGrants}, nil
+		s.DoubleGrants}
 }
 
 func (m lostLocks) String() string {
@@ -75,7 +74,7 @@ var promoteTime = Claim{
 	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "crash-steady", paths: "setnx", trials: minTrials, rate: 500,
 		downAfter: []time.Duration{500 * time.Millisecond, time.Second, statedDownAfter},
-	}, timePromotions), judgePromotions),
+	}, each(timePromotion)), judgePromotions),
 }
 
 // promotion has the failovers at one down-after.
@@ -92,13 +91,8 @@ const (
 	statedWrite     = 8 * time.Second
 )
 
-func timePromotions(found []scenario) (all list[promotion], err error) {
-	for _, s := range found {
-		all = append(all, promotion{
-			s.count(), s.DownAfterNS, s.Durations(results.FirstWrite), s.Durations(results.FirstGrant),
-		})
-	}
-	return all, nil
+func timePromotion(s scenario) promotion {
+	return promotion{s.count(), s.DownAfterNS, s.Durations(results.FirstWrite), s.Durations(results.FirstGrant)}
 }
 
 func (p promotion) String() string {
@@ -165,21 +159,17 @@ type failoverErrors struct {
 	Recovered  int              `json:"recovered"`        // clients that had a success
 }
 
-func countErrors(found []scenario) (m failoverErrors, err error) {
-	m.trialCount, m.Kinds = found[0].count(), map[string]int64{}
-	err = found[0].histories(func(fault int64, ops []history.Op) {
-		clients := map[string][]history.Op{}
-		for _, op := range ops {
-			clients[op.Client] = append(clients[op.Client], op)
-		}
-		for _, clientOps := range clients {
+func countErrors(found []scenario) failoverErrors {
+	m := failoverErrors{trialCount: found[0].count(), Kinds: map[string]int64{}}
+	for _, h := range found[0].histories {
+		for _, name := range env.Clients {
 			m.Clients++
 			m.Pool += failover.Connections(reconnectRate)
-			m.add(clientOps, fault)
+			m.add(slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.Client != name }), h.FaultNS)
 		}
-	})
+	}
 	slices.Sort(m.SuccessNS)
-	return m, err
+	return m
 }
 
 // connectionError is the result of lock.Kind if a connection broke or could not
@@ -189,19 +179,14 @@ const connectionError = "redis-connection"
 // add counts one client's errors after the crash. Finding the lock held counts as a
 // success. ops must be sorted by the time their acquire returned.
 func (m *failoverErrors) add(ops []history.Op, crash int64) {
-	answered := func(op history.Op) bool {
-		return op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held
-	}
-	failed := func(op history.Op) bool { return op.Acquire.ReturnedNS > crash && !answered(op) }
+	failed := func(op history.Op) bool { return op.Acquire.ReturnedNS > crash && !op.Answered() }
 	down := crash
 	if i := slices.IndexFunc(ops, failed); i >= 0 {
 		down = ops[i].Acquire.ReturnedNS // until then, the primary may have answered while it was being killed
 	}
 	first := int64(0)
-	if i := slices.IndexFunc(ops, func(op history.Op) bool {
-		return op.Acquire.InvokedNS > down &&
-			answered(op)
-	}); i >= 0 {
+	recovered := func(op history.Op) bool { return op.Acquire.InvokedNS > down && op.Answered() }
+	if i := slices.IndexFunc(ops, recovered); i >= 0 {
 		first = ops[i].Acquire.ReturnedNS
 		m.Recovered++
 		m.SuccessNS = append(m.SuccessNS, first-crash)
@@ -296,16 +281,21 @@ const (
 )
 
 func loseRenewedLocks(ctx context.Context, r *runner, stack *env.Stack) (m renewedLocks, err error) {
-	silent := watchdog{label: "watchdog"}
-	notify := watchdog{label: "watchdog:notify=yes"}
-	for _, d := range []*watchdog{&silent, &notify} {
-		if d.session, err = open(ctx, stack, d.label,
-			workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach}); err != nil {
+	var clients [2]*client.Client
+	var jobs [2][]*client.Job
+	for i, label := range []string{"watchdog", "watchdog:notify=yes"} {
+		clients[i], err = r.open(ctx, stack, label, workloads.Settings{TTL: renewedTTL, Workers: renewedLocksEach})
+		if err != nil {
 			return m, err
 		}
-		defer d.session.Close()
+		defer clients[i].Close()
 	}
-	crashed, err := loseInFailover(ctx, r, stack, func() error { return errors.Join(silent.hold(ctx), notify.hold(ctx)) })
+	crashNS, err := loseInFailover(ctx, r, stack, func() (err error) {
+		for i := 0; i < len(clients) && err == nil; i++ {
+			jobs[i], err = acquire(ctx, clients[i], int64(i)*renewedLocksEach, renewedLocksEach, history.Granted)
+		}
+		return err
+	})
 	if err != nil {
 		return m, err
 	}
@@ -314,49 +304,22 @@ func loseRenewedLocks(ctx context.Context, r *runner, stack *env.Stack) (m renew
 	if err := poll.Sleep(ctx, 2*renewedTTL); err != nil {
 		return m, err
 	}
-	promoted := client(stack, stack.Redis.Replicas[0])
+	promoted := dial(stack, stack.Redis.Replicas[0])
 	defer promoted.Close()
-	keys := slices.Concat(silent.keys, notify.keys)
-	present, err := promoted.Exists(ctx, keys...).Result()
-	if err != nil {
-		return m, fmt.Errorf("looking for the locks on the promoted node: %w", err)
-	}
-	return renewedLocks{silent.result(crashed), notify.result(crashed), len(keys) - int(present)}, nil
-}
-
-// watchdog is one watchdog with its locks.
-type watchdog struct {
-	label    string // of its path
-	session  *workloads.Session
-	keys     []string
-	notified chan time.Time // receives the time of each notification
-}
-
-// hold acquires locks and records when their holders are notified of a loss.
-func (d *watchdog) hold(ctx context.Context) error {
-	d.notified = make(chan time.Time, renewedLocksEach)
-	for i := range renewedLocksEach {
-		key := prefix + d.label + ":" + strconv.Itoa(i)
-		lease, err := d.session.Locker.TryLock(ctx, key, renewedTTL)
-		if err != nil {
-			return fmt.Errorf("acquiring a lock with %s: %w", d.label, err)
+	present, err := promoted.Keys(ctx, client.KeyPattern(prefix)).Result()
+	result := func(i int) watchdogResult {
+		renewals, _ := clients[i].Renewals()
+		w := watchdogResult{Locks: len(jobs[i]), FailedRenewals: renewals.Lost}
+		for _, j := range jobs[i] {
+			if j.Release(ctx); j.Op.NotifiedNS > 0 {
+				w.Notified++
+				w.NotifiedNS = append(w.NotifiedNS, j.Op.NotifiedNS-crashNS)
+			}
 		}
-		d.keys = append(d.keys, key)
-		if alive := lease.Alive(); alive != nil {
-			context.AfterFunc(alive, func() { d.notified <- time.Now() })
-		}
+		slices.Sort(w.NotifiedNS)
+		return w
 	}
-	return nil
-}
-
-func (d *watchdog) result(crashed time.Time) watchdogResult {
-	renewals, _ := d.session.Renewals()
-	f := watchdogResult{Locks: len(d.keys), FailedRenewals: renewals.Lost, Notified: len(d.notified)}
-	for range f.Notified {
-		f.NotifiedNS = append(f.NotifiedNS, int64((<-d.notified).Sub(crashed)))
-	}
-	slices.Sort(f.NotifiedNS)
-	return f
+	return renewedLocks{result(0), result(1), 2*renewedLocksEach - len(present)}, err
 }
 
 func (m renewedLocks) String() string {

@@ -28,7 +28,7 @@ type faultPlan struct {
 
 // withFaults runs the trials and passes the results to count, in the plan's order, with
 // one entry per scenario, path, down-after and RTT.
-func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measurement[M] {
+func withFaults[M any](f faultPlan, count func([]scenario) M) measurement[M] {
 	return func(ctx context.Context, r *runner) (m M, err error) {
 		plan, err := f.plan(r.seed)
 		if err != nil {
@@ -44,11 +44,23 @@ func withFaults[M any](f faultPlan, count func([]scenario) (M, error)) measureme
 			return m, err
 		}
 		r.recordServers(record.Environment)
-		var found []scenario
-		for _, s := range record.Scenarios {
-			found = append(found, scenario{s, dir})
+		found := make([]scenario, len(record.Scenarios))
+		for i, s := range record.Scenarios {
+			if found[i], err = readScenario(s, dir); err != nil {
+				return m, err
+			}
 		}
-		return count(found)
+		return count(found), nil
+	}
+}
+
+// each applies count to every scenario.
+func each[T fmt.Stringer](count func(scenario) T) func([]scenario) list[T] {
+	return func(found []scenario) (all list[T]) {
+		for _, s := range found {
+			all = append(all, count(s))
+		}
+		return all
 	}
 }
 
@@ -77,7 +89,7 @@ func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 		}
 		plan.Scenarios = append(plan.Scenarios, found...)
 	}
-	if plan.Paths, err = paths(strings.Split(f.paths, ",")); err != nil {
+	if plan.Paths, err = paths(f.paths); err != nil {
 		return plan, err
 	}
 	return plan, plan.Validate()
@@ -86,35 +98,41 @@ func (f faultPlan) plan(seed uint64) (plan failover.Plan, err error) {
 // scenario has the trials of one scenario, path and setting.
 type scenario struct {
 	results.Scenario
-	dir string // of the record
+	histories []history.History // of the conclusive trials, without retries
+}
+
+func readScenario(recorded results.Scenario, dir string) (scenario, error) {
+	s := scenario{Scenario: recorded}
+	for _, t := range s.Conclusive() {
+		if t.History == "" {
+			continue
+		}
+		header, ops, err := history.Read(filepath.Join(dir, filepath.FromSlash(t.History)))
+		if err != nil {
+			return s, err
+		}
+		s.histories = append(s.histories, history.History{Header: header, Ops: history.WithoutRetries(ops)})
+	}
+	return s, nil
 }
 
 // trialsWith returns the number of trials in which an event happened.
 func (s scenario) trialsWith(e results.Event) int { return s.Proportions[e].Trials }
 
-func (s scenario) metrics(name string) (values []int64) {
+// metrics returns the sorted values of a metric.
+func (s scenario) metrics(name string) []int64 {
+	return s.values(func(t results.Trial) (int64, bool) { v, ok := t.Metrics[name]; return v, ok })
+}
+
+// values returns the sorted values of the conclusive trials that have one.
+func (s scenario) values(of func(results.Trial) (int64, bool)) (values []int64) {
 	for _, t := range s.Conclusive() {
-		if v, ok := t.Metrics[name]; ok {
+		if v, ok := of(t); ok {
 			values = append(values, v)
 		}
 	}
 	slices.Sort(values)
 	return values
-}
-
-// histories calls each with the fault time and the operations of every conclusive trial.
-func (s scenario) histories(each func(faultNS int64, ops []history.Op)) error {
-	for _, t := range s.Conclusive() {
-		if t.History == "" {
-			continue
-		}
-		head, ops, err := history.Read(filepath.Join(s.dir, filepath.FromSlash(t.History)))
-		if err != nil {
-			return err
-		}
-		each(head.FaultNS, history.WithoutRetries(ops))
-	}
-	return nil
 }
 
 // trialCount counts conclusive and inconclusive trials.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
+	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/workloads"
@@ -24,7 +24,7 @@ var fencingRejects = Claim{
 	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "paused-holder:before-read,paused-holder:between-read-and-write,paused-holder:after-write",
 		paths:     "fencing,setnx", trials: 3,
-	}, countPausedHolders), judgePausedHolders),
+	}, each(countPausedHolders)), judgePausedHolders),
 }
 
 // pausedHolders counts the holders that were paused at one point of the job.
@@ -38,22 +38,16 @@ type pausedHolders struct {
 	DuplicateCharges int64  `json:"double_charges"`
 }
 
-func countPausedHolders(found []scenario) (all list[pausedHolders], err error) {
-	for _, s := range found {
-		o := pausedHolders{trialCount: s.count(), Path: s.PathLabel(), Point: s.Variant, DuplicateCharges: s.DuplicateCharges}
-		err := s.histories(func(fault int64, ops []history.Op) {
-			for _, op := range ops {
-				if op.Client == env.Clients[0] && op.Acquire.Result == history.Granted {
-					o.add(op, fault)
-				}
+func countPausedHolders(s scenario) pausedHolders {
+	o := pausedHolders{trialCount: s.count(), Path: s.PathLabel(), Point: s.Variant, DuplicateCharges: s.DuplicateCharges}
+	for _, h := range s.histories {
+		for _, op := range h.Ops {
+			if op.Client == env.Clients[0] && op.Acquire.Result == history.Granted {
+				o.add(op, h.FaultNS)
 			}
-		})
-		if err != nil {
-			return nil, err
 		}
-		all = append(all, o)
 	}
-	return all, nil
+	return o
 }
 
 func (o *pausedHolders) add(op history.Op, fault int64) {
@@ -133,14 +127,15 @@ type chargeCounts struct {
 	First      int64 `json:"first_order"`
 }
 
-func chargeAgain(ctx context.Context, _ *runner, stack *env.Stack) (m repeatedCharges, err error) {
+func chargeAgain(ctx context.Context, r *runner, stack *env.Stack) (m repeatedCharges, err error) {
 	const orders = 20
 	t, err := createOrders(ctx, stack, 2*orders)
 	if err != nil {
 		return m, err
 	}
 	defer t.Close()
-	s, err := open(ctx, stack, "fencing", workloads.Settings{AcquireTimeout: 5 * time.Second})
+	// The TTL is very short, so that the next holder can follow.
+	s, err := r.open(ctx, stack, "fencing", workloads.Settings{TTL: 5 * time.Millisecond, AcquireTimeout: 5 * time.Second})
 	if err != nil {
 		return m, err
 	}
@@ -163,50 +158,33 @@ func createOrders(ctx context.Context, stack *env.Stack, n int) (*ledger.Tables,
 }
 
 // charge lets two holders do the job of each order.
-func (counts *chargeCounts) charge(ctx context.Context, s *workloads.Session, t *ledger.Tables, check bool) error {
+func (counts *chargeCounts) charge(ctx context.Context, c *client.Client, t *ledger.Tables, check bool) error {
 	for order := counts.First; order < counts.First+int64(counts.Orders); order++ {
-		first, err := counts.chargeWithToken(ctx, s, order, check)
-		if err != nil {
-			return err
+		var tokens [2]uint64
+		for i := range tokens {
+			lease, err := c.Locker.TryLock(ctx, client.Key(prefix, order), c.Settings.TTL)
+			if err != nil {
+				return fmt.Errorf("acquiring the lock of order %d: %w", order, err)
+			}
+			tokens[i] = lease.Token()
+			var outcome ledger.Outcome
+			read, err := c.Guard.Read(ctx, order, tokens[i])
+			if err == nil && (!check || !read.Paid) {
+				outcome, err = c.Guard.Charge(ctx, read, tokens[i])
+			}
+			if errors.Is(err, ledger.ErrStale) || outcome == ledger.Stale {
+				counts.Stale++
+			} else if err != nil {
+				return err
+			}
 		}
-		second, err := counts.chargeWithToken(ctx, s, order, check)
-		if err != nil {
-			return err
-		}
-		if second > first {
+		if tokens[1] > tokens[0] {
 			counts.Higher++
 		}
 	}
-	charges, err := t.Charges(ctx, counts.First, int64(counts.Orders))
-	for _, n := range charges {
-		if n > 1 {
-			counts.Duplicates++
-		}
-	}
+	charges, err := t.Audit(ctx, counts.First, counts.Orders)
+	counts.Duplicates = int(charges.Duplicated)
 	return err
-}
-
-// chargeWithToken acquires the order's lock with a very short TTL, so that the next holder
-// can follow, and charges the order.
-func (counts *chargeCounts) chargeWithToken(ctx context.Context, s *workloads.Session, order int64,
-	check bool) (token uint64, err error) {
-	lease, err := s.Locker.TryLock(ctx, prefix+"order:"+strconv.FormatInt(order, 10), 5*time.Millisecond)
-	if err != nil {
-		return 0, fmt.Errorf("acquiring the lock of order %d: %w", order, err)
-	}
-	read, err := s.Guard.Read(ctx, order, lease.Token())
-	if errors.Is(err, ledger.ErrStale) {
-		counts.Stale++
-		return lease.Token(), nil
-	}
-	if err != nil || check && read.Paid {
-		return lease.Token(), err
-	}
-	outcome, err := s.Guard.Charge(ctx, read, lease.Token())
-	if outcome == ledger.Stale {
-		counts.Stale++
-	}
-	return lease.Token(), err
 }
 
 func (m repeatedCharges) String() string {
@@ -264,60 +242,55 @@ func mintTokens(ctx context.Context, r *runner, stack *env.Stack) (m tokenSource
 		return m, err
 	}
 	defer t.Close()
-	redis := tokenSource{path: "fencing", tokens: map[int]uint64{}}
-	ledger := tokenSource{path: "fencing:token=ledger", first: locksPerSource, tokens: map[int]uint64{}}
-	acquire := func() error { return errors.Join(redis.acquire(ctx, stack), ledger.acquire(ctx, stack)) }
-	if _, err := loseInFailover(ctx, r, stack, acquire); err != nil {
+	// round takes every lock with new clients and reads the orders: first with tokens from
+	// Redis, then from the ledger.
+	var ops []history.Op
+	round := func() error {
+		for i, label := range []string{"fencing", "fencing:token=ledger"} {
+			c, err := r.open(ctx, stack, label, workloads.Settings{TTL: time.Minute})
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			jobs, err := acquire(ctx, c, int64(i)*locksPerSource, locksPerSource, history.Granted)
+			if err != nil {
+				return err
+			}
+			for _, j := range jobs {
+				if !j.Read() && j.Op.Read.Result != history.Stale {
+					return fmt.Errorf("reading order %d: %s", j.Op.Order, j.Op.Read.Result)
+				}
+				ops = append(ops, j.Op)
+			}
+		}
+		return nil
+	}
+	if _, err := loseInFailover(ctx, r, stack, round); err != nil {
 		return m, err
 	}
-	err = acquire()
-	return tokenSources{redis.tokenCounts, ledger.tokenCounts}, err
-}
-
-// tokenSource has the locks whose tokens come from one place.
-type tokenSource struct {
-	path   string
-	first  int64          // its first order
-	tokens map[int]uint64 // of the first holders, by lock
-	tokenCounts
+	if err := round(); err != nil {
+		return m, err
+	}
+	for i, op := range ops[2*locksPerSource:] {
+		[]*tokenCounts{&m.Redis, &m.Ledger}[i/locksPerSource].add(ops[i], op)
+	}
+	return m, nil
 }
 
 const locksPerSource = 10
 
-// acquire takes every lock with a new client and reads the orders. The second call
-// compares its tokens with those of the first.
-func (s *tokenSource) acquire(ctx context.Context, stack *env.Stack) error {
-	session, err := open(ctx, stack, s.path, workloads.Settings{})
-	if err != nil {
-		return err
+// add compares the two holders of a lock.
+func (m *tokenCounts) add(first, second history.Op) {
+	m.Locks++
+	switch {
+	case second.Token == first.Token:
+		m.Repeated++
+	case second.Token < first.Token:
+		m.Lower++
 	}
-	defer session.Close()
-	for i := range locksPerSource {
-		lease, err := session.Locker.TryLock(ctx, prefix+s.path+":"+strconv.Itoa(i), time.Minute)
-		if err != nil {
-			return fmt.Errorf("acquiring a lock with %s: %w", s.path, err)
-		}
-		token := lease.Token()
-		_, err = session.Guard.Read(ctx, s.first+int64(i), token)
-		if first, again := s.tokens[i]; again {
-			s.Locks++
-			switch {
-			case token == first:
-				s.Repeated++
-			case token < first:
-				s.Lower++
-			}
-			if errors.Is(err, ledger.ErrStale) {
-				s.FalseRejections++
-				continue
-			}
-		}
-		if err != nil {
-			return err
-		}
-		s.tokens[i] = token
+	if second.Read.Result == history.Stale {
+		m.FalseRejections++
 	}
-	return nil
 }
 
 func (m tokenCounts) text() string {

@@ -31,9 +31,9 @@ type repeatedJobs struct {
 	Missing    int64 `json:"lost_charges"`
 }
 
-func countRepeatedJobs(found []scenario) (repeatedJobs, error) {
+func countRepeatedJobs(found []scenario) repeatedJobs {
 	s := found[0]
-	return repeatedJobs{s.count(), s.DoubleGrants, s.DuplicateCharges, s.LostCharges}, nil
+	return repeatedJobs{s.count(), s.DoubleGrants, s.DuplicateCharges, s.LostCharges}
 }
 
 func (m repeatedJobs) String() string {

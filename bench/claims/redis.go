@@ -4,13 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/client"
+	"lockcost/bench/internal/topology"
 	"lockcost/env"
+	"lockcost/results"
 	"lockcost/workloads"
 )
 
@@ -20,8 +22,9 @@ const (
 	tables = "lockcost_claims_"
 )
 
-// open opens a session of a path. The defaults are one worker and a timeout of 1 s.
-func open(ctx context.Context, stack *env.Stack, label string, s workloads.Settings) (*workloads.Session, error) {
+// open connects a client of a path. The defaults are one worker and a timeout of 1 s.
+func (r *runner) open(ctx context.Context, stack *env.Stack, label string,
+	s workloads.Settings) (*client.Client, error) {
 	path, err := workloads.Find(label)
 	if err != nil {
 		return nil, err
@@ -29,11 +32,26 @@ func open(ctx context.Context, stack *env.Stack, label string, s workloads.Setti
 	s.Prefix, s.Ledger, s.Tables = prefix, stack.Ledger != "", tables
 	s.Workers = cmp.Or(s.Workers, 1)
 	s.OpTimeout = cmp.Or(s.OpTimeout, time.Second)
-	return path.Open(ctx, stack, s)
+	return client.Open(ctx, path, stack, client.Options{Name: label, Settings: s, Timeout: time.Minute, Clock: r.clock})
 }
 
-// client returns a plain client of one Redis server.
-func client(stack *env.Stack, addr string) *redis.Client {
+// acquire requests the locks of n orders in turn, and returns the jobs that got theirs. A
+// result other than the expected ones is an error.
+func acquire(ctx context.Context, c *client.Client, first, n int64, expected ...string) (jobs []*client.Job, _ error) {
+	for order := first; order < first+n; order++ {
+		j := c.Acquire(ctx, order)
+		if !slices.Contains(expected, j.Op.Acquire.Result) {
+			return nil, fmt.Errorf("acquiring a lock with %s: %s", c.Name, j.Op.Acquire.Result)
+		}
+		if j.Granted() {
+			jobs = append(jobs, j)
+		}
+	}
+	return jobs, nil
+}
+
+// dial returns a plain client of one Redis server.
+func dial(stack *env.Stack, addr string) *redis.Client {
 	o := stack.Redis.Options(addr)
 	o.PoolSize = 10
 	return redis.NewClient(o)
@@ -55,44 +73,27 @@ func failoverSpec(ledger bool) env.Spec {
 
 // loseInFailover black-holes replication, calls acquire, kills the primary and waits until
 // all Sentinels report the promotion. It returns the time of the kill.
-func loseInFailover(ctx context.Context, r *runner, stack *env.Stack,
-	acquire func() error) (crashed time.Time, err error) {
-	if err := blackHole(ctx, stack); err != nil {
-		return crashed, err
+func loseInFailover(ctx context.Context, r *runner, stack *env.Stack, acquire func() error) (crashNS int64, err error) {
+	const timeout = 15 * time.Second // for failure detection, leader election and promotion
+	servers := topology.NewServers(stack)
+	defer servers.Close()
+	setnx, _ := workloads.Find(results.Baseline)
+	observed, err := topology.Open(ctx, servers, topology.Config{Path: setnx, Clock: r.clock})
+	if err != nil {
+		return 0, err
 	}
-	if err := acquire(); err != nil {
-		return crashed, err
-	}
-	if err := stack.Network.Check(ctx); err != nil {
-		return crashed, err
+	sentinels := observed.(topology.Replicated)
+	defer sentinels.Close()
+	if err := cmp.Or(blackHole(ctx, stack), acquire(), stack.Network.Check(ctx)); err != nil {
+		return 0, err
 	}
 	r.watch("killing the primary, and waiting for the failover")
-	crashed = time.Now()
+	crashNS = r.clock.Now()
 	if err := stack.Faults.Kill("primary"); err != nil {
-		return crashed, err
+		return 0, err
 	}
-	// Clients may ask any Sentinel, and they learn of the failover at different
-	// times.
-	for _, addr := range stack.Redis.Sentinels {
-		if err := awaitPromotion(ctx, stack, addr); err != nil {
-			return crashed, err
-		}
+	if err := sentinels.AwaitSwitch(ctx, "primary", crashNS, timeout); err != nil {
+		return 0, err
 	}
-	return crashed, nil
-}
-
-// failoverTimeout bounds failure detection, leader election and promotion.
-const failoverTimeout = 15 * time.Second
-
-// awaitPromotion waits until one Sentinel reports the replica as the primary.
-func awaitPromotion(ctx context.Context, stack *env.Stack, sentinel string) error {
-	c := redis.NewSentinelClient(stack.Redis.SentinelOptions(sentinel))
-	defer c.Close()
-	return poll.Until(ctx, failoverTimeout, func() error {
-		addr, err := c.GetMasterAddrByName(ctx, stack.Redis.MasterName).Result()
-		if err == nil && net.JoinHostPort(addr[0], addr[1]) != stack.Redis.Replicas[0] {
-			return fmt.Errorf("the Sentinel at %s still reports the old primary", sentinel)
-		}
-		return err
-	})
+	return crashNS, sentinels.AwaitAgreement(ctx) // clients may ask any Sentinel
 }

@@ -70,11 +70,11 @@ func measureWindows(ctx context.Context, r *runner) (m replicationWindows, err e
 	// Two clients ask for each lock.
 	m.Crashes, err = withFaults(faultPlan{
 		scenarios: "crash-steady", paths: "setnx", trials: 4, rate: 1000, replicaRTTs: []time.Duration{0, shortRTT},
-	}, func(found []scenario) (all []crash, err error) {
+	}, func(found []scenario) (all []crash) {
 		for _, s := range found {
 			all = append(all, crash{s.count(), s.ReplicaRTTNS, s.trialsWith(results.LostGrant)})
 		}
-		return all, nil
+		return all
 	})(ctx, r)
 	return m, err
 }
@@ -156,23 +156,18 @@ type crashedWaits struct {
 	MaxOrphanedNS int64 `json:"orphaned_for_ns"`            // longest remaining TTL of an orphaned lock
 }
 
-func countWaiting(found []scenario) (m crashedWaits, err error) {
-	m.trialCount = found[0].count()
-	for _, t := range found[0].Conclusive() {
-		m.Orphaned += t.Metrics["orphaned_and_never_granted"]
-		m.MaxOrphanedNS = max(m.MaxOrphanedNS, t.Times[results.OrphanedFor])
+func countWaiting(found []scenario) crashedWaits {
+	s := found[0]
+	m := crashedWaits{trialCount: s.count(), Orphaned: sum(s.metrics("orphaned_and_never_granted"))}
+	m.MaxOrphanedNS = slices.Max(append(s.Durations(results.OrphanedFor), 0))
+	for _, h := range s.histories {
+		waiting := slices.DeleteFunc(h.Ops, func(op history.Op) bool {
+			return op.Acquire.InvokedNS >= h.FaultNS || op.Acquire.ReturnedNS <= h.FaultNS
+		})
+		m.Waiting += len(waiting)
+		m.Granted += int(history.CountOutcomes(waiting).Granted)
 	}
-	err = found[0].histories(func(fault int64, ops []history.Op) {
-		for _, op := range ops {
-			if op.Acquire.InvokedNS < fault && op.Acquire.ReturnedNS > fault {
-				m.Waiting++
-				if op.Acquire.Result == history.Granted {
-					m.Granted++
-				}
-			}
-		}
-	})
-	return m, err
+	return m
 }
 
 func (m crashedWaits) String() string {
@@ -250,20 +245,17 @@ type promotedWait struct {
 	DoubleGrantTrials int     `json:"trials_with_double_grants"`
 }
 
-func countAfterFailover(found []scenario) (afterFailover, error) {
-	of := func(s scenario) promotedWait {
-		w := promotedWait{trialCount: s.count(), RejoinedNS: s.metrics("old_primary_rejoin_ns"),
-			DoubleGrantTrials: s.trialsWith(results.DoubleGrant)}
-		for _, t := range s.Conclusive() {
-			grant, granted := t.Times[results.FirstGrant]
-			if write, written := t.Times[results.FirstWrite]; granted && written {
-				w.FirstGrantNS = append(w.FirstGrantNS, max(0, grant-write))
-			}
-		}
-		slices.Sort(w.FirstGrantNS)
-		return w
+func countAfterFailover(found []scenario) afterFailover {
+	firstGrant := func(t results.Trial) (int64, bool) {
+		grant, granted := t.Times[results.FirstGrant]
+		write, written := t.Times[results.FirstWrite]
+		return max(0, grant-write), granted && written
 	}
-	return afterFailover{of(found[0]), of(found[1])}, nil
+	of := func(s scenario) promotedWait {
+		return promotedWait{s.count(), s.values(firstGrant), s.metrics("old_primary_rejoin_ns"),
+			s.trialsWith(results.DoubleGrant)}
+	}
+	return afterFailover{of(found[0]), of(found[1])}
 }
 
 func (m afterFailover) String() string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockcost/bench"
+	"lockcost/bench/internal/history"
 	"lockcost/env/process"
 	"lockcost/results"
 	"lockcost/results/store"
@@ -45,6 +46,7 @@ func Run(ctx context.Context, plan Plan, dir *store.Dir[results.Claims], previou
 		start := time.Now()
 		r := &runner{
 			claim: c.ID, dir: dir.Name(), provider: plan.Provider, seed: plan.Seed, record: record,
+			clock: history.Clock{Start: start},
 			watch: func(step string) {
 				p := progress
 				p.Step = c.ID + ": " + step

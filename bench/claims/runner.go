@@ -8,10 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lockcost/bench"
-	"lockcost/bench/capacity"
 	"lockcost/bench/failover"
+	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/process"
@@ -26,6 +27,7 @@ type runner struct {
 	dir      string // shared by all claims
 	provider process.Provider
 	seed     uint64
+	clock    history.Clock
 	record   *results.Claims
 	watch    func(step string)
 
@@ -37,11 +39,18 @@ type runner struct {
 // withStack starts servers for a measurement, and stops them afterwards.
 func withStack[M any](spec env.Spec, measure func(context.Context, *runner, *env.Stack) (M, error)) measurement[M] {
 	return func(ctx context.Context, r *runner) (m M, err error) {
-		stack, err := r.start(ctx, spec)
+		r.watch("starting the servers")
+		spec.Pin = placement.Current().Pin()
+		stack, err := r.provider.Start(ctx, spec)
 		if err != nil {
 			return m, err
 		}
 		defer func() { err = errors.Join(err, stack.Close()) }()
+		environment, err := bench.Describe(ctx, stack)
+		if err != nil {
+			return m, err
+		}
+		r.recordServers(environment)
 		return measure(ctx, r, stack)
 	}
 }
@@ -68,22 +77,6 @@ func withEachVersion[L ~[]T, T any](spec env.Spec,
 	}
 }
 
-// start starts servers. The caller must close them.
-func (r *runner) start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	r.watch("starting the servers")
-	spec.Pin = placement.Current().Pin()
-	stack, err := r.provider.Start(ctx, spec)
-	if err != nil {
-		return nil, err
-	}
-	environment, err := bench.Describe(ctx, stack)
-	if err != nil {
-		return nil, errors.Join(err, stack.Close())
-	}
-	r.recordServers(environment)
-	return stack, nil
-}
-
 func (r *runner) recordServers(e results.Environment) {
 	if r.record.Environment.OS == "" {
 		servers := r.record.Environment.Servers
@@ -102,63 +95,45 @@ func (r *runner) recordServers(e results.Environment) {
 	}
 }
 
-// run measures paths as `lockcost run` does. It returns them in the order of labels, each
-// on every network.
-func (r *runner) run(ctx context.Context, plan bench.Plan, labels ...string) (measured []results.Path, err error) {
-	stack, err := r.startFor(ctx, &plan, labels)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, stack.Close()) }()
-	record, err := withEvidenceDir(r, store.Runs, (*results.Record).Count,
-		func(dir *store.Dir[results.Record]) (*results.Record, error) {
-			return bench.Run(ctx, plan, stack, dir, nil, r.forwardProgress)
-		})
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(record.Paths, func(p results.Path) bool { return p.Control }), nil
-}
-
-// sweep searches for the highest rates as `lockcost sweep` does, on its own
-// servers.
-func (r *runner) sweep(ctx context.Context, plan capacity.Plan,
-	labels ...string) (record *results.Capacity, err error) {
-	stack, err := r.startFor(ctx, &plan.Plan, labels)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, stack.Close()) }()
-	if err := plan.Check(); err != nil {
-		return nil, err
-	}
-	runs := func(r *results.Capacity) int { return len(r.Points) }
-	return withEvidenceDir(r, store.Sweeps, runs, func(dir *store.Dir[results.Capacity]) (*results.Capacity, error) {
-		return capacity.Sweep(ctx, plan, stack, dir, nil, r.forwardProgress)
+// withRun measures paths as `lockcost run` does. It passes them to read in the order of
+// labels, which are comma-separated, each on every network.
+func withRun[M any](plan bench.Plan, labels string, read func([]results.Path) M) measurement[M] {
+	return withPaths(plan, labels, func(ctx context.Context, r *runner, plan bench.Plan, s *env.Stack) (m M, err error) {
+		record, err := withEvidenceDir(r, store.Runs, (*results.Record).Count,
+			func(dir *store.Dir[results.Record]) (*results.Record, error) {
+				return bench.Run(ctx, plan, s, dir, nil, r.forwardProgress)
+			})
+		if err != nil {
+			return m, err
+		}
+		return read(slices.DeleteFunc(record.Paths, func(p results.Path) bool { return p.Control })), nil
 	})
 }
 
-// startFor adds the paths to a plan and starts its servers. A replicated Redis
-// also gets Sentinels.
-func (r *runner) startFor(ctx context.Context, plan *bench.Plan, labels []string) (stack *env.Stack, err error) {
-	plan.Seed = r.seed
-	if plan.Paths, err = paths(labels); err != nil {
-		return nil, err
-	}
-	if err := plan.Check(); err != nil {
-		return nil, err
-	}
-	spec := plan.Spec()
-	if plan.Uses(workloads.Redis) {
+// withPaths adds paths to a plan, and starts its servers for a measurement.
+func withPaths[M any](plan bench.Plan, labels string,
+	measure func(context.Context, *runner, bench.Plan, *env.Stack) (M, error)) measurement[M] {
+	return func(ctx context.Context, r *runner) (m M, err error) {
+		plan := plan
+		plan.Seed = r.seed
+		if plan.Paths, err = paths(labels); err != nil {
+			return m, err
+		}
+		if err := plan.Check(); err != nil {
+			return m, err
+		}
+		spec := plan.Spec()
 		spec.Replicas = max(1, spec.Replicas)
 		spec.Sentinels = failover.DefaultPlan().Sentinels
+		return withStack(spec, func(ctx context.Context, r *runner, stack *env.Stack) (M, error) {
+			return measure(ctx, r, plan, stack)
+		})(ctx, r)
 	}
-	return r.start(ctx, spec)
 }
 
-// paths finds paths by their labels.
-func paths(labels []string) (found []workloads.Path, err error) {
-	for _, label := range labels {
+// paths finds paths by their comma-separated labels.
+func paths(labels string) (found []workloads.Path, err error) {
+	for label := range strings.SplitSeq(labels, ",") {
 		p, err := workloads.Find(label)
 		if err != nil {
 			return nil, err

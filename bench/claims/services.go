@@ -1,15 +1,17 @@
 package claims
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
+	"lockcost/bench/internal/client"
+	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/results/units"
@@ -53,7 +55,7 @@ const (
 func loseMajorities(ctx context.Context, r *runner) (all list[lostMajority], err error) {
 	for _, service := range []*env.Service{etcd.Servers, zookeeper.Servers} {
 		loseMajority := func(ctx context.Context, r *runner, stack *env.Stack) (m lostMajority, err error) {
-			session, err := open(ctx, stack, service.Name, workloads.Settings{TTL: 30 * time.Second})
+			session, err := r.open(ctx, stack, service.Name, workloads.Settings{TTL: 30 * time.Second})
 			if err != nil {
 				return m, err
 			}
@@ -200,11 +202,7 @@ func breakRedlock(ctx context.Context, r *runner, stack *env.Stack) (all list[re
 		{Path: "redlock", Fault: faultBareQuorum, Nodes: 1, Majority: true},
 	} {
 		r.watch(fmt.Sprintf("%s: %d nodes %s", loss.Path, loss.Nodes, loss.Fault))
-		var keys []string // new ones for each fault
-		for key := range 10 {
-			keys = append(keys, fmt.Sprintf("%sredlock:%d:%d", prefix, i, key))
-		}
-		if err := loss.measure(ctx, stack, keys); err != nil {
+		if err := loss.measure(ctx, r, stack, int64(i)*redlockOrders); err != nil {
 			return nil, fmt.Errorf("%s, %d nodes %s: %w", loss.Path, loss.Nodes, loss.Fault, err)
 		}
 		all = append(all, loss)
@@ -212,51 +210,45 @@ func breakRedlock(ctx context.Context, r *runner, stack *env.Stack) (all list[re
 	return all, nil
 }
 
+// redlockOrders is the number of locks for each fault.
+const redlockOrders = 10
+
 // measure acquires the locks, injects the fault and requests them from a second client.
-func (r *redlockLoss) measure(ctx context.Context, stack *env.Stack, keys []string) error {
-	first, err := open(ctx, stack, r.Path, redlockClient) // before any server is down
-	if err != nil {
-		return err
+func (l *redlockLoss) measure(ctx context.Context, r *runner, stack *env.Stack, first int64) (err error) {
+	// request counts the locks that a new client gets while some nodes are down.
+	request := func(granted *int, down ...string) error {
+		c, err := r.open(ctx, stack, l.Path, workloads.Settings{OpTimeout: 2 * time.Second, TTL: time.Minute})
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return whileDown(ctx, stack.Faults, down, func() error {
+			jobs, err := acquire(ctx, c, first, redlockOrders, history.Granted, history.Held)
+			*granted = len(jobs)
+			return err
+		})
 	}
-	defer first.Close()
-	var absent []string
-	if r.Fault == faultBareQuorum {
-		absent = []string{"redlock-4", "redlock-5"}
+	var down []string
+	if l.Fault == faultBareQuorum {
+		down = []string{"redlock-4", "redlock-5"}
 	}
-	err = whileDown(ctx, stack.Faults, absent, func() (err error) {
-		r.Locks, err = acquireAll(ctx, first, keys)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := r.inject(ctx, stack, keys); err != nil {
-		return err
-	}
-	second, err := open(ctx, stack, r.Path, redlockClient)
-	if err != nil {
-		return err
-	}
-	defer second.Close()
-	r.DoubleGrants, err = acquireAll(ctx, second, keys)
-	return err
+	return cmp.Or(request(&l.Locks, down...), l.inject(ctx, stack, first), request(&l.DoubleGrants))
 }
 
-// redlockClient has a longer timeout, because some nodes are down.
-var redlockClient = workloads.Settings{OpTimeout: 2 * time.Second, TTL: time.Minute}
-
 // inject causes the fault on the first of the path's servers.
-func (r *redlockLoss) inject(ctx context.Context, stack *env.Stack, keys []string) error {
-	if r.Fault == faultClock {
-		for _, addr := range stack.RedlockNodes[:r.Nodes] {
-			if err := expire(ctx, client(stack, addr), keys); err != nil {
-				return err
+func (l *redlockLoss) inject(ctx context.Context, stack *env.Stack, first int64) (err error) {
+	if l.Fault == faultClock {
+		for _, addr := range stack.RedlockNodes[:l.Nodes] {
+			c := dial(stack, addr)
+			defer c.Close()
+			for order := first; order < first+redlockOrders; order++ {
+				err = cmp.Or(err, c.PExpire(ctx, client.Key(prefix, order), time.Millisecond).Err())
 			}
 		}
-		return poll.Sleep(ctx, 20*time.Millisecond)
+		return cmp.Or(err, poll.Sleep(ctx, 20*time.Millisecond))
 	}
-	nodes := []string{"redlock-1", "redlock-2", "redlock-3"}[:r.Nodes]
-	if r.Path == "setnx" {
+	nodes := []string{"redlock-1", "redlock-2", "redlock-3"}[:l.Nodes]
+	if l.Path == "setnx" {
 		nodes = []string{"primary"}
 	}
 	return whileDown(ctx, stack.Faults, nodes, func() error { return nil })
@@ -277,37 +269,9 @@ func whileDown(ctx context.Context, faults env.Faults, nodes []string, do func()
 	return err
 }
 
-// expire sets the keys' TTL to 1 ms and closes c.
-func expire(ctx context.Context, c *redis.Client, keys []string) error {
-	defer c.Close()
-	for _, key := range keys {
-		if err := c.PExpire(ctx, key, time.Millisecond).Err(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// acquireAll tries every lock, without releasing any, and returns the number granted.
-func acquireAll(ctx context.Context, client *workloads.Session, keys []string) (granted int, err error) {
-	for _, key := range keys {
-		switch _, err := client.Locker.TryLock(ctx, key, time.Minute); {
-		case err == nil:
-			granted++
-		case !errors.Is(err, lock.ErrHeld):
-			return granted, err
-		}
-	}
-	return granted, nil
-}
-
-func (r redlockLoss) String() string {
-	servers := "servers"
-	if r.Nodes == 1 {
-		servers = "server"
-	}
-	return fmt.Sprintf("%s, %d %s %s: %d of %d locks granted twice",
-		r.Path, r.Nodes, servers, r.Fault, r.DoubleGrants, r.Locks)
+func (l redlockLoss) String() string {
+	return fmt.Sprintf("%s, %s %s: %d of %d locks granted twice",
+		l.Path, units.Count(l.Nodes, "server"), l.Fault, l.DoubleGrants, l.Locks)
 }
 
 // judgeRedlock compares Redlock with SETNX, whose only server loses every lock. The risk

@@ -22,7 +22,7 @@ var minReplicas = Claim{
 	experiment: newExperiment(withFaults(faultPlan{
 		scenarios: "replica-loss:killed+min-replicas,replica-loss:stopped+min-replicas,replica-loss:black-holed+min-replicas",
 		paths:     "setnx", trials: 4,
-	}, countMissing), judgeMissing),
+	}, each(countMissing)), judgeMissing),
 }
 
 // missingReplica describes a primary's reaction to losing its replica.
@@ -33,13 +33,9 @@ type missingReplica struct {
 	Granted []int64 `json:"grants_before_refusal"`
 }
 
-func countMissing(found []scenario) (all list[missingReplica], err error) {
-	for _, s := range found {
-		loss, _, _ := strings.Cut(s.Variant, "+")
-		all = append(all, missingReplica{s.count(), loss, s.Durations(results.FirstRejection),
-			s.metrics("grants_before_rejection")})
-	}
-	return all, nil
+func countMissing(s scenario) missingReplica {
+	loss, _, _ := strings.Cut(s.Variant, "+")
+	return missingReplica{s.count(), loss, s.Durations(results.FirstRejection), s.metrics("grants_before_rejection")}
 }
 
 func (r missingReplica) String() string {
@@ -107,9 +103,9 @@ type promotedGrants struct {
 	Grants []int64 `json:"grants_after_promotion"` // in each trial
 }
 
-func countPromoted(found []scenario) (promotedAlone, error) {
+func countPromoted(found []scenario) promotedAlone {
 	of := func(s scenario) promotedGrants { return promotedGrants{s.count(), s.metrics("grants_after_promotion")} }
-	return promotedAlone{of(found[0]), of(found[1])}, nil
+	return promotedAlone{of(found[0]), of(found[1])}
 }
 
 func (m promotedAlone) String() string {

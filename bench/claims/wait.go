@@ -45,7 +45,7 @@ type waits struct {
 }
 
 func measureShortWaits(ctx context.Context, r *runner, stack *env.Stack) (m shortWaits, err error) {
-	c := client(stack, stack.Redis.Primary)
+	c := dial(stack, stack.Redis.Primary)
 	defer c.Close()
 	if m.Before, _, err = writeAndWait(ctx, c, "before"); err != nil {
 		return m, err
@@ -165,7 +165,7 @@ func measureOtherConnection(ctx context.Context, r *runner, stack *env.Stack) (a
 // on the replica by then.
 func (w *otherWait) measure(ctx context.Context, stack *env.Stack) (err error) {
 	const timeout = 500 * time.Millisecond
-	c := client(stack, stack.Redis.Primary) // a new one, whose connections have not been used
+	c := dial(stack, stack.Redis.Primary) // a new one, whose connections have not been used
 	defer c.Close()
 	writer, other := c.Conn(), c.Conn()
 	defer writer.Close()
@@ -298,7 +298,7 @@ func measureRollbacks(ctx context.Context, r *runner, stack *env.Stack) (m rollb
 	if err := blackHole(ctx, stack); err != nil {
 		return m, err
 	}
-	c := client(stack, stack.Redis.Primary)
+	c := dial(stack, stack.Redis.Primary)
 	defer c.Close()
 	r.watch("rolling back unreplicated locks")
 	for i := range rounds {
