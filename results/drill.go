@@ -25,6 +25,8 @@ type Drill struct {
 	// RecoveredNS is the start of the final healthy period; 0 if there was none.
 	RecoveredNS int64 `json:"recovered_ns"`
 	EndNS       int64 `json:"end_ns"`
+	// Disturbance is the last reason why the service was not healthy; "" if it always was.
+	Disturbance string `json:"last_disturbance,omitempty"`
 	// TriggerStatus says how the trigger ended, such as "exit status 0"; "" if none ran.
 	TriggerStatus string `json:"trigger_status,omitempty"`
 
@@ -81,6 +83,9 @@ type DrillPath struct {
 	AtRisk int64 `json:"at_risk"`
 	// Unverified counts the locks that are neither known to be intact nor known to be lost.
 	Unverified int64 `json:"unverified"`
+	// Unseen means that Redis did not have a lock that the path held during the baseline: the
+	// client uses other keys, or another server.
+	Unseen bool `json:"unseen,omitempty"`
 	// Events has no entry for an event that was not checked.
 	Events map[Event]int64 `json:"events"`
 	// OrphansExpired means that orphaned locks may have expired before they were counted.
@@ -94,6 +99,10 @@ type DrillPath struct {
 	Timeline   []Bucket       `json:"timeline"` // with the trigger at 0
 	History    string         `json:"history"`  // file name, relative to the record
 }
+
+// DriverOverloaded is the key in DrillPath.Errors for the locks that were never requested,
+// because the drill's own machine, its lock client or the ledger fell behind.
+const DriverOverloaded = "driver-overloaded"
 
 // DrillHistoryName returns DrillPath.History for a path's label.
 func DrillHistoryName(path string) string { return HistoryDir + "/" + safeName(path) + ".jsonl.gz" }

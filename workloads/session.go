@@ -213,6 +213,16 @@ func (p Path) Probe(ctx context.Context, stack *env.Stack, s Settings) error {
 	return errors.Join(p.Check(ctx, session, s), session.Close())
 }
 
+// HasLock reports whether the replicated Redis has the path's lock with the given name.
+func (p Path) HasLock(ctx context.Context, stack *env.Stack, s Settings, name string) (bool, error) {
+	c, err := redis.Open(ctx, p.config(stack.Redis, s))
+	if err != nil {
+		return false, err
+	}
+	found, err := c.Exists(ctx, p.StoredKey(s.Prefix, name))
+	return found, errors.Join(err, c.Close())
+}
+
 // RemoveLocks deletes the path's locks with the given names from the replicated Redis,
 // whoever holds them, and returns how many existed.
 func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, names iter.Seq[string]) (int64, error) {

@@ -96,7 +96,7 @@ func (d *drill) script(ctx context.Context) error {
 	if poll.Sleep(ctx, d.plan.Baseline) != nil {
 		return nil
 	}
-	if err := d.checkBaseline(); err != nil {
+	if err := d.checkBaseline(ctx); err != nil {
 		return fmt.Errorf("no failover was triggered, because the baseline is unhealthy: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.plan.Timeout)

@@ -3,6 +3,7 @@ package drill
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,13 +19,21 @@ const (
 )
 
 // checkBaseline returns an error if a failover would be wasted. Managed services ration them.
-func (d *drill) checkBaseline() error {
+func (d *drill) checkBaseline(ctx context.Context) error {
 	if len(d.monitor.Changes()) > 0 {
 		return errors.New("the primary changed, or the endpoint leads to several primaries")
 	}
 	for _, p := range d.paths {
 		if err := p.baselineError(); err != nil {
 			return err
+		}
+		seen, err := d.seesLocks(ctx, p)
+		if err != nil {
+			return fmt.Errorf("path %s: looking for its locks: %w", p.Label(), err)
+		}
+		if p.unseen = !seen; p.unseen {
+			d.warnf("This Redis does not have the locks of %s under the requested keys. The drill can find lost locks, "+
+				"but if there are none it will be inconclusive.", p.Label())
 		}
 	}
 	return nil
@@ -51,9 +60,9 @@ func (d *drill) disturbance(from, to snapshot) string {
 		return "the primary changed"
 	}
 	tolerated := int64(toleratedFailures * d.plan.pathRate() * d.plan.Settle.Seconds())
-	for i := range d.paths {
+	for i, p := range d.paths {
 		if to.counts[i].failed-from.counts[i].failed > tolerated {
-			return "acquires are failing"
+			return "acquires of " + p.Label() + " are failing"
 		}
 	}
 	if slices.ContainsFunc(to.changes, func(c results.PrimaryChange) bool { return c.DemotedNS == 0 }) {
@@ -68,7 +77,8 @@ func (d *drill) disturbance(from, to snapshot) string {
 }
 
 // awaitRecovery waits until the service has been healthy for Plan.Settle after a failover,
-// and returns when that period began. It returns 0 if ctx ends first.
+// and returns when that period began. It returns 0 if ctx ends first. A trigger that is still
+// running prolongs the wait, because it may cause more.
 func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int64) {
 	since := d.snapshot()
 	reported := map[string]bool{}
@@ -83,6 +93,7 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 		now := d.snapshot()
 		if reason := d.disturbance(since, now); reason != "" {
 			since = now
+			d.record.Disturbance = reason
 			if !reported[reason] {
 				d.logf("%.1f s: %s", d.clock.Since(d.record.TriggerNS).Seconds(), reason)
 			}
@@ -91,11 +102,14 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 		// A cloud's trigger returns long before the failover begins, so its success is no
 		// reason to stop waiting.
 		over := len(now.changes) > 0 || failed || !d.record.Observable && len(reported) > 0
-		if over && !running && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
-			return since.ns
+		recoveredNS = 0
+		if over && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
+			if recoveredNS = since.ns; !running {
+				break
+			}
 		}
 	}
-	return 0
+	return recoveredNS
 }
 
 // granting reports whether every path was granted a lock between two snapshots.

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"sync"
 
+	"lockcost/bench"
 	"lockcost/bench/internal/check"
 	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
@@ -25,6 +27,7 @@ type pathRun struct {
 	shards     []env.Shard // nil without a cluster
 	firstOrder int64
 	expired    int64 // set when the load ends
+	unseen     bool  // see results.DrillPath.Unseen
 
 	mu      sync.Mutex
 	orders  int64 // used so far
@@ -68,8 +71,9 @@ func (p *pathRun) baselineError() error {
 // finish completes the history and returns the result. The load must have ended.
 func (p *pathRun) finish(d *results.Drill) (results.DrillPath, error) {
 	result := p.tally.Result(d, p.Label())
+	result.Unseen = p.unseen
 	if p.expired > 0 {
-		result.Errors["driver-overloaded"] = p.expired
+		result.Errors[results.DriverOverloaded] = p.expired
 	}
 	return result, p.history.Close(check.DrillHeader(d, p.Label()))
 }
@@ -87,13 +91,29 @@ func lockNames(paths ...*pathRun) iter.Seq[string] {
 	}
 }
 
+// seesLocks reports whether Redis has the lock that a path acquired last. A custom client
+// that is configured for another server would survive any failover of this one.
+func (d *drill) seesLocks(ctx context.Context, p *pathRun) (found bool, err error) {
+	err = poll.Until(ctx, d.plan.OpTimeout, func() error {
+		held := p.traffic.Held(d.clock.Now())
+		if len(held) == 0 {
+			return errors.New("no lock is held")
+		}
+		order := slices.Max(held)
+		if found, err = p.HasLock(ctx, d.stack, d.settings, client.Key(p.prefix, order)); found || err != nil {
+			return err
+		}
+		return bench.ErrorIf(!slices.Contains(p.traffic.Held(d.clock.Now()), order), "the lock was released meanwhile")
+	})
+	return found, err
+}
+
 // audit adds the events that only the servers know. It leaves out those of a server that
 // does not answer.
 func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
 	// Every holder has tried to release its lock, so any that is left is an orphan.
 	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
-	// A custom client may store its locks under other keys, so finding none means nothing.
-	if custom := p.Client() != nil && p.Client().Language == ""; err == nil && (orphans > 0 || !custom) {
+	if err == nil && !p.unseen {
 		events[results.OrphanedLock] = orphans
 	}
 	if !d.plan.Ledger {

@@ -66,10 +66,20 @@ func DrillVerdict(d *results.Drill) string {
 		"a crash with replication lag can still lose locks.", units.Count(atRisk, "lock"))
 }
 
-// DrillConditions describes the load of a drill.
+// DrillConditions describes the load of a drill, with the rate that it reached if that is
+// more than 1 % short.
 func DrillConditions(d *results.Drill) string {
-	return fmt.Sprintf("%s locks/s per path for %v, each held for %v or until the outage ends",
-		units.Rate(d.Plan.RatePerS), time.Duration(d.EndNS).Round(time.Second), time.Duration(d.Plan.HoldNS))
+	var sent, dropped float64
+	for _, p := range d.Paths {
+		sent += float64(p.Requests)
+		dropped += float64(p.Errors[results.DriverOverloaded])
+	}
+	rate := units.Rate(d.Plan.RatePerS) + " locks/s per path"
+	if dropped > 0.01*(sent+dropped) {
+		rate = fmt.Sprintf("%.0f of %s (driver overloaded)", d.Plan.RatePerS*sent/(sent+dropped), rate)
+	}
+	return fmt.Sprintf("%s for %v, each held for %v or until the outage ends",
+		rate, time.Duration(d.EndNS).Round(time.Second), time.Duration(d.Plan.HoldNS))
 }
 
 func primaryChange(d *results.Drill, c results.PrimaryChange) string {

@@ -48,3 +48,14 @@ func TestWriteDrill_Golden(t *testing.T) {
 	}
 	checkGolden(t, "drill.txt", out.String())
 }
+
+func TestDrillConditions_ReachedRate(t *testing.T) {
+	for dropped, want := range map[int64]string{5: "100 locks/s per path for", 250: "75 of 100 locks/s per path (driver"} {
+		got := DrillConditions(&results.Drill{Plan: results.DrillPlan{RatePerS: 100}, Paths: []results.DrillPath{
+			{Requests: 1000 - dropped, Errors: map[string]int64{results.DriverOverloaded: dropped}},
+		}})
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("%d of 1000 requests dropped: got %q, want prefix %q", dropped, got, want)
+		}
+	}
+}

@@ -214,6 +214,43 @@ func TestDrill_SentinelFailover(t *testing.T) {
 	checkNoKeys(t, r.Replicas[0])
 }
 
+// Clients that stay with the old primary lose their locks only when it is demoted, so the
+// drill must wait for that even if it may not send INFO.
+func TestDrill_SentinelFailoverWithoutInfo(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	r := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1}).Redis
+	for _, addr := range r.Addrs() {
+		redisDo(t, addr, "acl setuser blind on >password ~* +@all -info")
+	}
+	d := startDrill(t, "--redis", "redis://blind:password@"+r.Primary, "--sentinel", r.Sentinels[0],
+		"--trigger", redisCLI(r.Sentinels[0], "sentinel failover "+r.MasterName))
+	if c := d.result(exitViolation).Changes; len(c) != 1 || c[0].To.RunID != "" {
+		t.Errorf("changes = %+v, want one without a run_id", c)
+	}
+	if role := redisDo(t, r.Primary, "config get replicaof"); role[1] == "" {
+		t.Error("the drill ended before the old primary was demoted")
+	}
+}
+
+// A client that keeps its locks elsewhere survives any failover of this Redis. The trigger
+// hangs after the failover, which must not hide the recovery.
+func TestDrill_CustomClientUsesAnotherStore(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	r := processtest.Start(t, env.Spec{Replicas: 1}).Redis
+	dir := t.TempDir()
+	inFiles := `set -C; echo - ready; while read id command worker key; do f="` + dir + `/$key"; case $command in ` +
+		`acquire) true 2>/dev/null >"$f" && echo $id granted || echo $id held;; ` +
+		`release) rm "$f"; echo $id released;; *) echo $id done;; esac; done`
+	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--client", "files="+inFiles, "--rate=40",
+		"--timeout=10s", "--trigger", redisCLI(r.Primary, "failover; sleep 600"))
+	record := d.result(exitFailed)
+	if want := []string{"the locks of files were not found in this Redis"}; !slices.Equal(record.Inconclusive, want) {
+		t.Errorf("inconclusive = %q, want %q", record.Inconclusive, want)
+	}
+}
+
 func TestDrill_FailoverBehindHAProxy(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()

@@ -163,12 +163,15 @@ func DrillInconclusive(d *results.Drill) []string {
 	case !d.FailedOver():
 		reasons = append(reasons, "the primary restarted, but no replica was promoted")
 	case d.RecoveredNS == 0 && !d.Interrupted:
-		reasons = append(reasons, "the service did not become healthy before the timeout")
+		reasons = append(reasons, "the service did not become healthy before the timeout ("+d.Disturbance+")")
 	}
 	var idle []string
 	var unverified int64
 	for _, p := range d.Paths {
 		unverified += p.Unverified
+		if p.Unseen {
+			reasons = append(reasons, "the locks of "+p.Path+" were not found in this Redis")
+		}
 		if p.AtRisk == 0 && d.FailedOver() {
 			idle = append(idle, p.Path)
 		}

@@ -38,6 +38,7 @@ func TestDrillInconclusive(t *testing.T) {
 		"restart":         func(d *results.Drill) { d.Changes[0].Restart = true },
 		"no recovery":     func(d *results.Drill) { d.RecoveredNS = 0 },
 		"nothing at risk": func(d *results.Drill) { d.Paths[1].AtRisk = 0 },
+		"locks elsewhere": func(d *results.Drill) { d.Paths[1].Unseen = true },
 		"unverified lock": func(d *results.Drill) { d.Paths[1].Unverified = 1 },
 	} {
 		d := &results.Drill{

@@ -55,6 +55,7 @@ type observation struct {
 	conn      *redis.Client
 	invokedNS int64
 	uptime    time.Duration // negative if unknown
+	primary   bool          // false if the server does not report its role
 }
 
 // NewMonitor identifies the current primaries.
@@ -149,11 +150,11 @@ func (s *shardMonitor) observe(ctx context.Context) {
 }
 
 // observeFormer asks the replaced primaries for their role, on the old connections: the
-// endpoint no longer leads to them. Without INFO their role is unknown.
+// endpoint no longer leads to them.
 func (s *shardMonitor) observeFormer(ctx context.Context) {
 	for i, former := range s.former {
 		now, err := s.identify(ctx, former.conn)
-		if ctx.Err() != nil || err == nil && now.RunID != "" && now.is(former) {
+		if ctx.Err() != nil || err == nil && (now.primary || now.RunID != "") && now.is(former) {
 			continue
 		}
 		_ = former.conn.Close()
@@ -215,14 +216,24 @@ func (m *Monitor) identify(ctx context.Context, conn *redis.Client) (observation
 	defer cancel()
 	s := observation{conn: conn, invokedNS: m.clock.Now(), uptime: -1}
 	s.Addr = conn.Options().Addr
-	if !m.redis.Supports(env.CmdInfo) {
+	var info map[string]string
+	var err error
+	switch {
+	case m.redis.Supports(env.CmdInfo):
+		var text string
+		text, err = conn.Info(ctx).Result()
+		info = env.ParseInfo(text)
+	case m.redis.Supports(env.CmdHello): // no ACL can deny it
+		hello := redis.NewMapStringInterfaceCmd(ctx, "hello", conn.Options().Protocol)
+		err = conn.Process(ctx, hello)
+		info = map[string]string{"role": fmt.Sprint(hello.Val()["role"])}
+	default:
 		return s, conn.Ping(ctx).Err()
 	}
-	text, err := conn.Info(ctx).Result()
-	info := env.ParseInfo(text)
-	if info["role"] == "slave" {
+	if info["role"] == "slave" || info["role"] == "replica" {
 		return s, ErrNoPrimary
 	}
+	s.primary = info["role"] == "master"
 	s.RunID = info["run_id"]
 	if seconds, err := strconv.Atoi(info["uptime_in_seconds"]); err == nil {
 		s.uptime = time.Duration(seconds) * time.Second

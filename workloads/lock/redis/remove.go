@@ -80,6 +80,18 @@ func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted in
 	return deleted, nil
 }
 
+// Exists reports whether a key exists. It sends GET, because the minimal ACL lacks EXISTS.
+func (c *Client) Exists(ctx context.Context, key string) (bool, error) {
+	err := c.Do(ctx, key, "get", key).Err()
+	switch {
+	case err == nil, redis.HasErrorPrefix(err, "WRONGTYPE"):
+		return true, nil
+	case errors.Is(err, redis.Nil):
+		return false, nil
+	}
+	return false, err
+}
+
 // Scan returns the keys that match a glob pattern on all primaries, possibly with
 // duplicates. It walks the whole keyspace, so measurements must not use it.
 func (c *Client) Scan(ctx context.Context, pattern string) (keys []string, err error) {
