@@ -22,7 +22,7 @@ var ledgerAdmin = map[database.Engine]struct {
 	database.MySQL: {
 		product: "MySQL",
 		settings: `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'datadir',
-			'innodb_flush_log_at_trx_commit', 'sync_binlog', 'log_bin', 'innodb_flush_method',
+			'innodb_flush_log_at_trx_commit', 'sync_binlog', 'log_bin', 'innodb_flush_method', 'thread_handling',
 			'innodb_log_file_buffering', 'innodb_buffer_pool_size', 'transaction_isolation', 'tx_isolation')`,
 		sync:   "SET GLOBAL innodb_flush_log_at_trx_commit=1, GLOBAL sync_binlog=1",
 		noSync: "SET GLOBAL innodb_flush_log_at_trx_commit=2, GLOBAL sync_binlog=0",

@@ -94,6 +94,8 @@ type Instance struct {
 	Via   string
 	Dir   string // data directory
 	File  string // configuration file
+	// Options are added to the command line of a MySQL-family ledger.
+	Options []string
 }
 
 // Ensemble is the servers of one service that are started together.

@@ -15,7 +15,8 @@ func (b *builder) allocateAll() (err error) {
 		}
 	}
 	if b.spec.Ledger {
-		if b.ledger, err = b.allocate("ledger", 0, env.KindLedger, b.spec.LedgerService); err != nil {
+		b.ledger, err = b.allocate("ledger", 0, env.KindLedger, b.spec.LedgerService, ledgerOptions(b.spec)...)
+		if err != nil {
 			return err
 		}
 	}

@@ -39,8 +39,8 @@ func Command(inst env.Instance, kind env.Kind, service *env.Service) []string {
 		return shell(service.Script, inst.File, strconv.Itoa(inst.Number))
 	case kind == env.KindLedger:
 		_, port, _ := net.SplitHostPort(inst.Addr)
-		return shell(ledgerScript, inst.Dir, "--bind-address=127.0.0.1", "--port="+port,
-			"--skip-name-resolve", "--max-connections="+strconv.Itoa(MaxConnections))
+		return append(shell(ledgerScript, inst.Dir, "--bind-address=127.0.0.1", "--port="+port,
+			"--skip-name-resolve", "--max-connections="+strconv.Itoa(MaxConnections)), inst.Options...)
 	case kind == env.KindSentinel:
 		return shell(redisScript, inst.File, "--sentinel")
 	}

@@ -19,10 +19,27 @@ func ledgerDurability(spec env.Spec) []string {
 	switch {
 	case spec.Durability == env.Strict:
 		return []string{"SET GLOBAL innodb_flush_log_at_trx_commit=1", "SET GLOBAL sync_binlog=1"}
-	case spec.Durability == env.Relaxed || spec.RelaxedLedger:
+	case unsyncedLedger(spec):
 		return []string{"SET GLOBAL innodb_flush_log_at_trx_commit=2", "SET GLOBAL sync_binlog=0", bufferedLog}
 	}
 	return nil
+}
+
+func unsyncedLedger(spec env.Spec) bool {
+	return spec.Durability == env.Relaxed || spec.RelaxedLedger && spec.Durability != env.Strict
+}
+
+// ledgerOptions makes a MariaDB that has a single CPU run one statement at a time.
+//
+// InnoDB opens a read view by spinning until every writer has published its transaction ID
+// (trx_sys_t::snapshot_ids). If a writer is preempted just then, a thread per connection
+// spins on the very CPU that the writer needs, and all jobs stall for 100 to 400 ms. A
+// ledger that syncs keeps its threads, because group commit needs concurrent statements.
+func ledgerOptions(spec env.Spec) []string {
+	if len(spec.Pin) != 1 || !unsyncedLedger(spec) {
+		return nil
+	}
+	return []string{"--loose-thread-pool-size=1"} // MySQL Community has no thread pool, and ignores it
 }
 
 // bufferedLog turns off O_DIRECT for MariaDB's redo log, with which a commit would wait for

@@ -18,6 +18,7 @@ unset LOCKCOST_SERVER_CONFIG
 
 case $("$server" --no-defaults --version) in
 *MariaDB*)
+	case $* in *thread-pool-size=*) set -- "$@" --thread-handling=pool-of-threads ;; esac
 	# This does what mariadb-install-db does, which needs programs of another
 	# package. It leaves out the HELP texts and the sys views, which take most
 	# of the time.

@@ -33,7 +33,8 @@ var errClosed = errors.New("the stack is closed")
 
 // allocate adds a server and assigns its addresses and directory. number is 0 for the only
 // server of its kind.
-func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Service) (*server, error) {
+func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Service,
+	options ...string) (*server, error) {
 	if number > 0 {
 		name = fmt.Sprintf("%s-%d", name, number)
 	}
@@ -46,7 +47,7 @@ func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Se
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	srv := &server{kind: kind, service: service}
-	srv.Instance = env.Instance{Name: name, Number: number, Addr: addrs[0], Peers: addrs[1:]}
+	srv.Instance = env.Instance{Name: name, Number: number, Addr: addrs[0], Peers: addrs[1:], Options: options}
 	if kind == env.KindRedis || kind == env.KindSentinel {
 		srv.ready = srv.checkRedis
 	}

@@ -15,6 +15,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/placement"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
@@ -194,5 +195,22 @@ func TestStart_ServerCrashes(t *testing.T) {
 	_, err = process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1})
 	if err == nil || !strings.Contains(err.Error(), "primary") || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("got %v, want an error about the killed primary", err)
+	}
+}
+
+func TestLedger_ThreadPoolOnOneCPU(t *testing.T) {
+	cpus, err := placement.Allowed()
+	if err != nil {
+		envtest.Missing(t, err)
+	}
+	for relaxed, want := range map[bool]string{true: "pool-of-threads", false: "one-thread-per-connection"} {
+		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: relaxed, Pin: cpus[:1]})
+		servers, err := env.Inspect(t.Context(), s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if ledger := servers[0]; ledger.Kind == "MariaDB" && ledger.Settings["thread_handling"] != want {
+			t.Errorf("relaxed = %v: thread_handling = %q, want %q", relaxed, ledger.Settings["thread_handling"], want)
+		}
 	}
 }
