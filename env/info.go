@@ -2,6 +2,7 @@ package env
 
 import (
 	"net"
+	"regexp"
 	"strings"
 )
 
@@ -27,12 +28,14 @@ func ParseSwitch(text string) (name, from, to string) {
 	return fields[0], net.JoinHostPort(fields[1], fields[2]), net.JoinHostPort(fields[3], fields[4])
 }
 
+var replicaField = regexp.MustCompile(`^slave\d+$`)
+
 // OnlineReplicas counts the replicas that WAIT counts, from a primary's INFO. A replica in
 // its initial full sync is connected but not online.
 func OnlineReplicas(info map[string]string) int {
 	online := 0
 	for name, value := range info {
-		if strings.HasPrefix(name, "slave") && strings.Contains(","+value+",", ",state=online,") {
+		if replicaField.MatchString(name) && strings.Contains(","+value+",", ",state=online,") {
 			online++
 		}
 	}

@@ -44,7 +44,7 @@ func TestPlan_Invalid(t *testing.T) {
 		"--rate NaN":       func(p *Plan) { p.Rate = math.NaN() },
 		"--rate 1":         func(p *Plan) { p.Rate = 1 },
 		"--down-after":     func(p *Plan) { p.DownAfter = nil },
-		"given twice":      func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
+		"listed twice":     func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
 		"--down-after 1ms": func(p *Plan) { p.DownAfter[0] = time.Millisecond },
 		"--replica-rtt":    func(p *Plan) { p.ReplicaRTTs[0] = -1 },
 		"--hold -1s":       func(p *Plan) { p.Holds[0] = -time.Second },
