@@ -47,7 +47,7 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 
 	d.clock.Start = time.Now()
 	r.StartedAt = d.clock.Start.UTC()
-	if d.monitor, err = topology.NewMonitor(ctx, d.stack.Redis, d.clock); err != nil {
+	if d.monitor, err = topology.NewMonitor(ctx, d.stack.Redis, d.clock, d.plan.OpTimeout); err != nil {
 		return err
 	}
 	if r.Observable = d.monitor.Observable(); !r.Observable {

@@ -28,9 +28,10 @@ const monitorInterval = 100 * time.Millisecond
 // Errors of clients are no evidence of a failover, since a stall or a dropped connection
 // causes them too. A different run_id in the role of the primary is.
 type Monitor struct {
-	redis  env.Redis
-	clock  history.Clock
-	shards []*shardMonitor
+	redis         env.Redis
+	clock         history.Clock
+	shards        []*shardMonitor
+	clientTimeout time.Duration
 	// directories are the Sentinels or cluster nodes; none for a single endpoint.
 	directories []*redis.Client
 
@@ -58,9 +59,10 @@ type observation struct {
 	primary   bool          // false if the server does not report its role
 }
 
-// NewMonitor identifies the current primaries.
-func NewMonitor(ctx context.Context, r env.Redis, clock history.Clock) (*Monitor, error) {
-	m := &Monitor{redis: r, clock: clock}
+// NewMonitor identifies the current primaries. clientTimeout is how long clients wait for a
+// reply before they give up a connection.
+func NewMonitor(ctx context.Context, r env.Redis, clock history.Clock, clientTimeout time.Duration) (*Monitor, error) {
+	m := &Monitor{redis: r, clock: clock, clientTimeout: max(clientTimeout, requestTimeout)}
 	for _, addr := range r.Sentinels {
 		m.directories = append(m.directories, redis.NewClient(r.SentinelOptions(addr)))
 	}
@@ -150,10 +152,11 @@ func (s *shardMonitor) observe(ctx context.Context) {
 }
 
 // observeFormer asks the replaced primaries for their role, on the old connections: the
-// endpoint no longer leads to them.
+// endpoint no longer leads to them. It waits as long as a client would, because clients stay
+// with a primary that only stalls.
 func (s *shardMonitor) observeFormer(ctx context.Context) {
 	for i, former := range s.former {
-		now, err := s.identify(ctx, former.conn)
+		now, err := s.identify(ctx, former.conn, s.clientTimeout)
 		if ctx.Err() != nil || err == nil && (now.primary || now.RunID != "") && now.is(former) {
 			continue
 		}
@@ -177,7 +180,7 @@ func (s *shardMonitor) probe(ctx context.Context) (observation, error) {
 		return observation{}, err
 	}
 	conn := s.redis.Client(s.redis.DialAddr(addr))
-	seen, err := s.identify(ctx, conn)
+	seen, err := s.identify(ctx, conn, requestTimeout)
 	if err != nil {
 		_ = conn.Close()
 	}
@@ -211,10 +214,11 @@ func (s *shardMonitor) locate(ctx context.Context) (string, error) {
 }
 
 // identify reads a server's run_id and uptime. It fails if the server is a replica.
-func (m *Monitor) identify(ctx context.Context, conn *redis.Client) (observation, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+func (m *Monitor) identify(ctx context.Context, conn *redis.Client, timeout time.Duration) (observation, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	s := observation{conn: conn, invokedNS: m.clock.Now(), uptime: -1}
+	conn = conn.WithTimeout(timeout)
 	s.Addr = conn.Options().Addr
 	var info map[string]string
 	var err error

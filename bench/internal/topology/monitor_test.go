@@ -1,0 +1,40 @@
+package topology
+
+import (
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/history"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+)
+
+// Clients stay with an old primary that stalls for less than their timeout, so the split
+// brain goes on.
+func TestMonitor_StalledPrimaryIsNotDemoted(t *testing.T) {
+	stack := processtest.Start(t, env.Spec{})
+	m, err := NewMonitor(t.Context(), stack.Redis, history.Clock{Start: time.Now()}, envtest.Timeout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	shard := m.shards[0]
+	shard.former[0] = shard.current
+	m.changes = make([]results.PrimaryChange, 1)
+
+	admin := envtest.Client(t, stack, stack.Redis.Primary)
+	if err := admin.ClientPause(t.Context(), requestTimeout+500*time.Millisecond).Err(); err != nil {
+		t.Fatal(err)
+	}
+	shard.observeFormer(t.Context())
+	if m.Changes()[0].DemotedNS != 0 {
+		t.Error("a stalled primary counts as demoted")
+	}
+	envtest.Kill(t, stack, "primary")
+	shard.observeFormer(t.Context())
+	if m.Changes()[0].DemotedNS == 0 {
+		t.Error("a dead primary does not count as demoted")
+	}
+}
