@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
+
+	"github.com/prometheus/procfs"
 
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -56,7 +59,9 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	}
 
 	stopSeeding := m.data.seedInBackground(ctx)
+	steal := watchSteal()
 	recordings, err := load.Interleave(ctx, plan, jobs)
+	stolen := steal()
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
@@ -77,8 +82,23 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
-	m.annotate(ctx, runs, failovers)
+	m.annotate(ctx, runs, failovers, stolen)
 	return runs, err
+}
+
+// watchSteal returns a function that returns the share of CPU time that the hypervisor has
+// taken since the call: see results.Run.StealRatio.
+func watchSteal() func() float64 {
+	read := func() (seconds float64) {
+		fs, err := procfs.NewDefaultFS()
+		if err != nil {
+			return 0
+		}
+		stat, _ := fs.Stat() // empty on an error
+		return stat.CPUTotal.Steal / float64(max(len(stat.CPU), 1))
+	}
+	start, before := time.Now(), read()
+	return func() float64 { return max(0, read()-before) / time.Since(start).Seconds() }
 }
 
 // maxLiveSamples limits how many samples are sorted each second on the driver's CPU.
@@ -101,7 +121,7 @@ func (m *measurement) observe(in load.Interval) error {
 }
 
 // annotate adds what the sessions and the ledger know about the runs.
-func (m *measurement) annotate(ctx context.Context, runs []results.Run, failovers []string) {
+func (m *measurement) annotate(ctx context.Context, runs []results.Run, failovers []string, steal float64) {
 	var done int64
 	for _, run := range runs {
 		done += run.Granted
@@ -110,6 +130,7 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
 		run.Failovers = failovers
+		run.StealRatio = steal
 		run.Renewals = toRenewals(session)
 		lockWait, ledgerWait := session.PoolWaits()
 		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)

@@ -33,7 +33,8 @@ func Warnings(r *results.Record) []string {
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
-		stallNote(r, paths), excludedNote(paths), contentionNote(r, paths),
+		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(paths),
+		contentionNote(r, paths),
 		notRunNote(r.Plan), unavailableNote(r.Environment), keyGrowthNote(paths),
 	})
 }
@@ -211,8 +212,22 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 	return ""
 }
 
-// notableExcludedRatio is the share of excluded samples that can hide a P99.
-const notableExcludedRatio = 0.01
+// notableRatio is the share of samples, or of the time, that can decide a P99.
+const notableRatio = 0.01
+
+// stealNote warns if other guests of the hypervisor took enough CPU time to cause stalls.
+func stealNote(paths []*results.Path) string {
+	highest := 0.0
+	for _, p := range paths {
+		for _, run := range p.Usable() {
+			highest = max(highest, run.StealRatio)
+		}
+	}
+	if highest <= notableRatio {
+		return ""
+	}
+	return fmt.Sprintf("CPU steal was up to %s in a round: the hypervisor paused this machine.", units.Percent(highest))
+}
 
 func excludedNote(paths []*results.Path) string {
 	var share float64
@@ -222,7 +237,7 @@ func excludedNote(paths []*results.Path) string {
 		share = max(share, o.Ratio(o.Excluded))
 		p99 = max(p99, p.Summary[results.SpanAcquireIntended][results.P99].ValueNS)
 	}
-	if share <= notableExcludedRatio {
+	if share <= notableRatio {
 		return ""
 	}
 	note := fmt.Sprintf("Driver stalls: up to %s of a path's samples are excluded.", units.Percent(share))

@@ -44,6 +44,7 @@ func TestSummary_Golden(t *testing.T) {
 			r.Environment.SyncCommitNS = 5e6 // must not change a latency
 			r.Paths[0].Durability = &results.Durability{Ledger: "not synced"}
 		},
+		"steal":      func(r *results.Record) { r.Paths[0].Runs[3].StealRatio = 0.25 },
 		"two-rounds": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.Runs = p.Runs[:2] }) },
 		"no-ledger": func(r *results.Record) {
 			r.Plan.Effect = results.EffectNone
