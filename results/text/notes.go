@@ -226,7 +226,7 @@ func stealNote(paths []*results.Path) string {
 	if highest <= notableRatio {
 		return ""
 	}
-	return fmt.Sprintf("CPU steal was up to %s in a round: the hypervisor paused this machine.", units.Percent(highest))
+	return fmt.Sprintf("CPU steal: up to %s of a round.", units.Percent(highest))
 }
 
 func excludedNote(paths []*results.Path) string {
