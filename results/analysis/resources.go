@@ -31,7 +31,11 @@ type Work struct {
 // WorkOf returns the work of one job, from a solo run in which nearly every job succeeded.
 func WorkOf(p results.Path) Work {
 	work := Work{ReplicaRoundTrips: p.ReplicaRoundTrips()}
-	for _, run := range soloRuns(p) {
+	runs := soloRuns(p)
+	if len(runs) == 0 && p.Solo != nil { // driver stalls invalidate times, but not counts
+		runs = []results.Run{*p.Solo}
+	}
+	for _, run := range runs {
 		if run.LedgerRoundTrips == nil || float64(run.Granted) < minAchievedRatio*float64(run.Offered) {
 			continue
 		}
