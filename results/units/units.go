@@ -89,22 +89,27 @@ func Ratio(ratio float64) string { return "×" + threeDigits(ratio) }
 
 func abs(ns int64) int64 { return max(ns, -ns) }
 
-// PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The
-// margin is rounded up. The unit is µs below 10 ms, so that most rows of a table
-// share it.
+// PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The margin is
+// rounded up, with as many decimals as it takes to show that an interval excludes zero. The
+// unit is µs below 10 ms, so that most rows of a table share it.
 func PlusMinus(ns, margin int64) string {
 	unit := durationUnit{"µs", 1e3}
 	if max(abs(ns), margin) >= 10e6 {
 		unit = durationUnit{"ms", 1e6}
 	}
-	places, scale := 0, 1.0
+	places := 0
 	if float64(margin) < 3*unit.ns && float64(abs(ns)) < 100*unit.ns {
-		places, scale = 1, 10
+		places = 1
 	}
-	value := math.Round(float64(ns)*scale/unit.ns) / scale
-	if value == 0 {
-		value = 0 // not -0
+	for ; ; places++ {
+		scale := math.Pow10(places)
+		value := math.Round(float64(ns)*scale/unit.ns) / scale
+		if value == 0 {
+			value = 0 // not -0
+		}
+		rounded := max(1, math.Ceil(float64(margin)*scale/unit.ns)) / scale
+		if abs(ns) <= margin || math.Abs(value) > rounded || scale >= unit.ns {
+			return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, rounded, unit.name)
+		}
 	}
-	return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, max(1, math.Ceil(float64(margin)*scale/unit.ns))/scale,
-		unit.name)
 }

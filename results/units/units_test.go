@@ -16,6 +16,7 @@ func TestDuration(t *testing.T) {
 func TestFormat_Rounding(t *testing.T) {
 	for got, want := range map[string]string{
 		PlusMinus(1_150_400, 31_000): "+1150 ± 31 µs", PlusMinus(260_000, 82_000): "+260 ± 82 µs",
+		PlusMinus(-3400, 3100): "-3.4 ± 3.1 µs", PlusMinus(3100, 3400): "+3 ± 4 µs",
 		PlusMinus(1_150_400, 700): "+1150 ± 1 µs",
 		PlusMinus(-20, 1210):      "+0.0 ± 1.3 µs", PlusMinus(12e6, 1e6): "+12.0 ± 1.0 ms",
 		Percent(0.9996): "99.96 %", Percent(0.99999): "100 %", Percent(0.5): "50.0 %", Percent(0.0123): "1.23 %",
