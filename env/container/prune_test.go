@@ -119,7 +119,7 @@ func assertRemoved(t *testing.T, cli *client.Client, nodes []env.Node) {
 		if _, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{}); err == nil {
 			t.Errorf("%s is still there", n.Name)
 		}
-		if err := envtest.CheckNotListening(n.Addr); err != nil {
+		if err := envtest.CheckExited(n.PID); err != nil { // another test may have taken its port by now
 			t.Errorf("%s: %v", n.Name, err)
 		}
 	}

@@ -191,15 +191,17 @@ func AwaitFailover(t *testing.T, s *env.Stack) (promoted string) {
 // AwaitReplicaOf waits until replica is connected directly to primary.
 func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 	t.Helper()
-	Eventually(t, replica+" follows "+primary, func() error {
-		info, err := Replication(t, s, replica)
-		if err != nil {
-			return err
-		}
-		addr := net.JoinHostPort(info["master_host"], info["master_port"])
-		if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
-			return fmt.Errorf("role %s, master %s, master_link_status %s", info["role"], addr, info["master_link_status"])
-		}
-		return nil
-	})
+	Eventually(t, replica+" follows "+primary, func() error { return checkReplicaOf(t, s, replica, primary) })
+}
+
+func checkReplicaOf(t *testing.T, s *env.Stack, replica, primary string) error {
+	info, err := Replication(t, s, replica)
+	if err != nil {
+		return err
+	}
+	addr := net.JoinHostPort(info["master_host"], info["master_port"])
+	if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
+		return fmt.Errorf("role %s, master %s, master_link_status %s", info["role"], addr, info["master_link_status"])
+	}
+	return nil
 }

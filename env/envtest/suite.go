@@ -222,9 +222,12 @@ func testRestart(t *testing.T, s *env.Stack) {
 func testFailover(t *testing.T, s *env.Stack) {
 	Long(t) // Sentinel takes at least 8 s to make the old primary a replica
 	Kill(t, s, "primary")
-	promoted := AwaitFailover(t, s)
+	AwaitFailover(t, s)
 	Restart(t, s, "primary")
-	AwaitReplicaOf(t, s, s.Redis.Primary, promoted)
+	// All servers share one CPU, so a stall may cause another failover meanwhile.
+	Eventually(t, "the old primary follows the current one", func() error {
+		return checkReplicaOf(t, s, s.Redis.Primary, SentinelPrimary(t, s, s.Redis.Sentinels[0]))
+	})
 }
 
 // testPinning checks that the servers run on the CPUs that were asked for, and

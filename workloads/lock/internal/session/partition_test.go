@@ -69,6 +69,16 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	}
 }
 
+// awaitReplies takes another lock through the same connection. An entry is visible on the
+// server before its client has the reply, and a partition in between would fail the enqueue.
+func awaitReplies(t *testing.T, locker lock.Locker) {
+	t.Helper()
+	lease := must(locker.TryLock(testContext(t), t.Name()+"/barrier", 0))(t)
+	if err := lease.Unlock(testContext(t)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // A waiter whose session expires is not granted the lock.
 func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 	locker := s.open(t, longSession)
@@ -76,6 +86,7 @@ func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name())
 	s.awaitQueueLen(t, t.Name(), 2)
+	awaitReplies(t, proxied)
 	heal := s.partition(t)
 	s.awaitQueueLen(t, t.Name(), 1)
 	if err := lease.Unlock(testContext(t)); err != nil {
@@ -103,6 +114,7 @@ func testShortPartition(t *testing.T, s *fixture) {
 	other := must(locker.TryLock(testContext(t), t.Name()+"/2", 0))(t)
 	waiting := lockAsync(testContext(t), proxied, t.Name()+"/2")
 	s.awaitQueueLen(t, t.Name()+"/2", 2)
+	awaitReplies(t, proxied)
 	heal := s.partition(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
