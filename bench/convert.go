@@ -20,7 +20,7 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
 			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
 			Held: r.Refused[kindHeld], Unreplicated: r.Refused[kindUnreplicated], Errors: r.Failed,
-			Spans: r.Recorded, Driver: r.Stats,
+			TimedOut: r.TimedOut, Spans: r.Recorded, Driver: r.Stats,
 		}
 		if r.Window > 0 && offered > 0 {
 			// A backlog belongs to the whole schedule, so every path falls short alike.

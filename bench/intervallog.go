@@ -21,6 +21,7 @@ func (d *intervalLog) add(in load.Interval) error {
 	total := &d.total
 	total.Offered += in.Completed + in.Expired
 	total.Expired += in.Expired
+	total.TimedOut += in.TimedOut
 	total.Held += in.Refused[kindHeld]
 	total.Unreplicated += in.Refused[kindUnreplicated]
 	if len(in.Failed) > 0 { // the log still uses the previous map

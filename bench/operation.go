@@ -140,11 +140,11 @@ func classify(err error) (load.Outcome, string) {
 	case errors.Is(err, lock.ErrUnreplicated):
 		return load.Refused, kindUnreplicated
 	}
-	kind := lock.Kind(err)
+	kind, timedOut := lock.Kind(err), lock.ClassOf(err) == lock.Timeout
 	if errors.As(err, &effect) {
-		kind = ledger.Kind(effect.error)
+		kind, timedOut = ledger.Kind(effect.error), ledger.IsTimeout(effect.error)
 	}
-	if results.IsTimeout(kind) {
+	if timedOut {
 		return load.TimedOut, kind
 	}
 	return load.Failed, kind

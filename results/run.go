@@ -1,9 +1,6 @@
 package results
 
-import (
-	"strings"
-	"time"
-)
+import "time"
 
 // Verdict classifies whether the numbers of a run can be trusted.
 type Verdict string
@@ -38,7 +35,8 @@ type Run struct {
 	Held         int64             `json:"held"`
 	Unreplicated int64             `json:"unreplicated"`
 	Errors       map[string]int64  `json:"errors"`
-	AchievedPerS float64           `json:"achieved_per_s"` // completions within the window
+	TimedOut     int64             `json:"timed_out,omitempty"` // those of Errors that were timeouts
+	AchievedPerS float64           `json:"achieved_per_s"`      // completions within the window
 	Spans        map[SpanName]Span `json:"spans"`
 	Driver       DriverStats       `json:"driver_stats"`
 	// StealRatio is the share of the driver's machine's CPU time, 0 to 1, that a hypervisor
@@ -240,16 +238,4 @@ func (p Path) Usable() (runs []Run) {
 
 // Censored counts the operations that were too slow to have a latency: they
 // never started, or they timed out.
-func (r Run) Censored() int64 {
-	n := r.Expired
-	for kind, count := range r.Errors {
-		if IsTimeout(kind) {
-			n += count
-		}
-	}
-	return n
-}
-
-// IsTimeout reports whether a kind of error is a timeout: redis-timeout,
-// ledger-timeout or pool-timeout.
-func IsTimeout(kind string) bool { return strings.HasSuffix(kind, "timeout") }
+func (r Run) Censored() int64 { return r.Expired + r.TimedOut }

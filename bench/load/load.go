@@ -174,6 +174,7 @@ type Interval struct {
 	Expired       int64
 	Refused       map[string]int64 // by kind
 	Failed        map[string]int64 // by kind
+	TimedOut      int64            // of Failed
 }
 
 // Recording is the outcome of a run. Offered = Completed + Expired, and
@@ -186,6 +187,7 @@ type Recording struct {
 	Done      int64
 	Refused   map[string]int64 // by kind
 	Failed    map[string]int64 // by kind
+	TimedOut  int64            // of Failed
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64
 	// InWindow counts operations that completed inside the measured window, whatever their

@@ -57,7 +57,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 func (r *recorder) beginInterval(start, length time.Duration) {
 	in := &r.interval
 	in.Start, in.Length = start, length
-	in.Completed, in.Expired = 0, 0
+	in.Completed, in.Expired, in.TimedOut = 0, 0, 0
 	clear(in.Refused)
 	clear(in.Failed)
 	clear(in.Samples)
@@ -149,6 +149,10 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	case Failed, TimedOut:
 		all.Failed[s.kind]++
 		in.Failed[s.kind]++
+		if s.outcome == TimedOut {
+			all.TimedOut++
+			in.TimedOut++
+		}
 	default:
 		all.Done++
 	}

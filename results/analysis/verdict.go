@@ -128,9 +128,7 @@ func (c *classifier) checkTimeouts() {
 			c.run.Expired, c.run.Offered)
 	}
 	tolerance := (1 - minAchievedRatio) * float64(c.run.Offered)
-	timeouts := c.run.Censored() - c.run.Expired
-
-	c.saturatedIf(float64(timeouts) > tolerance, "%d of %d operations timed out", timeouts, c.run.Offered)
+	c.saturatedIf(float64(c.run.TimedOut) > tolerance, "%d of %d operations timed out", c.run.TimedOut, c.run.Offered)
 	if len(c.saturated) > 0 || float64(stats.Queued) > tolerance {
 		c.checkWorkers()
 	}
@@ -187,7 +185,7 @@ func (c *classifier) checkPools() {
 // failures returns a reason for each way in which too many operations failed fast.
 func failures(r results.Run) (reasons []string) {
 	tolerance := MaxErrorRatio * float64(r.Offered)
-	if failed := r.Failed() - (r.Censored() - r.Expired); float64(failed) > tolerance {
+	if failed := r.Failed() - r.TimedOut; float64(failed) > tolerance {
 		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed, r.Offered))
 	}
 	if float64(r.Unreplicated) > tolerance {

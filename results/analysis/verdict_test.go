@@ -71,9 +71,11 @@ func TestClassify(t *testing.T) {
 		}, results.Valid, ""},
 		{"timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
+			r.TimedOut = 61
 		}, results.Saturated, "61 of 6000 operations timed out"},
 		{"few timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 60, "redis-error": 60}
+			r.TimedOut = 60
 		}, results.Valid, ""},
 		{"failed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-error": 61}

@@ -22,7 +22,8 @@ var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 // writeSecond appends one second and advances l.End.
 func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
-	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2}}
+	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2},
+		TimedOut: 2}
 	end, err := l.Write(Entry{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
 	if err != nil {
 		t.Fatal(err)
@@ -188,7 +189,8 @@ func TestUnfinished_RecoversRun(t *testing.T) {
 		t.Fatalf("got %+v, %v; want one unfinished run", runs, err)
 	}
 	run := runs[0]
-	if run.Offered != 10 || run.Expired != 1 || run.Errors["timeout"] != 2 || run.Granted != 7 || run.AchievedPerS != 4.5 {
+	if run.Offered != 10 || run.Expired != 1 || run.Errors["timeout"] != 2 || run.TimedOut != 2 ||
+		run.Granted != 7 || run.AchievedPerS != 4.5 {
 		t.Errorf("got %+v, want the last logged counts", run)
 	}
 	if !run.Interrupted || !run.StartedAt.Equal(logStart) || run.Spans[results.SpanAcquire].Count != 8 ||

@@ -198,7 +198,7 @@ func (r *reader) recoverRun(index int) results.Run {
 	run := results.Run{
 		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedWarning},
 		Offered: counts.Offered, Completed: counts.Offered - counts.Expired, Expired: counts.Expired,
-		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors,
+		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors, TimedOut: counts.TimedOut,
 		Spans: map[results.SpanName]results.Span{},
 	}
 	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()

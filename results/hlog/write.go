@@ -101,6 +101,7 @@ type Counts struct {
 	Held         int64            `json:"held"`
 	Unreplicated int64            `json:"unreplicated"`
 	Errors       map[string]int64 `json:"errors,omitempty"`
+	TimedOut     int64            `json:"timed_out,omitempty"`
 }
 
 // conditionsTag returns the part of a tag that identifies the conditions. A whole

@@ -29,6 +29,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		sum.Offered += run.Offered
 		sum.Completed += run.Completed
 		sum.Expired += run.Expired
+		sum.TimedOut += run.TimedOut
 		sum.Granted += run.Granted
 		sum.Held += run.Held
 		sum.Unreplicated += run.Unreplicated

@@ -39,8 +39,8 @@ func SpanOf(ns int64) results.Span {
 func FailingPath() results.Path {
 	return results.Path{Path: "etcd",
 		Runs: []results.Run{{Verdict: results.Valid, Offered: 6000, Completed: 6000, AchievedPerS: 1000,
-			Errors: map[string]int64{"connection refused": 5900, "timeout": 100},
-			Spans:  map[results.SpanName]results.Span{results.SpanFailed: SpanOf(90_000)}}}}
+			Errors: map[string]int64{"connection refused": 5900, "timeout": 100}, TimedOut: 100,
+			Spans: map[results.SpanName]results.Span{results.SpanFailed: SpanOf(90_000)}}}}
 }
 
 // Run returns a valid run in which both the acquire and the job have these samples, in

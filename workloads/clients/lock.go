@@ -62,14 +62,15 @@ func (a *Adapter) replyError(r reply, op string) error {
 		a.fail(err)
 		return a.Err()
 	}
-	kind := "error"
+	class := lock.ErrorReply
 	if len(r.args) > 0 {
-		kind = r.args[0]
+		class = lock.Class(r.args[0])
 	}
-	if strings.Contains(strings.ToLower(kind), "timeout") {
-		kind = "timeout"
+	// The protocol lets an adapter send the name of an exception, such as RedisTimeoutException.
+	if strings.Contains(strings.ToLower(string(class)), "timeout") {
+		class = lock.Timeout
 	}
-	return &lock.Error{Kind: a.options.Name + "-" + kind, Err: fmt.Errorf("%s with %s: %s",
+	return &lock.Error{Service: a.options.Name, Class: class, Err: fmt.Errorf("%s with %s: %s",
 		op, a.options.Name, strings.Join(r.args, " "))}
 }
 

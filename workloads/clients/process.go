@@ -211,7 +211,7 @@ func (a *Adapter) fail(reason error) {
 	}
 	a.kill()
 	child.Wait(a.exited, exitTimeout) // so that stderr is complete
-	a.failure = &lock.Error{Kind: "client-failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
+	a.failure = &lock.Error{Service: "client", Class: "failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
 		a.options.Name, strings.Join(a.options.Command, " "), reason, a.stderr)}
 	if a.closing {
 		a.failure = lock.ErrClosed

@@ -35,3 +35,10 @@ func Kind(err error) string {
 	}
 	return "ledger-" + string(cmp.Or(database.Classify(err), database.Other))
 }
+
+// IsTimeout reports whether err means that a statement, a row lock or a connection from the
+// pool took too long. An unresolved commit is not a timeout, whatever caused it.
+func IsTimeout(err error) bool {
+	return !errors.Is(err, ErrUnresolved) && (errors.Is(err, pool.ErrTimeout) ||
+		errors.Is(err, context.DeadlineExceeded) || database.Classify(err) == database.LockTimeout)
+}

@@ -9,49 +9,83 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// Error is an error with the kind under which it is counted, a short name that starts with
-// the service's name, such as "redis-timeout".
+// Class is a category of errors. Besides the constants, a service may use its own error
+// codes, such as Redis's "readonly". The values appear in stored results.
+type Class string
+
+// The classes that several services share.
+const (
+	Timeout     Class = "timeout"
+	Connection  Class = "connection"  // broken or refused
+	Unavailable Class = "unavailable" // no server was ready for the request
+	NoAuth      Class = "noauth"
+	NoPerm      Class = "noperm"
+	ErrorReply  Class = "error" // any other error from the server
+
+	// These are counted without the name of their service.
+	Canceled    Class = "canceled"
+	SessionLost Class = "session-lost" // the attempt had no session, or its session expired
+	Other       Class = "other"
+)
+
+// Error is a classified error.
 type Error struct {
-	Kind string
-	Err  error
+	Service string // such as "redis"; may be empty
+	Class   Class
+	Err     error
 }
 
 func (e *Error) Error() string { return e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindSessionLost is the kind of an attempt that had no session, or whose session expired.
-const KindSessionLost = "session-lost"
+// ClassOf returns the class of an error from a Locker or Lease, or "" for nil. If the
+// cleanup after an error failed too, it describes the original error.
+func ClassOf(err error) Class {
+	_, class := classify(err)
+	return class
+}
 
-// Kind returns a short, stable name for counting an error from a Locker or Lease: held,
-// unreplicated, lost, mint, closed, pool-timeout, canceled, timeout, the kind of an
-// [Error], or other. It returns "" for nil.
-//
-// If the cleanup after an error failed too, Kind describes the original error.
+// Kind returns a short, stable name for counting an error: its service and its class, such
+// as redis-timeout, or only its class, such as held. It returns "" for nil.
 func Kind(err error) string {
+	service, class := classify(err)
+	if service == "" || class == Canceled || class == SessionLost || class == Other {
+		return string(class)
+	}
+	return service + "-" + string(class)
+}
+
+func classify(err error) (service string, class Class) {
 	typed := (*Error)(nil)
 	switch {
 	case err == nil:
-		return ""
+		return "", ""
 	case errors.Is(err, ErrHeld):
-		return "held"
+		return "", "held"
 	case errors.Is(err, ErrUnreplicated):
-		return "unreplicated"
+		return "", "unreplicated"
 	case errors.Is(err, ErrMint):
-		return "mint"
+		return "", "mint"
 	case errors.Is(err, ErrLost):
-		return "lost"
+		return "", "lost"
 	case errors.Is(err, ErrClosed):
-		return "closed"
+		return "", "closed"
 	case errors.Is(err, pool.ErrTimeout):
-		return "pool-timeout"
+		return "pool", Timeout
 	case errors.As(err, &typed):
-		return typed.Kind
+		return typed.Service, typed.Class
 	case errors.Is(err, context.Canceled):
-		return "canceled"
+		return "", Canceled
 	case errors.Is(err, context.DeadlineExceeded):
-		return "timeout"
+		return "", Timeout
 	}
-	return "other"
+	return "", Other
+}
+
+// Classified reports whether err has a class that a service must not replace with its own.
+func Classified(err error) bool {
+	service, class := classify(err)
+	return service != "" || class != Other && class != Timeout && class != Canceled
 }
 
 type cleanupError struct{ cause, cleanup error }

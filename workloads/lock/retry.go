@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"strings"
 	"time"
 )
 
@@ -74,7 +73,7 @@ func interrupted(ctx context.Context, err error) bool {
 	if err == nil || !Expired(ctx) || errors.As(err, &cleanup) {
 		return false
 	}
-	kind := Kind(err)
+	class := ClassOf(err)
 	//nolint:errorlint // only the bare cause, not a failure that wraps it
-	return strings.HasSuffix(kind, "timeout") || kind == "canceled" || err == context.Cause(ctx)
+	return class == Timeout || class == Canceled || err == context.Cause(ctx)
 }

@@ -59,14 +59,14 @@ func (c *Client) Check(ctx context.Context) error {
 
 // explain adds advice to an error from Check.
 func (c *Client) explain(op string, err error) error {
-	switch kind := kindOf(err); {
+	switch class := classOf(err); {
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		return fmt.Errorf("user %s may not %s keys %s* on etcd at %s; try etcdctl role grant-permission ROLE readwrite "+
 			"--prefix %s: %w",
 			c.user, op, c.prefix, c.name, c.prefix, classify(err))
 	case errors.Is(err, rpctypes.ErrUserEmpty):
 		return fmt.Errorf("etcd at %s requires a username and password: %w", c.name, classify(err))
-	case kind == "etcd-timeout" || kind == "etcd-no-leader" || kind == "etcd-unavailable":
+	case class == lock.Timeout || class == noLeader || class == lock.Unavailable:
 		return fmt.Errorf("etcd at %s: %s timed out after %v; check that it has a quorum: %w",
 			c.name, op, session.DialTimeout, classify(err))
 	default:

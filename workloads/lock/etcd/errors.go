@@ -12,46 +12,52 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// classify wraps a library error with its kind.
-func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
+// The classes of errors that only etcd has.
+const (
+	noLeader lock.Class = "no-leader"
+	noSpace  lock.Class = "no-space"
+)
 
-// kindOf returns the kind of an error of the library. A timeout on the server
+// classify wraps a library error with its class.
+func classify(err error) error { return &lock.Error{Service: "etcd", Class: classOf(err), Err: err} }
+
+// classOf returns the class of an error of the library. A timeout on the server
 // arrives as Unavailable.
-func kindOf(err error) string {
+func classOf(err error) lock.Class {
 	switch {
 	case errors.Is(err, context.Canceled):
-		return "canceled"
+		return lock.Canceled
 	case errors.Is(err, context.DeadlineExceeded):
-		return "etcd-timeout"
+		return lock.Timeout
 	case leaseGone(err):
-		return lock.KindSessionLost
+		return lock.SessionLost
 	case errors.Is(err, rpctypes.ErrTimeout), errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail),
 		errors.Is(err, rpctypes.ErrTimeoutDueToConnectionLost), errors.Is(err, rpctypes.ErrTimeoutWaitAppliedIndex):
-		return "etcd-timeout"
+		return lock.Timeout
 	case errors.Is(err, rpctypes.ErrNoLeader), errors.Is(err, rpctypes.ErrLeaderChanged),
 		errors.Is(err, rpctypes.ErrNotLeader):
-		return "etcd-no-leader"
+		return noLeader
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		return "etcd-no-space"
+		return noSpace
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
-		return "etcd-noperm"
+		return lock.NoPerm
 	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty),
 		errors.Is(err, rpctypes.ErrInvalidAuthToken):
-		return "etcd-noauth"
+		return lock.NoAuth
 	}
 	switch codeOf(err) {
 	case codes.Canceled:
-		return "canceled"
+		return lock.Canceled
 	case codes.DeadlineExceeded:
-		return "etcd-timeout"
+		return lock.Timeout
 	case codes.Unavailable:
-		return "etcd-unavailable"
+		return lock.Unavailable
 	case codes.PermissionDenied:
-		return "etcd-noperm"
+		return lock.NoPerm
 	case codes.Unauthenticated:
-		return "etcd-noauth"
+		return lock.NoAuth
 	}
-	return "etcd-error"
+	return lock.ErrorReply
 }
 
 // leaseGone reports whether the cluster answered that the lease does not exist.
@@ -70,8 +76,8 @@ func codeOf(err error) codes.Code {
 // still be executed later. That is always possible, unless the server refused
 // the request or there was no connection to send it.
 func mayHaveWritten(err error) bool {
-	switch kindOf(err) {
-	case lock.KindSessionLost, "etcd-noperm", "etcd-noauth", "etcd-no-space":
+	switch classOf(err) {
+	case lock.SessionLost, lock.NoPerm, lock.NoAuth, noSpace:
 		return false
 	}
 	switch codeOf(err) {

@@ -209,15 +209,15 @@ const (
 	undefinedObject  = "42704"
 )
 
-// classify wraps an error with its kind.
+// classify wraps an error with its class.
 func classify(err error) error {
-	kind := "postgres-connection"
+	class := lock.Connection
 	if reply := (*pgconn.PgError)(nil); errors.As(err, &reply) {
-		kind = "postgres-error"
+		class = lock.ErrorReply
 	} else if pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) {
-		kind = "postgres-timeout"
+		class = lock.Timeout
 	}
-	return &lock.Error{Kind: kind, Err: err}
+	return &lock.Error{Service: "postgres", Class: class, Err: err}
 }
 
 // Minter returns nil. PostgreSQL could mint tokens with a sequence, but

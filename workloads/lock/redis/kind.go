@@ -22,43 +22,41 @@ var rejections = []string{
 	"CLUSTERDOWN", "MOVED", "ASK", "TRYAGAIN", "CROSSSLOT",
 }
 
-// classify wraps err in a lock.Error whose kind is "redis-" plus the error code (such as
-// redis-readonly), redis-error for other error replies, redis-timeout, or
-// redis-connection. Errors that already have a kind, such as ErrHeld, are returned
-// unchanged.
+// classify wraps err in a lock.Error, unless it has a class already, as ErrHeld does. The
+// class of a rejection is its error code, such as "readonly".
 func classify(err error) error {
-	switch lock.Kind(err) {
-	case "other", "timeout", "canceled":
-	default:
+	if lock.Classified(err) {
 		return err
 	}
-	return &lock.Error{Kind: kindOf(lock.Cause(err)), Err: err}
+	cause := lock.Cause(err)
+	if errors.Is(cause, redis.ErrPoolTimeout) {
+		return &lock.Error{Service: "pool", Class: lock.Timeout, Err: err}
+	}
+	return &lock.Error{Service: "redis", Class: classOf(cause), Err: err}
 }
 
-func kindOf(err error) string {
+func classOf(err error) lock.Class {
 	var dial *dialError
 	var network net.Error
 	switch code := replyCode(err); {
 	case code == "WRONGPASS":
-		return "redis-noauth"
+		return lock.NoAuth
 	case slices.Contains(rejections, code), code == "NOPERM", code == "UNBLOCKED":
-		return "redis-" + strings.ToLower(code)
+		return lock.Class(strings.ToLower(code))
 	case code != "":
-		return "redis-error"
+		return lock.ErrorReply
 	case errors.As(err, &dial):
-		return "redis-connection"
-	case errors.Is(err, redis.ErrPoolTimeout):
-		return "pool-timeout"
+		return lock.Connection
 	case errors.Is(err, context.Canceled):
-		return "canceled"
+		return lock.Canceled
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded),
 		errors.As(err, &network) && network.Timeout():
-		return "redis-timeout"
+		return lock.Timeout
 	case errors.As(err, &network), errors.Is(err, net.ErrClosed), errors.Is(err, redis.ErrClosed),
 		errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "redis-connection"
+		return lock.Connection
 	}
-	return "other"
+	return lock.Other
 }
 
 // replyCode returns the first word of a server's error; "" if err is something

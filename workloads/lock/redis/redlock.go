@@ -43,9 +43,9 @@ type Redlock struct {
 var _ lock.Locker = (*Redlock)(nil)
 
 // ErrNoQuorum means that fewer than a majority of the Redlock nodes replied.
-var ErrNoQuorum error = &lock.Error{Kind: "redlock-no-quorum", Err: errors.New("no quorum")}
+var ErrNoQuorum error = &lock.Error{Service: "redlock", Class: "no-quorum", Err: errors.New("no quorum")}
 
-var errValidityExpired error = &lock.Error{Kind: "redlock-too-late",
+var errValidityExpired error = &lock.Error{Service: "redlock", Class: "too-late",
 	Err: errors.New("lock validity expired during acquire")}
 
 // NewRedlock returns a locker that uses the connections of clients, one for

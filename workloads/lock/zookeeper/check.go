@@ -79,10 +79,10 @@ func (c *Client) Check(ctx context.Context) error {
 
 // explain adds advice to an error from Check.
 func (c *Client) explain(err error) error {
-	switch lock.Kind(err) {
-	case "zookeeper-noperm":
+	switch lock.ClassOf(err) {
+	case lock.NoPerm:
 		return fmt.Errorf("%s requires the permissions cdrw (see getAcl %s): %w", c.config.Root, c.config.Root, err)
-	case "zookeeper-timeout", "zookeeper-unavailable":
+	case lock.Timeout, lock.Unavailable:
 		return fmt.Errorf("timed out after %v; check that the ensemble has a quorum: %w", session.DialTimeout, err)
 	}
 	return err

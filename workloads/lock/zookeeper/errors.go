@@ -9,30 +9,32 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// classify wraps a library error with its kind.
-func classify(err error) error { return &lock.Error{Kind: kindOf(err), Err: err} }
+// classify wraps a library error with its class.
+func classify(err error) error {
+	return &lock.Error{Service: "zookeeper", Class: classOf(err), Err: err}
+}
 
-// kindOf returns the kind of a library error. The library passes network errors through,
+// classOf returns the class of a library error. The library passes network errors through,
 // so unknown errors count as connection failures.
-func kindOf(err error) string {
+func classOf(err error) lock.Class {
 	var unsent *notConnectedError
 	switch {
 	case errors.Is(err, context.Canceled):
-		return "canceled"
+		return lock.Canceled
 	case errors.As(err, &unsent), errors.Is(err, zk.ErrNoServer):
-		return "zookeeper-unavailable"
+		return lock.Unavailable
 	case errors.Is(err, context.DeadlineExceeded):
-		return "zookeeper-timeout"
+		return lock.Timeout
 	case errors.Is(err, zk.ErrSessionExpired):
-		return lock.KindSessionLost
+		return lock.SessionLost
 	case errors.Is(err, zk.ErrNoAuth):
-		return "zookeeper-noperm"
+		return lock.NoPerm
 	case errors.Is(err, zk.ErrAuthFailed):
-		return "zookeeper-noauth"
+		return lock.NoAuth
 	case isServerError(err):
-		return "zookeeper-error"
+		return lock.ErrorReply
 	}
-	return "zookeeper-connection"
+	return lock.Connection
 }
 
 // isServerError reports whether the server rejected the request.

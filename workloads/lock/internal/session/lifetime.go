@@ -88,6 +88,6 @@ func (s *Lifetime) Expired() bool {
 // AttemptError is the error for an attempt whose session expired before the grant. It does
 // not wrap ErrLost, because no lock was held.
 func (s *Lifetime) AttemptError() error {
-	return &lock.Error{Kind: lock.KindSessionLost, Err: fmt.Errorf("session expired during the attempt: %v",
+	return &lock.Error{Class: lock.SessionLost, Err: fmt.Errorf("session expired during the attempt: %v",
 		context.Cause(s.ctx))}
 }

@@ -37,7 +37,7 @@ func TestLifetime_LocalExpiry(t *testing.T) {
 	if cause := context.Cause(other.Alive()); !errors.Is(cause, lock.ErrLost) || !errors.Is(cause, lock.ErrClosed) {
 		t.Errorf("got %v, want ErrLost and ErrClosed", cause)
 	}
-	if err := other.AttemptError(); lock.Kind(err) != lock.KindSessionLost || errors.Is(err, lock.ErrLost) {
+	if err := other.AttemptError(); lock.ClassOf(err) != lock.SessionLost || errors.Is(err, lock.ErrLost) {
 		t.Errorf("got %v (%s), want session-lost without ErrLost", err, lock.Kind(err))
 	}
 }

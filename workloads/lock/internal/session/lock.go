@@ -40,7 +40,7 @@ type Entry interface {
 }
 
 // ErrEntryGone means that the entry was deleted or expired with its session.
-var ErrEntryGone error = &lock.Error{Kind: lock.KindSessionLost, Err: errors.New("queue entry expired or was deleted")}
+var ErrEntryGone error = &lock.Error{Class: lock.SessionLost, Err: errors.New("queue entry expired or was deleted")}
 
 const (
 	DefaultTTL = 10 * time.Second // session TTL

@@ -103,5 +103,5 @@ func noSessionError(ctx context.Context, failure error) error {
 		return context.Cause(ctx)
 	}
 	err := fmt.Errorf("session expired and is not yet reestablished: %w", cmp.Or(failure, ctx.Err()))
-	return &lock.Error{Kind: lock.KindSessionLost, Err: err}
+	return &lock.Error{Class: lock.SessionLost, Err: err}
 }
