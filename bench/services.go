@@ -19,20 +19,57 @@ func (p Plan) Uses(service *lock.Service) bool {
 // durability derives from the servers' settings how many of them hold a granted lock in
 // memory and on disk, and how the ledger commits. It returns nil if the path has neither a
 // lock nor a ledger.
-func durability(path workloads.Path, e results.Environment, settings workloads.Settings) *results.Durability {
-	servers := make([]env.Server, len(e.Servers))
-	ledger := ""
-	for i, v := range e.Servers {
-		servers[i] = env.Server{Name: v.Name, Settings: v.Settings}
-		if results.RoleOf(v.Name) == results.RoleLedger && settings.Ledger {
-			ledger = string(env.CommitModeOf(v.Settings))
-		}
+func durability(path workloads.Path, e results.Environment, s workloads.Settings) *results.Durability {
+	byRole := map[results.Role][]results.Server{}
+	for _, server := range e.Servers {
+		role := results.RoleOf(server.Name)
+		byRole[role] = append(byRole[role], server)
 	}
-	d, ok := path.Durability(servers, settings)
-	if !ok && (path.Control || ledger == "") {
+	var d results.Durability
+	if path.Service() != nil {
+		d = lockDurability(path, byRole, s)
+	}
+	if ledger := byRole[results.RoleLedger]; ledger != nil && s.Ledger {
+		d.Ledger = string(env.CommitModeOf(ledger[0].Settings))
+	}
+	if path.Control || d == (results.Durability{}) {
 		return nil
 	}
-	return &results.Durability{Memory: d.Memory, Disk: d.Disk, Nodes: d.Nodes, Ledger: ledger}
+	return &d
+}
+
+// lockDurability counts the servers that have a lock when it is granted. A replica with
+// appendfsync always fsyncs before it acknowledges, so WAIT then implies that the lock is
+// on its disk.
+func lockDurability(path workloads.Path, byRole map[results.Role][]results.Server,
+	s workloads.Settings) (d results.Durability) {
+	service := path.Service()
+	nodes := byRole[results.Role(service.Name)]
+	if service == workloads.Redis {
+		nodes = slices.Concat(byRole[results.RolePrimary], byRole[results.RoleReplica])
+		if d.Memory = 1; path.Replicated() {
+			d.Memory += s.WaitReplicas
+		}
+		// A lock lives in one shard, and the user may not have given the replicas' addresses.
+		d.Nodes = max(len(nodes)/max(1, len(byRole[results.RolePrimary])), d.Memory)
+	} else {
+		if d.Nodes = len(nodes); service == workloads.RedlockNodes { // its quorum counts nodes that are down too
+			d.Nodes = max(d.Nodes, s.Nodes[service.Name])
+		}
+		d.Memory = d.Nodes/2 + 1
+	}
+	synced := nodes != nil && !slices.ContainsFunc(nodes, acknowledgesBeforeFsync)
+	if !service.InMemory && (synced || path.Synced()) {
+		d.Disk = d.Memory
+	}
+	return d
+}
+
+func acknowledgesBeforeFsync(s results.Server) bool {
+	if fsync, ok := s.Settings["fsync"]; ok { // all services except Redis
+		return fsync != "yes"
+	}
+	return s.Settings["appendonly"] != "yes" || s.Settings["appendfsync"] != "always"
 }
 
 // toRenewals returns the session's watchdog statistics, or nil if it has no watchdog.

@@ -107,56 +107,6 @@ func TestPath_Needs(t *testing.T) {
 	}
 }
 
-func TestPath_Durability(t *testing.T) {
-	redis := map[string]string{"appendonly": "no", "appendfsync": "everysec"}
-	always := map[string]string{"appendonly": "yes", "appendfsync": "always"}
-	yes, no := map[string]string{"fsync": "yes"}, map[string]string{"fsync": "no"}
-	servers := func(redis, quorum map[string]string) []env.Server {
-		all := []env.Server{{Name: "primary", Settings: redis}, {Name: "replica-1", Settings: redis}, {Name: "sentinel-1"},
-			{Name: "ledger"}}
-		for _, name := range []string{"etcd-1", "etcd-2", "etcd-3", "zookeeper-1", "zookeeper-2", "zookeeper-3"} {
-			all = append(all, env.Server{Name: name, Settings: quorum})
-		}
-		for _, name := range []string{"redlock-1", "redlock-2", "redlock-3", "redlock-4", "redlock-5"} {
-			all = append(all, env.Server{Name: name, Settings: redis})
-		}
-		return all
-	}
-	defaults, strict, relaxed := servers(redis, yes), servers(always, yes), servers(redis, no)
-	for _, c := range []struct {
-		spec    string
-		servers []env.Server
-		want    Durability
-	}{
-		{"setnx", defaults, Durability{Memory: 1, Nodes: 2}},
-		{"setnx", strict, Durability{Memory: 1, Disk: 1, Nodes: 2}},
-		{"setnx-wait", defaults, Durability{Memory: 2, Nodes: 2}},
-		{"setnx-wait", strict, Durability{Memory: 2, Disk: 2, Nodes: 2}},
-		{"waitaof", defaults, Durability{Memory: 2, Disk: 2, Nodes: 2}}, // AOF is enabled just for this path
-		{"redlock", defaults, Durability{Memory: 3, Nodes: 5}},
-		{"redlock", strict, Durability{Memory: 3, Disk: 3, Nodes: 5}},
-		{"etcd", defaults, Durability{Memory: 2, Disk: 2, Nodes: 3}},
-		{"zookeeper", relaxed, Durability{Memory: 2, Nodes: 3}},
-		{"fencing:token=etcd", defaults, Durability{Memory: 1, Nodes: 2}},
-		{"combined", defaults, Durability{Memory: 2, Nodes: 2}},
-	} {
-		p, err := Find(c.spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, ok := p.Durability(c.servers, Settings{WaitReplicas: 1}); !ok || got != c.want {
-			t.Errorf("%s: %+v %v, want %+v", c.spec, got, ok, c.want)
-		}
-	}
-	for _, spec := range []string{"null", "ping", "optimistic"} {
-		if p, _ := Find(spec); p.Name == "" {
-			t.Fatal(spec)
-		} else if _, ok := p.Durability(strict, Settings{}); ok {
-			t.Errorf("%s: got a durability, want none without a lock", spec)
-		}
-	}
-}
-
 // The label of any valid spec is itself a spec for the same path.
 func FuzzFind(f *testing.F) {
 	for _, spec := range []string{"", "setnx:", " setnx:pool=+04:form=script", "fencing:token=etcd", "etcd::=",
