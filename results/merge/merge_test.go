@@ -120,6 +120,20 @@ func merge(t *testing.T, dirs ...string) (*results.Record, string) {
 	return r, out
 }
 
+func TestMerge_KeepsProblemsOfOneShard(t *testing.T) {
+	const audit = "2 orders were charged more than once"
+	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
+		if run := &r.Paths[0].Runs[0]; shard == 2 {
+			run.AuditFailure, run.StealRatio, run.TimedOut = audit, 0.25, 3
+		}
+	}}
+	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
+	if got := merged.Paths[0].Runs[0]; got.AuditFailure != audit || got.StealRatio != 0.25 || got.TimedOut != 3 {
+		t.Errorf("audit failure %q, steal %v, %d timeouts; want %q, 0.25, 3",
+			got.AuditFailure, got.StealRatio, got.TimedOut, audit)
+	}
+}
+
 func TestMerge_EqualsSingleDriver(t *testing.T) {
 	load := fixture{t: t, start: time.Date(2026, 1, 31, 12, 0, 0, 123456789, time.UTC)}
 	single, err := store.Runs.Load(load.writeShard(0, 0))

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -34,6 +35,8 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		sum.Held += run.Held
 		sum.Unreplicated += run.Unreplicated
 		sum.AchievedPerS += run.AchievedPerS
+		sum.StealRatio = max(sum.StealRatio, run.StealRatio)
+		sum.AuditFailure = cmp.Or(sum.AuditFailure, run.AuditFailure)
 		for kind, n := range run.Errors {
 			sum.Errors[kind] += n
 		}
