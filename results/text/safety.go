@@ -85,7 +85,8 @@ func SafetyLegend(matrix []analysis.Safety) (legend []string) {
 	return append(legend, unattributed(matrix)...)
 }
 
-// unattributed has a note for each path whose cells omit a wrong ledger.
+// unattributed warns of paths whose only duplicate or lost charges were in inconclusive
+// trials, which no cell shows.
 func unattributed(matrix []analysis.Safety) (notes []string) {
 	for _, s := range matrix {
 		if s.Unattributed > 0 && len(s.Corrupted()) == 0 {

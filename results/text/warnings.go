@@ -1,0 +1,282 @@
+package text
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// Warnings returns what disturbed or limits the numbers of a summarized record, one
+// sentence each.
+func Warnings(r *results.Record) []string {
+	var paths []*results.Path
+	for _, c := range results.Comparisons(r.Paths) {
+		paths = append(paths, c.Subjects()...)
+	}
+	return nonEmpty([]string{
+		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
+		utilizationNote(r, paths), rttNote(paths),
+		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(paths),
+		contentionNote(r, paths),
+		notRunNote(r.Plan), unavailableNote(r.Environment), keyGrowthNote(paths),
+	})
+}
+
+func nonEmpty(texts []string) []string {
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+// keyGrowthNote reports the keys that a library never expires, extrapolated to a day.
+func keyGrowthNote(paths []*results.Path) string {
+	var sentences []string
+	for _, name := range names(paths) {
+		p := named(paths, name)[0]
+		g := p.KeyGrowth
+		if g == nil || g.Keys == 0 || g.Locks == 0 {
+			continue
+		}
+		perDay := int64(float64(g.Keys) / float64(g.Locks) * p.RatePerS * 24 * 60 * 60)
+		growth := units.Int(perDay) + " keys"
+		if g.KeyBytes > 0 {
+			growth += " (" + humanize.Bytes(uint64(perDay*g.KeyBytes)) + ")"
+		}
+		sentences = append(sentences, fmt.Sprintf("%s wrote %d keys that never expire for %d lock names: "+
+			"at %s new names/s, Redis would grow by %s a day.", name, g.Keys, g.Locks, units.Rate(p.RatePerS), growth))
+	}
+	return strings.Join(sentences, " ")
+}
+
+func errorNote(paths []*results.Path) string {
+	all := analysis.CountOutcomes(paths...)
+	if all.Errors == 0 {
+		return ""
+	}
+	var shares []string
+	for _, name := range names(paths) {
+		if o := analysis.CountOutcomes(named(paths, name)...); o.Errors > 0 {
+			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
+		}
+	}
+	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.",
+		all.Kinds(), strings.Join(shares, ", "))
+}
+
+// names returns the distinct names of the paths.
+func names(paths []*results.Path) (all []string) {
+	for _, p := range paths {
+		if !slices.Contains(all, p.Name()) {
+			all = append(all, p.Name())
+		}
+	}
+	return all
+}
+
+func named(paths []*results.Path, name string) []*results.Path {
+	return slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return p.Name() != name })
+}
+
+func problemNote(r *results.Record) string {
+	if problems := analysis.Problems(r.Paths); problems != "" {
+		return "Inconclusive: " + problems + "."
+	}
+	return ""
+}
+
+func abortedNote(r *results.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if run.Aborted == "" {
+				continue
+			}
+			outcome := "was repeated"
+			if r.Interrupted {
+				outcome = "is repeated on resume"
+			}
+			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, outcome, run.Aborted)
+		}
+	}
+	return ""
+}
+
+func failoverNote(r *results.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if len(run.Failovers) > 0 {
+				return fmt.Sprintf("Failover in round %d: %s.", run.Round+1, run.Failovers[0])
+			}
+		}
+	}
+	return ""
+}
+
+func lowerRateNote(r *results.Record) string {
+	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }) {
+		return ""
+	}
+	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.",
+		units.Rate(r.Plan.RatePerS))
+}
+
+// utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
+func utilizationNote(r *results.Record, paths []*results.Path) string {
+	const busy = 0.7
+	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
+	for _, p := range paths {
+		cores := 0.0
+		for role, used := range analysis.ResourcesByRole(*p) {
+			if role != results.RoleDriver && used.CPUNS != nil {
+				cores += *used.CPUNS * p.RatePerS / 1e9
+			}
+		}
+		highest = max(highest, cores)
+	}
+	if cpus == 0 || highest < busy*cpus {
+		return ""
+	}
+	return fmt.Sprintf("The servers used up to %.0f %% of their CPU time, so latencies and costs include queueing.",
+		100*min(highest/cpus, 1))
+}
+
+// rttNote warns of a proxy that missed its RTT in most rounds.
+func rttNote(paths []*results.Path) string {
+	for _, p := range paths {
+		var warnings []string
+		for _, run := range p.Runs {
+			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
+				run.ClientRTT.Warning(results.ClientRTT)))
+		}
+		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
+			return "Proxy off target in most rounds; " + warnings[0] + "."
+		}
+	}
+	return ""
+}
+
+// stallNote reports stalls of the acquire, which the job inherits, or else those of
+// the job alone.
+func stallNote(r *results.Record, paths []*results.Path) string {
+	var withControl []*results.Path
+	for i := range r.Paths {
+		withControl = append(withControl, &r.Paths[i])
+	}
+	for _, span := range results.Metrics {
+		s := analysis.FindStalls(withControl, span)
+		if !s.Significant() {
+			continue
+		}
+		note := "Server stalls"
+		if r.Plan.AcquireTimeoutNS > 0 {
+			note += " or lock waits"
+		}
+		count, hit := fmt.Sprint(s.Count), "only "+List(s.Affected, "and")
+		if s.Truncated {
+			count = "at least " + count
+		}
+		unaffected := slices.DeleteFunc(names(paths), func(name string) bool { return slices.Contains(s.Affected, name) })
+		switch {
+		case len(unaffected) == 0:
+			hit = "all paths"
+		case len(unaffected) < len(s.Affected):
+			hit = "all but " + List(unaffected, "and")
+		}
+		if s.Count == 0 {
+			note += fmt.Sprintf(" in the %s: many short ones.", span)
+		} else {
+			note += fmt.Sprintf(" in the %s: %s, the longest %s, hitting %s.", span, count, units.Duration(s.LongestNS), hit)
+		}
+		if s.Worst != nil {
+			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
+				note += fmt.Sprintf(" One stall can dominate a P99: %s has %s, but %s in a typical round.",
+					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
+			}
+		}
+		return note
+	}
+	return ""
+}
+
+// notableRatio is the share of samples, or of the time, that can decide a P99.
+const notableRatio = 0.01
+
+// stealNote warns if other guests of the hypervisor took enough CPU time to cause stalls.
+func stealNote(paths []*results.Path) string {
+	highest := 0.0
+	for _, p := range paths {
+		for _, run := range p.Usable() {
+			highest = max(highest, run.StealRatio)
+		}
+	}
+	if highest <= notableRatio {
+		return ""
+	}
+	return fmt.Sprintf("CPU steal: up to %s of a round.", units.Percent(highest))
+}
+
+func excludedNote(paths []*results.Path) string {
+	var share float64
+	var p99 int64
+	for _, p := range paths {
+		o := analysis.CountOutcomes(p)
+		share = max(share, o.Ratio(o.Excluded))
+		p99 = max(p99, p.Summary[results.SpanAcquireIntended][results.P99].ValueNS)
+	}
+	if share <= notableRatio {
+		return ""
+	}
+	note := fmt.Sprintf("Driver stalls: up to %s of a path's samples are excluded.", units.Percent(share))
+	if p99 > 0 {
+		note += fmt.Sprintf(" With them, and from the intended start time, the acquire P99 is up to %s.", units.Duration(p99))
+	}
+	return note
+}
+
+func contentionNote(r *results.Record, paths []*results.Path) string {
+	var held, polled, paid string
+	if o := analysis.CountOutcomes(paths...); o.Held > 0 {
+		held = units.Percent(o.Ratio(o.Held)) + " of the acquires found the lock held and are in no percentile."
+	}
+	clients := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.IsClient() })
+	if r.Plan.AcquireTimeoutNS > 0 && len(clients) > 0 {
+		polled = fmt.Sprintf("For %s, waiting for a held lock is lockcost's polling, not the library's own.",
+			List(names(clients), "and"))
+	}
+	if r.Plan.Orders > 0 {
+		paid = "A hot order is charged once; later jobs only read it."
+	}
+	return JoinNonEmpty(" ", held, polled, paid)
+}
+
+func notRunNote(plan results.Plan) string {
+	const maxReasons = 3
+	switch n := len(plan.NotRun); {
+	case n == 0:
+		return ""
+	case n > maxReasons:
+		return fmt.Sprintf("Not run: %s; --details says why.", units.Count(n, "path"))
+	}
+	return "Not run: " + strings.Join(plan.NotRun, ". ") + "."
+}
+
+// unavailableNote names the commands that Redis lacks, grouped by reason.
+func unavailableNote(e results.Environment) string {
+	commands := map[string][]string{}
+	for _, u := range e.Unavailable {
+		commands[u.Reason] = append(commands[u.Reason], u.Command)
+	}
+	var parts []string
+	for _, reason := range slices.Sorted(maps.Keys(commands)) {
+		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(commands[reason], ", "), reason))
+	}
+	if parts == nil {
+		return ""
+	}
+	return "This endpoint lacks " + strings.Join(parts, "; ") + "."
+}
