@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -108,11 +107,6 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 		c.Effect = results.EffectCharge
 	}
 	return c
-}
-
-// usesWait reports whether any path sends WAIT.
-func (p Plan) usesWait() bool {
-	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Needs(p.settings()).Replicas > 0 })
 }
 
 // load returns the load generator's plan for a schedule.

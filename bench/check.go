@@ -34,7 +34,7 @@ const (
 // Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
 	err := cmp.Or(
-		ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
+		CheckPaths(p.Paths),
 		ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
 		ErrorIf(p.Slice <= 0, "--slice %v: must be positive", p.Slice),
 		ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
@@ -44,22 +44,16 @@ func (p Plan) Check() error {
 		ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: mutually exclusive, since each order has its own key",
 			p.Orders, p.Keys),
 		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
-		ErrorIf(p.OpTimeout <= 0, "--op-timeout %v: must be positive", p.OpTimeout),
+		CheckWait(p.Paths, p.settings()),
 		ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
 		ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v",
 			p.AcquireTimeout, p.OpTimeout),
-		ErrorIf(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
-		ErrorIf(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
-			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
-			p.WaitTimeout),
-		ErrorIf(p.WaitTimeout >= p.OpTimeout && p.usesWait(), "--wait-timeout %v: must be below --op-timeout %v",
-			p.WaitTimeout, p.OpTimeout),
 		ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
 			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
 		ErrorIf(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
 			"--durability %q: must be %s or %s", p.Durability, env.Relaxed, env.Strict),
-		p.checkPaths(),
+		p.checkPathNeeds(),
 		p.checkNodes(),
 		p.checkNetworks(),
 		p.checkShard(),
@@ -75,13 +69,36 @@ func (p Plan) Check() error {
 		p.Rate, p.Duration)
 }
 
-func (p Plan) checkPaths() error {
+// CheckPaths returns an error if --paths is empty or repeats a path.
+func CheckPaths(paths []workloads.Path) error {
 	seen := map[string]bool{}
+	for _, path := range paths {
+		if seen[path.Label()] {
+			return fmt.Errorf("--paths: %s is listed twice", path.Label())
+		}
+		seen[path.Label()] = true
+	}
+	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
+}
+
+// CheckWait validates the flags of WAIT, and the timeout that must cover it.
+func CheckWait(paths []workloads.Path, s workloads.Settings) error {
+	return cmp.Or(
+		ErrorIf(s.OpTimeout <= 0, "--op-timeout %v: must be positive", s.OpTimeout),
+		ErrorIf(s.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", s.WaitReplicas),
+		ErrorIf(s.WaitTimeout < time.Millisecond || s.WaitTimeout%time.Millisecond != 0,
+			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
+			s.WaitTimeout),
+		ErrorIf(s.WaitTimeout >= s.OpTimeout && slices.ContainsFunc(paths, workloads.Path.Replicated),
+			"--wait-timeout %v: must be below --op-timeout %v", s.WaitTimeout, s.OpTimeout),
+	)
+}
+
+func (p Plan) checkPathNeeds() error {
 	for _, path := range p.Paths {
 		label := path.Label()
 		service := path.Service()
 		if err := cmp.Or(
-			ErrorIf(seen[label], "--paths: %s is listed twice", label),
 			ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: requires a ledger: set --ledger, or remove the path", label),
 			ErrorIf(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s requires fsync; remove the path",
 				p.Durability, path.Name),
@@ -91,7 +108,6 @@ func (p Plan) checkPaths() error {
 		); err != nil {
 			return err
 		}
-		seen[label] = true
 	}
 	return nil
 }
@@ -136,14 +152,15 @@ func (p Plan) checkNetworks() error {
 			}
 		}
 	}
+	waits := slices.ContainsFunc(p.Paths, workloads.Path.Replicated)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
 			ErrorIf(slices.Contains(networks[:i], n),
 				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
-			ErrorIf(replica > 0 && ledger == 0 && !slices.ContainsFunc(p.Paths, workloads.Path.Replicated),
+			ErrorIf(replica > 0 && ledger == 0 && !waits,
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
-			ErrorIf(replica >= p.WaitTimeout && p.usesWait(), "--replica-rtt %v: must be below --wait-timeout %v",
+			ErrorIf(replica >= p.WaitTimeout && waits, "--replica-rtt %v: must be below --wait-timeout %v",
 				replica, p.WaitTimeout),
 			ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
 			ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,

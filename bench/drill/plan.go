@@ -57,10 +57,7 @@ const (
 
 // Validate returns an error, in terms of the command's flags, if the plan is invalid.
 func (p Plan) Validate() error {
-	for i, path := range p.Paths {
-		if slices.ContainsFunc(p.Paths[:i], func(other workloads.Path) bool { return other.Label() == path.Label() }) {
-			return fmt.Errorf("--paths: %s is listed twice", path.Label())
-		}
+	for _, path := range p.Paths {
 		if err := p.CheckPath(path); err != nil {
 			return fmt.Errorf("--paths %s: %w", path.Label(), err)
 		}
@@ -68,7 +65,7 @@ func (p Plan) Validate() error {
 	minRate := float64(minPathRate * len(p.Paths))
 	minTTL := 2 * (p.Hold + p.OpTimeout)
 	return cmp.Or(
-		bench.ErrorIf(len(p.Paths) == 0, "--paths: name at least one path"),
+		bench.CheckPaths(p.Paths),
 		bench.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
 		bench.ErrorIf(p.Hold < minHold, "--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
 		bench.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
@@ -76,11 +73,7 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
 		bench.ErrorIf(p.Rate*(p.Baseline+p.Timeout).Seconds() > maxLocks,
 			"--rate %v --timeout %v: a drill can check at most %d locks", p.Rate, p.Timeout, maxLocks),
-		bench.ErrorIf(p.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", p.WaitReplicas),
-		bench.ErrorIf(p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0,
-			"--wait-timeout %v: must be whole milliseconds, at least 1ms", p.WaitTimeout),
-		bench.ErrorIf(p.OpTimeout <= p.WaitTimeout,
-			"--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout),
+		bench.CheckWait(p.Paths, p.settings()),
 		bench.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
 		p.checkOpenFiles(),
 		checkTrigger(p.Trigger),
@@ -94,6 +87,13 @@ func (p Plan) CheckPath(path workloads.Path) error {
 			"a drill tests only locks on a replicated Redis"),
 		bench.ErrorIf(path.NeedsLedger() && !p.Ledger, "needs --ledger"),
 	)
+}
+
+// settings returns what the paths are opened with, without names and pool sizes.
+func (p Plan) settings() workloads.Settings {
+	return workloads.Settings{
+		Ledger: p.Ledger, TTL: p.TTL, OpTimeout: p.OpTimeout, WaitReplicas: p.WaitReplicas, WaitTimeout: p.WaitTimeout,
+	}
 }
 
 // pathRate returns the new locks per second of each path.

@@ -29,10 +29,8 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 	if r.Environment, err = bench.Describe(ctx, d.stack); err != nil {
 		return err
 	}
-	d.settings = workloads.Settings{
-		Prefix: d.namespace.KeyPrefix(), Tables: d.namespace.TablePrefix(), Ledger: plan.Ledger, TTL: plan.TTL,
-		OpTimeout: plan.OpTimeout, WaitReplicas: plan.WaitReplicas, WaitTimeout: plan.WaitTimeout,
-	}
+	d.settings = plan.settings()
+	d.settings.Prefix, d.settings.Tables = d.namespace.KeyPrefix(), d.namespace.TablePrefix()
 	r.Plan = results.DrillPlan{
 		HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
 		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),

@@ -2,12 +2,11 @@ package failover
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
+	"lockcost/bench"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -92,23 +91,18 @@ const (
 
 // Validate returns an error, in terms of the command's flags, if the plan is invalid.
 func (p Plan) Validate() error {
-	switch {
-	case len(p.Scenarios) == 0:
-		return errors.New("--scenario: name at least one scenario")
-	case len(p.Paths) == 0:
-		return errors.New("--paths: name at least one path")
-	case p.Trials < 1 || p.Trials > MaxTrials:
-		return fmt.Errorf("--trials %d: must be from 1 to %d", p.Trials, MaxTrials)
-	case math.IsNaN(p.Rate) || p.Rate < 10 || p.Rate > 10_000:
-		return fmt.Errorf("--rate %v: must be from 10 to 10000 acquisitions per second", p.Rate)
-	case p.WaitTimeout < time.Millisecond || p.WaitTimeout%time.Millisecond != 0:
-		return fmt.Errorf("--wait-timeout %v: must be whole milliseconds, at least 1ms", p.WaitTimeout)
-	case p.OpTimeout <= p.WaitTimeout:
-		return fmt.Errorf("--op-timeout %v: must exceed --wait-timeout %v", p.OpTimeout, p.WaitTimeout)
-	case p.Sentinels < 1 || p.Sentinels > 15:
-		return fmt.Errorf("--sentinels %d: must be from 1 to 15", p.Sentinels)
-	case p.Parallel < 0 || p.Parallel > 64:
-		return fmt.Errorf("--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel)
+	if err := cmp.Or(
+		bench.ErrorIf(len(p.Scenarios) == 0, "--scenario: name at least one scenario"),
+		bench.CheckPaths(p.Paths),
+		bench.ErrorIf(p.Trials < 1 || p.Trials > MaxTrials, "--trials %d: must be from 1 to %d", p.Trials, MaxTrials),
+		bench.ErrorIf(!(p.Rate >= 10 && p.Rate <= 10_000),
+			"--rate %v: must be from 10 to 10000 acquisitions per second", p.Rate),
+		bench.CheckWait(p.Paths, p.settings()),
+		bench.ErrorIf(p.Sentinels < 1 || p.Sentinels > 15, "--sentinels %d: must be from 1 to 15", p.Sentinels),
+		bench.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
+			"--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel),
+	); err != nil {
+		return err
 	}
 	return cmp.Or(p.validateSelection(), p.validateDurations())
 }

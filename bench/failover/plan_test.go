@@ -52,7 +52,7 @@ func TestPlan_Invalid(t *testing.T) {
 		"--ttl 4s":         func(p *Plan) { p.TTL = 4 * time.Second },
 		"--sentinels":      func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
-		"--op-timeout":     func(p *Plan) { p.OpTimeout = p.WaitTimeout },
+		"--op-timeout":     func(p *Plan) { p.OpTimeout = 0 },
 		"--parallel":       func(p *Plan) { p.Parallel = -1 },
 		"--down-after 30s": func(p *Plan) { p.DownAfter[0], p.TTL = 30*time.Second, time.Minute },
 		"--ttl 10s": func(p *Plan) { // no-majority holds its locks for longer

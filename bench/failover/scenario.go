@@ -84,7 +84,7 @@ type Needs struct {
 	FastElection bool
 	// TTL is the TTL of the locks in scenarios where they must expire; 0 for
 	// the plan's. Sessions that hold locks are this long too, but at least
-	// shortSession.
+	// holderSession.
 	TTL time.Duration
 }
 

@@ -164,13 +164,6 @@ func (f *failoverFlags) parseSelection() (err error) {
 	if p.SkipUnsupported && p.Topology == env.TopologyCluster {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return path.Service() != workloads.Redis })
 	}
-	named := map[string]bool{}
-	for _, path := range p.Paths {
-		if named[path.Label()] {
-			return fmt.Errorf("--paths: %s is listed twice", path.Label())
-		}
-		named[path.Label()] = true
-	}
 	switch f.scenarios {
 	case "all":
 		p.Scenarios = failover.For(p.Topology, p.Paths)
@@ -179,6 +172,7 @@ func (f *failoverFlags) parseSelection() (err error) {
 		p.Scenarios = failover.Core(p.Topology, p.Paths)
 		return nil
 	}
+	named := map[string]bool{}
 	for name := range strings.SplitSeq(f.scenarios, ",") {
 		found, err := failover.FindFor(name, p.Paths)
 		if err != nil {

@@ -62,7 +62,7 @@ type Evidence struct {
 	RetryLimit time.Duration   // 0 if the trial ended before the retries
 	Blocker    results.Blocker // the topology's explanation for failed retries
 
-	// Notes and Noted are what the scenario's steps report directly.
+	// Notes and Partial are what the scenario's steps report directly.
 	Notes   []string
 	Partial results.Trial
 }

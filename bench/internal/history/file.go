@@ -32,8 +32,8 @@ type Header struct {
 	RecoveryNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
 	EndNS      int64 `json:"end_ns"`      // when the load stopped
 	TTLNS      int64 `json:"ttl_ns"`
-	// Charges has the ledger's final number of charges, by order. The operations alone do
-	// not tell it: a charge can commit although its client got an error. Drills omit it.
+	// Charges has the ledger's final number of charges, by order. It cannot be derived from
+	// the operations, because a charge may commit although its client got an error. Drills omit it.
 	Charges map[int64]int64 `json:"charges,omitempty"`
 }
 
