@@ -162,7 +162,7 @@ func TestCharge_LockWaitTimeout(t *testing.T) {
 		} {
 			o := mustRead(t, g, int64(id+1), 0)
 			outcome, err := g.Charge(t.Context(), o, 0)
-			if Kind(err) != "ledger-lock-timeout" {
+			if Kind(err) != "ledger-lock-timeout" || !IsTimeout(err) {
 				t.Errorf("order %d: %v, %v (%s), want a lock timeout", o.ID, outcome, err, Kind(err))
 			}
 			_ = other.Rollback()
@@ -269,7 +269,7 @@ func TestRead_TracesPoolWait(t *testing.T) {
 		short, cancel := context.WithTimeout(ctx, 20*time.Millisecond)
 		defer cancel()
 		_, err := f.Plain().Read(short, 2, 0)
-		if Kind(err) != "ledger-pool-timeout" || trace.Wait == 0 {
+		if Kind(err) != "ledger-pool-timeout" || !IsTimeout(err) || trace.Wait == 0 {
 			t.Errorf("exhausted pool: got %v (%s) after waiting %v, want a pool timeout", err, Kind(err), trace.Wait)
 		}
 		_ = lock.Rollback()

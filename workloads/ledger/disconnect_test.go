@@ -124,7 +124,7 @@ func TestCharge_ServerDownAtCommit(t *testing.T) {
 		dead.Store(true)
 		l.CutReply(4)
 		_, err := d.Plain().Charge(t.Context(), o, 0)
-		if !errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-unresolved" {
+		if !errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-unresolved" || IsTimeout(err) {
 			t.Errorf("%v (%s), want ErrUnresolved", err, Kind(err))
 		}
 		dead.Store(false) // the pool recovers

@@ -43,7 +43,7 @@ func TestKind_ErrorReplies(t *testing.T) {
 
 func TestKind_Timeout(t *testing.T) {
 	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{ReadTimeout: 20 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
+	client := s.open(t, redis.Config{ReadTimeout: 500 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
 	locker := redis.NewSetNX(client)
 	noError(t, s.Faults.Pause("primary"))
 	_, err := locker.TryLock(t.Context(), prefix+"slow", time.Second)

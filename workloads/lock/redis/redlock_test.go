@@ -124,7 +124,12 @@ func TestRedlock(t *testing.T) {
 		if lease.Token() != 0 || lease.Alive() != nil {
 			t.Errorf("token %d, alive %v; want 0, nil", lease.Token(), lease.Alive())
 		}
-		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); !errors.Is(err, lock.ErrHeld) {
+		// Another key, because with FailFast a refused attempt's last SET may arrive after the release.
+		s.setForeignLock(t, key+":foreign", 1, 2, 3, 4, 5)
+		if _, err := locker.TryLock(t.Context(), key+":foreign", 30*time.Second); !errors.Is(err, lock.ErrHeld) {
+			t.Errorf("lock of another client: %v, want ErrHeld", err)
+		}
+		if _, err := s.redlock(t, redis.RedlockOptions{}).TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
 			t.Errorf("second lock: %v, want ErrHeld", err)
 		}
 		if err := lease.Unlock(t.Context()); err != nil {
