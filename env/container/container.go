@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 
 	"github.com/moby/moby/client"
 )
@@ -58,7 +58,7 @@ var _ env.Provider = Provider{}
 // *MissingImageError if a pull fails. Other errors name the server that was not ready and
 // include the tail of its log.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	if err := assembly.Check(spec); err != nil {
+	if err := spec.Check(); err != nil {
 		return nil, err
 	}
 	cli, dir, err := p.engine(ctx, spec)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/placement"
 
 	"github.com/moby/moby/api/types/container"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/pkg/stdcopy"

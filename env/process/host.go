@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
 )
 

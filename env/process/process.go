@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/placement"
 )
 
@@ -41,7 +41,7 @@ var _ env.Provider = Provider{}
 // Start starts the servers of spec and waits up to 30 s until they are ready. The error
 // names the server that was not ready and includes the tail of its log.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	if err := assembly.Check(spec); err != nil {
+	if err := spec.Check(); err != nil {
 		return nil, err
 	}
 	programs, err := findPrograms(spec, p.RedisServer)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 )

@@ -55,7 +55,7 @@ func (l *ledgerReader) readMySQL(ctx context.Context, r env.Reading) error {
 	r.Parse(env.BytesOut, status["Bytes_sent"])
 	r.Parse(env.Commands, status["Questions"])
 	r.Parse(env.Fsyncs, status["Innodb_data_fsyncs"]) // includes the redo log
-	// env/assembly enables this counter. Reading it needs the PROCESS privilege.
+	// env/internal/assembly enables this counter. Reading it needs the PROCESS privilege.
 	metrics, err := database.QueryMap(ctx, l.db.DB, "SELECT name, count FROM information_schema.innodb_metrics "+
 		"WHERE name = 'trx_rw_commits' AND time_enabled IS NOT NULL")
 	if n, found := metrics["trx_rw_commits"]; err == nil && found {

@@ -17,7 +17,6 @@ import (
 
 	"lockcost/bench"
 	"lockcost/env"
-	"lockcost/env/assembly"
 	"lockcost/env/placement"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -78,11 +77,11 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	}
 	for _, s := range workloads.Services() {
 		f.spec.Services[s.Service] = nodes[s.Name]
-		if err := assembly.CheckCount(s.Service, nodes[s.Name]); err != nil {
+		if err := s.CheckCount(nodes[s.Name]); err != nil {
 			return fmt.Errorf("--%s-nodes: %w", s.Name, err)
 		}
 	}
-	if err := assembly.Check(env.Spec{RedlockNodes: f.spec.RedlockNodes}); err != nil {
+	if err := (env.Spec{RedlockNodes: f.spec.RedlockNodes}).Check(); err != nil {
 		return fmt.Errorf("--redlock-nodes: %w", err)
 	}
 	if len(command) == 0 {

@@ -10,7 +10,6 @@ import (
 
 	"lockcost/bench"
 	"lockcost/env"
-	"lockcost/env/assembly"
 	"lockcost/env/placement"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -39,8 +38,8 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	need := p.Spec().Replicas
 	return cmp.Or(
 		bench.ErrorIf(named != "", "%s cannot be used with --env %s", named, f.env),
-		bench.ErrorIf(p.WaitReplicas > assembly.MaxReplicas,
-			"--wait-replicas %d: must be at most %d", p.WaitReplicas, assembly.MaxReplicas),
+		bench.ErrorIf(p.WaitReplicas > env.MaxReplicas,
+			"--wait-replicas %d: must be at most %d", p.WaitReplicas, env.MaxReplicas),
 		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
 			"--replicas %d: a path waits for %d", f.replicas, need),
 		f.checkCluster(),

@@ -10,7 +10,6 @@ import (
 
 	"lockcost/bench"
 	"lockcost/env"
-	"lockcost/env/assembly"
 	"lockcost/env/container"
 	"lockcost/env/process"
 	"lockcost/results/text"
@@ -111,10 +110,10 @@ func (s *serverFlags) check(c *cobra.Command) error {
 	}
 	name := firstSet(c, containerFlags...)
 	return cmp.Or(
-		bench.ErrorIf(s.replicas < 0 || s.replicas > assembly.MaxReplicas, "--replicas %d: must be from 0 to %d",
-			s.replicas, assembly.MaxReplicas),
-		bench.ErrorIf(s.sentinels < 0 || s.sentinels > assembly.MaxSentinels, "--sentinels %d: must be from 0 to %d",
-			s.sentinels, assembly.MaxSentinels),
+		bench.ErrorIf(s.replicas < 0 || s.replicas > env.MaxReplicas, "--replicas %d: must be from 0 to %d",
+			s.replicas, env.MaxReplicas),
+		bench.ErrorIf(s.sentinels < 0 || s.sentinels > env.MaxSentinels, "--sentinels %d: must be from 0 to %d",
+			s.sentinels, env.MaxSentinels),
 		bench.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
 			"--sentinels cannot be used with --topology cluster"),
 		bench.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"lockcost/env"
-	"lockcost/env/assembly"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
 	"lockcost/env/envtest"
 )

@@ -7,20 +7,9 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/proxy"
 
 	"golang.org/x/sync/errgroup"
 )
-
-// Limits that keep a stack within one machine.
-const (
-	MaxReplicas     = 16
-	MaxSentinels    = 15
-	MaxRedlockNodes = 9
-)
-
-// minSession is the lowest Spec.MinSession that a busy machine can keep alive.
-const minSession = 400 * time.Millisecond
 
 const (
 	// masterName is the Sentinels' name for the primary.
@@ -44,57 +33,7 @@ type Options struct {
 	NewHost func(dir string) Host
 }
 
-// Check returns an error if no stack can satisfy spec.
-func Check(spec env.Spec) error {
-	if spec.Replicas < 0 || spec.Replicas > MaxReplicas || spec.Sentinels < 0 || spec.Sentinels > MaxSentinels {
-		return fmt.Errorf("cannot start %d replicas and %d Sentinels: at most %d and %d",
-			spec.Replicas, spec.Sentinels, MaxReplicas, MaxSentinels)
-	}
-	if spec.RedlockNodes < 0 || spec.RedlockNodes > MaxRedlockNodes {
-		return fmt.Errorf("cannot start %d Redlock nodes: at most %d", spec.RedlockNodes, MaxRedlockNodes)
-	}
-	for service, n := range spec.Services {
-		if err := CheckCount(service, n); err != nil {
-			return err
-		}
-	}
-	switch t := spec.Topology; t {
-	case "", env.TopologySentinel, env.TopologyCluster:
-	default:
-		return fmt.Errorf("unknown topology %q: want %s or %s", t, env.TopologySentinel, env.TopologyCluster)
-	}
-	switch d := spec.Durability; d {
-	case "", env.Relaxed, env.Strict:
-	default:
-		return fmt.Errorf("unknown durability %q: want %s or %s", d, env.Relaxed, env.Strict)
-	}
-	if session := spec.MinSession; session != 0 && session < minSession {
-		return fmt.Errorf("session timeout %v is too short: want at least %v", session, minSession)
-	}
-	if spec.Delays && spec.Network {
-		return errors.New("added RTTs and network faults are mutually exclusive")
-	}
-	if spec.Network {
-		if err := proxy.Supported(); err != nil {
-			return fmt.Errorf("network faults: %w", err)
-		}
-	}
-	return nil
-}
-
-// CheckCount checks that a stack can have n servers of a service.
-func CheckCount(service *env.Service, n int) error {
-	switch {
-	case n == 0 || n > 0 && n <= service.MaxNodes && n%2 == 1:
-		return nil
-	case n > 0 && n <= service.MaxNodes:
-		return fmt.Errorf("cannot start %d %s nodes: an even number adds no fault tolerance; use %d or %d",
-			n, service.Title, n-1, n+1)
-	}
-	return fmt.Errorf("cannot start %d %s nodes: want an odd number, at most %d", n, service.Title, service.MaxNodes)
-}
-
-// Start starts the servers of spec, which must have passed Check, and waits until they are
+// Start starts the servers of spec, which must be valid, and waits until they are
 // ready or ctx is done. On failure it cleans up, and the error names the server that was
 // not ready and includes the tail of its log.
 func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
