@@ -11,7 +11,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/placement/placementtest"
+	"lockcost/env/placement"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/results"
@@ -62,7 +62,10 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 
 func TestMeasure_StarvedDriver(t *testing.T) {
 	envtest.Long(t)
-	cpus := placementtest.RequireTwoCPUs(t)
+	cpus, _ := placement.Allowed()
+	if len(cpus) < 2 {
+		envtest.Missing(t, "this test needs two CPUs and CPU affinity")
+	}
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
 	var run results.Run
 	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]},

@@ -11,7 +11,6 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
-	"lockcost/env/placement/placementtest"
 	"lockcost/results"
 	"lockcost/results/hlog"
 )
@@ -64,7 +63,7 @@ func echo(t *testing.T, n int) []net.Conn {
 // A poller that never yielded would leave replies to sysmon, which polls every 10 ms.
 func TestPoller_ReducesLag(t *testing.T) {
 	envtest.Long(t)
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
 		p := plan()
@@ -105,7 +104,7 @@ func TestPoller_ReducesLag(t *testing.T) {
 }
 
 func TestPoller_CPUAccounting(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	busy := func(work time.Duration) float64 {
 		p := plan()
 		p.Rate = 500
@@ -130,7 +129,7 @@ func TestPoller_CPUAccounting(t *testing.T) {
 }
 
 func TestPoller_DetectsStall(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate = 100
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
@@ -146,7 +145,7 @@ func TestPoller_DetectsStall(t *testing.T) {
 }
 
 func TestPoller_DisabledAtHighRate(t *testing.T) {
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
 	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Stats.Polled {

@@ -5,45 +5,15 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/env"
 	"lockcost/env/internal/assembly"
-	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 
 	"github.com/moby/moby/client"
 )
-
-func TestProvider(t *testing.T) {
-	envtest.Long(t)
-	envtest.Run(t, containertest.Start, etcd.Servers, zookeeper.Servers)
-}
-
-// Proxies run as processes even if the servers are containers.
-func TestStart_Proxies(t *testing.T) {
-	remote := containertest.Start(t, env.Spec{Replicas: 1, Delays: true})
-	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
-		t.Fatal(err)
-	}
-	if err := remote.Delayer.Check(t.Context()); err != nil {
-		t.Error(err)
-	}
-	s := containertest.Start(t, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
-	for _, c := range []struct {
-		state env.RouteState
-		want  int64
-	}{{env.RouteState{HoldRequests: true, HoldReplies: true}, 0}, {env.RouteState{}, 1}} {
-		if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"}, c.state); err != nil {
-			t.Fatal(err)
-		}
-		if n, err := envtest.SetAndWait(t, s, "key", time.Second); n != c.want || err != nil {
-			t.Errorf("%+v: %d replicas acknowledge a write: %v", c.state, n, err)
-		}
-	}
-}
 
 func TestStart_ContainerIDs(t *testing.T) {
 	cli := docker(t)
@@ -130,7 +100,7 @@ func TestStart_ApacheZooKeeperLayout(t *testing.T) {
 			mv /usr/share/java/slf4j-simple.jar $lib
 		}`)
 	s := containertest.StartWith(t, p, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}})
-	if err := envtest.CheckServices(t, s); err != nil {
+	if err := zookeeper.Servers.Health(t.Context(), s.Services["zookeeper"], s.Nodes[0].Addr); err != nil {
 		t.Error(err)
 	}
 }

@@ -14,8 +14,6 @@ import (
 	"lockcost/env/container"
 	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
-	"lockcost/env/proxy"
-	"lockcost/env/reexec"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 
@@ -32,7 +30,6 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(proxy.Worker())
 	switch os.Getenv(roleVariable) {
 	case driver:
 		if err := drive(); err != nil {

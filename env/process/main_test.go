@@ -44,6 +44,9 @@ func TestMain(m *testing.M) {
 	select {}
 }
 
+// fullSpec is a stack with all kinds of servers, except the lock services.
+var fullSpec = env.Spec{Replicas: 2, Sentinels: 3, Ledger: true, DownAfter: 500 * time.Millisecond}
+
 // driverState is what a driver has started.
 type driverState struct {
 	Nodes []env.Node
@@ -52,7 +55,7 @@ type driverState struct {
 
 func drive(dir string) error {
 	ctx := context.Background()
-	spec := envtest.FullSpec
+	spec := fullSpec
 	spec.Network = os.Getenv(driverNetwork) != ""
 	spec.Delays = !spec.Network
 	if os.Getenv(driverServices) != "" {

@@ -23,10 +23,6 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-func TestProvider(t *testing.T) {
-	envtest.Run(t, processtest.Start, etcd.Servers, zookeeper.Servers)
-}
-
 func TestServers_ExitWithKilledDriver(t *testing.T) {
 	// With a network, the primary has one more address: the one that the
 	// Sentinels announce.
@@ -106,7 +102,7 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 	dir := publicTempDir(t)
 	p := process.Provider{Dir: dir}
 	start := time.Now()
-	if err := processtest.StartWith(t, p, envtest.FullSpec).Close(); err != nil {
+	if err := processtest.StartWith(t, p, fullSpec).Close(); err != nil {
 		t.Fatal(err)
 	}
 	whole := time.Since(start)
@@ -115,7 +111,7 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 	}
 	for _, i := range []int{0, 2, 4, 7} {
 		ctx, cancel := context.WithTimeoutCause(t.Context(), whole*time.Duration(i)/10, context.Canceled)
-		s, err := p.Start(ctx, envtest.FullSpec)
+		s, err := p.Start(ctx, fullSpec)
 		cancel()
 		if err == nil {
 			err = s.Close() // it was faster this time

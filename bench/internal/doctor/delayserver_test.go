@@ -8,7 +8,6 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
-	"lockcost/env/placement/placementtest"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/text"
@@ -17,7 +16,7 @@ import (
 // Nine short rounds must resolve a latency difference of 100 µs.
 func TestDelayServer_Resolves100Microseconds(t *testing.T) {
 	envtest.Long(t)
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	record := results.Record{Paths: []results.Path{{Path: results.Baseline}, {Path: "slower"}}}
 	for i, after := range []time.Duration{200 * us, 300 * us} {
 		server, err := StartDelayServer(t.Context(), placement.Current().Pin(), []time.Duration{after})

@@ -11,7 +11,6 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
-	"lockcost/env/placement/placementtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/env/timer"
@@ -96,7 +95,7 @@ func (s spinTimer) Wait(until time.Duration) error {
 // that affects latencies between 800 and 1000 µs.
 func TestLinearity_DetectsSpinningPacer(t *testing.T) {
 	envtest.Long(t)
-	placementtest.RequireDedicatedCPU(t)
+	envtest.RequireDedicatedCPU(t)
 	good := linearity(t, nil)
 	bad := linearity(t, func(c *timer.Clock) (timer.Timer, error) {
 		inner, err := timer.New(c)

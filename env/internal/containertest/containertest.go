@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"os"
+	"os/exec"
 	"testing"
 
 	"lockcost/env"
@@ -45,14 +46,18 @@ func StartWith(t testing.TB, p container.Provider, spec env.Spec) *env.Stack {
 	return envtest.StartWith(t, p, spec, SkipIfMissing)
 }
 
-// SkipIfMissing skips the test if err means that there is no Docker engine or no image.
-// If CI is set, the test fails instead. It ignores all other errors.
+// SkipIfMissing skips the test if err means that there is no usable Docker engine or no
+// image. If CI is set and an engine runs, the test fails instead. It ignores all other errors.
 func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	var missing *container.MissingImageError
 	var unavailable *container.UnavailableError
 	if !errors.As(err, &missing) && !errors.As(err, &unavailable) {
 		return
+	}
+	// Ask as the Makefile does, so that a bug in our own search for the engine is not a skip.
+	if exec.Command("docker", "version").Run() != nil {
+		t.Skip(err)
 	}
 	envtest.Missing(t, err)
 }

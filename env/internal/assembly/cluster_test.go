@@ -1,4 +1,4 @@
-package process_test
+package assembly_test
 
 import (
 	"testing"
@@ -28,7 +28,7 @@ func TestCluster_ReplicaRTT(t *testing.T) {
 	onClusters(t, env.Spec{Delays: true}, func(t *testing.T, s *env.Stack) {
 		for _, want := range []time.Duration{rtt, 0} {
 			setRTT(t, s, want, 0)
-			if got := envtest.CheckCluster(t, s); (got > rtt/2) != (want > 0) {
+			if got := checkCluster(t, s); (got > rtt/2) != (want > 0) {
 				t.Errorf("WAIT takes %v, want about %v", got, want)
 			}
 			s.Redis.Via = s.Delayer.Via()
@@ -49,13 +49,42 @@ func TestCluster_ReplicaRTT(t *testing.T) {
 func TestCluster_RoutesArePerNode(t *testing.T) {
 	onClusters(t, env.Spec{Network: true}, func(t *testing.T, s *env.Stack) {
 		setRoute(t, s, "replica-2", "primary-1", blackhole)
-		envtest.CheckCluster(t, s)
+		checkCluster(t, s)
 		setRoute(t, s, "replica-1", "primary-1", blackhole)
-		if n, err := envtest.SetAndWait(t, s, env.SlotTag(0), 200*time.Millisecond); n != 0 || err != nil {
+		if n, err := setAndWait(t, s, env.SlotTag(0), 200*time.Millisecond); n != 0 || err != nil {
 			t.Errorf("WAIT with a blackholed replica = %d, %v; want 0", n, err)
 		}
 		if err := s.Network.Check(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
+}
+
+// checkCluster checks that each shard of a cluster owns the keys that the stack says it
+// does, and that its replicas acknowledge writes. It returns the fastest SET and WAIT.
+func checkCluster(t *testing.T, s *env.Stack) time.Duration {
+	t.Helper()
+	if got := len(s.Redis.Shards); got != env.ClusterShards {
+		t.Fatalf("got %d shards, want %d", got, env.ClusterShards)
+	}
+	fastest := envtest.Timeout
+	for _, shard := range s.Redis.Shards {
+		view := &env.Stack{Redis: env.Redis{Primary: shard.Primary, Replicas: shard.Replicas}}
+		for _, slot := range []int{shard.Slots[0].Start, shard.Slots[0].End} {
+			start := time.Now()
+			if n, err := setAndWait(t, view, env.SlotTag(slot), time.Second); int(n) != len(shard.Replicas) || err != nil {
+				t.Errorf("slot %d on %s: WAIT = %d, %v; want %d", slot, shard.Primary, n, err, len(shard.Replicas))
+			}
+			fastest = min(fastest, time.Since(start))
+		}
+	}
+	return fastest
+}
+
+func TestProvider_Cluster(t *testing.T) { forEachProvider(t, testCluster) }
+
+func testCluster(t *testing.T, start starter) {
+	s := start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: time.Minute})
+	checkCluster(t, s)
+	expectSettings(t, s, map[string]map[string]string{"primary": {"cluster-node-timeout": "60000"}})
 }

@@ -1,4 +1,4 @@
-package process_test
+package assembly_test
 
 import (
 	"errors"
@@ -71,7 +71,7 @@ func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
 	if err := s.Network.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	envtest.Eventually(t, "quorum restored", func() error { return envtest.CheckServices(t, s) })
+	envtest.Eventually(t, "quorum restored", func() error { return checkServices(t, s) })
 }
 
 // Each kind of server has its own RTT probe.

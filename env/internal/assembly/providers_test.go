@@ -1,6 +1,4 @@
-// Package envtest has the tests that every provider that starts servers must
-// pass, and helpers for tests that use stacks.
-package envtest
+package assembly_test
 
 import (
 	"database/sql"
@@ -11,41 +9,22 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/internal/containertest"
 	"lockcost/env/placement"
 
 	_ "github.com/go-sql-driver/mysql" // ledger driver
 )
 
-// FullSpec is a stack with all kinds of servers, except the lock services.
-var FullSpec = env.Spec{Replicas: 2, Sentinels: 3, Ledger: true, DownAfter: 500 * time.Millisecond}
+func TestProvider_FullStack(t *testing.T) { forEachProvider(t, testFullStack) }
 
-// Start starts a stack that ends with the test. It fails the test on errors,
-// and skips it if a needed program is not installed.
-type Start func(t testing.TB, spec env.Spec) *env.Stack
+func TestProvider_PausedReplica(t *testing.T) { forEachProvider(t, testPausedReplica) }
 
-// Run runs the suite. The lock services take part only in make test-all.
-func Run(t *testing.T, start Start, services ...*env.Service) {
-	three, one := env.Services{}, env.Services{}
-	if !testing.Short() {
-		for _, service := range services {
-			three[service] = 3
-			one[service] = 1
-		}
+func testFullStack(t *testing.T, start starter) {
+	services := lockServices(3)
+	spec := env.Spec{
+		Replicas: 2, Sentinels: 3, Ledger: true, RedlockNodes: 5, Services: services, DownAfter: 500 * time.Millisecond,
 	}
-	t.Run("full stack", func(t *testing.T) { testFullStack(t, start, three) })
-	t.Run("paused replica acknowledges nothing", func(t *testing.T) { testPausedReplica(t, start) })
-	t.Run("cluster", func(t *testing.T) { testCluster(t, start) })
-	t.Run("durability", func(t *testing.T) { testDurability(t, start, one) })
-	t.Run("append-only file", func(t *testing.T) { testAppendFsync(t, start) })
-	if len(three) > 0 {
-		t.Run("services", func(t *testing.T) { testServices(t, start, three, one) })
-	}
-}
-
-func testFullStack(t *testing.T, start Start, services env.Services) {
-	spec := FullSpec
-	spec.RedlockNodes = 5
-	spec.Services = services
 	cpus, err := placement.Allowed()
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		t.Fatal(err)
@@ -68,18 +47,18 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 		len(s.RedlockNodes) != 5 {
 		t.Fatalf("nodes: %+v", s.Nodes)
 	}
-	if n, err := SetAndWait(t, s, "key", 2*time.Second); n != 2 || err != nil {
+	if n, err := setAndWait(t, s, "key", 2*time.Second); n != 2 || err != nil {
 		t.Errorf("WAIT 2 right after the start: %d, %v", n, err)
 	}
 	for _, addr := range s.RedlockNodes {
-		if HasKey(t, s, addr, "key") {
+		if envtest.HasKey(t, s, addr, "key") {
 			t.Errorf("the Redlock node at %s has the primary's key", addr)
 		}
-		if err := Client(t, s, addr).Set(t.Context(), "own", "value", 0).Err(); err != nil {
+		if err := envtest.Client(t, s, addr).Set(t.Context(), "own", "value", 0).Err(); err != nil {
 			t.Error(err)
 		}
 	}
-	if HasKey(t, s, s.Redis.Primary, "own") {
+	if envtest.HasKey(t, s, s.Redis.Primary, "own") {
 		t.Error("the primary has a Redlock node's key")
 	}
 	db, err := sql.Open("mysql", s.Ledger)
@@ -90,12 +69,12 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 	if _, err := db.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB"); err != nil {
 		t.Errorf("the ledger's user: %v", err)
 	}
-	if err := CheckServices(t, s); err != nil {
+	if err := checkServices(t, s); err != nil {
 		t.Error(err)
 	}
 	for service := range services {
-		if len(s.Services[service.Name].Addrs) != 3 || Leader(t, s, service) == "" {
-			t.Errorf("%s: %v, led by %q", service.Name, s.Services[service.Name].Addrs, Leader(t, s, service))
+		if len(s.Services[service.Name].Addrs) != 3 || envtest.Leader(t, s, service) == "" {
+			t.Errorf("%s: %v, led by %q", service.Name, s.Services[service.Name].Addrs, envtest.Leader(t, s, service))
 		}
 	}
 	for _, n := range s.Nodes {
@@ -188,8 +167,8 @@ func testRestart(t *testing.T, s *env.Stack) {
 		if _, err := s.Faults.Restart(t.Context(), n.Name); err == nil {
 			t.Errorf("Restart(%s) of a running node succeeded, want an error", n.Name)
 		}
-		Kill(t, s, n.Name)
-		if err := errors.Join(CheckExited(n.PID), CheckNotListening(n.Addr)); err != nil {
+		envtest.Kill(t, s, n.Name)
+		if err := errors.Join(envtest.CheckExited(n.PID), envtest.CheckNotListening(n.Addr)); err != nil {
 			t.Errorf("%s was killed: %v", n.Name, err)
 		}
 		for what, err := range map[string]error{
@@ -199,17 +178,17 @@ func testRestart(t *testing.T, s *env.Stack) {
 				t.Errorf("%s was %s while not running, want an error", n.Name, what)
 			}
 		}
-		if restarted := Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
+		if restarted := envtest.Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
 			restarted.Name != n.Name {
 			t.Errorf("%+v restarted as %+v", n, restarted)
 		}
 	}
 	// No wait is needed: Restart returns only after a member has rejoined its ensemble.
-	if err := CheckServices(t, s); err != nil {
+	if err := checkServices(t, s); err != nil {
 		t.Error(err)
 	}
 	// Redis had saved nothing: by default it saves at most once a minute.
-	if HasKey(t, s, s.RedlockNodes[1], "own") {
+	if envtest.HasKey(t, s, s.RedlockNodes[1], "own") {
 		t.Error("a killed Redis restarted with its keys, want none")
 	}
 	if err := s.Faults.Kill("replica-9"); err == nil {
@@ -220,13 +199,13 @@ func testRestart(t *testing.T, s *env.Stack) {
 // A killed primary is replaced, and comes back as a replica. A client that asks
 // the Sentinels follows the new primary.
 func testFailover(t *testing.T, s *env.Stack) {
-	Long(t) // Sentinel takes at least 8 s to make the old primary a replica
-	Kill(t, s, "primary")
-	AwaitFailover(t, s)
-	Restart(t, s, "primary")
+	envtest.Long(t) // Sentinel takes at least 8 s to make the old primary a replica
+	envtest.Kill(t, s, "primary")
+	awaitFailover(t, s)
+	envtest.Restart(t, s, "primary")
 	// All servers share one CPU, so a stall may cause another failover meanwhile.
-	Eventually(t, "the old primary follows the current one", func() error {
-		return checkReplicaOf(t, s, s.Redis.Primary, SentinelPrimary(t, s, s.Redis.Sentinels[0]))
+	envtest.Eventually(t, "the old primary follows the current one", func() error {
+		return envtest.CheckReplicaOf(t, s, s.Redis.Primary, envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]))
 	})
 }
 
@@ -260,7 +239,7 @@ func testClose(t *testing.T, s *env.Stack) {
 		}
 	}
 	for _, n := range s.Nodes {
-		if err := errors.Join(CheckExited(n.PID), CheckNotListening(n.Addr)); err != nil {
+		if err := errors.Join(envtest.CheckExited(n.PID), envtest.CheckNotListening(n.Addr)); err != nil {
 			t.Errorf("%s: %v", n.Name, err)
 		}
 	}
@@ -269,11 +248,11 @@ func testClose(t *testing.T, s *env.Stack) {
 	}
 }
 
-func testPausedReplica(t *testing.T, start Start) {
+func testPausedReplica(t *testing.T, start starter) {
 	s := start(t, env.Spec{Replicas: 1})
 	expect := func(want int64, timeout time.Duration) {
 		t.Helper()
-		if n, err := SetAndWait(t, s, "key", timeout); n != want || err != nil {
+		if n, err := setAndWait(t, s, "key", timeout); n != want || err != nil {
 			t.Errorf("%d replicas acknowledge a write, want %d: %v", n, want, err)
 		}
 	}
@@ -288,5 +267,28 @@ func testPausedReplica(t *testing.T, start Start) {
 	if err := s.Faults.Pause("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	Kill(t, s, "replica-1")
+	envtest.Kill(t, s, "replica-1")
+}
+
+// Proxies run as processes even if the servers are containers.
+func TestContainers_Proxies(t *testing.T) {
+	remote := containertest.Start(t, env.Spec{Replicas: 1, Delays: true})
+	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
+		t.Fatal(err)
+	}
+	if err := remote.Delayer.Check(t.Context()); err != nil {
+		t.Error(err)
+	}
+	s := containertest.Start(t, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
+	for _, c := range []struct {
+		state env.RouteState
+		want  int64
+	}{{env.RouteState{HoldRequests: true, HoldReplies: true}, 0}, {env.RouteState{}, 1}} {
+		if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "primary"}, c.state); err != nil {
+			t.Fatal(err)
+		}
+		if n, err := setAndWait(t, s, "key", time.Second); n != c.want || err != nil {
+			t.Errorf("%+v: %d replicas acknowledge a write: %v", c.state, n, err)
+		}
+	}
 }

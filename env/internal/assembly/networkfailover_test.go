@@ -1,4 +1,4 @@
-package process_test
+package assembly_test
 
 import (
 	"context"
@@ -21,7 +21,7 @@ func TestNetwork_LostWrite(t *testing.T) {
 	for _, replica := range []string{"replica-1", "replica-2"} {
 		setRoute(t, s, replica, "primary", blackhole)
 	}
-	if n, err := envtest.SetAndWait(t, s, key, 100*time.Millisecond); n != 0 || err != nil {
+	if n, err := setAndWait(t, s, key, 100*time.Millisecond); n != 0 || err != nil {
 		t.Errorf("WAIT with blackholed replicas = %d, %v; want 0", n, err)
 	}
 	if !envtest.HasKey(t, s, s.Redis.Primary, key) || envtest.HasKey(t, s, s.Redis.Replicas[0], key) ||
@@ -29,7 +29,7 @@ func TestNetwork_LostWrite(t *testing.T) {
 		t.Fatal("the primary is not the only one that has the key")
 	}
 	envtest.Kill(t, s, "primary")
-	promoted := envtest.AwaitFailover(t, s)
+	promoted := awaitFailover(t, s)
 	if envtest.HasKey(t, s, promoted, key) {
 		t.Error("the promoted replica has a write that was held")
 	}
@@ -46,7 +46,7 @@ func TestNetwork_LostWrite(t *testing.T) {
 	if envtest.HasKey(t, s, promoted, key) || envtest.HasKey(t, s, other, key) {
 		t.Error("a lost write reappeared")
 	}
-	info, err := envtest.Replication(t, s, promoted)
+	info, err := replicationInfo(t, s, promoted)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestNetwork_SplitBrain(t *testing.T) {
 	envtest.Long(t)
 	s := processtest.Start(t, networkSpec)
 	setRoute(t, s, env.Sentinels, "primary", blackhole)
-	promoted := envtest.AwaitFailover(t, s)
+	promoted := awaitFailover(t, s)
 	ctx, cancel := context.WithTimeout(t.Context(), envtest.Timeout)
 	defer cancel()
 	first := envtest.Client(t, s, s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary])

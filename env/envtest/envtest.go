@@ -1,3 +1,4 @@
+// Package envtest has helpers for tests that use stacks.
 package envtest
 
 import (
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/placement"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -126,18 +128,6 @@ func CheckNotListening(addr string) error {
 	return errors.Join(fmt.Errorf("%s accepts connections", addr), conn.Close())
 }
 
-// SetAndWait writes a key to the primary and returns how many replicas
-// acknowledge it.
-func SetAndWait(t *testing.T, s *env.Stack, key string, timeout time.Duration) (int64, error) {
-	t.Helper()
-	conn := Client(t, s, s.Redis.Primary).Conn()
-	defer conn.Close()
-	if err := conn.Set(t.Context(), key, "value", 0).Err(); err != nil {
-		return 0, err
-	}
-	return conn.Wait(t.Context(), len(s.Redis.Replicas), timeout).Result()
-}
-
 // HasKey reports whether a server has a key.
 func HasKey(t *testing.T, s *env.Stack, addr, key string) bool {
 	t.Helper()
@@ -146,14 +136,6 @@ func HasKey(t *testing.T, s *env.Stack, addr, key string) bool {
 		t.Fatal(err)
 	}
 	return n == 1
-}
-
-// Replication returns that section of INFO. It uses a new client, because a
-// server closes its connections when a Sentinel changes its role.
-func Replication(t *testing.T, s *env.Stack, addr string) (map[string]string, error) {
-	t.Helper()
-	text, err := Client(t, s, addr).Info(t.Context(), "replication").Result()
-	return env.ParseInfo(text), err
 }
 
 // SentinelPrimary returns the primary's address according to a Sentinel.
@@ -168,40 +150,49 @@ func SentinelPrimary(t *testing.T, s *env.Stack, sentinel string) string {
 	return net.JoinHostPort(addr[0], addr[1])
 }
 
-// AwaitFailover waits until every Sentinel announces a replica as the primary. It
-// returns the address that the driver uses.
-func AwaitFailover(t *testing.T, s *env.Stack) (promoted string) {
-	t.Helper()
-	for _, sentinel := range s.Redis.Sentinels {
-		Eventually(t, "a replica is promoted", func() error {
-			promoted = SentinelPrimary(t, s, sentinel)
-			if !slices.Contains(s.Redis.Replicas, promoted) {
-				return fmt.Errorf("the primary is %s", promoted)
-			}
-			info, err := Replication(t, s, promoted)
-			if err == nil && info["role"] != "master" {
-				err = fmt.Errorf("%s is a %s", promoted, info["role"])
-			}
-			return err
-		})
-	}
-	return promoted
-}
-
 // AwaitReplicaOf waits until replica is connected directly to primary.
 func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 	t.Helper()
-	Eventually(t, replica+" follows "+primary, func() error { return checkReplicaOf(t, s, replica, primary) })
+	Eventually(t, replica+" follows "+primary, func() error { return CheckReplicaOf(t, s, replica, primary) })
 }
 
-func checkReplicaOf(t *testing.T, s *env.Stack, replica, primary string) error {
-	info, err := Replication(t, s, replica)
+// CheckReplicaOf checks that replica is connected directly to primary.
+func CheckReplicaOf(t *testing.T, s *env.Stack, replica, primary string) error {
+	text, err := Client(t, s, replica).Info(t.Context(), "replication").Result()
 	if err != nil {
 		return err
 	}
+	info := env.ParseInfo(text)
 	addr := net.JoinHostPort(info["master_host"], info["master_port"])
 	if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
 		return fmt.Errorf("role %s, master %s, master_link_status %s", info["role"], addr, info["master_link_status"])
 	}
 	return nil
+}
+
+// Leader returns the name of a service's leader, or "" unless all members outside exclude
+// see exactly one.
+func Leader(t testing.TB, s *env.Stack, service *env.Service, exclude ...string) (leader string) {
+	t.Helper()
+	for _, n := range s.Nodes {
+		if n.Service != service || slices.Contains(exclude, n.Name) {
+			continue
+		}
+		m, err := service.Status(t.Context(), s.Services[service.Name], n.Addr)
+		if err != nil || m.Leader && leader != "" {
+			return ""
+		}
+		if m.Leader {
+			leader = n.Name
+		}
+	}
+	return leader
+}
+
+// RequireDedicatedCPU requires that placement.Enter has pinned this process.
+func RequireDedicatedCPU(t testing.TB) {
+	t.Helper()
+	if p := placement.Current(); !p.Pinned {
+		Missing(t, p.Note)
+	}
 }

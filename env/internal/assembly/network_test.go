@@ -1,4 +1,4 @@
-package process_test
+package assembly_test
 
 import (
 	"errors"
@@ -67,7 +67,7 @@ func heal(t *testing.T, s *env.Stack) {
 func awaitReplicas(t *testing.T, s *env.Stack) {
 	t.Helper()
 	envtest.Eventually(t, "both replicas acknowledge", func() error {
-		if n, err := envtest.SetAndWait(t, s, "healed", time.Second); n != 2 || err != nil {
+		if n, err := setAndWait(t, s, "healed", time.Second); n != 2 || err != nil {
 			return fmt.Errorf("WAIT 2 counted %d: %v", n, err)
 		}
 		return nil
@@ -130,7 +130,7 @@ func testClientCut(t *testing.T, s *env.Stack) {
 	if err := ping(env.Clients[1]); err != nil {
 		t.Errorf("the other client: %v", err)
 	}
-	if n, err := envtest.SetAndWait(t, s, "key", envtest.Timeout); n != 2 || err != nil {
+	if n, err := setAndWait(t, s, "key", envtest.Timeout); n != 2 || err != nil {
 		t.Errorf("WAIT 2 while a client is cut off: %d, %v", n, err)
 	}
 	heal(t, s)
@@ -146,7 +146,7 @@ func testHeldAcks(t *testing.T, s *env.Stack) {
 	for _, replica := range []string{"replica-1", "replica-2"} {
 		setRoute(t, s, replica, "primary", env.RouteState{HoldRequests: true})
 	}
-	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 0 || err != nil {
+	if n, err := setAndWait(t, s, key, 200*time.Millisecond); n != 0 || err != nil {
 		t.Errorf("WAIT counts %d acknowledgments that are held: %v", n, err)
 	}
 	for _, addr := range s.Redis.Replicas {
@@ -163,7 +163,7 @@ func testHeldAcks(t *testing.T, s *env.Stack) {
 func testHeldReplication(t *testing.T, s *env.Stack) {
 	const key = "held"
 	setRoute(t, s, "replica-1", "primary", blackhole)
-	if n, err := envtest.SetAndWait(t, s, key, 200*time.Millisecond); n != 1 || err != nil {
+	if n, err := setAndWait(t, s, key, 200*time.Millisecond); n != 1 || err != nil {
 		t.Errorf("WAIT 2 with one of two replicas blackholed: %d, %v", n, err)
 	}
 	if envtest.HasKey(t, s, s.Redis.Replicas[0], key) {
@@ -186,7 +186,7 @@ func testNodeFaults(t *testing.T, s *env.Stack) {
 		}
 	}
 	must(s.Faults.Pause("replica-1"))
-	if n, err := envtest.SetAndWait(t, s, "key", 200*time.Millisecond); n != 1 || err != nil {
+	if n, err := setAndWait(t, s, "key", 200*time.Millisecond); n != 1 || err != nil {
 		t.Errorf("WAIT 2 with one of two replicas paused: %d, %v", n, err)
 	}
 	must(s.Faults.Resume("replica-1"))
@@ -207,7 +207,7 @@ func testNodeFaults(t *testing.T, s *env.Stack) {
 
 func testReplicaBypass(t *testing.T, s *env.Stack) {
 	bypassing := s.Redis.Replicas[1]
-	info, err := envtest.Replication(t, s, bypassing)
+	info, err := replicationInfo(t, s, bypassing)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,20 @@
-package envtest
+package assembly_test
 
 import (
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 )
 
+func TestProvider_Durability(t *testing.T) { forEachProvider(t, testDurability) }
+
+func TestProvider_AppendFsync(t *testing.T) { forEachProvider(t, testAppendFsync) }
+
 // testDurability checks the settings of every kind of server at each level.
-func testDurability(t *testing.T, start Start, one env.Services) {
-	Long(t)
+func testDurability(t *testing.T, start starter) {
+	envtest.Long(t)
+	one := lockServices(1)
 	fsync := func(value string, want map[string]map[string]string) map[string]map[string]string {
 		for service := range one {
 			want[service.Name] = map[string]string{"fsync": value}
@@ -32,15 +38,15 @@ func testDurability(t *testing.T, start Start, one env.Services) {
 			if s.Durability != level {
 				t.Errorf("Durability = %q, want %q", s.Durability, level)
 			}
-			if err := Client(t, s, s.RedlockNodes[0]).Set(t.Context(), "key", "value", 0).Err(); err != nil {
+			if err := envtest.Client(t, s, s.RedlockNodes[0]).Set(t.Context(), "key", "value", 0).Err(); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"ledger", "redlock-1"} {
-				Kill(t, s, name)
-				Restart(t, s, name)
+				envtest.Kill(t, s, name)
+				envtest.Restart(t, s, name)
 			}
 			expectSettings(t, s, want)
-			if survived := HasKey(t, s, s.RedlockNodes[0], "key"); survived != (level == env.Strict) {
+			if survived := envtest.HasKey(t, s, s.RedlockNodes[0], "key"); survived != (level == env.Strict) {
 				t.Errorf("write survived a crash = %v, want true only if strict", survived)
 			}
 		})
@@ -49,17 +55,17 @@ func testDurability(t *testing.T, start Start, one env.Services) {
 
 // testAppendFsync checks that a stack's Redis can switch to a synced append-only
 // file and back, and that the file is complete when the call returns.
-func testAppendFsync(t *testing.T, start Start) {
-	Long(t)
+func testAppendFsync(t *testing.T, start starter) {
+	envtest.Long(t)
 	s := start(t, env.Spec{Replicas: 1, RedlockNodes: 1})
 	survives := func(key string) bool {
 		t.Helper()
-		if n, err := SetAndWait(t, s, key, Timeout); n != 1 || err != nil {
+		if n, err := setAndWait(t, s, key, envtest.Timeout); n != 1 || err != nil {
 			t.Fatalf("WAIT = %d, %v; want 1", n, err)
 		}
-		Kill(t, s, "primary")
-		Restart(t, s, "primary")
-		return HasKey(t, s, s.Redis.Primary, key)
+		envtest.Kill(t, s, "primary")
+		envtest.Restart(t, s, "primary")
+		return envtest.HasKey(t, s, s.Redis.Primary, key)
 	}
 	for range 2 { // idempotent
 		if err := env.AppendFsync(t.Context(), s, true); err != nil {

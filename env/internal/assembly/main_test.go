@@ -1,0 +1,80 @@
+package assembly_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/internal/containertest"
+	"lockcost/env/process/processtest"
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
+	"lockcost/workloads/lock/etcd"
+	"lockcost/workloads/lock/zookeeper"
+)
+
+func TestMain(m *testing.M) {
+	reexec.Main(proxy.Worker())
+	os.Exit(m.Run())
+}
+
+// A starter starts a stack that ends with the test.
+type starter func(testing.TB, env.Spec) *env.Stack
+
+// forEachProvider runs a test on processes and on containers.
+func forEachProvider(t *testing.T, test func(*testing.T, starter)) {
+	t.Run("process", func(t *testing.T) { test(t, processtest.Start) })
+	t.Run("container", func(t *testing.T) { test(t, containertest.Start) })
+}
+
+// lockServices returns n servers of each ensemble. Only make test-all installs them.
+func lockServices(n int) env.Services {
+	if testing.Short() {
+		return nil
+	}
+	return env.Services{etcd.Servers: n, zookeeper.Servers: n}
+}
+
+// setAndWait writes a key to the primary and returns how many replicas
+// acknowledge it.
+func setAndWait(t *testing.T, s *env.Stack, key string, timeout time.Duration) (int64, error) {
+	t.Helper()
+	conn := envtest.Client(t, s, s.Redis.Primary).Conn()
+	defer conn.Close()
+	if err := conn.Set(t.Context(), key, "value", 0).Err(); err != nil {
+		return 0, err
+	}
+	return conn.Wait(t.Context(), len(s.Redis.Replicas), timeout).Result()
+}
+
+// replicationInfo returns that section of INFO. It uses a new client, because a
+// server closes its connections when a Sentinel changes its role.
+func replicationInfo(t *testing.T, s *env.Stack, addr string) (map[string]string, error) {
+	t.Helper()
+	text, err := envtest.Client(t, s, addr).Info(t.Context(), "replication").Result()
+	return env.ParseInfo(text), err
+}
+
+// awaitFailover waits until every Sentinel announces a replica as the primary. It
+// returns the address that the driver uses.
+func awaitFailover(t *testing.T, s *env.Stack) (promoted string) {
+	t.Helper()
+	for _, sentinel := range s.Redis.Sentinels {
+		envtest.Eventually(t, "a replica is promoted", func() error {
+			promoted = envtest.SentinelPrimary(t, s, sentinel)
+			if !slices.Contains(s.Redis.Replicas, promoted) {
+				return fmt.Errorf("the primary is %s", promoted)
+			}
+			info, err := replicationInfo(t, s, promoted)
+			if err == nil && info["role"] != "master" {
+				err = fmt.Errorf("%s is a %s", promoted, info["role"])
+			}
+			return err
+		})
+	}
+	return promoted
+}
