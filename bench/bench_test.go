@@ -147,7 +147,7 @@ func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
 		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicaAddrs: getenvList("LOCKCOST_REPLICAS"),
 		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
-		Via:          getenvList("LOCKCOST_VIA"),
+		NATMap:       getenvList("LOCKCOST_VIA"),
 		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
 		TLS: external.TLSFiles{
 			CA: os.Getenv("LOCKCOST_TLS_CA"), Cert: os.Getenv("LOCKCOST_TLS_CERT"), Key: os.Getenv("LOCKCOST_TLS_KEY"),

@@ -50,7 +50,7 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter
 	if err := stack.Delayer.Set(ctx, replica, client, jitter); err != nil {
 		return err
 	}
-	stack.Redis.Via = stack.Delayer.Via()
+	stack.Redis.NATMap = stack.Delayer.NATMap()
 	return nil
 }
 

@@ -33,8 +33,8 @@ func (r Redis) SentinelOptions(addr string) *redis.Options {
 // DialAddr returns the address to dial for a server that announces itself as
 // addr.
 func (r Redis) DialAddr(addr string) string {
-	if via, ok := r.Via[addr]; ok {
-		return via
+	if mapped, ok := r.NATMap[addr]; ok {
+		return mapped
 	}
 	return addr
 }

@@ -16,11 +16,11 @@ type Delayer interface {
 	// RTT is too short or the jitter too large, the error states the limit. After an error the
 	// RTTs are undefined until the next Set.
 	//
-	// Clients must then reconnect, using Via.
+	// Clients must then reconnect, using NATMap.
 	Set(ctx context.Context, replica, client, jitter time.Duration) error
-	// Via maps the real and announced addresses of servers to the addresses that clients must
-	// dial, as in Redis.Via. It is nil if no mapping is needed.
-	Via() map[string]string
+	// NATMap maps the real and announced addresses of servers to the addresses that clients must
+	// dial, as in Redis.NATMap. It is nil if no mapping is needed.
+	NATMap() map[string]string
 	// Check returns an error if a replica is offline or bypasses its proxy.
 	Check(ctx context.Context) error
 	// Watch has the proxies measure their RTT about 40 times a second until stop is called. An

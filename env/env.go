@@ -162,8 +162,8 @@ type Redis struct {
 	DB         int
 	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
 	TLS *tls.Config
-	// Via maps announced addresses to those to dial instead (proxies or NAT).
-	Via map[string]string
+	// NATMap maps announced addresses to those to dial instead (proxies or NAT).
+	NATMap map[string]string
 	// SentinelUsername and SentinelPassword are for the Sentinels. Both are ""
 	// if the Sentinels need none.
 	SentinelUsername string

@@ -20,7 +20,7 @@ type Network interface {
 	Set(ctx context.Context, w Route, s RouteState) error
 	// Heal resets all routes to the zero state.
 	Heal(ctx context.Context) error
-	// Redis returns the stack's Redis with a Via that sends one of the Clients through its own
+	// Redis returns the stack's Redis with a NATMap that sends one of the Clients through its own
 	// proxies. Sentinels are always dialed directly.
 	Redis(client string) Redis
 	// Address returns the address of a client's proxy to a node, or "" if there is no such

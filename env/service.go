@@ -85,15 +85,14 @@ const ConfigVariable = "LOCKCOST_SERVER_CONFIG"
 
 // Instance has a server's addresses and files.
 type Instance struct {
-	Name   string // etcd-1
-	Number int    // from 1
-	Addr   string // host:port for clients
-	// Peers are its addresses for the other servers. They reach the first one
-	// at Via, which may be a proxy.
-	Peers []string
-	Via   string
-	Dir   string // data directory
-	File  string // configuration file
+	Name   string   // etcd-1
+	Number int      // from 1
+	Addr   string   // host:port for clients
+	Peers  []string // its addresses for the other servers
+	// AdvertisedPeer is where they reach Peers[0]: that address or a proxy.
+	AdvertisedPeer string
+	Dir            string // data directory
+	File           string // configuration file
 	// Options are added to the command line of a MySQL-family ledger.
 	Options []string
 }

@@ -166,7 +166,7 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	return redis.Config{
 		Primary: r.Primary, Sentinels: r.Sentinels, MasterName: r.MasterName,
 		Cluster: cluster,
-		Via:     r.Via, Unavailable: r.Unavailable,
+		NATMap:  r.NATMap, Unavailable: r.Unavailable,
 		Username: r.Username, Password: r.Password, DB: r.DB,
 		SentinelUsername: r.SentinelUsername, SentinelPassword: r.SentinelPassword,
 		PoolSize:    size,

@@ -52,7 +52,7 @@ func TestParse(t *testing.T) {
 		}
 		a, _ := Parse(dsn)
 		want.Addr = "proxy:2"
-		if diff := cmp.Diff(want, mustParse(t, a.Via(want.Addr))); diff != "" {
+		if diff := cmp.Diff(want, mustParse(t, a.WithAddr(want.Addr))); diff != "" {
 			t.Errorf("%q via a proxy (-want +got):\n%s", dsn, diff)
 		}
 	}

@@ -91,7 +91,7 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
-func (m mysqlConnector) Via(proxy string) string {
+func (m mysqlConnector) WithAddr(proxy string) string {
 	c := m.config.Clone()
 	c.Net = "tcp"
 	c.Addr = proxy

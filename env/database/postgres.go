@@ -54,7 +54,7 @@ func (p postgresConnector) Open(o Options) (*sql.DB, error) {
 	return stdlib.OpenDB(*c, stdlib.OptionShouldPing(isReadable)), nil
 }
 
-func (p postgresConnector) Via(proxy string) string {
+func (p postgresConnector) WithAddr(proxy string) string {
 	u := p.url
 	u.Host = proxy
 	return u.String()

@@ -151,7 +151,7 @@ func (g *group) add(f addressFormat, s string) error {
 // redis parses the addresses of all Redis servers and Sentinels. Either all of
 // them use TLS or none. The Sentinels have their own user and password.
 func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
-	if r.Via, err = p.via(); err != nil {
+	if r.NATMap, err = p.natMap(); err != nil {
 		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
 	data := group{tlsConfig: tlsConfig}
@@ -187,13 +187,13 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 	return r, redlockNodes, nil
 }
 
-// via parses the pairs of --nat-map. It returns nil if there are none.
-func (p Provider) via() (map[string]string, error) {
-	if len(p.Via) == 0 {
+// natMap parses the pairs of --nat-map. It returns nil if there are none.
+func (p Provider) natMap() (map[string]string, error) {
+	if len(p.NATMap) == 0 {
 		return nil, nil
 	}
-	via := make(map[string]string, len(p.Via))
-	for _, pair := range p.Via {
+	natMap := make(map[string]string, len(p.NATMap))
+	for _, pair := range p.NATMap {
 		announced, dial, ok := strings.Cut(pair, "=")
 		if !ok {
 			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port",
@@ -204,12 +204,12 @@ func (p Provider) via() (map[string]string, error) {
 				return nil, fmt.Errorf("%q: %w", pair, err)
 			}
 		}
-		if _, duplicate := via[announced]; duplicate {
+		if _, duplicate := natMap[announced]; duplicate {
 			return nil, fmt.Errorf("%q: %s is listed twice", pair, announced)
 		}
-		via[announced] = dial
+		natMap[announced] = dial
 	}
-	return via, nil
+	return natMap, nil
 }
 
 // checkHostPort checks that addr has both a host and a port.

@@ -30,7 +30,7 @@ func TestStart_Cluster(t *testing.T) {
 	wantError(t, external.Provider{Redis: "redis://" + seed + "/1"}, env.Spec{}, "cluster mode")
 	wantError(t, external.Provider{Redis: seed, Sentinels: []string{"h:1"}}, env.Spec{}, "remove --sentinel")
 	wantError(t, external.Provider{Redis: seed, RedlockNodes: []string{last.Primary}}, env.Spec{}, "standalone")
-	wantError(t, external.Provider{Redis: seed, Via: []string{last.Primary + "=127.0.0.1:1"}}, env.Spec{},
+	wantError(t, external.Provider{Redis: seed, NATMap: []string{last.Primary + "=127.0.0.1:1"}}, env.Spec{},
 		"127.0.0.1:1", "--nat-map "+last.Primary)
 
 	must(s.Faults.Kill(s.NodeAt(last.Replicas[0]).Name))

@@ -43,9 +43,9 @@ type Provider struct {
 	// TLS verifies the servers with rediss:// addresses, and a ledger whose
 	// address has tls=true or sslmode=verify-full.
 	TLS TLSFiles
-	// Via remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
+	// NATMap remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
-	Via []string
+	NATMap []string
 }
 
 var _ env.Provider = Provider{}
@@ -134,7 +134,7 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 		return err
 	case shards != nil:
 		return addCluster(ctx, s, shards, required)
-	case s.Redis.Via != nil && len(s.Redis.Sentinels) == 0:
+	case s.Redis.NATMap != nil && len(s.Redis.Sentinels) == 0:
 		return errors.New("--nat-map applies only to addresses that Sentinels or a Redis Cluster announce")
 	}
 	return checkRedis(ctx, s, required)

@@ -144,7 +144,7 @@ func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string
 
 // explainAnnounced adds to an error where the announced address came from.
 func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
-	if other, ok := r.Via[announced]; ok {
+	if other, ok := r.NATMap[announced]; ok {
 		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --nat-map replaces by %s",
 			err, sentinel, announced, other)
 	}

@@ -87,15 +87,16 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 	})
 }
 
-func TestVia_RemapsPrimary(t *testing.T) {
+func TestNATMap_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	l := proxytest.New(t, s.Redis.Primary)
-	provider := external.Provider{Sentinels: s.Redis.Sentinels, Via: []string{s.Redis.Primary + "=" + l.Addr()}}
+	provider := external.Provider{Sentinels: s.Redis.Sentinels, NATMap: []string{s.Redis.Primary + "=" + l.Addr()}}
 	found, err := provider.Start(t.Context(), env.Spec{Replicas: 1, Sentinels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := found.Redis; r.Primary != l.Addr() || r.Via[s.Redis.Primary] != l.Addr() || found.Nodes[0].Addr != l.Addr() {
+	if r := found.Redis; r.Primary != l.Addr() || r.NATMap[s.Redis.Primary] != l.Addr() ||
+		found.Nodes[0].Addr != l.Addr() {
 		t.Errorf("stack = %+v, want the primary at %s", found, l.Addr())
 	}
 	provider.Redis = l.Addr()
@@ -103,30 +104,31 @@ func TestVia_RemapsPrimary(t *testing.T) {
 		t.Errorf("with the primary's address given: %v", err)
 	}
 	absent := unusedAddr(t)
-	provider.Via = []string{s.Redis.Primary + "=" + absent}
+	provider.NATMap = []string{s.Redis.Primary + "=" + absent}
 	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--nat-map")
-	provider.Via = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
+	provider.NATMap = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
 	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is not the primary", "--nat-map")
 	provider.Redis = ""
 	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
 
-	provider.Via = nil
+	provider.NATMap = nil
 	if err := s.Faults.Kill("primary"); err != nil {
 		t.Fatal(err)
 	}
 	wantError(t, provider, env.Spec{}, "is unreachable", "announces this address", "--nat-map "+s.Redis.Primary+"=")
 }
 
-func TestVia_Malformed(t *testing.T) {
-	for _, c := range []struct{ via, want string }{
+func TestNATMap_Malformed(t *testing.T) {
+	for _, c := range []struct{ pair, want string }{
 		{"h:1", "host:port=host:port"}, {"h=h:1", `"h" is not host:port`}, {"h:1=", "not host:port"},
 		{"h:1=:2", "not host:port"},
 		{"h:1=h:0", "no port"}, {"h:1=h:65536", "no port"}, {"h:1=h:x", "no port"},
 	} {
-		wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{c.via}}, env.Spec{}, "--nat-map", c.want)
+		wantError(t, external.Provider{Sentinels: []string{"h:1"}, NATMap: []string{c.pair}}, env.Spec{}, "--nat-map", c.want)
 	}
-	wantError(t, external.Provider{Sentinels: []string{"h:1"}, Via: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{}, "twice")
-	wantError(t, external.Provider{Redis: processtest.Redis(t), Via: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
+	wantError(t, external.Provider{Sentinels: []string{"h:1"}, NATMap: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{},
+		"twice")
+	wantError(t, external.Provider{Redis: processtest.Redis(t), NATMap: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
 	wantError(t, external.Provider{Redis: "h:1", Sentinels: []string{"h:1", ""}}, env.Spec{}, "Sentinel 2", "missing host")
 }
 

@@ -9,8 +9,8 @@ import (
 	"syscall"
 
 	"lockcost/env"
-	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
+	"lockcost/env/internal/assembly"
 )
 
 // host runs the servers of one stack as child processes.

@@ -49,8 +49,8 @@ var fullSpec = env.Spec{Replicas: 2, Sentinels: 3, Ledger: true, DownAfter: 500 
 
 // driverState is what a driver has started.
 type driverState struct {
-	Nodes []env.Node
-	Via   map[string]string
+	Nodes  []env.Node
+	NATMap map[string]string
 }
 
 func drive(dir string) error {
@@ -67,12 +67,12 @@ func drive(dir string) error {
 		return err
 	}
 	if spec.Network {
-		return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Network.Redis(env.Clients[0]).Via})
+		return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Network.Redis(env.Clients[0]).NATMap})
 	}
 	if err := s.Delayer.Set(ctx, 5*time.Millisecond, 5*time.Millisecond, 0); err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.Via()})
+	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.NATMap()})
 }
 
 // publicTempDir returns a temporary directory that every user can enter, unlike t.TempDir.

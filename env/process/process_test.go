@@ -63,13 +63,13 @@ func killedDriver(t *testing.T, routes int, environ ...string) {
 		t.Fatal(err)
 	}
 	_ = driver.Wait()
-	if decodeErr != nil || len(state.Nodes) < 7 || len(state.Via) != routes {
+	if decodeErr != nil || len(state.Nodes) < 7 || len(state.NATMap) != routes {
 		t.Fatalf("driver state: %v, %v", state, decodeErr)
 	}
 	for _, n := range state.Nodes {
 		envtest.Eventually(t, n.Name+" outlives its driver", func() error { return envtest.CheckExited(n.PID) })
 	}
-	for _, addr := range state.Via {
+	for _, addr := range state.NATMap {
 		envtest.Eventually(t, "a proxy outlives its driver", func() error { return envtest.CheckNotListening(addr) })
 	}
 	if checkEmpty(dir) == nil {

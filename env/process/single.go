@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
+	"lockcost/env/internal/assembly"
 )
 
 // Single is a standalone Redis or Sentinel with a custom configuration.

@@ -107,9 +107,9 @@ func (c Client) environment(target Target) ([]string, error) {
 	if c.Config != "" && !c.Configurable {
 		return nil, fmt.Errorf("lock client %s does not support --client-config", c.Name)
 	}
-	r, via := target.Redis, []string{}
-	for announced, dialAddr := range r.Via {
-		via = append(via, announced+"="+dialAddr)
+	r, natMap := target.Redis, []string{}
+	for announced, dialAddr := range r.NATMap {
+		natMap = append(natMap, announced+"="+dialAddr)
 	}
 	var nodes []string
 	if r.IsCluster() {
@@ -120,7 +120,7 @@ func (c Client) environment(target Target) ([]string, error) {
 	var all []string
 	for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
-		{"VIA", strings.Join(via, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
+		{"VIA", strings.Join(natMap, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
 		{"CLUSTER", strings.Join(nodes, ",")},
 		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},

@@ -15,7 +15,7 @@ import (
 func (f *fixture) openProxied(t *testing.T, size int, options ...Option) (*DB, *proxytest.Proxy) {
 	t.Helper()
 	l := proxytest.New(t, f.address.Addr)
-	return f.open(t, f.address.Via(l.Addr()), size, options...), l
+	return f.open(t, f.address.WithAddr(l.Addr()), size, options...), l
 }
 
 // Whichever message is lost, the order is charged once and Charge reports it. A pool of

@@ -134,7 +134,7 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	}
 	if f.replicaRTT > 0 {
 		err = stack.Delayer.Set(ctx, f.replicaRTT, 0, 0)
-		stack.Redis.Via = stack.Delayer.Via()
+		stack.Redis.NATMap = stack.Delayer.NATMap()
 	}
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, errors.Join(err, stack.Close())
@@ -145,18 +145,18 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 // variables returns the LOCKCOST_* variables that describe the stack. A variable is empty
 // if the stack has no such server.
 func variables(s *env.Stack) map[string]string {
-	var via []string
-	for announced, dial := range s.Redis.Via {
-		via = append(via, announced+"="+dial)
+	var natMap []string
+	for announced, dial := range s.Redis.NATMap {
+		natMap = append(natMap, announced+"="+dial)
 	}
-	slices.Sort(via)
+	slices.Sort(natMap)
 	set := map[string]string{
 		"LOCKCOST_REDIS":       s.Redis.Primary,
 		"LOCKCOST_REPLICAS":    strings.Join(s.Redis.Replicas, ","),
 		"LOCKCOST_SENTINEL":    strings.Join(s.Redis.Sentinels, ","),
 		"LOCKCOST_MASTER_NAME": s.Redis.MasterName,
 		"LOCKCOST_CLUSTER":     "",
-		"LOCKCOST_VIA":         strings.Join(via, ","),
+		"LOCKCOST_VIA":         strings.Join(natMap, ","),
 		"LOCKCOST_LEDGER":      s.Ledger,
 		"LOCKCOST_REDLOCK":     strings.Join(s.RedlockNodes, ","),
 		"LOCKCOST_SERVER_CPUS": placement.Format(s.Pinned),

@@ -40,7 +40,7 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
 		set.StringSliceVar(&s.ReplicaAddrs, "replica-addrs", nil, "`list` of replicas whose settings to record")
-		set.StringSliceVar(&s.Via, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
+		set.StringSliceVar(&s.NATMap, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
 		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
 		set.StringVar(&s.TLS.Key, "tls-key", "", "PEM `file` of the client's private key")

@@ -102,7 +102,7 @@ func (in *Injector) ProxyLedger(ctx context.Context, dsn string) (string, error)
 	if in.ledger, err = proxy.Start(ctx, proxy.Options{Targets: []string{address.Addr}}); err != nil {
 		return "", fmt.Errorf("starting the ledger's proxy: %w", err)
 	}
-	return address.Via(in.ledger.Addr(0)), nil
+	return address.WithAddr(in.ledger.Addr(0)), nil
 }
 
 // SetLedger sets the state of the proxy of ProxyLedger until Heal.

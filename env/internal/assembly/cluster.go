@@ -49,7 +49,7 @@ func (b *builder) clusterConfig(srv *server) string {
 		portOf(srv.Peers[0]), milliseconds(defaultDownAfter), loopbackIP)
 	if b.network != nil {
 		config += fmt.Sprintf("bind-source-addr %s\ncluster-announce-port %s\ncluster-announce-bus-port %s\n",
-			b.sourceIP(srv), portOf(b.announcedAddr(srv)), portOf(srv.Via))
+			b.sourceIP(srv), portOf(b.announcedAddr(srv)), portOf(srv.AdvertisedPeer))
 	}
 	return config
 }
@@ -58,9 +58,9 @@ func (b *builder) clusterConfig(srv *server) string {
 // replicas to primaries.
 func (b *builder) startCluster(ctx context.Context) error {
 	for _, srv := range b.dataNodes() {
-		srv.Via = srv.Peers[0]
+		srv.AdvertisedPeer = srv.Peers[0]
 		if b.network != nil {
-			srv.Via = b.network.addr(env.Route{From: env.Peers, To: srv.Name, Bus: true})
+			srv.AdvertisedPeer = b.network.addr(env.Route{From: env.Peers, To: srv.Name, Bus: true})
 		}
 	}
 	if err := b.launchAll(ctx, b.dataNodes(), b.clusterConfig); err != nil {
@@ -147,7 +147,7 @@ func (d *deployment) meet(ctx context.Context, addr func(*server) string) error 
 			if peer == srv {
 				continue
 			}
-			if err := srv.do(ctx, "CLUSTER", "MEET", loopbackIP, portOf(addr(peer)), portOf(peer.Via)); err != nil {
+			if err := srv.do(ctx, "CLUSTER", "MEET", loopbackIP, portOf(addr(peer)), portOf(peer.AdvertisedPeer)); err != nil {
 				return err
 			}
 		}

@@ -31,7 +31,7 @@ func TestCluster_ReplicaRTT(t *testing.T) {
 			if got := checkCluster(t, s); (got > rtt/2) != (want > 0) {
 				t.Errorf("WAIT takes %v, want about %v", got, want)
 			}
-			s.Redis.Via = s.Delayer.Via()
+			s.Redis.NATMap = s.Delayer.NATMap()
 			announced, err := env.ReadShards(t.Context(), envtest.Client(t, s, s.Redis.Primary))
 			if err != nil {
 				t.Fatal(err)

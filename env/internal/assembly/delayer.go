@@ -120,23 +120,23 @@ func (d *delayer) checkReplica(ctx context.Context, srv *server) error {
 	return err
 }
 
-func (d *delayer) Via() map[string]string {
-	via := make(map[string]string)
+func (d *delayer) NATMap() map[string]string {
+	natMap := make(map[string]string)
 	if d.toServers.rtt > 0 {
 		for i, target := range d.toServers.targets {
-			via[target] = d.toServers.process.Addr(i)
+			natMap[target] = d.toServers.process.Addr(i)
 		}
 	}
 	if d.cluster && d.toPrimary.rtt > 0 {
 		// The primaries announce their replication proxies, which clients must not use.
 		for _, srv := range d.primaries {
-			via[d.replicationAddr(srv)] = cmp.Or(via[srv.Addr], srv.Addr)
+			natMap[d.replicationAddr(srv)] = cmp.Or(natMap[srv.Addr], srv.Addr)
 		}
 	}
-	if len(via) == 0 {
+	if len(natMap) == 0 {
 		return nil
 	}
-	return via
+	return natMap
 }
 
 func (d *delayer) Check(ctx context.Context) error {

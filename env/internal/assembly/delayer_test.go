@@ -43,8 +43,8 @@ func testReplicaRTT(t *testing.T, s *env.Stack) {
 	if d := medianWait(t, s, 2); d < testRTT || d < 2*baseline {
 		t.Errorf("WAIT 2 takes %v with an RTT of %v, and %v without", d, testRTT, baseline)
 	}
-	if via := s.Delayer.Via(); via != nil {
-		t.Errorf("Via() = %v without a client RTT, want nil", via)
+	if natMap := s.Delayer.NATMap(); natMap != nil {
+		t.Errorf("NATMap() = %v without a client RTT, want nil", natMap)
 	}
 	setRTT(t, s, 0, 0)
 	if d := medianWait(t, s, 2); d > testRTT/2 {
@@ -72,9 +72,9 @@ func medianWait(t *testing.T, s *env.Stack, n int) time.Duration {
 
 func testClientRTT(t *testing.T, s *env.Stack) {
 	setRTT(t, s, 0, testRTT)
-	via := s.Delayer.Via()
+	natMap := s.Delayer.NATMap()
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
-		direct, proxied := envtest.Client(t, s, addr), envtest.Client(t, s, via[addr])
+		direct, proxied := envtest.Client(t, s, addr), envtest.Client(t, s, natMap[addr])
 		port, err := proxied.ConfigGet(t.Context(), "port").Result()
 		if err != nil || net.JoinHostPort("127.0.0.1", port["port"]) != addr {
 			t.Errorf("the proxy for %s forwards to port %q: %v", addr, port, err)
@@ -115,11 +115,11 @@ func testProxyBypass(t *testing.T, s *env.Stack) {
 
 func testDelayerClosed(t *testing.T, s *env.Stack) {
 	setRTT(t, s, 10*time.Millisecond, 10*time.Millisecond)
-	via := s.Delayer.Via()[s.Redis.Primary]
+	natMap := s.Delayer.NATMap()[s.Redis.Primary]
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := envtest.CheckNotListening(via); err != nil {
+	if err := envtest.CheckNotListening(natMap); err != nil {
 		t.Errorf("a proxy outlives its stack: %v", err)
 	}
 	if err := s.Delayer.Set(t.Context(), 0, time.Millisecond, 0); err == nil {
@@ -259,8 +259,8 @@ func TestDelayer_InvalidRTT(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%+v: %v, want %q", c, err, name)
 		}
-		if via := s.Delayer.Via(); via != nil {
-			t.Errorf("%+v: Via() = %v, want nil", c, via)
+		if natMap := s.Delayer.NATMap(); natMap != nil {
+			t.Errorf("%+v: NATMap() = %v, want nil", c, natMap)
 		}
 	}
 }

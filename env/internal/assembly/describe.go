@@ -44,10 +44,10 @@ func (b *builder) redis() env.Redis {
 		r.MasterName = masterName
 	}
 	if b.network != nil {
-		r.Via = map[string]string{}
+		r.NATMap = map[string]string{}
 		for _, srv := range b.dataNodes() {
 			if announced := b.announcedAddr(srv); announced != srv.Addr {
-				r.Via[announced] = srv.Addr
+				r.NATMap[announced] = srv.Addr
 			}
 		}
 	}

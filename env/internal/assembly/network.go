@@ -127,8 +127,8 @@ func (n *network) Redis(client string) env.Redis {
 	r := n.builder.redis()
 	for _, srv := range n.builder.dataNodes() {
 		if addr := n.Address(client, srv.Name); addr != "" {
-			r.Via[srv.Addr] = addr
-			r.Via[n.builder.announcedAddr(srv)] = addr
+			r.NATMap[srv.Addr] = addr
+			r.NATMap[n.builder.announcedAddr(srv)] = addr
 		}
 	}
 	return r

@@ -85,21 +85,22 @@ func testRoutes(t *testing.T, s *env.Stack) {
 	for _, client := range env.Clients {
 		r := s.Network.Redis(client)
 		for _, addr := range append([]string{r.Primary}, r.Replicas...) {
-			assertUpstream(t, s, r.Via[addr], addr)
-			if seen[r.Via[addr]] {
+			assertUpstream(t, s, r.NATMap[addr], addr)
+			if seen[r.NATMap[addr]] {
 				t.Errorf("%s has no proxy of its own to %s", client, addr)
 			}
-			seen[r.Via[addr]] = true
+			seen[r.NATMap[addr]] = true
 		}
 		for _, sentinel := range s.Redis.Sentinels {
-			if at := envtest.SentinelPrimary(t, s, sentinel); r.Via[at] != r.Via[r.Primary] || s.Redis.Via[at] != r.Primary {
+			if at := envtest.SentinelPrimary(t, s, sentinel); r.NATMap[at] != r.NATMap[r.Primary] ||
+				s.Redis.NATMap[at] != r.Primary {
 				t.Errorf("the announced primary %s is reached at %q by %s and at %q without proxies",
-					at, r.Via[at], client, s.Redis.Via[at])
+					at, r.NATMap[at], client, s.Redis.NATMap[at])
 			}
 		}
 	}
-	if r := s.Network.Redis("third"); len(r.Via) != len(s.Redis.Via) {
-		t.Errorf("unknown client: Via = %v, want no proxies", r.Via)
+	if r := s.Network.Redis("third"); len(r.NATMap) != len(s.Redis.NATMap) {
+		t.Errorf("unknown client: NATMap = %v, want no proxies", r.NATMap)
 	}
 	if err := s.Network.Set(t.Context(), env.Route{From: "replica-1", To: "replica-2"}, blackhole); err == nil ||
 		!strings.Contains(err.Error(), "replica-2") {
@@ -121,7 +122,7 @@ func assertUpstream(t *testing.T, s *env.Stack, proxyAddr, addr string) {
 
 func testClientCut(t *testing.T, s *env.Stack) {
 	ping := func(client string) error {
-		return envtest.Client(t, s, s.Network.Redis(client).Via[s.Redis.Primary]).Ping(t.Context()).Err()
+		return envtest.Client(t, s, s.Network.Redis(client).NATMap[s.Redis.Primary]).Ping(t.Context()).Err()
 	}
 	setRoute(t, s, env.Clients[0], "primary", env.RouteState{Cut: true})
 	if err := ping(env.Clients[0]); !errors.Is(err, syscall.ECONNRESET) {
@@ -196,7 +197,7 @@ func testNodeFaults(t *testing.T, s *env.Stack) {
 		envtest.Restart(t, s, node)
 	}
 	awaitReplicas(t, s)
-	if at := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]); s.Redis.Via[at] != s.Redis.Primary {
+	if at := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]); s.Redis.NATMap[at] != s.Redis.Primary {
 		t.Errorf("restarted Sentinel announces the wrong primary %s", at)
 	}
 	// This is too short for a Sentinel to notice.
@@ -231,7 +232,7 @@ func testReplicaBypass(t *testing.T, s *env.Stack) {
 }
 
 func testNetworkClosed(t *testing.T, s *env.Stack) {
-	proxyAddr := s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary]
+	proxyAddr := s.Network.Redis(env.Clients[0]).NATMap[s.Redis.Primary]
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -73,11 +73,11 @@ func TestNetwork_SplitBrain(t *testing.T) {
 	promoted := awaitFailover(t, s)
 	ctx, cancel := context.WithTimeout(t.Context(), envtest.Timeout)
 	defer cancel()
-	first := envtest.Client(t, s, s.Network.Redis(env.Clients[0]).Via[s.Redis.Primary])
+	first := envtest.Client(t, s, s.Network.Redis(env.Clients[0]).NATMap[s.Redis.Primary])
 	if err := first.Set(ctx, "key", "of the old primary", 0).Err(); err != nil {
 		t.Errorf("the old primary rejects writes: %v", err)
 	}
-	second := envtest.Client(t, s, s.Network.Redis(env.Clients[1]).Via[promoted])
+	second := envtest.Client(t, s, s.Network.Redis(env.Clients[1]).NATMap[promoted])
 	if err := second.Set(ctx, "key", "of the new primary", 0).Err(); err != nil {
 		t.Errorf("the new primary rejects writes: %v", err)
 	}

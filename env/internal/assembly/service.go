@@ -20,10 +20,10 @@ type ensemble struct {
 func (b *builder) startService(ctx context.Context, c *ensemble) error {
 	for _, srv := range c.servers {
 		if len(srv.Peers) > 0 {
-			srv.Via = srv.Peers[0]
+			srv.AdvertisedPeer = srv.Peers[0]
 		}
 		if c.PeerProxy && b.network != nil {
-			srv.Via = b.network.addr(env.Route{From: env.Peers, To: srv.Name})
+			srv.AdvertisedPeer = b.network.addr(env.Route{From: env.Peers, To: srv.Name})
 		}
 		c.Servers = append(c.Servers, srv.Instance)
 	}

@@ -86,11 +86,11 @@ func TestDelayer_Services(t *testing.T) {
 			spec.Delays = true
 			s := processtest.Start(t, spec)
 			setRTT(t, s, 0, testRTT)
-			via := s.Delayer.Via()
+			natMap := s.Delayer.NATMap()
 			for _, n := range s.Nodes {
 				ask := func(at string) time.Duration { return envtest.Median(t, func() error { return pingNode(t, s, n, at) }) }
 				baseline := ask(n.Addr)
-				delayed := ask(via[n.Addr])
+				delayed := ask(natMap[n.Addr])
 				if delayed < testRTT || delayed < 2*baseline {
 					t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
 				}

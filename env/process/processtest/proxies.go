@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"lockcost/env"
-	"lockcost/env/internal/assembly"
 	"lockcost/env/child"
 	"lockcost/env/envtest"
+	"lockcost/env/internal/assembly"
 )
 
 const haproxyConfig = `global

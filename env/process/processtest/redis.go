@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/internal/assembly"
 	"lockcost/env/envtest"
+	"lockcost/env/internal/assembly"
 	"lockcost/env/process"
 )
 

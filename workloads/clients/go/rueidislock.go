@@ -34,13 +34,13 @@ func connection() rueidis.ClientOption {
 			Username:  os.Getenv("LOCKCOST_SENTINEL_USERNAME"), Password: os.Getenv("LOCKCOST_SENTINEL_PASSWORD"),
 		}
 	}
-	via := map[string]string{}
+	natMap := map[string]string{}
 	for pair := range strings.SplitSeq(os.Getenv("LOCKCOST_VIA"), ",") {
 		announced, dialAddr, _ := strings.Cut(pair, "=")
-		via[announced] = dialAddr
+		natMap[announced] = dialAddr
 	}
 	option.DialCtxFn = func(ctx context.Context, addr string, dialer *net.Dialer, _ *tls.Config) (net.Conn, error) {
-		return dialer.DialContext(ctx, "tcp", cmp.Or(via[addr], addr))
+		return dialer.DialContext(ctx, "tcp", cmp.Or(natMap[addr], addr))
 	}
 	return option
 }

@@ -76,7 +76,7 @@ func raftTimeouts(minSession time.Duration) (heartbeat, election time.Duration) 
 func config(v env.Instance, c env.Ensemble) string {
 	var members []string
 	for _, m := range c.Servers {
-		members = append(members, m.Name+"=http://"+m.Via)
+		members = append(members, m.Name+"=http://"+m.AdvertisedPeer)
 	}
 	heartbeat, election := raftTimeouts(c.MinSession)
 	f := strings.Builder{}
@@ -86,7 +86,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	set("listen-peer-urls", "http://"+v.Peers[0])
 	set("name", v.Name)
 	set("advertise-client-urls", "http://"+v.Addr)
-	set("initial-advertise-peer-urls", "http://"+v.Via)
+	set("initial-advertise-peer-urls", "http://"+v.AdvertisedPeer)
 	set("initial-cluster", strings.Join(members, ","))
 	set("initial-cluster-token", "lockcost-"+c.Secret) // YAML would read digits alone as a number
 	set("initial-cluster-state", "new")
@@ -103,7 +103,7 @@ func config(v env.Instance, c env.Ensemble) string {
 }
 
 // ready checks that a member is healthy and is the one we started. No other cluster
-// has a member with the address Via.
+// has a member with the address AdvertisedPeer.
 func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 	var list struct {
 		Members []struct{ PeerURLs []string }
@@ -113,7 +113,7 @@ func ready(ctx context.Context, v env.Instance, _ env.Ensemble) error {
 		return fmt.Errorf("listing members: %w", err)
 	}
 	if !slices.ContainsFunc(list.Members, func(m struct{ PeerURLs []string }) bool {
-		return slices.Contains(m.PeerURLs, "http://"+v.Via)
+		return slices.Contains(m.PeerURLs, "http://"+v.AdvertisedPeer)
 	}) {
 		return fmt.Errorf("%s belongs to a member of another cluster", v.Addr)
 	}

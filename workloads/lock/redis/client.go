@@ -44,9 +44,9 @@ type Config struct {
 	// Cluster lists one or more nodes of a Redis Cluster, from which the others are
 	// discovered. It takes the place of Primary and Sentinels.
 	Cluster []string
-	// Via maps addresses of Redis servers to the addresses to dial instead.
+	// NATMap maps addresses of Redis servers to the addresses to dial instead.
 	// Everything else uses the original addresses.
-	Via map[string]string
+	NATMap map[string]string
 	// Unavailable lists the optional commands that the client must not send.
 	Unavailable env.Unavailable
 

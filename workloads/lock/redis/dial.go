@@ -60,22 +60,22 @@ func clientOptions(config Config) *redis.UniversalOptions {
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
-	options.Dialer = deferDialErrors(dialVia(redis.NewDialer(options.Simple()), config.Via))
+	options.Dialer = deferDialErrors(dialMapped(redis.NewDialer(options.Simple()), config.NATMap))
 	return options
 }
 
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// dialVia dials the address that via gives for a server, but makes the
+// dialMapped dials the address that natMap gives for a server, but makes the
 // connection report the original address. Otherwise go-redis would close it
 // in a failover, because its remote address is not the one that the Sentinels
 // announce.
-func dialVia(dial dialer, via map[string]string) dialer {
-	if len(via) == 0 {
+func dialMapped(dial dialer, natMap map[string]string) dialer {
+	if len(natMap) == 0 {
 		return dial
 	}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		other, ok := via[addr]
+		other, ok := natMap[addr]
 		if !ok {
 			return dial(ctx, network, addr)
 		}

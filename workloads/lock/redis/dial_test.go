@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-func TestDialVia_PreservesRemoteAddr(t *testing.T) {
+func TestDialMapped_PreservesRemoteAddr(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer listener.Close()
 	const announced, unknown = "192.0.2.1:6379", "127.0.0.1:1"
-	dial := dialVia((&net.Dialer{}).DialContext, map[string]string{announced: listener.Addr().String()})
+	dial := dialMapped((&net.Dialer{}).DialContext, map[string]string{announced: listener.Addr().String()})
 	conn, err := dial(t.Context(), "tcp", announced)
 	if err != nil {
 		t.Fatal(err)

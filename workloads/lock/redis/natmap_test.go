@@ -15,24 +15,24 @@ import (
 )
 
 // startProxies puts a proxy in front of every data node.
-func startProxies(t *testing.T, s *env.Stack) (via map[string]string, proxies map[string]*proxytest.Proxy) {
+func startProxies(t *testing.T, s *env.Stack) (natMap map[string]string, proxies map[string]*proxytest.Proxy) {
 	t.Helper()
-	via, proxies = map[string]string{}, map[string]*proxytest.Proxy{}
+	natMap, proxies = map[string]string{}, map[string]*proxytest.Proxy{}
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
 		l := proxytest.New(t, addr)
-		via[addr], proxies[addr] = l.Addr(), l
+		natMap[addr], proxies[addr] = l.Addr(), l
 	}
-	return via, proxies
+	return natMap, proxies
 }
 
-func TestVia_DialsProxy(t *testing.T) {
+func TestNATMap_DialsProxy(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1, Sentinels: 3})
-	via, proxies := startProxies(t, s.Stack)
+	natMap, proxies := startProxies(t, s.Stack)
 	for name, config := range map[string]redis.Config{
 		"direct":    {Primary: s.Redis.Primary},
 		"Sentinels": {Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName},
 	} {
-		config.Via, config.PoolSize = via, 2
+		config.NATMap, config.PoolSize = natMap, 2
 		client := open(t, config)
 		passed := proxies[s.Redis.Primary].CutReply(1)
 		locker := redis.NewSetNX(client)
@@ -45,10 +45,10 @@ func TestVia_DialsProxy(t *testing.T) {
 	}
 }
 
-func TestVia_ErrorNamesServer(t *testing.T) {
+func TestNATMap_ErrorNamesServer(t *testing.T) {
 	s := start(t, env.Spec{})
-	via, proxies := startProxies(t, s.Stack)
-	client := open(t, redis.Config{Primary: s.Redis.Primary, Via: via, PoolSize: 2})
+	natMap, proxies := startProxies(t, s.Stack)
+	client := open(t, redis.Config{Primary: s.Redis.Primary, NATMap: natMap, PoolSize: 2})
 	proxies[s.Redis.Primary].Close()
 	err := client.Fill(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "cannot connect to "+s.Redis.Primary) {
@@ -56,13 +56,14 @@ func TestVia_ErrorNamesServer(t *testing.T) {
 	}
 }
 
-func TestVia_SentinelFailover(t *testing.T) {
+func TestNATMap_SentinelFailover(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a failover takes seconds")
 	}
 	s := start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
-	via, proxies := startProxies(t, s.Stack)
-	client := open(t, redis.Config{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, Via: via, PoolSize: 4})
+	natMap, proxies := startProxies(t, s.Stack)
+	client := open(t, redis.Config{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName,
+		NATMap: natMap, PoolSize: 4})
 	locker := redis.NewSetNX(client)
 	var passed []<-chan struct{}
 	for _, addr := range s.Redis.Replicas {
