@@ -80,13 +80,12 @@ func watchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Cont
 	if stack.Delayer == nil {
 		return func(context.Context, []results.Run) error { return nil }, nil
 	}
-	measured, err := stack.Delayer.Watch(ctx)
-	if err != nil {
+	if err := stack.Delayer.StartWatch(ctx); err != nil {
 		return nil, fmt.Errorf("probing the proxies: %w", err)
 	}
 	return func(ctx context.Context, runs []results.Run) error {
 		fault := stack.Delayer.Check(ctx)
-		replica, client, err := measured(ctx)
+		replica, client, err := stack.Delayer.StopWatch(ctx)
 		for i := range runs {
 			run := &runs[i]
 			if fault != nil {

@@ -23,9 +23,10 @@ type Delayer interface {
 	NATMap() map[string]string
 	// Check returns an error if a replica is offline or bypasses its proxy.
 	Check(ctx context.Context) error
-	// Watch has the proxies measure their RTT about 40 times a second until stop is called. An
-	// unused proxy yields a zero RTT.
-	Watch(ctx context.Context) (stop func(ctx context.Context) (replica, client RTT, err error), err error)
+	// StartWatch has the proxies measure their RTT about 40 times a second.
+	StartWatch(ctx context.Context) error
+	// StopWatch returns the RTTs since StartWatch. An unused proxy yields a zero RTT.
+	StopWatch(ctx context.Context) (replica, client RTT, err error)
 }
 
 // RTT is the measured round-trip time that a proxy adds. Proxied and direct probes run

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/reexec"
 )
@@ -20,7 +21,7 @@ type Options struct {
 	Targets []string // host:port; each gets a listener
 	CPUs    []int    // CPU affinity; empty means all CPUs
 	// Probe is sent to the first target to measure round trips. Calibrate and
-	// Watch need it.
+	// StartWatch need it.
 	Probe Probe
 	// Sources reserves targets, by index, for a client IP address. A connection from that
 	// address belongs to the reserved target, whichever listener with the same upstream
@@ -127,21 +128,15 @@ func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Cal
 	return c, p.SetDelay(ctx, c.OneWay, jitter)
 }
 
-// RTTStats is the result of a Watch.
-type RTTStats struct {
-	Proxied, Direct Quantiles // RTT to the first target
-	Failed          int64     // probes without a reply
+// StartWatch starts sampling the RTT to the first target: up to 40 times a second through
+// the proxy and 13 times directly. It discards a watch that is still running.
+func (p *Process) StartWatch(ctx context.Context) error {
+	return p.process.Call(ctx, command{Op: opWatch}, nil)
 }
 
-// Watch samples the RTT to the first target until stop is called: up to 40 times a second
-// through the proxy and 13 times directly. Only one Watch may run at a time.
-func (p *Process) Watch(ctx context.Context) (stop func(context.Context) (RTTStats, error), err error) {
-	if err := p.process.Call(ctx, command{Op: opWatch}, nil); err != nil {
-		return nil, err
-	}
-	return func(ctx context.Context) (RTTStats, error) {
-		var t RTTStats
-		err := p.process.Call(ctx, command{Op: opStop}, &t)
-		return t, err
-	}, nil
+// StopWatch returns what was measured since StartWatch. It leaves Requested and Overhead
+// 0: they are in the Calibration.
+func (p *Process) StopWatch(ctx context.Context) (rtt env.RTT, err error) {
+	err = p.process.Call(ctx, command{Op: opStop}, &rtt)
+	return rtt, err
 }

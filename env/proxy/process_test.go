@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/proxy"
 )
@@ -64,14 +65,14 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 		if c.RTT != rtt || c.OneWay <= 0 || 2*c.OneWay > rtt || c.Overhead <= 0 {
 			t.Errorf("%v: %+v; want a positive overhead and a delay of under half the RTT", rtt, c)
 		}
-		trips := watch(t, p, func(s proxy.RTTStats) bool { return min(s.Proxied.Count, s.Direct.Count) >= 10 })
+		trips := watch(t, p, func(s env.RTT) bool { return s.Probes >= 20 })
 		if trips.Failed != 0 {
 			t.Errorf("%v: %+v; want no failed probe", rtt, trips)
 		}
-		if trips.Proxied.P50 < 2*c.OneWay {
+		if trips.P50+trips.Direct < 2*c.OneWay {
 			t.Errorf("%v: applied delay is below %v: %+v", rtt, c.OneWay, trips)
 		}
-		seen[rtt] = trips.Proxied.P50 - trips.Direct.P50
+		seen[rtt] = trips.P50
 		t.Logf("%v: %+v, then %v", rtt, c, seen[rtt])
 	}
 	if r := float64(seen[20*time.Millisecond]) / float64(seen[10*time.Millisecond]); r < 1.6 || r > 2.4 {
@@ -80,15 +81,14 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 }
 
 // watch repeats longer and longer watches until one has enough round trips.
-func watch(t *testing.T, p *proxy.Process, enough func(proxy.RTTStats) bool) proxy.RTTStats {
+func watch(t *testing.T, p *proxy.Process, enough func(env.RTT) bool) env.RTT {
 	t.Helper()
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
-		stop, err := p.Watch(t.Context())
-		if err != nil {
+		if err := p.StartWatch(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(pause)
-		seen, err := stop(t.Context())
+		seen, err := p.StopWatch(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,22 +145,12 @@ func TestWatch_ServerDown(t *testing.T) {
 	server := startLineServer(t)
 	p := startProcess(t, server.listener.Addr().String())
 	server.listener.Close()
-	stop, err := p.Watch(t.Context())
-	if err != nil {
+	if err := p.StartWatch(t.Context()); err != nil { // the next one replaces it
 		t.Fatal(err)
 	}
-	if _, err := p.Watch(t.Context()); err == nil {
-		t.Error("second Watch succeeded, want an error")
-	}
-	if _, err := stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	stats := watch(t, p, func(s proxy.RTTStats) bool { return s.Failed > 0 })
-	if stats.Failed == 0 || stats.Proxied.Count+stats.Direct.Count > 0 {
+	stats := watch(t, p, func(s env.RTT) bool { return s.Failed > 0 })
+	if stats.Failed == 0 || stats.Probes > 0 || stats.Direct != 0 {
 		t.Errorf("got %+v, want only failed probes", stats)
-	}
-	if _, err := stop(t.Context()); err == nil {
-		t.Error("second stop succeeded, want an error")
 	}
 }
 

@@ -6,8 +6,9 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
+
+	"lockcost/env"
 )
 
 const probeTimeout = 5 * time.Second
@@ -77,23 +78,26 @@ func (p *prober) send(payload []byte) (_ time.Duration, err error) {
 	return time.Since(start), nil
 }
 
-// watch measures round trips until it is stopped.
-type watch struct {
-	cancel          context.CancelFunc
-	wg              sync.WaitGroup
-	proxied, direct reservoir
-	failed          atomic.Int64
+// watch measures round trips until stop is called or ctx is done.
+func watch(ctx context.Context, t probeTargets) (stop func() env.RTT) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	var proxied, direct reservoir
+	var failed [2]int64
+	wg.Go(func() { failed[0] = sample(ctx, &prober{addr: t.proxied, probe: t.probe}, &proxied, proxiedInterval) })
+	wg.Go(func() { failed[1] = sample(ctx, &prober{addr: t.direct, probe: t.probe}, &direct, directInterval) })
+	return func() env.RTT {
+		cancel()
+		wg.Wait()
+		q, base := proxied.quantiles(), direct.quantiles().P50
+		return env.RTT{
+			P50: q.P50 - base, P90: q.P90 - base, P99: q.P99 - base,
+			Direct: base, Probes: q.Count, Failed: failed[0] + failed[1],
+		}
+	}
 }
 
-func newWatch(ctx context.Context, p probeTargets) *watch {
-	w := &watch{}
-	ctx, w.cancel = context.WithCancel(ctx)
-	w.wg.Go(func() { w.sample(ctx, &prober{addr: p.proxied, probe: p.probe}, &w.proxied, proxiedInterval) })
-	w.wg.Go(func() { w.sample(ctx, &prober{addr: p.direct, probe: p.probe}, &w.direct, directInterval) })
-	return w
-}
-
-func (w *watch) sample(ctx context.Context, p *prober, seen *reservoir, pause time.Duration) {
+func sample(ctx context.Context, p *prober, seen *reservoir, pause time.Duration) (failed int64) {
 	for {
 		d, err := p.roundTrip(ctx)
 		if err == nil {
@@ -102,22 +106,16 @@ func (w *watch) sample(ctx context.Context, p *prober, seen *reservoir, pause ti
 		}
 		switch {
 		case ctx.Err() != nil:
-			return
+			return failed
 		case err != nil:
-			w.failed.Add(1)
+			failed++
 		default:
 			seen.add(d)
 		}
 		select {
 		case <-ctx.Done():
-			return
+			return failed
 		case <-time.After(pause/2 + rand.N(pause)):
 		}
 	}
-}
-
-func (w *watch) stop() RTTStats {
-	w.cancel()
-	w.wg.Wait()
-	return RTTStats{Proxied: w.proxied.quantiles(), Direct: w.direct.quantiles(), Failed: w.failed.Load()}
 }

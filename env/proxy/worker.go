@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/reexec"
 )
 
@@ -41,45 +42,32 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 	runtime.GOMAXPROCS(2)
 	debug.SetGCPercent(-1)
 	debug.SetMemoryLimit(memoryBytes)
-	ctl, err := newController(o)
+	if len(o.Targets) == 0 {
+		return errors.New("no target")
+	}
+	r, err := newRelay(o)
 	if err != nil {
 		return err
 	}
+	ctl := &controller{relay: r, targets: probeTargets{proxied: r.Addrs()[0], direct: o.Targets[0], probe: o.Probe}}
+	ctl.stopWatch = func() env.RTT { return env.RTT{} }
 	served := make(chan error, 1)
 	go func() {
-		served <- reexec.Serve(c, ctl.relay.Addrs(), func(o command) (any, error) { return ctl.handle(ctx, o) })
+		served <- reexec.Serve(c, r.Addrs(), func(o command) (any, error) { return ctl.handle(ctx, o) })
 	}()
 	select {
 	case err := <-served:
-		return errors.Join(err, ctl.close())
-	case <-ctl.relay.Done(): // it failed
-		return ctl.relay.Close()
+		return errors.Join(err, r.Close())
+	case <-r.Done(): // it failed
+		return r.Close()
 	}
 }
 
 // controller executes commands in the proxy process.
 type controller struct {
-	relay   *relay
-	targets probeTargets
-	watch   *watch // nil if none is running
-}
-
-func newController(o Options) (*controller, error) {
-	if len(o.Targets) == 0 {
-		return nil, errors.New("no target")
-	}
-	r, err := newRelay(o)
-	if err != nil {
-		return nil, err
-	}
-	return &controller{relay: r, targets: probeTargets{proxied: r.Addrs()[0], direct: o.Targets[0], probe: o.Probe}}, nil
-}
-
-func (ctl *controller) close() error {
-	if ctl.watch != nil {
-		ctl.watch.stop()
-	}
-	return ctl.relay.Close()
+	relay     *relay
+	targets   probeTargets
+	stopWatch func() env.RTT // stops the latest watch
 }
 
 func (ctl *controller) handle(ctx context.Context, o command) (any, error) {
@@ -90,43 +78,15 @@ func (ctl *controller) handle(ctx context.Context, o command) (any, error) {
 	case opState:
 		return nil, ctl.relay.SetState(o.Target, o.State)
 	case opCalibrate:
-		if err := ctl.checkProbe(); err != nil {
-			return nil, err
-		}
 		runtime.GC()
 		return ctl.calibrate(ctx, o.RTT)
 	case opWatch:
-		return nil, ctl.startWatch(ctx)
+		ctl.stopWatch()
+		runtime.GC()
+		ctl.stopWatch = watch(ctx, ctl.targets)
+		return nil, nil
 	case opStop:
-		return ctl.stopWatch()
+		return ctl.stopWatch(), nil
 	}
 	return nil, fmt.Errorf("unknown command %q", o.Op)
-}
-
-func (ctl *controller) checkProbe() error {
-	if len(ctl.targets.probe.Request) == 0 {
-		return errors.New("no RTT probe configured")
-	}
-	return nil
-}
-
-func (ctl *controller) startWatch(ctx context.Context) error {
-	if err := ctl.checkProbe(); err != nil {
-		return err
-	}
-	if ctl.watch != nil {
-		return errors.New("RTT watch already running")
-	}
-	runtime.GC()
-	ctl.watch = newWatch(ctx, ctl.targets)
-	return nil
-}
-
-func (ctl *controller) stopWatch() (RTTStats, error) {
-	if ctl.watch == nil {
-		return RTTStats{}, errors.New("no RTT watch running")
-	}
-	t := ctl.watch.stop()
-	ctl.watch = nil
-	return t, nil
 }

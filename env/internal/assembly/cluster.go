@@ -24,15 +24,14 @@ func (b *builder) allocateBusPorts() (err error) {
 // address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
 // by their source IP.
 func (n *network) addClusterRoutes() {
-	n.sources = map[int]netip.Addr{}
 	nodes := n.builder.dataNodes()
 	for _, to := range nodes {
 		for bus, upstream := range map[bool]string{false: to.Addr, true: to.Peers[0]} {
-			n.addRoute(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
+			n.addUpstream(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
 			for _, from := range nodes {
 				if from != to {
-					n.sources[len(n.targets)] = n.builder.sourceIP(from)
-					n.addRoute(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
+					n.options.Sources[len(n.routes)] = n.builder.sourceIP(from)
+					n.addUpstream(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
 				}
 			}
 		}
@@ -58,10 +57,7 @@ func (b *builder) clusterConfig(srv *server) string {
 // replicas to primaries.
 func (b *builder) startCluster(ctx context.Context) error {
 	for _, srv := range b.dataNodes() {
-		srv.AdvertisedPeer = srv.Peers[0]
-		if b.network != nil {
-			srv.AdvertisedPeer = b.network.addr(env.Route{From: env.Peers, To: srv.Name, Bus: true})
-		}
+		b.advertisePeer(srv)
 	}
 	if err := b.launchAll(ctx, b.dataNodes(), b.clusterConfig); err != nil {
 		return err

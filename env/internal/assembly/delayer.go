@@ -5,18 +5,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/proxy"
 )
 
-// delayer implements env.Delayer. It stops working after a failover, because the
-// replication proxies point to the original primary.
+// delayer implements env.Delayer. Unlike the network's, its proxies are in the path only
+// while they add an RTT, so that a measurement on loopback does not pay their overhead.
+//
+// It stops working after a failover, because the replication proxies point to the original
+// primary.
 type delayer struct {
 	deployment
-	// toPrimary proxies replication, toServers client connections.
-	toPrimary, toServers *proxyGroup
+	replication, clients hop
+}
+
+// hop is a router that adds an RTT. Its routes are shared by all who dial: From is "".
+type hop struct {
+	*router
+	proxy.Calibration // zero while the hop adds no RTT
 }
 
 const setRTTTimeout = 30 * time.Second
@@ -24,18 +32,41 @@ const setRTTTimeout = 30 * time.Second
 var _ env.Delayer = (*delayer)(nil)
 
 func (b *builder) delayer() *delayer {
-	d := &delayer{
-		deployment: b.deployment,
-		toPrimary:  &proxyGroup{stack: b.stack, name: "replicas", cpus: b.spec.Pin},
-		toServers:  &proxyGroup{stack: b.stack, name: "clients", cpus: b.spec.Pin},
-	}
+	d := &delayer{b.deployment, hop{router: b.newRouter("replicas")}, hop{router: b.newRouter("clients")}}
 	for _, srv := range b.primaries {
-		d.toPrimary.add(srv)
+		d.replication.add("", srv)
 	}
 	for _, srv := range b.lockServers() {
-		d.toServers.add(srv)
+		d.clients.add("", srv)
 	}
 	return d
+}
+
+// set calibrates the proxies to rtt. An rtt of 0, or an error, takes them out of the path.
+func (h *hop) set(ctx context.Context, rtt, jitter time.Duration) error {
+	h.Calibration = proxy.Calibration{}
+	if rtt == 0 {
+		return nil
+	}
+	if err := h.start(ctx); err != nil {
+		return err
+	}
+	c, err := h.Calibrate(ctx, rtt, jitter)
+	if err != nil {
+		return fmt.Errorf("for %s: %w", h.name, err)
+	}
+	h.Calibration = c
+	return nil
+}
+
+// inUse calls fn for each hop that adds an RTT.
+func (d *delayer) inUse(fn func(*hop) error) (err error) {
+	for _, h := range []*hop{&d.replication, &d.clients} {
+		if h.RTT > 0 {
+			err = errors.Join(err, fn(h))
+		}
+	}
+	return err
 }
 
 func (d *delayer) Set(ctx context.Context, replica, client, jitter time.Duration) error {
@@ -53,16 +84,16 @@ func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration
 		return errors.New("negative duration")
 	case replica > 0 && len(d.replicas) == 0:
 		return errors.New("the stack has no replicas")
-	case client > 0 && len(d.toServers.targets) == 0:
+	case client > 0 && len(d.clients.routes) == 0:
 		return errors.New("the stack has no lock servers")
 	}
 	if err := d.checkNoFailover(ctx); err != nil {
 		return err
 	}
-	if err := d.toPrimary.set(ctx, replica, jitter); err != nil {
+	if err := d.replication.set(ctx, replica, jitter); err != nil {
 		return err
 	}
-	if err := d.toServers.set(ctx, client, jitter); err != nil {
+	if err := d.clients.set(ctx, client, jitter); err != nil {
 		return err
 	}
 	if len(d.replicas) == 0 {
@@ -105,8 +136,8 @@ func (d *delayer) routeReplicas(ctx context.Context) (err error) {
 
 // replicationAddr returns the address at which replicas should reach a server.
 func (d *delayer) replicationAddr(srv *server) string {
-	if i := slices.Index(d.primaries, srv); i >= 0 && d.toPrimary.rtt > 0 {
-		return d.toPrimary.process.Addr(i)
+	if d.replication.RTT > 0 {
+		return cmp.Or(d.replication.Address("", srv.Name), srv.Addr)
 	}
 	return srv.Addr
 }
@@ -122,12 +153,12 @@ func (d *delayer) checkReplica(ctx context.Context, srv *server) error {
 
 func (d *delayer) NATMap() map[string]string {
 	natMap := make(map[string]string)
-	if d.toServers.rtt > 0 {
-		for i, target := range d.toServers.targets {
-			natMap[target] = d.toServers.process.Addr(i)
+	if d.clients.RTT > 0 {
+		for i, target := range d.clients.options.Targets {
+			natMap[target] = d.clients.Addr(i)
 		}
 	}
-	if d.cluster && d.toPrimary.rtt > 0 {
+	if d.cluster && d.replication.RTT > 0 {
 		// The primaries announce their replication proxies, which clients must not use.
 		for _, srv := range d.primaries {
 			natMap[d.replicationAddr(srv)] = cmp.Or(natMap[srv.Addr], srv.Addr)
@@ -140,7 +171,7 @@ func (d *delayer) NATMap() map[string]string {
 }
 
 func (d *delayer) Check(ctx context.Context) error {
-	if err := errors.Join(d.toPrimary.checkRunning(), d.toServers.checkRunning()); err != nil {
+	if err := d.inUse((*hop).checkRunning); err != nil {
 		return err
 	}
 	if err := checkAll(d.replicas, func(srv *server) error { return d.checkReplica(ctx, srv) }); err != nil {
@@ -150,19 +181,19 @@ func (d *delayer) Check(ctx context.Context) error {
 	return checkAll(d.primaries, func(srv *server) error { return srv.checkReplicasOnline(ctx, d.replicasPerPrimary()) })
 }
 
-func (d *delayer) Watch(ctx context.Context) (func(context.Context) (replica, client env.RTT, err error), error) {
-	stopReplica, err := d.toPrimary.watch(ctx)
-	if err != nil {
-		return nil, err
-	}
-	stopClient, err := d.toServers.watch(ctx)
-	if err != nil {
-		_, other := stopReplica(ctx)
-		return nil, errors.Join(err, other)
-	}
-	return func(ctx context.Context) (env.RTT, env.RTT, error) {
-		replica, err := stopReplica(ctx)
-		client, other := stopClient(ctx)
-		return replica, client, errors.Join(err, other)
-	}, nil
+func (d *delayer) StartWatch(ctx context.Context) error {
+	return d.inUse(func(h *hop) error { return h.StartWatch(ctx) })
+}
+
+func (d *delayer) StopWatch(ctx context.Context) (replica, client env.RTT, err error) {
+	measured := map[*hop]env.RTT{}
+	err = d.inUse(func(h *hop) error {
+		rtt, err := h.StopWatch(ctx)
+		if err == nil {
+			rtt.Requested, rtt.Overhead = h.RTT, h.Overhead
+			measured[h] = rtt
+		}
+		return err
+	})
+	return measured[&d.replication], measured[&d.clients], err
 }

@@ -170,12 +170,12 @@ func watch(t *testing.T, s *env.Stack) (replica, client env.RTT) {
 
 func watchFor(t *testing.T, s *env.Stack, d time.Duration) (replica, client env.RTT) {
 	t.Helper()
-	stop, err := s.Delayer.Watch(t.Context())
+	err := s.Delayer.StartWatch(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(d)
-	if replica, client, err = stop(t.Context()); err != nil {
+	if replica, client, err = s.Delayer.StopWatch(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return replica, client

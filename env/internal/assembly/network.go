@@ -18,10 +18,8 @@ import (
 // address as that of the original primary. They reach replicas directly. For a cluster see
 // addClusterRoutes.
 type network struct {
-	proxyGroup
+	*router
 	builder *builder
-	routes  map[env.Route]int // index into targets
-
 }
 
 var _ env.Network = (*network)(nil)
@@ -32,40 +30,34 @@ func (b *builder) startNetwork(ctx context.Context) error {
 	if !b.spec.Network {
 		return nil
 	}
-	n := &network{
-		proxyGroup: proxyGroup{stack: b.stack, name: "the stack's network", cpus: b.spec.Pin},
-		builder:    b, routes: make(map[env.Route]int),
-	}
+	n := &network{b.newRouter("network faults"), b}
 	if b.cluster {
 		n.addClusterRoutes()
 	} else {
 		for _, srv := range b.replicas {
-			n.addRoute(env.Route{From: srv.Name, To: srv.primary.Name}, srv.primary.Addr)
+			n.add(srv.Name, srv.primary)
 		}
 	}
 	if len(b.sentinels) > 0 {
-		n.addRoute(env.Route{From: env.Sentinels, To: b.primaries[0].Name}, b.primaries[0].Addr)
+		n.add(env.Sentinels, b.primaries[0])
 	}
 	for _, c := range b.ensembles {
 		for _, srv := range c.servers {
 			if c.PeerProxy {
-				n.addRoute(env.Route{From: env.Peers, To: srv.Name}, srv.Peers[0])
+				n.addUpstream(env.Route{From: env.Peers, To: srv.Name}, srv.Peers[0])
 			}
 		}
 	}
 	for _, client := range env.Clients {
 		for _, srv := range b.lockServers() {
-			n.addRoute(env.Route{From: client, To: srv.Name}, srv.Addr)
+			n.add(client, srv)
 		}
 	}
-	if len(n.targets) == 0 {
+	if len(n.routes) == 0 {
 		return errors.New("network faults need Redis or another lock service")
 	}
-	if err := n.start(ctx); err != nil {
-		return err
-	}
 	b.network = n
-	return nil
+	return n.start(ctx)
 }
 
 // lockServers returns all servers except Sentinels and the ledger.
@@ -96,20 +88,25 @@ func (b *builder) upstreamAddr(replica *server) string {
 	return b.network.Address(replica.Name, replica.primary.Name)
 }
 
-func (n *network) addRoute(route env.Route, upstream string) {
-	n.routes[route] = len(n.targets)
-	n.targets = append(n.targets, upstream)
+// advertisePeer sets the address at which the other members reach a server's first peer
+// port: its proxy, if it has one.
+func (b *builder) advertisePeer(srv *server) {
+	srv.AdvertisedPeer = srv.Peers[0]
+	if b.network == nil {
+		return
+	}
+	bus := srv.kind == env.KindRedis
+	if target, ok := b.network.routes[env.Route{From: env.Peers, To: srv.Name, Bus: bus}]; ok {
+		srv.AdvertisedPeer = b.network.Addr(target)
+	}
 }
-
-// addr returns the listen address of a route's proxy.
-func (n *network) addr(route env.Route) string { return n.process.Addr(n.routes[route]) }
 
 func (n *network) Set(ctx context.Context, route env.Route, s env.RouteState) error {
 	target, ok := n.routes[route]
 	if !ok {
 		return fmt.Errorf("the stack has no route from %q to %q", route.From, route.To)
 	}
-	if err := n.process.SetState(ctx, target, proxy.State(s)); err != nil {
+	if err := n.SetState(ctx, target, proxy.State(s)); err != nil {
 		return fmt.Errorf("from %s to %s: %w", route.From, route.To, err)
 	}
 	return nil
@@ -134,17 +131,9 @@ func (n *network) Redis(client string) env.Redis {
 	return r
 }
 
-func (n *network) Address(client, node string) string {
-	route := env.Route{From: client, To: node}
-	if _, ok := n.routes[route]; !ok {
-		return ""
-	}
-	return n.addr(route)
-}
-
 func (n *network) Check(ctx context.Context) error {
-	if !n.running() {
-		return fmt.Errorf("the network proxy (PID %d) has exited", n.process.PID())
+	if err := n.checkRunning(); err != nil {
+		return err
 	}
 	return checkAll(n.builder.replicas, func(srv *server) error {
 		_, err := srv.checkUpstream(ctx, n.builder.upstreamAddr(srv))

@@ -20,10 +20,7 @@ type ensemble struct {
 func (b *builder) startService(ctx context.Context, c *ensemble) error {
 	for _, srv := range c.servers {
 		if len(srv.Peers) > 0 {
-			srv.AdvertisedPeer = srv.Peers[0]
-		}
-		if c.PeerProxy && b.network != nil {
-			srv.AdvertisedPeer = b.network.addr(env.Route{From: env.Peers, To: srv.Name})
+			b.advertisePeer(srv)
 		}
 		c.Servers = append(c.Servers, srv.Instance)
 	}

@@ -93,17 +93,6 @@ func (srv *server) checkPeerPorts() error {
 	return nil
 }
 
-// addProxy transfers ownership of p to the stack. If the stack is closed, so is p.
-func (s *stack) addProxy(p *proxy.Process) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return errors.Join(fmt.Errorf("proxy: %w", errClosed), p.Close())
-	}
-	s.proxies = append(s.proxies, p)
-	return nil
-}
-
 // Close kills all servers and proxies and removes their files. A graceful shutdown would
 // only make Redis save data that is about to be deleted.
 func (s *stack) Close() error {
