@@ -47,8 +47,7 @@ type Provider struct {
 	// Progress is called before steps that can take long; it may be nil.
 	Progress func(step string)
 
-	port    func() (int, error) // a port to try; nil means assembly.FreePort
-	timeout time.Duration       // 0 means readyTimeout
+	timeout time.Duration // 0 means readyTimeout
 }
 
 var _ env.Provider = Provider{}
@@ -74,13 +73,10 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	errTimeout := fmt.Errorf("not ready after %v", timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
-	s, err := assembly.Start(ctx, spec, assembly.Options{
-		Dir: dir, Port: p.port,
-		NewHost: func(stackDir string) assembly.Host {
-			h := &host{cli: cli, tc: tc, stackDir: stackDir, image: p.image, pin: spec.Pin, remote: &remote}
-			h.ctx, h.cancel = context.WithCancel(context.Background())
-			return h
-		},
+	s, err := assembly.Start(ctx, spec, dir, func(stackDir string) assembly.Host {
+		h := &host{cli: cli, tc: tc, stackDir: stackDir, image: p.image, pin: spec.Pin, remote: &remote}
+		h.ctx, h.cancel = context.WithCancel(context.Background())
+		return h
 	})
 	if errors.Is(err, errTimeout) && remote.Load() {
 		return nil, fmt.Errorf("%w\nThis machine may not reach Docker's containers: enable host networking in Docker "+

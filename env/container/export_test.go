@@ -26,12 +26,6 @@ func Clean(ctx context.Context) (removed int, err error) {
 	return prune(ctx, cli, dir, func(string) {})
 }
 
-// WithPort sets the function that returns ports to try.
-func (p Provider) WithPort(port func() (int, error)) Provider {
-	p.port = port
-	return p
-}
-
 // WithTimeout sets the time limit of a start.
 func (p Provider) WithTimeout(d time.Duration) Provider {
 	p.timeout = d

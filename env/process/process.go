@@ -32,8 +32,6 @@ type Provider struct {
 	// too: a path or a name. "" means $LOCKCOST_REDIS_SERVER, or else the
 	// installed redis-server.
 	RedisServer string
-
-	port func() (int, error) // a port to try; nil means assembly.FreePort
 }
 
 var _ env.Provider = Provider{}
@@ -58,9 +56,8 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready after %v", readyTimeout))
 	defer cancel()
-	stack, err := assembly.Start(ctx, spec, assembly.Options{
-		Dir: dir, Port: p.port,
-		NewHost: func(stackDir string) assembly.Host { return host{programs, stackDir, pin} },
+	stack, err := assembly.Start(ctx, spec, dir, func(stackDir string) assembly.Host {
+		return host{programs, stackDir, pin}
 	})
 	if err != nil {
 		return nil, withDiskHint(err, dir)

@@ -9,17 +9,6 @@ import (
 	"lockcost/env"
 )
 
-// allocateBusPorts sets Peers[0] of each node to its cluster bus. The default, the client
-// port plus 10000, might be in use.
-func (b *builder) allocateBusPorts() (err error) {
-	for _, srv := range b.dataNodes() {
-		if srv.Peers, err = b.freeAddrs(1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // addClusterRoutes adds routes between all pairs of nodes. A node can announce only one
 // address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
 // by their source IP.

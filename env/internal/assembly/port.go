@@ -25,37 +25,25 @@ var (
 	portCursor atomic.Uint64
 )
 
-// FreePort returns an unused loopback port. The order is random, so that concurrent
-// processes rarely collide.
-func FreePort() (int, error) {
+// FreeAddr returns a loopback address with an unused port. The order is random, so that
+// concurrent processes rarely collide.
+func FreeAddr() (string, error) {
 	order := portOrder()
 	for range portAttempts {
 		port := minPort + order[portCursor.Add(1)%uint64(len(order))]
-		l, err := net.Listen("tcp4", Loopback(port))
+		l, err := net.Listen("tcp4", net.JoinHostPort(loopbackIP, strconv.Itoa(port)))
 		if err != nil {
 			continue
 		}
-		return port, l.Close()
+		return l.Addr().String(), l.Close()
 	}
-	return 0, fmt.Errorf("no free port among %d tried from %d to %d", portAttempts, minPort, maxPort)
+	return "", fmt.Errorf("no free port among %d tried from %d to %d", portAttempts, minPort, maxPort)
 }
 
-// freeAddrs returns n loopback addresses with unused ports.
-func (s *stack) freeAddrs(n int) (addrs []string, err error) {
-	for range n {
-		port, err := s.port()
-		if err != nil {
-			return nil, err
-		}
-		addrs = append(addrs, Loopback(port))
-	}
-	return addrs, nil
-}
+// freeAddr is replaced by tests that need a port to be in use.
+var freeAddr = FreeAddr
 
 const loopbackIP = "127.0.0.1"
-
-// Loopback returns the loopback address with a port.
-func Loopback(port int) string { return net.JoinHostPort(loopbackIP, strconv.Itoa(port)) }
 
 func portOf(addr string) string {
 	_, port, _ := net.SplitHostPort(addr)

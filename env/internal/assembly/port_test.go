@@ -2,12 +2,12 @@ package assembly
 
 import "testing"
 
-func TestFreePort_NotReused(t *testing.T) {
-	samples := map[int]bool{}
+func TestFreeAddr_NotReused(t *testing.T) {
+	samples := map[string]bool{}
 	for range 1000 {
-		port, err := FreePort()
+		port, err := FreeAddr()
 		if err != nil || samples[port] {
-			t.Fatalf("FreePort() = %d, %v; want a new port", port, err)
+			t.Fatalf("FreeAddr() = %s, %v; want a new port", port, err)
 		}
 		samples[port] = true
 	}

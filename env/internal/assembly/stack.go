@@ -16,7 +16,6 @@ import (
 type stack struct {
 	dir  *Dir
 	host Host
-	port func() (int, error) // see Options.Port
 
 	// mu is locked for reading while a server starts, so that Close waits for
 	// it.
@@ -30,33 +29,6 @@ type stack struct {
 var _ env.Faults = (*stack)(nil)
 
 var errClosed = errors.New("the stack is closed")
-
-// allocate adds a server and assigns its addresses and directory. number is 0 for the only
-// server of its kind.
-func (s *stack) allocate(name string, number int, kind env.Kind, service *env.Service,
-	options ...string) (*server, error) {
-	if number > 0 {
-		name = fmt.Sprintf("%s-%d", name, number)
-	}
-	ports := 1
-	if service != nil {
-		ports += service.PeerPorts
-	}
-	addrs, err := s.freeAddrs(ports)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	srv := &server{kind: kind, service: service}
-	srv.Instance = env.Instance{Name: name, Number: number, Addr: addrs[0], Peers: addrs[1:], Options: options}
-	if kind == env.KindRedis || kind == env.KindSentinel {
-		srv.ready = srv.checkRedis
-	}
-	if srv.runner, err = s.host.Prepare(&srv.Instance, kind, service); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	s.servers = append(s.servers, srv)
-	return srv, nil
-}
 
 // start starts or restarts a server without waiting for readiness.
 func (s *stack) start(ctx context.Context, srv *server) error {

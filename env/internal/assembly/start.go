@@ -25,23 +25,14 @@ const (
 	networkFailoverTimeout = 10 * time.Minute
 )
 
-// Options configures Start.
-type Options struct {
-	Dir  string              // the parent of the stack's directory
-	Port func() (int, error) // a port to try; nil means FreePort
-	// NewHost returns the Host for the stack in the given directory.
-	NewHost func(dir string) Host
-}
-
 // Start starts the servers of spec, which must be valid, and waits until they are
 // ready or ctx is done. On failure it cleans up, and the error names the server that was
 // not ready and includes the tail of its log.
-func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
-	if o.Port == nil {
-		o.Port = FreePort
-	}
+//
+// newHost is called with the stack's own directory, which is created in parent.
+func Start(ctx context.Context, spec env.Spec, parent string, newHost func(dir string) Host) (*env.Stack, error) {
 	for attempt := 1; ; attempt++ {
-		s, err := start(ctx, spec, o)
+		s, err := start(ctx, spec, parent, newHost)
 		if err == nil {
 			return s, nil
 		}
@@ -51,12 +42,12 @@ func Start(ctx context.Context, spec env.Spec, o Options) (*env.Stack, error) {
 	}
 }
 
-func start(ctx context.Context, spec env.Spec, o Options) (_ *env.Stack, err error) {
-	dir, err := NewDir(o.Dir)
+func start(ctx context.Context, spec env.Spec, parent string, newHost func(string) Host) (_ *env.Stack, err error) {
+	dir, err := NewDir(parent)
 	if err != nil {
 		return nil, err
 	}
-	b := builder{stack: &stack{dir: dir, host: o.NewHost(dir.Path), port: o.Port}, spec: spec}
+	b := builder{stack: &stack{dir: dir, host: newHost(dir.Path)}, spec: spec}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.stack.Close())
@@ -127,6 +118,8 @@ type builder struct {
 	spec env.Spec
 	fail context.CancelCauseFunc // aborts startup
 	done <-chan struct{}         // closed after startup
+
+	allocErr error // the first error of allocate
 
 	deployment
 

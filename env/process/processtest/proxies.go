@@ -1,25 +1,18 @@
 package processtest
 
 import (
-	"bytes"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strconv"
 	"testing"
 
 	"lockcost/env"
-	"lockcost/env/child"
 	"lockcost/env/envtest"
-	"lockcost/env/internal/assembly"
 )
 
 const haproxyConfig = `global
   maxconn 2000
   nbthread 1
 listen redis
-  bind %s
+  bind 127.0.0.1:{port}
   mode tcp
   balance roundrobin
   timeout connect 5s
@@ -37,12 +30,11 @@ listen redis
 // becomes a long test.
 func HAProxy(t testing.TB, backends ...string) (addr string) {
 	t.Helper()
-	addr = assembly.Loopback(freePort(t))
-	config := fmt.Sprintf(haproxyConfig, addr)
+	config := haproxyConfig
 	for i, backend := range backends {
 		config += fmt.Sprintf("  server redis-%d %s\n", i+1, backend)
 	}
-	startProxy(t, config, "haproxy", "-db", "-f")
+	addr = serve(t, findProxy(t, "haproxy"), config, "-db", "-f", configFile)
 	// Every backend counts as up until its first check.
 	envtest.Eventually(t, "HAProxy routes only to the primary", func() error {
 		for range backends {
@@ -65,12 +57,11 @@ func HAProxy(t testing.TB, backends ...string) (addr string) {
 // The test becomes a long test.
 func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	t.Helper()
-	addr = assembly.Loopback(freePort(t))
-	config := "locks:\n  listen: " + addr + "\n  redis: true\n  servers:\n"
+	config := "locks:\n  listen: 127.0.0.1:" + Port + "\n  redis: true\n  servers:\n"
 	for _, backend := range backends {
 		config += "    - " + backend + ":1\n"
 	}
-	startProxy(t, config, "nutcracker", "-a", "127.0.0.1", "-s", strconv.Itoa(freePort(t)), "-c")
+	addr = serve(t, findProxy(t, "nutcracker"), config, "-a", "127.0.0.1", "-s", freePort(t), "-c", configFile)
 	envtest.Eventually(t, "twemproxy answers", func() error {
 		_, err := env.Probe(t.Context(), env.Redis{Primary: addr})
 		return err
@@ -78,33 +69,12 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	return addr
 }
 
-// startProxy runs a program until the test ends. Its last argument is the config file.
-func startProxy(t testing.TB, config, program string, args ...string) {
+func findProxy(t testing.TB, program string) string {
 	t.Helper()
 	envtest.Long(t)
-	path, err := exec.LookPath(program)
+	path, err := env.FindProgram(program, program)
 	if err != nil {
-		path, err = exec.LookPath(filepath.Join("/usr/sbin", program))
+		envtest.Missing(t, err)
 	}
-	if err != nil {
-		envtest.Missing(t, &env.MissingError{Program: program, Package: program})
-	}
-	file := filepath.Join(t.TempDir(), "config")
-	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var log bytes.Buffer
-	cmd := exec.Command(path, append(args, file)...)
-	cmd.Stderr = &log
-	exited, err := child.Start(cmd, child.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-exited
-		if t.Failed() {
-			t.Logf("%s:\n%s", program, &log)
-		}
-	})
+	return path
 }

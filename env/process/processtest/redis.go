@@ -1,16 +1,18 @@
 package processtest
 
 import (
-	"net"
-	"strconv"
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
-	"time"
 
-	"lockcost/env"
+	"lockcost/env/child"
 	"lockcost/env/envtest"
 	"lockcost/env/internal/assembly"
-	"lockcost/env/process"
 )
 
 // In the settings of Redis and Sentinel, each of these is replaced by a free
@@ -19,8 +21,6 @@ const (
 	Port      = "{port}" // the port that the server listens on
 	OtherPort = "{other port}"
 )
-
-const portAttempts = 5
 
 // Redis starts one Redis server with its own settings, each a line of
 // configuration, and returns its address. The server ends with the test. If it
@@ -39,59 +39,65 @@ func Sentinel(t testing.TB, settings ...string) (addr string) {
 // RedisOf is Redis with a certain version.
 func RedisOf(t testing.TB, v Version, settings ...string) (addr string) {
 	t.Helper()
-	return startSingle(t, v, env.KindRedis, append([]string{`save ""`}, settings...))
+	return serve(t, v.Program(t), redisConfig(append([]string{`save ""`}, settings...)), configFile)
 }
 
 // SentinelOf is Sentinel with a certain version.
 func SentinelOf(t testing.TB, v Version, settings ...string) (addr string) {
 	t.Helper()
-	return startSingle(t, v, env.KindSentinel, settings)
+	return serve(t, v.Program(t), redisConfig(settings), configFile, "--sentinel")
 }
 
-func startSingle(t testing.TB, v Version, kind env.Kind, settings []string) string {
+func redisConfig(settings []string) string {
+	return "port " + Port + "\nbind 127.0.0.1\n" + strings.Join(settings, "\n") + "\n"
+}
+
+// configFile is the name of a program's configuration in its working directory.
+const configFile = "server.conf"
+
+// serve runs a program until the test ends, and returns its address once it listens. Port
+// and OtherPort are replaced in config.
+func serve(t testing.TB, program, config string, args ...string) string {
 	t.Helper()
-	p := process.Provider{RedisServer: v.Program(t)}
-	var log string
-	for range portAttempts { // another program may take the port before the server does
+	var log bytes.Buffer
+	for range 5 { // another program may take the port before the server does
 		port := freePort(t)
-		other := freePort(t)
-		ports := strings.NewReplacer(Port, strconv.Itoa(port), OtherPort, strconv.Itoa(other))
-		s, err := p.StartSingle(t.Context(), kind, port, ports.Replace(strings.Join(settings, "\n")))
+		addr := "127.0.0.1:" + port
+		cmd := exec.Command(program, args...)
+		cmd.Dir, cmd.Stdout, cmd.Stderr = t.TempDir(), &log, &log
+		text := strings.NewReplacer(Port, port, OtherPort, freePort(t)).Replace(config)
+		if err := os.WriteFile(filepath.Join(cmd.Dir, configFile), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		exited, err := child.Start(cmd, child.Options{NewGroup: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if awaitListening(s) {
-			t.Cleanup(func() { _ = s.Close() })
-			return s.Addr
+		t.Cleanup(func() {
+			if !child.Wait(exited, 0) { // otherwise the PID may have been reused
+				_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+				<-exited
+			}
+		})
+		envtest.Eventually(t, program, func() error {
+			if envtest.CheckNotListening(addr) == nil && !child.Wait(exited, 0) {
+				return errors.New("it neither listens nor exits")
+			}
+			return nil
+		})
+		if !child.Wait(exited, 0) {
+			return addr
 		}
-		log = s.Log()
-		_ = s.Close()
 	}
-	t.Fatalf("%s with %q does not listen:\n%s", v.Name, settings, log)
+	t.Fatalf("%s exits with this configuration:\n%s\n%s", program, config, &log)
 	return ""
 }
 
-// awaitListening waits until the server listens, or has exited.
-func awaitListening(s *process.Single) bool {
-	for deadline := time.Now().Add(envtest.Timeout); time.Now().Before(deadline); {
-		select {
-		case <-s.Exited:
-			return false
-		case <-time.After(5 * time.Millisecond):
-		}
-		if c, err := net.Dial("tcp", s.Addr); err == nil {
-			_ = c.Close()
-			return true
-		}
-	}
-	return false
-}
-
-func freePort(t testing.TB) int {
+func freePort(t testing.TB) string {
 	t.Helper()
-	port, err := assembly.FreePort()
+	addr, err := assembly.FreeAddr()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return port
+	return strings.TrimPrefix(addr, "127.0.0.1:")
 }
