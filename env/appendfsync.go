@@ -54,11 +54,9 @@ type aofConfig struct{ enabled, fsync string }
 func (a aofConfig) apply(ctx context.Context, r Redis, addr string) error {
 	c := redis.NewClient(r.Options(addr))
 	defer c.Close()
-	if done, err := a.set(ctx, c); done || err != nil {
+	if err := a.set(ctx, c); err != nil {
 		return err
 	}
-	tick := time.NewTicker(aofPollInterval)
-	defer tick.Stop()
 	for {
 		last := a.checkApplied(ctx, c)
 		if last == nil {
@@ -67,32 +65,26 @@ func (a aofConfig) apply(ctx context.Context, r Redis, addr string) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
-		case <-tick.C:
+		case <-time.After(aofPollInterval):
 		}
 	}
 }
 
-// set changes the settings that differ, and reports done if none did.
-func (a aofConfig) set(ctx context.Context, c *redis.Client) (done bool, err error) {
-	current := map[string]string{}
-	for _, name := range []string{"appendonly", "appendfsync"} { // one at a time works before 7.0 too
-		values, err := c.ConfigGet(ctx, name).Result()
-		if err != nil {
-			return false, err
-		}
-		current[name] = values[name]
-	}
-	if current["appendonly"] == a.enabled && current["appendfsync"] == a.fsync {
-		return a.checkApplied(ctx, c) == nil, nil
+// set changes the settings if they differ. It leaves a server alone otherwise, because CONFIG
+// REWRITE waits for the disk.
+func (a aofConfig) set(ctx context.Context, c *redis.Client) error {
+	current, err := c.ConfigGet(ctx, "append*").Result()
+	if err != nil || a == (aofConfig{current["appendonly"], current["appendfsync"]}) {
+		return err
 	}
 	// Set appendfsync first, so that even the first write is synced.
 	if err := c.ConfigSet(ctx, "appendfsync", a.fsync).Err(); err != nil {
-		return false, err
+		return err
 	}
 	if err := c.ConfigSet(ctx, "appendonly", a.enabled).Err(); err != nil {
-		return false, err
+		return err
 	}
-	return false, c.ConfigRewrite(ctx).Err()
+	return c.ConfigRewrite(ctx).Err()
 }
 
 // checkApplied returns nil once the AOF is fully written, or disabled.

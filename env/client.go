@@ -63,11 +63,7 @@ func (r Redis) tls(addr string) *tls.Config {
 	if r.TLS == nil {
 		return nil
 	}
-	host, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		host = addr
-	}
 	c := r.TLS.Clone()
-	c.ServerName = host
+	c.ServerName, _, _ = net.SplitHostPort(addr)
 	return c
 }

@@ -19,7 +19,7 @@ func CheckClusterState(ctx context.Context, c *redis.Client) error {
 }
 
 // MigrateSlot moves a hash slot between the primaries at two addresses, as redis-cli
-// --cluster reshard does. If halfway is not nil, it is called when half of the keys have
+// --cluster reshard does. It calls halfway when half of the keys have
 // moved, so the source answers ASK for those and for new ones. The servers must not
 // require a password.
 func MigrateSlot(ctx context.Context, r Redis, slot int, from, to string, halfway func()) (err error) {
@@ -53,9 +53,7 @@ func MigrateSlot(ctx context.Context, r Redis, slot int, from, to string, halfwa
 	if err := migrateKeys(ctx, source, to, keys[:len(keys)/2]); err != nil {
 		return err
 	}
-	if halfway != nil {
-		halfway()
-	}
+	halfway()
 	if err := migrateKeys(ctx, source, to, keys[len(keys)/2:]); err != nil {
 		return err
 	}

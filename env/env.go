@@ -60,34 +60,18 @@ const (
 // ClusterShards is the size of the smallest cluster that can fail over.
 const ClusterShards = 3
 
-// Merge returns the smallest Spec that satisfies both.
+// Merge returns s with enough servers for both. Of the settings of o, it takes only the
+// Topology and DownAfter.
 func (s Spec) Merge(o Spec) Spec {
 	s.NoRedis = s.NoRedis && o.NoRedis
 	s.Topology = cmp.Or(s.Topology, o.Topology)
 	s.Replicas = max(s.Replicas, o.Replicas)
 	s.Sentinels = max(s.Sentinels, o.Sentinels)
 	s.Ledger = s.Ledger || o.Ledger
-	s.LedgerService = cmp.Or(s.LedgerService, o.LedgerService)
 	s.RedlockNodes = max(s.RedlockNodes, o.RedlockNodes)
 	s.Services = s.Services.merge(o.Services)
-	s.Durability = cmp.Or(s.Durability, o.Durability)
-	s.RelaxedLedger = s.RelaxedLedger || o.RelaxedLedger
-	s.MinSession = minNonZero(s.MinSession, o.MinSession)
 	s.DownAfter = max(s.DownAfter, o.DownAfter)
-	s.FailoverTimeout = max(s.FailoverTimeout, o.FailoverTimeout)
-	s.Delays = s.Delays || o.Delays
-	s.Network = s.Network || o.Network
-	if len(s.Pin) == 0 {
-		s.Pin = o.Pin
-	}
 	return s
-}
-
-func minNonZero(a, b time.Duration) time.Duration {
-	if a == 0 || b == 0 {
-		return max(a, b)
-	}
-	return min(a, b)
 }
 
 // Durability is what a server must write to disk before it answers a write.

@@ -27,15 +27,9 @@ const (
 )
 
 // UnavailableError means that there is no Docker engine for stacks.
-type UnavailableError struct {
-	Reason string
-	Err    error // may be nil
-}
+type UnavailableError struct{ Reason string }
 
 func (e *UnavailableError) Error() string { return "no usable Docker engine: " + e.Reason }
-
-// Unwrap returns the error of the engine or the system.
-func (e *UnavailableError) Unwrap() error { return e.Err }
 
 // findEngine returns a client of the engine at $DOCKER_HOST, or else of the first
 // engine that answers on one of the usual sockets. Its error is an
@@ -84,7 +78,7 @@ func connect(ctx context.Context, host string) (*client.Client, error) {
 	}
 	cli, err := client.New(client.FromEnv, client.WithHost(host))
 	if err != nil {
-		return nil, &UnavailableError{Reason: fmt.Sprintf("%s: %v", host, err), Err: err}
+		return nil, &UnavailableError{Reason: fmt.Sprintf("%s: %v", host, err)}
 	}
 	pingCtx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
@@ -122,7 +116,7 @@ func causeOr(ctx context.Context, err error) error {
 func checkLocal(host string) error {
 	u, err := client.ParseHostURL(host)
 	if err != nil {
-		return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST: %v", err), Err: err}
+		return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST: %v", err)}
 	}
 	if u.Scheme == "unix" || u.Scheme == "npipe" {
 		return nil
@@ -151,7 +145,7 @@ func unreachable(host string, err error) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		reason = fmt.Sprintf("%s has not answered for %v", host, pingTimeout)
 	}
-	return &UnavailableError{Reason: reason, Err: err}
+	return &UnavailableError{Reason: reason}
 }
 
 // nopLogger stops testcontainers from printing. We report progress ourselves.

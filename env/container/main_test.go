@@ -70,7 +70,7 @@ func docker(t *testing.T) *client.Client {
 	}
 	t.Cleanup(func() { _ = cli.Close() })
 	if _, err := cli.Ping(t.Context(), client.PingOptions{}); err != nil {
-		containertest.SkipIfMissing(t, &container.UnavailableError{Reason: err.Error(), Err: err})
+		containertest.SkipIfMissing(t, &container.UnavailableError{Reason: err.Error()})
 	}
 	return cli
 }

@@ -23,12 +23,5 @@ func execPinned(cpus []int, envVar string) error { return errNoAffinity }
 
 func hasHighPriority() bool { return false }
 
-func eachThread(int, func(int) error) error { return errNoAffinity }
-
-func serverRealtime(int) error { return errNoAffinity }
-
-func serverNice(int) error { return errNoAffinity }
-
-func serverRaised(int) error { return errNoAffinity }
-
-func serverLowered(int) error { return errNoAffinity }
+// Prioritize does nothing on this system.
+func Prioritize(first, others []int) PriorityMode { return "" }

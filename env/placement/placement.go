@@ -49,6 +49,16 @@ const (
 	Idle                       // SCHED_IDLE: runs only while no other thread wants the CPU
 )
 
+// PriorityMode is the mechanism by which Prioritize ranked the servers.
+type PriorityMode string
+
+// The modes, strongest first. The empty mode means that none was permitted.
+const (
+	PriorityRealtime      PriorityMode = "realtime"       // SCHED_FIFO
+	PriorityNice          PriorityMode = "nice"           // nice -20
+	PriorityOthersLowered PriorityMode = "others lowered" // the other servers were reniced
+)
+
 // Environ returns this process's environment without what Enter added, for
 // processes that run on other CPUs.
 func Environ() []string {
@@ -144,13 +154,7 @@ func Parse(s string) ([]int, error) {
 
 func parsePlacement(s string) (driver, servers []int, ok bool) {
 	d, r, found := strings.Cut(s, "/")
-	if !found {
-		return nil, nil, false
-	}
-	driver, err := Parse(d)
-	if err != nil {
-		return nil, nil, false
-	}
-	servers, err = Parse(r)
-	return driver, servers, err == nil
+	driver, driverErr := Parse(d)
+	servers, serversErr := Parse(r)
+	return driver, servers, found && driverErr == nil && serversErr == nil
 }

@@ -23,6 +23,36 @@ const (
 	loweredNice = 10
 )
 
+// Prioritize schedules the processes in first ahead of those in others, using the
+// strongest permitted mode, to approximate a dedicated machine. Use it only for servers
+// that run for microseconds at a time, because they starve everything else meanwhile.
+// Their children do not inherit the priority.
+func Prioritize(first, others []int) PriorityMode {
+	switch {
+	case len(first) == 0:
+		return ""
+	case setAll(first, serverRealtime):
+		// Unrelated programs may run on these CPUs too, so put the other
+		// servers before those.
+		_ = setAll(others, serverRaised)
+		return PriorityRealtime
+	case setAll(first, serverNice):
+		return PriorityNice
+	case len(others) > 0 && setAll(others, serverLowered):
+		return PriorityOthersLowered
+	}
+	return ""
+}
+
+func setAll(pids []int, set func(thread int) error) bool {
+	for _, pid := range pids {
+		if eachThread(pid, set) != nil {
+			return false
+		}
+	}
+	return true
+}
+
 func serverRealtime(thread int) error {
 	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: serverPriority})
 }

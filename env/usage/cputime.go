@@ -1,12 +1,9 @@
 package usage
 
 import (
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"github.com/shirou/gopsutil/v4/process"
 
 	"lockcost/env"
@@ -31,16 +28,9 @@ const clockTick = 10 * time.Millisecond
 // childrenTime returns the CPU time of a process's children: PostgreSQL forks one per
 // connection. See cutime and cstime in proc_pid_stat(5).
 func childrenTime(pid int) (used time.Duration) {
-	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
-	if err != nil {
-		return 0
-	}
-	_, rest, _ := strings.Cut(string(text), ") ")
-	if fields := strings.Fields(rest); len(fields) > 14 {
-		for _, field := range fields[13:15] { // children that have exited
-			n, _ := strconv.Atoi(field)
-			used += time.Duration(n) * clockTick
-		}
+	if p, err := procfs.NewProc(pid); err == nil {
+		stat, _ := p.Stat()
+		used = time.Duration(stat.CUTime+stat.CSTime) * clockTick // children that have exited
 	}
 	parent, err := process.NewProcess(int32(pid))
 	if err != nil {

@@ -10,29 +10,16 @@ import (
 )
 
 type ledgerReader struct {
-	dsn   string
 	owned bool
-	db    *env.Ledger // nil before the first reading
+	db    *env.Ledger
 
 	// PostgreSQL's commits from the first reading up to transaction ID nextXID.
 	commits float64
 	nextXID sql.NullInt64
 }
 
-func (l *ledgerReader) close() error {
-	if l.db == nil {
-		return nil
-	}
-	return l.db.Close()
-}
-
-func (l *ledgerReader) read(ctx context.Context) (r env.Reading, err error) {
-	if l.db == nil {
-		if l.db, err = env.OpenLedger(l.dsn); err != nil {
-			return r, err
-		}
-	}
-	r = env.NewReading()
+func (l *ledgerReader) read(ctx context.Context) (env.Reading, error) {
+	r := env.NewReading()
 	r.Unknown[env.CPU] = env.NoCPU
 	if l.db.Address.Engine == database.Postgres {
 		return r, l.readPostgres(ctx, r)

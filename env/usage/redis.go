@@ -17,8 +17,6 @@ type redisReader struct {
 	storesData bool // false for a Sentinel
 }
 
-func (s redisReader) close() error { return s.client.Close() }
-
 // read parses INFO. Its counters do not include the INFO command and reply themselves, so
 // both are added here.
 func (s redisReader) read(ctx context.Context) (env.Reading, error) {

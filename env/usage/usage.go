@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -58,12 +59,11 @@ func (u Usage) Since(before Usage) Usage {
 type Meter struct {
 	nodes   []env.Node
 	readers []reader
+	conns   []io.Closer
 }
 
-type reader interface {
-	read(ctx context.Context) (env.Reading, error)
-	close() error
-}
+// A reader reads the counters of one server.
+type reader func(ctx context.Context) (env.Reading, error)
 
 // NewMeter returns a meter for the stack's servers. It does not connect yet.
 func NewMeter(s *env.Stack) *Meter {
@@ -72,13 +72,24 @@ func NewMeter(s *env.Stack) *Meter {
 		var r reader
 		switch n.Kind {
 		case env.KindRedis:
-			r = redisReader{client: s.Redis.Client(n.Addr), storesData: true, noInfo: !s.Redis.Supports(env.CmdInfo)}
+			c := s.Redis.Client(n.Addr)
+			m.conns = append(m.conns, c)
+			r = redisReader{client: c, storesData: true, noInfo: !s.Redis.Supports(env.CmdInfo)}.read
 		case env.KindSentinel:
-			r = redisReader{client: redis.NewClient(s.Redis.SentinelOptions(n.Addr))}
+			c := redis.NewClient(s.Redis.SentinelOptions(n.Addr))
+			m.conns = append(m.conns, c)
+			r = redisReader{client: c}.read
 		case env.KindLedger:
-			r = &ledgerReader{dsn: s.Ledger, owned: s.Owned}
+			db, err := env.OpenLedger(s.Ledger)
+			if err != nil {
+				r = func(context.Context) (env.Reading, error) { return env.Reading{}, err }
+				break
+			}
+			m.conns = append(m.conns, db)
+			r = (&ledgerReader{db: db, owned: s.Owned}).read
 		default:
-			r = serviceReader{n, s.Services[string(n.Kind)]}
+			access := s.Services[string(n.Kind)]
+			r = func(ctx context.Context) (env.Reading, error) { return n.Service.Usage(ctx, access, n.Addr) }
 		}
 		m.readers = append(m.readers, r)
 	}
@@ -92,7 +103,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 	var wg sync.WaitGroup
 	for i, n := range m.nodes {
 		wg.Go(func() {
-			r, err := m.readers[i].read(ctx)
+			r, err := m.readers[i](ctx)
 			if err != nil {
 				r = env.NewReading()
 				for _, c := range env.Counters {
@@ -120,20 +131,8 @@ func (m *Meter) Close() error {
 		return nil
 	}
 	var errs []error
-	for _, r := range m.readers {
-		errs = append(errs, r.close())
+	for _, c := range m.conns {
+		errs = append(errs, c.Close())
 	}
 	return errors.Join(errs...)
 }
-
-// serviceReader reads the counters of a lock service's server.
-type serviceReader struct {
-	env.Node
-	access env.Access
-}
-
-func (v serviceReader) read(ctx context.Context) (env.Reading, error) {
-	return v.Service.Usage(ctx, v.access, v.Addr)
-}
-
-func (serviceReader) close() error { return nil }

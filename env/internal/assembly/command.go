@@ -2,7 +2,6 @@ package assembly
 
 import (
 	_ "embed"
-	"net"
 	"slices"
 	"strconv"
 
@@ -17,9 +16,9 @@ var redisScript string
 //go:embed ledger.sh
 var ledgerScript string
 
-// MaxConnections is the ledger's connection limit. The default of 151 is too low for the
+// maxConnections is the ledger's connection limit. The default of 151 is too low for the
 // workers of a run at 1000/s.
-const MaxConnections = 2000
+const maxConnections = 2000
 
 // ProgramVariable names the environment variable that tells the Redis and ledger scripts
 // which executable to run. If it is unset, they search the PATH.
@@ -38,9 +37,8 @@ func Command(inst env.Instance, kind env.Kind, service *env.Service) []string {
 	case service != nil:
 		return shell(service.Script, inst.File, strconv.Itoa(inst.Number))
 	case kind == env.KindLedger:
-		_, port, _ := net.SplitHostPort(inst.Addr)
-		return append(shell(ledgerScript, inst.Dir, "--bind-address=127.0.0.1", "--port="+port,
-			"--skip-name-resolve", "--max-connections="+strconv.Itoa(MaxConnections)), inst.Options...)
+		return append(shell(ledgerScript, inst.Dir, "--bind-address=127.0.0.1", "--port="+portOf(inst.Addr),
+			"--skip-name-resolve", "--max-connections="+strconv.Itoa(maxConnections)), inst.Options...)
 	case kind == env.KindSentinel:
 		return shell(redisScript, inst.File, "--sentinel")
 	}

@@ -22,7 +22,7 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledger.service != nil {
 		return b.startPostgresLedger(ctx, password)
 	}
-	b.ledgerDSN = ledgerConfig(b.ledger.Addr, password).FormatDSN()
+	b.ledgerDSN = fmt.Sprintf("%s:%s@tcp(%s)/%[1]s", database, password, b.ledger.Addr)
 	// The settings are reapplied after every restart. The last one enables the commit counter
 	// that env/usage reads.
 	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
@@ -48,13 +48,6 @@ func initSQL(password string) string {
 CREATE USER '%[1]s'@'%%' IDENTIFIED BY '%[2]s';
 GRANT ALL ON *.* TO '%[1]s'@'%%' WITH GRANT OPTION;
 `, database, password)
-}
-
-func ledgerConfig(addr, password string) *mysql.Config {
-	c := mysql.NewConfig()
-	c.Net, c.Addr, c.DBName = "tcp", addr, database
-	c.User, c.Passwd = database, password
-	return c
 }
 
 // errUnknownVariable matches ER_UNKNOWN_SYSTEM_VARIABLE.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
 )
@@ -35,7 +36,7 @@ func quorumError(servers []*server, errs []error) error {
 		if exited := (*exitError)(nil); errors.As(err, &exited) {
 			return exited
 		}
-		if notListening := (*notListeningError)(nil); errors.As(err, &notListening) {
+		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 			dialErrs = append(dialErrs, err)
 			names = append(names, servers[i].Name)
 		}
@@ -49,8 +50,3 @@ func quorumError(servers []*server, errs []error) error {
 	}
 	return fmt.Errorf("%s: %s: %w", strings.Join(names, ", "), msg, errors.Join(dialErrs...))
 }
-
-// notListeningError wraps a failed dial.
-type notListeningError struct{ error }
-
-func (e *notListeningError) Unwrap() error { return e.error }

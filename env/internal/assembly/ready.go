@@ -45,7 +45,7 @@ func (srv *server) checkRedis(ctx context.Context) error {
 func (srv *server) checkListening(ctx context.Context) error {
 	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", srv.Addr)
 	if err != nil {
-		return &notListeningError{err}
+		return err
 	}
 	return c.Close()
 }
@@ -86,10 +86,7 @@ func (srv *server) info(ctx context.Context, section string) (map[string]string,
 	c := srv.client()
 	defer c.Close()
 	text, err := c.Info(ctx, section).Result()
-	if err != nil {
-		return nil, err
-	}
-	return env.ParseInfo(text), nil
+	return env.ParseInfo(text), err
 }
 
 func (srv *server) client() *redis.Client {
@@ -105,12 +102,8 @@ func (srv *server) checkSentinelView(ctx context.Context, primary string, replic
 	if err != nil {
 		return err
 	}
-	host, port, err := net.SplitHostPort(primary)
-	if err != nil {
-		return err
-	}
 	want := map[string]string{
-		"ip": host, "port": port, "flags": "master",
+		"ip": loopbackIP, "port": portOf(primary), "flags": "master",
 		"num-slaves": strconv.Itoa(replicas), "num-other-sentinels": strconv.Itoa(others),
 	}
 	for k, w := range want {

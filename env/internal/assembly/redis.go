@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -145,7 +144,4 @@ func milliseconds(d time.Duration) int64 {
 }
 
 // hostSpacePort formats an address for configuration files: host, a space, port.
-func hostSpacePort(addr string) string {
-	host, port, _ := net.SplitHostPort(addr)
-	return host + " " + port
-}
+func hostSpacePort(addr string) string { return loopbackIP + " " + portOf(addr) }

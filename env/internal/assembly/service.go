@@ -2,9 +2,7 @@ package assembly
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
 
 	"lockcost/env"
 )
@@ -34,11 +32,7 @@ func (b *builder) startService(ctx context.Context, c *ensemble) error {
 func (c *ensemble) checkReady(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, fmt.Errorf("no reply within %v", probeTimeout))
 	defer cancel()
-	err := c.Ready(ctx, c.Servers[i], c.Ensemble)
-	if dial := (*net.OpError)(nil); errors.As(err, &dial) && dial.Op == "dial" {
-		return &notListeningError{err}
-	}
-	return err
+	return c.Ready(ctx, c.Servers[i], c.Ensemble)
 }
 
 func (c *ensemble) access() env.Access {

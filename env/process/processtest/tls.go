@@ -1,14 +1,13 @@
 package processtest
 
 import (
-	"crypto"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -20,27 +19,24 @@ import (
 type Authority struct {
 	File string // its certificate, PEM
 	cert *x509.Certificate
-	key  crypto.Signer
-	next int64
+	key  *ecdsa.PrivateKey
 }
 
 // NewAuthority creates a CA whose certificate is valid until the given time.
 func NewAuthority(t testing.TB, notAfter time.Time) *Authority {
 	t.Helper()
-	a := &Authority{next: 1}
-	a.cert = a.template("CA of "+t.Name()+" "+rand.Text(), notAfter)
-	a.cert.IsCA = true
-	a.cert.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
-	a.key = newKey(t)
-	a.File = filepath.Join(t.TempDir(), "ca.pem")
-	writePEM(t, a.File, "CERTIFICATE", a.sign(t, a.cert, a.key.Public()))
+	a := &Authority{cert: &x509.Certificate{
+		Subject: pkix.Name{CommonName: "CA of " + t.Name() + " " + rand.Text()},
+		IsCA:    true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
+	}}
+	a.File, a.key = a.sign(t, a.cert, notAfter)
 	return a
 }
 
 // Issue creates a certificate for host names and IP addresses, with its key.
 func (a *Authority) Issue(t testing.TB, notAfter time.Time, names ...string) (certFile, keyFile string) {
 	t.Helper()
-	c := a.template("test certificate", notAfter)
+	c := &x509.Certificate{Subject: pkix.Name{CommonName: "test certificate"}}
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
 			c.IPAddresses = append(c.IPAddresses, ip)
@@ -48,16 +44,12 @@ func (a *Authority) Issue(t testing.TB, notAfter time.Time, names ...string) (ce
 			c.DNSNames = append(c.DNSNames, name)
 		}
 	}
-	key := newKey(t)
+	certFile, key := a.sign(t, c, notAfter)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	certFile, keyFile = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
-	writePEM(t, certFile, "CERTIFICATE", a.sign(t, c, key.Public()))
-	writePEM(t, keyFile, "PRIVATE KEY", der)
-	return certFile, keyFile
+	return certFile, writePEM(t, "key.pem", "PRIVATE KEY", der)
 }
 
 // Redis returns the settings of a server that accepts only TLS and has a
@@ -72,35 +64,27 @@ func (a *Authority) Redis(t testing.TB, authClients string, names ...string) []s
 	}
 }
 
-func (a *Authority) template(name string, notAfter time.Time) *x509.Certificate {
-	a.next++
-	return &x509.Certificate{
-		SerialNumber: big.NewInt(a.next), Subject: pkix.Name{CommonName: name},
-		NotBefore: notAfter.Add(-2 * time.Hour), NotAfter: notAfter, BasicConstraintsValid: true,
-	}
-}
-
-func (a *Authority) sign(t testing.TB, c *x509.Certificate, key crypto.PublicKey) []byte {
-	t.Helper()
-	der, err := x509.CreateCertificate(rand.Reader, c, a.cert, key, a.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return der
-}
-
-func newKey(t testing.TB) crypto.Signer {
+// sign creates a key and a certificate for it, which is self-signed if a has no key yet.
+func (a *Authority) sign(t testing.TB, c *x509.Certificate, notAfter time.Time) (string, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return key
+	c.NotBefore, c.NotAfter = notAfter.Add(-2*time.Hour), notAfter
+	c.BasicConstraintsValid = true
+	der, err := x509.CreateCertificate(rand.Reader, c, a.cert, key.Public(), cmp.Or(a.key, key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return writePEM(t, "cert.pem", "CERTIFICATE", der), key
 }
 
-func writePEM(t testing.TB, file, kind string, der []byte) {
+func writePEM(t testing.TB, name, kind string, der []byte) string {
 	t.Helper()
+	file := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return file
 }
