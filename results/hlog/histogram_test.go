@@ -2,9 +2,12 @@ package hlog
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
 )
@@ -75,10 +78,14 @@ func TestHistogram_SpanOmitsUndersampledPercentiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`"p99_ns":null`, `"p99_9_ns":null`, `"p50_ns":1000000`, `"p90_ns":1000000`} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("%s lacks %s", text, want)
-		}
+	var got map[string]any
+	if err := json.Unmarshal(text, &got); err != nil {
+		t.Fatal(err)
+	}
+	maps.DeleteFunc(got, func(key string, _ any) bool { return !strings.HasPrefix(key, "p") })
+	want := map[string]any{"p50_ns": 1e6, "p90_ns": 1e6, "p99_ns": nil, "p99_9_ns": nil}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("percentiles in JSON (-want +got):\n%s", diff)
 	}
 }
 

@@ -6,12 +6,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
 )
@@ -255,13 +258,13 @@ func TestLog_JavaCompatibility(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	for _, want := range []string{
+	got := regexp.MustCompile(`#\[StartTime: [^,]*|#\[Max .*`).FindAllString(string(out), -1)
+	want := []string{
 		"#[StartTime: 1789986659.123 (seconds since epoch)",
-		"Max     =        1.000, Total count    =            8]", // ms; 2 seconds of 4 samples
-	} {
-		if !strings.Contains(string(out), want) {
-			t.Errorf("no %q in HistogramLogProcessor output:\n%s", want, out)
-		}
+		"#[Max     =        1.000, Total count    =            8]", // ms; 2 seconds of 4 samples
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("HistogramLogProcessor (-want +got):\n%s\nfull output:\n%s", diff, out)
 	}
 	out, err = exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor", "-i", log,
 		"-listtags").CombinedOutput()

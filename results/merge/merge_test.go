@@ -254,37 +254,39 @@ func TestOpen_InconsistentShards(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(other, "run.json"), []byte(`{"schema": "lockcost/run/v0"}`), 0o644); err != nil {
 		t.Fatal(err)
 	}
+	ofFour, unsharded, merged := load.writeShard(3, 4), load.writeShard(0, 0), load.writeShard(0, 3)
+	// In want, LAST stands for the last directory.
+	different := one + " and LAST belong to different runs: "
 	for _, c := range []struct {
-		dirs  []string
-		names []string // in the error
+		dirs []string
+		want string
 	}{
-		{nil, []string{"directories"}},
-		{[]string{one, three}, []string{"missing: 2"}},
-		{[]string{one, two, two}, []string{"shard 2 of 3", "twice", two}},
-		{[]string{one, two, load.writeShard(3, 4)}, []string{"one of 3", "one of 4"}},
-		{[]string{load.writeShard(0, 0)}, []string{"not sharded", "--shard"}},
-		{[]string{load.writeShard(0, 3)}, []string{"already merged"}},
-		{[]string{one, two, truncated}, []string{"incomplete or corrupt", truncated}},
-		{[]string{one, two, other}, []string{"lockcost/run/v0", other}},
-		{[]string{one, two, filepath.Join(t.TempDir(), "absent")}, []string{"absent"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.Seed = 7 })}, []string{"seed: 0 and 7"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.TTLNS = 7 })}, []string{"ttl_ns"}},
-		{[]string{one, two, edited(3, func(r *results.Record) {
-			r.Environment.Lockcost = "abd"
-		})}, []string{"version of lockcost: abc and abd"}},
-		{[]string{one, two, edited(3, func(r *results.Record) {
-			r.Environment.Servers[0].Address = "10.0.0.6:6379"
-		})}, []string{"primary", "10.0.0.6"}},
-		{[]string{one, two, edited(3, func(r *results.Record) { r.Interrupted = true })}, []string{"interrupted"}},
-		{[]string{one, two, edited(3, func(r *results.Record) {
-			r.Paths[0].Runs = r.Paths[0].Runs[:1]
-		})}, []string{"1 of 2 runs of setnx"}},
+		{nil, "no shard directories given"},
+		{[]string{one, three}, "want 3 shards, missing: 2"},
+		{[]string{one, two, two}, "shard 2 of 3 is given twice: LAST and LAST"},
+		{[]string{one, two, ofFour}, one + " is one of 3 shards, and LAST one of 4: they belong to different runs"},
+		{[]string{unsharded}, "LAST is not sharded: see lockcost run --shard"},
+		{[]string{merged}, "LAST is already merged"},
+		{[]string{one, two, truncated}, "LAST/run.json is incomplete or corrupt: unexpected end of JSON input"},
+		{[]string{one, two, other}, `LAST/run.json was written by an older lockcost (schema "lockcost/run/v0"; ` +
+			`this one reads "` + results.Schema + `"): measure again with this version, or use the older lockcost`},
+		{[]string{one, two, filepath.Join(t.TempDir(), "absent")}, "cannot read the directory LAST: it does not exist"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.Seed = 7 })}, different + "seed: 0 and 7"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.TTLNS = 7 })}, different + "ttl_ns: 0 and 7"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Environment.Lockcost = "abd" })},
+			different + "version of lockcost: abc and abd"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Environment.Servers[0].Address = "10.0.0.6:6379" })},
+			different + "primary: 10.0.0.5:6379 and 10.0.0.6:6379"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Interrupted = true })},
+			"LAST was interrupted: rerun all shards"},
+		{[]string{one, two, edited(3, func(r *results.Record) { r.Paths[0].Runs = r.Paths[0].Runs[:1] })},
+			"LAST is incomplete: 1 of 2 runs of setnx; its driver is still running or was killed"},
 	} {
-		_, err := Open(c.dirs)
-		for _, name := range c.names {
-			if err == nil || !strings.Contains(err.Error(), name) {
-				t.Errorf("the error does not name %q: %v", name, err)
-			}
+		if n := len(c.dirs); n > 0 {
+			c.want = strings.ReplaceAll(c.want, "LAST", c.dirs[n-1])
+		}
+		if _, err := Open(c.dirs); err == nil || err.Error() != c.want {
+			t.Errorf("Open:\ngot  %v\nwant %s", err, c.want)
 		}
 	}
 }
@@ -309,7 +311,7 @@ func TestMerge_TruncatedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := shards.Merge(dst); err == nil || !strings.Contains(err.Error(), two) {
-		t.Errorf("the error does not name the directory: %v", err)
+		t.Errorf("got %v, want an error that names %s", err, two)
 	}
 	if err := dst.Discard(); err != nil {
 		t.Error(err)

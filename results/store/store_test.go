@@ -2,11 +2,14 @@ package store
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
 	"lockcost/results/resultstest"
@@ -47,25 +50,34 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 		}
 	}
 	got, err := kind.Load(dir)
-	if err != nil || !kind.ExistsIn(dir) {
+	if err != nil {
 		t.Fatal(err)
 	}
-	if mustMarshal(t, got) != mustMarshal(t, want) {
-		t.Errorf("got %+v\nwant %+v", got, want)
+	if !kind.ExistsIn(dir) {
+		t.Error("ExistsIn = false after Save, want true")
+	}
+	if diff := cmp.Diff(mustMarshal(t, want), mustMarshal(t, got)); diff != "" {
+		t.Errorf("loaded record (-want +got):\n%s", diff)
 	}
 	for name, create := range map[string]func(string) error{
 		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers),
 		"claims": createFunc(Claims),
 	} {
-		if err := create(dir); err == nil || !strings.Contains(err.Error(), dir+" already holds "+kind.noun) {
-			t.Errorf("%s in the same directory: %v", name, err)
-		}
+		checkError(t, "Create "+name, create(dir),
+			fmt.Sprintf("%s already holds %s (%s): choose another directory", dir, kind.noun, kind.file))
 	}
 	if err := out.Discard(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(dir); !os.IsNotExist(err) {
 		t.Errorf("directory exists after Discard: %v", err)
+	}
+}
+
+func checkError(t *testing.T, call string, err error, want string) {
+	t.Helper()
+	if err == nil || err.Error() != want {
+		t.Errorf("%s:\ngot  %v\nwant %s", call, err, want)
 	}
 }
 
@@ -107,37 +119,41 @@ func TestCreate_InvalidDir(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, dir := range []string{file, filepath.Join(file, "in"), filepath.Dir(log)} {
-		if _, err := Runs.Create(dir); err == nil || !strings.Contains(err.Error(), "choose another directory") ||
-			strings.Contains(err.Error(), "\n") {
-			t.Errorf("Create(%s): got %v, want a one-line hint", dir, err)
-		}
+	inFile, withLog := filepath.Join(file, "in"), filepath.Dir(log)
+	for dir, want := range map[string]string{
+		file:    "cannot create directory " + file + ": part of the path is a file",
+		inFile:  "cannot create directory " + inFile + ": part of the path is a file",
+		withLog: withLog + " already holds a run (setnx.hlog)",
+	} {
+		_, err := Runs.Create(dir)
+		checkError(t, "Create", err, want+": choose another directory")
 	}
 }
 
 func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
+	const reads = `, and this lockcost reads "lockcost/run/v4"`
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v4", `:            "incomplete or corrupt",
-		`{"schema": "lockcost/run/v1"}`:             "measure again with this version, or use the older lockcost",
-		`{"schema": "lockcost/run/v9"}`:             `"lockcost/run/v9", and this lockcost reads "lockcost/run/v4"`,
-		`{"schema": "lockcost/claims/v2"}`:          "lockcost/claims/v2",
-		`{"a": 1}`:                                  `has the schema ""`,
-		`{"schema": "lockcost/run/v4", "paths": 3}`: "does not match its schema",
+		`{"schema": "lockcost/run/v4", `: "is incomplete or corrupt: ",
+		`{"schema": "lockcost/run/v1"}`: `was written by an older lockcost (schema "lockcost/run/v1"; ` +
+			`this one reads "lockcost/run/v4"): measure again with this version, or use the older lockcost`,
+		`{"schema": "lockcost/run/v9"}`:             `has the schema "lockcost/run/v9"` + reads,
+		`{"schema": "lockcost/claims/v2"}`:          `has the schema "lockcost/claims/v2"` + reads,
+		`{"a": 1}`:                                  `has the schema ""` + reads,
+		`{"schema": "lockcost/run/v4", "paths": 3}`: "does not match its schema: ",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Runs.Load(dir); err == nil || !strings.Contains(err.Error(), want) ||
-			!strings.Contains(err.Error(), path) {
-			t.Errorf("%s: %v, want %q", content, err, want)
+		if strings.HasSuffix(want, ": ") { // the rest is up to encoding/json
+			want += json.Unmarshal([]byte(content), new(results.Record)).Error()
 		}
+		_, err := Runs.Load(dir)
+		checkError(t, "Load "+content, err, path+" "+want)
 	}
-	if _, err := Sweeps.Load(dir); err == nil ||
-		!strings.Contains(err.Error(), "does not hold a sweep: it has no capacity.json") {
-		t.Errorf("loading a run as a sweep: got %v, want a wrong-kind error", err)
-	}
+	_, err := Sweeps.Load(dir)
+	checkError(t, "Load a run as a sweep", err, dir+" does not hold a sweep: it has no capacity.json")
 	if _, err := Runs.Load(filepath.Join(dir, "none")); err == nil || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("got %v, want a not-exist error", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,24 +34,9 @@ func TestWriteBench_Format(t *testing.T) {
 		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"},
 			Conditions: results.Conditions{RatePerS: 1e6, Effect: results.EffectCharge,
 				Network: results.Network{ReplicaRTTNS: 1e6}}, Runs: []results.Run{run}}}}
-	const want = `goos: linux
-pkg: lockcost/bench
-cpu: a CPU
-verdict: valid
-BenchmarkAcquire/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000` +
-		`	6000	1000000 p50-ns	1000000 p99-ns	1000000 p99.9-ns` +
-		`	50000 lag-p99-ns	0.5 granted/op
-BenchmarkCharge/path=setnx-wait:round-trips=2@replica=1ms/rate=1000000` +
-		`	6000	2000000 p50-ns	2000000 p99-ns	2000000 p99.9-ns` +
-		`	50000 lag-p99-ns	0.5 granted/op
-`
-	if got := benchText(t, r); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
+	checkGolden(t, "bench-charge.txt", benchText(t, r))
 	r.Paths[0].Effect = results.EffectNone
-	if strings.Contains(benchText(t, r), "BenchmarkCharge") {
-		t.Error("a charge was reported where none was made")
-	}
+	checkGolden(t, "bench-no-charge.txt", benchText(t, r))
 }
 
 func TestWriteBench_LocklessPath(t *testing.T) {
@@ -60,9 +46,7 @@ func TestWriteBench_LocklessPath(t *testing.T) {
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge},
 		Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge},
 			Runs: []results.Run{run}}}})
-	if strings.Contains(text, "BenchmarkAcquire") || !strings.Contains(text, "BenchmarkCharge/path=optimistic/") {
-		t.Error(text)
-	}
+	checkGolden(t, "bench-lockless.txt", text)
 }
 
 func TestWriteBench_ConfigLines(t *testing.T) {
@@ -70,11 +54,7 @@ func TestWriteBench_ConfigLines(t *testing.T) {
 		Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6},
 		Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
-	for _, want := range []string{"\norders: 1\nhold: 5ms\n"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%q is not in\n%s", want, text)
-		}
-	}
+	checkGolden(t, "bench-config.txt", text)
 }
 
 func TestWriteBench_MissingPercentiles(t *testing.T) {
@@ -88,16 +68,8 @@ func TestWriteBench_MissingPercentiles(t *testing.T) {
 			Spans: map[results.SpanName]results.Span{results.SpanAcquire: span}},
 		{Verdict: results.Valid},
 	}}, resultstest.FailingPath()}}
-	text := benchText(t, r)
-	if strings.Contains(text, "p99") || !strings.Contains(text, "1000 p50-ns") {
-		t.Errorf("200 samples have P50 and no P99:\n%s", text)
-	}
-	if strings.Count(text, "path=setnx/") != 1 {
-		t.Errorf("a run without operations has a line:\n%s", text)
-	}
-	if !strings.Contains(text, "path=etcd/rate=0\t6000\t0 granted/op") {
-		t.Errorf("the failing path has no line of its own:\n%s", text)
-	}
+	// 200 samples have a P50 and no P99. A run without operations has no line, but a failing path has.
+	checkGolden(t, "bench-missing-percentiles.txt", benchText(t, r))
 }
 
 func TestWriteBench_Benchfmt(t *testing.T) {
@@ -118,12 +90,12 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 		case *benchfmt.Result:
 			verdicts[record.GetConfig("verdict")]++
 			if _, parts := record.Name.Parts(); len(parts) != 2 {
-				t.Fatalf("%s has %d parts", record.Name, len(parts))
+				t.Fatalf("%s has %d parts, want 2", record.Name, len(parts))
 			}
 		}
 	}
 	if runs := 2 * r.Count(); verdicts["invalid"] != 2 || verdicts["valid"] != runs-2 {
-		t.Errorf("%v of %d", verdicts, runs)
+		t.Errorf("got verdicts %v, want 2 invalid and %d valid", verdicts, runs-2)
 	}
 }
 
@@ -141,17 +113,18 @@ func TestWriteBench_Benchstat(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	header := ""
-	for _, line := range strings.Split(string(out), "\n") {
-		if strings.Contains(line, "│") {
-			header = line
-			break
+	// The header of each table is a line of paths, with the baseline first, and a line of units.
+	var headers [][]string
+	for line := range strings.Lines(string(out)) {
+		if strings.ContainsRune(line, '│') {
+			headers = append(headers, strings.Fields(strings.ReplaceAll(line, "│", " ")))
 		}
 	}
-	if !strings.Contains(string(out), "p99-sec") || !strings.Contains(header, "setnx-wait@replica=1ms") {
-		t.Errorf("unexpected benchstat output:\n%s", out)
+	if !slices.ContainsFunc(headers, func(units []string) bool { return slices.Contains(units, "p99-sec") }) {
+		t.Fatalf("got no table of p99-sec, want one:\n%s", out)
 	}
-	if first := strings.Fields(strings.Trim(header, " │"))[0]; first != "setnx" {
-		t.Errorf("benchstat compares with %s, want setnx", first)
+	const remote = "setnx-wait@replica=1ms,ledger=1ms"
+	if paths := headers[0]; paths[0] != "setnx" || !slices.Contains(paths, remote) {
+		t.Errorf("got columns %q, want setnx first, and %s", paths, remote)
 	}
 }

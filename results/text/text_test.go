@@ -11,49 +11,107 @@ import (
 	"lockcost/results/resultstest"
 )
 
-func TestWrite_WidthAndContent(t *testing.T) {
-	run, degraded := resultstest.Reference[results.Record](t, "charge/run.json"),
-		resultstest.Reference[results.Record](t, "charge/run.json")
-	degraded.Interrupted = true
-	degraded.Paths = append(degraded.Paths, resultstest.FailingPath())
-	degraded.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
-	bad := &degraded.Paths[2].Runs[1]
+// degrade gives r everything that the details warn about.
+func degrade(t *testing.T, r *results.Record) *results.Record {
+	t.Helper()
+	r.Interrupted = true
+	r.Paths = append(r.Paths, resultstest.FailingPath())
+	r.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
+	bad := &r.Paths[2].Runs[1]
 	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"driver stalled"}, []string{"drift: it went up"}
-	if err := analysis.Summarize(degraded.Paths); err != nil {
+	if err := analysis.Summarize(r.Paths); err != nil {
 		t.Fatal(err)
 	}
-	failovers, sweep := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"),
-		resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
-	for name, c := range map[string]struct {
-		write func(io.Writer) error
-		want  []string
-	}{
-		"summary": {func(w io.Writer) error { return WriteSummary(w, run) }, []string{"1,000 jobs/s", "rounds", "Cheapest"}},
-		"run": {func(w io.Writer) error { return WriteDetails(w, degraded) }, []string{
-			"INTERRUPTED", "ledger commits not synced", "ledger RTT 1 ms", "1 invalid", "driver stalled", "in 1 run: drift",
-			"Errors of etcd: 5,900 connection refused, 100 timeout.", "waitaof: this Redis has no WAITAOF"}},
-		"scenarios": {func(w io.Writer) error { return WriteFailover(w, failovers, true) }, []string{
-			"crash-steady: the primary is killed under load"}},
-		"sweep": {func(w io.Writer) error {
-			return WriteSweep(w, sweep)
-		}, []string{"acquire P99 ≤ 5.00 ms", "lock alone", "whole job", "× RTT"}},
-		"nothing": {func(w io.Writer) error { return WriteDetails(w, &results.Record{}) }, nil},
+	return r
+}
+
+// The references change with every measurement, so the golden files are made from synthetic
+// records.
+func TestWrite_ReferenceWidth(t *testing.T) {
+	run := func() *results.Record { return resultstest.Reference[results.Record](t, "charge/run.json") }
+	failovers := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
+	sweep := resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
+	for name, write := range map[string]func(io.Writer) error{
+		"summary":   func(w io.Writer) error { return WriteSummary(w, run()) },
+		"run":       func(w io.Writer) error { return WriteDetails(w, degrade(t, run())) },
+		"scenarios": func(w io.Writer) error { return WriteFailover(w, failovers, true) },
+		"sweep":     func(w io.Writer) error { return WriteSweep(w, sweep) },
+		"nothing":   func(w io.Writer) error { return WriteDetails(w, &results.Record{}) },
 	} {
 		var out strings.Builder
-		if err := c.write(&out); err != nil {
+		if err := write(&out); err != nil {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(out.String()) {
 			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > width || strings.HasSuffix(line, " \n") {
-				t.Errorf("%s: %d columns: %q", name, n, line)
+				t.Errorf("%s: got %d columns, want at most %d and no trailing space: %q", name, n, width, line)
 			}
 		}
-		output := strings.Join(strings.Fields(out.String()), " ")
-		for _, want := range c.want {
-			if !strings.Contains(output, want) {
-				t.Errorf("%s lacks %q:\n%s", name, want, out.String())
-			}
+	}
+}
+
+func TestWriteDetails_Golden(t *testing.T) {
+	r := fourPaths()
+	r.Plan.Arrivals, r.Plan.DurationNS = "constant", 5e8
+	eachPath(r, func(p *results.Path) {
+		p.Network.LedgerRTTNS = 1e6
+		p.Durability = &results.Durability{Ledger: "not synced"}
+	})
+	var out strings.Builder
+	if err := WriteDetails(&out, degrade(t, r)); err != nil {
+		t.Fatal(err)
+	}
+	checkGolden(t, "details.txt", out.String())
+}
+
+func TestWriteSweep_Golden(t *testing.T) {
+	slo, err := results.ParseSLO("p99=5ms")
+	if err != nil {
+		t.Fatal(err)
+	}
+	limit := func(effect results.Effect, low, high float64, bottleneck results.Bottleneck) results.Limit {
+		return results.Limit{
+			Path: "setnx", Effect: effect, SLO: slo, LowPerS: &low, HighPerS: &high, Bottleneck: bottleneck, Confirmed: true,
+			Steps: []results.Step{
+				{RatePerS: low, ValueNS: new(int64(3e6)), Outcome: results.StepPassed},
+				{RatePerS: high, ValueNS: new(int64(8e6)), Outcome: results.StepFailed},
+			},
 		}
+	}
+	series := results.Series{Hop: results.ReplicaRTT}
+	for _, us := range []int64{0, 1000, 5000} {
+		setnx := resultstest.Path("setnx", 100, 110, 120, 100, 110, 120)
+		wait := resultstest.Path("setnx-wait", us+165, us+176, us+184, us+165, us+176, us+184)
+		setnx.ReplicaRTTNS, wait.ReplicaRTTNS = 1000*us, 1000*us
+		series.Paths = append(series.Paths, setnx, wait)
+	}
+	if err := analysis.Summarize(series.Paths); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := WriteSweep(&out, &results.Capacity{
+		Environment: results.Environment{Topology: "one primary"},
+		Plan:        results.Plan{RatePerS: 1000, Arrivals: "constant", Networks: []results.Network{{}}},
+		Search:      results.Search{SLOs: []results.SLO{slo}, StepNS: 10e9, Repeat: 2},
+		Limits: []results.Limit{
+			limit(results.EffectNone, 10_000, 13_000, results.BottleneckLockCPU),
+			limit(results.EffectCharge, 1300, 2000, results.BottleneckLedgerCPU),
+		},
+		Series: []results.Series{series},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	checkGolden(t, "sweep.txt", out.String())
+}
+
+func TestWriteFailover_DescribesScenarios(t *testing.T) {
+	var out strings.Builder
+	failovers := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
+	if err := WriteFailover(&out, failovers, true); err != nil {
+		t.Fatal(err)
+	}
+	if want := "crash-steady: the primary is killed under load"; !strings.Contains(out.String(), want) {
+		t.Errorf("got\n%s\nwant it to contain %q", &out, want)
 	}
 }
 
