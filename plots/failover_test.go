@@ -2,7 +2,6 @@ package plots
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -26,37 +25,18 @@ func TestFailoverFigures_Texts(t *testing.T) {
 	downAfters.Scenarios = []results.Scenario{steady, steady}
 	downAfters.Scenarios[1].DownAfterNS = int64(5 * time.Second)
 
-	type texts map[string][]string // by figure
-	for name, c := range map[string]struct {
-		record *results.Failover
-		want   texts
-	}{
-		"four paths": {read("failover/matrix"), texts{
-			"safety":        {"replicas: 1 or 2", "delayed write", "duplicate charge", "duplicate call", "none"},
-			"timeline":      {"detected", "first grant", "granted", "failed", "seconds from the fault"},
-			"failover-time": {"Outage after", "setnx-wait", "until an operator acts"},
-		}},
-		"other services": {read("failover/services"), texts{"safety": {"guard=token", "does not apply"}}},
-		"long names":     {longNames, texts{"safety": {"round-trips=2"}, "failover-time": {"round-trips=2"}}},
-		"down-afters":    {downAfters, texts{"safety": {"not tested"}, "failover-time-2": {"elected", "5 s"}}},
-		"empty":          {&results.Failover{}, texts{"safety": {"No trial has finished"}}},
+	for name, record := range map[string]*results.Failover{
+		"four-paths":     read("failover/matrix"),
+		"other-services": read("failover/services"),
+		"long-names":     longNames,
+		"down-afters":    downAfters,
+		"empty":          {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			analysis.SummarizeFailover(c.record)
-			got := map[string]string{}
-			for _, f := range (failoverPlotter{c.record}).figures() {
-				svg, err := f.SVG()
-				if err != nil {
-					t.Fatal(err)
-				}
-				got[f.name] = checkTexts(t, f.name, svg)
-			}
-			for figure, wants := range c.want {
-				for _, want := range wants {
-					if !strings.Contains(got[figure], want) {
-						t.Errorf("%s: got text %q, want substring %q", figure, got[figure], want)
-					}
-				}
+			analysis.SummarizeFailover(record)
+			texts := checkFigures(t, "failover-"+name, failoverPlotter{record}.figures())
+			if got := texts["failover-time-2"]; record == downAfters && !slices.Contains(got, "5 s") {
+				t.Errorf("failover-time-2: got texts %q, want a tick at 5 s", got)
 			}
 		})
 	}

@@ -56,137 +56,59 @@ func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
 	return newSweepPlotter(record).figures()
 }
 
-// Each case lists all expected figures, with text that they must contain.
 func TestFigures_LabelsAndLayout(t *testing.T) {
 	run := func(change func(*results.Record)) func(*testing.T) []figure {
 		return func(t *testing.T) []figure { return editedRun(t, change).figures() }
 	}
-	for name, c := range map[string]struct {
-		figures func(*testing.T) []figure
-		words   map[string][]string
-	}{
-		"run": {run(func(*results.Record) {}), map[string][]string{
-			"cost":          {"1,000 jobs/s, loopback", "ledger RTT 1 ms", "acquire P99", " ± ", "95 % confidence"},
-			"job":           {"job P99", "not synced"},
-			"percentiles":   {"Acquire latency", "P99.9", "setnx-wait", "idempotent"},
-			"percentiles-2": {"Job latency"},
-			"stages":        {"acquire", "effect", "release", "total"},
-			"timeseries":    {"over time", "seconds since"},
-			"resources":     {"replicas", "ledger", " kB"},
-		}},
-		"every path": {
-			func(t *testing.T) []figure {
-				figures, err := figuresOf(load(t, "paths"), reference+"paths")
-				if err != nil {
-					t.Fatal(err)
+	for name, figures := range map[string]func(*testing.T) []figure{
+		"run": run(func(*results.Record) {}),
+		"run-every-path": func(t *testing.T) []figure {
+			figures, err := figuresOf(load(t, "paths"), reference+"paths")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return figures
+		},
+		"run-inconclusive": run(func(r *results.Record) {
+			r.Interrupted = true
+			for i := range runsOf(r, "fencing") {
+				runsOf(r, "fencing")[i].Verdict = results.Invalid
+				runsOf(r, "idempotent")[i].Verdict = results.Saturated
+				none := &runsOf(r, "setnx-wait")[i]
+				none.Granted, none.Errors = 0, map[string]int64{"dial": none.Offered}
+			}
+		}),
+		"run-invalid-setnx": run(func(r *results.Record) {
+			for i := range runsOf(r, "setnx") {
+				runsOf(r, "setnx")[i].Verdict = results.Invalid
+			}
+		}),
+		"run-long-names": run(func(r *results.Record) {
+			for i := range r.Paths {
+				if r.Paths[i].Path == "fencing" {
+					r.Paths[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
+					r.Paths[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long",
+						"third": "1"}
 				}
-				return figures
-			},
-			map[string][]string{
-				"cost": {"token=etcd"}, "job": nil, "percentiles": {"zookeeper"},
-				"percentiles-2": {"optimistic"}, "stages": {"notify=yes"}, "timeseries": nil, "resources": nil,
-			},
+			}
+		}),
+		"run-one-lock-alone": run(func(r *results.Record) {
+			r.Plan.Effect = results.EffectNone
+			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
+		}),
+		"sweep": func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
+		"sweep-inconclusive": func(t *testing.T) []figure {
+			return sweepOf(t, func(c *results.Capacity) {
+				c.Interrupted, c.Down, c.Series, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
+				c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
+				c.Limits[1].Confirmed = false
+			})
 		},
-		"inconclusive run": {
-			run(func(r *results.Record) {
-				r.Interrupted = true
-				for i := range runsOf(r, "fencing") {
-					runsOf(r, "fencing")[i].Verdict = results.Invalid
-					runsOf(r, "idempotent")[i].Verdict = results.Saturated
-					none := &runsOf(r, "setnx-wait")[i]
-					none.Granted, none.Errors = 0, map[string]int64{"dial": none.Offered}
-				}
-			}),
-			map[string][]string{
-				"cost": {"INTERRUPTED", "INCONCLUSIVE", "no grant in "}, "job": nil,
-				"percentiles": {"INCONCLUSIVE", "setnx-wait is not drawn: no grant"}, "percentiles-2": nil, "stages": nil,
-				"timeseries": nil, "resources": nil,
-			},
-		},
-		"invalid setnx": {
-			run(func(r *results.Record) {
-				for i := range runsOf(r, "setnx") {
-					runsOf(r, "setnx")[i].Verdict = results.Invalid
-				}
-			}),
-			map[string][]string{
-				"cost": {"INCONCLUSIVE: setnx itself"}, "job": nil, "percentiles": nil, "percentiles-2": nil, "stages": nil,
-				"timeseries": nil, "resources": nil,
-			},
-		},
-		"long names": {
-			run(func(r *results.Record) {
-				for i := range r.Paths {
-					if r.Paths[i].Path == "fencing" {
-						r.Paths[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
-						r.Paths[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long",
-							"third": "1"}
-					}
-				}
-			}),
-			map[string][]string{
-				"cost": {"a-name-that", "third=1"}, "job": nil, "percentiles": {"a-name-that-does"}, "percentiles-2": nil,
-				"stages": nil, "timeseries": nil, "resources": nil,
-			},
-		},
-		"one path, the lock alone": {
-			run(func(r *results.Record) {
-				r.Plan.Effect = results.EffectNone
-				r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
-			}),
-			map[string][]string{"cost": {"nothing to draw", "nothing to compare"}, "percentiles": nil, "stages": nil,
-				"timeseries": nil, "resources": nil},
-		},
-		"sweep": {
-			func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
-			map[string][]string{
-				"knee": {"acquire P99 ≤ 5.00 ms", "whole job", "operations per second"}, "rtt": {" × RTT", "replica RTT"},
-				"resources": {"jobs/s"},
-			},
-		},
-		"inconclusive sweep": {
-			func(t *testing.T) []figure {
-				return sweepOf(t, func(c *results.Capacity) {
-					c.Interrupted, c.Down, c.Series, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
-					c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
-					c.Limits[1].Confirmed = false
-				})
-			},
-			map[string][]string{
-				"knee":      {"INTERRUPTED", "unknown", "Nodes down", "(unconfirmed)"},
-				"resources": {"/s"},
-			},
-		},
-		"empty sweep": {
-			func(*testing.T) []figure { return newSweepPlotter(&results.Capacity{}).figures() },
-			map[string][]string{"knee": {"Nothing was measured yet"}},
-		},
+		"sweep-empty": func(*testing.T) []figure { return newSweepPlotter(&results.Capacity{}).figures() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			drawn := map[string]bool{}
-			for _, f := range c.figures(t) {
-				drawn[f.name] = true
-				words, known := c.words[f.name]
-				if !known {
-					t.Errorf("unexpected figure %s", f.name)
-				}
-				svg, err := f.SVG()
-				if err != nil {
-					t.Fatal(err)
-				}
-				got := checkTexts(t, f.name, svg)
-				for _, word := range words {
-					if !strings.Contains(got, word) {
-						t.Errorf("%s does not contain %q", f.name, word)
-					}
-				}
-			}
-			for figure := range c.words {
-				if !drawn[figure] {
-					t.Errorf("missing figure %s", figure)
-				}
-			}
+			checkFigures(t, name, figures(t))
 		})
 	}
 }

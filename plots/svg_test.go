@@ -19,14 +19,14 @@ import (
 )
 
 // checkTexts checks that no text in an SVG overlaps another or leaves the page. It returns
-// all text, once separated by newlines and once by spaces.
-func checkTexts(t *testing.T, name string, svg []byte) string {
+// the texts, with wrapped lines joined.
+func checkTexts(t *testing.T, name string, svg []byte) []string {
 	t.Helper()
 	if len(svg) > 300_000 {
 		t.Errorf("%s has %d bytes, want at most 300 kB", name, len(svg))
 	}
 	page := vg.Rectangle{}
-	var lines []string
+	var texts []string
 	var boxes []vg.Rectangle // of horizontal text
 	var horizontal []string
 	var rotated []bool // for each open <g> element
@@ -51,8 +51,9 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 				if err := decoder.DecodeElement(&s, &e); err != nil {
 					t.Fatal(err)
 				}
-				lines = append(lines, s)
-				if !slices.Contains(rotated, true) {
+				if slices.Contains(rotated, true) {
+					texts = append(texts, s)
+				} else {
 					horizontal, boxes = append(horizontal, s), append(boxes, boxOf(t, e, s))
 				}
 			}
@@ -72,14 +73,30 @@ func checkTexts(t *testing.T, name string, svg []byte) string {
 			}
 		}
 	}
-	all := strings.Join(lines, "\n") + "\n" + strings.Join(lines, " ")
-	for _, wrong := range []string{"NaN", "Inf", "%!"} {
-		if strings.Contains(all, wrong) {
-			t.Errorf("%s contains %s", name, wrong)
+	texts = append(unwrap(horizontal, boxes), texts...)
+	for _, text := range texts {
+		if badFormat.MatchString(text) {
+			t.Errorf("%s: got %q, want no NaN, Inf or formatting error", name, text)
 		}
 	}
-	return all
+	return texts
 }
+
+// unwrap joins each line to the previous one if it is directly below it.
+func unwrap(lines []string, boxes []vg.Rectangle) (texts []string) {
+	for i, b := range boxes {
+		a := boxes[max(i-1, 0)]
+		gap := max(a.Min.Y, b.Min.Y) - min(a.Max.Y, b.Max.Y)
+		if i > 0 && gap < b.Size().Y/2 && a.Size().Y-b.Size().Y < 0.1 && a.Min.X < b.Max.X && b.Min.X < a.Max.X {
+			texts[len(texts)-1] += " " + lines[i]
+		} else {
+			texts = append(texts, lines[i])
+		}
+	}
+	return texts
+}
+
+var badFormat = regexp.MustCompile(`NaN|Inf|%!`)
 
 var fontSize = regexp.MustCompile(`font-size:([0-9.]+)px`)
 

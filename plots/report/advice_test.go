@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"lockcost/results"
@@ -50,7 +51,9 @@ func TestAdvice_InDatabase(t *testing.T) {
 			if got := r.Advice.InDatabase.Paths; !slices.Equal(got, c.want) {
 				t.Errorf("recommends %q, want %q", got, c.want)
 			}
-			checkMarkdown(t, r, c.wantText)
+			if got := markdownOf(t, r); !strings.Contains(got, c.wantText) {
+				t.Errorf("got\n%s\nwant it to contain %q", got, c.wantText)
+			}
 			pageOf(t, r)
 		})
 	}
@@ -61,7 +64,7 @@ func TestAdvice_Outside(t *testing.T) {
 	if got := r.Advice.Outside.Paths; len(got) > 0 {
 		t.Errorf("recommends %q, want no path", got)
 	}
-	checkMarkdown(t, r, "idempotency key", "except in the trials of b", "20 orders with a duplicate call")
+	checkGolden(t, "outside.md.txt", markdownOf(t, r))
 }
 
 func TestAdvice_DifferentLedgers(t *testing.T) {
@@ -78,6 +81,6 @@ func TestAdvice_DifferentLedgers(t *testing.T) {
 	if got := len(r.Sizings); got != 6 {
 		t.Errorf("got %d sizings, want 3 paths on each of 2 ledgers", got)
 	}
-	checkMarkdown(t, r, "loopback, PostgreSQL): b +200", "different ledgers (PostgreSQL, MariaDB)")
-	checkMarkdown(t, Make([]Source{postgres}, Options{}), "failover --paths setnx,a,b --ledger postgres")
+	checkGolden(t, "two-ledgers.md.txt", markdownOf(t, r))
+	checkGolden(t, "postgres-untested.md.txt", markdownOf(t, Make([]Source{postgres}, Options{})))
 }

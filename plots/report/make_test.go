@@ -14,15 +14,13 @@ func TestMake_OneFailover(t *testing.T) {
 	sources := []Source{failoverSource(&results.Failover{
 		Scenarios: []results.Scenario{resultstest.Crash(100*time.Millisecond, 50, 48)},
 	})}
-	const measured = "| `setnx` | 500 | 100ms | 1 | 2.00 s | 50 | 48 |"
-	checkMarkdown(t, Make(sources, Options{RatePerS: 3000}),
-		measured, "Estimate for one failover at 3,000 jobs/s with hold 100ms", "about 300 locks", "within 5 %")
+	checkGolden(t, "estimate.md.txt", markdownOf(t, Make(sources, Options{RatePerS: 3000})))
 
 	unchecked := Make(sources, Options{RatePerS: 3000, Hold: time.Second})
 	if unchecked.Estimate != nil {
 		t.Errorf("estimate %+v for a hold time beyond the trials, want none", unchecked.Estimate)
 	}
-	checkMarkdown(t, unchecked, measured, "--scenario crash-steady --rate 6000 --hold 1s")
+	checkGolden(t, "no-estimate.md.txt", markdownOf(t, unchecked))
 }
 
 func TestMake_SizesFromNearestWholeJob(t *testing.T) {
@@ -54,8 +52,7 @@ func TestMake_KeepsTopologiesApart(t *testing.T) {
 	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
 		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
 	}
-	checkMarkdown(t, r, "Redis Cluster · Added job latency", "`lockcost failover --paths setnx,b --topology cluster`",
-		"Correct in every fault class there: no path tested")
+	checkGolden(t, "two-topologies.md.txt", markdownOf(t, r))
 }
 
 func TestMake_HeadingsDistinctAndClusterLast(t *testing.T) {

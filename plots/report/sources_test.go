@@ -1,10 +1,15 @@
 package report
 
 import (
+	"flag"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -58,15 +63,31 @@ func guarded(path string) Source {
 	return failoverSource(resultstest.Failover(path, resultstest.Events{results.DuplicateCall: 20}))
 }
 
-func checkMarkdown(t *testing.T, r *Report, wants ...string) {
+func markdownOf(t *testing.T, r *Report) string {
 	t.Helper()
 	var out strings.Builder
 	if err := r.WriteMarkdown(&out); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range wants {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("report lacks %q:\n%s", want, out.String())
+	return out.String()
+}
+
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
+
+// checkGolden compares got with a file in testdata, or rewrites the file with -update.
+func checkGolden(t *testing.T, name, got string) {
+	t.Helper()
+	path := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
 		}
+	}
+	want, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Errorf("%s (-want +got; -update rewrites it):\n%s", path, diff)
 	}
 }

@@ -1,0 +1,81 @@
+package plots
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
+
+const duration = `[\d.]+ [nµm]?s`
+
+var (
+	version  = regexp.MustCompile(`\b(Redis|Sentinel|MariaDB|PostgreSQL|etcd|ZooKeeper) \d+\.[^ ,]+`)
+	count    = regexp.MustCompile(`[\d,]+ (CPUs|operations|dial)\b`)
+	rate     = regexp.MustCompile(`^[\d,]+ (jobs|acquires)/s`)
+	quantity = regexp.MustCompile(`[-+−≤≥]?(` + duration + `|\d[\d.,]*)`)
+	// An axis tick, a value, an interval, a fitted line, or the time of an event.
+	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|RTT|\(unconfirmed\))+$|^[a-z ]+ ` + duration + `$`)
+)
+
+// mask hides the numbers that change when a reference is measured again.
+func mask(text string, sweep bool) string {
+	if measured.MatchString(text) {
+		return quantity.ReplaceAllString(text, "N")
+	}
+	if sweep { // a sweep finds its rates
+		text = rate.ReplaceAllString(text, "N $1/s")
+	}
+	return count.ReplaceAllString(version.ReplaceAllString(text, "$1 VERSION"), "N $1")
+}
+
+// checkFigures checks the layout of the figures, and compares their names and distinct texts
+// with a golden file. It returns the unmasked texts of each figure.
+func checkFigures(t *testing.T, name string, figures []figure) map[string][]string {
+	t.Helper()
+	texts := map[string][]string{}
+	var got strings.Builder
+	for _, f := range figures {
+		svg, err := f.SVG()
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts[f.name] = checkTexts(t, f.name, svg)
+		fmt.Fprintln(&got, f.name)
+		var seen []string
+		for _, text := range texts[f.name] {
+			if text = mask(text, strings.HasPrefix(name, "sweep")); !slices.Contains(seen, text) {
+				seen = append(seen, text)
+				fmt.Fprintln(&got, "  "+text)
+			}
+		}
+	}
+	checkGolden(t, name+".txt", got.String())
+	return texts
+}
+
+// checkGolden compares got with a file in testdata, or rewrites the file with -update.
+func checkGolden(t *testing.T, name, got string) {
+	t.Helper()
+	path := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Errorf("%s (-want +got; -update rewrites it):\n%s", path, diff)
+	}
+}
