@@ -20,23 +20,26 @@ func TestCheck_UnsupportedServers(t *testing.T) {
 	others := []string{"setnx", "setnx:form=script", "watchdog", "fencing", "idempotent"}
 	standalone := processtest.Redis(t)
 	cluster := processtest.Redis(t, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
+	const clusterNode = " is a Redis Cluster node, but was given as a standalone server"
 	for name, c := range map[string]struct {
 		addr   string
-		others bool // whether paths without WAIT are accepted
-		words  []string
+		others bool   // whether paths without WAIT are accepted
+		want   string // PATH and ADDR are replaced
 	}{
-		"no replicas": {standalone, true, []string{"needs 1", "has 0", "start more"}},
-		"no WAIT":     {processtest.Redis(t, `rename-command WAIT ""`), true, []string{"needs WAIT"}},
-		"Cluster":     {cluster, false, []string{"Redis Cluster"}},
+		"no replicas": {standalone, true, "too few replicas are online: PATH needs 1, and ADDR has 0; start more"},
+		"no WAIT": {processtest.Redis(t, `rename-command WAIT ""`), true,
+			"PATH needs WAIT, which ADDR lacks (unknown command)"},
+		"Cluster": {cluster, false, "ADDR" + clusterNode},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stack := &env.Stack{Redis: env.Redis{Primary: c.addr}}
+			want := func(spec string) string { return strings.NewReplacer("PATH", spec, "ADDR", c.addr).Replace(c.want) }
 			for _, spec := range waiting {
-				mustReject(t, mustFind(t, spec), stack, settings, append(c.words, c.addr)...)
+				mustReject(t, mustFind(t, spec), stack, settings, want(spec))
 			}
 			for _, spec := range others {
 				if !c.others {
-					mustReject(t, mustFind(t, spec), stack, settings, append(c.words, c.addr)...)
+					mustReject(t, mustFind(t, spec), stack, settings, want(spec))
 					continue
 				}
 				p := mustFind(t, spec)
@@ -49,7 +52,7 @@ func TestCheck_UnsupportedServers(t *testing.T) {
 	}
 	// A Cluster node cannot be a Redlock node.
 	nodes := []string{standalone, processtest.Redis(t), cluster}
-	mustReject(t, mustFind(t, "redlock"), &env.Stack{RedlockNodes: nodes}, settings, "Redis Cluster", cluster)
+	mustReject(t, mustFind(t, "redlock"), &env.Stack{RedlockNodes: nodes}, settings, cluster+clusterNode)
 }
 
 func TestRedlock_NodeDown(t *testing.T) {
@@ -83,21 +86,11 @@ func TestRedlock_NodeDown(t *testing.T) {
 	}
 }
 
-// mustReject checks that p.Check returns a one-line error containing all words.
-func mustReject(t *testing.T, p Path, stack *env.Stack, s Settings, words ...string) {
+// mustReject checks that p.Check fails with the message want.
+func mustReject(t *testing.T, p Path, stack *env.Stack, s Settings, want string) {
 	t.Helper()
-	err := p.Check(t.Context(), mustOpen(t, p, stack, s), s)
-	if err == nil {
-		t.Errorf("%s: got nil, want an error containing %q", p.Label(), words)
-		return
-	}
-	for _, word := range words {
-		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%s: got %q, want it to contain %q", p.Label(), err, word)
-		}
-	}
-	if strings.Contains(err.Error(), "\n") {
-		t.Errorf("%s: got %q, want one line", p.Label(), err)
+	if err := p.Check(t.Context(), mustOpen(t, p, stack, s), s); err == nil || err.Error() != want {
+		t.Errorf("%s:\ngot  %v\nwant %s", p.Label(), err, want)
 	}
 }
 

@@ -54,8 +54,13 @@ func TestAdapter_ProtocolViolations(t *testing.T) {
 				time.Now().Before(deadline); {
 				_, err = a.TryLock(t.Context(), "key", time.Second)
 			}
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "stderr marker") {
-				t.Errorf("got %q, want %q and the adapter's stderr", err, c.want)
+			// The message begins with the script, which must not be mistaken for the adapter's stderr.
+			message, stderr, _ := strings.Cut(fmt.Sprint(err), "; stderr:\n")
+			if !strings.Contains(message, c.want) {
+				t.Errorf("got %q, want it to contain %q", message, c.want)
+			}
+			if first, _, _ := strings.Cut(stderr, "\n"); first != "stderr marker" {
+				t.Errorf("got %q, want it to quote the adapter's stderr", err)
 			}
 			text, err := os.ReadFile(pids)
 			if err != nil {

@@ -2,7 +2,6 @@ package redis_test
 
 import (
 	"net"
-	"strings"
 	"testing"
 	"time"
 
@@ -50,20 +49,21 @@ func TestOpen_SentinelAuth(t *testing.T) {
 				t.Error(err)
 			}
 
+			cannotUse := "cannot use redis at primary of mymaster, from Sentinels " + sentinel + ": "
 			wrong := right
 			wrong.Password = "of-sentinel"
-			wantOpenError(t, wrong, "redis-noauth", "WRONGPASS")
+			wantAuthError(t, wrong, cannotUse+"WRONGPASS ...")
 			wrong = right
 			wrong.SentinelPassword = "of-redis"
-			wantOpenError(t, wrong, "redis-noauth", "WRONGPASS", sentinel)
+			wantAuthError(t, wrong, cannotUse+"...: WRONGPASS ...")
 			wrong.SentinelUsername, wrong.SentinelPassword = "", ""
-			wantOpenError(t, wrong, "redis-noauth", "NOAUTH", sentinel)
+			wantAuthError(t, wrong, cannotUse+"...: NOAUTH ...")
 		})
 	}
 }
 
-// wantOpenError checks that Open fails with the given kind and substrings.
-func wantOpenError(t *testing.T, config redis.Config, kind string, substrings ...string) {
+// wantAuthError checks that Open fails to authenticate, with a message as for wantError.
+func wantAuthError(t *testing.T, config redis.Config, want string) {
 	t.Helper()
 	client, err := redis.Open(t.Context(), config)
 	if err == nil {
@@ -71,12 +71,8 @@ func wantOpenError(t *testing.T, config redis.Config, kind string, substrings ..
 		t.Error("Open succeeded, want an error")
 		return
 	}
-	if got := lock.Kind(err); got != kind {
-		t.Errorf("got %v (%s), want %s", err, got, kind)
+	if kind := lock.Kind(err); kind != "redis-noauth" {
+		t.Errorf("got %v (%s), want redis-noauth", err, kind)
 	}
-	for _, substring := range substrings {
-		if !strings.Contains(err.Error(), substring) {
-			t.Errorf("got %q, want it to contain %q", err, substring)
-		}
-	}
+	wantError(t, err, "%s", want)
 }

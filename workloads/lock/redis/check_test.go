@@ -1,6 +1,8 @@
 package redis_test
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -11,22 +13,21 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// wantError checks that err is a single line containing all substrings.
-func wantError(t *testing.T, err error, substrings ...string) {
+// wantError checks that err has exactly the formatted message. "..." stands for any text
+// within the line: the wording of Redis and go-redis differs between versions.
+func wantError(t *testing.T, err error, format string, args ...any) {
 	t.Helper()
-	if err == nil {
-		t.Errorf("got nil, want an error containing %q", substrings)
-		return
-	}
-	for _, substring := range substrings {
-		if !strings.Contains(err.Error(), substring) {
-			t.Errorf("got %q, want it to contain %q", err, substring)
-		}
-	}
-	if strings.Contains(err.Error(), "\n") {
-		t.Errorf("got %q, want a single line", err)
+	want := fmt.Sprintf(format, args...)
+	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\.\.\.`, ".*") + "$")
+	if err == nil || !pattern.MatchString(err.Error()) {
+		t.Errorf("error:\ngot  %v\nwant %s", err, want)
 	}
 }
+
+const (
+	tooFewReplicas = "too few replicas are online: %s needs %d, and %s has %d; start more"
+	noPermission   = "user app has no permission to run %s on %s; try ACL SETUSER app %s"
+)
 
 func TestCheck_Replicas(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1})
@@ -36,21 +37,20 @@ func TestCheck_Replicas(t *testing.T) {
 		t.Error(err)
 	}
 	needs.Replicas = 3
-	wantError(t, redis.Check(t.Context(), primary, needs),
-		"setnx-wait needs 3", s.Redis.Primary+" has 1", "start more")
+	wantError(t, redis.Check(t.Context(), primary, needs), tooFewReplicas, "setnx-wait", 3, s.Redis.Primary, 1)
 	if keys := must(s.raw.Keys(t.Context(), "*").Result())(t); len(keys) != 0 {
 		t.Errorf("left keys %q", keys)
 	}
 
 	replica := open(t, redis.Config{Primary: s.Redis.Replicas[0], PoolSize: 2})
 	wantError(t, redis.Check(t.Context(), replica, redis.Requirements{Path: "setnx", Prefix: prefix}),
-		s.Redis.Replicas[0]+" is a replica of "+s.Redis.Primary)
+		"%s is a replica of %s, and locks are taken on the primary; give that address, or the Sentinels'",
+		s.Redis.Replicas[0], s.Redis.Primary)
 
 	noError(t, s.Faults.Kill("replica-1"))
 	needs.Replicas = 1
 	eventually(t, "the primary has noticed", func() bool { return redis.Check(t.Context(), primary, needs) != nil })
-	wantError(t, redis.Check(t.Context(), primary, needs),
-		"setnx-wait needs 1", s.Redis.Primary+" has 0", "start more")
+	wantError(t, redis.Check(t.Context(), primary, needs), tooFewReplicas, "setnx-wait", 1, s.Redis.Primary, 0)
 }
 
 func commandArgs(s string) []any {
@@ -115,7 +115,7 @@ func TestWait_RollbackOnNOPERM(t *testing.T) {
 
 func TestOpen_WrongPassword(t *testing.T) {
 	addr := processtest.Redis(t, "requirepass right")
-	wantOpenError(t, redis.Config{Primary: addr, Password: "wrong"}, "redis-noauth")
+	wantAuthError(t, redis.Config{Primary: addr, Password: "wrong"}, "cannot use redis at "+addr+": WRONGPASS ...")
 	client := open(t, redis.Config{Primary: addr, Password: "right", PoolSize: 1})
 	if err := redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}); err != nil {
 		t.Error(err)

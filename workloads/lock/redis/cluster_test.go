@@ -145,13 +145,14 @@ func (c *testCluster) testMinimalACL(t *testing.T) {
 	needs := redis.Requirements{Path: "combined", Replicas: 1, Tokens: true, Prefix: prefix}
 	setUser("on >secret ~lockcost:* "+minimalACL, c.Redis.Addrs()...)
 	_, err := redis.Open(t.Context(), config)
-	wantError(t, err, "+cluster|slots")
+	wantError(t, err, "cannot use redis at cluster %s: loading the slot map: "+noPermission,
+		config.Cluster[0], "CLUSTER SLOTS", config.Cluster[0], "+cluster|slots")
 
 	setUser("+cluster|slots +asking", c.Redis.Addrs()...)
 	client := open(t, config)
 	noError(t, prepareAndCheck(t, client, needs))
 	setUser("-asking", c.shards[2].Primary)
-	wantError(t, redis.Check(t.Context(), client, needs), "+asking", c.shards[2].Primary)
+	wantError(t, redis.Check(t.Context(), client, needs), noPermission, "ASKING", c.shards[2].Primary, "+asking")
 }
 
 func (c *testCluster) testHalfMigratedSlot(t *testing.T) {

@@ -152,17 +152,18 @@ func TestRedlock(t *testing.T) {
 func TestRedlock_InvalidInput(t *testing.T) {
 	s := startRedlockNodes(t, 4, redis.Config{})
 	for _, c := range []struct {
-		clients    []*redis.Client
-		substrings []string
+		clients []*redis.Client
+		want    string
 	}{
-		{nil, []string{"0 nodes", "3 or more"}},
-		{s.clients[:1], []string{"1 node is setnx"}},
-		{s.clients[:2], []string{"2 nodes", "3 or more"}},
-		{s.clients, []string{"4 nodes", "even", "than 3"}},
-		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]}, []string{s.RedlockNodes[0], "twice"}},
+		{nil, "redlock on 0 nodes: a quorum needs 3 or more"},
+		{s.clients[:1], "redlock on 1 node is setnx: give 3 nodes or more, or use setnx"},
+		{s.clients[:2], "redlock on 2 nodes: a quorum needs 3 or more"},
+		{s.clients, "redlock on 4 nodes: an even number tolerates no more failures than 3; use an odd number"},
+		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]},
+			"redlock: node " + s.RedlockNodes[0] + " is given twice, and would count twice"},
 	} {
 		_, err := redis.NewRedlock(c.clients, redis.RedlockOptions{})
-		wantError(t, err, c.substrings...)
+		wantError(t, err, "%s", c.want)
 	}
 	locker := must(redis.NewRedlock(s.clients[:3], redis.RedlockOptions{}))(t)
 	if _, err := locker.TryLock(t.Context(), prefix+t.Name(), time.Millisecond-1); err == nil {

@@ -58,7 +58,7 @@ func TestRemove_Errors(t *testing.T) {
 	addr := processtest.Redis(t, "user app on >secret ~* +@all -unlink")
 	client := open(t, redis.Config{Primary: addr, Username: "app", Password: "secret", PoolSize: 1})
 	_, err := client.Remove(t.Context(), []string{"a"})
-	wantError(t, err, addr, "UNLINK", "+unlink")
+	wantError(t, err, "removing keys from %s: "+noPermission, addr, "UNLINK", addr, "+unlink")
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

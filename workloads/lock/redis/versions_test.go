@@ -110,21 +110,26 @@ func TestCheck_MissingPermission(t *testing.T) {
 				if err == nil {
 					err = prepareAndCheck(t, client, c.needs)
 				}
-				if strings.Contains(" "+c.unneeded+" ", " "+permission+" ") {
+				if slices.Contains(strings.Fields(c.unneeded), permission) {
 					if err != nil {
 						t.Errorf("%s without %s, which it does not need: %v", c.needs.Path, permission, err)
 					}
 					continue
 				}
-				wantError(t, err, "has no permission to run", "ACL SETUSER app "+permission, s.Redis.Primary)
+				command := strings.ToUpper(strings.ReplaceAll(permission[1:], "|", " "))
+				want := noPermission
+				if permission == "+script|load" { // fails before Check
+					want = "loading scripts into " + s.Redis.Primary + ": " + want
+				}
+				wantError(t, err, want, command, s.Redis.Primary, permission)
 			}
 		}
 		client := must(s.openAs(t, "~lockcost:* +@all -@scripting"))(t)
 		wantError(t, redis.Check(t.Context(), client, redis.Requirements{Path: "setnx", Prefix: prefix}),
-			"SCRIPT LOAD, EVAL, EVALSHA", "+script|load +eval +evalsha")
+			noPermission, "SCRIPT LOAD, EVAL, EVALSHA", s.Redis.Primary, "+script|load +eval +evalsha")
 		client = must(s.openAs(t, "~other:* "+minimalACL))(t)
-		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}), "may not use keys",
-			"~lockcost:")
+		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}),
+			"user app may not use keys %s* on %s; try ACL SETUSER app ~lockcost:*", prefix, s.Redis.Primary)
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none
 				t.Errorf("%s has no TTL", key)
@@ -139,21 +144,21 @@ func remove(all []string, one string) []string {
 
 func TestCheck_UnusableServer(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		for name, c := range map[string]struct {
-			setting    string
-			substrings []string
-		}{
-			"maxmemory":             {"maxmemory 100kb", []string{"SET", "maxmemory", "OOM"}},
-			"min-replicas-to-write": {"min-replicas-to-write 1", []string{"SET", "min-replicas-to-write", "NOREPLICAS"}},
-			"no WAIT":               {`rename-command WAIT ""`, []string{"setnx-wait needs WAIT", "unknown command"}},
-			"no EVALSHA":            {`rename-command EVALSHA ""`, []string{"lockcost needs EVALSHA"}},
-			"a cluster of one":      {"cluster-enabled yes\ncluster-port " + processtest.OtherPort, []string{"Cluster"}},
+		for name, c := range map[string]struct{ setting, want string }{
+			"maxmemory": {"maxmemory 100kb",
+				"%s cannot run SET: it has reached its maxmemory: raise the limit or free memory (OOM ...)"},
+			"min-replicas-to-write": {"min-replicas-to-write 1", "%s cannot run SET: it has fewer replicas online than " +
+				"min-replicas-to-write: start replicas or lower the setting (NOREPLICAS ...)"},
+			"no WAIT":    {`rename-command WAIT ""`, "setnx-wait needs WAIT, which %s lacks (unknown command)"},
+			"no EVALSHA": {`rename-command EVALSHA ""`, "lockcost needs EVALSHA, which %s lacks (unknown command)"},
+			"a cluster of one": {"cluster-enabled yes\ncluster-port " + processtest.OtherPort,
+				"%s is a Redis Cluster node, but was given as a standalone server"},
 		} {
 			t.Run(name, func(t *testing.T) {
 				addr := processtest.RedisOf(t, v, c.setting)
 				client := open(t, redis.Config{Primary: addr, PoolSize: 1})
 				wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}),
-					append(c.substrings, addr)...)
+					c.want, addr)
 			})
 		}
 	})

@@ -65,8 +65,7 @@ func TestWaitAOF_MinimalACL(t *testing.T) {
 			t.Errorf("%d keys are left", n)
 		}
 		client = must(s.openAs(t, "~lockcost:* "+strings.ReplaceAll(own, "+waitaof", "")))(t)
-		wantError(t, prepareAndCheck(t, client, needs), "has no permission to run WAITAOF", "ACL SETUSER app +waitaof",
-			s.Redis.Primary)
+		wantError(t, prepareAndCheck(t, client, needs), noPermission, "WAITAOF", s.Redis.Primary, "+waitaof")
 	})
 }
 
@@ -135,9 +134,11 @@ func TestCheck_WaitAOFUnsupported(t *testing.T) {
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
 		err := redis.Check(t.Context(), client, needs)
 		if version := s.infoField(t, "redis_version"); !versionAtLeast(t, version, 7, 2) {
-			wantError(t, err, "WAITAOF needs Redis 7.2 or later", addr+" is "+version)
+			wantError(t, err, "WAITAOF needs Redis 7.2 or later; %s is %s; "+
+				"try a newer one (--redis-server), or --paths without waitaof", addr, version)
 		} else {
-			wantError(t, err, "needs appendonly yes", addr)
+			wantError(t, err, "waitaof waits for an append-only file, and %s has none: it needs appendonly yes; "+
+				"try CONFIG SET appendonly yes", addr)
 		}
 		if sent := s.infoField(t, "cmdstat_set"); sent != "" {
 			t.Errorf("SET was sent before: %s", sent)
@@ -146,12 +147,12 @@ func TestCheck_WaitAOFUnsupported(t *testing.T) {
 	forEachWithWaitAOF(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v, "appendonly yes", `rename-command WAITAOF ""`)
 		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
-		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF", addr, "unknown command")
+		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs WAITAOF, which %s lacks (unknown command)", addr)
 		addr = processtest.RedisOf(t, v, "appendonly yes")
 		client = open(t, redis.Config{Primary: addr, PoolSize: 1})
 		needs := needs
 		needs.Replicas = 1
-		wantError(t, redis.Check(t.Context(), client, needs), "waitaof needs 1", addr+" has 0")
+		wantError(t, redis.Check(t.Context(), client, needs), tooFewReplicas, "waitaof", 1, addr, 0)
 	})
 }
 
