@@ -2,7 +2,7 @@ package failover
 
 import (
 	"context"
-	"strings"
+	"regexp"
 	"testing"
 
 	"lockcost/bench/internal/history"
@@ -114,8 +114,9 @@ func TestManual_RefusesPriority0(t *testing.T) {
 	t.Parallel()
 	c := manualCell(t, func(s *Scenario) { s.Before = []step{forbidPromotion(replicaOne)} })
 	o, err := runAttempt(t, c, newShared(t), parallelTrials)
-	if err == nil || !strings.Contains(err.Error(), "SENTINEL FAILOVER") || !strings.Contains(err.Error(), "NOGOODSLAVE") {
-		t.Fatalf("got %v, want Sentinel's refusal", err)
+	want := regexp.MustCompile(`SENTINEL FAILOVER on \S+: NOGOODSLAVE `)
+	if err == nil || !want.MatchString(err.Error()) {
+		t.Fatalf("got %v, want a match for %q", err, want)
 	}
 	if _, announced := o.trial.Times[results.Announced]; announced || o.trial.FalseFailovers != 0 {
 		t.Errorf("unexpected promotion: %v, %d false failovers", o.trial.Times, o.trial.FalseFailovers)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +16,8 @@ import (
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/google/go-cmp/cmp"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -159,19 +163,22 @@ func TestManifests_Consistent(t *testing.T) {
 	// An untagged image is pulled on every start, and one without a registry comes from Docker
 	// Hub.
 	image := load.Template.Spec.Containers[0].Image
-	if registry, tagged, _ := strings.Cut(image, "/"); !strings.Contains(registry, ".") || !strings.Contains(tagged, ":") {
+	if !regexp.MustCompile(`^[^/]*\.[^/]*/.*:`).MatchString(image) {
 		t.Errorf("image %s: want a registry and a tag", image)
 	}
 	if other := merge.Spec.Template.Spec.Containers[0].Image; other != image {
 		t.Errorf("the load job uses image %s, the merge job %s", image, other)
 	}
-	args := strings.Join(load.Template.Spec.Containers[0].Args, " ")
-	if want := fmt.Sprintf("--shard=job/%d ", *load.Completions); !strings.Contains(args, want) {
-		t.Errorf("%s lacks %s", args, want)
+	args := load.Template.Spec.Containers[0].Args
+	if want := fmt.Sprintf("--shard=job/%d", *load.Completions); !slices.Contains(args, want) {
+		t.Errorf("the load job has the arguments %q, want %s among them", args, want)
 	}
+	var want []string
 	for index := range *load.Completions {
-		if dir := fmt.Sprintf("/results/load/%d ", index); !strings.Contains(strings.Join(arguments(merge), " "), dir) {
-			t.Errorf("the merge job lacks %s", dir)
-		}
+		want = append(want, fmt.Sprintf("/results/load/%d", index))
+	}
+	got := slices.DeleteFunc(arguments(merge), func(arg string) bool { return !strings.HasPrefix(arg, "/results/load/") })
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("directories of the merge job (-want +got):\n%s", diff)
 	}
 }

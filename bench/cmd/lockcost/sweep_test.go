@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/store"
@@ -161,10 +163,11 @@ func TestSweep_ClosedStdout(t *testing.T) {
 	var stderr bytes.Buffer
 	dir := filepath.Join(t.TempDir(), "sweep")
 	status := run(ctx, smallSweep(dir, "--paths", "setnx", "--quiet"), interruptingWriter{interrupt}, &stderr)
-	for _, want := range []string{"Results saved to " + dir, "resume with", io.ErrClosedPipe.Error()} {
-		if !strings.Contains(stderr.String(), want) {
-			t.Errorf("stderr lacks %q: %s", want, stderr.String())
-		}
+	want := "Results saved to DIR. Plot them with: lockcost plot DIR\n" +
+		"lockcost: " + io.ErrClosedPipe.Error() + "; interrupted; resume with: lockcost sweep --out DIR --ledger=none\n"
+	got := strings.NewReplacer(dir, "DIR", os.Args[0], "lockcost").Replace(stderr.String())
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("stderr (-want +got):\n%s", diff)
 	}
 	if status != exitInterrupted {
 		t.Errorf("status = %d, want %d", status, exitInterrupted)

@@ -107,12 +107,13 @@ func TestRead_CorruptFile(t *testing.T) {
 	}{
 		{"empty", nil, "EOF"},
 		{"plain text", []byte(head + op), "gzip: invalid header"},
-		{"wrong checksum", flipped, "gzip: invalid checksum"},
-		{"two histories", bytes.Repeat(whole.Bytes(), 2), "line 5"},
-		{"no header", zip(t, op+op), `schema is ""`},
-		{"another schema", zip(t, `{"schema":"lockcost/history/v0","more":1}`), `schema is "lockcost/history/v0"`},
-		{"not JSON", zip(t, head+op+"client\n"+op), "line 3"},
-		{"half an operation", zip(t, head+op+op[:40]), "line 3"},
+		{"wrong checksum", flipped, "line 5: gzip: invalid checksum"},
+		{"two histories", bytes.Repeat(whole.Bytes(), 2), `line 5: json: unknown field "schema"`},
+		{"no header", zip(t, op+op), `schema is "", want "` + Schema + `"`},
+		{"another schema", zip(t, `{"schema":"lockcost/history/v0","more":1}`),
+			`schema is "lockcost/history/v0", want "` + Schema + `"`},
+		{"not JSON", zip(t, head+op+"client\n"+op), "line 3: invalid character 'c' looking for beginning of value"},
+		{"half an operation", zip(t, head+op+op[:40]), "line 3: unexpected EOF"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -121,11 +122,8 @@ func TestRead_CorruptFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, ops, err := Read(path)
-			if err == nil {
-				t.Fatalf("read, with %d operations", len(ops))
-			}
-			if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), test.want) {
-				t.Errorf("%v\nwant the file's name and %q", err, test.want)
+			if want := "cannot read the history " + path + ": " + test.want; err == nil || err.Error() != want {
+				t.Errorf("Read:\ngot  %v\nwant %s", err, want)
 			}
 			if ops != nil {
 				t.Errorf("got %d operations, want none", len(ops))
