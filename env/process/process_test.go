@@ -90,8 +90,8 @@ func TestStart_DelaysExcludeNetwork(t *testing.T) {
 		_ = s.Close()
 		t.Fatal("Start succeeded, want an error")
 	}
-	if !strings.Contains(err.Error(), "mutually exclusive") {
-		t.Error(err)
+	if want := "mutually exclusive"; !strings.Contains(err.Error(), want) {
+		t.Errorf("got %q, want it to contain %q", err, want)
 	}
 	if err := checkEmpty(dir); err != nil {
 		t.Error(err)
@@ -116,7 +116,7 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 		if err == nil {
 			err = s.Close() // it was faster this time
 		} else if !errors.Is(err, context.Canceled) {
-			t.Errorf("canceled after %d/10: %v", i, err)
+			t.Errorf("canceled after %d/10: got %v, want context.Canceled", i, err)
 		}
 		assertNoLeftovers(t, fmt.Sprintf("canceled after %d/10 (%v)", i, err), dir)
 	}
@@ -154,10 +154,9 @@ func TestStart_ErrorIncludesServerLog(t *testing.T) {
 	if err == nil {
 		t.Fatal("Start succeeded, want an error")
 	}
-	for _, want := range []string{"primary", "exit status 3", "simulated failure"} {
-		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%q is not in: %v", want, err)
-		}
+	const want = "starting a stack: primary exited: exit status 3; last lines of its log:\n  simulated failure"
+	if err.Error() != want {
+		t.Errorf("got %q, want %q", err, want)
 	}
 }
 
@@ -189,8 +188,8 @@ func TestStart_ServerCrashes(t *testing.T) {
 		}
 	}()
 	_, err = process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1})
-	if err == nil || !strings.Contains(err.Error(), "primary") || !strings.Contains(err.Error(), "killed") {
-		t.Errorf("got %v, want an error about the killed primary", err)
+	if want := "primary exited: signal: killed"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error containing %q", err, want)
 	}
 }
 

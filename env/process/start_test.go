@@ -20,16 +20,17 @@ func TestStart_InaccessibleDir(t *testing.T) {
 	}
 	s, err := Provider{Dir: dir}.Start(t.Context(), env.Spec{Ledger: true})
 	if err == nil {
-		t.Fatal(s.Close())
+		t.Fatalf("Start succeeded, want an error (Close: %v)", s.Close())
 	}
-	if text := err.Error(); !strings.Contains(text, dir) || !strings.Contains(text, "TMPDIR") {
-		t.Error(text)
+	want := dir + " is not accessible to other users: set TMPDIR to a directory outside it"
+	if !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %q, want the suffix %q", err, want)
 	}
 }
 
 func TestStart_MissingDir(t *testing.T) {
 	_, err := Provider{Dir: filepath.Join(t.TempDir(), "missing")}.Start(t.Context(), env.Spec{Replicas: 1})
 	if err == nil || !strings.Contains(err.Error(), "TMPDIR") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}
 }
