@@ -74,7 +74,7 @@ func TestMeasure_BoundedMemory(t *testing.T) {
 		heap = append(heap, int64(m.HeapAlloc))
 	})
 	if err != nil || len(heap) < 6 {
-		t.Fatalf("%d seconds, %v", len(heap), err)
+		t.Fatalf("got %d seconds and error %v, want at least 6 and no error", len(heap), err)
 	}
 	const operations, each = 3 * 2000, 100 // bytes: less than a sample
 	if grown := min(heap[4], heap[5]) - max(heap[1], heap[2]); grown > operations*each {

@@ -37,7 +37,8 @@ func TestMeasure_ProxyRTTs(t *testing.T) {
 			results.ClientRTT: run.ClientRTT} {
 			if want := int64(n.RTT(hop)); (got != nil) != (want > 0) ||
 				got != nil && (got.TargetNS != want || got.P50NS < want/2) {
-				t.Errorf("%+v: measured %s = %+v", n, hop, got)
+				t.Errorf("%+v: measured %s = %+v, want a target of %d ns and a P50 of at least half that, or nil for 0",
+					n, hop, got, want)
 			}
 		}
 	}

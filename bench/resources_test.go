@@ -48,7 +48,7 @@ func TestMeasure_ResourceUsage(t *testing.T) {
 		"ledger":  {4, 9}, // a read, and a transaction
 	} {
 		if v := at(server, commands); v < want[0] || v > want[1] {
-			t.Errorf("%s: %v commands per operation", server, v)
+			t.Errorf("%s: got %v commands per operation, want %v to %v", server, v, want[0], want[1])
 		}
 	}
 	if v := at("ledger", func(r results.Resources) *float64 { return r.Fsyncs }); v <= 0 || v > 10 {

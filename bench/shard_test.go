@@ -41,12 +41,12 @@ func TestShard_MissedStart(t *testing.T) {
 	var p load.Plan
 	p.Start = time.Now().Add(time.Hour)
 	if run := missedRun(p, 0); run != nil {
-		t.Errorf("an hour before: %+v", run)
+		t.Errorf("an hour before: got %+v, want nil", run)
 	}
 	p.Start = time.Now().Add(-time.Second)
 	run := missedRun(p, 0)
 	if run == nil || run.Verdict != results.Invalid || !strings.Contains(run.Reasons[0], "--start-at") {
-		t.Errorf("a second after: %+v", run)
+		t.Errorf("a second after: got %+v, want an invalid run that names --start-at", run)
 	}
 }
 

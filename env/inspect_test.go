@@ -29,7 +29,7 @@ func TestInspect(t *testing.T) {
 	}
 	for i, v := range servers {
 		if v.Version == "" || v.Name != s.Nodes[i].Name || v.Address != s.Nodes[i].Addr {
-			t.Errorf("server %d: %+v", i, v)
+			t.Errorf("server %d: got %+v, want %s at %s with a version", i, v, s.Nodes[i].Name, s.Nodes[i].Addr)
 		}
 		for name, value := range want[v.Name] {
 			if v.Settings[name] != value {
@@ -43,7 +43,7 @@ func TestInspect(t *testing.T) {
 	ledger := servers[len(servers)-1]
 	if ledger.Kind != "MariaDB" ||
 		ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
-		t.Errorf("ledger: %+v", ledger)
+		t.Errorf("got ledger %+v, want MariaDB with REPEATABLE-READ", ledger)
 	}
 }
 
@@ -53,6 +53,6 @@ func TestInspect_UnreachableNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := env.Inspect(t.Context(), s); err == nil || !strings.Contains(err.Error(), "primary at "+s.Redis.Primary) {
-		t.Errorf("without its only server: %v", err)
+		t.Errorf("without its only server: got %v, want an error about the primary at %s", err, s.Redis.Primary)
 	}
 }

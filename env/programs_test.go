@@ -11,7 +11,7 @@ func TestFindProgram_Missing(t *testing.T) {
 	_, err := FindProgram("mysteryd", "mystery-server")
 	var missing *MissingError
 	if !errors.As(err, &missing) || missing.Program != "mysteryd" {
-		t.Fatalf("%v", err)
+		t.Fatalf("got %v, want a MissingError for mysteryd", err)
 	}
 	if want := "mysteryd is not installed: apt-get install mystery-server"; err.Error() != want {
 		t.Errorf("%q, want %q", err, want)
@@ -25,6 +25,6 @@ func TestFindProgram_OutsidePATH(t *testing.T) {
 		t.Fatal(err)
 	}
 	if path, err := FindProgram("mysteryd", "mystery-server", dir); path != dir+"/mysteryd" {
-		t.Errorf("found %q, %v", path, err)
+		t.Errorf("got %q, %v; want %s/mysteryd", path, err, dir)
 	}
 }

@@ -43,7 +43,7 @@ func TestParseVariation(t *testing.T) {
 		"replica-rtt=0,1ms,1x": "not a duration",
 	} {
 		if _, err := ParseVariation(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("ParseVariation(%q) = %v, want an error containing %q", text, err, want)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestPlanCheck_Invalid(t *testing.T) {
 		p := valid()
 		change(&p)
 		if err := p.Check(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("Check() = %v, want an error containing %q", err, want)
 		}
 	}
 }

@@ -188,7 +188,7 @@ func TestCatalog_Complete(t *testing.T) {
 			t.Errorf("claim %q has an empty field", c.ID)
 		}
 		if c.Estimate < time.Second || c.Estimate > 5*time.Minute {
-			t.Errorf("claim %s takes %v", c.ID, c.Estimate)
+			t.Errorf("claim %s takes %v, want 1s to 5m", c.ID, c.Estimate)
 		}
 		if seen[c.ID] {
 			t.Errorf("duplicate claim %s", c.ID)

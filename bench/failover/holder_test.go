@@ -36,7 +36,7 @@ func TestHolder_WaitAOF(t *testing.T) {
 func TestHolder_NoLocks(t *testing.T) {
 	ended := func(result string) history.Op { return history.Op{Acquire: history.Step{Result: result}} }
 	err := noLocksError([]history.Op{ended(history.Unreplicated), ended("redis-timeout"), ended(history.Unreplicated)})
-	if !strings.HasSuffix(err.Error(), "1 redis-timeout, 2 unreplicated") {
-		t.Error(err)
+	if want := "1 redis-timeout, 2 unreplicated"; !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %q, want the suffix %q", err, want)
 	}
 }

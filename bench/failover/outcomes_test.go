@@ -159,7 +159,7 @@ func (o *outcome) expect(t *testing.T, events events) {
 		}
 	}
 	if o.trial.Granted == 0 || len(o.ops.Ops) == 0 {
-		t.Errorf("%d grants in %d operations", o.trial.Granted, len(o.ops.Ops))
+		t.Errorf("got %d grants in %d operations, want some", o.trial.Granted, len(o.ops.Ops))
 	}
 }
 

@@ -61,7 +61,7 @@ func TestPlan_Invalid(t *testing.T) {
 		},
 	} {
 		if err := newPlan(t, change).Validate(); err == nil || !strings.Contains(err.Error(), flag) {
-			t.Errorf("%s: %v", flag, err)
+			t.Errorf("Validate() = %v, want an error containing %q", err, flag)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func TestFindFor_LockService(t *testing.T) {
 		paths := []workloads.Path{findPath(t, c.path)}
 		found, err := FindFor(c.scenario, paths)
 		if (err == nil) != c.applies {
-			t.Errorf("%s for %s: %v", c.scenario, c.path, err)
+			t.Errorf("%s for %s: got error %v, want applies = %v", c.scenario, c.path, err, c.applies)
 		}
 		if err != nil && !strings.Contains(err.Error(), "applies only to") {
 			t.Errorf("%s for %s: got %v, want the supported paths", c.scenario, c.path, err)
@@ -161,7 +161,7 @@ func TestFindFor_LockService(t *testing.T) {
 		p := newPlan(t, func(p *Plan) { p.Paths, p.Scenarios = paths, found })
 		for _, cell := range p.cells() {
 			if spec := cell.spec(); spec.Ledger || spec.NoRedis == slices.Contains(paths[0].Services(), workloads.Redis) {
-				t.Errorf("%s starts %+v", cell.label(), spec)
+				t.Errorf("%s starts %+v, want no ledger, and Redis only if the path uses it", cell.label(), spec)
 			}
 		}
 	}

@@ -122,6 +122,6 @@ func TestManual_RefusesPriority0(t *testing.T) {
 		t.Errorf("unexpected promotion: %v, %d false failovers", o.trial.Times, o.trial.FalseFailovers)
 	}
 	if o.trial.Granted == 0 || len(o.trial.Errors) > 0 {
-		t.Errorf("granted %d, errors %v", o.trial.Granted, o.trial.Errors)
+		t.Errorf("got %d grants and errors %v, want grants and no errors", o.trial.Granted, o.trial.Errors)
 	}
 }

@@ -27,7 +27,8 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 				results.OrphanedLock: none, results.DoubleGrant: none, results.DuplicateCharge: none, results.LostCharge: none,
 			})
 			if o.trial.Unreplicated == 0 || len(o.trial.Errors) > 0 || o.trial.FalseFailovers > 0 {
-				t.Errorf("%d unreplicated, errors %v, %d failovers", o.trial.Unreplicated, o.trial.Errors, o.trial.FalseFailovers)
+				t.Errorf("got %d unreplicated, errors %v, %d failovers; want some, none, 0",
+					o.trial.Unreplicated, o.trial.Errors, o.trial.FalseFailovers)
 			}
 			after := 0
 			for _, op := range history.WithoutRetries(o.ops.Ops) {

@@ -256,7 +256,8 @@ func TestRun_ExpiredSlots(t *testing.T) {
 		return nil
 	})
 	if r.Offered != 1000 || r.Expired == 0 || r.Completed+r.Expired != r.Offered {
-		t.Errorf("offered %d, completed %d, expired %d", r.Offered, r.Completed, r.Expired)
+		t.Errorf("got %d offered, %d completed, %d expired; want 1000 offered, some expired and the rest completed",
+			r.Offered, r.Completed, r.Expired)
 	}
 }
 
@@ -300,7 +301,7 @@ func TestRun_Interrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !r.Interrupted || r.Done < 99 || r.Done > 1000 || len(r.Failed) > 0 {
-		t.Errorf("interrupted %v, done %d, failed %v", r.Interrupted, r.Done, r.Failed)
+		t.Errorf("got interrupted %v, done %d, failed %v; want true, 99 to 1000, none", r.Interrupted, r.Done, r.Failed)
 	}
 	if r.Window >= time.Minute {
 		t.Errorf("window is %v, want only the elapsed part", r.Window)
@@ -319,7 +320,7 @@ func TestRun_Observe(t *testing.T) {
 	}
 	r := mustRun(t, p, func(context.Context, *Op) error { return nil })
 	if int64(seen) != r.Done || seen != 2500 {
-		t.Errorf("observed %d of %d samples", seen, r.Done)
+		t.Errorf("observed %d of %d samples, want 2500 of 2500", seen, r.Done)
 	}
 	// Operations still in flight at the end may add a fourth interval.
 	if len(lengths) < 3 || len(lengths) > 4 || lengths[0] != time.Second || lengths[1] != time.Second ||
@@ -377,7 +378,7 @@ func TestRun_InvalidPlan(t *testing.T) {
 		p := plan()
 		change(&p)
 		if _, err := Run(t.Context(), p, nil); err == nil || !strings.Contains(err.Error(), strings.TrimSpace(want)) {
-			t.Errorf("%s: got %v", want, err)
+			t.Errorf("Run() = %v, want an error containing %q", err, strings.TrimSpace(want))
 		}
 	}
 }

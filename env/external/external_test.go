@@ -171,7 +171,7 @@ func TestStart_Password(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := found.Redis; r.Primary != addr || r.Password != secret || r.DB != 3 || found.Nodes[0].Addr != addr {
-		t.Errorf("found %+v", found)
+		t.Errorf("found %+v, want %s with its password and database 3", found, addr)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestStart_RestrictedUser(t *testing.T) {
 	}
 	servers, err := env.Inspect(t.Context(), found)
 	if err != nil || len(servers) != 1 || servers[0].Version == "" || len(servers[0].Settings) != 0 {
-		t.Errorf("inspected without CONFIG: %+v, %v", servers, err)
+		t.Errorf("without CONFIG: got %+v, %v; want one server with a version and no settings", servers, err)
 	}
 
 }

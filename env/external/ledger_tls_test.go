@@ -42,7 +42,7 @@ func TestLedger_TLS(t *testing.T) {
 			continue
 		}
 		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 2 {
-			t.Errorf("%s: inspected %+v, %v", c.setting, servers, err)
+			t.Errorf("%s: inspected %+v, %v; want 2 servers", c.setting, servers, err)
 		}
 	}
 	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")

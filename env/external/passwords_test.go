@@ -32,7 +32,7 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 			}
 			s := mustStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
-				t.Errorf("found %+v", r)
+				t.Errorf("found %+v, want both passwords and the Sentinel user %q", r, c.user)
 			}
 			servers, err := env.Inspect(t.Context(), s)
 			if err != nil || len(servers) != 3 || servers[2].Settings["quorum"] != "1" {

@@ -37,7 +37,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 	}
 	servers, err := env.Inspect(t.Context(), s)
 	if err != nil || len(servers) != 9 {
-		t.Fatalf("%d servers: %v", len(servers), err)
+		t.Fatalf("got %d servers and error %v, want 9 and no error", len(servers), err)
 	}
 	for i, v := range servers {
 		if v.Version == "" || v.Name != stack.Nodes[i].Name {
@@ -118,7 +118,7 @@ func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...stri
 		t.Error(err)
 	}
 	if len(s.Warnings) != 1 {
-		t.Fatalf("warnings: %q", s.Warnings)
+		t.Fatalf("got warnings %q, want one", s.Warnings)
 	}
 	for _, word := range words {
 		if !strings.Contains(s.Warnings[0], word) {
@@ -136,7 +136,7 @@ func TestStart_EvictionWarning(t *testing.T) {
 		{"maxmemory 100mb", "maxmemory-policy noeviction"}} {
 		s, err := external.Provider{Redis: processtest.Redis(t, settings...)}.Start(t.Context(), env.Spec{})
 		if err != nil || len(s.Warnings) > 0 {
-			t.Errorf("%v: %v, %+v", settings, err, s)
+			t.Errorf("%v: got %+v, %v; want a stack without warnings", settings, s, err)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 	driver, servers := Split(cpus)
 	if len(cpus) < 2 {
 		if out.Pinned || !strings.Contains(out.Note, "only CPU") {
-			t.Errorf("on one CPU: %+v", out.Placement)
+			t.Errorf("on one CPU: got %+v, want unpinned with a note on the only CPU", out.Placement)
 		}
 		return
 	}

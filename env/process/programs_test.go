@@ -33,12 +33,12 @@ func TestFindPrograms_RedisOverride(t *testing.T) {
 	t.Setenv(redisVariable, fromEnv)
 	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
 		if p, err := findPrograms(env.Spec{}, override); p.redis != want {
-			t.Errorf("override %q: %q, %v", override, p.redis, err)
+			t.Errorf("override %q: got %q, %v; want %q", override, p.redis, err, want)
 		}
 	}
 	for _, missing := range []string{"/no/redis-server", t.TempDir()} {
 		if _, err := findPrograms(env.Spec{}, missing); err == nil || !strings.Contains(err.Error(), missing) {
-			t.Errorf("override %s: %v", missing, err)
+			t.Errorf("override %s: got %v, want an error that names it", missing, err)
 		}
 	}
 }
@@ -77,10 +77,10 @@ func TestProvider_TrySentinel(t *testing.T) {
 	requirePrograms(t, env.Spec{})
 	bad, err := Provider{}.TrySentinel(t.Context(), time.Minute, "sentinel nonsense")
 	if err != nil || !bad.Exited || !strings.Contains(bad.Log, "nonsense") {
-		t.Errorf("nonsense: %+v, %v", bad, err)
+		t.Errorf("invalid configuration: got %+v, %v; want an exit, with the directive in the log", bad, err)
 	}
 	good, err := Provider{}.TrySentinel(t.Context(), 300*time.Millisecond, "sentinel monitor mymaster 127.0.0.1 1 1")
 	if err != nil || good.Exited {
-		t.Errorf("valid configuration: %+v, %v", good, err)
+		t.Errorf("valid configuration: got %+v, %v; want it to keep running", good, err)
 	}
 }

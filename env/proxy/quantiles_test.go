@@ -28,7 +28,7 @@ func TestReservoir_Uniform(t *testing.T) {
 	}
 	for p, got := range map[float64]time.Duration{0.50: q.P50, 0.90: q.P90, 0.99: q.P99} {
 		if off := float64(got)/n - p; off < -0.06 || off > 0.06 { // 8 standard errors
-			t.Errorf("P%v of 1 to %d: %d", 100*p, n, got)
+			t.Errorf("P%v of 1 to %d = %d, want %.0f ± %.0f", 100*p, n, got, p*n, 0.06*n)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestRelay_FlushesBeforeEOF(t *testing.T) {
 	}
 	server.Close()
 	if got, err := io.ReadAll(conn); err != nil || string(got) != "bye" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want bye", got, err)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestRelay_CloseDropsInFlightData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := a.in.ReadString('\n'); err == nil {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want a read error", got)
 	}
 }
 

@@ -185,7 +185,8 @@ func TestSummarizeFailover_OpenOutage(t *testing.T) {
 		}
 		summarizeScenario(&s)
 		if s.Times[results.Outage].LowerBound != test.want || s.Times[results.Elected].LowerBound {
-			t.Errorf("open in %v: %+v, elected %+v", test.open, s.Times[results.Outage], s.Times[results.Elected])
+			t.Errorf("open in %v: got outage %+v, elected %+v; want LowerBound %v and false",
+				test.open, s.Times[results.Outage], s.Times[results.Elected], test.want)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func TestDrift(t *testing.T) {
 		"none":   nil,
 	} {
 		if got := Drift(medians); got != "" {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: Drift(%v) = %q, want none", name, medians, got)
 		}
 	}
 	if Drift([]int64{112, 112, 106, 106, 100, 99}) == "" {
@@ -109,7 +109,7 @@ func TestSummarize_FalsePositiveRate(t *testing.T) {
 	const times = 200
 	for _, p := range []results.Percentile{results.P50, results.P99} {
 		if resolved := countResolved(rand.New(rand.NewPCG(3, 4)), times, 1, p); resolved > times*65/1000 {
-			t.Errorf("%s: %d false alarms of %d", p, resolved, times)
+			t.Errorf("%s: %d false alarms of %d, want at most 6.5 %%", p, resolved, times)
 		}
 	}
 	if resolved := countResolved(rand.New(rand.NewPCG(5, 6)), 50, 1.2, results.P50); resolved < 45 {

@@ -60,11 +60,11 @@ func TestHistogram_MinSamples(t *testing.T) {
 		}
 		h := histogramOf(map[int64]int{1000: int(n) - 1})
 		if _, ok := h.At(p); ok {
-			t.Errorf("%s from %d samples", p, n-1)
+			t.Errorf("got a %s from %d samples, want none", p, n-1)
 		}
 		h.Record(1000)
 		if _, ok := h.At(p); !ok {
-			t.Errorf("no %s from %d samples", p, n)
+			t.Errorf("got no %s from %d samples, want one", p, n)
 		}
 	}
 	if _, ok := histogramOf(map[int64]int{1: 10}).At("p95"); ok {

@@ -157,7 +157,7 @@ func TestRead_CorruptLineRemoved(t *testing.T) {
 		before, after := strings.Join(lines[:n], ""), strings.Join(lines[n+1:], "")
 		wantErr := fmt.Sprintf("%s, line %d is corrupt", path, n+1)
 		if _, err := read(before, line[:len(logBase)], "\n", after); err == nil || !strings.Contains(err.Error(), wantErr) {
-			t.Errorf("line %d: %v", n+1, err)
+			t.Errorf("got %v, want an error containing %q", err, wantErr)
 		}
 		rest, err := read(before, after)
 		if err != nil || len(rest) < len(want)-1 || rest[len(rest)-1].StartNS != want[len(want)-1].StartNS {
@@ -228,7 +228,8 @@ func TestRead_DownsamplesLongRun(t *testing.T) {
 	}
 	pooled := Pool(steps, func(i Interval) bool { return i.Span == results.SpanLag })
 	if pooled.Count() != 2*seconds || pooled.Min() != 99_968 || pooled.Max() != 100_600 {
-		t.Errorf("%d samples from %d to %d", pooled.Count(), pooled.Min(), pooled.Max())
+		t.Errorf("got %d samples from %d to %d, want %d from 99968 to 100600",
+			pooled.Count(), pooled.Min(), pooled.Max(), 2*seconds)
 	}
 }
 
@@ -269,7 +270,7 @@ func TestLog_JavaCompatibility(t *testing.T) {
 	out, err = exec.Command("java", "-cp", javaJar, "org.HdrHistogram.HistogramLogProcessor", "-i", log,
 		"-listtags").CombinedOutput()
 	if err != nil || strings.Count(string(out), "round=") != 4 {
-		t.Errorf("tags: %v: %s", err, out)
+		t.Errorf("-listtags: got error %v and\n%s\nwant 4 tags", err, out)
 	}
 }
 

@@ -39,10 +39,11 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 		lockless := p.Control || p.Lockless()
 		if p.Control != (p.Durability == nil) || lockless != (p.Durability.String() == "no lock") ||
 			!p.Control && p.Durability.Ledger == "" {
-			t.Errorf("%s: durability %+v", p.Label(), p.Durability)
+			t.Errorf("%s: got durability %+v, want none for a control, else the ledger's and \"no lock\" = %v",
+				p.Label(), p.Durability, lockless)
 		}
 		if failure := p.Runs[0].AuditFailure; failure != "" {
-			t.Errorf("%s: %s", p.Label(), failure)
+			t.Errorf("%s: got audit failure %q, want none", p.Label(), failure)
 		}
 	}
 	for _, path := range []string{"watchdog", "redlock", "etcd", "zookeeper", "optimistic", "combined"} {

@@ -156,7 +156,7 @@ func (d *deployment) testComplete(t *testing.T, paths string) (record *results.R
 	dir := filepath.Join(t.TempDir(), "run")
 	status, summary, stderr := call(t, d.runArgs(paths, dir, 1)...)
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("run: status %d: %s", status, stderr)
+		t.Fatalf("run: got status %d, want 0 or 3: %s", status, stderr)
 	}
 	d.checkContents(t, d.before)
 	if stats := d.redis[0].Info(t.Context(), "commandstats").Val(); strings.Contains(stats, "cmdstat_scan") {
@@ -176,7 +176,7 @@ func (d *deployment) clean(t *testing.T, args ...string) {
 	t.Helper()
 	status, stdout, stderr := call(t, slices.Concat([]string{"clean"}, d.flags, args)...)
 	if status != exitOK {
-		t.Fatalf("clean %v: status %d: %s", args, status, stderr)
+		t.Fatalf("clean %v: got status %d, want 0: %s", args, status, stderr)
 	}
 	t.Logf("clean %v:\n%s", args, stdout)
 }
@@ -292,7 +292,7 @@ func TestCleanup_EveryPath(t *testing.T) {
 		}
 	}
 	if want := "redisson:lock=fenced wrote 50 keys that never expire"; !strings.Contains(summary, want) {
-		t.Errorf("the summary lacks %q", want)
+		t.Errorf("got summary\n%s\nwant it to contain %q", summary, want)
 	}
 	d.testInterrupt(t, paths)
 	d.testKill(t, persistent)

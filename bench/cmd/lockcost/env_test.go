@@ -21,7 +21,7 @@ func TestEnv_Command(t *testing.T) {
 		t.Errorf("got status %d, want 7: %s", status, stderr)
 	}
 	if !strings.HasPrefix(stdout, "OK\nlockcost:") || !strings.HasSuffix(stdout, "/lockcost none\n") {
-		t.Errorf("the command printed %q", stdout)
+		t.Errorf("the command printed %q, want OK, the ledger's DSN, and none for etcd", stdout)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestFailover_SavedResults(t *testing.T) {
 	}
 	checkPlot(t, dir, table, "safety")
 	if status, _, stderr := call(t, "failover", "--out", dir); status != exitUsage || !strings.Contains(stderr, dir) {
-		t.Errorf("reusing the directory: status %d: %s", status, stderr)
+		t.Errorf("reusing the directory: got status %d and %q, want status 2 and %s", status, stderr, dir)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestFailover_Signals(t *testing.T) {
 			checkNoLeftovers(t, dir, temp)
 			if status, _, stderr := call(t, "failover", "--out", dir, "--quiet"); status != exitOK &&
 				status != exitInconclusive {
-				t.Fatalf("resumed: status %d: %s", status, stderr)
+				t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 			}
 			if record, err = store.Failovers.Load(dir); err != nil || record.Interrupted ||
 				record.Count() != 6*len(record.Scenarios) {

@@ -100,12 +100,12 @@ func TestManifests_RunAndMerge(t *testing.T) {
 		}
 	}
 	if after := contents(t, stack); after != before {
-		t.Errorf("before: %s\nafter: %s", before, after)
+		t.Errorf("the servers hold %s\nwant as before: %s", after, before)
 	}
 
 	status, table, stderr := call(t, arguments(mergeJob, "/results", volume)...)
 	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("merge: status %d: %s", status, stderr)
+		t.Fatalf("merge: got status %d, want 0 or 3: %s", status, stderr)
 	}
 	merged := filepath.Join(volume, "load", "merged")
 	record, err := store.Runs.Load(merged)
@@ -115,7 +115,8 @@ func TestManifests_RunAndMerge(t *testing.T) {
 	for _, p := range record.Paths {
 		for _, r := range p.Runs {
 			if r.Offered != rate*seconds || r.Offered != r.Completed+r.Expired {
-				t.Errorf("%s: %d offered, %d completed, %d expired", p.Label(), r.Offered, r.Completed, r.Expired)
+				t.Errorf("%s: got %d offered, %d completed, %d expired; want %v offered, each completed or expired",
+					p.Label(), r.Offered, r.Completed, r.Expired, rate*seconds)
 			}
 			if p.Path == "setnx" && r.Held < r.Offered/4 {
 				t.Errorf("%d of %d acquires found the lock held, want at least a quarter", r.Held, r.Offered)
@@ -124,13 +125,13 @@ func TestManifests_RunAndMerge(t *testing.T) {
 				t.Errorf("%s: got clock %+v, want an offset under 1s", p.Label(), r.Clock)
 			}
 			if r.AuditFailure != "" {
-				t.Errorf("%s: %v", p.Label(), r.AuditFailure)
+				t.Errorf("%s: got audit failure %q, want none", p.Label(), r.AuditFailure)
 			}
 		}
 	}
 	status, again, stderr := call(t, "plot", merged, "--out", filepath.Join(volume, "figures"))
 	if status != exitOK || again != table {
-		t.Errorf("plot: status %d: %s\n%s\n%s", status, stderr, again, table)
+		t.Errorf("plot: got status %d (%s) and\n%s\nwant status 0 and\n%s", status, stderr, again, table)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestRun_SavedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(record.Paths) != 5 || record.Interrupted {
-		t.Errorf("%d paths, interrupted %v", len(record.Paths), record.Interrupted)
+		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
 	}
 	for _, p := range record.Paths {
 		checkPath(t, dir, p)
@@ -111,7 +111,7 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}
 		if r.AuditFailure != "" {
-			t.Errorf("%s: %s", p.Label(), r.AuditFailure)
+			t.Errorf("%s: got audit failure %q, want none", p.Label(), r.AuditFailure)
 		}
 	}
 }
@@ -132,7 +132,8 @@ func TestRun_JSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	if printed.Schema != results.Schema || printed.Plan.Effect != results.EffectNone || len(printed.Paths) != 3 {
-		t.Fatalf("schema %s, effect %s, %d paths", printed.Schema, printed.Plan.Effect, len(printed.Paths))
+		t.Fatalf("got schema %s, effect %s, %d paths; want %s, %s, 3",
+			printed.Schema, printed.Plan.Effect, len(printed.Paths), results.Schema, results.EffectNone)
 	}
 	for _, r := range printed.Paths[2].Runs {
 		if _, there := r.Spans[results.SpanEffect]; there || r.Granted == 0 {
@@ -156,7 +157,7 @@ func TestRun_ExternalServersUnchanged(t *testing.T) {
 		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
 	if after := contents(t, stack); after != before {
-		t.Errorf("before: %s\nafter: %s", before, after)
+		t.Errorf("the servers hold %s\nwant as before: %s", after, before)
 	}
 }
 
@@ -240,13 +241,13 @@ func TestRun_Resume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !record.Interrupted || savedRuns(dir) < 4 {
-		t.Errorf("interrupted %v, %d runs saved", record.Interrupted, savedRuns(dir))
+		t.Errorf("got interrupted %v, %d runs saved; want true, at least 4", record.Interrupted, savedRuns(dir))
 	}
 	checkNoLeftovers(t, dir, temp)
 	runs, before := savedRuns(dir), record.Paths[0].Runs[0]
 	if status, _, stderr := call(t, "run", "--out", dir, "--rounds", "5"); status != exitUsage ||
 		!strings.Contains(stderr, "cannot resume: --rounds was 12, now 5") {
-		t.Errorf("with other flags: status %d: %s", status, stderr)
+		t.Errorf("with other flags: got status %d and %q, want status 2 and the change of --rounds", status, stderr)
 	}
 	failing := exec.Command(program, "run", "--out", dir, "--quiet")
 	failing.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
@@ -254,7 +255,7 @@ func TestRun_Resume(t *testing.T) {
 		t.Errorf("without servers: %v, and %d of %d runs are saved: %s", failing.ProcessState, savedRuns(dir), runs, out)
 	}
 	if status, _, stderr := call(t, "run", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
-		t.Fatalf("resumed: status %d: %s", status, stderr)
+		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 	}
 	if record, err = store.Runs.Load(dir); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func TestRun_SignalMidRound(t *testing.T) {
 				t.Errorf("warnings: %v; want one about an unfinished run only after SIGKILL", after.Warnings)
 			}
 			if status, _, text := call(t, "plot", dir, "--out", filepath.Join(t.TempDir(), "figures")); status != exitOK {
-				t.Errorf("plot: status %d: %s", status, text)
+				t.Errorf("plot: got status %d, want 0: %s", status, text)
 			}
 			if signal == syscall.SIGINT && c.ProcessState.ExitCode() != exitInterrupted {
 				t.Errorf("status %d, want 130: %s", c.ProcessState.ExitCode(), stderr)

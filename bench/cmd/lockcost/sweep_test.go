@@ -39,7 +39,8 @@ func TestSweep_SavedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if record.Interrupted || len(record.Limits) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
-		t.Errorf("%d limits, interrupted %v, SLOs %v", len(record.Limits), record.Interrupted, record.Search.SLOs)
+		t.Errorf("got %d limits, interrupted %v, SLOs %v; want 2, false, p50=500ms first",
+			len(record.Limits), record.Interrupted, record.Search.SLOs)
 	}
 	for _, a := range record.Limits {
 		if !a.Confirmed {
@@ -93,14 +94,15 @@ func TestSweep_Resume(t *testing.T) {
 			wantUsageError(t, "--repeat was 6, now 5", smallSweep(dir, "--paths", "setnx", "--repeat", "5")...)
 			status, _, errs := call(t, "sweep", "--out", dir, "--quiet")
 			if status != exitOK && status != exitInconclusive {
-				t.Fatalf("resuming: status %d: %s", status, errs)
+				t.Fatalf("resuming: got status %d, want 0 or 3: %s", status, errs)
 			}
 			after, err := store.Sweeps.Load(dir)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if after.Interrupted || !after.Limits[0].Confirmed {
-				t.Errorf("after resuming: interrupted %v, %+v", after.Interrupted, after.Limits[0])
+				t.Errorf("after resuming: got interrupted %v, %+v; want false and a confirmed limit",
+					after.Interrupted, after.Limits[0])
 			}
 			for _, p := range before.Points {
 				var same *results.Point

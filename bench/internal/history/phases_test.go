@@ -65,7 +65,7 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 		}
 	}
 	if p := got[results.After].P50NS; p != nil {
-		t.Errorf("P50 %d of one sample", *p)
+		t.Errorf("got P50 %d from one sample, want none", *p)
 	}
 	if got := Phases([]History{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 ||
 		got[results.Before].Count != 4 {

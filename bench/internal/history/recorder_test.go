@@ -47,6 +47,6 @@ func TestRecorder_ReturnsCopy(t *testing.T) {
 	recorder.Add(grant(2, 0, 10, 9, never))
 	got := recorder.Ops()
 	if len(ops) != 1 || len(got) != 2 || got[0].Order != 2 || got[1].Order != 1 {
-		t.Errorf("orders %+v", got)
+		t.Errorf("got %+v and %d operations, want orders 2 and 1, and 1 operation", got, len(ops))
 	}
 }

@@ -146,11 +146,11 @@ func TestServer_MatchesRecord(t *testing.T) {
 		}
 	}
 	if remaining := now.find("lockcost_rounds_left").GetGauge().GetValue(); remaining != 0 {
-		t.Errorf("%v runs are left", remaining)
+		t.Errorf("lockcost_rounds_left = %v, want 0", remaining)
 	}
 	if problems, err := promlint.NewWithMetricFamilies(slices.Collect(maps.Values(now))).Lint(); err != nil ||
 		len(problems) > 0 {
-		t.Errorf("promlint: %v %v", problems, err)
+		t.Errorf("promlint: got problems %v and error %v, want neither", problems, err)
 	}
 }
 
@@ -169,10 +169,10 @@ func TestServer_Buckets(t *testing.T) {
 	h := now.find("lockcost_acquire_seconds", "setnx").GetHistogram()
 	if h.GetSampleCount() != 5 || h.GetBucket()[3].GetCumulativeCount() != 2 ||
 		h.GetBucket()[4].GetCumulativeCount() != 4 {
-		t.Errorf("%v", h)
+		t.Errorf("got %v, want 5 samples, with cumulative counts of 2 and 4 in buckets 3 and 4", h)
 	}
 	if n := now.find("lockcost_errors_total", "setnx", "redis-timeout").GetCounter().GetValue(); n != 2 {
-		t.Errorf("%v errors", n)
+		t.Errorf("got %v errors, want 2", n)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestServe_Addresses(t *testing.T) {
 			continue
 		}
 		if url := server.URL(); !strings.HasPrefix(url, want) {
-			t.Errorf("%s: %s", text, url)
+			t.Errorf("Serve(%q): got URL %s, want the prefix %s", text, url, want)
 		}
 		server.Close()
 	}
@@ -200,7 +200,7 @@ func TestServe_Addresses(t *testing.T) {
 		taken.Addr().String(): "address already in use",
 	} {
 		if _, err := metrics.Serve(text, ""); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("Serve(%q) = %v, want an error containing %q", text, err, want)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestCheck_NoPersistentKeys(t *testing.T) {
 		client := must(s.openAs(t, "~* "+rules))(t)
 		err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix})
 		if denied := strings.Contains(rules, "-"); denied != (err != nil) {
-			t.Errorf("%s: %v", rules, err)
+			t.Errorf("%s: got error %v, want denied = %v", rules, err, denied)
 		}
 		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
 			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none

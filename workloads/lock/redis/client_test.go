@@ -24,7 +24,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 	}
 	after := s.infoField(t, "total_connections_received")
 	if opened := must(s.raw.ClientList(t.Context()).Result())(t); strings.Count(opened, "id=") < 100 {
-		t.Errorf("too few connections:\n%s", opened)
+		t.Errorf("got %d connections, want at least 100:\n%s", strings.Count(opened, "id="), opened)
 	}
 	for _, variant := range variants { // no locker opens more connections, even for pipelines
 		var wg sync.WaitGroup
@@ -37,7 +37,7 @@ func TestFill_OpensAllConnections(t *testing.T) {
 				}
 				if _, err := locker.TryLock(t.Context(), prefix+variant.name, time.Second); err != nil &&
 					!errors.Is(err, lock.ErrHeld) {
-					t.Errorf("%s: %v", variant.name, err)
+					t.Errorf("%s: got %v, want a lock or ErrHeld", variant.name, err)
 				}
 			})
 		}
@@ -172,7 +172,7 @@ func TestClient_SentinelFailover(t *testing.T) {
 			lease, err := locker.TryLock(t.Context(), prefix+variant.name, 30*time.Second)
 			if err != nil {
 				if kind := lock.Kind(err); kind == "other" || kind == "" {
-					t.Errorf("no kind for %v", err)
+					t.Errorf("Kind(%v) = %q, want a specific kind", err, kind)
 				}
 				return false
 			}

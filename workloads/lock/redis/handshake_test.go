@@ -24,7 +24,7 @@ func TestTryLock_HandshakeError(t *testing.T) {
 		eventually(t, "an attempt needs a new connection", func() bool {
 			lease, err := locker.TryLock(t.Context(), key, 30*time.Second)
 			if lease != nil || lock.Kind(err) == "held" {
-				t.Fatalf("%v, %v without a connection", lease, err)
+				t.Fatalf("got %v, %v without a connection; want no lease, and not held", lease, err)
 			}
 			return lock.Kind(err) == "redis-noauth"
 		})

@@ -163,7 +163,7 @@ func TestFencing_TokensIncrease(t *testing.T) {
 			for range 20 {
 				lease := must(locker.TryLock(t.Context(), prefix+t.Name(), time.Second))(t)
 				if variant.tokens && lease.Token() <= last {
-					t.Errorf("token %d after %d", lease.Token(), last)
+					t.Errorf("got token %d, want more than %d", lease.Token(), last)
 				}
 				if !variant.tokens && lease.Token() != 0 {
 					t.Errorf("token %d of a locker that mints none", lease.Token())
@@ -186,7 +186,7 @@ func TestFencingWait_SharesCounter(t *testing.T) {
 		} {
 			lease := must(locker.TryLock(t.Context(), prefix+"key", 30*time.Second))(t)
 			if lease.Token() <= last {
-				t.Errorf("token %d after %d", lease.Token(), last)
+				t.Errorf("got token %d, want more than %d", lease.Token(), last)
 			}
 			last = lease.Token()
 			noError(t, lease.Unlock(t.Context()))
@@ -221,7 +221,7 @@ func TestWithMinter_ReleasesOnError(t *testing.T) {
 			locker := lock.WithMinter(redis.NewSetNX(client), minter)
 			_, err := locker.TryLock(ctx, key, 30*time.Second)
 			if !errors.Is(err, lock.ErrMint) || !errors.Is(err, errNoToken) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want ErrMint wrapping %q", err, errNoToken)
 			}
 			if s.exists(t, key) {
 				t.Error("the lock was not released")
@@ -283,7 +283,7 @@ func TestControls_WriteNoKeys(t *testing.T) {
 				t.Fatalf("%s: %v", name, err)
 			}
 			if lease.Token() != 0 {
-				t.Errorf("%s: token %d", name, lease.Token())
+				t.Errorf("%s: got token %d, want 0", name, lease.Token())
 			}
 			if err := lease.Unlock(t.Context()); err != nil {
 				t.Errorf("%s: %v", name, err)

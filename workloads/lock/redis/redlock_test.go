@@ -326,7 +326,7 @@ func TestRedlock_Contention(t *testing.T) {
 				return
 			}
 			if n := holders.Add(1); n != 1 {
-				t.Errorf("%d holders", n)
+				t.Errorf("got %d holders, want 1", n)
 			}
 			s.nodesWithKey(t, key, 1, 2, 3)
 			holders.Add(-1)

@@ -32,7 +32,7 @@ func TestRemove(t *testing.T) {
 		t.Errorf("removed %d keys, want %d locks and the counter", n, held)
 	}
 	if left := must(s.raw.Keys(ctx, "*").Result())(t); len(left) != 1 || left[0] != others {
-		t.Errorf("left %q", left)
+		t.Errorf("left keys %q, want only %q", left, others)
 	}
 	for _, none := range [][]string{nil, keys[:500]} {
 		if n := must(client.Remove(ctx, none))(t); n != 0 {

@@ -58,7 +58,7 @@ func TestRetry_AcquiresAfterRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := w.attempts.Load(); n != 4 {
-		t.Errorf("%d attempts, released after 3", n)
+		t.Errorf("got %d attempts, want 4: the lock was released after 3", n)
 	}
 	if err := lease.Unlock(t.Context()); err != nil {
 		t.Error(err)

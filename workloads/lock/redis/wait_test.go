@@ -50,7 +50,7 @@ func (s *server) wantRolledBack(t *testing.T, err error, key string) {
 		t.Errorf("got %v, want ErrUnreplicated", err)
 	}
 	if kind := lock.Kind(err); kind != "unreplicated" {
-		t.Errorf("kind %s of %v", kind, err)
+		t.Errorf("Kind(%v) = %s, want unreplicated", err, kind)
 	}
 	if s.exists(t, key) {
 		t.Error("key still exists")

@@ -131,7 +131,7 @@ func TestEtcd_Permissions(t *testing.T) {
 		}
 		if user == "reader" {
 			if _, err := client.TryLock(ctx, "key", 0); lock.Kind(err) != "etcd-noperm" {
-				t.Errorf("lock by %s: %v (%s)", user, err, lock.Kind(err))
+				t.Errorf("lock by %s: got %v (%s), want etcd-noperm", user, err, lock.Kind(err))
 			}
 		}
 		if err := client.Close(); err != nil {
@@ -140,15 +140,15 @@ func TestEtcd_Permissions(t *testing.T) {
 	}
 	_, err := etcd.Open(ctx, env.Access{Addrs: s.servers, Username: "locker", Password: "wrong"}, options)
 	if lock.Kind(err) != "etcd-noauth" || !strings.Contains(err.Error(), s.servers[0]) {
-		t.Errorf("wrong password: %v (%s)", err, lock.Kind(err))
+		t.Errorf("wrong password: got %v (%s), want etcd-noauth that names %s", err, lock.Kind(err), s.servers[0])
 	}
 	if client, err := etcd.Open(ctx, env.Access{Addrs: s.servers}, options); err == nil {
 		if err = client.Check(ctx); err == nil || lock.Kind(err) != "etcd-noauth" {
-			t.Errorf("without a user: %v (%s)", err, lock.Kind(err))
+			t.Errorf("without a user: got %v (%s), want etcd-noauth", err, lock.Kind(err))
 		}
 		client.Close()
 	} else if lock.Kind(err) != "etcd-noauth" {
-		t.Errorf("without a user: %v (%s)", err, lock.Kind(err))
+		t.Errorf("without a user: got %v (%s), want etcd-noauth", err, lock.Kind(err))
 	}
 }
 

@@ -218,10 +218,10 @@ func testAlreadyCanceled(t *testing.T, s *fixture) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := locker.TryLock(ctx, t.Name(), 0); !errors.Is(err, context.Canceled) || lock.Kind(err) != "canceled" {
-		t.Errorf("TryLock: %v", err)
+		t.Errorf("TryLock = %v, want context.Canceled, of kind canceled", err)
 	}
 	if _, err := locker.Lock(ctx, t.Name(), 0); !errors.Is(err, context.Canceled) {
-		t.Errorf("Lock: %v", err)
+		t.Errorf("Lock = %v, want context.Canceled", err)
 	}
 	if n := s.queueLen(t, t.Name()); n != 0 {
 		t.Errorf("queue length = %d, want 0", n)

@@ -46,7 +46,7 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 		t.Errorf("granted again while the old lease's cause is %v, want ErrLost", context.Cause(held))
 	}
 	if g.lease.Token() <= lease.Token() {
-		t.Errorf("token %d after %d", g.lease.Token(), lease.Token())
+		t.Errorf("got token %d, want more than %d", g.lease.Token(), lease.Token())
 	}
 	heal()
 	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
@@ -130,7 +130,7 @@ func testShortPartition(t *testing.T, s *fixture) {
 		t.Fatal(g.err)
 	}
 	if mine.Alive().Err() != nil {
-		t.Error(context.Cause(mine.Alive()))
+		t.Errorf("the lease ended with %v, want it alive", context.Cause(mine.Alive()))
 	}
 	for _, lease := range []lock.Lease{mine, g.lease} {
 		if err := lease.Unlock(testContext(t)); err != nil {
@@ -206,7 +206,7 @@ func testUnreachable(t *testing.T, s *fixture) {
 			t.Errorf("%s: %v does not name %s", name, err, addr)
 		}
 		if elapsed := time.Since(start); elapsed > testTimeout {
-			t.Errorf("%s: %v", name, elapsed)
+			t.Errorf("%s took %v, want at most %v", name, elapsed, testTimeout)
 		}
 		t.Logf("%s: after %v: %v (%s)", name, time.Since(start), err, lock.Kind(err))
 	}

@@ -97,7 +97,7 @@ func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T,
 		t.Fatal(g.err)
 	}
 	if g.lease.Token() <= lease.Token() {
-		t.Errorf("token %d after %d", g.lease.Token(), lease.Token())
+		t.Errorf("got token %d, want more than %d", g.lease.Token(), lease.Token())
 	}
 	if s.service == etcd.Service {
 		held, done := lock.Hold(t.Context(), lease)

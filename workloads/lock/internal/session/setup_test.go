@@ -139,7 +139,7 @@ func startZooKeeper(t *testing.T, spec env.Spec) *fixture {
 				return len(children)
 			}
 			if time.Now().After(deadline) {
-				t.Fatal(err, got)
+				t.Fatalf("Sync: %v, Children: %v; want both to succeed within %v", err, got, testTimeout)
 			}
 		}
 	}
