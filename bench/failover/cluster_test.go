@@ -2,6 +2,7 @@ package failover
 
 import (
 	"testing"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -78,6 +79,20 @@ func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLoc
 		if trial.Times[timing] <= 0 {
 			t.Errorf("%s: times = %v, want %s", label, trial.Times, timing)
 		}
+	}
+}
+
+// With a replica RTT, the primaries announce the addresses of their proxies.
+func TestCluster_CrashWithReplicaRTT(t *testing.T) {
+	envtest.Long(t)
+	c := clusterCell(t, steadyName, "setnx")
+	c.rtt, c.load.Rate = 10*time.Millisecond, 100
+	o, err := runCell(t, c, newSharedWith(t, process.Provider{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.trial.Times[results.FirstGrant] <= 0 {
+		t.Errorf("times = %v, want a grant by the new primary", o.trial.Times)
 	}
 }
 

@@ -124,6 +124,7 @@ func (t *trial) startServers(ctx context.Context, provider env.Provider) (err er
 		if err := t.stack.Delayer.Set(ctx, c.rtt, 0, 0); err != nil {
 			return err
 		}
+		t.stack.Redis.NATMap = t.stack.Delayer.NATMap() // a cluster announces its replicas' proxies to clients too
 	}
 	if bytes := c.scenario.Needs.Dataset; bytes > 0 {
 		if err := fault.Fill(ctx, t.servers.Redis(t.servers.Primary()), t.prefix, bytes); err != nil {

@@ -131,7 +131,7 @@ func eventCounts(s results.Scenario) (texts []string) {
 			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Title(), share.Trials, share.Total))
 		}
 	}
-	if texts == nil {
+	if texts == nil && s.Trials > s.Inconclusive {
 		texts = []string{fmt.Sprintf("no anomaly in %s", units.Count(s.Trials-s.Inconclusive, "trial"))}
 	}
 	if s.Inconclusive > 0 {
