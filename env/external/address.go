@@ -64,7 +64,12 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		return e, want
 	}
 	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
-	e.password, _ = u.User.Password()
+	var hasPassword bool
+	if e.password, hasPassword = u.User.Password(); e.username != "" && !hasPassword {
+		// redis-cli reads a lone name as the password, and go-redis as the user.
+		return endpoint{}, fmt.Errorf("missing colon before the @: want %[1]s://:password@host:port, "+
+			"or %[1]s://user:password@host:port", scheme)
+	}
 	if path := strings.Trim(u.Path, "/"); path != "" {
 		if e.db, err = strconv.Atoi(path); err != nil || e.db < 0 || !f.databases {
 			return e, want

@@ -6,6 +6,13 @@ import (
 	"testing"
 )
 
+func TestParse_PasswordWithoutColon(t *testing.T) {
+	_, err := redisFormat.parse("rediss://hunter2@host")
+	if err == nil || !strings.Contains(err.Error(), "rediss://:password@") || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("got %v, want the correct syntax and no password", err)
+	}
+}
+
 // An accepted address can be dialed, and its host:port parses to itself.
 func FuzzParseAddress(f *testing.F) {
 	for _, seed := range []string{
