@@ -106,6 +106,9 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	if err := p.CheckCluster(); err != nil && stack.Redis.IsCluster() {
 		return nil, err
 	}
+	if err := p.checkScriptCache(stack.Redis); err != nil {
+		return nil, err
+	}
 	custom := p.client.Language == ""
 	if custom && stack.Redis.IsCluster() && stack.Delayer != nil {
 		// The nodes announce their replication proxies, whose RTT a client that ignores
@@ -223,6 +226,19 @@ func (p Path) CheckCluster() error {
 		return nil
 	}
 	return lock.Unsupportedf("the %s adapter does not support Redis Cluster; redisson and redis-py do", p.Name)
+}
+
+// checkScriptCache refuses Redisson on an endpoint without SCRIPT LOAD, which it would
+// retry until the operation times out. A file that sets useScriptCache is trusted.
+func (p Path) checkScriptCache(r env.Redis) error {
+	if p.Name != "redisson" || r.Supports(env.CmdScript) {
+		return nil
+	}
+	if config, err := os.ReadFile(p.client.Config); err == nil && strings.Contains(string(config), "useScriptCache") {
+		return nil
+	}
+	return lock.Unsupportedf("its script cache needs %s, which this endpoint lacks (%s): "+
+		"set useScriptCache: false in the file of --client-config", env.CmdScript, r.Unavailable[env.CmdScript])
 }
 
 // checkShards takes a lock on every shard, which fails unless the client is cluster-aware.

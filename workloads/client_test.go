@@ -66,6 +66,33 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 	}
 }
 
+// twemproxy has no SCRIPT LOAD, which Redisson needs unless its script cache is off.
+func TestRedisson_BehindTwemproxy(t *testing.T) {
+	envtest.Long(t)
+	stack := &env.Stack{Redis: env.Redis{Primary: processtest.Twemproxy(t, processtest.Redis(t))}}
+	var err error
+	if stack.Redis.Unavailable, err = env.Probe(t.Context(), stack.Redis); err != nil {
+		t.Fatal(err)
+	}
+	settings := Settings{Prefix: "lockcost:proxy:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second}
+	path := mustFind(t, "redisson")
+	if err := path.Probe(t.Context(), stack, settings); !errors.Is(err, lock.ErrUnsupported) {
+		t.Errorf("with the script cache: got %v, want %v", err, lock.ErrUnsupported)
+	}
+	file := filepath.Join(t.TempDir(), "redisson.yaml")
+	if err := os.WriteFile(file, []byte("useScriptCache: false\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	session := mustOpen(t, path.WithConfig(file), stack, settings)
+	lease, err := session.Locker.TryLock(t.Context(), settings.Prefix+"order", settings.TTL)
+	if err == nil {
+		err = lease.Unlock(t.Context())
+	}
+	if err != nil {
+		t.Errorf("without the script cache: got %v, want a lock", err)
+	}
+}
+
 // A config file applies, except for its server addresses.
 func TestLibraries_ConfigFile(t *testing.T) {
 	envtest.Long(t)
