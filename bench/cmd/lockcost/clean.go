@@ -81,9 +81,13 @@ func leftoverTable(found []workloads.Leftover) string {
 			age = "none"
 		}
 		result := "kept"
-		if l.Removed {
+		switch {
+		case l.Removed && l.Keys == 0: // clean cannot tell whether it dropped any tables
+			result = "no keys found"
+			hint = "\n\nIf you expected keys, check the ID. Any tables and znodes with that ID were removed."
+		case l.Removed:
 			result = "removed"
-		} else if l.State != workloads.StateKilled {
+		case l.State != workloads.StateKilled:
 			hint = "\n\nA run counts as killed a minute after its last heartbeat. To remove any other, pass its ID."
 		}
 		rows = append(rows, []string{l.ID, string(l.State), age, strconv.Itoa(l.Keys), strings.Join(l.Stores, ", "), result})

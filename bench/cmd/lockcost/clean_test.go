@@ -257,6 +257,13 @@ func TestCleanup_SignalDuringSetup(t *testing.T) {
 	}
 }
 
+func TestClean_UnknownID(t *testing.T) {
+	status, stdout, _ := call(t, "clean", "--redis", processtest.Redis(t), "3fa94c01")
+	if want := "no keys found"; status != 0 || !strings.Contains(stdout, want) {
+		t.Errorf("got status %d, %q; want 0, %q", status, stdout, want)
+	}
+}
+
 func TestClean_BehindTwemproxy(t *testing.T) {
 	status, _, stderr := call(t, "clean", "--redis", processtest.Twemproxy(t, processtest.Redis(t)))
 	if want := "use the address of each backend"; status != exitFailed || !strings.Contains(stderr, want) {
