@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -54,6 +55,8 @@ func (p *progress) show(now bench.Progress) {
 	line := now.Step
 	switch {
 	case now.Unit == "":
+	case !p.counting && now.Total-now.Done == 1:
+		line = fmt.Sprintf("1 %s to go%s", strings.TrimSuffix(now.Unit, "s"), timeLeft(now))
 	case !p.counting:
 		line = fmt.Sprintf("%d %s to go%s", now.Total-now.Done, now.Unit, timeLeft(now))
 	case now.Done == p.done || now.Done < now.Total && now.Done%max(1, now.Total/maxLines) != 0:
