@@ -4,7 +4,7 @@
 #   docker compose -f env/compose.yaml up -d
 #   lockcost run --master-name mymaster \
 #       --sentinel 127.0.0.1:26379,127.0.0.1:26380,127.0.0.1:26381 \
-#       --ledger 'lockcost:lockcost@tcp(127.0.0.1:3306)/lockcost'
+#       --ledger 'mysql://lockcost:lockcost@127.0.0.1:3306/lockcost'
 #   docker compose -f env/compose.yaml down -v
 #
 # The servers use the host's network and listen on 127.0.0.1 only. That is why

@@ -1,6 +1,6 @@
 # Three drivers on three nodes generate one load and write their results to a shared
 # volume. START_AT must leave time for the pods to start, plus 30 s of setup. A driver
-# that misses it fails the job.
+# that misses it fails the job. In this directory, with GNU date:
 #
 #   make -C ../.. driver-image DRIVER_IMAGE=registry.example/lockcost:1
 #   docker push registry.example/lockcost:1

@@ -1,6 +1,7 @@
 # Merges the results of load.yaml on the volume, for lockcost plot and report.
 # kubectl logs job/lockcost-merge shows the summary, even if the job failed with exit
-# status 3 (saturated or inconclusive).
+# status 3 (saturated or inconclusive). The image has no tar, so kubectl cp needs another
+# pod that mounts the volume; the directory to copy is load/merged.
 apiVersion: batch/v1
 kind: Job
 metadata:
