@@ -36,8 +36,8 @@ The page is one HTML file, with a Markdown version beside it. Paths are ranked w
 one network: list the run that is most like production first.`,
 		Example: `  lockcost report results/20260131T120000Z
   lockcost report results/run results/failovers results/sweep --out review.html
-  lockcost report results/run results/failovers --rate 3000 --hold 250ms --title "Order locks"
-  lockcost report results/run --format json > summary.json`,
+  lockcost report results/run results/failovers --rate 3000 --hold 250ms --out peak.html
+  lockcost report results/run --force --format json > summary.json`,
 		RunE: f.run,
 	}
 	f.output.flags(c)
