@@ -44,7 +44,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	if len(c.Limits) > 0 {
 		notes = append(notes,
-			fmt.Sprintf("Confirmed by %s of at least %v at each end: all passed at the lower rate and failed at the higher.",
+			fmt.Sprintf("A range needs %s of at least %v at each end: all pass at the lower rate and fail at the higher.",
 				units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
