@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +77,9 @@ func DrillConditions(d *results.Drill) string {
 	}
 	rate := units.Rate(d.Plan.RatePerS) + " locks/s per path"
 	if dropped > 0.01*(sent+dropped) {
-		rate = fmt.Sprintf("%.0f of %s (driver overloaded)", d.Plan.RatePerS*sent/(sent+dropped), rate)
+		// A whole number could round a low rate up to the planned one.
+		reached := math.Floor(10*d.Plan.RatePerS*sent/(sent+dropped)) / 10
+		rate = fmt.Sprintf("%s of %s (driver overloaded)", units.Rate(reached), rate)
 	}
 	return fmt.Sprintf("%s for %v, each held for %v or until the outage ends",
 		rate, time.Duration(d.EndNS).Round(time.Second), time.Duration(d.Plan.HoldNS))
