@@ -112,6 +112,9 @@ func (d *drill) script(ctx context.Context) error {
 	d.record.RecoveredNS = d.awaitRecovery(ctx, t)
 	t.stop()
 	d.record.TriggerStatus = t.status
+	if t.killed && errors.Is(ctx.Err(), context.Canceled) {
+		return nil // the drill was cut short, so the trigger did not get its time
+	}
 	return bench.ErrorIf(t.failed, "the trigger failed: %v", t)
 }
 

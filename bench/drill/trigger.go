@@ -19,6 +19,7 @@ type trigger struct {
 	// Valid once done is closed:
 	status string
 	failed bool
+	killed bool // it was still running when the drill ended
 	output tail
 }
 
@@ -51,6 +52,7 @@ func startTrigger(ctx context.Context, command string) *trigger {
 		case !t.failed:
 			t.status = "exit status 0"
 		case ctx.Err() != nil:
+			t.killed = true
 			t.status = fmt.Sprintf("still running when the drill ended (%v)", err)
 		default:
 			t.status = err.Error()

@@ -352,6 +352,19 @@ func TestDrill_Interrupted(t *testing.T) {
 	checkNoKeys(t, addr)
 }
 
+func TestDrill_InterruptedDuringTrigger(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	started := filepath.Join(t.TempDir(), "started")
+	d := startDrill(t, "--redis", processtest.Redis(t), "--trigger", "touch '"+started+"'; sleep 600")
+	envtest.Eventually(t, "the trigger", func() error { _, err := os.Stat(started); return err })
+	d.interrupt()
+	d.result(exitInterrupted)
+	if got, want := d.stderr.String(), "\nlockcost: interrupted\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want suffix %q", got, want)
+	}
+}
+
 func TestDrill_UnhealthyBaseline(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
