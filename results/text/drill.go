@@ -158,7 +158,7 @@ func drillTable(d *results.Drill) Section {
 		outage += fmt.Sprintf(" on a shard that failed over, which gets about %.0f requests/s",
 			d.Plan.RatePerS/float64(d.Plan.Shards))
 	}
-	s.Notes = append(s.Notes, outage+". At risk: held when the primary changed. "+
+	s.Notes = append(s.Notes, outage+". At risk: held when the primary changed, or lost. "+
 		"Orphaned: left in Redis without a holder. P99: of acquires. "+absent+": not measured.")
 	return s
 }
