@@ -128,8 +128,8 @@ func Catalog() []Path {
 			Summary: "setnx; a unique key in the ledger rejects duplicate charges",
 			options: []option{
 				{
-					name: "key", values: []string{"marker", "charge"},
-					help: "the unique key is on an extra marker row, or on the charge itself",
+					name: "key", values: []string{"charge", "marker"},
+					help: "the unique key is on the charge itself, or on an extra marker row",
 				},
 				poolOption,
 			},

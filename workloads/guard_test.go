@@ -12,7 +12,7 @@ func TestPath_Guard(t *testing.T) {
 		"setnx":                 db.Plain(),
 		"conditional":           db.Conditional(),
 		"idempotent":            db.UniqueKey(),
-		"idempotent:key=charge": db.UniqueCharge(),
+		"idempotent:key=marker": db.Marker(),
 		"etcd:guard=token":      db.Token(),
 	} {
 		if got := mustFind(t, spec).guardFunc()(db); got != want {

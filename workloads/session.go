@@ -278,6 +278,26 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 	return lock, ledger
 }
 
+// RoundTrips counts the round trips that a session has made.
+type RoundTrips struct {
+	Redis  *int64 // nil if the lock also uses connections that are not counted
+	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
+}
+
+// RoundTrips returns the round trips so far.
+func (s *Session) RoundTrips() (r RoundTrips) {
+	if s.adapter == nil && len(s.services)+len(s.redlockNodes) == 0 {
+		r.Redis = new(int64)
+		if s.redis != nil {
+			*r.Redis = s.redis.RoundTrips()
+		}
+	}
+	if s.db != nil {
+		r.Ledger = new(s.db.RoundTrips())
+	}
+	return r
+}
+
 // LockInUse returns how many connections to the lock service are in use. It is
 // 0 if all operations share one connection.
 func (s *Session) LockInUse() (n int) {

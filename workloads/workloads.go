@@ -211,8 +211,8 @@ func (p Path) guardFunc() func(*ledger.DB) ledger.Guard {
 	switch {
 	case p.value("guard") == "token":
 		return (*ledger.DB).Token
-	case p.value("key") == "charge":
-		return (*ledger.DB).UniqueCharge
+	case p.value("key") == "marker":
+		return (*ledger.DB).Marker
 	case p.guard == nil:
 		return (*ledger.DB).Plain
 	}

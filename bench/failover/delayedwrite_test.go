@@ -15,7 +15,7 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 	envtest.Long(t)
 	var all []trialSpec
 	for _, label := range []string{
-		"watchdog:notify=yes", "idempotent:key=charge", "fencing:token=ledger", "fencing:token=etcd",
+		"watchdog:notify=yes", "idempotent:key=marker", "fencing:token=ledger", "fencing:token=etcd",
 		"etcd:guard=token", "zookeeper:guard=token",
 	} {
 		all = append(all, trialSpec{"delayed-write", label})

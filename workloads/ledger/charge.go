@@ -21,7 +21,7 @@ type charge struct {
 	attempt    uint64 // constant across retries, so that a retry can find an earlier commit
 	token      uint64
 	marker     bool   // insert a marker row first
-	unique     bool   // subject the charge to the unique key of its table
+	table      string // of charges
 	update     string // marks the order as paid, under the guard's conditions
 	args       []any  // arguments of update
 	errNoMatch error  // returned if update matches no row
@@ -119,10 +119,9 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	} else if n == 0 {
 		return c.errNoMatch
 	}
-	_, err = d.exec(ctx, conn,
-		"INSERT INTO "+d.tables.charges+" (order_id, attempt, token, once) VALUES (?, ?, ?, ?)",
-		c.order, c.attempt, c.token, sql.NullBool{Bool: true, Valid: c.unique})
-	if c.unique && isDuplicateKey(err) {
+	_, err = d.exec(ctx, conn, "INSERT INTO "+c.table+" (order_id, attempt, token) VALUES (?, ?, ?)",
+		c.order, c.attempt, c.token)
+	if isDuplicateKey(err) {
 		return errDuplicate
 	}
 	return err
@@ -184,7 +183,7 @@ func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, 
 		return false, err
 	}
 	var found int
-	row := d.queryRow(ctx, conn, "SELECT COUNT(*) FROM "+d.tables.charges+" WHERE order_id = ? AND attempt = ?",
+	row := d.queryRow(ctx, conn, "SELECT COUNT(*) FROM "+c.table+" WHERE order_id = ? AND attempt = ?",
 		c.order, c.attempt)
 	err := row.Scan(&found)
 	return found > 0, err

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"strconv"
@@ -9,8 +10,7 @@ import (
 	"lockcost/env/database"
 )
 
-// dialect holds everything in which the engines' SQL differs. The guards send the same
-// statements to both.
+// dialect holds everything in which the engines' SQL differs.
 type dialect struct {
 	quote string                    // delimits identifiers
 	bind  func(query string) string // converts ? to the driver's placeholders
@@ -18,6 +18,10 @@ type dialect struct {
 
 	insertIgnore string // format of an INSERT that skips existing rows
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
+	// updateAndRead runs an UPDATE of one order, given as its SET and WHERE clauses, and
+	// returns the order's paid column in the same round trip. The error is sql.ErrNoRows
+	// if no row changed.
+	updateAndRead func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error)
 	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
 	connectionLimits string
 	// mint inserts a row into the table and returns its generated ID.
@@ -29,10 +33,22 @@ type dialect struct {
 
 var dialects = map[database.Engine]dialect{
 	database.MySQL: {
-		quote:            "`",
-		bind:             func(query string) string { return query },
-		ddl:              strings.NewReplacer(),
-		insertIgnore:     "INSERT IGNORE INTO %s",
+		quote:        "`",
+		bind:         func(query string) string { return query },
+		ddl:          strings.NewReplacer(),
+		insertIgnore: "INSERT IGNORE INTO %s",
+		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
+		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (bool, error) {
+			result, err := c.ExecContext(ctx, "UPDATE "+table+" SET "+set+", paid = LAST_INSERT_ID(paid) WHERE "+where)
+			if err != nil {
+				return false, err
+			}
+			if n, err := result.RowsAffected(); err != nil || n == 0 {
+				return false, cmp.Or(err, sql.ErrNoRows)
+			}
+			paid, err := result.LastInsertId()
+			return paid != 0, err
+		},
 		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
@@ -50,12 +66,15 @@ var dialects = map[database.Engine]dialect{
 		ddl: strings.NewReplacer(
 			"AUTO_INCREMENT", "GENERATED ALWAYS AS IDENTITY",
 			"TINYINT", "SMALLINT",
-			"UNIQUE KEY", "UNIQUE",
 			" UNSIGNED", "",
 			" ENGINE=InnoDB", "",
 		),
-		insertIgnore:     "INSERT INTO %s ON CONFLICT DO NOTHING",
-		warmUp:           "SELECT * FROM %s ORDER BY 1 LIMIT 1",
+		insertIgnore: "INSERT INTO %s ON CONFLICT DO NOTHING",
+		warmUp:       "SELECT * FROM %s ORDER BY 1 LIMIT 1",
+		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error) {
+			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+" RETURNING paid").Scan(&paid)
+			return paid, err
+		},
 		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {
 			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)

@@ -56,8 +56,8 @@ func TestGuards_MessageLost(t *testing.T) {
 
 // roundTrips is the documented count for Read + Charge, by guard.
 var roundTrips = map[string]int{
-	"none": 1 + 4, "token": 2 + 4, "unique key": 1 + 5, "version": 1 + 4, "combined": 2 + 5, "row lock": 2 + 3,
-	"conditional": 1 + 4, "unique charge": 1 + 4,
+	"none": 1 + 4, "token": 1 + 4, "marker": 1 + 5, "version": 1 + 4, "combined": 1 + 4, "row lock": 2 + 3,
+	"conditional": 1 + 4, "unique key": 1 + 4,
 }
 
 func TestGuards_RoundTrips(t *testing.T) {
@@ -140,24 +140,24 @@ func TestCharge_ClientCrash(t *testing.T) {
 		d, l, dead := f.openKillable(t)
 		for n := 1; n <= 4; n++ { // begin, marker, update, insert: each was executed
 			id := int64(n)
-			o := mustRead(t, d.UniqueKey(), id, 0)
+			o := mustRead(t, d.Marker(), id, 0)
 			dead.Store(true)
 			lost := l.CutReply(n)
-			_, err := d.UniqueKey().Charge(t.Context(), o, 0)
+			_, err := d.Marker().Charge(t.Context(), o, 0)
 			<-lost
 			dead.Store(false)
 			if err == nil || errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-connection" {
 				t.Errorf("reply %d lost: %v (%s), want a lost connection", n, err, Kind(err))
 			}
 			// Another holder can still charge the order.
-			o = mustRead(t, f.UniqueKey(), id, 0)
+			o = mustRead(t, f.Marker(), id, 0)
 			if o.Paid {
 				t.Errorf("reply %d lost: the order reads as paid", n)
 			}
 			if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers+" WHERE order_id = ?", id); n != 0 {
 				t.Errorf("reply %d lost: a marker without a charge", n)
 			}
-			mustCharge(t, f.UniqueKey(), o, 0, Charged)
+			mustCharge(t, f.Marker(), o, 0, Charged)
 		}
 		if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
 			t.Errorf("audit %+v, want %+v", got, want)
@@ -182,5 +182,23 @@ func TestMint_ReplyLost(t *testing.T) {
 			}
 			last = token
 		}
+	})
+}
+
+// After a lost reply, the retry must recognize its own fence, and nobody else's.
+func TestToken_ReplyLost(t *testing.T) {
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		d, l := f.openProxied(t, 2)
+		mustCharge(t, f.Token(), mustRead(t, f.Token(), 1, 6), 6, Charged)
+		lost := l.CutReply(1)
+		if o := mustRead(t, d.Token(), 1, 7); !o.Paid {
+			t.Error("got an unpaid order, want the paid one")
+		}
+		<-lost
+		lost = l.CutReply(1)
+		if _, err := d.Token().Read(t.Context(), 1, 7); !errors.Is(err, ErrStale) {
+			t.Errorf("another holder with the same token: got %v, want ErrStale", err)
+		}
+		<-lost
 	})
 }

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 )
 
@@ -13,7 +14,7 @@ type guard struct {
 	version bool // Charge requires the version that was read
 	unpaid  bool // Charge requires the order to be unpaid
 	marker  bool // Charge first inserts a marker row
-	unique  bool // the charge is subject to the unique key of its table
+	unique  bool // the charge goes into the table with a unique key on the order
 }
 
 // Plain returns the guard that does nothing: after a double grant, both holders read the
@@ -28,26 +29,26 @@ func (d *DB) Plain() Guard { return guard{db: d} }
 // with, and the reader's ID. Only a strictly greater token raises the fence, because a
 // failover can roll the counter back and issue a token twice.
 //
-// The fence is raised on read, in another round trip with its own commit. If only writes
-// raised it, a stale holder could charge between its successor's read and write.
+// Read raises the fence, which takes no extra round trip but a commit of its own. If only
+// Charge raised it, a stale holder could charge between its successor's read and write.
 func (d *DB) Token() Guard { return guard{db: d, fence: true} }
 
-// UniqueKey returns the guard that makes the charge idempotent. In one more round trip, the
-// transaction first inserts a marker row, whose primary key rejects a Duplicate.
+// UniqueKey returns the guard that makes the charge idempotent: a unique index on the
+// charge's order rejects a Duplicate.
 //
 // It uses a plain INSERT. ON DUPLICATE KEY UPDATE gives no such error, and its
 // number of affected rows is 0 or 1 for the same duplicate, depending on
 // clientFoundRows (https://mariadb.com/kb/en/insert-on-duplicate-key-update/).
-func (d *DB) UniqueKey() Guard { return guard{db: d, marker: true} }
+func (d *DB) UniqueKey() Guard { return guard{db: d, unique: true} }
 
-// UniqueCharge is like UniqueKey with the key on the charge itself, which saves the marker
-// row and its round trip.
-func (d *DB) UniqueCharge() Guard { return guard{db: d, unique: true} }
+// Marker is like UniqueKey for a table of charges that cannot take a unique index. In one
+// more round trip, the transaction first inserts a row into a table of markers.
+func (d *DB) Marker() Guard { return guard{db: d, marker: true} }
 
 // Combined returns the guard that combines Token and UniqueKey. The fence stops a stale
 // holder; the unique key stops a second charge even if the fence was reset, for example by
 // restoring a backup.
-func (d *DB) Combined() Guard { return guard{db: d, fence: true, marker: true} }
+func (d *DB) Combined() Guard { return guard{db: d, fence: true, unique: true} }
 
 // Conditional returns the guard that adds "AND paid = 0" to the update, and needs no schema
 // change. UPDATE locks the row and evaluates its condition on the latest version, in InnoDB
@@ -79,21 +80,21 @@ func readError(order int64, err error) error { return fmt.Errorf("reading order 
 
 func (d *DB) selectOrder(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
 	row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
-	return orderError(row.Scan(&o.Paid, &o.Version))
+	return orderError(row.Scan(&o.Paid, &o.version))
 }
 
-// raiseFence raises the fence to token and reads the order. It checks success by reading
-// back the token and holder ID instead of using the row count, so that a retry after a lost
-// reply can distinguish its own update from another holder's with the same token.
-func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
-	_, err := d.exec(ctx, c, "UPDATE "+d.tables.orders+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
-		token, o.holder, o.ID, token)
-	if err != nil {
+// raiseFence raises the fence to token and reads whether the order is paid, in one round
+// trip. If the fence is not below token, a second round trip finds out who raised it: after
+// a lost reply, that may have been our own first attempt.
+func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) (err error) {
+	o.Paid, err = d.dialect.updateAndRead(ctx, c, d.tables.orders,
+		fmt.Sprintf("fence = %d, fence_holder = %d", token, o.holder), fmt.Sprintf("id = %d AND fence < %d", o.ID, token))
+	if !errors.Is(err, sql.ErrNoRows) {
 		return err
 	}
 	var fence, holder uint64
-	row := d.queryRow(ctx, c, "SELECT paid, version, fence, fence_holder FROM "+d.tables.orders+" WHERE id = ?", o.ID)
-	if err := row.Scan(&o.Paid, &o.Version, &fence, &holder); err != nil {
+	row := d.queryRow(ctx, c, "SELECT paid, fence, fence_holder FROM "+d.tables.orders+" WHERE id = ?", o.ID)
+	if err := row.Scan(&o.Paid, &fence, &holder); err != nil {
 		return orderError(err)
 	}
 	if fence != token || holder != o.holder {
@@ -112,13 +113,16 @@ func (g guard) charge(o Order, token uint64) charge {
 	if o.attempt == 0 { // o did not come from Read
 		o.attempt = newID()
 	}
-	c := charge{order: o.ID, attempt: o.attempt, token: token, marker: g.marker, unique: g.unique}
+	c := charge{order: o.ID, attempt: o.attempt, token: token, marker: g.marker, table: g.db.tables.charges}
+	if g.unique {
+		c.table = g.db.tables.uniqueCharges
+	}
 	var condition string
 	switch {
 	case g.fence:
 		condition, c.args, c.errNoMatch = " AND fence = ? AND fence_holder = ?", []any{o.ID, token, o.holder}, ErrStale
 	case g.version:
-		condition, c.args, c.errNoMatch = " AND version = ?", []any{o.ID, o.Version}, ErrStale
+		condition, c.args, c.errNoMatch = " AND version = ?", []any{o.ID, o.version}, ErrStale
 	case g.unpaid:
 		condition, c.args, c.errNoMatch = " AND paid = 0", []any{o.ID}, errDuplicate
 	default:

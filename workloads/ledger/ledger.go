@@ -58,7 +58,7 @@ var ErrNoToken = errors.New("guard requires a fencing token, but the lock has no
 type Order struct {
 	ID      int64
 	Paid    bool
-	Version int64
+	version int64      // not read by a guard with a fence
 	holder  uint64     // identifies the Read that raised the fence
 	attempt uint64     // identifies the charge across retries
 	tx      *rowLockTx // set by a guard that locks rows

@@ -93,9 +93,9 @@ func mustCharge(t *testing.T, g Guard, o Order, token uint64, want Outcome) {
 
 func guards(d *DB) map[string]Guard {
 	return map[string]Guard{
-		"none": d.Plain(), "token": d.Token(), "unique key": d.UniqueKey(), "version": d.Version(),
+		"none": d.Plain(), "token": d.Token(), "marker": d.Marker(), "version": d.Version(),
 		"combined": d.Combined(), "row lock": d.RowLock(),
-		"conditional": d.Conditional(), "unique charge": d.UniqueCharge(),
+		"conditional": d.Conditional(), "unique key": d.UniqueKey(),
 	}
 }
 
@@ -109,14 +109,21 @@ func TestGuards_ChargeOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := mustRead(t, g, id, token)
-			if o.ID != id || o.Paid || o.Version != 0 {
+			if o.ID != id || o.Paid || o.version != 0 {
 				t.Errorf("%s: read %+v, want an unpaid order %d of version 0", name, o, id)
 			}
 			mustCharge(t, g, o, token, Charged)
-			if o = mustRead(t, g, id, token+1000); !o.Paid || o.Version != 1 {
-				t.Errorf("%s: read %+v after the charge, want a paid order of version 1", name, o)
+			if o = mustRead(t, g, id, token+1000); !o.Paid {
+				t.Errorf("%s: read %+v after the charge, want a paid order", name, o)
 			}
-			if got := f.count(t, "SELECT token FROM "+f.tables.charges+" WHERE order_id = ?", id); got != int(token) {
+			if o = mustRead(t, f.Plain(), id, 0); o.version != 1 {
+				t.Errorf("%s: version %d after the charge, want 1", name, o.version)
+			}
+			table := f.tables.charges
+			if name == "unique key" || name == "combined" { // no other guard pays for the unique index
+				table = f.tables.uniqueCharges
+			}
+			if got := f.count(t, "SELECT token FROM "+table+" WHERE order_id = ?", id); got != int(token) {
 				t.Errorf("%s: charged with token %d, want %d", name, got, token)
 			}
 		}

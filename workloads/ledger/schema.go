@@ -21,7 +21,7 @@ type schema struct {
 
 // tableNames are quoted for use in statements.
 type tableNames struct {
-	orders, charges, markers, tokens string
+	orders, charges, uniqueCharges, markers, tokens string
 }
 
 func newSchema(dsn, prefix string) (schema, error) {
@@ -34,7 +34,9 @@ func newSchema(dsn, prefix string) (schema, error) {
 	}
 	d := dialects[address.Engine]
 	name := func(table string) string { return d.quote + prefix + table + d.quote }
-	return schema{address, d, tableNames{name("orders"), name("charges"), name("markers"), name("tokens")}}, nil
+	return schema{address, d, tableNames{
+		name("orders"), name("charges"), name("unique_charges"), name("markers"), name("tokens"),
+	}}, nil
 }
 
 // nonexistent returns a random table name with the run's prefix.
@@ -43,15 +45,19 @@ func (s schema) nonexistent() string {
 }
 
 func (n tableNames) all() []string {
-	return []string{n.orders, n.charges, n.markers, n.tokens}
+	return []string{n.orders, n.charges, n.uniqueCharges, n.markers, n.tokens}
 }
 
 // create returns the statements that create the tables, in MySQL's dialect.
 //
-// The unique key of charges applies only to UniqueCharge. All other guards leave
-// once NULL, and NULLs never collide, so the audit sees their duplicate charges.
-// All guards thus write to the same table with the same indexes.
+// There are two tables of charges, so that only the guards that need a unique index pay
+// for one.
 func (n tableNames) create() []string {
+	const charge = `
+			order_id BIGINT NOT NULL,
+			attempt BIGINT UNSIGNED NOT NULL,
+			token BIGINT UNSIGNED NOT NULL,
+			PRIMARY KEY (order_id, attempt)`
 	return []string{
 		`CREATE TABLE ` + n.orders + ` (
 			id BIGINT NOT NULL PRIMARY KEY,
@@ -60,14 +66,8 @@ func (n tableNames) create() []string {
 			fence BIGINT UNSIGNED NOT NULL DEFAULT 0,
 			fence_holder BIGINT UNSIGNED NOT NULL DEFAULT 0
 		) ENGINE=InnoDB`,
-		`CREATE TABLE ` + n.charges + ` (
-			id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY,
-			order_id BIGINT NOT NULL,
-			attempt BIGINT UNSIGNED NOT NULL,
-			token BIGINT UNSIGNED NOT NULL,
-			once BOOL NULL,
-			UNIQUE KEY (order_id, once)
-		) ENGINE=InnoDB`,
+		`CREATE TABLE ` + n.charges + ` (` + charge + `) ENGINE=InnoDB`,
+		`CREATE TABLE ` + n.uniqueCharges + ` (` + charge + `, UNIQUE (order_id)) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.markers + ` (
 			order_id BIGINT NOT NULL PRIMARY KEY
 		) ENGINE=InnoDB`,

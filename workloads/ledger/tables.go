@@ -11,8 +11,8 @@ import (
 	"lockcost/env/database"
 )
 
-// Tables manages the tables of one run: orders, charges, markers and tokens, all with the
-// run's prefix. It has its own connection and is safe for concurrent use.
+// Tables manages the tables of one run, which all have the run's prefix. It has its own
+// connection and is safe for concurrent use.
 type Tables struct {
 	schema
 	pool   *sql.DB
@@ -188,14 +188,20 @@ type Audit struct {
 	Duplicated int64 // orders charged more than once
 }
 
-const perOrder = " WHERE order_id >= ? AND order_id < ? GROUP BY order_id"
+// chargesPerOrder returns a query for the order_id and the number of charges of each
+// charged order among n, beginning with first.
+func (t *Tables) chargesPerOrder(first, n int64) string {
+	where := fmt.Sprintf(" WHERE order_id >= %d AND order_id < %d", first, first+n)
+	return "SELECT order_id, COUNT(*) AS charges FROM (SELECT order_id FROM " + t.tables.charges + where +
+		" UNION ALL SELECT order_id FROM " + t.tables.uniqueCharges + where + ") AS both_tables GROUP BY order_id"
+}
 
 // Audit counts the charges of n orders, beginning with first.
 func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 	var a Audit
 	query := "SELECT COUNT(*), COALESCE(SUM(charges), 0), COUNT(CASE WHEN charges > 1 THEN 1 END) " +
-		"FROM (SELECT COUNT(*) AS charges FROM " + t.tables.charges + perOrder + ") AS per_order"
-	row := t.pool.QueryRowContext(ctx, t.dialect.bind(query), first, first+int64(n))
+		"FROM (" + t.chargesPerOrder(first, int64(n)) + ") AS per_order"
+	row := t.pool.QueryRowContext(ctx, query)
 	if err := row.Scan(&a.Orders, &a.Charges, &a.Duplicated); err != nil {
 		return Audit{}, fmt.Errorf("auditing %d orders from %d: %w", n, first, t.address.Explain(err))
 	}
@@ -205,8 +211,7 @@ func (t *Tables) Audit(ctx context.Context, first int64, n int) (Audit, error) {
 // Charges returns how often each of n orders was charged, beginning with first.
 // Orders without a charge are not in the map.
 func (t *Tables) Charges(ctx context.Context, first, n int64) (map[int64]int64, error) {
-	query := "SELECT order_id, COUNT(*) FROM " + t.tables.charges + perOrder
-	rows, err := t.pool.QueryContext(ctx, t.dialect.bind(query), first, first+n)
+	rows, err := t.pool.QueryContext(ctx, t.chargesPerOrder(first, n))
 	if err != nil {
 		return nil, fmt.Errorf("counting the charges of %d orders from %d: %w", n, first, t.address.Explain(err))
 	}

@@ -69,6 +69,8 @@ type Config struct {
 	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
 	// DefaultResolveTimeout. The rollback runs even if the operation's context is done.
 	ResolveTimeout time.Duration
+
+	roundTrips *roundTripCounter // set by New
 }
 
 // Client is a connection pool that several lockers can share. It is safe for concurrent
@@ -80,6 +82,8 @@ type Client struct {
 
 	readTimeout    time.Duration
 	resolveTimeout time.Duration
+
+	roundTrips *roundTripCounter
 
 	ownerPrefix string // random
 	owners      atomic.Uint64
@@ -130,7 +134,9 @@ func New(config Config) (*Client, error) {
 	config.PoolSize = cmp.Or(config.PoolSize, DefaultPoolSize)
 	config.ReadTimeout = cmp.Or(config.ReadTimeout, DefaultReadTimeout)
 	config.DialTimeout = cmp.Or(config.DialTimeout, DefaultDialTimeout)
+	config.roundTrips = new(roundTripCounter)
 	c := &Client{
+		roundTrips:     config.roundTrips,
 		gate:           pool.NewSemaphore(config.PoolSize),
 		name:           config.Primary,
 		readTimeout:    config.ReadTimeout,
@@ -227,6 +233,9 @@ func (c *Client) Close() error { return c.router.close() }
 
 // PoolWait returns the total time that callers have waited for a connection.
 func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
+
+// RoundTrips returns how many commands and pipelines the client has sent.
+func (c *Client) RoundTrips() int64 { return c.roundTrips.Load() }
 
 // InUse returns how many connections are in use.
 func (c *Client) InUse() int { return c.gate.InUse() }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -11,11 +12,32 @@ import (
 )
 
 func newNode(config Config, name string) *node {
+	client := config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
+	client.AddHook(config.roundTrips)
 	return &node{
-		Client:      config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client)),
+		Client:      client,
 		unavailable: config.Unavailable,
 		name:        name,
 		user:        cmp.Or(config.Username, "default"),
+	}
+}
+
+// roundTripCounter is a redis.Hook that counts commands and pipelines.
+type roundTripCounter struct{ atomic.Int64 }
+
+func (*roundTripCounter) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (n *roundTripCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		n.Add(1)
+		return next(ctx, cmd)
+	}
+}
+
+func (n *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		n.Add(1)
+		return next(ctx, cmds)
 	}
 }
 
