@@ -27,8 +27,9 @@ help:
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 
-# Two networks: loopback, and replica and ledger both 1 ms away.
-RUN_FLAGS ?= --replica-rtt 0,1ms --ledger-rtt 0,1ms $(if $(QUICK),--rounds 6 --duration 400ms,--rounds 18)
+# Every server 1 ms away; then loopback; then the first network with a ledger that syncs.
+RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
+	$(if $(QUICK),--rounds 6 --duration 400ms,--rounds 11)
 
 plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_FLAGS='--rate 2000')
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)

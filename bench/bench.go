@@ -55,6 +55,8 @@ type Plan struct {
 	Durability env.Durability
 	// RelaxedLedger is passed to the servers: see env.Spec.
 	RelaxedLedger bool
+	// LedgerSync repeats the first network with a ledger that syncs each commit.
+	LedgerSync bool
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
 	Nodes map[string]int

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -22,14 +22,15 @@ import (
 	"lockcost/env/process"
 	"lockcost/env/reexec"
 	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/text"
 	"lockcost/workloads"
 )
 
-var benchPaths = flag.String("paths", "",
-	"comma-separated paths to benchmark instead of the default four, each on fresh servers")
+var benchPaths = flag.String("paths", "setnx,setnx-wait,fencing,idempotent", "comma-separated paths to benchmark")
 
-// defaultBenchtime has enough arrivals for a P99.9.
-const defaultBenchtime = "4000x"
+// defaultBenchtime gives each path ten rounds, and enough arrivals for a P99.9.
+const defaultBenchtime = "5000x"
 
 func TestMain(m *testing.M) {
 	reexec.Main(append(Subprocesses(), starvedWorker())...)
@@ -39,6 +40,9 @@ func TestMain(m *testing.M) {
 		if flag.Lookup("test.run").Value.String() == "" {
 			_ = flag.Set("test.run", "^$") // the tests take minutes, and must not be pinned to one CPU
 		}
+		if d, err := time.ParseDuration(flag.Lookup("test.benchtime").Value.String()); err == nil {
+			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*DefaultPlan().Rate)))
+		}
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
@@ -47,97 +51,86 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// BenchmarkAcquire acquires and releases a lock at each arrival, like lockcost run --ledger none.
+// BenchmarkAcquire reports how long the job takes to acquire its lock.
 func BenchmarkAcquire(b *testing.B) { benchmark(b, results.SpanAcquire) }
 
-// BenchmarkCharge does the whole job at each arrival, like lockcost run.
+// BenchmarkCharge reports how long the whole job takes.
 func BenchmarkCharge(b *testing.B) { benchmark(b, results.SpanJob) }
 
-func benchmark(b *testing.B, span results.SpanName) {
-	if *benchPaths == "" {
-		benchmarkOnOneStack(b, span, "setnx", "setnx-wait", "fencing", "idempotent")
-		return
-	}
-	for name := range strings.SplitSeq(*benchPaths, ",") {
-		benchmarkOnOneStack(b, span, name)
-	}
-}
+// records holds a run of all paths for each repetition of -count. Sub-benchmarks that ran
+// one after the other would differ by the drift of the machine more than by their paths.
+// So the first one measures all paths interleaved, and each reports its share.
+var records []*results.Record
 
-// benchmarkOnOneStack runs a sub-benchmark for each path. The first one that is selected
-// starts the servers, and they are stopped before it returns.
-func benchmarkOnOneStack(b *testing.B, span results.SpanName, names ...string) {
+func benchmark(b *testing.B, metric results.SpanName) {
 	plan := DefaultPlan()
-	plan.Ledger = span == results.SpanJob
-	plan.RelaxedLedger = true
-	plan.SkipUnsupported = true
-	if plan.Ledger && os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") != "" &&
-		os.Getenv("LOCKCOST_LEDGER") == "" {
-		b.Skip("LOCKCOST_LEDGER is not set")
+	plan.RelaxedLedger, plan.SkipUnsupported = true, true
+	plan.Ledger = os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") == "" || os.Getenv("LOCKCOST_LEDGER") != ""
+	for name := range strings.SplitSeq(*benchPaths, ",") {
+		plan.Paths = append(plan.Paths, mustFind(b, name))
 	}
-	for _, name := range names {
-		if path := mustFind(b, name); plan.Ledger || !path.NeedsLedger() {
-			plan.Paths = append(plan.Paths, path)
-		}
-	}
-	ctx := b.Context()
-	stop := func() error { return nil }
-	start := sync.OnceValues(func() (*Testbed, error) {
-		stack, err := startBenchStack(ctx, plan)
-		if err != nil {
-			return nil, err
-		}
-		testbed, err := NewTestbed(ctx, plan, stack, func(string) {})
-		if err != nil {
-			return nil, errors.Join(err, stack.Close())
-		}
-		stop = func() error { return errors.Join(testbed.Close(ctx), stack.Close()) }
-		return testbed, nil
-	})
 	for _, path := range plan.Paths {
+		entry := toPath(path)
+		if entry.Conditions = plan.Conditions(results.Network{}); !entry.Measures(metric) {
+			continue
+		}
+		repetition := 0
 		b.Run(fmt.Sprintf("path=%s/rate=%v", path.Label(), plan.Rate), func(b *testing.B) {
-			testbed, err := start()
-			if err != nil {
-				b.Fatal(err)
+			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
-			report(b, measureArrivals(b, testbed, path), span)
+			if repetition == len(records) {
+				records = append(records, measureArrivals(b, plan))
+			}
+			report(b, records[repetition], path.Label(), metric)
+			repetition++
 		})
 	}
-	if err := stop(); err != nil {
-		b.Error(err)
-	}
 }
 
-// measureArrivals measures b.N arrivals in a solo run.
-func measureArrivals(b *testing.B, testbed *Testbed, path workloads.Path) results.Run {
-	if !slices.ContainsFunc(testbed.Paths, func(p workloads.Path) bool { return p.Label() == path.Label() }) {
-		envtest.Missing(b, testbed.skipped)
+// measureArrivals measures b.N arrivals of each path on fresh servers, as lockcost run does.
+func measureArrivals(b *testing.B, plan Plan) *results.Record {
+	total := time.Duration(float64(b.N) / plan.Rate * float64(time.Second))
+	plan.Rounds = max(1, int(total/plan.Duration))
+	plan.Duration = total / time.Duration(plan.Rounds)
+	plan.Seed = rand.Uint64()
+	if err := plan.Check(); err != nil {
+		b.Fatal(err)
 	}
-	s := Schedule{Paths: []workloads.Path{path}, Conditions: testbed.plan.Conditions(results.Network{})}
-	s.Duration = time.Duration(float64(b.N) / s.RatePerS * float64(time.Second))
-	b.ResetTimer()
-	runs, err := testbed.Measure(b.Context(), s, func(Interval) {})
+	stack, err := startBenchStack(b.Context(), plan)
 	if err != nil {
 		b.Fatal(err)
 	}
-	if run := runs[0]; run.Verdict != results.Valid && int64(b.N) >= results.MinSamples(results.P99) {
-		b.ReportMetric(1, strings.ToUpper(string(run.Verdict)))
-		b.Logf("%s: %s", run.Verdict, strings.Join(run.Reasons, "; "))
+	record, err := Run(b.Context(), plan, stack, newRunDir(b), nil, func(Progress) {})
+	if err := errors.Join(err, stack.Close()); err != nil {
+		b.Fatal(err)
 	}
-	return runs[0]
+	if anomalies := text.Anomalies(record.Anomalies); anomalies != "" {
+		b.Fatal(anomalies)
+	}
+	return record
 }
 
-func report(b *testing.B, run results.Run, span results.SpanName) {
+func report(b *testing.B, record *results.Record, name string, metric results.SpanName) {
+	i := slices.IndexFunc(record.Paths, func(p results.Path) bool { return p.Name() == name && record.Reports(p, metric) })
+	if i < 0 {
+		envtest.Missing(b, record.Plan.NotRun)
+	}
+	path := record.Paths[i]
+	if path.RatePerS != record.Plan.RatePerS {
+		b.Fatalf("the servers sustained the job only at %v/s", path.RatePerS)
+	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
-	for p, unit := range map[results.Percentile]string{results.P50: "p50-ns", results.P99: "p99-ns",
-		results.P999: "p99.9-ns"} {
-		if ns, enough := run.Spans[span].At(p); enough {
-			b.ReportMetric(float64(ns), unit)
+	for _, p := range []results.Percentile{results.P50, results.P99, results.P999} {
+		if latency, ok := path.Summary[metric][p]; ok {
+			b.ReportMetric(float64(latency.ValueNS), strings.ToLower(p.Title())+"-ns")
 		}
 	}
-	if lag, enough := run.Spans[results.SpanLag].At(results.P99); enough {
-		b.ReportMetric(float64(lag), "lag-p99-ns")
+	outcomes := analysis.CountOutcomes(&path)
+	b.ReportMetric(outcomes.Ratio(outcomes.Granted), "granted/op")
+	if problem := analysis.Problem(path, metric); problem != "" && int64(b.N) >= results.MinSamples(results.P99) {
+		b.ReportMetric(1, "INCONCLUSIVE")
+		b.Log(problem)
 	}
-	b.ReportMetric(float64(run.Granted)/float64(max(run.Completed, 1)), "granted/op")
 }
 
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
@@ -180,21 +173,25 @@ func getenvList(variable string) []string {
 	return nil
 }
 
-// By default only the four paths run, whatever else is installed: other servers and JVMs
-// would share their CPU.
-func TestBenchmarks_FourPaths(t *testing.T) {
+func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=.", "-test.benchtime=1x").CombinedOutput()
+	out, err := exec.Command(os.Args[0], "-test.bench=.", "-test.benchtime=100ms", "-test.count=2").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	var want []string
+	var got, want []string
 	for _, name := range []string{"Acquire", "Charge"} {
 		for _, path := range []string{"setnx", "setnx-wait", "fencing", "idempotent"} {
-			want = append(want, "Benchmark"+name+"/path="+path+"/rate=1000")
+			want = append(want, slices.Repeat([]string{"Benchmark" + name + "/path=" + path + "/rate=1000"}, 2)...)
 		}
 	}
-	if got := regexp.MustCompile(`(?m)^Benchmark\S+=1000`).FindAllString(string(out), -1); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	var p50s [2][]string
+	result := regexp.MustCompile(`(?m)^(Benchmark\S+=1000)\S*\s+100\s(.*)`)
+	for i, line := range result.FindAllStringSubmatch(string(out), -1) {
+		got = append(got, line[1])
+		p50s[i%2] = append(p50s[i%2], line[2])
+	}
+	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
+		t.Errorf("got\n%s\nwant %q, each with 100 arrivals, and with new values in the second repetition", out, want)
 	}
 }

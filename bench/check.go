@@ -44,6 +44,8 @@ func (p Plan) Check() error {
 		ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: mutually exclusive, since each order has its own key",
 			p.Orders, p.Keys),
 		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
+		ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
+		ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
 		CheckWait(p.Paths, p.settings()),
 		ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),

@@ -20,7 +20,8 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
 			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
 			Held: r.Refused[kindHeld], Unreplicated: r.Refused[kindUnreplicated], Errors: r.Failed,
-			TimedOut: r.TimedOut, Spans: r.Recorded, Driver: r.Stats,
+			TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
+			Spans: r.Recorded, Driver: r.Stats,
 		}
 		if r.Window > 0 && offered > 0 {
 			// A backlog belongs to the whole schedule, so every path falls short alike.
@@ -45,7 +46,7 @@ func (p Plan) record() results.Plan {
 		Durability:       string(p.Durability),
 		AcquireTimeoutNS: int64(p.AcquireTimeout),
 		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
-		Networks: p.Networks(), RTTJitterNS: int64(p.RTTJitter),
+		Networks: p.Networks(), RTTJitterNS: int64(p.RTTJitter), LedgerSync: p.LedgerSync,
 	}
 	if p.Ledger {
 		plan.Effect = results.EffectCharge

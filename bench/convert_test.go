@@ -16,9 +16,6 @@ func TestToPath_MatchesCatalog(t *testing.T) {
 		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
 			t.Errorf("%s: Lockless() = %v, want %v", path.Name, recorded.Lockless(), lockless)
 		}
-		if got := recorded.ReplicaRoundTrips() > 0; got != path.Replicated() {
-			t.Errorf("%s: Replicated() = %v, want %v", path.Name, got, path.Replicated())
-		}
 		baseline = baseline || path.Name == results.Baseline
 	}
 	if !baseline {

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"math/rand/v2"
 	"strconv"
@@ -136,11 +135,11 @@ func (d *dataset) nextOrders(elapsed time.Duration) (from, n int64) {
 // auditPerOrder is how long the ledger may take to check one order.
 const auditPerOrder = 20 * time.Microsecond
 
-// audit compares the ledger with the number of jobs that were reported done in the
-// window. It describes the difference, or returns "" if they agree.
-func (d *dataset) audit(ctx context.Context, done int64) string {
-	if d.tables == nil || ctx.Err() != nil {
-		return ""
+// audit counts the orders with more than one charge, and how many of the jobs that were
+// reported done in the window left none. It runs even if ctx is done.
+func (d *dataset) audit(ctx context.Context, done int64) (duplicated, missing int64, err error) {
+	if d.tables == nil {
+		return 0, 0, nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout+time.Duration(d.orders)*auditPerOrder)
 	defer cancel()
@@ -149,13 +148,8 @@ func (d *dataset) audit(ctx context.Context, done int64) string {
 		skip = load.WarmupSlots(d.plan)
 	}
 	found, err := d.tables.Audit(ctx, d.firstOrder+skip, int(d.orders-skip))
-	switch {
-	case err != nil:
-		return fmt.Sprintf("the ledger was not audited: %v", err)
-	case found.Duplicated > 0:
-		return fmt.Sprintf("%d orders were charged more than once", found.Duplicated)
-	case found.Orders < done && !d.hot:
-		return fmt.Sprintf("%d operations were reported done, but only %d orders are charged", done, found.Orders)
+	if err != nil || d.hot {
+		return found.Duplicated, 0, err
 	}
-	return ""
+	return found.Duplicated, max(done-found.Orders, 0), nil
 }

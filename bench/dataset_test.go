@@ -8,22 +8,16 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/workloads/ledger"
 )
 
 // The audit must also cover hot orders, which are paid during the warm-up.
 func TestAudit_DuplicateCharge(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Ledger: true})
-	for _, c := range []struct {
-		path   string
-		orders int
-		want   string
-	}{
-		{"setnx", 0, "1 orders were charged more than once"},
-		{"setnx", 1, "1 orders were charged more than once"},
-	} {
-		plan := faultPlan(mustFind(t, c.path))
+	for _, orders := range []int{0, 1} {
+		plan := faultPlan(mustFind(t, "setnx"))
 		plan.Ledger = true
-		plan.Orders = c.orders
+		plan.Orders = orders
 		testbed, err := openTestbed(t.Context(), plan, stack)
 		if err != nil {
 			t.Fatal(err)
@@ -40,17 +34,15 @@ func TestAudit_DuplicateCharge(t *testing.T) {
 			t.Fatal(err)
 		}
 		last := task.order(task.slots - 1)
-		unpaid, err := task.session.Guard.Read(t.Context(), last, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
 		for range 2 {
-			if _, err := task.session.Guard.Charge(t.Context(), unpaid, 0); err != nil {
+			if _, err := task.session.Guard.Charge(t.Context(), ledger.Order{ID: last}, 0); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := task.audit(t.Context(), 1); got != c.want {
-			t.Errorf("%s with %d hot orders: %q, want %q", c.path, c.orders, got, c.want)
+		wantMissing := int64(2 - 2*orders) // of three jobs; with hot orders, most jobs charge nothing
+		if duplicated, missing, err := task.audit(t.Context(), 3); duplicated != 1 || missing != wantMissing || err != nil {
+			t.Errorf("%d hot orders: got %d duplicated, %d missing, %v; want 1, %d",
+				orders, duplicated, missing, err, wantMissing)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/hlog"
+	"lockcost/workloads/lock"
 )
 
 // Interval is what one path did since the last report, usually a second ago.
@@ -35,7 +36,8 @@ type measurement struct {
 	logs     []intervalLog
 	watch    func(Interval)
 
-	medians [][]int64 // acquire P50 by path and step, for the drift warning
+	medians   [][]int64 // acquire P50 by path and step, for the drift warning
+	anomalies []results.Anomaly
 }
 
 // run returns a run for each path, without verdicts, or nil if nothing was measured.
@@ -50,7 +52,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	m.medians = make([][]int64, len(m.schedule.Paths))
 	var resources *resourceWatch
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
-		resources = watchResources(ctx, m.meter, m.sessions)
+		resources = watchResources(ctx, m.meter, m.sessions.paths[0])
 		plan.Sample = resources.pools.sample
 	}
 	var jobs []load.Job
@@ -82,7 +84,8 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
-	m.annotate(ctx, runs, failovers, stolen)
+	m.annotate(runs, failovers, stolen)
+	m.audit(ctx, runs)
 	return runs, err
 }
 
@@ -120,13 +123,37 @@ func (m *measurement) observe(in load.Interval) error {
 	return errors.Join(m.sessions.err(), m.logs[in.Job].add(in))
 }
 
-// annotate adds what the sessions and the ledger know about the runs.
-func (m *measurement) annotate(ctx context.Context, runs []results.Run, failovers []string, steal float64) {
-	var done int64
-	for _, run := range runs {
-		done += run.Granted
+// audit looks for wrong data and lost locks.
+func (m *measurement) audit(ctx context.Context, runs []results.Run) {
+	add := func(kind results.AnomalyKind, n int64, paths ...string) {
+		if n > 0 {
+			m.anomalies = append(m.anomalies, results.Anomaly{Kind: kind, Count: n, Paths: paths})
+		}
 	}
-	audit := m.data.audit(ctx, done)
+	var done int64
+	var subjects []string
+	for i, path := range m.schedule.Paths {
+		done += runs[i].Granted
+		add(results.LostLock, runs[i].Errors[lock.Kind(lock.ErrLost)], path.Label())
+		if !path.Control {
+			subjects = append(subjects, path.Label())
+		}
+	}
+	if subjects == nil { // a control takes no lock, so it may charge a hot order twice
+		return
+	}
+	duplicated, missing, err := m.data.audit(ctx, done)
+	add(results.ChargedTwice, duplicated, subjects...)
+	add(results.MissingCharge, missing, subjects...)
+	if err != nil {
+		for i := range runs {
+			runs[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)
+		}
+	}
+}
+
+// annotate adds what the sessions know about the runs.
+func (m *measurement) annotate(runs []results.Run, failovers []string, steal float64) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
 		run.Failovers = failovers
@@ -138,8 +165,7 @@ func (m *measurement) annotate(ctx context.Context, runs []results.Run, failover
 		if lost := session.SessionsLost(); lost > 0 {
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
-		if !m.schedule.Paths[i].Control { // the control takes no lock, so it may charge a hot order twice
-			run.AuditFailure = audit
+		if !m.schedule.Paths[i].Control {
 			warn(run, analysis.Drift(m.medians[i]))
 		}
 	}

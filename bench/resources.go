@@ -8,36 +8,39 @@ import (
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
-	"lockcost/workloads/ledger"
+	"lockcost/workloads"
 )
 
 // resourceWatch measures server and connection pool usage while one path runs alone.
 type resourceWatch struct {
-	meter      *usage.Meter
-	before     usage.Usage
-	pools      pools
-	ledger     *ledger.DB // may be nil
-	roundTrips int64      // to the ledger, before the slice
+	meter   *usage.Meter
+	before  usage.Usage
+	pools   pools
+	session *workloads.Session
+	start   workloads.RoundTrips
 }
 
-func watchResources(ctx context.Context, meter *usage.Meter, open *sessions) *resourceWatch {
-	session := open.paths[0]
-	w := &resourceWatch{meter: meter, before: meter.Read(ctx), ledger: open.ledger, pools: newPools(
-		poolUsage{name: results.LockPool, size: session.PoolSize, inUse: session.LockInUse},
-		poolUsage{name: results.LedgerPool, size: session.LedgerPoolSize, inUse: session.LedgerInUse},
-	)}
-	if w.ledger != nil {
-		w.roundTrips = w.ledger.RoundTrips()
+func watchResources(ctx context.Context, meter *usage.Meter, session *workloads.Session) *resourceWatch {
+	return &resourceWatch{
+		meter: meter, before: meter.Read(ctx), session: session, start: session.RoundTrips(),
+		pools: newPools(
+			poolUsage{name: results.LockPool, size: session.PoolSize, inUse: session.LockInUse},
+			poolUsage{name: results.LedgerPool, size: session.LedgerPoolSize, inUse: session.LedgerInUse},
+		),
 	}
-	return w
 }
 
 func (w *resourceWatch) end(ctx context.Context, recording *load.Recording, drivers int, run *results.Run) {
 	run.Resources = toResources(w.meter.Read(ctx).Since(w.before), recording, drivers)
 	run.Connections = w.pools.results()
-	if w.ledger != nil && recording.Slots > 0 {
-		run.LedgerRoundTrips = new(float64(w.ledger.RoundTrips()-w.roundTrips) / float64(recording.Slots))
+	perOp := func(from, to *int64) *float64 {
+		if to == nil || recording.Slots == 0 {
+			return nil
+		}
+		return new(float64(*to-*from) / float64(recording.Slots))
 	}
+	end := w.session.RoundTrips()
+	run.RedisRoundTrips, run.LedgerRoundTrips = perOp(w.start.Redis, end.Redis), perOp(w.start.Ledger, end.Ledger)
 }
 
 // toResources returns resource usage per operation, including the warm-up. The servers'
@@ -62,7 +65,7 @@ func toResources(used usage.Usage, recording *load.Recording, drivers int) map[s
 var resourceKeys = map[env.Counter]string{
 	env.CPU: "cpu_ns_per_op", env.BytesIn: "bytes_in_per_op", env.BytesOut: "bytes_out_per_op",
 	env.Commands: "commands_per_op", env.Replication: "replication_bytes_per_op", env.Fsyncs: "fsyncs_per_op",
-	env.Commits: "commits_per_op",
+	env.Waits: "waits_per_op", env.Commits: "commits_per_op",
 }
 
 // perOperation divides a server's reading by n operations.
@@ -78,6 +81,7 @@ func perOperation(reading env.Reading, n float64) results.Resources {
 	r := results.Resources{
 		CPUNS: perOp(env.CPU), BytesIn: perOp(env.BytesIn), BytesOut: perOp(env.BytesOut), Commands: perOp(env.Commands),
 		ReplicationBytes: perOp(env.Replication), Fsyncs: perOp(env.Fsyncs), Commits: perOp(env.Commits),
+		Waits: perOp(env.Waits),
 	}
 	for c, reason := range reading.Unknown {
 		if r.Unknown == nil {

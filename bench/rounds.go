@@ -18,8 +18,8 @@ const (
 	// operations overlap those of the previous path. It is also the minimum number of
 	// arrivals in a slice.
 	minSliceJobs = 10
-	// maxLedgerRoundTrips is that of combined, whose guard takes the most.
-	maxLedgerRoundTrips = 7
+	// maxLedgerRoundTrips is that of a job with a marker row or a token from the ledger.
+	maxLedgerRoundTrips = 6
 )
 
 // slice returns the minimum length of a slice under the conditions.
@@ -84,19 +84,9 @@ func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 	return nil
 }
 
-// remaining returns how many more rounds the comparison needs. Interrupted rounds are
-// repeated. If most of a path's runs are invalid, up to twice the planned rounds are run.
-func (p Plan) remaining(c results.Comparison) int {
-	planned := max(0, p.Rounds-c.Rounds())
-	if planned > 0 || p.Shard.Count > 0 {
-		return planned
-	}
-	extra := 0
-	for _, path := range c.Subjects() {
-		extra = max(extra, (p.Rounds+1)/2-len(path.Usable()))
-	}
-	return max(0, min(extra, 2*p.Rounds-c.Rounds()))
-}
+// remaining returns how many more rounds the comparison needs. Only an interrupted round
+// is repeated.
+func (p Plan) remaining(c results.Comparison) int { return max(0, p.Rounds-c.Rounds()) }
 
 // round measures one interleaved schedule and the solo runs, in random order.
 func (r Rounds) round(ctx context.Context, c results.Comparison, progress Progress) error {

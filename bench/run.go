@@ -36,7 +36,7 @@ func Run(
 
 	if record = previous; record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
-			return nil, err
+			return &results.Record{Anomalies: t.TakeAnomalies()}, err
 		}
 	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
@@ -45,6 +45,7 @@ func Run(
 
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
+		record.Anomalies = append(record.Anomalies, t.TakeAnomalies()...)
 		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
 			return fmt.Errorf("saving the results: %w", err)
 		}
@@ -66,8 +67,17 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 		Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
 		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
 	}
+	var all []results.Conditions
 	for _, network := range record.Plan.Networks {
-		entries, err := planComparisons(ctx, t, network)
+		all = append(all, t.plan.Conditions(network))
+	}
+	if t.plan.LedgerSync { // last, because its disk writes can disturb what follows
+		synced := all[0]
+		synced.LedgerSync = true
+		all = append(all, synced)
+	}
+	for _, conditions := range all {
+		entries, err := planComparisons(ctx, t, conditions)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,9 @@
 package bench
 
 import (
+	"errors"
+	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -33,7 +36,7 @@ func runPlan(t *testing.T, paths ...string) Plan {
 	return plan
 }
 
-func newRunDir(t *testing.T) *store.Dir[results.Record] {
+func newRunDir(t testing.TB) *store.Dir[results.Record] {
 	t.Helper()
 	dir, err := store.Runs.Create(t.TempDir())
 	if err != nil {
@@ -43,27 +46,30 @@ func newRunDir(t *testing.T) *store.Dir[results.Record] {
 	return dir
 }
 
-// inSecondRound returns a watcher that calls inject once the second round has taken a lock.
-func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) func(Progress) {
+// inRounds returns a watcher that calls inject once each of the rounds, counted from 0, has
+// taken a lock.
+func inRounds(t *testing.T, stack *env.Stack, inject func(*redis.Client), rounds ...int) func(Progress) {
 	client := redis.NewClient(stack.Redis.Options(stack.Redis.Primary))
-	var once sync.Once
 	var injecting sync.WaitGroup
 	t.Cleanup(func() { injecting.Wait(); client.Close() })
 	sets := func() string { return client.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_set") }
 	return func(p Progress) {
-		if p.Done != 1 {
+		if len(rounds) == 0 || p.Done != rounds[0] {
 			return
 		}
-		once.Do(func() {
-			before := sets()
-			injecting.Go(func() {
-				for sets() == before && t.Context().Err() == nil {
-					time.Sleep(5 * time.Millisecond)
-				}
-				inject(client)
-			})
+		rounds = rounds[1:]
+		before := sets()
+		injecting.Go(func() {
+			for sets() == before && t.Context().Err() == nil {
+				time.Sleep(5 * time.Millisecond)
+			}
+			inject(client)
 		})
 	}
+}
+
+func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) func(Progress) {
+	return inRounds(t, stack, inject, 1)
 }
 
 func checkWarning(t *testing.T, record *results.Record, pattern string) {
@@ -95,6 +101,40 @@ func TestRun_ServerStall(t *testing.T) {
 		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
 	}
 	checkWarning(t, record, `^Server stalls in the acquire: .*the longest \d+ ms`)
+}
+
+// The ledger stops for longer than the timeout, in two of twelve rounds.
+func TestRun_LedgerStall(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx", "fencing")
+	plan.Ledger, plan.Rounds = true, 12
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inRounds(t, stack, func(*redis.Client) {
+		err := stack.Faults.Pause("ledger")
+		time.Sleep(1600 * time.Millisecond)
+		if err := errors.Join(err, stack.Faults.Resume("ledger")); err != nil {
+			t.Error(err)
+		}
+	}, 2, 7))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if problems := analysis.Problems(record.Paths); problems != "" || record.Anomalies != nil {
+		t.Errorf("got problems %q and anomalies %v, want none", problems, record.Anomalies)
+	}
+	for _, p := range record.Paths[1:] {
+		acquire, job := p.Summary[results.SpanAcquire][results.P99], p.Summary[results.SpanJob][results.P99]
+		if len(p.Runs) != plan.Rounds || job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound ||
+			5*acquire.ValueNS > job.ValueNS {
+			t.Errorf("%s: %d rounds, acquire P99 %s, job P99 %s; want 12, and the stalls in the job alone",
+				p.Path, len(p.Runs), text.Latency(acquire), text.Latency(job))
+		}
+	}
+	for _, metric := range results.Metrics {
+		if cost := record.Paths[2].Cost[metric][results.P50]; cost.MarginNS == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
+			t.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
+		}
+	}
 }
 
 func TestRun_OutOfMemory(t *testing.T) {
@@ -142,32 +182,63 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
 }
 
-// Each remedy adds one round trip, so all of them pay for the network, not only WAIT.
-func TestRun_OneExtraRoundTrip(t *testing.T) {
+// A path costs as many RTTs as it was counted to have extra round trips.
+func TestRun_ExtraRoundTrips(t *testing.T) {
 	const rtt = 5 * time.Millisecond
-	plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
-	plan.Rate = 100
-	plan.Duration = 400 * time.Millisecond
-	plan.Ledger = true
+	cases := []struct {
+		path, work string
+		rtts       float64
+	}{
+		{"setnx-wait", "+1 replica round trip", 1},
+		{"setnx-wait:round-trips=2", "+1 Redis round trip, +1 replica round trip", 1}, // Redis is on loopback
+		{"fencing", "+1 commit", 0},
+		{"idempotent", "none", 0},
+		{"idempotent:key=marker", "+1 ledger round trip", 1},
+	}
+	plan := runPlan(t, "setnx")
+	for _, c := range cases {
+		plan.Paths = append(plan.Paths, mustFind(t, c.path))
+	}
+	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 100, 4, 400*time.Millisecond, true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
 	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []string{"+1 replica round trip", "+1 ledger round trip, +1 commit", "+1 ledger round trip"} {
+	for i, c := range cases {
 		p := record.Paths[2+i]
 		cost := p.Cost[results.SpanJob][results.P50]
-		if rtts := float64(cost.DiffNS) / float64(rtt); rtts < 0.7 || rtts > 1.6 || !cost.Resolved() {
-			t.Errorf("%s costs %s, want one RTT of %v", p.Path, text.Cost(cost), rtt)
+		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
+			t.Errorf("%s costs %s, want %v × the RTT of %v", c.path, text.Cost(cost), c.rtts, rtt)
 		}
-		if got := text.ExtraWork(p, record.Paths[1]); got != want {
-			t.Errorf("%s: extra work = %q, want %q", p.Path, got, want)
+		if got := text.ExtraWork(p, record.Paths[1]); got != c.work {
+			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
 		}
 		for _, run := range p.Runs {
-			if jobs := run.Spans[results.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 5 {
-				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", p.Path, jobs, run.Offered, run.Interleaved)
+			if jobs := run.Spans[results.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 7 {
+				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, run.Offered, run.Interleaved)
 			}
 		}
+	}
+}
+
+func TestRun_LedgerSync(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx", "fencing")
+	plan.Rate, plan.Rounds, plan.Ledger, plan.LedgerSync = 50, 1, true, true
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]float64{}
+	for _, p := range record.Paths {
+		if !p.Control {
+			got[p.Label()] = math.Round(*p.Solo.Resources["ledger"].Fsyncs)
+		}
+	}
+	want := map[string]float64{"setnx": 0, "fencing": 0, "setnx@synced": 1, "fencing@synced": 2}
+	if !maps.Equal(got, want) {
+		t.Errorf("fsyncs per job = %v, want %v", got, want)
 	}
 }
 

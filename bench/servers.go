@@ -86,6 +86,11 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 	if err := s.configure(ctx, c.Network, paths...); err != nil {
 		return nil, err
 	}
+	if s.plan.LedgerSync {
+		if err := env.SyncLedger(ctx, s.stack, c.LedgerSync); err != nil {
+			return nil, err
+		}
+	}
 	settings := s.settings(c)
 	if settings.Ledger {
 		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings,
@@ -150,7 +155,8 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 	defer cancel()
 	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(50 * time.Millisecond) {
 		err = t.runOnce(ctx, 0)
-		if !errors.Is(err, lock.ErrUnreplicated) || time.Now().After(deadline) {
+		transient := errors.Is(err, lock.ErrUnreplicated) || errors.Is(err, lock.ErrLost) // the first job is slow
+		if !transient || time.Now().After(deadline) {
 			break
 		}
 	}

@@ -20,13 +20,12 @@ const (
 	maxHalvings = 6
 )
 
-// planComparisons decides what to measure on a network, and returns the entries for it.
+// planComparisons decides what to measure for the planned conditions, and returns the entries.
 //
 // Short slices would hide that a path cannot sustain the rate, so each path first runs
 // alone. If the servers sustain its lock but not its job, there are two comparisons: the
 // acquire at the full rate, and the job at a rate that they do sustain.
-func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]results.Path, error) {
-	full := t.plan.Conditions(n)
+func planComparisons(ctx context.Context, t *Testbed, full results.Conditions) ([]results.Path, error) {
 	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
 		return t.Entries(full), nil
 	}
@@ -34,9 +33,12 @@ func planComparisons(ctx context.Context, t *Testbed, n results.Network) ([]resu
 	if err != nil || !t.plan.Ledger || !slices.ContainsFunc(jobs, saturated) {
 		return jobs, err
 	}
-	lockOnly := full
-	lockOnly.Effect = results.EffectNone
-	locks, err := MeasureSolo(ctx, t, lockOnly)
+	var locks []results.Path
+	if !full.LedgerSync {
+		lockOnly := full
+		lockOnly.Effect = results.EffectNone
+		locks, err = MeasureSolo(ctx, t, lockOnly)
+	}
 	ledgerBound := func(job results.Path) bool {
 		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool {
 			return l.Name() == job.Name() && saturated(l)

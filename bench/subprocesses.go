@@ -10,5 +10,5 @@ import (
 // Subprocesses returns the helper processes of a run. A program that calls Run must first pass
 // them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Worker(), idleWorker()}
+	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Worker()}
 }

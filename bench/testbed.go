@@ -11,7 +11,6 @@ import (
 	"lockcost/bench/internal/logwriter"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
-	"lockcost/env/reexec"
 	"lockcost/env/usage"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -35,8 +34,8 @@ type Testbed struct {
 	meter         *usage.Meter
 	primary       *primaryWatch
 	logs          *logwriter.Writer // nil until a schedule needs it
-	idle          *reexec.Process   // see keepAwake; may be nil
-	shardSchedule *shardSchedule    // nil for a single driver
+	anomalies     []results.Anomaly
+	shardSchedule *shardSchedule // nil for a single driver
 }
 
 // Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
@@ -105,12 +104,6 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
 	}
-	if t.Driver.Spins { // otherwise the machine has no CPU time to spare
-		if t.idle, err = keepAwake(ctx, t.stack); err != nil {
-			return err
-		}
-		t.Environment.Placement.IdlePoll = t.idle != nil
-	}
 	if t.plan.Shard.Count > 0 { // other drivers may be measuring already, and a warm-up would disturb them
 		return t.join(ctx)
 	}
@@ -129,13 +122,6 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
 	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
 		t.Environment.Notes = append(t.Environment.Notes, unguarded)
-	}
-	if t.plan.Ledger && t.stack.Owned {
-		elapsed, err := env.SyncCommit(ctx, t.stack.Ledger)
-		if err != nil {
-			return fmt.Errorf("timing a synced commit: %w", err)
-		}
-		t.Environment.SyncCommitNS = int64(elapsed)
 	}
 	return nil
 }
@@ -179,11 +165,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	}
 	err := errors.Join(t.namespace.remove(ctx), t.meter.Close())
 	t.primary.close()
-	// These run at idle priority, so a busy machine delays their exit. The logs are complete.
-	_ = t.logs.Close()
-	if t.idle != nil {
-		_ = t.idle.Close()
-	}
+	_ = t.logs.Close() // the logs are complete; a busy machine only delays the writer's exit
 	return err
 }
 
@@ -205,6 +187,9 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 			entry.Conditions = c
 			entry.KeyGrowth = t.growth[path.Label()]
 			entry.Durability = durability(path, t.Environment, t.settings(c))
+			if c.LedgerSync && entry.Durability != nil {
+				entry.Durability.Ledger = string(env.CommitSynced)
+			}
 			entries = append(entries, entry)
 		}
 	}
@@ -256,14 +241,22 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(Interval))
 		sessions: open, data: data, logs: logs, watch: watch,
 	}
 	runs, err := m.run(ctx)
+	t.anomalies = append(t.anomalies, m.anomalies...)
 	judged := t.plan.record()
 	judged.RatePerS = s.RatePerS
 	judged.DurationNS = int64(s.Duration)
 	for i := range runs {
 		runs[i].Clock = clock
-		runs[i].Verdict, runs[i].Reasons = analysis.Classify(runs[i], toPath(s.Paths[i]), judged)
+		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
 	}
 	return runs, err
+}
+
+// TakeAnomalies returns the anomalies that Measure has found since the last call.
+func (t *Testbed) TakeAnomalies() []results.Anomaly {
+	found := t.anomalies
+	t.anomalies = nil
+	return found
 }
 
 func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog, err error) {

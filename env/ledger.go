@@ -1,13 +1,12 @@
 package env
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"lockcost/env/database"
 )
@@ -17,7 +16,7 @@ var ledgerAdmin = map[database.Engine]struct {
 	product string
 	// settings lists version, datadir, and what affects a commit's cost and durability.
 	settings     string
-	sync, noSync string // turn the fsync on commit on and off
+	sync, noSync string // turn the fsync on commit on and off, for new connections
 }{
 	database.MySQL: {
 		product: "MySQL",
@@ -34,8 +33,8 @@ var ledgerAdmin = map[database.Engine]struct {
 			SELECT replace(name, 'data_directory', 'datadir'), current_setting(name) FROM pg_settings
 			WHERE setting <> '' AND name IN ('data_directory', 'fsync', 'synchronous_commit',
 			'synchronous_standby_names', 'wal_sync_method', 'shared_buffers', 'transaction_isolation')`,
-		sync:   "SET synchronous_commit = on",
-		noSync: "SET synchronous_commit = off",
+		sync:   "ALTER ROLE CURRENT_USER SET synchronous_commit = on",
+		noSync: "ALTER ROLE CURRENT_USER SET synchronous_commit = off",
 	},
 }
 
@@ -103,52 +102,35 @@ func CommitModeOf(settings map[string]string) CommitMode {
 	return CommitSynced
 }
 
-// SyncCommit measures how much an fsync adds to the median commit. It returns 0 if the
-// ledger already syncs its commits, or if noise hides the difference. It changes the
-// server's settings, so use it only on a ledger that lockcost started.
-func SyncCommit(ctx context.Context, dsn string) (cost time.Duration, err error) {
-	const minSamples, maxSamples, budget = 15, 50, 400 * time.Millisecond
-	db, err := OpenLedger(dsn)
+// SyncLedger turns the fsync on commit on or off, for connections that are opened
+// afterwards. It fails for a ledger that lockcost did not start.
+func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
+	if !s.Owned {
+		return errors.New("lockcost does not reconfigure an external ledger")
+	}
+	db, err := OpenLedger(s.Ledger)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer db.Close()
 	admin := ledgerAdmin[db.Address.Engine]
 	settings, err := database.QueryMap(ctx, db.DB, admin.settings)
-	if err != nil || CommitModeOf(settings) != CommitNotSynced {
-		return 0, err
-	}
-	if err := db.execAll(ctx, "CREATE TABLE lockcost_sync (n INT)", "INSERT INTO lockcost_sync VALUES (0)"); err != nil {
-		return 0, err
-	}
-	defer func() {
-		err = errors.Join(err, db.execAll(context.WithoutCancel(ctx), admin.noSync, "DROP TABLE lockcost_sync"))
-	}()
-	commit := func(setting string, samples *[]time.Duration) error {
-		if err := db.execAll(ctx, setting); err != nil {
-			return err
-		}
-		start := time.Now()
-		err := db.execAll(ctx, "UPDATE lockcost_sync SET n = n + 1")
-		*samples = append(*samples, time.Since(start))
+	if err != nil {
 		return err
 	}
-	var synced, unsynced []time.Duration
-	for start := time.Now(); len(synced) < minSamples || len(synced) < maxSamples && time.Since(start) < budget; {
-		if err := cmp.Or(commit(admin.sync, &synced), commit(admin.noSync, &unsynced)); err != nil {
-			return 0, err
-		}
+	statement, threads := admin.noSync, 1
+	if sync {
+		statement, threads = admin.sync, groupCommitThreads
 	}
-	slices.Sort(synced)
-	slices.Sort(unsynced)
-	return max(0, synced[len(synced)/2]-unsynced[len(unsynced)/2]), nil
-}
-
-func (l *Ledger) execAll(ctx context.Context, statements ...string) error {
-	for _, s := range statements {
-		if _, err := l.ExecContext(ctx, s); err != nil {
-			return err
-		}
+	if settings["thread_handling"] == "pool-of-threads" {
+		statement += fmt.Sprintf(", GLOBAL thread_pool_size=%d", threads)
+	}
+	if _, err := db.ExecContext(ctx, statement); err != nil {
+		return fmt.Errorf("%s: %w", statement, err)
 	}
 	return nil
 }
+
+// groupCommitThreads widens the thread pool of a MariaDB on one CPU, which runs one statement
+// at a time. Each commit would otherwise wait for the fsyncs of all before it.
+const groupCommitThreads = 32

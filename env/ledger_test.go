@@ -16,9 +16,6 @@ func TestInspect_PostgresLedger(t *testing.T) {
 		s := processtest.Start(t, env.Spec{
 			NoRedis: true, Ledger: true, LedgerService: postgres.Servers, RelaxedLedger: true, Durability: durability,
 		})
-		if _, err := env.SyncCommit(t.Context(), s.Ledger); err != nil { // must not change the mode
-			t.Fatal(err)
-		}
 		servers, err := env.Inspect(t.Context(), s)
 		if err != nil {
 			t.Fatal(err)
@@ -29,6 +26,25 @@ func TestInspect_PostgresLedger(t *testing.T) {
 		}
 		if got := env.CommitModeOf(v.Settings); got != want {
 			t.Errorf("durability %q: commits are %s, want %s", durability, got, want)
+		}
+	}
+}
+
+func TestSyncLedger(t *testing.T) {
+	envtest.Long(t)
+	for _, service := range []*env.Service{nil, postgres.Servers} {
+		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: service, RelaxedLedger: true})
+		for _, want := range []env.CommitMode{env.CommitSynced, env.CommitNotSynced} {
+			if err := env.SyncLedger(t.Context(), s, want == env.CommitSynced); err != nil {
+				t.Fatal(err)
+			}
+			servers, err := env.Inspect(t.Context(), s)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := env.CommitModeOf(servers[0].Settings); got != want {
+				t.Errorf("%s: commits are %s, want %s", servers[0].Kind, got, want)
+			}
 		}
 	}
 }

@@ -12,11 +12,12 @@ const (
 	Commands    Counter = "commands"    // Redis commands, SQL statements, requests
 	Replication Counter = "replication" // bytes that a primary or a member sent to others, or a replica received
 	Fsyncs      Counter = "fsyncs"
+	Waits       Counter = "waits"   // calls of WAIT and WAITAOF
 	Commits     Counter = "commits" // the ledger's writing transactions; only if lockcost started it
 )
 
 // Counters lists all counters. They never decrease.
-var Counters = []Counter{CPU, BytesIn, BytesOut, Commands, Replication, Fsyncs, Commits}
+var Counters = []Counter{CPU, BytesIn, BytesOut, Commands, Replication, Fsyncs, Waits, Commits}
 
 // Reading is one server's counters at one moment. Unknown says why one is
 // missing. Counters that do not apply to the server are in neither map.

@@ -1,70 +1,108 @@
 package plots
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/text"
 )
 
-// metric is one percentile of one span.
-type metric struct {
-	span results.SpanName
-	at   results.Percentile
+// cost draws a panel of bars for each network: the acquire's P50 and P99, and the job's P50.
+func (s *runPlotter) cost() chart.Page {
+	var panels chart.Stack
+	var networks []results.Network
+	for _, c := range s.comparisons {
+		if !slices.Contains(networks, c.Network) {
+			networks = append(networks, c.Network)
+			panels = append(panels, s.costPanel(c))
+		}
+	}
+	page := s.page("What each remedy costs", "", panels)
+	caption := "ping: a PING in place of the lock."
+	if s.hasJob() {
+		caption += " Job: P50, divided in the proportions of its stages' medians; " +
+			"± is a difference from setnx with its 95 % confidence interval."
+	}
+	page.Notes = slices.Concat([]string{caption}, page.Notes)
+	return page
 }
 
-// slideRows is how many rows fit on a slide.
-const slideRows = 9
-
-// cost draws each path's difference from the baseline, with a column for each metric that
-// was measured.
-func (s *runPlotter) cost(title string, metrics ...metric) chart.Page {
-	rows, paths := s.rows(func(p results.Path) bool {
-		return !p.IsBaseline() && slices.ContainsFunc(metrics, func(m metric) bool { return s.record.Reports(p, m.span) })
-	})
-	metrics = slices.DeleteFunc(metrics, func(m metric) bool {
-		return !slices.ContainsFunc(paths, func(p results.Path) bool { return p.Cost[m.span][m.at].Rounds > 0 })
-	})
-	body := chart.Rows{Rows: rows, Dense: len(rows) > slideRows}
-	for _, m := range metrics {
-		body.Columns = append(body.Columns, chart.Column{Kind: chart.Dots, Title: string(m.span) + " " + m.at.Title(),
-			Zero: "vs setnx"})
+// costPanel draws all comparisons on the network of first, on the same axes.
+func (s *runPlotter) costPanel(first results.Comparison) chart.Titled {
+	body := chart.Rows{Dense: true, Columns: []chart.Column{
+		{Kind: chart.Bars, Title: "acquire P50"}, {Kind: chart.Bars, Title: "acquire P99"},
+	}}
+	if s.hasJob() {
+		body.Columns = append(body.Columns, chart.Column{Kind: chart.Bars, Title: "job P50", Weight: 2.3, Legend: s.stages()})
 	}
-	notes := []string{"Dots: difference from setnx in a typical round. Bars: 95 % confidence interval; " +
-		"hollow dots are not resolved."}
-	if len(metrics) == 0 {
-		notes = []string{"There is nothing to compare: that needs usable rounds of setnx and of another path."}
-	}
-	for i, p := range paths {
-		if rows[i].Placeholder = skipReason(p); rows[i].Placeholder != "" {
+	for _, c := range s.comparisons {
+		if c.Network != first.Network {
 			continue
 		}
-		for _, m := range metrics {
-			var cost results.Cost
-			if s.record.Reports(p, m.span) {
-				cost = p.Cost[m.span][m.at]
+		for i, p := range c.Paths {
+			row := rowOf(*p)
+			if i == 0 && c.Conditions != first.Conditions {
+				row.Heading = text.Conditions(s.record.Plan, c.Conditions)
 			}
-			if cost.Rounds > 0 && cost.MarginNS == nil {
-				notes = append(notes[:1], fmt.Sprintf("An interval needs %d rounds; a difference without one may be noise.",
-					results.MinRounds))
+			if row.Placeholder = skipReason(*p); row.Placeholder == "" {
+				row.Cells = []chart.Cell{s.acquireBar(*p, results.P50), s.acquireBar(*p, results.P99), s.jobBar(*p)}
 			}
-			rows[i].Cells = append(rows[i].Cells, costDot(cost))
+			body.Rows = append(body.Rows, row)
 		}
 	}
-	caption := text.JoinNonEmpty(" · ", text.Headline(s.record), text.Durability(s.record.Plan, s.record.Paths))
-	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{caption}, Notes: notes, Body: body}
+	return chart.Titled{Title: text.Conditions(s.record.Plan, first.Conditions), Body: body}
 }
 
-func costDot(c results.Cost) chart.Cell {
-	if c.Rounds == 0 {
-		return chart.Cell{Text: text.Cost(c), Value: math.NaN()}
+func (s *runPlotter) acquireBar(p results.Path, at results.Percentile) chart.Cell {
+	if !s.record.Reports(p, results.SpanAcquire) {
+		return chart.Cell{}
 	}
-	diff := float64(c.DiffNS)
-	margin := orNaN(c.MarginNS)
-	return chart.Cell{Text: text.Cost(c), Value: diff, Low: diff - margin, High: diff + margin}
+	if w := warning(p, results.SpanAcquire); w != "" {
+		return chart.Cell{Text: w}
+	}
+	latency := p.Summary[results.SpanAcquire][at]
+	bar := chart.Part{Length: float64(latency.ValueNS), Fill: chart.Blue}
+	return chart.Cell{Text: text.Latency(latency), Parts: []chart.Part{bar}}
+}
+
+// stages returns the parts of a job, without lengths. A hold is the fourth.
+func (s *runPlotter) stages() []chart.Part {
+	parts := []chart.Part{
+		{Name: "lock", Fill: chart.Blue}, {Name: "ledger", Fill: chart.Yellow}, {Name: "release", Fill: chart.SkyBlue},
+	}
+	if s.record.Plan.HoldNS > 0 {
+		parts = append(parts, chart.Part{Name: "hold", Fill: chart.LightGray})
+	}
+	return parts
+}
+
+// jobBar is as long as the job's P50. Medians do not add up, so those of the stages only
+// set the proportions.
+func (s *runPlotter) jobBar(p results.Path) chart.Cell {
+	if !s.record.Reports(p, results.SpanJob) {
+		return chart.Cell{}
+	}
+	if w := warning(p, results.SpanJob); w != "" {
+		return chart.Cell{Text: w}
+	}
+	latency := p.Summary[results.SpanJob][results.P50]
+	cell := chart.Cell{Text: text.Latency(latency), Parts: s.stages()}
+	if cost := p.Cost[results.SpanJob][results.P50]; cost.MarginNS != nil {
+		cell.Text = text.Cost(cost)
+	}
+	var medians []int64
+	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanEffect, results.SpanRelease} {
+		medians = append(medians, analysis.Typical(p.Usable(), span, results.P50))
+	}
+	medians = append(medians, s.record.Plan.HoldNS)
+	sum := max(medians[0]+medians[1]+medians[2]+medians[3], 1)
+	for i := range cell.Parts {
+		cell.Parts[i].Length = float64(latency.ValueNS) * float64(medians[i]) / float64(sum)
+	}
+	return cell
 }
 
 // orNaN returns *n, or NaN if n is nil.

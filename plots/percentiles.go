@@ -16,7 +16,7 @@ func (s *runPlotter) percentiles() []chart.Page {
 
 func (s *runPlotter) distribution(title string, span results.SpanName) chart.Page {
 	end := 0.5
-	panels := s.panels(func(ser series) []chart.Point {
+	panels := s.panels(span, func(ser series) []chart.Point {
 		curve := ser.curves[span]
 		if len(curve) == 0 || !s.record.Reports(*ser.path, span) {
 			return nil
@@ -30,6 +30,5 @@ func (s *runPlotter) distribution(title string, span results.SpanName) chart.Pag
 		panels[i].X = chart.Percentiles(end)
 		panels[i].Y = chart.Log("latency", chart.Duration, ys...)
 	}
-	return s.page(title, "All operations of each path. A line ends at the highest percentile that its samples support.",
-		chart.Panels{Panels: panels})
+	return s.page(title, "A tail that the control ping has too is not the lock's.", chart.Panels{Panels: panels})
 }

@@ -2,6 +2,7 @@ package plots
 
 import (
 	"fmt"
+	"image/color"
 	"maps"
 	"math"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/units"
 )
 
 const resourceCaption = "Lock: lock servers and Sentinels. Network: client and replication traffic. ?: unknown."
@@ -83,4 +85,45 @@ func bytesText(roles map[results.Role]results.Resources) string {
 		return fmt.Sprintf("%s%.1f kB", prefix, sum/1000)
 	}
 	return fmt.Sprintf("%s%.0f B", prefix, sum)
+}
+
+// part is one part of the bars, with its name and color.
+type part struct {
+	title string
+	fill  color.Color
+}
+
+// stacked returns a bar chart, with the length of each part and the sum beside the
+// bars. It omits parts that no row has. An unknown length is NaN.
+func stacked(title string, parts []part, rows []chart.Row, lengths [][]float64) chart.Rows {
+	all := chart.Rows{Columns: []chart.Column{{Kind: chart.Bars, Title: title}}, Rows: rows, Dense: true}
+	var shown []int
+	for at, p := range parts {
+		if slices.ContainsFunc(lengths, func(row []float64) bool { return row[at] != 0 }) {
+			shown = append(shown, at)
+			all.Columns = append(all.Columns, chart.Column{Title: p.title, Fill: p.fill})
+		}
+	}
+	all.Columns = append(all.Columns, chart.Column{Title: "total"})
+	for i := range rows {
+		bar := chart.Cell{}
+		var numbers []chart.Cell
+		total, prefix := 0.0, ""
+		for _, at := range shown {
+			length := lengths[i][at]
+			text := "–"
+			switch {
+			case math.IsNaN(length):
+				text, prefix = "?", "≥ "
+			case length > 0:
+				text = units.Duration(int64(length))
+				bar.Parts = append(bar.Parts, chart.Part{Length: length, Fill: parts[at].fill})
+				total += length
+			}
+			numbers = append(numbers, chart.Cell{Text: text})
+		}
+		numbers = append(numbers, chart.Cell{Text: prefix + units.Duration(int64(total))})
+		rows[i].Cells = append(append([]chart.Cell{bar}, numbers...), rows[i].Cells...)
+	}
+	return all
 }

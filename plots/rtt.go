@@ -19,7 +19,7 @@ func (s sweepPlotter) roundTrips() (all []chart.Page) {
 		if len(panels) > 0 {
 			title := fmt.Sprintf("Latency of the %s by %s RTT, at %s/s",
 				series.Span(), series.Hop.Peer(), units.Rate(s.record.Plan.RatePerS))
-			all = append(all, s.page(title, "Percentiles of all operations, with a least-squares fit of P50. "+
+			all = append(all, s.page(title, "With a least-squares fit of P50. "+
 				"Hollow dots are inconclusive.", chart.Panels{Panels: panels}))
 		}
 	}
@@ -38,7 +38,8 @@ func (s sweepPlotter) rttPanel(series results.Series, at results.Percentile) cha
 			if l, ok := p.Summary[series.Span()][at]; ok {
 				rtt := float64(p.RTT(series.Hop))
 				rtts = append(rtts, rtt)
-				line.Points = append(line.Points, chart.Point{X: rtt, Y: float64(l.ValueNS), Hollow: warning(p) != ""})
+				line.Points = append(line.Points, chart.Point{X: rtt, Y: float64(l.ValueNS),
+					Hollow: warning(p, series.Span()) != ""})
 			}
 		}
 		if len(line.Points) > 0 {

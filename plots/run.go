@@ -33,15 +33,8 @@ type series struct {
 
 // figures returns the figures of the run in reading order.
 func (s *runPlotter) figures() []figure {
-	all := pages("cost", s.cost("What each remedy adds to setnx",
-		metric{results.SpanAcquire, results.P50}, metric{results.SpanAcquire, results.P99},
-		metric{results.SpanJob, results.P50}))
-	if s.hasJob() {
-		all = append(all, pages("job", s.cost("What each remedy adds to the job",
-			metric{results.SpanJob, results.P50}, metric{results.SpanJob, results.P99}))...)
-	}
+	all := pages("cost", s.cost())
 	all = append(all, pages("percentiles", s.percentiles()...)...)
-	all = append(all, pages("stages", s.stages())...)
 	all = append(all, pages("timeseries", s.timeseries())...)
 	if rows := s.resources(); len(rows) > 0 {
 		all = append(all,
@@ -50,30 +43,32 @@ func (s *runPlotter) figures() []figure {
 	return all
 }
 
-// page returns a page with the text that all figures of a run share, except for
-// cost and job.
+// page returns a page with the text that all figures of a run share.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
-	return chart.Page{Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record), caption},
-		Notes: s.notes, Body: body}
+	page := chart.Page{
+		Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record)}, Notes: s.notes, Body: body,
+	}
+	if caption != "" {
+		page.Caption = append(page.Caption, caption)
+	}
+	return page
 }
 
 // hasJob reports whether the run measured the whole job, not only the lock.
 func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// banner warns if the run was interrupted or the baseline is inconclusive.
+// banner warns of wrong data and of partial results.
 func (s *runPlotter) banner() string {
-	switch {
-	case s.record.Interrupted:
-		return "INTERRUPTED: partial results"
-	case slices.ContainsFunc(s.record.Paths, func(p results.Path) bool { return p.IsBaseline() && warning(p) != "" }):
-		return "INCONCLUSIVE: setnx itself, and so every difference from it"
+	banner := text.Anomalies(s.record.Anomalies)
+	if s.record.Interrupted {
+		banner = text.JoinNonEmpty(". ", banner, "INTERRUPTED: partial results")
 	}
-	return ""
+	return banner
 }
 
-// warning marks a path whose numbers cannot be trusted. The summary has the reason.
-func warning(p results.Path) string {
-	if analysis.Problem(p) == "" {
+// warning marks a metric of a path that cannot be trusted. The summary has the reason.
+func warning(p results.Path, metric results.SpanName) string {
+	if p.Control || analysis.Problem(p, metric) == "" {
 		return ""
 	}
 	return "INCONCLUSIVE"
@@ -83,6 +78,9 @@ func warning(p results.Path) string {
 // logs are in dir.
 func newRunPlotter(record *results.Record, dir string) (*runPlotter, error) {
 	s := &runPlotter{record: record, comparisons: results.Comparisons(record.Paths)}
+	if excluded := text.Excluded(record); excluded != "" {
+		s.notes = append(s.notes, excluded)
+	}
 	styles := stylesOf(record.Paths)
 	for i, path := range record.Paths {
 		if reason := skipReason(path); reason != "" {
@@ -136,14 +134,15 @@ func (ser *series) readLog(dir string, window time.Duration) (missing string, er
 }
 
 // maxLines is the most lines that stay distinguishable in one panel.
-const maxLines = 7
+const maxLines = 8
 
 // panels makes a panel for each comparison, with a line for each path that has points. A
-// comparison with too many paths gets a panel for each kind, each with the baseline.
-func (s *runPlotter) panels(points func(series) []chart.Point) (panels []chart.Panel) {
+// comparison with too many paths gets a panel for each kind, each with the baseline and
+// the control.
+func (s *runPlotter) panels(metric results.SpanName, points func(series) []chart.Point) (panels []chart.Panel) {
 	for _, c := range s.comparisons {
 		drawn := slices.DeleteFunc(slices.Clone(s.series), func(ser series) bool {
-			return ser.path.Conditions != c.Conditions || len(points(ser)) == 0 || ser.path.Control && len(c.Subjects()) > 0
+			return ser.path.Conditions != c.Conditions || len(points(ser)) == 0 || !s.record.Reports(*ser.path, metric)
 		})
 		kind := func(ser series) results.Kind {
 			if len(drawn) <= maxLines {
@@ -152,14 +151,18 @@ func (s *runPlotter) panels(points func(series) []chart.Point) (panels []chart.P
 			return ser.path.Kind
 		}
 		for _, g := range results.GroupByKind(drawn, kind) {
+			if g.Kind == results.KindControl {
+				continue
+			}
 			panel := chart.Panel{Title: text.JoinNonEmpty(": ", text.Conditions(s.record.Plan, c.Conditions), g.Kind.Title())}
 			for _, ser := range drawn {
-				if kind(ser) == g.Kind || ser.path.IsBaseline() {
-					panel.Lines = append(panel.Lines, chart.Line{
-						Name: ser.path.Path, Detail: optionsOf(*ser.path), Warning: warning(*ser.path),
-						Stroke: ser.style.stroke(1.7), Points: points(ser),
-					})
+				if kind(ser) != g.Kind && !ser.path.IsBaseline() && !ser.path.Control {
+					continue
 				}
+				panel.Lines = append(panel.Lines, chart.Line{
+					Name: ser.path.Path, Detail: optionsOf(*ser.path), Warning: warning(*ser.path, metric),
+					Stroke: ser.style.stroke(1.7), Points: points(ser),
+				})
 			}
 			panels = append(panels, panel)
 		}
@@ -170,24 +173,29 @@ func (s *runPlotter) panels(points func(series) []chart.Point) (panels []chart.P
 // rows returns a row for each path that keep accepts, with a heading for each comparison.
 // It also returns those paths.
 func (s *runPlotter) rows(keep func(results.Path) bool) (rows []chart.Row, paths []results.Path) {
-	styles := stylesOf(s.record.Paths)
 	for _, c := range s.comparisons {
 		heading := text.Conditions(s.record.Plan, c.Conditions)
 		for _, p := range c.Subjects() {
 			if !keep(*p) {
 				continue
 			}
-			row := chart.Row{Heading: heading, Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p),
-				Color: styles[p.Name()].color}
-			if p.IsClient() {
-				row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
-			}
+			row := rowOf(*p)
+			row.Heading = heading
 			rows = append(rows, row)
 			paths = append(paths, *p)
 			heading = ""
 		}
 	}
 	return rows, paths
+}
+
+// rowOf returns a row with the name of a path.
+func rowOf(p results.Path) chart.Row {
+	row := chart.Row{Name: p.Path, Detail: optionsOf(p)}
+	if p.IsClient() {
+		row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
+	}
+	return row
 }
 
 // yValues returns the Y values of all panels, for a shared axis.
@@ -211,7 +219,7 @@ func skipReason(p results.Path) string {
 	case slices.ContainsFunc(p.Usable(), func(run results.Run) bool { return run.Granted > 0 }):
 		return ""
 	case len(p.Usable()) == 0:
-		return analysis.Problem(p)
+		return analysis.Problem(p, results.SpanJob)
 	}
 	return text.JoinNonEmpty(": ", "no grant in "+units.Count(int(o.Offered), "operation"), o.Kinds())
 }

@@ -10,17 +10,16 @@ import (
 
 // timeseries draws each path's acquire P99 over time, and its failures if it had any.
 func (s *runPlotter) timeseries() chart.Page {
-	panels := s.panels(func(ser series) []chart.Point {
-		if !s.record.Reports(*ser.path, results.SpanAcquire) {
-			return nil
-		}
-		return ser.p99
-	})
+	panels := s.panels(results.SpanAcquire, func(ser series) []chart.Point { return ser.p99 })
 	ys := yValues(panels)
 	for i := range panels {
 		panels[i].Y = chart.Log("P99", chart.Duration, ys...)
 	}
-	for _, panel := range s.panels(func(ser series) []chart.Point { return ser.failed }) {
+	failing := results.SpanAcquire
+	if s.hasJob() {
+		failing = results.SpanJob
+	}
+	for _, panel := range s.panels(failing, func(ser series) []chart.Point { return ser.failed }) {
 		panel.Y = chart.Linear("errors so far", units.Rate, chart.YValues(panel.Lines...)...)
 		panels = append(panels, panel)
 	}

@@ -3,7 +3,7 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v4"
+const CapacitySchema = "lockcost/capacity/v5"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points and Series have the measurements. Limits are computed from them by
@@ -21,10 +21,11 @@ type Capacity struct {
 	// Arguments are the command-line flags, saved for resuming, with secrets redacted.
 	Arguments []string `json:"arguments,omitempty"`
 	// Down lists the nodes that were stopped before the measurements began.
-	Down   []string `json:"down,omitempty"`
-	Points []Point  `json:"points"`
-	Limits []Limit  `json:"limits"`
-	Series []Series `json:"series"`
+	Down      []string  `json:"down,omitempty"`
+	Anomalies []Anomaly `json:"anomalies,omitempty"`
+	Points    []Point   `json:"points"`
+	Limits    []Limit   `json:"limits"`
+	Series    []Series  `json:"series"`
 }
 
 // Count returns the number of runs.

@@ -10,6 +10,21 @@ type Conditions struct {
 	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
 	Effect   Effect  `json:"effect"`
 	Network
+	// LedgerSync marks the repetition of a network with a ledger that was switched to sync
+	// each commit. It reports only the job.
+	LedgerSync bool `json:"ledger_sync,omitempty"`
+}
+
+// suffix returns the end of a label, such as @ledger=1ms,synced.
+func (c Conditions) suffix() string {
+	switch network := c.Network.suffix(); {
+	case !c.LedgerSync:
+		return network
+	case network == "":
+		return "@synced"
+	default:
+		return network + ",synced"
+	}
 }
 
 // Comparison is a set of paths that were measured in the same rounds, under the

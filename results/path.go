@@ -104,10 +104,6 @@ const NullPath = "null"
 // lockless are the paths that take no lock. They rely on the ledger alone.
 var lockless = map[string]bool{"optimistic": true, "row-lock": true}
 
-// replicaRoundTrips is how often a job waits for a replica. Redisson sends WAIT when
-// it locks and when it unlocks.
-var replicaRoundTrips = map[string]int{"setnx-wait": 1, "combined": 1, "waitaof": 1, "redisson": 2}
-
 // IsBaseline reports whether costs are compared with this path: setnx without
 // options.
 func (p Path) IsBaseline() bool { return p.Path == Baseline && len(p.Options) == 0 }
@@ -121,7 +117,7 @@ func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
 func (p Path) Measures(span SpanName) bool {
 	switch span {
 	case SpanAcquire, SpanAcquireIntended:
-		return !p.Lockless()
+		return !p.Lockless() && !p.LedgerSync
 	case SpanJob, SpanJobIntended, SpanEffect:
 		return p.Effect == EffectCharge
 	}
@@ -131,9 +127,6 @@ func (p Path) Measures(span SpanName) bool {
 // Lockless reports whether the path takes no lock, so that its acquire does nothing.
 // It is false for the controls.
 func (p Path) Lockless() bool { return lockless[p.Path] }
-
-// ReplicaRoundTrips returns how often one job waits for a replica.
-func (p Path) ReplicaRoundTrips() int { return replicaRoundTrips[p.Path] }
 
 // Label returns the path's name with its options and added RTTs, such as
 // setnx-wait:round-trips=2@replica=1ms.

@@ -10,7 +10,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v4"
+const Schema = "lockcost/run/v5"
 
 // Record is the content of run.json: the record of one `lockcost run`. All times
 // are in nanoseconds.
@@ -23,6 +23,7 @@ type Record struct {
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
 	Plan        Plan        `json:"plan"`
+	Anomalies   []Anomaly   `json:"anomalies,omitempty"` // also those of solo runs and invalid runs
 	Paths       []Path      `json:"paths"`
 }
 
@@ -65,6 +66,7 @@ type Plan struct {
 	WaitReplicas     int       `json:"wait_replicas"`
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
 	Networks         []Network `json:"networks"`
+	LedgerSync       bool      `json:"ledger_sync,omitempty"` // the first network is repeated with synced commits
 	RTTJitterNS      int64     `json:"rtt_jitter_ns"`
 	Env              string    `json:"env"`
 	Replicas         *int      `json:"replicas"` // nil if the server does not report them
@@ -100,11 +102,8 @@ type Environment struct {
 	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
 	// ClusterShards is the number of primaries of a Redis Cluster, and 0 for other topologies.
 	// Plan.Replicas then counts the replicas of one shard.
-	ClusterShards int `json:"cluster_shards,omitempty"`
-	// SyncCommitNS is the median time that fsync adds to a ledger commit; 0 if commits were
-	// synced anyway or it was not measured. It is never added to a latency.
-	SyncCommitNS int64    `json:"sync_commit_ns,omitempty"`
-	Notes        []string `json:"notes,omitempty"` // caveats
+	ClusterShards int      `json:"cluster_shards,omitempty"`
+	Notes         []string `json:"notes,omitempty"` // caveats
 }
 
 // Ledger returns the ledger's product name, such as "PostgreSQL", or "" without a ledger.
@@ -129,7 +128,6 @@ type Placement struct {
 	HighPriority bool  `json:"high_priority"` // the driver ran at nice -20
 	DriverCPUs   []int `json:"driver_cpus"`
 	ServerCPUs   []int `json:"server_cpus"`
-	IdlePoll     bool  `json:"idle_poll,omitempty"` // a loop at idle priority kept the servers' CPU from halting
 	// RedisPriority describes how Redis got priority over the other servers on its CPUs:
 	// realtime, nice, others lowered, or "" for no priority.
 	RedisPriority string `json:"redis_priority,omitempty"`

@@ -15,6 +15,8 @@ type Resources struct {
 	// replica received.
 	ReplicationBytes *float64 `json:"replication_bytes_per_op"`
 	Fsyncs           *float64 `json:"fsyncs_per_op"`
+	// Waits counts the calls of WAIT and WAITAOF. It is nil for servers other than Redis.
+	Waits *float64 `json:"waits_per_op,omitempty"`
 	// Commits counts the ledger's transactions that wrote something. It is nil for
 	// other servers, and for a ledger that lockcost did not start.
 	Commits *float64 `json:"commits_per_op,omitempty"`
@@ -71,5 +73,7 @@ func (r Role) GrantsLocks() bool {
 
 // Fields returns pointers to all measurements, in a fixed order.
 func (r *Resources) Fields() []**float64 {
-	return []**float64{&r.CPUNS, &r.BytesIn, &r.BytesOut, &r.Commands, &r.ReplicationBytes, &r.Fsyncs, &r.Commits}
+	return []**float64{
+		&r.CPUNS, &r.BytesIn, &r.BytesOut, &r.Commands, &r.ReplicationBytes, &r.Fsyncs, &r.Waits, &r.Commits,
+	}
 }

@@ -1,6 +1,9 @@
 package results
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Verdict classifies whether the numbers of a run can be trusted.
 type Verdict string
@@ -18,27 +21,33 @@ const (
 //	Offered   = Completed + Expired
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
 type Run struct {
-	Round        int               `json:"round"`       // from 0
-	Interleaved  int               `json:"interleaved"` // paths sharing the schedule; 1 if solo
-	StartedAt    time.Time         `json:"started_at"`
-	Interrupted  bool              `json:"interrupted"`
-	Aborted      string            `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
-	Verdict      Verdict           `json:"verdict"`
-	Reasons      []string          `json:"reasons"`
-	Warnings     []string          `json:"warnings,omitempty"`      // do not affect the verdict
-	Failovers    []string          `json:"failovers,omitempty"`     // changes of primary
-	AuditFailure string            `json:"audit_failure,omitempty"` // ledger and clients disagree
-	Offered      int64             `json:"offered"`
-	Completed    int64             `json:"completed"`
-	Expired      int64             `json:"expired"` // not started within the operation timeout
-	Granted      int64             `json:"granted"`
-	Held         int64             `json:"held"`
-	Unreplicated int64             `json:"unreplicated"`
-	Errors       map[string]int64  `json:"errors"`
-	TimedOut     int64             `json:"timed_out,omitempty"` // those of Errors that were timeouts
-	AchievedPerS float64           `json:"achieved_per_s"`      // completions within the window
-	Spans        map[SpanName]Span `json:"spans"`
-	Driver       DriverStats       `json:"driver_stats"`
+	Round       int       `json:"round"`       // from 0
+	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
+	StartedAt   time.Time `json:"started_at"`
+	Interrupted bool      `json:"interrupted"`
+	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
+	// Verdict judges the whole job, and AcquireVerdict the acquire alone: see VerdictOf.
+	Verdict        Verdict          `json:"verdict"`
+	Reasons        []string         `json:"reasons"`
+	AcquireVerdict Verdict          `json:"acquire_verdict,omitempty"`
+	AcquireReasons []string         `json:"acquire_reasons"`
+	Warnings       []string         `json:"warnings,omitempty"`      // do not affect the verdict
+	Failovers      []string         `json:"failovers,omitempty"`     // changes of primary
+	AuditFailure   string           `json:"audit_failure,omitempty"` // why the ledger could not be audited
+	Offered        int64            `json:"offered"`
+	Completed      int64            `json:"completed"`
+	Expired        int64            `json:"expired"` // not started within the operation timeout
+	Granted        int64            `json:"granted"`
+	Held           int64            `json:"held"`
+	Unreplicated   int64            `json:"unreplicated"`
+	Errors         map[string]int64 `json:"errors"`
+	TimedOut       int64            `json:"timed_out,omitempty"` // those of Errors that were timeouts
+	// Of Errors and TimedOut, those of operations that already had the lock.
+	FailedAfterAcquire   int64             `json:"failed_after_acquire,omitempty"`
+	TimedOutAfterAcquire int64             `json:"timed_out_after_acquire,omitempty"`
+	AchievedPerS         float64           `json:"achieved_per_s"` // completions within the window
+	Spans                map[SpanName]Span `json:"spans"`
+	Driver               DriverStats       `json:"driver_stats"`
 	// StealRatio is the share of the driver's machine's CPU time, 0 to 1, that a hypervisor
 	// gave to other guests during the schedule. It is 0 if the OS does not report it.
 	StealRatio float64 `json:"steal_ratio,omitempty"`
@@ -48,12 +57,13 @@ type Run struct {
 	ClientRTT  *MeasuredRTT `json:"client_rtt,omitempty"`
 	ProxyFault string       `json:"proxy_fault,omitempty"`
 	// Resources is what each server and the driver used, by name. It is nil for
-	// interleaved runs, as are Connections and LedgerRoundTrips.
+	// interleaved runs, as are Connections and the round trips.
 	Resources map[string]Resources `json:"resources,omitempty"`
 	// Connections is how many connections were in use, by pool: LockPool,
 	// LedgerPool.
 	Connections map[string]Connections `json:"connections,omitempty"`
-	// LedgerRoundTrips is the mean number of requests to the ledger, counted by the client.
+	// The mean number of round trips, counted by the client; nil if unknown.
+	RedisRoundTrips  *float64  `json:"redis_round_trips_per_op,omitempty"`
 	LedgerRoundTrips *float64  `json:"ledger_round_trips_per_op,omitempty"`
 	Renewals         *Renewals `json:"renewals,omitempty"` // by a watchdog; warm-up included
 	Clock            *Clock    `json:"clock,omitempty"`    // only with several drivers
@@ -96,7 +106,24 @@ const (
 	SpanClientPlain SpanName = "client_plain" // a plain write through the library's connection, without a lock
 )
 
-// Metrics are the spans that paths are compared by.
+// InAcquire reports whether the span ends with the acquire or earlier.
+func (s SpanName) InAcquire() bool {
+	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanFailed}, s)
+}
+
+// Intended returns the span that measures a metric from the intended start time, with
+// nothing excluded. Other spans have none, and return themselves.
+func (s SpanName) Intended() SpanName {
+	switch s {
+	case SpanAcquire:
+		return SpanAcquireIntended
+	case SpanJob:
+		return SpanJobIntended
+	}
+	return s
+}
+
+// Metrics lists the latencies that the summary compares.
 var Metrics = []SpanName{SpanAcquire, SpanJob}
 
 // PooledSpans are the spans that Path.Summary has.
@@ -191,7 +218,8 @@ type DriverStats struct {
 	Excluded         int64   `json:"excluded"`            // started in a burst after a driver stall
 	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
 	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // including overdue operations not yet started
-	LateAtEnd        int64   `json:"late_at_end"`         // of these, delayed only by the driver
+	AcquiringAtEnd   int64   `json:"acquiring_at_end"`    // of these, without a lock yet
+	LateAtEnd        int64   `json:"late_at_end"`         // of those, delayed only by the driver
 	PoolSize         int     `json:"pool_size"`           // connections of the lock client
 	LedgerPoolSize   int     `json:"ledger_pool_size"`    // connections to the ledger
 	PoolWaitNS       int64   `json:"pool_wait_ns"`        // total wait for lock client connections
@@ -222,6 +250,24 @@ func (r Run) Failed() (n int64) {
 		n += count
 	}
 	return n
+}
+
+// VerdictOf returns the verdict of a span, and its reasons. What goes wrong under the lock,
+// such as a stall of the ledger, does not count against the acquire.
+func (r Run) VerdictOf(span SpanName) (Verdict, []string) {
+	if span.InAcquire() && r.AcquireVerdict != "" {
+		return r.AcquireVerdict, r.AcquireReasons
+	}
+	return r.Verdict, r.Reasons
+}
+
+// FailedIn counts the errors that ended an operation before the end of a span, and the
+// timeouts among them.
+func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
+	if span.InAcquire() {
+		return r.Failed() - r.FailedAfterAcquire, r.TimedOut - r.TimedOutAfterAcquire
+	}
+	return r.Failed(), r.TimedOut
 }
 
 // Usable returns the runs whose samples count: those that are not invalid, without aborted

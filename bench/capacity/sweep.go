@@ -96,6 +96,7 @@ func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
+	s.record.Anomalies = append(s.record.Anomalies, s.testbed.TakeAnomalies()...)
 	if err := errors.Join(analysis.SummarizeSweep(s.record), s.dir.Save(s.record)); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
 	}

@@ -108,6 +108,9 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	switch end := c.end(); {
 	case s.done >= end:
 		c.stats.InFlightAtEnd++
+		if s.ends[0] == 0 || s.ends[0] >= end {
+			c.stats.AcquiringAtEnd++
+		}
 		if s.started >= end && queueing == 0 {
 			c.stats.LateAtEnd++
 		}

@@ -188,6 +188,8 @@ type Recording struct {
 	Refused   map[string]int64 // by kind
 	Failed    map[string]int64 // by kind
 	TimedOut  int64            // of Failed
+	// Of Failed and TimedOut, those that had completed the first stage.
+	FailedLate, TimedOutLate int64
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64
 	// InWindow counts operations that completed inside the measured window, whatever their

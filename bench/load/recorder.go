@@ -153,6 +153,12 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 			all.TimedOut++
 			in.TimedOut++
 		}
+		if s.stages[0] != notReached {
+			all.FailedLate++
+			if s.outcome == TimedOut {
+				all.TimedOutLate++
+			}
+		}
 	default:
 		all.Done++
 	}

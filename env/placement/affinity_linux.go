@@ -48,6 +48,8 @@ func ConfigureThread(cpus []int, policy Policy) error {
 	switch {
 	case policy == Realtime && setScheduler(unix.SCHED_RR, proxyPriority) == nil:
 		return nil
+	case policy == Realtime && unix.SchedSetAttr(0, &unix.SchedAttr{Runtime: uint64(shortSlice)}, 0) == nil:
+		return nil
 	case policy == HighPriority && raisePriority() == nil:
 		return nil
 	case policy == Idle:

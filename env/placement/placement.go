@@ -45,7 +45,7 @@ type Policy int
 const (
 	Normal       Policy = iota // SCHED_OTHER
 	HighPriority               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
-	Realtime                   // SCHED_RR; needs the same privileges
+	Realtime                   // SCHED_RR; without the same privileges, a short time slice
 	Idle                       // SCHED_IDLE: runs only while no other thread wants the CPU
 )
 
@@ -56,7 +56,7 @@ type PriorityMode string
 const (
 	PriorityRealtime      PriorityMode = "realtime"       // SCHED_FIFO
 	PriorityNice          PriorityMode = "nice"           // nice -20
-	PriorityOthersLowered PriorityMode = "others lowered" // the other servers were reniced
+	PriorityOthersLowered PriorityMode = "others lowered" // the other servers run as SCHED_BATCH, at nice 10
 )
 
 // Environ returns this process's environment without what Enter added, for

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,6 +24,11 @@ const (
 	loweredNice = 10
 )
 
+// shortSlice is the shortest time slice that a thread may ask for. It needs no privileges,
+// and lets a thread that wakes up preempt one that would keep the CPU for another 3 ms.
+// Linux before 6.12 ignores it.
+const shortSlice = 100 * time.Microsecond
+
 // Prioritize schedules the processes in first ahead of those in others, using the
 // strongest permitted mode, to approximate a dedicated machine. Use it only for servers
 // that run for microseconds at a time, because they starve everything else meanwhile.
@@ -38,7 +44,9 @@ func Prioritize(first, others []int) PriorityMode {
 		return PriorityRealtime
 	case setAll(first, serverNice):
 		return PriorityNice
-	case len(others) > 0 && setAll(others, serverLowered):
+	}
+	_ = setAll(first, serverShortSlice)
+	if len(others) > 0 && setAll(others, serverLowered) {
 		return PriorityOthersLowered
 	}
 	return ""
@@ -61,11 +69,20 @@ func serverNice(thread int) error {
 	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: minNice})
 }
 
+func serverShortSlice(thread int) error {
+	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Runtime: uint64(shortSlice)})
+}
+
 // serverRaised also applies to threads that a ledger starts later, one for each
 // connection, because they inherit the nice value.
 func serverRaised(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raisedNice) }
 
-func serverLowered(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, loweredNice) }
+// serverLowered needs no privileges. With SCHED_BATCH, a ledger thread that wakes up does not
+// preempt Redis. SCHED_IDLE would let any other program starve it.
+func serverLowered(thread int) error {
+	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_BATCH, Nice: loweredNice}
+	return unix.SchedSetAttr(thread, &attr, 0)
+}
 
 // setServer sets a thread's scheduling. A child that Redis forks for a snapshot
 // does not inherit the priority.

@@ -3,7 +3,9 @@ package usage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -23,7 +25,7 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	if s.noInfo {
 		return env.Reading{}, errors.New("INFO is unavailable")
 	}
-	text, err := s.client.Info(ctx).Result()
+	text, err := s.client.Info(ctx, "all").Result()
 	if err != nil {
 		return env.Reading{}, err
 	}
@@ -33,8 +35,7 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	r.Parse(env.BytesOut, info["total_net_output_bytes"])
 	r.Parse(env.Commands, info["total_commands_processed"])
 	if _, known := r.Values[env.BytesOut]; known {
-		const frame = 9 // RESP bulk string: "$", a four-digit length and two CRLFs
-		r.Values[env.BytesOut] += float64(len(text) + frame)
+		r.Values[env.BytesOut] += float64(len(fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)))
 		r.Values[env.Commands]++
 	}
 	system, errS := strconv.ParseFloat(info["used_cpu_sys"], 64)
@@ -49,7 +50,16 @@ func (s redisReader) read(ctx context.Context) (env.Reading, error) {
 	}
 	readReplication(r, info)
 	readFsyncs(r, info)
+	if strings.Contains(text, "# Commandstats") { // it omits commands that were never called
+		r.Values[env.Waits] = calls(info["cmdstat_wait"]) + calls(info["cmdstat_waitaof"])
+	}
 	return r, nil
+}
+
+// calls returns the number of calls in a line of INFO commandstats, or 0 for an empty one.
+func calls(stat string) (n float64) {
+	_, _ = fmt.Sscanf(stat, "calls=%f", &n)
+	return n
 }
 
 // readReplication separates replication traffic from client traffic. Since 7.0, Redis

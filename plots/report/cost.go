@@ -49,7 +49,7 @@ func costsOf(s Source) RunCosts {
 	run := RunCosts{
 		ledger: s.run.Environment.Ledger(),
 		source: s, Source: s.Number, WholeJob: doesWholeJob(s.run.Plan), Warnings: text.Warnings(s.run),
-		Setup: text.JoinNonEmpty(" · ", text.Headline(s.run), text.Durability(s.run.Plan, s.run.Paths)),
+		Setup: text.Headline(s.run),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
 		if c.Effect != s.run.Plan.Effect {
@@ -65,6 +65,9 @@ func costsOf(s Source) RunCosts {
 		return cmp.Or(cmp.Compare(a.LedgerRTTNS, b.LedgerRTTNS), cmp.Compare(a.ReplicaRTTNS, b.ReplicaRTTNS),
 			cmp.Compare(a.ClientRTTNS, b.ClientRTTNS))
 	})
+	if anomalies := text.Anomalies(s.run.Anomalies); anomalies != "" {
+		run.Warnings = slices.Insert(run.Warnings, 0, anomalies+".")
+	}
 	if slices.ContainsFunc(s.run.Paths, results.Path.IsClient) {
 		run.Warnings = append(run.Warnings,
 			"A library that runs in its own process also pays for IPC with the driver, which your service would not.")
@@ -77,7 +80,7 @@ func costOf(p, baseline *results.Path, span results.SpanName) Cost {
 	cost := Cost{Path: p.Name(), Text: text.Cost(measured)}
 	low, high, hasInterval := measured.Interval()
 	switch {
-	case analysis.Problem(*p) != "" || baseline != nil && analysis.Problem(*baseline) != "":
+	case analysis.Problem(*p, span) != "" || baseline != nil && analysis.Problem(*baseline, span) != "":
 		cost.Text = "inconclusive"
 	case p == baseline:
 		cost.Text = "baseline: " + text.Latency(p.Summary[span][results.P50])
@@ -133,7 +136,7 @@ func (r *Report) acquireTable() text.Section {
 		}
 	}
 	t := text.Section{
-		Title: "Acquire latency, P50 / P99 of all operations: " + r.Runs[0].source.Dir,
+		Title: "Acquire latency, P50 / P99: " + r.Runs[0].source.Dir,
 		Rows:  r.costRows(RunCosts{Comparisons: columns}),
 	}
 	if strings.ContainsAny(strings.Join(slices.Concat(t.Rows...), ""), "≤≥") {

@@ -1,6 +1,10 @@
 package analysis
 
-import "lockcost/results"
+import (
+	"math"
+
+	"lockcost/results"
+)
 
 // bounds is the range that contains a percentile of one run.
 type bounds struct {
@@ -9,6 +13,14 @@ type bounds struct {
 }
 
 func (w bounds) middle() float64 { return (w.low + w.high) / 2 }
+
+// limit returns the highest value that the percentile can have.
+func (w bounds) limit() float64 {
+	if w.lowerBound {
+		return math.Inf(1)
+	}
+	return w.high
+}
 
 // valueOf returns the bounds of a run's percentile, which differ after a driver stall.
 // ok is false if there are too few samples.
@@ -24,18 +36,14 @@ func valueOf(r results.Run, name results.SpanName, p results.Percentile) (value 
 }
 
 // fellBehind reports whether a longer run would have measured higher values, because
-// a backlog grew. If only the ledger fell behind, the times of the lock are still
-// exact.
-func fellBehind(r results.Run, name results.SpanName) bool {
-	if r.Verdict != results.Saturated {
-		return false
-	}
-	job := name == results.SpanJob || name == results.SpanJobIntended
-	return job || r.Expired > 0 || float64(r.Driver.Queued) > (1-minAchievedRatio)*float64(r.Offered)
+// a backlog grew.
+func fellBehind(r results.Run, span results.SpanName) bool {
+	verdict, _ := r.VerdictOf(span)
+	return verdict == results.Saturated
 }
 
-// typical returns the median of the runs' own percentiles, or 0 if no run has one.
-func typical(runs []results.Run, span results.SpanName, p results.Percentile) int64 {
+// Typical returns the median of the runs' own percentiles, or 0 if no run has one.
+func Typical(runs []results.Run, span results.SpanName, p results.Percentile) int64 {
 	var values []float64
 	for _, run := range runs {
 		if value, ok := valueOf(run, span, p); ok {

@@ -100,7 +100,7 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 	}
 	failed := 0
 	for _, run := range runs {
-		if ns, ok := run.Spans[slo.Span].At(slo.Percentile); ok && (s.ValueNS == nil || ns > *s.ValueNS) {
+		if ns, ok := sloValue(run, slo); ok && (s.ValueNS == nil || ns > *s.ValueNS) {
 			s.ValueNS = &ns
 		}
 		if reason := violation(run, slo); reason != "" {
@@ -110,6 +110,10 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 			if s.Bottleneck != results.BottleneckLockCPU && s.Bottleneck != results.BottleneckLedgerCPU {
 				s.Reason = reason
 				s.Bottleneck = bottleneck(run, p.RatePerS, serverCPUs)
+				ns, ok := run.Spans[slo.Span].At(slo.Percentile)
+				if s.Bottleneck == results.BottleneckLatency && ok && ns <= slo.LimitNS && run.Verdict == results.Valid {
+					s.Bottleneck = results.BottleneckDriver // only the excluded samples miss the SLO
+				}
 			}
 		}
 	}
@@ -128,12 +132,21 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 // driver at its limit excludes the slowest periods, which would flatter the SLO.
 const maxSLOExcludedRatio = 0.1
 
+// sloValue returns the percentile that an SLO limits. If samples were excluded after driver
+// stalls, it puts them back: an SLO that is met only without them is not met.
+func sloValue(run results.Run, slo results.SLO) (ns int64, ok bool) {
+	if run.Driver.Excluded > 0 {
+		slo.Span = slo.Span.Intended()
+	}
+	return run.Spans[slo.Span].At(slo.Percentile)
+}
+
 // violation describes how a run misses the SLO, or returns "".
 func violation(run results.Run, slo results.SLO) string {
-	ns, ok := run.Spans[slo.Span].At(slo.Percentile)
+	ns, ok := sloValue(run, slo)
 	switch {
 	case run.Verdict != results.Valid:
-		return cmp.Or(FirstReason([]results.Run{run}, run.Verdict), string(run.Verdict))
+		return cmp.Or(FirstReason([]results.Run{run}, results.SpanJob, run.Verdict), string(run.Verdict))
 	case !ok:
 		return fmt.Sprintf("too few samples for the %s %s", slo.Span, slo.Percentile.Title())
 	case ns > slo.LimitNS:

@@ -80,3 +80,13 @@ func TestStep_ServerLimitOverridesDriver(t *testing.T) {
 		}
 	}
 }
+
+func TestStep_MetOnlyAfterExclusions(t *testing.T) {
+	p := point(1000, 3350)
+	p.Runs[0].Driver.Excluded = 35
+	p.Runs[0].Spans[results.SpanAcquireIntended] = resultstest.SpanOf(40e6)
+	got := step(p, p99of5ms, 1)
+	if got.Outcome != results.StepFailed || got.Bottleneck != results.BottleneckDriver || *got.ValueNS != 40e6 {
+		t.Errorf("got %+v, want a step that the driver failed, at 40 ms", got)
+	}
+}

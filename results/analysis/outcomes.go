@@ -31,22 +31,31 @@ type Outcomes struct {
 func CountOutcomes(paths ...*results.Path) Outcomes {
 	o := Outcomes{ByKind: map[string]int64{}}
 	for _, p := range paths {
-		for _, run := range p.Usable() {
+		for _, run := range counted(*p) {
 			o.add(run)
-			o.Excluded += run.Driver.Excluded
-		}
-		for _, run := range p.Runs {
-			if run.Verdict == results.Invalid && !run.Interrupted {
-				o.add(run)
-				o.Excluded += run.Offered
-			}
 		}
 	}
 	maps.DeleteFunc(o.ByKind, func(_ string, n int64) bool { return n == 0 })
 	return o
 }
 
+// counted returns the runs whose outcomes count: the usable and the invalid ones.
+func counted(p results.Path) []results.Run {
+	runs := p.Usable()
+	for _, run := range p.Runs {
+		if run.Verdict == results.Invalid && !run.Interrupted {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
 func (o *Outcomes) add(run results.Run) {
+	if run.Verdict == results.Invalid {
+		o.Excluded += run.Offered
+	} else {
+		o.Excluded += run.Driver.Excluded
+	}
 	o.Offered += run.Offered
 	o.Granted += run.Granted
 	o.Held += run.Held
@@ -70,59 +79,75 @@ func (o Outcomes) Kinds() string {
 	return strings.Join(kinds, ", ")
 }
 
-// Problem explains why a summarized path's result is missing or inconclusive. It returns
-// "" if the result can be trusted.
-func Problem(p results.Path) string {
+// Problem explains why a metric of a summarized path is missing or inconclusive. It returns
+// "" if the metric can be trusted.
+func Problem(p results.Path, metric results.SpanName) string {
 	usable := p.Usable()
 	outcomes := CountOutcomes(&p)
-	auditFailed := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
+	invalid := FirstReason(p.Runs, metric, results.Invalid)
+	unaudited := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
-	case overload(p) != "":
-		return overload(p)
-	case auditFailed >= 0:
-		return usable[auditFailed].AuditFailure
-	case p.Summary[spanOf(p, results.SpanAcquire)][results.P99].Samples == 0:
-		return cmp.Or(FirstReason(p.Runs, results.Invalid), fmt.Sprintf("a P99 needs %d samples",
-			results.MinSamples(results.P99)))
+	case overload(p, metric) != "":
+		return overload(p, metric)
+	case unaudited >= 0 && metric == results.SpanJob:
+		return usable[unaudited].AuditFailure
+	case p.Summary[metric][results.P99].Samples == 0:
+		return cmp.Or(invalid, fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))
 	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
-		return cmp.Or(FirstReason(p.Runs, results.Invalid), "too many driver stalls")
+		return cmp.Or(invalid, "too many driver stalls")
 	}
 	return ""
 }
 
-// overload describes how a path failed or saturated, or returns "".
-func overload(p results.Path) string {
+// overload describes how a metric failed or saturated, or returns "". A stall is no overload:
+// its timeouts are in the percentiles, and a cost ignores a quarter of the rounds.
+func overload(p results.Path, metric results.SpanName) string {
 	usable := p.Usable()
-	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool {
-		return r.Verdict != results.Saturated
-	})
-	outcomes := CountOutcomes(&p)
+	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return !fellBehind(r, metric) })
+	failed, _ := errorRatios(p, metric)
 	switch {
-	case outcomes.Ratio(outcomes.Errors) > MaxErrorRatio:
-		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(outcomes.Ratio(outcomes.Errors)),
-			outcomes.Kinds())
-	case len(saturated) > 0 && 2*len(saturated) >= len(usable):
+	case failed > MaxErrorRatio:
+		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(failed), CountOutcomes(&p).Kinds())
+	case len(saturated) > trimCount(len(usable)):
 		if failovers := saturated[0].Failovers; len(failovers) > 0 {
 			return failovers[0]
 		}
-		return "saturated: " + cmp.Or(FirstReason(saturated, results.Saturated), "the system did not keep up")
-	case p.Solo != nil && p.Solo.Verdict == results.Saturated:
-		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, results.Saturated)
+		return "saturated: " + cmp.Or(FirstReason(saturated, metric, results.Saturated), "the system did not keep up")
+	case p.Solo != nil && fellBehind(*p.Solo, metric):
+		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, metric, results.Saturated)
 	}
 	return ""
 }
 
-// Problems names the paths that have a Problem, and gives that of the first. It
-// returns "" if there are none.
+// errorRatios returns the shares of a path's operations that did not reach the end of a
+// metric: because they failed, and because they were too slow.
+func errorRatios(p results.Path, metric results.SpanName) (failed, timedOut float64) {
+	var offered float64
+	for _, run := range counted(p) {
+		errors, timeouts := run.FailedIn(metric)
+		failed += float64(errors - timeouts + run.Unreplicated)
+		timedOut += float64(timeouts + run.Expired)
+		offered += float64(run.Offered)
+	}
+	return failed / max(offered, 1), timedOut / max(offered, 1)
+}
+
+// Problems names the paths with an inconclusive metric, and gives the Problem of the first.
+// It returns "" if there are none.
 func Problems(paths []results.Path) string {
 	var names []string
 	first := ""
-	for _, p := range paths {
-		if problem := Problem(p); problem != "" && !p.Control && !slices.Contains(names, p.Name()) {
-			names = append(names, p.Name())
-			first = cmp.Or(first, p.Label()+": "+problem)
+	for _, metric := range results.Metrics {
+		for _, p := range paths {
+			if p.Control || !p.Measures(metric) || slices.Contains(names, p.Name()) {
+				continue
+			}
+			if problem := Problem(p, metric); problem != "" {
+				names = append(names, p.Name())
+				first = cmp.Or(first, fmt.Sprintf("the %s of %s: %s", metric, p.Label(), problem))
+			}
 		}
 	}
 	if len(names) > 1 {

@@ -23,28 +23,34 @@ func soloRuns(p results.Path) []results.Run {
 
 // Work counts the round trips and commits of one job. A count is nil if it is unknown.
 type Work struct {
-	ReplicaRoundTrips int  // by design of the path
+	RedisRoundTrips   *int // counted by the client
+	ReplicaRoundTrips *int // calls of WAIT or WAITAOF, counted by the primary
 	LedgerRoundTrips  *int // counted by the client
 	Commits           *int // counted by the ledger, if lockcost started it
 }
 
 // WorkOf returns the work of one job, from a solo run in which nearly every job succeeded.
 func WorkOf(p results.Path) Work {
-	work := Work{ReplicaRoundTrips: p.ReplicaRoundTrips()}
 	runs := soloRuns(p)
 	if len(runs) == 0 && p.Solo != nil { // driver stalls invalidate times, but not counts
 		runs = []results.Run{*p.Solo}
 	}
-	for _, run := range runs {
-		if run.LedgerRoundTrips == nil || float64(run.Granted) < minAchievedRatio*float64(run.Offered) {
-			continue
+	count := func(mean *float64) *int {
+		if mean == nil {
+			return nil
 		}
-		work.LedgerRoundTrips = new(int(round(*run.LedgerRoundTrips)))
-		if commits := run.Resources[string(results.RoleLedger)].Commits; commits != nil {
-			work.Commits = new(int(round(*commits)))
+		return new(int(round(*mean)))
+	}
+	for _, run := range runs {
+		if float64(run.Granted) >= minAchievedRatio*float64(run.Offered) {
+			used := MeanResources([]results.Run{run}, results.RoleOf)
+			return Work{
+				RedisRoundTrips: count(run.RedisRoundTrips), ReplicaRoundTrips: count(used[results.RolePrimary].Waits),
+				LedgerRoundTrips: count(run.LedgerRoundTrips), Commits: count(used[results.RoleLedger].Commits),
+			}
 		}
 	}
-	return work
+	return Work{}
 }
 
 // MeanResources averages resource usage over the runs that measured it, summing servers

@@ -55,9 +55,13 @@ func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 	span := spanOf(p, slo.Span)
 	latency := p.Summary[span][slo.Percentile]
 	measured := fmt.Sprintf("%s %s was %s", span, slo.Percentile.Title(), units.Duration(latency.ValueNS))
+	complete := p.Summary[span.Intended()][slo.Percentile]
+	failed, timedOut := errorRatios(p, span)
 	switch {
-	case overload(p) != "":
-		return SLOMissed, overload(p)
+	case overload(p, span) != "":
+		return SLOMissed, overload(p, span)
+	case failed+timedOut > MaxErrorRatio:
+		return SLOMissed, units.Percent(failed+timedOut) + " of the operations failed or timed out"
 	case latency.Samples == 0:
 		return SLOUnknown, fmt.Sprintf("a %s needs %d samples", slo.Percentile.Title(), results.MinSamples(slo.Percentile))
 	case latency.LowNS > slo.LimitNS:
@@ -66,8 +70,11 @@ func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 		return SLOUnknown, fmt.Sprintf("%s, or %s without driver stalls", measured, units.Duration(latency.LowNS))
 	case latency.LowerBound:
 		return SLOUnknown, measured + " or more"
-	case Problem(p) != "":
-		return SLOUnknown, Problem(p)
+	case CountOutcomes(&p).Excluded > 0 && complete.ValueNS > slo.LimitNS:
+		return SLOUnknown, fmt.Sprintf("%s, but %s with the samples that followed driver stalls",
+			measured, units.Duration(complete.ValueNS))
+	case Problem(p, span) != "":
+		return SLOUnknown, Problem(p, span)
 	}
 	return SLOMet, measured
 }

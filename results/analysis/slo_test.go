@@ -51,6 +51,12 @@ func TestCheckSLO(t *testing.T) {
 		{"mostly excluded", "p99=1s", func(r *results.Record) {
 			r.Paths[0].Runs[0].Driver.Excluded = 900
 		}, outcomes{SLOUnknown}},
+		{"met only after exclusions", "p99=5us", func(r *results.Record) {
+			r.Paths[0].Runs[0].Driver.Excluded = 70
+			r.Paths[0].Summary[results.SpanAcquireIntended] = map[results.Percentile]results.Latency{
+				results.P99: {ValueNS: 9000},
+			}
+		}, outcomes{SLOUnknown}},
 		{"skipped", "p99=1s", func(r *results.Record) {
 			r.Plan.NotRun = []string{"path setnx-wait: no replica"}
 		}, outcomes{SLOMet, SLOUnknown}},

@@ -84,7 +84,7 @@ func ProportionOf(hits, total int) results.Proportion {
 func trimmedMean(values []float64) (mean, margin float64) {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)
-	trimmed := sorted[n/4 : n-n/4]
+	trimmed := sorted[trimCount(n) : n-trimCount(n)]
 	mean = stat.Mean(trimmed, nil)
 	if len(trimmed) < 2 {
 		return mean, 0
@@ -97,3 +97,6 @@ func trimmedMean(values []float64) (mean, margin float64) {
 	stderr := math.Sqrt(float64(n-1) * stat.Variance(winsorized, nil) / (h * (h - 1)))
 	return mean, distuv.StudentsT{Sigma: 1, Nu: h - 1}.Quantile(1-results.TailProbability) * stderr
 }
+
+// trimCount returns how many of n values trimmedMean ignores on each side.
+func trimCount(n int) int { return n / 4 }

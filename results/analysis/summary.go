@@ -48,7 +48,7 @@ func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]resul
 			}
 			latencies[p] = results.Latency{
 				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())),
-				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: typical(runs, span, p),
+				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: Typical(runs, span, p),
 			}
 
 		}
@@ -89,8 +89,8 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 	return all
 }
 
-// cost pairs the complete runs by round. ok is false if there is no pair, or if half of the
-// pairs have a side that is only a lower bound.
+// cost pairs the complete runs by round. ok is false if there is no pair, or if the cost
+// depends on a side that is only a lower bound.
 func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
 	baseline := map[int]bounds{}
 	for _, run := range base {
@@ -98,34 +98,28 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 			baseline[run.Round] = value
 		}
 	}
-	var diffs []bounds
+	var lows, highs []float64
 	var logRatios []float64 // so that 2× and ½× are equally far from 1×
 	for _, run := range runs {
 		a, ok := valueOf(run, span, at)
 		if b, paired := baseline[run.Round]; ok && paired && !run.Interrupted {
-			diffs = append(diffs, bounds{a.low - b.high, a.high - b.low, a.lowerBound || b.lowerBound})
+			lows, highs = append(lows, a.low-b.limit()), append(highs, a.limit()-b.low)
 			logRatios = append(logRatios, math.Log(max(a.middle(), 1)/max(b.middle(), 1)))
 		}
 	}
-	if len(diffs) == 0 {
+	if len(lows) == 0 {
 		return c, false
-	}
-	var lows, highs []float64
-	censored := 0
-	for _, d := range diffs {
-		lows = append(lows, d.low)
-		highs = append(highs, d.high)
-		if d.lowerBound {
-			censored++
-		}
 	}
 	low, lowMargin := trimmedMean(lows)
 	high, highMargin := trimmedMean(highs)
-	c = results.Cost{Rounds: len(diffs), DiffNS: round((low + high) / 2), Ratio: math.Exp(Median(logRatios))}
+	if math.IsInf(low, 0) || math.IsInf(high, 0) {
+		return c, false
+	}
+	c = results.Cost{Rounds: len(lows), DiffNS: round((low + high) / 2), Ratio: math.Exp(Median(logRatios))}
 	if c.Rounds >= results.MinRounds {
 		c.MarginNS = new(round((high-low)/2 + max(lowMargin, highMargin)))
 	}
-	return c, 2*censored < len(diffs)
+	return c, true
 }
 
 // Cheapest returns the path with the lowest job cost at P50, followed by those whose
@@ -137,7 +131,7 @@ func Cheapest(c results.Comparison) []*results.Path {
 	var ranked []*results.Path
 	for _, p := range c.Subjects() {
 		switch {
-		case Problem(*p) != "":
+		case Problem(*p, results.SpanJob) != "":
 			return nil
 		case p.Path == results.Baseline || p.IsClient():
 		case cost(p).MarginNS == nil:

@@ -81,7 +81,7 @@ func TestSummarize_LowerBounds(t *testing.T) {
 	timedOut, behind := steady("fencing", 1e6), steady("idempotent", 900)
 	editSpans(timedOut, results.SpanJob, func(s *results.Span) { s.TimedOutNS = 1e9 })
 	for i := range behind.Runs {
-		behind.Runs[i].Verdict = results.Saturated
+		behind.Runs[i].Verdict, behind.Runs[i].AcquireVerdict = results.Saturated, results.Valid
 	}
 	for _, p := range summarized(t, steady("setnx", 100), timedOut, behind)[1:] {
 		if !p.Summary[results.SpanJob][results.P50].LowerBound || len(p.Cost[results.SpanJob]) > 0 {
@@ -89,6 +89,30 @@ func TestSummarize_LowerBounds(t *testing.T) {
 		}
 		if p.Summary[results.SpanAcquire][results.P50].LowerBound {
 			t.Errorf("%s: the acquire is a lower bound, but only the ledger was slow", p.Path)
+		}
+	}
+}
+
+// The interquartile mean of ten rounds ignores two on each side.
+func TestSummarize_RoundsThatTimedOut(t *testing.T) {
+	for timedOut, wantCost := range []bool{true, true, true, false, false} {
+		fencing := steady("fencing", 150)
+		for round := range timedOut {
+			run := resultstest.Run(round, slices.Repeat([]int64{1e9}, 500)...)
+			run.Verdict, run.AcquireVerdict = results.Saturated, results.Valid
+			run.Errors = map[string]int64{"ledger-timeout": 500}
+			run.TimedOut, run.FailedAfterAcquire, run.TimedOutAfterAcquire = 500, 500, 500
+			fencing.Runs[round] = run
+		}
+		p := summarized(t, steady("setnx", 100), fencing)[1]
+		cost, ok := p.Cost[results.SpanJob][results.P50]
+		problem := Problem(p, results.SpanJob)
+		if ok != wantCost || ok && cost.DiffNS != 50e3 || (problem == "") != wantCost {
+			t.Errorf("%d rounds timed out: cost %+v, problem %q; want a cost of 50 µs and no problem: %v",
+				timedOut, cost, problem, wantCost)
+		}
+		if problem := Problem(p, results.SpanAcquire); problem != "" {
+			t.Errorf("%d rounds timed out: the acquire has the problem %q, want none", timedOut, problem)
 		}
 	}
 }
@@ -116,7 +140,7 @@ func TestProblem_ErrorRatio(t *testing.T) {
 	for errors, want := range map[int64]string{50: "", 51: "1.02 % of the operations failed (51 redis-oom)"} {
 		p := steady("setnx", 100)
 		p.Runs[0].Errors = map[string]int64{"redis-oom": errors}
-		if got := Problem(summarized(t, p)[0]); got != want {
+		if got := Problem(summarized(t, p)[0], results.SpanAcquire); got != want {
 			t.Errorf("%d errors: got %q, want %q", errors, got, want)
 		}
 	}

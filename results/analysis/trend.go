@@ -45,7 +45,7 @@ func Trends(s results.Series) (trends []Trend) {
 func fit(paths []results.Path, hop results.Hop, span results.SpanName) *Fit {
 	var xs, ys []float64
 	for _, p := range paths {
-		if l, ok := p.Summary[span][results.P50]; ok && Problem(p) == "" {
+		if l, ok := p.Summary[span][results.P50]; ok && Problem(p, span) == "" {
 			xs = append(xs, float64(p.RTT(hop)))
 			ys = append(ys, float64(l.ValueNS))
 		}

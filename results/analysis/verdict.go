@@ -19,14 +19,20 @@ const (
 	maxPoolWaitRatio    = 0.10 // of the acquire latency was spent waiting for a connection
 )
 
-// Classify returns a run's verdict and the reasons for it.
+// SetVerdicts classifies the job and the acquire of a run.
+func SetVerdicts(r *results.Run, p results.Path, plan results.Plan) {
+	r.Verdict, r.Reasons = Classify(*r, p, plan, results.SpanJob)
+	r.AcquireVerdict, r.AcquireReasons = Classify(*r, p, plan, results.SpanAcquire)
+}
+
+// Classify returns the verdict of a run's acquire or job, and the reasons for it.
 //
 // A short driver stall only widens the bounds of some percentiles. A run is invalid if the
 // driver stalled for most of it or failed to start its operations, and saturated if the
 // system did not keep up. Invalid takes precedence and carries both sets of reasons. The
 // rate of an interrupted run is not checked.
-func Classify(r results.Run, p results.Path, plan results.Plan) (results.Verdict, []string) {
-	c := classifier{run: r, plan: plan, lockless: p.Lockless()}
+func Classify(r results.Run, p results.Path, plan results.Plan, span results.SpanName) (results.Verdict, []string) {
+	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
 	c.invalidIf(r.ProxyFault != "", "%s", r.ProxyFault)
 	stats := r.Driver
 	c.invalidIf(stats.Overflow > 0, "%d samples were outside the histograms' range", stats.Overflow)
@@ -40,11 +46,11 @@ func Classify(r results.Run, p results.Path, plan results.Plan) (results.Verdict
 	}
 	switch {
 	case len(c.invalid) > 0:
-		return results.Invalid, slices.Concat(c.invalid, c.saturated, failures(r))
+		return results.Invalid, slices.Concat(c.invalid, c.saturated, c.failures())
 	case len(c.saturated) > 0:
-		return results.Saturated, append(c.saturated, failures(r)...)
-	case failures(r) != nil:
-		return results.Failing, failures(r)
+		return results.Saturated, append(c.saturated, c.failures()...)
+	case c.failures() != nil:
+		return results.Failing, c.failures()
 	}
 	return results.Valid, []string{}
 }
@@ -53,6 +59,7 @@ func Classify(r results.Run, p results.Path, plan results.Plan) (results.Verdict
 type classifier struct {
 	run       results.Run
 	plan      results.Plan
+	span      results.SpanName
 	invalid   []string
 	saturated []string
 	lockless  bool // the path takes no lock
@@ -105,7 +112,10 @@ func (c *classifier) checkRate() {
 		c.invalidIf(missing > maxUnstartedRatio*target*seconds, "%s, with workers idle", achieved)
 		return
 	}
-	c.saturatedIf(true, "%s: %d operations were in flight when the window began, and %d when it ended",
+	// A slow lock server delays acquires and releases alike; a slow ledger delays neither.
+	slowLock := 4*stats.AcquiringAtEnd >= stats.InFlightAtEnd
+	c.saturatedIf(slowLock || !c.span.InAcquire(),
+		"%s: %d operations were in flight when the window began, and %d when it ended",
 		achieved, stats.InFlightAtStart, stats.InFlightAtEnd)
 }
 
@@ -128,7 +138,8 @@ func (c *classifier) checkTimeouts() {
 			c.run.Expired, c.run.Offered)
 	}
 	tolerance := (1 - minAchievedRatio) * float64(c.run.Offered)
-	c.saturatedIf(float64(c.run.TimedOut) > tolerance, "%d of %d operations timed out", c.run.TimedOut, c.run.Offered)
+	_, timedOut := c.run.FailedIn(c.span)
+	c.saturatedIf(float64(timedOut) > tolerance, "%d of %d operations timed out", timedOut, c.run.Offered)
 	if len(c.saturated) > 0 || float64(stats.Queued) > tolerance {
 		c.checkWorkers()
 	}
@@ -165,9 +176,12 @@ func (c *classifier) checkPools() {
 	stats := c.run.Driver
 	pool, size := "lock client", stats.PoolSize
 	if stats.LedgerPoolWaitNS > stats.PoolWaitNS {
+		if c.span.InAcquire() {
+			return
+		}
 		pool, size = "ledger", stats.LedgerPoolSize
-		at = results.P50                                         // this pool is small on purpose, and every stall exhausts it
-		if total, found := c.run.Spans[results.SpanJob]; found { // the acquire does not use the ledger's pool
+		at = results.P50 // this pool is small on purpose, and every stall exhausts it
+		if total, found := c.run.Spans[results.SpanJob]; found {
 			name, span = results.SpanJob, total
 		}
 	}
@@ -183,10 +197,11 @@ func (c *classifier) checkPools() {
 }
 
 // failures returns a reason for each way in which too many operations failed fast.
-func failures(r results.Run) (reasons []string) {
+func (c *classifier) failures() (reasons []string) {
+	r := c.run
 	tolerance := MaxErrorRatio * float64(r.Offered)
-	if failed := r.Failed() - r.TimedOut; float64(failed) > tolerance {
-		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed, r.Offered))
+	if failed, timedOut := r.FailedIn(c.span); float64(failed-timedOut) > tolerance {
+		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed-timedOut, r.Offered))
 	}
 	if float64(r.Unreplicated) > tolerance {
 		reasons = append(reasons, fmt.Sprintf("%d of %d locks were not acknowledged by enough replicas",
@@ -195,13 +210,13 @@ func failures(r results.Run) (reasons []string) {
 	return reasons
 }
 
-// FirstReason returns the first reason of the first complete run with this verdict,
-// or "" if there is no such run.
-func FirstReason(runs []results.Run, v results.Verdict) string {
+// FirstReason returns the first reason of the first complete run in which the span has
+// this verdict, or "" if there is no such run.
+func FirstReason(runs []results.Run, span results.SpanName, v results.Verdict) string {
 	for _, run := range runs {
-		if run.Verdict == v && !run.Interrupted {
-			if len(run.Reasons) > 0 {
-				return run.Reasons[0]
+		if verdict, reasons := run.VerdictOf(span); verdict == v && !run.Interrupted {
+			if len(reasons) > 0 {
+				return reasons[0]
 			}
 			return string(v)
 		}

@@ -140,7 +140,7 @@ func TestClassify(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			run, path, plan := borderlineRun()
 			c.change(&run, &path, &plan)
-			verdict, reasons := Classify(run, path, plan)
+			verdict, reasons := Classify(run, path, plan, results.SpanJob)
 			if verdict != c.want {
 				t.Errorf("got %s %q, want %s", verdict, reasons, c.want)
 			}
@@ -164,8 +164,36 @@ func TestClassify_InvalidOverridesSaturated(t *testing.T) {
 	run, path, plan := borderlineRun()
 	run.Driver.Overflow = 3
 	run.Expired, run.Driver.Queued, run.Driver.Workers = 60, 600, 10
-	verdict, reasons := Classify(run, path, plan)
+	verdict, reasons := Classify(run, path, plan, results.SpanJob)
 	if verdict != results.Invalid || len(reasons) != 3 || !anyHasPrefix(reasons, "workers: 10") {
 		t.Errorf("got %s %q, want invalid with 3 reasons", verdict, reasons)
+	}
+}
+
+func TestSetVerdicts_AcquireApartFromJob(t *testing.T) {
+	timeouts := func(r *results.Run) { r.Errors, r.TimedOut = map[string]int64{"timeout": 600}, 600 }
+	backlog := func(r *results.Run) { r.AchievedPerS, r.Driver.InFlightAtEnd = 900, 600 }
+	for name, c := range map[string]struct {
+		change func(*results.Run)
+		want   results.Verdict
+	}{
+		"lock timeouts": {timeouts, results.Saturated},
+		"ledger timeouts": {func(r *results.Run) {
+			timeouts(r)
+			r.FailedAfterAcquire, r.TimedOutAfterAcquire = 600, 600
+		}, results.Valid},
+		"backlog at the lock":   {func(r *results.Run) { backlog(r); r.Driver.AcquiringAtEnd = 300 }, results.Saturated},
+		"backlog at the ledger": {func(r *results.Run) { backlog(r); r.Driver.AcquiringAtEnd = 2 }, results.Valid},
+		"the ledger occupies all workers": {func(r *results.Run) {
+			backlog(r)
+			r.Driver.Queued, r.Driver.Workers = 600, 10
+		}, results.Saturated},
+	} {
+		run, path, plan := borderlineRun()
+		c.change(&run)
+		if SetVerdicts(&run, path, plan); run.Verdict != results.Saturated || run.AcquireVerdict != c.want {
+			t.Errorf("%s: job %s, acquire %s %q; want saturated, %s", name, run.Verdict, run.AcquireVerdict,
+				run.AcquireReasons, c.want)
+		}
 	}
 }

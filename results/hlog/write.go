@@ -107,8 +107,12 @@ type Counts struct {
 // conditionsTag returns the part of a tag that identifies the conditions. A whole
 // tag is round=N;<conditions>;span=NAME. RTTs are in nanoseconds.
 func conditionsTag(c results.Conditions) string {
-	return fmt.Sprintf("rate=%s;effect=%s;replica-rtt=%d;ledger-rtt=%d;client-rtt=%d",
+	tag := fmt.Sprintf("rate=%s;effect=%s;replica-rtt=%d;ledger-rtt=%d;client-rtt=%d",
 		strconv.FormatFloat(c.RatePerS, 'f', -1, 64), c.Effect, c.ReplicaRTTNS, c.LedgerRTTNS, c.ClientRTTNS)
+	if c.LedgerSync {
+		tag += ";ledger-sync=true"
+	}
+	return tag
 }
 
 func (l RunLog) tag() string { return fmt.Sprintf("round=%d;%s", l.Round, conditionsTag(l.Conditions)) }

@@ -40,6 +40,7 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 			merged.EndedAt = r.EndedAt
 		}
 	}
+	merged.Anomalies = s.anomalies()
 	for i := range first.Paths {
 		path, err := s.mergePath(i, merged, dst.Name())
 		if err != nil {
@@ -52,6 +53,21 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		return nil, err
 	}
 	return merged, dst.Save(merged)
+}
+
+// anomalies returns those of all drivers. Hot orders are shared, so each driver finds the
+// same duplicates among them, and only the first one's count.
+func (s Shards) anomalies() (all []results.Anomaly) {
+	for _, r := range s {
+		counted := r.Plan.Orders > 0 &&
+			slices.ContainsFunc(all, func(a results.Anomaly) bool { return a.Kind == results.ChargedTwice })
+		for _, a := range r.Anomalies {
+			if !counted || a.Kind != results.ChargedTwice {
+				all = append(all, a)
+			}
+		}
+	}
+	return all
 }
 
 // mergePath merges the runs of path i and writes its interval log into dir.

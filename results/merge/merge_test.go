@@ -93,7 +93,8 @@ func (m fixture) run(dir string, run, shard, shards int) results.Run {
 	n := all.Count()
 	cpu := 1000.0
 	return results.Run{
-		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{}, Offered: n, Completed: n,
+		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{},
+		AcquireVerdict: results.Valid, AcquireReasons: []string{}, Offered: n, Completed: n,
 		Granted: n, Errors: map[string]int64{},
 		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(
 			results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
@@ -121,16 +122,20 @@ func merge(t *testing.T, dirs ...string) (*results.Record, string) {
 }
 
 func TestMerge_KeepsProblemsOfOneShard(t *testing.T) {
-	const audit = "2 orders were charged more than once"
+	const audit = "the ledger was not audited: timeout"
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
 		if run := &r.Paths[0].Runs[0]; shard == 2 {
 			run.AuditFailure, run.StealRatio, run.TimedOut = audit, 0.25, 3
+			r.Anomalies = []results.Anomaly{{Kind: results.ChargedTwice, Count: 2}}
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
 	if got := merged.Paths[0].Runs[0]; got.AuditFailure != audit || got.StealRatio != 0.25 || got.TimedOut != 3 {
 		t.Errorf("audit failure %q, steal %v, %d timeouts; want %q, 0.25, 3",
 			got.AuditFailure, got.StealRatio, got.TimedOut, audit)
+	}
+	if got := merged.Anomalies; len(got) != 1 || got[0].Count != 2 {
+		t.Errorf("got anomalies %v, want the two orders that were charged twice", got)
 	}
 }
 

@@ -16,7 +16,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 	sum := results.Run{
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
-		Failovers: runs[0].Failovers, LedgerRoundTrips: runs[0].LedgerRoundTrips,
+		Failovers: runs[0].Failovers, RedisRoundTrips: runs[0].RedisRoundTrips, LedgerRoundTrips: runs[0].LedgerRoundTrips,
 		Renewals: mergeRenewals(runs), Clock: clockSkew(runs),
 		// A mean, because each driver has already divided the servers' use by the
 		// operations of all drivers.
@@ -31,6 +31,8 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		sum.Completed += run.Completed
 		sum.Expired += run.Expired
 		sum.TimedOut += run.TimedOut
+		sum.FailedAfterAcquire += run.FailedAfterAcquire
+		sum.TimedOutAfterAcquire += run.TimedOutAfterAcquire
 		sum.Granted += run.Granted
 		sum.Held += run.Held
 		sum.Unreplicated += run.Unreplicated
@@ -95,6 +97,7 @@ func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Excluded += o.Excluded
 	in.InFlightAtStart += o.InFlightAtStart
 	in.InFlightAtEnd += o.InFlightAtEnd
+	in.AcquiringAtEnd += o.AcquiringAtEnd
 	in.LateAtEnd += o.LateAtEnd
 	in.PoolSize += o.PoolSize
 	in.LedgerPoolSize += o.LedgerPoolSize

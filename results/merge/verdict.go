@@ -36,39 +36,45 @@ const (
 	warnSkew     = 10 * time.Millisecond
 )
 
-// classify sets the verdict of a merged run, which is never better than any shard's.
+// classify sets the verdicts of a merged run, which are never better than any shard's.
 func classify(r *results.Run, shards []results.Run, path results.Path, plan results.Plan) {
-	r.Verdict, r.Reasons = analysis.Classify(*r, path, plan)
-	if c := r.Clock; c != nil {
-		if float64(c.OffsetNS-c.UncertaintyNS) > maxSkewRatio*float64(plan.DurationNS) {
-			r.Verdict = results.Invalid
-			r.Reasons = append(r.Reasons, fmt.Sprintf("drivers started %s, over 1 %% of the window: synchronize their clocks",
-				c.String()))
-		} else if c.OffsetNS+c.UncertaintyNS > int64(warnSkew) {
-			r.Warnings = append(r.Warnings,
-				fmt.Sprintf("clock skew: log intervals may be misaligned by over %s: drivers were %s",
-					units.Duration(int64(warnSkew)), c.String()))
-		}
+	r.Verdict, r.Reasons = verdictOf(*r, shards, path, plan, results.SpanJob)
+	r.AcquireVerdict, r.AcquireReasons = verdictOf(*r, shards, path, plan, results.SpanAcquire)
+	if c := r.Clock; c != nil && r.Verdict != results.Invalid && c.OffsetNS+c.UncertaintyNS > int64(warnSkew) {
+		r.Warnings = append(r.Warnings,
+			fmt.Sprintf("clock skew: log intervals may be misaligned by over %s: drivers were %s",
+				units.Duration(int64(warnSkew)), c.String()))
+	}
+}
+
+func verdictOf(r results.Run, shards []results.Run, path results.Path, plan results.Plan,
+	span results.SpanName) (results.Verdict, []string) {
+	verdict, reasons := analysis.Classify(r, path, plan, span)
+	if c := r.Clock; c != nil && float64(c.OffsetNS-c.UncertaintyNS) > maxSkewRatio*float64(plan.DurationNS) {
+		verdict = results.Invalid
+		reasons = append(reasons, fmt.Sprintf("drivers started %s, over 1 %% of the window: synchronize their clocks",
+			c.String()))
 	}
 	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-		reason := shardReason(shards, v)
+		reason := shardReason(shards, span, v)
 		if reason == "" {
 			continue
 		}
-		r.Reasons = append(r.Reasons, reason)
-		if v == results.Invalid || r.Verdict == results.Valid {
-			r.Verdict = v
+		reasons = append(reasons, reason)
+		if v == results.Invalid || verdict == results.Valid {
+			verdict = v
 		}
 	}
+	return verdict, reasons
 }
 
 // shardReason lists the shards with verdict v and quotes the reason of one, preferring a
 // shard that generated no load.
-func shardReason(shards []results.Run, v results.Verdict) string {
+func shardReason(shards []results.Run, span results.SpanName, v results.Verdict) string {
 	var numbers []string
 	example := -1
 	for i, part := range shards {
-		if part.Verdict != v {
+		if verdict, _ := part.VerdictOf(span); verdict != v {
 			continue
 		}
 		numbers = append(numbers, fmt.Sprint(i+1))
@@ -79,6 +85,7 @@ func shardReason(shards []results.Run, v results.Verdict) string {
 	if example < 0 {
 		return ""
 	}
+	_, reasons := shards[example].VerdictOf(span)
 	return fmt.Sprintf("%s shards %s; shard %d: %s", v, strings.Join(numbers, ", "), example+1,
-		strings.Join(shards[example].Reasons, "; "))
+		strings.Join(reasons, "; "))
 }

@@ -273,7 +273,7 @@ func addUnfinished(dir string, r *results.Record) error {
 			return err
 		}
 		for _, run := range runs {
-			run.Verdict, run.Reasons = analysis.Classify(run, *p, r.Plan)
+			analysis.SetVerdicts(&run, *p, r.Plan)
 			p.Runs = append(p.Runs, run)
 		}
 	}

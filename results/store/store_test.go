@@ -133,15 +133,15 @@ func TestCreate_InvalidDir(t *testing.T) {
 func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
-	const reads = `, and this lockcost reads "lockcost/run/v4"`
+	const reads = `, and this lockcost reads "lockcost/run/v5"`
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v4", `: "is incomplete or corrupt: ",
+		`{"schema": "lockcost/run/v5", `: "is incomplete or corrupt: ",
 		`{"schema": "lockcost/run/v1"}`: `was written by an older lockcost (schema "lockcost/run/v1"; ` +
-			`this one reads "lockcost/run/v4"): measure again with this version, or use the older lockcost`,
+			`this one reads "lockcost/run/v5"): measure again with this version, or use the older lockcost`,
 		`{"schema": "lockcost/run/v9"}`:             `has the schema "lockcost/run/v9"` + reads,
 		`{"schema": "lockcost/claims/v2"}`:          `has the schema "lockcost/claims/v2"` + reads,
 		`{"a": 1}`:                                  `has the schema ""` + reads,
-		`{"schema": "lockcost/run/v4", "paths": 3}`: "does not match its schema: ",
+		`{"schema": "lockcost/run/v5", "paths": 3}`: "does not match its schema: ",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)

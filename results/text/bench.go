@@ -65,14 +65,10 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 
 	for _, p := range baselineFirst(r) {
 		for _, run := range p.Runs {
-			if run.Verdict != verdict || run.Completed == 0 {
-				continue
-			}
-			if r.Reports(p, results.SpanAcquire) {
-				lines = append(lines, benchLine("Acquire", results.SpanAcquire, p, run))
-			}
-			if r.Reports(p, results.SpanJob) {
-				lines = append(lines, benchLine("Charge", results.SpanJob, p, run))
+			for _, span := range results.Metrics {
+				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && r.Reports(p, span) {
+					lines = append(lines, benchLine(span, p, run))
+				}
 			}
 		}
 	}
@@ -95,7 +91,11 @@ func baselineFirst(r *results.Record) []results.Path {
 	return append(append(first, middle...), controls...)
 }
 
-func benchLine(name string, span results.SpanName, p results.Path, run results.Run) string {
+func benchLine(span results.SpanName, p results.Path, run results.Run) string {
+	name := "Charge"
+	if span == results.SpanAcquire {
+		name = "Acquire"
+	}
 	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), formatFloat(p.RatePerS), run.Completed)
 	for _, metric := range []struct {
 		span results.SpanName

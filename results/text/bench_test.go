@@ -74,13 +74,14 @@ func TestWriteBench_MissingPercentiles(t *testing.T) {
 
 func TestWriteBench_Benchfmt(t *testing.T) {
 	r := resultstest.Reference[results.Record](t, "charge/run.json")
+	r.Paths = r.Paths[:5] // the first network
 	for i := range r.Paths {
 		for j := range r.Paths[i].Runs {
-			r.Paths[i].Runs[j].Verdict = results.Valid
+			r.Paths[i].Runs[j].Verdict, r.Paths[i].Runs[j].AcquireVerdict = results.Valid, results.Valid
 		}
 	}
 	r.Paths[3].Options = map[string]string{"note": "a b/c"}
-	r.Paths[3].Runs[0].Verdict = results.Invalid
+	r.Paths[3].Runs[0].Verdict = results.Saturated
 	reader := benchfmt.NewReader(strings.NewReader(benchText(t, r)), "bench.txt")
 	verdicts := map[string]int{}
 	for reader.Scan() {
@@ -94,8 +95,8 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 			}
 		}
 	}
-	if runs := 2 * r.Count(); verdicts["invalid"] != 2 || verdicts["valid"] != runs-2 {
-		t.Errorf("got verdicts %v, want 2 invalid and %d valid", verdicts, runs-2)
+	if runs := 2 * r.Count(); verdicts["saturated"] != 1 || verdicts["valid"] != runs-1 {
+		t.Errorf("got verdicts %v, want 1 saturated job and %d valid", verdicts, runs-1)
 	}
 }
 
@@ -123,8 +124,8 @@ func TestWriteBench_Benchstat(t *testing.T) {
 	if !slices.ContainsFunc(headers, func(units []string) bool { return slices.Contains(units, "p99-sec") }) {
 		t.Fatalf("got no table of p99-sec, want one:\n%s", out)
 	}
-	const remote = "setnx-wait@replica=1ms,ledger=1ms"
-	if paths := headers[0]; paths[0] != "setnx" || !slices.Contains(paths, remote) {
-		t.Errorf("got columns %q, want setnx first, and %s", paths, remote)
+	const baseline = "setnx@replica=1ms,ledger=1ms,client=1ms"
+	if paths := headers[0]; paths[0] != baseline || !slices.Contains(paths, "setnx-wait") {
+		t.Errorf("got columns %q, want %s first, and setnx-wait", paths, baseline)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -62,26 +63,37 @@ func Latency(l results.Latency) string {
 	return units.Duration(l.ValueNS)
 }
 
-// Network describes a network of the plan, such as "loopback" or "replica RTT 1 ms,
-// ledger RTT 1 ms".
+// Network describes a network of the plan, such as "loopback" or "injected RTT of 1 ms to
+// lock, replica and ledger".
 func Network(plan results.Plan, n results.Network) string {
-	var parts []string
-	for _, hop := range results.Hops {
-		if rtt := n.RTT(hop); rtt > 0 {
-			parts = append(parts, fmt.Sprintf("%s RTT %g ms", hop.Peer(), float64(rtt)/1e6))
+	var rtts []time.Duration
+	peers := map[time.Duration][]string{}
+	for _, hop := range []results.Hop{results.ClientRTT, results.ReplicaRTT, results.LedgerRTT} {
+		rtt, peer := n.RTT(hop), hop.Peer()
+		if hop == results.ClientRTT {
+			peer = "lock"
 		}
+		if rtt > 0 && peers[rtt] == nil {
+			rtts = append(rtts, rtt)
+		}
+		peers[rtt] = append(peers[rtt], peer)
 	}
+	var parts []string
+	for _, rtt := range rtts {
+		parts = append(parts, fmt.Sprintf("%g ms to %s", float64(rtt)/1e6, List(peers[rtt], "and")))
+	}
+	injected := "injected RTT of " + strings.Join(parts, ", ")
 	switch {
+	case plan.Env == "external" && parts == nil:
+		return "your network"
 	case plan.Env == "external":
-		return JoinNonEmpty(" + ", "your network", strings.Join(parts, ", "))
+		return "your network + " + injected
 	case parts == nil:
 		return "loopback"
-	case n.LedgerRTTNS == 0 && plan.Effect == results.EffectCharge:
-		parts = append(parts, "ledger on loopback")
-	case n.ReplicaRTTNS == 0 && plan.Replicas != nil && *plan.Replicas > 0:
-		parts = append(parts, "replica on loopback")
+	case len(peers[0]) > 0:
+		return injected + " only"
 	}
-	return strings.Join(parts, ", ")
+	return injected
 }
 
 // Conditions describes the rate and the network of a comparison, such as
@@ -91,7 +103,11 @@ func Conditions(plan results.Plan, c results.Conditions) string {
 	if c.Effect != results.EffectCharge {
 		unit = " acquires/s without a job, "
 	}
-	return units.Rate(c.RatePerS) + unit + Network(plan, c.Network)
+	text := units.Rate(c.RatePerS) + unit + Network(plan, c.Network)
+	if c.LedgerSync {
+		text += ", commits synced"
+	}
+	return text
 }
 
 // Proportion formats a fraction of trials with its confidence interval, such as "93 of 237

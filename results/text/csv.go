@@ -22,7 +22,7 @@ func WriteCSV(w io.Writer, r *results.Record) error {
 	}}
 	for _, p := range r.Paths {
 		for _, span := range results.Metrics {
-			if p.Control || !r.Reports(p, span) {
+			if !r.Reports(p, span) {
 				continue
 			}
 			for _, at := range reportedPercentiles {
@@ -44,9 +44,13 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 	cost, hasCost := p.Cost[span][at]
 	low, high, hasInterval := cost.Interval()
 	outcomes := analysis.CountOutcomes(&p)
+	metric := string(span)
+	if p.LedgerSync { // its network also has rows without synced commits
+		metric += "_synced"
+	}
 	return []string{
 		p.Name(), formatFloat(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
-		string(span), strings.ToLower(at.Title()),
+		metric, strings.ToLower(at.Title()),
 		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, hasCost),
 		optional(low, hasInterval), optional(high, hasInterval),
 		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors), string(latency.Bound()),

@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockcost/results"
@@ -9,36 +10,47 @@ import (
 	"lockcost/results/units"
 )
 
-// Notes returns the sentences below the summary table, warnings first.
+// Notes returns the sentences below the summary table, warnings first. A calm run has at
+// most four, of one line each.
 func Notes(r *results.Record) []string {
-	notes := Warnings(r)
-	if analysis.Problems(r.Paths) == "" { // otherwise the warnings need the room
-		notes = append(notes, ranking(r), extraWork(r))
-	}
-	return nonEmpty(append(notes, ledgerSync(r), legend(r)))
+	return nonEmpty(append(Warnings(r), extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
 }
 
-// ranking names the cheapest remedy of each comparison.
+// ranking names the remedies that no other one beats in any comparison.
 func ranking(r *results.Record) string {
 	if r.Plan.Effect != results.EffectCharge {
 		return "There was no ledger, so no guard ran and the paths are not ranked."
 	}
-	var parts []string
+	var cheapest []string
+	ranked := 0
 	for _, c := range results.Comparisons(r.Paths) {
-		cheapest := names(analysis.Cheapest(c))
-		if len(cheapest) == 0 {
+		if c.Effect != results.EffectCharge {
 			continue
 		}
-		where := Network(r.Plan, c.Network)
-		if len(cheapest) > 1 {
-			where += "; not resolved from " + List(cheapest[1:], "and")
+		here := names(analysis.Cheapest(c))
+		if len(here) == 0 {
+			return ""
 		}
-		parts = append(parts, fmt.Sprintf("%s (%s)", cheapest[0], where))
+		if ranked++; ranked == 1 {
+			cheapest = here
+		}
+		cheapest = slices.DeleteFunc(cheapest, func(name string) bool { return !slices.Contains(here, name) })
 	}
-	if parts == nil {
+	switch {
+	case ranked == 0:
+		return ""
+	case len(cheapest) == 0:
+		return "Which remedy is the cheapest depends on the network."
+	}
+	return "Cheapest remedy at P50: " + List(cheapest, "or") + "."
+}
+
+// syncHint points to the flag that measures what an unsynced ledger hides.
+func syncHint(r *results.Record) string {
+	if r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced" {
 		return ""
 	}
-	return "Cheapest job besides setnx: " + strings.Join(parts, "; ") + "."
+	return "--ledger-sync adds synced commits."
 }
 
 // extraWork lists each path's extra work, which is the same on every network.
@@ -49,24 +61,27 @@ func extraWork(r *results.Record) string {
 		}
 		var parts []string
 		for _, p := range c.Subjects() {
-			if extra := ExtraWork(*p, *c.Baseline()); extra != "" {
+			if extra := ExtraWork(*p, *c.Baseline()); extra != "" && !p.IsBaseline() {
 				parts = append(parts, p.Name()+" "+extra)
 			}
 		}
 		if parts != nil {
-			return "Extra work: " + strings.Join(parts, "; ") + "."
+			return "Extra round trips and commits: " + strings.Join(parts, "; ") + "."
 		}
 	}
 	return ""
 }
 
-// ExtraWork lists the replica and ledger round trips and the commits by which a job of
-// p differs from one of base, such as "+1 ledger round trip, +1 commit".
+// ExtraWork lists the round trips and commits by which a job of p differs from one of base,
+// such as "+1 ledger round trip, +1 commit". Without a difference it returns "none", or "" if
+// something was not counted.
 func ExtraWork(p, base results.Path) string {
 	var parts []string
+	counted := true
 	add := func(noun string, n, baseline *int) {
 		switch {
 		case n == nil || baseline == nil:
+			counted = false
 		case *n > *baseline:
 			parts = append(parts, "+"+units.Count(*n-*baseline, noun))
 		case *n < *baseline:
@@ -74,22 +89,14 @@ func ExtraWork(p, base results.Path) string {
 		}
 	}
 	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
-	add("replica round trip", &a.ReplicaRoundTrips, &b.ReplicaRoundTrips)
+	add("Redis round trip", a.RedisRoundTrips, b.RedisRoundTrips)
+	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
 	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
 	add("commit", a.Commits, b.Commits)
+	if parts == nil && counted {
+		return "none"
+	}
 	return strings.Join(parts, ", ")
-}
-
-func ledgerSync(r *results.Record) string {
-	commits := ledgerCommits(r.Paths)
-	if commits == "" {
-		return ""
-	}
-	note := "Ledger commits are " + commits + "."
-	if ns := r.Environment.SyncCommitNS; ns > 0 {
-		note += fmt.Sprintf(" A sync takes %s on this disk and is not included.", units.Duration(ns))
-	}
-	return note
 }
 
 // ledgerCommits reports whether the ledger synced its commits, or "" without a ledger.
@@ -104,16 +111,15 @@ func ledgerCommits(paths []results.Path) string {
 
 // legend explains the notation that the table uses.
 func legend(r *results.Record) string {
-	var interval, unresolved, few, lower, upper string
-	var excluded float64
+	var interval, control, few, lower, upper string
 	for _, p := range r.Paths {
-		if o := analysis.CountOutcomes(&p); !p.Control {
-			excluded = max(excluded, o.Ratio(o.Excluded))
+		if p.Path == "ping" {
+			control = "ping: a PING in place of the lock."
 		}
 		for _, c := range summaryColumns {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
-			case p.Control || !r.Reports(p, c.span):
+			case !r.Reports(p, c.span):
 			case !c.cost && latency.LowerBound:
 				lower = "≥: timeouts or a growing backlog."
 			case !c.cost && latency.Bound() == results.UpperBound:
@@ -124,15 +130,8 @@ func legend(r *results.Record) string {
 					"a difference without one may be noise.", results.MinRounds)
 			default:
 				interval = "Differences: a typical round ± 95 % confidence interval."
-				if !cost.Resolved() {
-					unresolved = "One that includes zero is not resolved."
-				}
 			}
 		}
 	}
-	scope := "Percentiles: all operations."
-	if excluded > 0 {
-		scope = "Percentiles omit up to " + units.Percent(excluded) + " after driver stalls."
-	}
-	return JoinNonEmpty(" ", scope, interval, unresolved, few, lower, upper)
+	return JoinNonEmpty(" ", control, interval, few, lower, upper)
 }

@@ -16,19 +16,22 @@ func TestREADME_CostTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	comparisons := results.Comparisons(record.Paths)
-	for i, path := range comparisons[0].Subjects() {
-		cells := []string{Code(path.Name())}
-		for _, c := range comparisons {
-			p := c.Subjects()[i]
-			job := Cost(p.Cost[results.SpanJob][results.P50])
-			if p.IsBaseline() {
-				job = Latency(p.Summary[results.SpanJob][results.P50])
-			}
-			acquire := p.Summary[results.SpanAcquire]
-			cells = append(cells, Latency(acquire[results.P50]), Latency(acquire[results.P99]), job)
+	network, synced := comparisons[0], comparisons[len(comparisons)-1]
+	job := func(p *results.Path) string {
+		if p.IsBaseline() || p.Control {
+			return Latency(p.Summary[results.SpanJob][results.P50])
 		}
-		if row := "| " + strings.Join(cells, " | ") + " |"; !strings.Contains(string(readme), row) {
-			t.Errorf("README.md lacks this row of the reference run:\n%s", row)
+		return Cost(p.Cost[results.SpanJob][results.P50])
+	}
+	var table string
+	for i, p := range network.Paths {
+		acquire := p.Summary[results.SpanAcquire]
+		cells := []string{
+			Code(p.Name()), Latency(acquire[results.P50]), Latency(acquire[results.P99]), job(p), job(synced.Paths[i]),
 		}
+		table += "| " + strings.Join(cells, " | ") + " |\n"
+	}
+	if !strings.Contains(string(readme), table) {
+		t.Errorf("README.md lacks the table of the reference run:\n%s", table)
 	}
 }

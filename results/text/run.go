@@ -82,7 +82,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 
 // latencies has a row for each path and percentile.
 func latencies(c results.Comparison, title string, span, intended results.SpanName) Section {
-	rows := [][]string{{"path", "", "all operations", "typical round", "from intended start", "vs setnx"}}
+	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "vs setnx"}}
 	for _, p := range c.Paths {
 		name := p.Name()
 		for _, at := range reportedPercentiles {
@@ -125,11 +125,11 @@ func work(c results.Comparison) Section {
 		}
 		return fmt.Sprint(*n)
 	}
-	rows := [][]string{{"path", "lock is in", "replica round trips", "ledger round trips", "commits"}}
+	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
 	for _, p := range c.Subjects() {
 		w := analysis.WorkOf(*p)
-		rows = append(rows, []string{p.Name(), p.Durability.String(), count(&w.ReplicaRoundTrips), count(w.LedgerRoundTrips),
-			count(w.Commits)})
+		rows = append(rows, []string{p.Name(), p.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
+			count(w.LedgerRoundTrips), count(w.Commits)})
 	}
 	return Section{Title: "Work per operation", Rows: dropEmptyColumns(rows)}
 }
@@ -195,7 +195,7 @@ func resourceTables(c results.Comparison) (sections []Section) {
 func notes(r *results.Record) (notes []string) {
 	for _, p := range r.Paths {
 		for _, verdict := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-			if reason := analysis.FirstReason(p.Runs, verdict); reason != "" {
+			if reason := analysis.FirstReason(p.Runs, results.SpanJob, verdict); reason != "" {
 				notes = append(notes, fmt.Sprintf("%s, %s: %s.", p.Label(), Verdict(p), reason))
 			}
 		}

@@ -13,10 +13,14 @@ import (
 )
 
 // WriteSummary writes the latencies and costs of a summarized record, with what a
-// reader must know to trust them. Four paths on two networks fit in 30 lines of 100
+// reader must know to trust them. That of make plots fits in 30 lines of 100
 // columns.
 func WriteSummary(w io.Writer, r *results.Record) error {
-	lines := append(Wrap("", "", Headline(r)), "")
+	var lines []string
+	for _, anomalies := range anomalySection(r.Anomalies).Lead {
+		lines = append(Wrap("", "  ", anomalies), "")
+	}
+	lines = append(append(lines, Wrap("", "", Headline(r))...), "")
 	lines = append(lines, summaryTable(r)...)
 	lines = append(lines, clientTable(r)...)
 	lines = append(lines, "")
@@ -39,7 +43,11 @@ func Headline(r *results.Record) string {
 		case role == results.RolePrimary:
 			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replication(r))
 		case role == results.RoleLedger:
-			parts = append(parts, s.Kind+" "+version)
+			ledger := s.Kind + " " + version
+			if commits := ledgerCommits(r.Paths); commits != "" {
+				ledger += ", commits " + commits
+			}
+			parts = append(parts, ledger)
 		}
 		seen[role] = true
 	}
@@ -108,16 +116,12 @@ type networkBlock struct {
 func networkBlocks(r *results.Record) (blocks []networkBlock) {
 	comparisons := results.Comparisons(r.Paths)
 	for i, c := range comparisons {
-		paths := c.Subjects()
-		if len(paths) == 0 {
-			paths = c.Paths
-		}
-		if i == 0 || comparisons[i-1].Network != c.Network {
-			blocks = append(blocks, networkBlock{Conditions(r.Plan, c.Conditions), paths})
+		if i == 0 || comparisons[i-1].Network != c.Network || c.LedgerSync {
+			blocks = append(blocks, networkBlock{Conditions(r.Plan, c.Conditions), c.Paths})
 			continue
 		}
 		last := &blocks[len(blocks)-1]
-		last.paths = append(last.paths, paths...)
+		last.paths = append(last.paths, c.Paths...)
 		last.heading = fmt.Sprintf("acquire at %s/s without a job, job at %s/s, %s",
 			units.Rate(comparisons[i-1].RatePerS), units.Rate(c.RatePerS), Network(r.Plan, c.Network))
 	}

@@ -41,10 +41,22 @@ func eachPath(r *results.Record, edit func(*results.Path)) {
 func TestSummary_Golden(t *testing.T) {
 	for name, edit := range map[string]func(*results.Record){
 		"unresolved": func(r *results.Record) {
-			r.Environment.SyncCommitNS = 5e6 // must not change a latency
 			r.Paths[0].Durability = &results.Durability{Ledger: "not synced"}
 		},
-		"steal":      func(r *results.Record) { r.Paths[0].Runs[3].StealRatio = 0.25 },
+		"steal": func(r *results.Record) { r.Paths[0].Runs[3].StealRatio = 0.48 },
+		"wrong-data": func(r *results.Record) {
+			r.Paths[0].Runs[0].Errors = map[string]int64{"lost": 300}
+			r.Anomalies = []results.Anomaly{
+				{Kind: results.LostLock, Count: 300, Paths: []string{"setnx"}},
+				{Kind: results.ChargedTwice, Count: 4, Paths: []string{"setnx"}},
+				{Kind: results.ChargedTwice, Count: 5, Paths: []string{"setnx"}},
+			}
+		},
+		"synced": func(r *results.Record) {
+			synced := fourPaths()
+			eachPath(synced, func(p *results.Path) { p.LedgerSync = true })
+			r.Paths = append(r.Paths, synced.Paths...)
+		},
 		"two-rounds": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.Runs = p.Runs[:2] }) },
 		"no-ledger": func(r *results.Record) {
 			r.Plan.Effect = results.EffectNone
@@ -87,11 +99,38 @@ func TestSummary_Golden(t *testing.T) {
 			}
 			checkFitsScreen(t, summary.String())
 			checkGolden(t, name+".txt", summary.String())
-			if name == "lower-rate" {
+			if name == "lower-rate" || name == "synced" {
 				checkGolden(t, name+".csv", table.String())
 			}
 		})
 	}
+}
+
+func TestSummary_CalmRunHasFiveLines(t *testing.T) {
+	r := fourPaths()
+	ping := resultstest.Path("ping", 90, 90, 90, 90, 90, 90)
+	ping.Control = true
+	r.Paths = slices.Insert(r.Paths, 0, ping)
+	for i, p := range r.Paths {
+		waits, commits := []float64{0, 0, 1, 0, 0}[i], []float64{1, 1, 1, 2, 1}[i]
+		r.Paths[i].Durability = &results.Durability{Ledger: "not synced"}
+		r.Paths[i].Solo = &results.Run{
+			Verdict: results.Valid, RedisRoundTrips: new(2.0), LedgerRoundTrips: new(5.0),
+			Resources: map[string]results.Resources{"primary": {Waits: &waits}, "ledger": {Commits: &commits}},
+		}
+		for j := range p.Runs {
+			p.Runs[j].Interleaved, p.Runs[j].Driver.Excluded = 5, 2
+		}
+	}
+	var summary strings.Builder
+	if err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r)); err != nil {
+		t.Fatal(err)
+	}
+	parts := strings.Split(strings.TrimSpace(summary.String()), "\n\n") // headline, table, notes
+	if lines := strings.Count(parts[0]+parts[2], "\n") + 2; lines > 5 {
+		t.Errorf("got %d lines besides the table, want at most 5:\n%s", lines, &summary)
+	}
+	checkGolden(t, "calm.txt", summary.String())
 }
 
 func checkGolden(t *testing.T, name, got string) {

@@ -34,7 +34,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
-	sections := append([]Section{header}, LimitTables(c)...)
+	sections := append([]Section{anomalySection(c.Anomalies), header}, LimitTables(c)...)
 	for _, s := range c.Series {
 		sections = append(sections, series(c, s))
 	}
@@ -88,14 +88,18 @@ func LimitTables(c *results.Capacity) (tables []Section) {
 }
 
 func limits(c *results.Capacity, slo results.SLO, network results.Network) Section {
-	rows := [][]string{{"path", "load", "limit", "bottleneck", slo.Percentile.Title() + " at the lower rate"}}
+	rows := [][]string{{"path", "load", "limit", "bottleneck", "at the lower rate"}}
 	for _, l := range c.Limits {
 		if l.SLO != slo || l.Network != network {
 			continue
 		}
 		value := absent
 		if low, _ := analysis.Bracket(l.Steps); low >= 0 {
-			value = units.Duration(*l.Steps[low].ValueNS)
+			span := slo.Span
+			if span == results.SpanAcquire && (results.Path{Path: l.Path}).Lockless() {
+				span = results.SpanJob
+			}
+			value = fmt.Sprintf("%s %s %s", span, slo.Percentile.Title(), units.Duration(*l.Steps[low].ValueNS))
 		}
 		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"),
 			value})

@@ -24,7 +24,7 @@ func Warnings(r *results.Record) []string {
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
-		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(paths),
+		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(r),
 		contentionNote(r, paths),
 		notRunNote(r.Plan), unavailableNote(r.Environment), keyGrowthNote(paths),
 	})
@@ -118,11 +118,15 @@ func failoverNote(r *results.Record) string {
 }
 
 func lowerRateNote(r *results.Record) string {
-	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }) {
+	i := slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS })
+	if i < 0 {
 		return ""
 	}
-	return fmt.Sprintf("The servers did not sustain %s jobs/s, so the job was measured at a lower rate.",
-		units.Rate(r.Plan.RatePerS))
+	load := units.Rate(r.Plan.RatePerS) + " jobs/s"
+	if r.Paths[i].LedgerSync {
+		load += " with synced commits"
+	}
+	return fmt.Sprintf("The servers did not sustain %s, so the job was measured at a lower rate.", load)
 }
 
 // utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
@@ -208,34 +212,42 @@ const notableRatio = 0.01
 
 // stealNote warns if other guests of the hypervisor took enough CPU time to cause stalls.
 func stealNote(paths []*results.Path) string {
-	highest := 0.0
+	var sum, runs float64
 	for _, p := range paths {
 		for _, run := range p.Usable() {
-			highest = max(highest, run.StealRatio)
+			sum += run.StealRatio
+			runs++
 		}
 	}
-	if highest <= notableRatio {
+	if sum <= notableRatio*runs {
 		return ""
 	}
-	return fmt.Sprintf("CPU steal: up to %s of a round.", units.Percent(highest))
+	return fmt.Sprintf("CPU steal: %s of the time.", units.Percent(sum/runs))
 }
 
-func excludedNote(paths []*results.Path) string {
-	var share float64
-	var p99 int64
-	for _, p := range paths {
-		o := analysis.CountOutcomes(p)
-		share = max(share, o.Ratio(o.Excluded))
-		p99 = max(p99, p.Summary[results.SpanAcquireIntended][results.P99].ValueNS)
-	}
-	if share <= notableRatio {
+// Excluded says how many samples are missing from the percentiles because of driver stalls,
+// or returns "" if none is.
+func Excluded(r *results.Record) string {
+	share := excludedRatio(r)
+	if share == 0 {
 		return ""
 	}
-	note := fmt.Sprintf("Driver stalls: up to %s of a path's samples are excluded.", units.Percent(share))
-	if p99 > 0 {
-		note += fmt.Sprintf(" With them, and from the intended start time, the acquire P99 is up to %s.", units.Duration(p99))
+	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples after driver stalls."
+}
+
+func excludedNote(r *results.Record) string {
+	if excludedRatio(r) > notableRatio {
+		return Excluded(r) + " --details has them."
 	}
-	return note
+	return Excluded(r)
+}
+
+func excludedRatio(r *results.Record) (highest float64) {
+	for _, p := range r.Paths {
+		o := analysis.CountOutcomes(&p)
+		highest = max(highest, o.Ratio(o.Excluded))
+	}
+	return highest
 }
 
 func contentionNote(r *results.Record, paths []*results.Path) string {

@@ -46,6 +46,9 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 			t.Errorf("%s: got audit failure %q, want none", p.Label(), failure)
 		}
 	}
+	if record.Anomalies != nil {
+		t.Errorf("got anomalies %v, want none", record.Anomalies)
+	}
 	for _, path := range []string{"watchdog", "redlock", "etcd", "zookeeper", "optimistic", "combined"} {
 		if !seen[path] {
 			t.Errorf("%s was not run", path)

@@ -124,14 +124,17 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 		if len(figures) > 0 {
 			m.next = "Timeline: " + figures[0].Files[0]
 		}
-		if record.Unsafe() {
-			err = &statusError{exitViolation, errors.Join(errors.New("the drill found anomalies"), err)}
-		}
 	}
 	return m.end(record, err, summarizer[results.Drill]{
 		count:    func(r *results.Drill) int { return len(r.Paths) },
 		write:    text.WriteDrill,
 		problems: func(r *results.Drill) string { return strings.Join(r.Inconclusive, "; ") },
+		anomalies: func(r *results.Drill) string {
+			if r.Unsafe() {
+				return "the drill found anomalies"
+			}
+			return ""
+		},
 		noResume: true,
 	})
 }

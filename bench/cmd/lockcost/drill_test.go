@@ -352,6 +352,20 @@ func TestDrill_Interrupted(t *testing.T) {
 	checkNoKeys(t, addr)
 }
 
+func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Redis(t)
+	d := startDrill(t, "--redis", addr, "--hold=3s", "--baseline=4s", "--settle=3s")
+	d.awaitReady()
+	redisDo(t, addr, "flushall")
+	time.Sleep(4 * time.Second) // until the holders have found their locks gone
+	d.interrupt()
+	if record := d.result(exitViolation); !record.Interrupted || !record.Unsafe() {
+		t.Errorf("got interrupted %v, unsafe %v; want both", record.Interrupted, record.Unsafe())
+	}
+}
+
 func TestDrill_InterruptedDuringTrigger(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()

@@ -129,6 +129,9 @@ func TestManifests_RunAndMerge(t *testing.T) {
 			}
 		}
 	}
+	if record.Anomalies != nil {
+		t.Errorf("got anomalies %v, want none", record.Anomalies)
+	}
 	status, again, stderr := call(t, "plot", merged, "--out", filepath.Join(volume, "figures"))
 	if status != exitOK || again != table {
 		t.Errorf("plot: got status %d (%s) and\n%s\nwant status 0 and\n%s", status, stderr, again, table)

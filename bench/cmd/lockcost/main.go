@@ -13,8 +13,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"lockcost/bench"
 	"lockcost/bench/failover"
 	"lockcost/bench/load"
@@ -25,10 +23,14 @@ import (
 // signalDebounce is the time within which a repeated signal is ignored.
 const signalDebounce = 500 * time.Millisecond
 
-// untunedCommands run without CPU pinning and GC tuning. They measure nothing, except for
+// tunedCommands run with CPU pinning and GC tuning. The others measure nothing, except for
 // drill, which must use little memory and whose trigger would inherit the pinning.
-var untunedCommands = []string{
-	"drill", "clean", "plot", "report", "merge", "list", "completion", cobra.ShellCompRequestCmd,
+var tunedCommands = []string{"run", "sweep", "failover", "claims", "doctor", "env"}
+
+// tuned reports whether a command line runs one of tunedCommands. Flags may precede it.
+func tuned(args []string) bool {
+	command, _, err := newRoot().Find(args)
+	return err == nil && slices.Contains(tunedCommands, command.Name())
 }
 
 // version is set by release builds: -ldflags "-X main.version=1.2.3".
@@ -36,7 +38,7 @@ var version string
 
 func main() {
 	reexec.Main(subprocesses()...)
-	if len(os.Args) < 2 || !slices.Contains(untunedCommands, os.Args[1]) {
+	if tuned(os.Args[1:]) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; continuing without CPU pinning\n", err)
 		}

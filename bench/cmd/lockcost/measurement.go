@@ -69,6 +69,9 @@ type summarizer[R any] struct {
 	count    func(*R) int              // number of results
 	write    func(io.Writer, *R) error // prints the text summary
 	problems func(*R) string           // why the result is inconclusive, or ""
+	// anomalies, if set, describes wrong data or lost locks, or returns "". They outrank
+	// errors and an interruption.
+	anomalies func(*R) string
 	// gate, if set, can fail a completed measurement. It takes precedence over problems.
 	gate     func(*cobra.Command, *R) error
 	noResume bool // an interrupted record is final
@@ -78,8 +81,16 @@ type summarizer[R any] struct {
 // nothing was measured. record may be nil after an error.
 func (m *measurement[R]) end(record *R, err error, a summarizer[R]) error {
 	m.close()
-	interrupted := func() bool { return m.command.Context().Err() != nil } // printing can be interrupted too
 	record = cmp.Or(record, m.previous)
+	err = m.report(record, err, a)
+	if record == nil || a.anomalies == nil {
+		return err
+	}
+	return violation(a.anomalies(record), err)
+}
+
+func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
+	interrupted := func() bool { return m.command.Context().Err() != nil } // printing can be interrupted too
 	if record == nil || a.count(record) == 0 {
 		err = errors.Join(err, m.dir.Discard(), m.dir.Close())
 		if interrupted() {

@@ -26,7 +26,7 @@ const (
 	exitFailed       = 1
 	exitUsage        = 2
 	exitInconclusive = 3 // done, but a result is missing or the system was saturated
-	exitViolation    = 4 // an SLO was missed, or a drill found an anomaly
+	exitViolation    = 4 // wrong data, a lost lock or a missed SLO
 	exitInterrupted  = 130
 )
 
@@ -94,7 +94,7 @@ allows. It compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent
 servers. A path is a lock together with its check in the ledger, the SQL database with the orders.
 
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
-system was saturated; 4 an SLO was missed, or a drill found an anomaly; 130 interrupted.`,
+system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
 		Example: `  lockcost run                          # what does each remedy cost?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
   lockcost failover --quick             # what goes wrong when the primary dies?
@@ -198,4 +198,13 @@ func inconclusive(reason string) error {
 		return nil
 	}
 	return &statusError{exitInconclusive, errors.New(reason)}
+}
+
+// violation returns an error with exit status 4 that begins with the anomalies and goes on
+// with err, or just err if there are none.
+func violation(anomalies string, err error) error {
+	if anomalies == "" {
+		return err
+	}
+	return &statusError{exitViolation, errors.Join(errors.New(anomalies), err)}
 }

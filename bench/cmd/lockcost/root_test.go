@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -25,6 +26,17 @@ func TestRedact(t *testing.T) {
 	} {
 		if got := redact(address); got != want {
 			t.Errorf("redact(%q) = %q, want %q", address, got, want)
+		}
+	}
+}
+
+func TestTuned_FlagsBeforeCommand(t *testing.T) {
+	for line, want := range map[string]bool{
+		"run": true, "--config f.yaml run": true, "drill --config f.yaml": false, "--config f.yaml drill": false,
+		"--config=run drill": false, "": false,
+	} {
+		if got := tuned(strings.Fields(line)); got != want {
+			t.Errorf("tuned(%q) = %v, want %v", line, got, want)
 		}
 	}
 }

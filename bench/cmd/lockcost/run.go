@@ -48,7 +48,7 @@ func newRun() *cobra.Command {
 yours. The load is open-loop. In each round the paths take turns in short slices, in random order.
 "lockcost list paths" describes the paths and their options.`,
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
-  lockcost run --replica-rtt 0,1ms --ledger-rtt 0,1ms     # on loopback, and with an RTT of 1 ms
+  lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --keys 10 --hold 5ms --acquire-timeout 1s  # contention on ten locks
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
   lockcost run --config staging.yaml --slo p99=5ms        # a gate for CI`,
@@ -58,6 +58,9 @@ yours. The load is open-loop. In each round the paths take turns in short slices
 	f.output.flags(c)
 	f.flags(c)
 	group(c, "Multiple drivers", f.shardFlags)
+	group(c, groupStarted, func(set *pflag.FlagSet) {
+		set.BoolVar(&plan.LedgerSync, "ledger-sync", false, "repeat the first network with a ledger that syncs each commit")
+	})
 	c.Flag("durability").Usage += ", except that the ledger does not fsync"
 	c.Flags().StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics on `[host:]port` (default host 127.0.0.1)")
 	detailsFlag(c, &f.details)
@@ -77,7 +80,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		f.outFlag(set)
 	})
 	f.external.flags(c)
-	group(c, "Added RTTs (a list such as 0,1ms measures one network per value)", func(set *pflag.FlagSet) {
+	group(c, "Injected RTTs (a list such as 0,1ms measures one network per value)", func(set *pflag.FlagSet) {
 		loopback := []time.Duration{0}
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs between primary and replicas")
 		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs between client and ledger")
@@ -181,9 +184,10 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Record]{
-		count: (*results.Record).Count,
-		write: func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
-		gate:  f.enforceSLOs,
+		count:     (*results.Record).Count,
+		write:     func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
+		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },
+		gate:      f.enforceSLOs,
 		problems: func(r *results.Record) string {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load

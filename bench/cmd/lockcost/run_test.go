@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -50,10 +51,13 @@ func TestRun_SavedResults(t *testing.T) {
 	if len(record.Paths) != 5 || record.Interrupted {
 		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
 	}
+	if record.Anomalies != nil {
+		t.Errorf("got anomalies %v, want none", record.Anomalies)
+	}
 	for _, p := range record.Paths {
 		checkPath(t, dir, p)
 	}
-	checkPlot(t, dir, table, "cost", "percentiles", "stages", "timeseries")
+	checkPlot(t, dir, table, "cost", "percentiles", "timeseries")
 }
 
 // checkPlot checks that plot reproduces the summary and draws the named figures.
@@ -113,6 +117,19 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if r.AuditFailure != "" {
 			t.Errorf("%s: got audit failure %q, want none", p.Label(), r.AuditFailure)
 		}
+	}
+}
+
+// The leases end long before the jobs do, so two jobs read a hot order as unpaid.
+func TestRun_WrongDataComesFirst(t *testing.T) {
+	t.Parallel()
+	needServers(t)
+	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"), "--paths", "setnx,conditional",
+		"--orders", "20", "--ttl", "5ms", "--ledger-rtt", "10ms", "--rate", "200", "--rounds", "2", "--duration", "500ms",
+		"--quiet")
+	first := regexp.MustCompile(`^WRONG DATA: \d+ orders? charged more than once \(setnx\)`)
+	if status != exitViolation || !first.MatchString(stdout) {
+		t.Errorf("got status %d and\n%s%s\nwant status 4 and a first line that matches %q", status, stdout, stderr, first)
 	}
 }
 

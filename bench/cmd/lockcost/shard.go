@@ -17,6 +17,7 @@ import (
 	"lockcost/results/analysis"
 	"lockcost/results/merge"
 	"lockcost/results/store"
+	"lockcost/results/text"
 )
 
 // jobIndex is the environment variable with which Kubernetes numbers the pods
@@ -125,5 +126,5 @@ func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
 	}
 	err = f.print(c, record, func(w io.Writer) error { return writeRun(w, record, f.details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", f.out, c.Root().CommandPath(), f.out)
-	return cmp.Or(err, inconclusive(analysis.Problems(record.Paths)))
+	return violation(text.Anomalies(record.Anomalies), cmp.Or(err, inconclusive(analysis.Problems(record.Paths))))
 }

@@ -129,8 +129,9 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Capacity]{
-		count:    (*results.Capacity).Count,
-		write:    text.WriteSweep,
-		problems: func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
+		count:     (*results.Capacity).Count,
+		write:     text.WriteSweep,
+		anomalies: func(r *results.Capacity) string { return text.Anomalies(r.Anomalies) },
+		problems:  func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
 	})
 }

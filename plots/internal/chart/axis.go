@@ -56,18 +56,6 @@ func Percentiles(end float64) Axis {
 	return Axis{"", 0, Quantile(Nines(end) + 0.05), ninesScale{}, ninesTicks{}}
 }
 
-// signed returns an axis of positive and negative durations. It is linear near zero
-// and logarithmic beyond, so that a reader can see differences of microseconds and
-// of seconds in one figure. It contains the ends of all intervals.
-func signed(values, ends []float64) Axis {
-	scale := signedScale{linear: math.Pow10(int(math.Round(math.Log10(math.Max(typicalSize(values), 1e3)))))}
-	lo, hi := limits(ends)
-	lo, hi = min(lo, -1e3), max(hi, 1e3)
-	from, to := math.Asinh(lo/scale.linear), math.Asinh(hi/scale.linear)
-	pad := 0.05 * (to - from)
-	return Axis{"", math.Sinh(from-pad) * scale.linear, math.Sinh(to+pad) * scale.linear, scale, signedTicks(scale)}
-}
-
 // limits returns the lowest and the highest value. It ignores NaN.
 func limits(values []float64) (lo, hi float64) {
 	lo, hi = math.Inf(1), math.Inf(-1)

@@ -35,73 +35,76 @@ func (r Rows) drawTexts(c draw.Canvas, column int, area vg.Rectangle, centers []
 	})
 }
 
-// drawBars draws stacked bars that start at zero.
+// drawTitle writes the title of a chart column, with its legend below.
+func (r Rows) drawTitle(c draw.Canvas, column int, area vg.Rectangle) {
+	_, size, _ := r.sizes()
+	title := r.title(column, area.Size().X)
+	drawParagraphs(c, []paragraph{title}, area.Min.X, area.Max.Y+r.headerHeight()-3)
+	left, style := area.Min.X, textStyle(size, mutedColor)
+	for _, part := range r.Columns[column].Legend {
+		fillOutlined(c, part.Fill, vg.Rectangle{Min: vg.Point{X: left, Y: area.Max.Y + 5},
+			Max: vg.Point{X: left + 7, Y: area.Max.Y + 12}})
+		drawText(c, style, left+10, area.Max.Y+5.5, part.Name)
+		left += style.Width(part.Name) + 20
+	}
+}
+
+// drawBars draws stacked bars that start at zero, each with its text at the end.
 func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
+	const gap = 4
+	_, size, _ := r.sizes()
+	style := textStyle(size, textColor)
+	r.drawTitle(c, column, area)
 	var totals []float64
+	var textWidth vg.Length
 	r.each(column, func(_ int, cell Cell) {
 		total := 0.0
 		for _, part := range cell.Parts {
 			total += part.Length
 		}
 		totals = append(totals, total)
+		textWidth = max(textWidth, style.Width(cell.Text))
 	})
+	area.Max.X -= textWidth
 	x := r.place(c, Linear("", Duration, totals...), area)
 	r.each(column, func(i int, cell Cell) {
 		from := 0.0
 		for _, part := range cell.Parts {
 			fillOutlined(c, part.Fill, vg.Rectangle{
-				Min: vg.Point{X: x(from), Y: centers[i] - 7}, Max: vg.Point{X: x(from + part.Length), Y: centers[i] + 7},
+				Min: vg.Point{X: x(from), Y: centers[i] - 0.6*size},
+				Max: vg.Point{X: x(from + part.Length), Y: centers[i] + 0.6*size},
 			})
 			from += part.Length
 		}
+		drawTextCentered(c, style, x(from)+gap, centers[i], cell.Text)
 	})
-	drawText(c, bold(textStyle(10.5, textColor)), area.Min.X, area.Max.Y+6, r.Columns[column].Title)
 }
 
-// drawDots draws dots with their intervals, and a vertical line at zero.
+// drawDots draws dots with their intervals, each with its text above.
 func (r Rows) drawDots(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
-	var ends, values []float64
+	_, size, _ := r.sizes()
+	style := textStyle(size, textColor)
+	r.drawTitle(c, column, area)
+	var ends []float64
 	r.each(column, func(_ int, cell Cell) {
 		if !math.IsNaN(cell.Value) {
-			values = append(values, cell.Value)
-			ends = append(ends, cell.Value, cell.Low, cell.High)
+			ends = append(ends, cell.Value, cell.High)
 		}
 	})
-	x := r.place(c, signed(values, ends), area)
-	zero := x(0)
-	c.StrokeLine2(Stroke(1.5, mutedColor), zero, area.Min.Y, zero, area.Max.Y)
-	drawText(c, bold(textStyle(14, textColor)), area.Min.X, area.Max.Y+22, r.Columns[column].Title)
-	style := textStyle(11.5, mutedColor)
-	drawText(c, style, min(zero, area.Max.X-style.Width(r.Columns[column].Zero)), area.Max.Y+5, r.Columns[column].Zero)
-	r.each(column, func(i int, cell Cell) { r.drawDot(c, cell, r.Rows[i].Color, x, area, centers[i]) })
-}
-
-// drawDot draws a dot with its text above. The text does not touch the line at
-// zero. If the interval contains zero, the dot is hollow and the text is light.
-func (r Rows) drawDot(c draw.Canvas, cell Cell, clr color.Color, x func(float64) vg.Length, area vg.Rectangle,
-	middle vg.Length) {
-	_, size, _ := r.sizes()
-	if math.IsNaN(cell.Value) {
-		drawTextCentered(c, textStyle(size, mutedColor), x(0)+5, middle, cell.Text)
-		return
-	}
-	at := vg.Point{X: x(cell.Value), Y: middle - 0.7*size}
-	interval := cell.Low < cell.High
-	if interval {
-		c.StrokeLine2(Stroke(2.5, clr), x(cell.Low), at.Y, x(cell.High), at.Y)
-	}
-	c.DrawGlyph(draw.GlyphStyle{Color: clr, Radius: 0.43 * size, Shape: draw.CircleGlyph{}}, at)
-	style := bold(textStyle(size, textColor))
-	if interval && cell.Low <= 0 && cell.High >= 0 {
-		c.DrawGlyph(draw.GlyphStyle{Color: color.White, Radius: 0.24 * size, Shape: draw.CircleGlyph{}}, at)
-		style = textStyle(size, mutedColor)
-	}
-	width := style.Width(cell.Text)
-	left := at.X - width/2
-	if left < x(0)+5 && left+width > x(0)-5 {
-		left = x(0) + 5
-	}
-	drawText(c, style, max(area.Min.X, min(left, area.Max.X-width)), middle+0.26*size, cell.Text)
+	x := r.place(c, Linear("", Duration, ends...), area)
+	r.each(column, func(i int, cell Cell) {
+		if math.IsNaN(cell.Value) {
+			drawTextCentered(c, style, x(0)+5, centers[i], cell.Text)
+			return
+		}
+		at := vg.Point{X: x(cell.Value), Y: centers[i] - 0.7*size}
+		if cell.Low < cell.High {
+			c.StrokeLine2(Stroke(2.5, r.Rows[i].Color), x(cell.Low), at.Y, x(cell.High), at.Y)
+		}
+		c.DrawGlyph(draw.GlyphStyle{Color: r.Rows[i].Color, Radius: 0.43 * size, Shape: draw.CircleGlyph{}}, at)
+		width := style.Width(cell.Text)
+		drawText(c, style, max(area.Min.X, min(at.X-width/2, area.Max.X-width)), centers[i]+0.26*size, cell.Text)
+	})
 }
 
 // place draws the axis and the grid of a column. It returns a function that
@@ -110,7 +113,6 @@ func (r Rows) place(c draw.Canvas, axis Axis, area vg.Rectangle) (x func(float64
 	p := newPlot(false)
 	p.HideY()
 	p.Y.Min, p.Y.Max = 0, 1
-	p.X.Tick.Label.Font.Size = 10
 	axis.applyX(&p.X, area.Size().X)
 	x, _ = place(p, c, area)
 	return x

@@ -14,22 +14,22 @@ import (
 func TestRows_DotPositions(t *testing.T) {
 	cells := []Cell{
 		{Text: "+8 µs", Value: 8_000}, {Text: "+1.1 ms", Value: 1_100_000, Low: 900_000, High: 1_300_000},
-		{Text: "no difference", Value: -20_000, Low: -50_000, High: 10_000}, {Text: "not known", Value: math.NaN()},
+		{Text: "not known", Value: math.NaN()},
 	}
-	rows := Rows{Columns: []Column{{Kind: Dots, Title: "P50", Zero: "setnx"}}}
-	var values, ends []float64
+	rows := Rows{Columns: []Column{{Kind: Dots, Title: "P50"}}}
+	var ends []float64
 	for _, cell := range cells {
 		rows.Rows = append(rows.Rows, Row{Name: cell.Text, Color: Blue, Cells: []Cell{cell}})
-		values, ends = append(values, cell.Value), append(ends, cell.Value, cell.Low, cell.High)
+		ends = append(ends, cell.Value, cell.High)
 	}
 	var drawn recorder.Canvas
 	area := vg.Rectangle{Min: vg.Point{X: 100, Y: 50}, Max: vg.Point{X: 300, Y: 250}}
 	rows.drawDots(draw.NewCanvas(&drawn, pageWidth, 400), 0, area, []vg.Length{210, 170, 130, 90})
-	axis := signed(values, ends)
+	axis := Linear("", Duration, ends...)
 	at := func(v float64) vg.Length {
 		return area.Min.X + area.Size().X*vg.Length(axis.scale.Normalize(axis.lo, axis.hi, v))
 	}
-	for _, cell := range cells[:3] {
+	for _, cell := range cells[:2] {
 		if !hasPath(drawn, func(path vg.Path) bool {
 			return slices.ContainsFunc(path, func(p vg.PathComp) bool {
 				return p.Type == vg.ArcComp && near(p.Pos.X, at(cell.Value))
@@ -42,9 +42,6 @@ func TestRows_DotPositions(t *testing.T) {
 		}) {
 			t.Errorf("%s has no line from %v to %v", cell.Text, at(cell.Low), at(cell.High))
 		}
-	}
-	if at(8_000)-at(0) < 2 {
-		t.Errorf("+8 µs is %v points from 0, want at least 2", at(8_000)-at(0))
 	}
 }
 
@@ -73,7 +70,7 @@ func TestLine_GapAtNaN(t *testing.T) {
 func TestAxis_Monotonic(t *testing.T) {
 	for name, axis := range map[string]Axis{
 		"linear": Linear("", Duration, -3, 10), "log": Log("", Duration, 0, 50e3, 2e9), "percentiles": Percentiles(0.9999),
-		"signed": signed([]float64{1e4}, []float64{-1e6, 1e9}), "nothing": Log("", Duration),
+		"nothing":   Log("", Duration),
 		"one value": Linear("", Duration, 0),
 	} {
 		last := -1.0
@@ -103,8 +100,7 @@ func TestTicks(t *testing.T) {
 		"wide":        {logTicks{Duration, 9}, 50e3, 2e9, []string{"100 µs", "1 ms", "10 ms", "100 ms", "1 s"}},
 		"narrow":      {logTicks{Number, 5}, 0.93, 1.12, []string{"0.95", "1", "1.05", "1.1"}},
 		"means":       {linearTicks{Duration, 6}, 0, 2.6e6, []string{"0", "500 µs", "1 ms", "1.5 ms", "2 ms", "2.5 ms"}},
-		"differences": {linearTicks{Difference, 5}, -1.2e6, 2.1e6, []string{"−1 ms", "0", "+1 ms", "+2 ms"}},
-		"signed":      {signedTicks{1e4}, -2e4, 2e6, []string{"−10 µs", "0", "+10 µs", "+100 µs", "+1 ms"}},
+		"differences": {linearTicks{Duration, 5}, -1.2e6, 2.1e6, []string{"−1 ms", "0", "1 ms", "2 ms"}},
 		"percentiles": {ninesTicks{}, 0, 0.9999, []string{"P50", "P90", "P99", "P99.9", "P99.99"}},
 		"touching": {spacedTicks{
 			Ticker: plot.ConstantTicks{{Value: 0, Label: "first"}, {Value: 1, Label: "second"}, {Value: 10, Label: "third"}},

@@ -32,7 +32,7 @@ type Page struct {
 	Body    Body
 }
 
-// Body is what a page shows: Rows, Panels or a Grid.
+// Body is what a page shows: Rows, Panels, a Grid, or a Stack of them.
 type Body interface {
 	height() vg.Length
 	draw(c draw.Canvas)

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"image/color"
 
 	"gonum.org/v1/plot/vg"
@@ -17,10 +18,11 @@ type Rows struct {
 
 // Column is a column beside the names.
 type Column struct {
-	Kind  ColumnKind
-	Title string
-	Zero  string      // for Dots: the name of the line at zero
-	Fill  color.Color // for Texts: the color of the bar parts that the numbers belong to; nil for none
+	Kind   ColumnKind
+	Title  string
+	Legend []Part      // for Bars: the names and colors of the parts
+	Weight float64     // for Bars and Dots: relative width; 0 means 1
+	Fill   color.Color // for Texts: the color of the bar parts that the numbers belong to; nil for none
 }
 
 // ColumnKind selects how a column draws its cells.
@@ -30,7 +32,7 @@ type ColumnKind int
 const (
 	Texts ColumnKind = iota // only the text
 	Dots                    // a dot with an interval, and the text
-	Bars                    // a stacked bar
+	Bars                    // a stacked bar, and the text
 )
 
 // Row is one row.
@@ -54,16 +56,17 @@ type Cell struct {
 
 // Part is one part of a stacked bar, in nanoseconds.
 type Part struct {
+	Name   string // for a legend
 	Length float64
 	Fill   color.Color
 }
 
 // Sizes of the rows, in points.
 const (
-	rowNames  vg.Length = 142
-	rowGap    vg.Length = 14 // between two columns
-	rowFoot   vg.Length = 18
-	rowNumber vg.Length = 58 // width of a column of texts beside a chart
+	maxRowNames vg.Length = 142
+	rowGap      vg.Length = 14 // between two columns
+	rowFoot     vg.Length = 18
+	rowNumber   vg.Length = 58 // width of a column of texts beside a chart
 )
 
 // sizes returns the font sizes of names and of other text, and the minimum height
@@ -89,12 +92,9 @@ func (r Rows) count(kind ColumnKind) (n int) {
 }
 
 func (r Rows) headerHeight() vg.Length {
-	if r.count(Dots) > 0 {
-		return 38
-	}
 	lines := 1
-	for i, width := range r.widths(bodyWidth - rowNames + rowGap - 4) {
-		lines = max(lines, len(r.title(i, width-rowGap).lines))
+	for i, width := range r.widths(bodyWidth - r.namesWidth() + rowGap - 4) {
+		lines = max(lines, len(r.title(i, width-rowGap).lines)+min(len(r.Columns[i].Legend), 1))
 	}
 	return 7 + vg.Length(lines)*13
 }
@@ -104,9 +104,21 @@ func (r Rows) title(column int, width vg.Length) paragraph {
 	return wrap(bold(textStyle(min(size, 10.5), textColor)), r.Columns[column].Title, width)
 }
 
+// namesWidth returns the width of the first column, with the gap after it.
+func (r Rows) namesWidth() (width vg.Length) {
+	for _, row := range r.Rows {
+		for _, p := range r.name(row) {
+			for _, line := range p.lines {
+				width = max(width, p.style.Width(line))
+			}
+		}
+	}
+	return width + 14
+}
+
 // name returns the text at the start of a row.
 func (r Rows) name(row Row) []paragraph {
-	const width = rowNames - 10
+	const width = maxRowNames - 14
 	name, text, _ := r.sizes()
 	all := []paragraph{wrap(bold(textStyle(name, textColor)), row.Name, width)}
 	if row.Detail != "" {
@@ -141,12 +153,19 @@ func (r Rows) height() vg.Length {
 // widths returns the widths of the columns, including the gap after each. Texts
 // beside a chart get the width that they need. The other columns share the rest.
 func (r Rows) widths(all vg.Length) []vg.Length {
-	texts := r.count(Texts)
+	var weights float64
+	for _, column := range r.Columns {
+		if column.Kind == Texts {
+			all -= rowNumber
+		} else {
+			weights += cmp.Or(column.Weight, 1)
+		}
+	}
 	widths := make([]vg.Length, len(r.Columns))
 	for i, column := range r.Columns {
 		widths[i] = rowNumber
 		if column.Kind != Texts {
-			widths[i] = (all - vg.Length(texts)*rowNumber) / vg.Length(len(r.Columns)-texts)
+			widths[i] = all * vg.Length(cmp.Or(column.Weight, 1)/weights)
 		}
 	}
 	return widths
@@ -158,6 +177,7 @@ func (r Rows) draw(c draw.Canvas) {
 		return
 	}
 	_, text, _ := r.sizes()
+	rowNames := r.namesWidth()
 	centers := make([]vg.Length, len(r.Rows))
 	bottom := c.Max.Y - r.headerHeight()
 	for i, row := range r.Rows {
@@ -192,7 +212,8 @@ func (r Rows) draw(c draw.Canvas) {
 			top := centers[i] + r.rowHeight(row)/2
 			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top},
 				Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
-			drawText(c, bold(textStyle(11.5, mutedColor)), c.Min.X+4, top+6, row.Heading)
+			style := bold(textStyle(text+0.5, mutedColor))
+			drawText(c, style, c.Min.X+4, top+6, truncate(style, row.Heading, c.Size().X-4))
 		}
 	}
 }

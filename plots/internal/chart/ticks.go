@@ -27,14 +27,6 @@ func Duration(ns float64) string {
 	return Number(ns) + " ns"
 }
 
-// Difference is like Duration, with an explicit sign.
-func Difference(ns float64) string {
-	if ns > 0 {
-		return "+" + Duration(ns)
-	}
-	return Duration(ns)
-}
-
 // Number formats v without an exponent or floating-point noise. It uses U+2212 for the
 // minus sign, which is as wide as a plus.
 func Number(v float64) string {
@@ -94,22 +86,6 @@ func (t logTicks) Ticks(lo, hi float64) []plot.Tick {
 				tick.Label = t.label(tick.Value)
 			}
 			ticks = append(ticks, tick)
-		}
-	}
-	return ticks
-}
-
-// signedTicks marks zero, and the powers of ten beyond the linear part on both
-// sides. The largest come first.
-type signedTicks struct{ linear float64 }
-
-func (t signedTicks) Ticks(lo, hi float64) []plot.Tick {
-	ticks := []plot.Tick{{Value: 0, Label: "0"}}
-	for size := math.Pow10(int(math.Floor(math.Log10(math.Max(hi, -lo)) + 1e-9))); size >= t.linear*0.99; size /= 10 {
-		for _, v := range []float64{-size, size} {
-			if v >= lo && v <= hi {
-				ticks = append(ticks, plot.Tick{Value: v, Label: Difference(v)})
-			}
 		}
 	}
 	return ticks

@@ -1,0 +1,36 @@
+package chart
+
+import (
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+)
+
+// Stack draws bodies below one another.
+type Stack []Titled
+
+// Titled is a body with a title above it.
+type Titled struct {
+	Title string
+	Body  Body
+}
+
+const stackGap vg.Length = 12
+
+func (t Titled) title() paragraph { return wrap(bold(textStyle(11, textColor)), t.Title, bodyWidth) }
+
+func (s Stack) height() vg.Length {
+	height := -stackGap
+	for _, t := range s {
+		height += t.title().height() + t.Body.height() + stackGap
+	}
+	return max(height, 0)
+}
+
+func (s Stack) draw(c draw.Canvas) {
+	for _, t := range s {
+		c.Max.Y = drawParagraphs(c, []paragraph{t.title()}, c.Min.X, c.Max.Y)
+		c.Min.Y = c.Max.Y - t.Body.height()
+		t.Body.draw(c)
+		c.Max.Y = c.Min.Y - stackGap
+	}
+}

@@ -1,0 +1,19 @@
+package results
+
+// Anomaly is wrong data or a lost lock that a run or a sweep found after one schedule.
+type Anomaly struct {
+	Kind  AnomalyKind `json:"kind"`
+	Count int64       `json:"count"`
+	// Paths names the paths that can have caused it. Interleaved paths share their orders.
+	Paths []string `json:"paths"`
+}
+
+// AnomalyKind says what an Anomaly counts.
+type AnomalyKind string
+
+// The kinds of anomalies, the worst first.
+const (
+	ChargedTwice  AnomalyKind = "charged_twice"  // orders with more than one charge
+	MissingCharge AnomalyKind = "missing_charge" // jobs that succeeded and left no charge
+	LostLock      AnomalyKind = "lost_lock"      // jobs that found their lock gone
+)

@@ -1,0 +1,48 @@
+package text
+
+import (
+	"fmt"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// Anomalies describes wrong data and lost locks, the worst first and without a final period.
+// It returns "" if there are none.
+func Anomalies(all []results.Anomaly) string {
+	describe := func(kind results.AnomalyKind, format, noun string) string {
+		var count int64
+		var paths []string
+		for _, a := range all {
+			if a.Kind == kind {
+				count += a.Count
+				paths = append(paths, a.Paths...)
+			}
+		}
+		if count == 0 {
+			return ""
+		}
+		slices.Sort(paths)
+		return fmt.Sprintf(format, units.Count(int(count), noun)) + " (" + List(slices.Compact(paths), "and") + ")"
+	}
+	wrong := JoinNonEmpty("; ",
+		describe(results.ChargedTwice, "%s charged more than once", "order"),
+		describe(results.MissingCharge, "%s missing from the ledger", "acknowledged charge"))
+	lost := describe(results.LostLock, "%s lost before the release", "lock")
+	switch {
+	case wrong != "":
+		return "WRONG DATA: " + JoinNonEmpty("; ", wrong, lost)
+	case lost != "":
+		return "LOST LOCKS: " + lost
+	}
+	return ""
+}
+
+// anomalySection is the first section of a summary. It is empty if all is well.
+func anomalySection(all []results.Anomaly) Section {
+	if len(all) == 0 {
+		return Section{}
+	}
+	return Section{Lead: []string{Anomalies(all) + "."}}
+}
