@@ -356,10 +356,10 @@ func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr := processtest.Redis(t)
-	d := startDrill(t, "--redis", addr, "--hold=3s", "--baseline=4s", "--settle=3s")
+	d := startDrill(t, "--redis", addr, "--hold=2s", "--baseline=4s", "--settle=2s")
 	d.awaitReady()
 	redisDo(t, addr, "flushall")
-	time.Sleep(4 * time.Second) // until the holders have found their locks gone
+	time.Sleep(3 * time.Second) // until the holders have found their locks gone
 	d.interrupt()
 	if record := d.result(exitViolation); !record.Interrupted || !record.Unsafe() {
 		t.Errorf("got interrupted %v, unsafe %v; want both", record.Interrupted, record.Unsafe())
