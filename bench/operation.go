@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"lockcost/bench/load"
@@ -40,53 +39,68 @@ const (
 	kindUnreplicated = "unreplicated"
 )
 
-// task is what every operation of one path does: acquire the lock, do the protected
-// job, release the lock.
+// task is one path's part of a schedule.
 type task struct {
 	*dataset
 	session *workloads.Session
 }
 
-// caller is one worker's view of a task. Its context carries the traces that break down an
-// operation's latency.
-type caller struct {
+// jobTimer times the stages of one worker's jobs. It stands between the job and its lock and
+// guard, and its context carries the traces that break down an acquire.
+type jobTimer struct {
 	*task
-	pool   pool.Trace
-	redis  redis.Trace
-	client clients.Trace
+	lock.Lease // of the job in progress
+	op         *load.Op
+	pool       pool.Trace
+	redis      redis.Trace
+	client     clients.Trace
 }
 
 // job returns the context and the operation of one of load's workers.
 func (t *task) job(ctx context.Context) (context.Context, load.Operation) {
-	c := &caller{task: t}
+	c := &jobTimer{task: t}
 	return clients.WithTrace(redis.WithTrace(pool.WithTrace(ctx, &c.pool), &c.redis), &c.client), c.do
 }
 
-func (c *caller) do(ctx context.Context, o *load.Op) error {
-	c.pool = pool.Trace{}
-	c.redis = redis.Trace{}
-	c.client = clients.Trace{}
+func (c *jobTimer) do(ctx context.Context, o *load.Op) error {
+	*c = jobTimer{task: c.task, op: o}
 	defer c.trace(o)
-	lease, err := c.session.Locker.TryLock(ctx, c.key(o.Slot), c.ttl)
-	if err != nil {
-		return err
+	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.ttl}.Do(ctx, c.key(o.Slot), c.order(o.Slot))
+}
+
+func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (_ lock.Lease, err error) {
+	if c.Lease, err = c.session.Locker.TryLock(ctx, key, ttl); err != nil {
+		return nil, err
 	}
-	o.End(stageAcquire)
-	if c.session.Guard != nil {
-		err = c.underLock(ctx, c.order(o.Slot), lease)
-		o.End(stageEffect)
+	c.op.End(stageAcquire)
+	return c, nil
+}
+
+func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.Order, error) {
+	o, err := c.session.Guard.Read(ctx, order, token)
+	return o, markLedgerError(ctx, err)
+}
+
+func (c *jobTimer) pay(context.Context) error {
+	c.op.Sleep(c.plan.Hold)
+	return nil
+}
+
+func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (ledger.Outcome, error) {
+	outcome, err := c.session.Guard.Charge(ctx, o, token)
+	return outcome, markLedgerError(ctx, err)
+}
+
+func (c *jobTimer) Unlock(ctx context.Context) error {
+	if c.tables != nil {
+		c.op.End(stageEffect)
 	}
-	if c.plan.Hold > 0 {
-		o.Sleep(c.plan.Hold)
-		o.Skip()
-	}
-	unlockErr := lease.Unlock(ctx)
-	o.End(stageRelease)
-	return errors.Join(err, unlockErr)
+	defer c.op.End(stageRelease)
+	return c.Lease.Unlock(ctx)
 }
 
 // trace records the parts of the operation's acquire.
-func (c *caller) trace(o *load.Op) {
+func (c *jobTimer) trace(o *load.Op) {
 	o.PoolWait = c.pool.Wait
 	for i, elapsed := range []time.Duration{c.redis.Wait, c.client.Call, c.client.IPC, c.client.Plain} {
 		if elapsed > 0 {
@@ -95,54 +109,37 @@ func (c *caller) trace(o *load.Op) {
 	}
 }
 
-// underLock does the job, and ends it early if the client learns that the lock
-// is lost.
-func (t *task) underLock(ctx context.Context, order int64, lease lock.Lease) error {
-	held, done := lock.Hold(ctx, lease)
-	defer done()
-	err := t.effect(held, order, lease.Token())
-	if cause := context.Cause(held); err != nil && errors.Is(cause, lock.ErrLost) {
-		return cause
-	}
-	return err
-}
+// ledgerError distinguishes the ledger's errors from the lock's.
+type ledgerError struct{ error }
 
-// effect is the protected job: read the order; if it is unpaid, charge it.
-func (t *task) effect(ctx context.Context, order int64, token uint64) error {
-	read, err := t.session.Guard.Read(ctx, order, token)
-	if err != nil {
-		return &effectError{err}
-	}
-	if read.Paid {
-		return nil
-	}
-	outcome, err := t.session.Guard.Charge(ctx, read, token)
+func (e *ledgerError) Unwrap() error { return e.error }
+
+// markLedgerError returns a ledgerError, unless the job was canceled because its lock is lost.
+func markLedgerError(held context.Context, err error) error {
 	switch {
-	case err != nil:
-		return &effectError{err}
-	case outcome == ledger.Stale:
-		return &effectError{ledger.ErrStale}
+	case err == nil:
+		return nil
+	case errors.Is(context.Cause(held), lock.ErrLost):
+		return context.Cause(held)
 	}
-	return nil // charged now, or by an earlier holder
+	return &ledgerError{err}
 }
-
-// effectError distinguishes ledger errors from lock errors.
-type effectError struct{ error }
-
-func (e *effectError) Unwrap() error { return e.error }
 
 // classify maps an operation's error to an outcome and an error kind.
 func classify(err error) (load.Outcome, string) {
-	var effect *effectError
 	switch {
 	case errors.Is(err, lock.ErrHeld):
 		return load.Refused, kindHeld
 	case errors.Is(err, lock.ErrUnreplicated):
 		return load.Refused, kindUnreplicated
+	case errors.Is(err, lock.ErrLost): // outranks what it caused in the ledger
+		return load.Failed, lock.Kind(lock.ErrLost)
+	case errors.Is(err, ledger.ErrStale):
+		return load.Failed, ledger.Kind(err)
 	}
 	kind, timedOut := lock.Kind(err), lock.ClassOf(err) == lock.Timeout
-	if errors.As(err, &effect) {
-		kind, timedOut = ledger.Kind(effect.error), ledger.IsTimeout(effect.error)
+	if e, ok := errors.AsType[*ledgerError](err); ok {
+		kind, timedOut = ledger.Kind(e.error), ledger.IsTimeout(e.error)
 	}
 	if timedOut {
 		return load.TimedOut, kind
@@ -150,17 +147,10 @@ func classify(err error) (load.Outcome, string) {
 	return load.Failed, kind
 }
 
-// runOnce runs one operation without timing it.
+// runOnce runs one job without timing it, and without the hold.
 func (t *task) runOnce(ctx context.Context, slot int64) error {
-	lease, err := t.session.Locker.TryLock(ctx, t.key(slot), t.ttl)
-	if err != nil {
-		return fmt.Errorf("acquire: %w", err)
+	job := workloads.Job{
+		Locker: t.session.Locker, Guard: t.session.Guard, TTL: t.ttl, Pay: func(context.Context) error { return nil },
 	}
-	if t.session.Guard != nil {
-		err = t.underLock(ctx, t.order(slot), lease)
-	}
-	if unlockErr := lease.Unlock(ctx); unlockErr != nil {
-		err = errors.Join(err, fmt.Errorf("release: %w", unlockErr))
-	}
-	return err
+	return job.Do(ctx, t.key(slot), t.order(slot))
 }

@@ -55,7 +55,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
 	if s.stack.Owned {
-		settings.LedgerPool = ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
+		settings.LedgerPool = s.plan.ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
 	}
 	return settings
 }
@@ -63,9 +63,12 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 // ledgerPoolSize sizes the pool to a ledger that lockcost started. A much larger pool lets a
 // short stall turn into a lasting overload: with 128 busy threads on one CPU, MariaDB did a
 // third fewer jobs than with a few.
-func ledgerPoolSize(c results.Conditions, cpus int) int {
+func (p Plan) ledgerPoolSize(c results.Conditions, cpus int) int {
 	const perCPU, maxActive, maxSize = 24, 128, 1024
 	inTransit := c.RatePerS * maxLedgerRoundTrips * c.RTT(results.LedgerRTT).Seconds() // Little's law
+	if slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
+		inTransit += 1.5 * c.RatePerS * p.Hold.Seconds()
+	}
 	return min(min(perCPU*cpus, maxActive)+int(inTransit), maxSize)
 }
 

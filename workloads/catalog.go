@@ -1,44 +1,53 @@
 package workloads
 
 import (
-	"errors"
+	"cmp"
 	"slices"
 	"strconv"
 
 	"lockcost/workloads/clients"
-	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
 
-// Options that several paths share.
-var (
-	poolOption  = option{name: "pool", help: "connection pool size; default: one per worker, up to 256"}
-	guardOption = option{
-		name: "guard", values: []string{"none", "token"},
-		help: "whether the ledger checks the lock's fencing token",
-	}
-)
+var poolOption = option{name: "pool", help: "connection pool size; default: one per worker, up to 256"}
 
-const fenceColumn = "a fence column"
-
-// tokenOption chooses where tokens come from.
-func tokenOption() option {
-	o := option{
-		name: "token", values: []string{"redis", "ledger"},
-		help: "source of fencing tokens",
-	}
+// Catalog lists the controls, the locks without a guard, and the pairs that have a name.
+func Catalog() []Path {
+	all := locks()
 	for _, service := range Services() {
-		if service.Tokens {
-			o.values = append(o.values, service.Name)
-		}
+		all = append(all, servicePath(service))
 	}
-	return o
+	for _, client := range clients.Catalog() {
+		all = append(all, clientPath(client))
+	}
+	find := func(name string) Path { return all[slices.IndexFunc(all, func(p Path) bool { return p.Name == name })] }
+	setnx, none := find("setnx"), Path{locker: noLock}
+	key := option{
+		name: "key", values: []string{"charge", "marker"}, help: "the unique key is on the charge, or on a marker row",
+	}
+	return append(all,
+		pair("fencing", setnx, "token", tokenOption(), poolOption),
+		pair("idempotent", setnx, "unique", key, poolOption),
+		pair("conditional", setnx, "conditional", poolOption),
+		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), poolOption),
+		pair("optimistic", none, "version"),
+		pair("row-lock", none, "row-lock"),
+	)
 }
 
-// Catalog lists all paths: first the controls, then the others by kind.
-func Catalog() []Path {
-	all := []Path{
+// pair gives a name to a lock with a guard.
+func pair(name string, p Path, guard string, options ...option) Path {
+	p.lock, p.Name, p.options = p.Name, name, options
+	p.Summary = cmp.Or(p.lock, "no lock")
+	p.setGuard(guard)
+	p.named = true
+	return p
+}
+
+// locks lists the controls and the locks that are implemented here for Redis.
+func locks() []Path {
+	return []Path{
 		{
 			Name: "null", Kind: KindControl, Control: true,
 			Summary: "no lock: the overhead of the load driver",
@@ -52,14 +61,14 @@ func Catalog() []Path {
 		},
 		{
 			Name: "setnx", Kind: KindSingleNode,
-			Summary: "SET NX PX, released by compare-and-delete; no guard in the ledger",
+			Summary: "SET NX PX, released by compare-and-delete",
 			options: []option{
 				{name: "form", values: []string{"command", "script"},
 					help: "one command, or SETNX and PEXPIRE in a script"},
 				poolOption,
 			},
-			service: Redis,
-			locker:  newSetNX,
+			service: Redis, tokens: true,
+			locker: newSetNX,
 		},
 		{
 			Name: "redislock", Kind: KindSingleNode,
@@ -87,12 +96,8 @@ func Catalog() []Path {
 				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or sequential"},
 				poolOption,
 			},
-			service: Redis, waitsForReplicas: true,
-			locker: func(p lockerDeps) (lock.Locker, error) {
-				options := p.waitOptions()
-				options.RoundTrips, _ = strconv.Atoi(p.value("round-trips"))
-				return redis.NewSetNXWait(p.redis, options)
-			},
+			service: Redis, waitsForReplicas: true, tokens: true,
+			locker: newSetNXWait,
 		},
 		{
 			Name: "waitaof", Kind: KindReplicated,
@@ -115,79 +120,17 @@ func Catalog() []Path {
 				return redis.NewRedlock(p.redlockNodes, redis.RedlockOptions{FailFast: p.value("fail-fast") == "yes"})
 			},
 		},
-		{
-			Name: "fencing", Kind: KindGuarded,
-			Summary: "lock and token in one script; the ledger rejects stale tokens",
-			options: []option{tokenOption(), poolOption},
-			service: Redis, tokens: true,
-			locker: newFencing,
-			guard:  (*ledger.DB).Token, schemaChange: fenceColumn,
-		},
-		{
-			Name: "idempotent", Kind: KindGuarded,
-			Summary: "setnx; a unique key in the ledger rejects duplicate charges",
-			options: []option{
-				{
-					name: "key", values: []string{"charge", "marker"},
-					help: "the unique key is on the charge itself, or on an extra marker row",
-				},
-				poolOption,
-			},
-			service: Redis,
-			locker:  newSetNX,
-			guard:   (*ledger.DB).UniqueKey, schemaChange: "a unique key on the charge",
-		},
-		{
-			Name: "conditional", Kind: KindGuarded,
-			Summary: "setnx; the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
-			options: []option{poolOption},
-			service: Redis,
-			locker:  newSetNX,
-			guard:   (*ledger.DB).Conditional,
-		},
-		{
-			Name: "optimistic", Kind: KindGuarded,
-			Summary: "no lock; the ledger rejects a charge if the order's version has changed",
-			locker:  noLock,
-			guard:   (*ledger.DB).Version, schemaChange: "a version column",
-		},
-		{
-			Name: "row-lock", Kind: KindGuarded,
-			Summary: "no lock service; the ledger locks the order's row (SELECT … FOR UPDATE)",
-			locker:  noLock,
-			guard:   (*ledger.DB).RowLock,
-		},
-		{
-			Name: "combined", Kind: KindGuarded,
-			Summary: "lock, token and WAIT; the ledger rejects stale tokens and duplicate charges",
-			options: []option{tokenOption(), poolOption},
-			service: Redis, waitsForReplicas: true, tokens: true,
-			locker: newCombined,
-			guard:  (*ledger.DB).Combined, schemaChange: "a fence column and a unique key",
-		},
 	}
-	for _, service := range Services() {
-		all = append(all, servicePath(service))
-	}
-	for _, client := range clients.Catalog() {
-		all = append(all, clientPath(client))
-	}
-	kinds := []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}
-	slices.SortStableFunc(all, func(a, b Path) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
-	return all
 }
 
 // servicePath returns the path for a lock service other than Redis.
 func servicePath(service *lock.Service) Path {
 	p := Path{
-		Name: service.Path, Kind: KindReplicated, Summary: service.Summary, service: service,
+		Name: service.Path, Kind: KindReplicated, Summary: service.Summary, service: service, tokens: service.Tokens,
 		locker: func(p lockerDeps) (lock.Locker, error) { return p.services[service], nil },
 	}
 	if service.MaxNodes == 1 {
 		p.Kind = KindSingleNode
-	}
-	if service.Tokens {
-		p.options = []option{guardOption}
 	}
 	return p
 }
@@ -202,44 +145,23 @@ type lockerDeps struct {
 
 func noLock(lockerDeps) (lock.Locker, error) { return lock.Null{}, nil }
 
-func (p lockerDeps) waitOptions() redis.WaitOptions {
-	return redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout}
-}
-
 func newSetNX(p lockerDeps) (lock.Locker, error) {
-	if p.value("form") == "script" {
+	switch {
+	case p.countsInRedis():
+		return redis.NewFencing(p.redis, p.Prefix), nil
+	case p.value("form") == "script":
 		return redis.NewSetNXScript(p.redis), nil
 	}
 	return redis.NewSetNX(p.redis), nil
 }
 
-func newFencing(p lockerDeps) (lock.Locker, error) {
-	if p.value("token") == "redis" {
-		return redis.NewFencing(p.redis, p.Prefix), nil
+func newSetNXWait(p lockerDeps) (lock.Locker, error) {
+	options := redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout}
+	options.RoundTrips, _ = strconv.Atoi(p.value("round-trips"))
+	if p.countsInRedis() {
+		return redis.NewFencingWait(p.redis, p.Prefix, options)
 	}
-	return p.withMinter(redis.NewSetNX(p.redis))
-}
-
-func newCombined(p lockerDeps) (lock.Locker, error) {
-	if p.value("token") == "redis" {
-		return redis.NewFencingWait(p.redis, p.Prefix, p.waitOptions())
-	}
-	waited, err := redis.NewSetNXWait(p.redis, p.waitOptions())
-	if err != nil {
-		return nil, err
-	}
-	return p.withMinter(waited)
-}
-
-// withMinter adds tokens from another source to a locker.
-func (p lockerDeps) withMinter(locker lock.Locker) (lock.Locker, error) {
-	if service := p.minter(); service != nil {
-		return lock.WithMinter(locker, p.services[service].Minter()), nil
-	}
-	if p.db == nil {
-		return nil, errors.New("token=ledger needs a ledger")
-	}
-	return lock.WithMinter(locker, p.db), nil
+	return redis.NewSetNXWait(p.redis, options)
 }
 
 // DefaultControls returns the controls that are measured in every round.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -119,12 +120,15 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL,
 	}
+	arguments := slices.DeleteFunc(p.arguments(), func(argument string) bool {
+		return strings.HasPrefix(argument, "guard=") || strings.HasPrefix(argument, "token=")
+	})
 	start := func() (*clients.Adapter, error) {
 		options := clients.Options{SameGroup: s.SameProcessGroup}
 		if s.Clients != nil {
 			options.SampleKey = func() string { return s.Clients.ScratchKey(s.Prefix) }
 		}
-		a, err := p.client.Open(ctx, target, p.arguments(), options)
+		a, err := p.client.Open(ctx, target, arguments, options)
 		if err == nil && custom {
 			if err := checkShards(ctx, a, stack.Redis, s); err != nil {
 				return nil, errors.Join(err, a.Close())
@@ -139,8 +143,9 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		}
 		return a, err
 	}
-	return s.Clients.getOrStart(p.Label()+" "+stack.Redis.DialAddr(stack.Redis.Primary)+" "+
-		strings.Join(target.Servers, ","), start)
+	// Paths that differ only in their guard share an adapter.
+	return s.Clients.getOrStart(fmt.Sprint(p.Name, arguments, stack.Redis.DialAddr(stack.Redis.Primary), target.Servers),
+		start)
 }
 
 const (

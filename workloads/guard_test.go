@@ -9,13 +9,15 @@ import (
 func TestPath_Guard(t *testing.T) {
 	db := new(ledger.DB)
 	for spec, want := range map[string]ledger.Guard{
-		"setnx":                 db.Plain(),
-		"conditional":           db.Conditional(),
-		"idempotent":            db.UniqueKey(),
-		"idempotent:key=marker": db.Marker(),
-		"etcd:guard=token":      db.Token(),
+		"setnx":                      db.Plain(),
+		"conditional":                db.Conditional(),
+		"idempotent":                 db.UniqueKey(),
+		"idempotent:key=marker":      db.Marker(),
+		"redisson:guard=conditional": db.Conditional(),
+		"redlock:guard=row-lock":     db.RowLock(),
+		"etcd:guard=token":           db.Token(),
 	} {
-		if got := mustFind(t, spec).guardFunc()(db); got != want {
+		if got := mustFind(t, spec).Guard().open(db); got != want {
 			t.Errorf("%s: guard is %T, want %T", spec, got, want)
 		}
 	}

@@ -181,7 +181,7 @@ func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys 
 	}
 	remove := func(c *redis.Client) error {
 		_, err := c.Remove(ctx, keys)
-		if err == nil && slices.ContainsFunc(n.paths, func(p Path) bool { return p.tokens }) {
+		if err == nil && slices.ContainsFunc(n.paths, Path.countsInRedis) {
 			_, err = c.Remove(ctx, c.CounterKeys(settings.Prefix))
 		}
 		return err

@@ -27,7 +27,7 @@ const (
 // Session is a path with established connections to a stack.
 type Session struct {
 	Locker lock.Locker
-	Guard  ledger.Guard // nil without a ledger
+	Guard  ledger.Guard // ledger.Absent without a ledger
 	// PoolSize and LedgerPoolSize are the numbers of connections. They are 0 if
 	// there are none, or if all operations share one.
 	PoolSize       int
@@ -50,7 +50,7 @@ type connections struct {
 // Open opens the path on the stack. It establishes connections, loads scripts
 // and starts sessions, so that none of this is measured.
 func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session, error) {
-	session := &Session{}
+	session := &Session{Guard: ledger.Absent{}}
 	if err := p.open(ctx, stack, s, session); err != nil {
 		return nil, errors.Join(fmt.Errorf("path %s: %w", p.Label(), err), session.Close())
 	}
@@ -73,7 +73,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 			session.ownsDB = true
 		}
 		session.LedgerPoolSize = session.db.PoolSize()
-		session.Guard = p.guardFunc()(session.db)
+		session.Guard = p.Guard().open(session.db)
 	}
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
@@ -89,6 +89,14 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	session.watchdog, _ = session.Locker.(*redis.Watchdog)
 	if s.AcquireTimeout > 0 {
 		session.Locker = lock.Retry(session.Locker, s.AcquireTimeout)
+	}
+	switch service := p.minter(); {
+	case service != nil:
+		session.Locker = lock.WithMinter(session.Locker, session.services[service].Minter())
+	case p.value("token") == "ledger" && session.db == nil:
+		return errors.New("token=ledger needs a ledger")
+	case p.value("token") == "ledger":
+		session.Locker = lock.WithMinter(session.Locker, session.db)
 	}
 	return nil
 }
@@ -181,7 +189,7 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 	if session.redis != nil {
 		needs := redis.Requirements{
 			Path: p.Label(), Prefix: s.Prefix,
-			Tokens: p.tokens && p.value("token") == "redis", WaitAOF: p.needsFsync,
+			Tokens: p.countsInRedis(), WaitAOF: p.needsFsync,
 		}
 		if p.waitsForReplicas && p.client == nil {
 			needs.Replicas = s.WaitReplicas

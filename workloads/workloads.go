@@ -1,5 +1,5 @@
-// Package workloads is the catalog of paths. A path is one way to protect the job: a
-// locker, plus a guard in the ledger.
+// Package workloads has the job, and the paths that protect it. A path is any lock
+// (catalog.go) with any guard in the ledger (guards.go).
 package workloads
 
 import (
@@ -21,17 +21,18 @@ type Path struct {
 	Summary string // one line
 	Kind    Kind   // what makes it safe
 	Control bool   // measured for reference, but not ranked
+	guard   Guard  // the zero value for none
+	named   bool   // the name stands for a lock and a guard
+	lock    string // the name of that lock
 	options []option
 	chosen  map[string]string
 
 	service          *lock.Service // the service for its locks; nil for none
 	waitsForReplicas bool
 	needsFsync       bool // needs appendfsync always
-	tokens           bool // can mint tokens in Redis
+	tokens           bool // its lock can issue fencing tokens
 	locker           func(lockerDeps) (lock.Locker, error)
-	guard            func(*ledger.DB) ledger.Guard // nil for no guard
-	schemaChange     string                        // what the guard needs, such as "a version column"
-	client           *clients.Client               // nil for a built-in locker
+	client           *clients.Client // nil for a built-in locker
 }
 
 // Kind classifies paths by what their safety rests on.
@@ -78,7 +79,7 @@ type Settings struct {
 }
 
 // Find parses a path spec such as "setnx", "setnx-wait:round-trips=2" or
-// "setnx:form=script:pool=4". Custom clients override built-in paths of the same name.
+// "redisson:guard=conditional". Custom clients override built-in paths of the same name.
 func Find(spec string, custom ...clients.Client) (Path, error) {
 	name, rest, _ := strings.Cut(strings.TrimSpace(spec), ":")
 	var all []Path
@@ -95,21 +96,51 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 		return Path{}, fmt.Errorf("unknown path %q: the paths are %s", name, strings.Join(names, ", "))
 	}
 	p := all[i]
-	if rest == "" {
-		return p, nil
+	if !p.named && !p.Control {
+		p.options = append(p.options, guardOption(), tokenOption())
 	}
-	for setting := range strings.SplitSeq(rest, ":") {
-		if err := p.set(setting); err != nil {
-			return Path{}, err
+	if rest != "" {
+		for setting := range strings.SplitSeq(rest, ":") {
+			if err := p.set(setting); err != nil {
+				return Path{}, err
+			}
 		}
 	}
-	return p, nil
+	switch {
+	case p.chosen["key"] == "marker":
+		p.Summary = p.lock
+		p.setGuard("marker")
+	case p.chosen["guard"] != "":
+		p.setGuard(p.chosen["guard"])
+	}
+	return p, p.checkTokens()
+}
+
+func (p *Path) setGuard(name string) {
+	if p.guard = findGuard(name); p.Guarded() {
+		p.Kind = KindGuarded
+		p.Summary += "; " + p.guard.Summary
+	}
+}
+
+// checkTokens refuses a guard without the tokens that it needs, and tokens that no guard reads.
+func (p Path) checkTokens() error {
+	issues := p.tokens || p.tokenKey("") != "" || p.client != nil && p.client.Language == "" // a custom client may
+	switch {
+	case !p.guard.NeedsToken && p.chosen["token"] != "":
+		return fmt.Errorf("path %s: no guard checks its tokens: add guard=token", p.Label())
+	case p.guard.NeedsToken && p.value("token") == "lock" && !issues:
+		return fmt.Errorf("path %s: the lock has no fencing tokens: add token=ledger, or choose another guard", p.Label())
+	}
+	return nil
 }
 
 func (p *Path) set(setting string) error {
 	name, value, given := strings.Cut(setting, "=")
 	i := slices.IndexFunc(p.options, func(o option) bool { return o.name == name })
 	switch {
+	case name == "guard" && p.named && p.lock != "":
+		return fmt.Errorf("path %s is %s:guard=%s: for another guard, write %[2]s:%[4]s", p.Name, p.lock, p.guard.Name, setting)
 	case i < 0 && len(p.options) == 0:
 		return fmt.Errorf("path %s has no options, got %q", p.Name, name)
 	case i < 0:
@@ -184,8 +215,16 @@ func (p Path) value(name string) string {
 	return ""
 }
 
-// Guarded reports whether the path has a guard in the ledger.
-func (p Path) Guarded() bool { return p.guard != nil || p.value("guard") == "token" }
+// Guard returns the path's guard.
+func (p Path) Guard() Guard {
+	if p.guard.open == nil {
+		return findGuard("none")
+	}
+	return p.guard
+}
+
+// Guarded reports whether the ledger checks anything.
+func (p Path) Guarded() bool { return p.Guard().Name != "none" }
 
 // NeedsLedger reports whether the path cannot run without a ledger, because it has no lock
 // service or gets its tokens from the ledger.
@@ -193,30 +232,9 @@ func (p Path) NeedsLedger() bool {
 	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
 }
 
-// SchemaChange describes the schema change that the guard requires, or returns "none".
-func (p Path) SchemaChange() string {
-	switch {
-	case p.value("guard") == "token":
-		return fenceColumn
-	case p.value("key") == "marker":
-		return "a marker table with a unique key"
-	case p.schemaChange == "":
-		return "none"
-	}
-	return p.schemaChange
-}
-
-// guardFunc returns the path's guard, which can depend on an option.
-func (p Path) guardFunc() func(*ledger.DB) ledger.Guard {
-	switch {
-	case p.value("guard") == "token":
-		return (*ledger.DB).Token
-	case p.value("key") == "marker":
-		return (*ledger.DB).Marker
-	case p.guard == nil:
-		return (*ledger.DB).Plain
-	}
-	return p.guard
+// countsInRedis reports whether the path's lock increments a fencing counter of lockcost's.
+func (p Path) countsInRedis() bool {
+	return p.tokens && p.service == Redis && p.guard.NeedsToken && p.value("token") == "lock"
 }
 
 // Synced reports whether the path needs Redis to run with appendfsync always.

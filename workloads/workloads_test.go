@@ -16,11 +16,12 @@ import (
 
 func TestFind_Options(t *testing.T) {
 	for spec, label := range map[string]string{
-		"setnx":                           "setnx",
-		" setnx-wait ":                    "setnx-wait",
-		"setnx-wait:round-trips=2":        "setnx-wait:round-trips=2",
-		"setnx:pool=4:form=script":        "setnx:form=script:pool=4",
-		"setnx-wait:round-trips=2:pool=9": "setnx-wait:pool=9:round-trips=2",
+		"setnx":                            "setnx",
+		" setnx-wait ":                     "setnx-wait",
+		"setnx-wait:round-trips=2":         "setnx-wait:round-trips=2",
+		"redisson:lock=fenced:guard=token": "redisson:guard=token:lock=fenced",
+		"setnx:pool=4:form=script":         "setnx:form=script:pool=4",
+		"setnx-wait:round-trips=2:pool=9":  "setnx-wait:pool=9:round-trips=2",
 	} {
 		p, err := Find(spec)
 		if err != nil {
@@ -42,6 +43,10 @@ func TestFind_Errors(t *testing.T) {
 		"null:pool=1":              "no options",
 		"setnx:round-trips=2":      "form",
 		"setnx:form=other":         "command",
+		"redlock:guard=token":      "no fencing tokens: add token=ledger",
+		"redisson:guard=token":     "no fencing tokens",
+		"setnx:token=ledger":       "no guard checks its tokens",
+		"fencing:guard=unique":     "write setnx:guard=unique",
 		"setnx:form":               "value",
 		"setnx:pool=-1":            "pool",
 		"setnx:pool=many":          "pool",

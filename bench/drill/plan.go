@@ -85,6 +85,8 @@ func (p Plan) CheckPath(path workloads.Path) error {
 	return cmp.Or(
 		bench.ErrorIf(path.Control || !slices.Equal(path.Services(), []*lock.Service{workloads.Redis}),
 			"a drill tests only locks on a replicated Redis"),
+		bench.ErrorIf(path.Guard().HoldsTransaction && p.Ledger,
+			"its guard would keep a transaction open for each of the locks that a drill holds"),
 		bench.ErrorIf(path.NeedsLedger() && !p.Ledger, "needs --ledger"),
 	)
 }

@@ -150,15 +150,16 @@ func (o *Op) End(stage int) {
 // Record sets the duration of a nested stage without ending the current one.
 func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 
-// Skip leaves the time since the last mark out of every stage. The time of the
-// whole operation still includes it.
+// Skip discards the time since the last call to End. The whole operation still includes it.
 func (o *Op) Skip() { o.marked = o.clock.Now() }
 
-// Sleep waits for d with the worker's own timer, which is more exact than
-// time.Sleep. It returns early if the run is stopped.
+// Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The
+// wait is part of the operation, but of no stage. It returns early if the run is stopped.
 func (o *Op) Sleep(d time.Duration) {
 	if d > 0 {
-		_ = o.timer.Wait(o.clock.Now() + d)
+		start := o.clock.Now()
+		_ = o.timer.Wait(start + d)
+		o.marked += o.clock.Now() - start
 	}
 }
 

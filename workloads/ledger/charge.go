@@ -35,8 +35,8 @@ func orderError(err error) error {
 	return err
 }
 
-// pay makes the charge exactly once, even if connections are lost.
-func (d *DB) pay(ctx context.Context, c charge) (Outcome, error) {
+// commit makes the charge exactly once, even if connections are lost.
+func (d *DB) commit(ctx context.Context, c charge) (Outcome, error) {
 	err := d.withSlot(ctx, func() error {
 		return retry(ctx, func() error {
 			return d.recoverCommit(ctx, c, d.withConn(ctx, func(conn *sql.Conn) error { return d.transact(ctx, conn, c) }))
@@ -102,11 +102,7 @@ func rollback(ctx context.Context, conn *sql.Conn) {
 // write runs the statements inside the transaction.
 func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	if c.marker {
-		_, err := d.exec(ctx, conn, "INSERT INTO "+d.tables.markers+" (order_id) VALUES (?)", c.order)
-		if isDuplicateKey(err) {
-			return errDuplicate
-		}
-		if err != nil {
+		if err := d.insertMarker(ctx, conn, c.order); err != nil {
 			return err
 		}
 	}
@@ -121,6 +117,14 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 	}
 	_, err = d.exec(ctx, conn, "INSERT INTO "+c.table+" (order_id, attempt, token) VALUES (?, ?, ?)",
 		c.order, c.attempt, c.token)
+	if isDuplicateKey(err) {
+		return errDuplicate
+	}
+	return err
+}
+
+func (d *DB) insertMarker(ctx context.Context, conn *sql.Conn, order int64) error {
+	_, err := d.exec(ctx, conn, "INSERT INTO "+d.tables.markers+" (order_id) VALUES (?)", order)
 	if isDuplicateKey(err) {
 		return errDuplicate
 	}

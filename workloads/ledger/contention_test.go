@@ -76,7 +76,7 @@ func chargeAsync(ctx context.Context, g Guard, o Order) <-chan result {
 func TestCharge_KilledInTransaction(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
 		lock := f.lockRow(t, 1)
-		done := chargeAsync(t.Context(), f.Marker(), mustRead(t, f.Marker(), 1, 0))
+		done := chargeAsync(t.Context(), f.markerFallback(), mustRead(t, f.markerFallback(), 1, 0))
 		killed := int64(0)
 		for range 1 + maxReconnects { // the retry is killed too
 			id := killed
@@ -93,7 +93,7 @@ func TestCharge_KilledInTransaction(t *testing.T) {
 		if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers); n != 0 {
 			t.Errorf("%d markers without a charge", n)
 		}
-		mustCharge(t, f.Marker(), mustRead(t, f.Marker(), 1, 0), 0, Charged)
+		mustCharge(t, f.markerFallback(), mustRead(t, f.markerFallback(), 1, 0), 0, Charged)
 	})
 }
 
@@ -126,7 +126,7 @@ func TestCharge_IdleConnectionsKilled(t *testing.T) {
 // then deadlock in InnoDB. The victim must retry, not report a duplicate.
 func TestCharge_DeadlockIsRetried(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
-		g := f.Marker()
+		g := f.markerFallback()
 		for id := int64(1); id <= 10; id++ {
 			first := f.beginOther(t, "INSERT INTO "+f.tables.markers+" (order_id) VALUES (?)", id)
 			a := chargeAsync(t.Context(), g, mustRead(t, g, id, 0))
@@ -155,7 +155,7 @@ func TestCharge_DeadlockIsRetried(t *testing.T) {
 // A lock wait timeout is not a duplicate: the other transaction may still roll back.
 func TestCharge_LockWaitTimeout(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
-		g := f.open(t, f.dsnWith(f.lockTimeout), 1).Marker()
+		g := f.open(t, f.dsnWith(f.lockTimeout), 1).markerFallback()
 		for id, other := range []*sql.Tx{
 			f.lockRow(t, 1),
 			f.beginOther(t, "INSERT INTO "+f.tables.markers+" (order_id) VALUES (2)"),
@@ -173,16 +173,16 @@ func TestCharge_LockWaitTimeout(t *testing.T) {
 
 func TestCharge_Deadline(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
-		o := mustRead(t, f.Marker(), 1, 0)
+		o := mustRead(t, f.markerFallback(), 1, 0)
 		lock := f.lockRow(t, 1)
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
-		r := <-chargeAsync(ctx, f.Marker(), o)
+		r := <-chargeAsync(ctx, f.markerFallback(), o)
 		if Kind(r.err) != "ledger-timeout" {
 			t.Errorf("%v, %v (%s), want a timeout", r.outcome, r.err, Kind(r.err))
 		}
 		_ = lock.Rollback()
-		mustCharge(t, f.Marker(), o, 0, Charged)
+		mustCharge(t, f.markerFallback(), o, 0, Charged)
 	})
 }
 

@@ -140,24 +140,24 @@ func TestCharge_ClientCrash(t *testing.T) {
 		d, l, dead := f.openKillable(t)
 		for n := 1; n <= 4; n++ { // begin, marker, update, insert: each was executed
 			id := int64(n)
-			o := mustRead(t, d.Marker(), id, 0)
+			o := mustRead(t, d.markerFallback(), id, 0)
 			dead.Store(true)
 			lost := l.CutReply(n)
-			_, err := d.Marker().Charge(t.Context(), o, 0)
+			_, err := d.markerFallback().Charge(t.Context(), o, 0)
 			<-lost
 			dead.Store(false)
 			if err == nil || errors.Is(err, ErrUnresolved) || Kind(err) != "ledger-connection" {
 				t.Errorf("reply %d lost: %v (%s), want a lost connection", n, err, Kind(err))
 			}
 			// Another holder can still charge the order.
-			o = mustRead(t, f.Marker(), id, 0)
+			o = mustRead(t, f.markerFallback(), id, 0)
 			if o.Paid {
 				t.Errorf("reply %d lost: the order reads as paid", n)
 			}
 			if n := f.count(t, "SELECT COUNT(*) FROM "+f.tables.markers+" WHERE order_id = ?", id); n != 0 {
 				t.Errorf("reply %d lost: a marker without a charge", n)
 			}
-			mustCharge(t, f.Marker(), o, 0, Charged)
+			mustCharge(t, f.markerFallback(), o, 0, Charged)
 		}
 		if got, want := f.audit(t), (Audit{Orders: 4, Charges: 4}); got != want {
 			t.Errorf("audit %+v, want %+v", got, want)

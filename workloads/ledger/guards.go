@@ -7,7 +7,8 @@ import (
 	"fmt"
 )
 
-// guard is a set of checks that are added to the job. It implements all guards but RowLock.
+// guard is a set of checks that are added to the job. It implements those that keep no
+// transaction open while the job pays.
 type guard struct {
 	db      *DB
 	fence   bool // Read raises the order's fence, and Charge requires it to be unchanged
@@ -40,10 +41,6 @@ func (d *DB) Token() Guard { return guard{db: d, fence: true} }
 // number of affected rows is 0 or 1 for the same duplicate, depending on
 // clientFoundRows (https://mariadb.com/kb/en/insert-on-duplicate-key-update/).
 func (d *DB) UniqueKey() Guard { return guard{db: d, unique: true} }
-
-// Marker is like UniqueKey for a table of charges that cannot take a unique index. In one
-// more round trip, the transaction first inserts a row into a table of markers.
-func (d *DB) Marker() Guard { return guard{db: d, marker: true} }
 
 // Combined returns the guard that combines Token and UniqueKey. The fence stops a stale
 // holder; the unique key stops a second charge even if the fence was reset, for example by
@@ -104,7 +101,7 @@ func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64
 }
 
 func (g guard) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
-	return g.db.pay(ctx, g.charge(o, token))
+	return g.db.commit(ctx, g.charge(o, token))
 }
 
 // charge returns the transaction for o. Its update always changes the version, so every

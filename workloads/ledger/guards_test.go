@@ -12,7 +12,7 @@ func TestGuards_OverlappingHolders(t *testing.T) {
 		for base, d := range map[int64]*DB{0: f.DB, 10: f.open(t, f.dsnWith(f.variant), 2)} {
 			overlap(t, d.Plain(), base+1, Charged, Charged)
 			overlap(t, d.Token(), base+2, Stale, Charged)
-			overlap(t, d.Marker(), base+3, Charged, Duplicate)
+			overlap(t, d.markerFallback(), base+3, Charged, Duplicate)
 			overlap(t, d.Version(), base+4, Charged, Stale)
 			overlap(t, d.Combined(), base+5, Stale, Charged)
 			overlap(t, d.Conditional(), base+6, Charged, Duplicate)
@@ -82,7 +82,7 @@ func TestGuards_UnknownOrder(t *testing.T) {
 			}
 			checkMessage(t, err, "order 101")
 		}
-		for _, g := range []Guard{f.Plain(), f.Marker()} {
+		for _, g := range []Guard{f.Plain(), f.markerFallback()} {
 			if _, err := g.Charge(t.Context(), Order{ID: orders + 1}, 5); !errors.Is(err, ErrUnknownOrder) {
 				t.Errorf("Charge: %v, want ErrUnknownOrder", err)
 			}
@@ -95,7 +95,7 @@ func TestGuards_UnknownOrder(t *testing.T) {
 
 func TestCharge_Concurrent(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
-		for _, name := range []string{"marker", "unique key", "conditional"} {
+		for _, name := range []string{"unique key", "conditional"} {
 			t.Run(name, func(t *testing.T) { testConcurrentCharges(t, f.server, name) })
 		}
 	})

@@ -58,20 +58,32 @@ var ErrNoToken = errors.New("guard requires a fencing token, but the lock has no
 type Order struct {
 	ID      int64
 	Paid    bool
-	version int64      // not read by a guard with a fence
-	holder  uint64     // identifies the Read that raised the fence
-	attempt uint64     // identifies the charge across retries
-	tx      *rowLockTx // set by a guard that locks rows
+	version int64   // not read by a guard with a fence
+	holder  uint64  // identifies the Read that raised the fence
+	attempt uint64  // identifies the charge across retries
+	tx      *openTx // set by a guard whose transaction begins in Read
 }
 
 // Guard reads and charges orders. It is safe for concurrent use.
 type Guard interface {
 	// Read returns the order. A guard with a fence raises it to token. It
 	// returns ErrStale unless token is greater than the fence. Other guards
-	// ignore token.
+	// ignore token. A transaction that it leaves open ends with Charge, or with ctx.
 	Read(ctx context.Context, order int64, token uint64) (Order, error)
-	// Charge pays o in one transaction. If the reply to COMMIT is lost, it reads the outcome
+	// Charge records the charge of o in one transaction. If the reply to COMMIT is lost, it reads the outcome
 	// back, which may briefly outlast ctx. Any error other than ErrUnresolved means that the
 	// order was not charged.
 	Charge(ctx context.Context, o Order, token uint64) (Outcome, error)
 }
+
+// Absent is the Guard of a job without a ledger. Every order is unpaid, and a charge does
+// nothing.
+type Absent struct{}
+
+// Read returns an unpaid order.
+func (Absent) Read(_ context.Context, order int64, _ uint64) (Order, error) {
+	return Order{ID: order}, nil
+}
+
+// Charge returns Charged.
+func (Absent) Charge(context.Context, Order, uint64) (Outcome, error) { return Charged, nil }

@@ -42,16 +42,25 @@ type Queuer interface {
 	Lock(ctx context.Context, key string, ttl time.Duration) (Lease, error)
 }
 
-// Hold returns a child of parent that is canceled with cause ErrLost when the locker
-// detects that lease is lost. Call done to release its resources.
+// Hold returns a child of parent that is canceled by done, or with cause ErrLost when the
+// locker detects that lease is lost.
 func Hold(parent context.Context, lease Lease) (ctx context.Context, done func()) {
+	ctx, cancel := context.WithCancelCause(parent)
 	alive := lease.Alive()
 	if alive == nil {
-		return parent, func() {}
+		return ctx, func() { cancel(nil) }
 	}
-	ctx, cancel := context.WithCancelCause(parent)
 	stop := context.AfterFunc(alive, func() { cancel(context.Cause(alive)) })
 	return ctx, func() { stop(); cancel(nil) }
+}
+
+// LeaseTime returns how long a lease lasts without renewal, if its locker decides that
+// instead of the caller. Otherwise it returns 0.
+func LeaseTime(lease Lease) time.Duration {
+	if l, ok := lease.(interface{ LeaseTime() time.Duration }); ok {
+		return l.LeaseTime()
+	}
+	return 0
 }
 
 // Errors that callers can act on.

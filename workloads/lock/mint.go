@@ -53,3 +53,5 @@ type tokenLease struct {
 }
 
 func (l tokenLease) Token() uint64 { return l.token }
+
+func (l tokenLease) LeaseTime() time.Duration { return LeaseTime(l.Lease) }

@@ -45,7 +45,7 @@ func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err 
 			return nil, false, fmt.Errorf("--client %s: a built-in path has that name", name)
 		}
 		custom = append(custom, clients.Custom(name, command))
-		if !slices.Contains(names, name) {
+		if !slices.ContainsFunc(names, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") }) {
 			names = append(names, name)
 		}
 	}

@@ -24,7 +24,7 @@ type catalogEntry struct {
 	Details []string `json:"details,omitempty"`
 }
 
-var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios, "claims": listClaims}
+var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "guards": listGuards, "scenarios": listScenarios, "claims": listClaims}
 
 func newList() *cobra.Command {
 	var o output
@@ -68,6 +68,13 @@ func writeCatalog(w io.Writer, entries []catalogEntry) error {
 func listPaths() (entries []catalogEntry) {
 	for _, p := range workloads.Catalog() {
 		entries = append(entries, catalogEntry{p.Name, p.Summary, p.OptionsHelp()})
+	}
+	return entries
+}
+
+func listGuards() (entries []catalogEntry) {
+	for _, g := range workloads.Guards() {
+		entries = append(entries, catalogEntry{g.Name, g.Summary, []string{"Schema change: " + g.SchemaChange + "."}})
 	}
 	return entries
 }

@@ -107,5 +107,5 @@ func describePath(label string) (summary, schemaChange string) {
 	if err != nil {
 		return "", ""
 	}
-	return path.Summary, path.SchemaChange()
+	return path.Summary, path.Guard().SchemaChange
 }

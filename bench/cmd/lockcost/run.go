@@ -89,7 +89,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL")
-		set.DurationVar(&p.Hold, "hold", p.Hold, "extra time for which each job holds its lock")
+		set.DurationVar(&p.Hold, "hold", p.Hold, "time that the payment takes, between the read and the charge")
 		set.DurationVar(&p.AcquireTimeout, "acquire-timeout", p.AcquireTimeout,
 			"how long to retry a held lock (default one attempt)")
 		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")

@@ -4,7 +4,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,7 +12,6 @@ import (
 	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
 
 // Options configures a client.
@@ -66,57 +64,33 @@ func (c *Client) GrantedSince(ns int64) bool {
 
 func (c *Client) now() int64 { return c.Clock.Now() }
 
-// Do requests an order's lock and runs the job: see Job.Run.
-func (c *Client) Do(ctx context.Context, order int64, hold func()) history.Op {
-	return c.Acquire(ctx, order).Run(ctx, hold)
+// Do runs the job of an order. It calls pay where the job pays.
+func (c *Client) Do(ctx context.Context, order int64, pay func()) history.Op {
+	o := &observer{client: c, Op: c.newOp(order), at: func(p Point) bool {
+		if p == BeforeWrite {
+			pay()
+		}
+		return true
+	}}
+	o.run(ctx)
+	return o.Op
 }
 
-// Acquire tries once to acquire an order's lock.
-func (c *Client) Acquire(ctx context.Context, order int64) *Job {
-	j := &Job{client: c}
-	invoked := c.now()
-	j.Op = history.Op{Client: c.Name, Order: order, IntendedNS: invoked, TTLNS: int64(c.GuaranteedTTL)}
-	actx, cancel := context.WithTimeout(ctx, c.Timeout)
-	defer cancel()
-	lease, err := c.Locker.TryLock(actx, Key(c.Settings.Prefix, order), c.Settings.TTL)
-	j.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.now(), Result: acquireResult(err)}
-	if err != nil {
-		return j
-	}
-	j.Op.Token = lease.Token()
-	if library, ok := lease.(interface{ LeaseTime() time.Duration }); ok && library.LeaseTime() > 0 {
-		j.Op.TTLNS = int64(library.LeaseTime()) // the library's own setting overrides the requested TTL
-	}
-	j.hold(ctx, lease)
+func (c *Client) newOp(order int64) history.Op {
+	return history.Op{Client: c.Name, Order: order, TTLNS: int64(c.GuaranteedTTL)}
+}
+
+func (c *Client) granted(op history.Op) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.held[order] = j.Op.Acquire.ReturnedNS
-	c.latest = max(c.latest, invoked)
-	return j
+	c.held[op.Order] = op.Acquire.ReturnedNS
+	c.latest = max(c.latest, op.Acquire.InvokedNS)
 }
 
-// AcquireAll acquires the locks of n orders concurrently, so that none expires before the
-// client has them all.
-func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
-	jobs := make([]*Job, n)
-	var wg sync.WaitGroup
-	for i := range jobs {
-		wg.Go(func() { jobs[i] = c.Acquire(ctx, first+int64(i)) })
-	}
-	wg.Wait()
-	return jobs
-}
-
-func acquireResult(err error) string {
-	switch {
-	case err == nil:
-		return history.Granted
-	case errors.Is(err, lock.ErrHeld):
-		return history.Held
-	case errors.Is(err, lock.ErrUnreplicated):
-		return history.Unreplicated
-	}
-	return lock.Kind(err)
+func (c *Client) releasing(order int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.held, order)
 }
 
 const orderPrefix = "order:"

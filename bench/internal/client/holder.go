@@ -22,16 +22,6 @@ func Subprocesses() []reexec.Worker {
 	return []reexec.Worker{reexec.NewWorker(holderName, runHolder)}
 }
 
-// Point is where in its job a holder is paused.
-type Point string
-
-const (
-	BeforeRead  Point = "before-read"
-	BeforeWrite Point = "between-read-and-write" // and before the last check of the lease
-	AfterCheck  Point = "after-lease-check"      // and before the write
-	AfterWrite  Point = "after-write"
-)
-
 // holderConfig is the configuration of a holder's process.
 type holderConfig struct {
 	Path         string
@@ -114,7 +104,7 @@ func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 	var jobs []*Job
 	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
 		if begin == nil { // Finish
-			return finish(ctx, jobs), nil
+			return finish(jobs), nil
 		}
 		jobs = c.AcquireAll(ctx, begin.First, begin.Orders)
 		granted := []int64{}
@@ -123,32 +113,14 @@ func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 				granted = append(granted, j.Op.Order)
 			}
 		}
-		EachGranted(jobs, func(j *Job) {
-			if begin.Until == BeforeRead || !j.Read() {
-				return
-			}
-			switch begin.Until {
-			case AfterCheck:
-				j.checkLeaseOnce()
-			case AfterWrite:
-				j.Charge()
-			}
-		})
+		EachGranted(jobs, func(j *Job) { j.RunTo(begin.Until) })
 		return granted, nil
 	})
 }
 
 // finish does what is left of each job.
-func finish(ctx context.Context, jobs []*Job) (ops []history.Op) {
-	EachGranted(jobs, func(j *Job) {
-		if j.Op.Read == nil {
-			j.Read()
-		}
-		if j.Op.Charge == nil {
-			j.Charge()
-		}
-		j.Release(ctx)
-	})
+func finish(jobs []*Job) (ops []history.Op) {
+	EachGranted(jobs, func(j *Job) { j.Finish() })
 	for _, j := range jobs {
 		ops = append(ops, j.Op)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
@@ -73,15 +74,13 @@ func (t *Traffic) contest(ctx context.Context, slot int64, interval time.Duratio
 	if !job.Granted() {
 		return ops
 	}
-	job.Read()
+	job.RunTo(client.BeforeWrite)
 	for again := true; again; {
 		running := wait()
 		challenge := challenger.Do(ctx, order, func() {})
 		ops = append(ops, challenge)
 		again = running && !challenge.Answered() && holder.Clock.Now()+int64(interval) < job.Op.LeaseEnd()
 	}
-	job.Charge()
-	job.Release(ctx)
-	ops[0] = job.Op
+	ops[0] = job.Finish()
 	return ops
 }

@@ -35,7 +35,7 @@ func (t *Traffic) Hold(ctx context.Context) *Takeover {
 		o.Jobs = append(o.Jobs, j)
 		o.Locked = append(o.Locked, j.Op.Order)
 	}
-	client.EachGranted(o.Jobs, func(j *client.Job) { j.Read() })
+	client.EachGranted(o.Jobs, func(j *client.Job) { j.RunTo(client.BeforeWrite) })
 	return o
 }
 
@@ -67,7 +67,7 @@ func (o *Takeover) FinishProcess(ctx context.Context) error {
 // StartCharges makes the holder charge some of its Jobs in the background.
 func (o *Takeover) StartCharges(jobs []*client.Job) {
 	for _, j := range jobs {
-		o.traffic.background.Go(j.Charge)
+		o.traffic.background.Go(func() { j.RunTo(client.AfterWrite) })
 	}
 }
 
@@ -111,7 +111,7 @@ func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time
 		o.granted.Add(1)
 	}
 	o.acquiring.Done()
-	return j.Run(ctx, func() {})
+	return j.Finish()
 }
 
 // Await returns how many locks the second client got after Start. It then waits

@@ -1,0 +1,81 @@
+package workloads
+
+import (
+	"slices"
+
+	"lockcost/workloads/ledger"
+)
+
+// Guard is a check in the ledger against a second charge. Any lock takes one, as guard=NAME.
+type Guard struct {
+	Name         string
+	Summary      string // one line
+	SchemaChange string // what it needs, such as "a version column"
+	NeedsToken   bool   // from the lock, or from the source in the option token
+	// HoldsTransaction is set if it keeps a transaction, and so a connection, open while the
+	// job pays.
+	HoldsTransaction bool
+
+	open func(*ledger.DB) ledger.Guard
+}
+
+// Guards lists the guards. A new one needs its statements in package ledger, and a line here.
+func Guards() []Guard {
+	return []Guard{
+		{Name: "none", Summary: "the ledger checks nothing", SchemaChange: "none", open: (*ledger.DB).Plain},
+		{
+			Name: "conditional", Summary: "the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
+			SchemaChange: "none", open: (*ledger.DB).Conditional,
+		},
+		{
+			Name: "unique", Summary: "a unique key in the ledger rejects a duplicate charge",
+			SchemaChange: "a unique key on the charge", open: (*ledger.DB).UniqueKey,
+		},
+		{
+			Name: "marker", Summary: "a marker row with a unique key is inserted before the payment",
+			SchemaChange: "a table of markers", HoldsTransaction: true, open: (*ledger.DB).Marker,
+		},
+		{
+			Name: "token", Summary: "the ledger rejects a stale fencing token",
+			SchemaChange: "a fence column", NeedsToken: true, open: (*ledger.DB).Token,
+		},
+		{
+			Name: "token+unique", Summary: "the ledger rejects stale tokens and duplicate charges",
+			SchemaChange: "a fence column and a unique key", NeedsToken: true, open: (*ledger.DB).Combined,
+		},
+		{
+			Name: "version", Summary: "the ledger rejects a charge if the order's version has changed",
+			SchemaChange: "a version column", open: (*ledger.DB).Version,
+		},
+		{
+			Name: "row-lock", Summary: "the ledger locks the order's row (SELECT … FOR UPDATE)",
+			SchemaChange: "none", HoldsTransaction: true, open: (*ledger.DB).RowLock,
+		},
+	}
+}
+
+// findGuard returns the guard with this name, which must exist.
+func findGuard(name string) Guard {
+	all := Guards()
+	return all[slices.IndexFunc(all, func(g Guard) bool { return g.Name == name })]
+}
+
+// guardOption selects the guard.
+func guardOption() option {
+	o := option{name: "guard", help: "the ledger's check against a second charge"}
+	for _, g := range Guards() {
+		o.values = append(o.values, g.Name)
+	}
+	return o
+}
+
+// tokenOption selects where the tokens of a guard come from.
+func tokenOption() option {
+	o := option{name: "token", values: []string{"lock", "ledger"}, help: "source of fencing tokens"}
+	for _, service := range Services() {
+		if service.Tokens {
+			o.values = append(o.values, service.Name)
+		}
+	}
+	return o
+}
