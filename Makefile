@@ -57,10 +57,9 @@ ifndef QUICK
 endif
 	@echo "Figures saved to $(PLOTS)*"
 
-VARY           := --vary replica-rtt=0,1ms,5ms --rate 500 --duration 300ms --rounds 6
-CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)
+CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--repeat 1 --step 2s)
 
-capacity: core-deps build ## highest rate that meets an SLO, and the cost of WAIT by RTT (15 min)
+capacity: core-deps build ## highest rate that meets an SLO (15 min)
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"

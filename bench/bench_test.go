@@ -111,7 +111,7 @@ func measureArrivals(b *testing.B, plan Plan) *results.Record {
 }
 
 func report(b *testing.B, record *results.Record, name string, metric results.SpanName) {
-	i := slices.IndexFunc(record.Paths, func(p results.Path) bool { return p.Name() == name && record.Reports(p, metric) })
+	i := slices.IndexFunc(record.Paths, func(p results.Path) bool { return p.Name() == name && p.Measures(metric) })
 	if i < 0 {
 		envtest.Missing(b, record.Plan.NotRun)
 	}

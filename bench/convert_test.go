@@ -3,22 +3,16 @@ package bench
 import (
 	"testing"
 
-	"lockcost/results"
 	"lockcost/workloads"
 )
 
 // Package results must not import workloads, so it classifies paths by name. The two must
 // agree.
 func TestToPath_MatchesCatalog(t *testing.T) {
-	baseline := false
 	for _, path := range workloads.Catalog() {
 		recorded := toPath(path)
 		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
 			t.Errorf("%s: Lockless() = %v, want %v", path.Name, recorded.Lockless(), lockless)
 		}
-		baseline = baseline || path.Name == results.Baseline
-	}
-	if !baseline {
-		t.Errorf("the catalog lacks the baseline %s", results.Baseline)
 	}
 }

@@ -13,8 +13,6 @@ import (
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
-	"lockcost/results/analysis"
-	"lockcost/results/hlog"
 	"lockcost/workloads/lock"
 )
 
@@ -36,7 +34,6 @@ type measurement struct {
 	logs     []intervalLog
 	watch    func(Interval)
 
-	medians   [][]int64 // acquire P50 by path and step, for the drift warning
 	anomalies []results.Anomaly
 }
 
@@ -49,11 +46,9 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	plan := m.data.plan
 	plan.Classify = m.primary.classify
 	plan.Observe = m.observe
-	m.medians = make([][]int64, len(m.schedule.Paths))
-	var resources *resourceWatch
+	var endCount func(context.Context, *results.Run, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
-		resources = watchResources(ctx, m.meter, m.sessions.paths[0])
-		plan.Sample = resources.pools.sample
+		endCount = countWork(ctx, m.meter, m.sessions.paths[0])
 	}
 	var jobs []load.Job
 	for _, session := range m.sessions.paths {
@@ -75,8 +70,8 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 		return nil, err
 	}
 	m.data.slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
-	if resources != nil {
-		resources.end(cleanup, recordings[0], max(plan.Shard.Count, 1), &runs[0])
+	if endCount != nil {
+		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Shard.Count, 1))
 	}
 	for _, l := range m.logs {
 		err = errors.Join(err, l.log.End())
@@ -114,10 +109,6 @@ func (m *measurement) observe(in load.Interval) error {
 	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
 		now.P50, now.P99 = sorted[len(sorted)/2], sorted[len(sorted)*99/100]
-	}
-	// There are at most a few hundred steps, however long the window is.
-	if window := m.data.plan.Duration; in.Start < window && in.Start%hlog.StepOf(window) == 0 {
-		m.medians[in.Job] = append(m.medians[in.Job], now.P50)
 	}
 	m.watch(now)
 	return errors.Join(m.sessions.err(), m.logs[in.Job].add(in))
@@ -158,15 +149,11 @@ func (m *measurement) annotate(runs []results.Run, failovers []string, steal flo
 		run := &runs[i]
 		run.Failovers = failovers
 		run.StealRatio = steal
-		run.Renewals = toRenewals(session)
 		lockWait, ledgerWait := session.PoolWaits()
 		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
 		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
 		if lost := session.SessionsLost(); lost > 0 {
 			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
-		}
-		if !m.schedule.Paths[i].Control {
-			warn(run, analysis.Drift(m.medians[i]))
 		}
 	}
 }

@@ -46,7 +46,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	plan.Stages = plan.Stages[:1]
 	all := plan
 	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
-	baseline, _ := workloads.Find(results.Baseline)
+	baseline, _ := workloads.Find("setnx")
 	open, err := s.open(ctx, conditions, baseline)
 	if err != nil {
 		return results.Driver{}, err

@@ -77,7 +77,7 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 		all = append(all, synced)
 	}
 	for _, conditions := range all {
-		entries, err := planComparisons(ctx, t, conditions)
+		entries, err := planComparison(ctx, t, conditions)
 		if err != nil {
 			return nil, err
 		}

@@ -226,19 +226,22 @@ func TestRun_LedgerSync(t *testing.T) {
 	envtest.Long(t)
 	plan := runPlan(t, "setnx", "fencing")
 	plan.Rate, plan.Rounds, plan.Ledger, plan.LedgerSync = 50, 1, true, true
-	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(Progress) {})
+	stack := processtest.Start(t, plan.Spec())
+	db, err := env.OpenLedger(stack.Ledger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := map[string]float64{}
-	for _, p := range record.Paths {
-		if !p.Control {
-			got[p.Label()] = math.Round(*p.Solo.Resources["ledger"].Fsyncs)
+	defer db.Close()
+	got := map[string]int{}
+	_, err = Run(t.Context(), plan, stack, newRunDir(t), nil, func(p Progress) {
+		var mode int
+		if p.Finished != nil && db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
+			got[p.Path] = mode
 		}
-	}
-	want := map[string]float64{"setnx": 0, "fencing": 0, "setnx@synced": 1, "fencing@synced": 2}
-	if !maps.Equal(got, want) {
-		t.Errorf("fsyncs per job = %v, want %v", got, want)
+	})
+	want := map[string]int{"ping": 2, "setnx": 2, "fencing": 2, "ping@synced": 1, "setnx@synced": 1, "fencing@synced": 1}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("innodb_flush_log_at_trx_commit = %v, %v; want %v", got, err, want)
 	}
 }
 
@@ -256,9 +259,8 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := results.Comparisons(record.Paths)
-	if len(c) != 2 || c[0].RatePerS != 300 || c[0].Effect != results.EffectNone || c[1].RatePerS > 150 ||
-		c[1].Effect != results.EffectCharge {
-		t.Errorf("comparisons = %+v, want the lock at 300/s and the job at half of that or less", c)
+	if len(c) != 1 || c[0].RatePerS > 150 || c[0].Effect != results.EffectCharge || text.LowerRate(record) == "" {
+		t.Errorf("comparisons = %+v, want the job at half the rate or less, and a note", c)
 	}
 }
 

@@ -71,16 +71,3 @@ func acknowledgesBeforeFsync(s results.Server) bool {
 	}
 	return s.Settings["appendonly"] != "yes" || s.Settings["appendfsync"] != "always"
 }
-
-// toRenewals returns the session's watchdog statistics, or nil if it has no watchdog.
-func toRenewals(session *workloads.Session) *results.Renewals {
-	r, ok := session.Renewals()
-	if !ok {
-		return nil
-	}
-	out := &results.Renewals{Count: r.Count, Lost: r.Lost, Failed: r.Failed}
-	if r.Count > 0 {
-		out.MeanNS = int64(r.Time) / r.Count
-	}
-	return out
-}

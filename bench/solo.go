@@ -20,48 +20,33 @@ const (
 	maxHalvings = 6
 )
 
-// planComparisons decides what to measure for the planned conditions, and returns the entries.
+// planComparison returns the entries to measure for the planned conditions.
 //
 // Short slices would hide that a path cannot sustain the rate, so each path first runs
-// alone. If the servers sustain its lock but not its job, there are two comparisons: the
-// acquire at the full rate, and the job at a rate that they do sustain.
-func planComparisons(ctx context.Context, t *Testbed, full results.Conditions) ([]results.Path, error) {
+// alone. If the ledger cannot keep up, all paths are compared at a rate at which it can.
+func planComparison(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
-		return t.Entries(full), nil
+		return t.Entries(c), nil
 	}
-	jobs, err := MeasureSolo(ctx, t, full)
-	if err != nil || !t.plan.Ledger || !slices.ContainsFunc(jobs, saturated) {
-		return jobs, err
-	}
-	var locks []results.Path
-	if !full.LedgerSync {
-		lockOnly := full
-		lockOnly.Effect = results.EffectNone
-		locks, err = MeasureSolo(ctx, t, lockOnly)
-	}
-	ledgerBound := func(job results.Path) bool {
-		return saturated(job) && !slices.ContainsFunc(locks, func(l results.Path) bool {
-			return l.Name() == job.Name() && saturated(l)
-		})
-	}
-	if err != nil || !slices.ContainsFunc(jobs, ledgerBound) {
-		return jobs, err
-	}
-	lower := full
-	for range maxHalvings {
-		if lower.RatePerS /= 2; lower.RatePerS*t.plan.Duration.Seconds() < 1 {
-			break
+	planned, err := measureSolo(ctx, t, c)
+	entries := planned
+	for halvings := 0; err == nil && slices.ContainsFunc(entries, ledgerBound); halvings++ {
+		if c.RatePerS /= 2; halvings == maxHalvings || c.RatePerS*t.plan.Duration.Seconds() < 1 {
+			return planned, nil
 		}
-		slower, err := MeasureSolo(ctx, t, lower)
-		if err != nil || !slices.ContainsFunc(slower, ledgerBound) {
-			return append(locks, slower...), err
-		}
+		entries, err = measureSolo(ctx, t, c)
 	}
-	return jobs, nil
+	return entries, err
 }
 
-// MeasureSolo returns the entries for the conditions, each with its solo run.
-func MeasureSolo(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
+// ledgerBound reports whether the path did not sustain the rate because of the ledger.
+func ledgerBound(p results.Path) bool {
+	return saturated(p) && p.Effect == results.EffectCharge && (p.Solo.AcquireVerdict == results.Valid ||
+		p.Solo.Spans[results.SpanEffect].MeanNS > p.Solo.Spans[results.SpanAcquireService].MeanNS)
+}
+
+// measureSolo returns the entries for the conditions, each with its solo run.
+func measureSolo(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	total := time.Duration(t.plan.Rounds) * t.plan.Duration
 	length := min(max(total/10, minSolo), maxSolo)
 	entries := t.Entries(c)

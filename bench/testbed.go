@@ -259,19 +259,26 @@ func (t *Testbed) TakeAnomalies() []results.Anomaly {
 	return found
 }
 
+// maxUnlogged is the longest window whose log is written only when it has ended.
+const maxUnlogged = 5 * time.Second
+
 func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog, err error) {
 	logs = make([]intervalLog, len(s.Paths))
 	if s.LogDir == "" {
 		return logs, nil
 	}
-	if t.logs == nil {
-		if t.logs, err = logwriter.New(ctx); err != nil {
-			return nil, err
+	var writer *logwriter.Writer
+	if s.Duration*time.Duration(len(s.Paths)) > maxUnlogged {
+		if t.logs == nil {
+			if t.logs, err = logwriter.New(ctx); err != nil {
+				return nil, err
+			}
 		}
+		writer = t.logs
 	}
 	for i, path := range s.Paths {
 		run := hlog.RunLog{Dir: s.LogDir, File: toPath(path).FileName(), Round: s.Round, Conditions: s.Conditions}
-		if logs[i].log, err = t.logs.Begin(run); err != nil {
+		if logs[i].log, err = writer.Begin(run); err != nil {
 			return nil, err
 		}
 	}

@@ -69,8 +69,6 @@ type Service struct {
 	// Inspect returns a server's version and the settings that decide what a
 	// lock costs.
 	Inspect func(ctx context.Context, s *Stack, n Node) (version string, settings map[string]string, err error)
-	// Usage reads what a server has used so far.
-	Usage func(ctx context.Context, at Access, addr string) (Reading, error)
 }
 
 // Variable names the environment variable with the addresses of its servers,

@@ -24,7 +24,7 @@ func (s *runPlotter) cost() chart.Page {
 	caption := "ping: a PING in place of the lock."
 	if s.hasJob() {
 		caption += " Job: P50, divided in the proportions of its stages' medians; " +
-			"± is a difference from setnx with its 95 % confidence interval."
+			"± is a difference from " + text.BaselineName(s.record) + " with its 95 % confidence interval."
 	}
 	page.Notes = slices.Concat([]string{caption}, page.Notes)
 	return page
@@ -57,7 +57,7 @@ func (s *runPlotter) costPanel(first results.Comparison) chart.Titled {
 }
 
 func (s *runPlotter) acquireBar(p results.Path, at results.Percentile) chart.Cell {
-	if !s.record.Reports(p, results.SpanAcquire) {
+	if !p.Measures(results.SpanAcquire) {
 		return chart.Cell{}
 	}
 	if w := warning(p, results.SpanAcquire); w != "" {
@@ -82,7 +82,7 @@ func (s *runPlotter) stages() []chart.Part {
 // jobBar is as long as the job's P50. Medians do not add up, so those of the stages only
 // set the proportions.
 func (s *runPlotter) jobBar(p results.Path) chart.Cell {
-	if !s.record.Reports(p, results.SpanJob) {
+	if !p.Measures(results.SpanJob) {
 		return chart.Cell{}
 	}
 	if w := warning(p, results.SpanJob); w != "" {

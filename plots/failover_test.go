@@ -20,7 +20,7 @@ func TestFailoverFigures_Texts(t *testing.T) {
 	}
 	downAfters := read("failover/matrix")
 	steady := downAfters.Scenarios[slices.IndexFunc(downAfters.Scenarios, func(s results.Scenario) bool {
-		return s.ID() == analysis.SteadyScenario && s.Path == results.Baseline
+		return s.ID() == analysis.SteadyScenario && s.Path == "setnx"
 	})]
 	downAfters.Scenarios = []results.Scenario{steady, steady}
 	downAfters.Scenarios[1].DownAfterNS = int64(5 * time.Second)

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/resultstest"
 	"lockcost/results/store"
 )
 
@@ -28,18 +28,14 @@ func load(t *testing.T, name string) *results.Record {
 }
 
 // editedRun loads the reference run and applies change to it.
-func editedRun(t *testing.T, change func(*results.Record)) *runPlotter {
+func editedRun(t *testing.T, change func(*results.Record)) []figure {
 	t.Helper()
 	record := load(t, "charge")
 	change(record)
 	if err := analysis.Summarize(record.Paths); err != nil {
 		t.Fatal(err)
 	}
-	s, err := newRunPlotter(record, reference+"charge")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+	return runFigures(record)
 }
 
 func runsOf(r *results.Record, path string) []results.Run {
@@ -48,26 +44,20 @@ func runsOf(r *results.Record, path string) []results.Run {
 
 func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
 	t.Helper()
-	record, err := store.Sweeps.Load(reference + "capacity")
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := resultstest.Sweep()
+	analysis.SummarizeSweep(record)
 	change(record)
 	return newSweepPlotter(record).figures()
 }
 
 func TestFigures_LabelsAndLayout(t *testing.T) {
 	run := func(change func(*results.Record)) func(*testing.T) []figure {
-		return func(t *testing.T) []figure { return editedRun(t, change).figures() }
+		return func(t *testing.T) []figure { return editedRun(t, change) }
 	}
 	for name, figures := range map[string]func(*testing.T) []figure{
 		"run": run(func(*results.Record) {}),
 		"run-every-path": func(t *testing.T) []figure {
-			figures, err := figuresOf(load(t, "paths"), reference+"paths")
-			if err != nil {
-				t.Fatal(err)
-			}
-			return figures
+			return runFigures(load(t, "paths"))
 		},
 		"run-inconclusive": run(func(r *results.Record) {
 			r.Interrupted = true
@@ -99,7 +89,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		"sweep": func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
 		"sweep-inconclusive": func(t *testing.T) []figure {
 			return sweepOf(t, func(c *results.Capacity) {
-				c.Interrupted, c.Down, c.Series, c.Plan.RatePerS = true, []string{"replica-2"}, nil, 0
+				c.Interrupted, c.Down = true, []string{"replica-2"}
 				c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
 				c.Limits[1].Confirmed = false
 			})
@@ -115,11 +105,11 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 
 func TestDraw_Deterministic(t *testing.T) {
 	record := load(t, "charge")
-	first, err := Draw(record, reference+"charge", filepath.Join(t.TempDir(), "made", "by", "draw"))
+	first, err := Draw(record, filepath.Join(t.TempDir(), "made", "by", "draw"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := Draw(record, reference+"charge", t.TempDir())
+	second, err := Draw(record, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,43 +129,13 @@ func TestDraw_Deterministic(t *testing.T) {
 	}
 }
 
-func TestRunPlotter_MissingLogs(t *testing.T) {
-	record := load(t, "charge")
-	dir := t.TempDir()
-	expectNote := func(want string) {
-		t.Helper()
-		s, err := newRunPlotter(record, dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.ContainsFunc(s.notes, func(note string) bool { return strings.HasPrefix(note, want) }) {
-			t.Errorf("got notes %q, want %q", s.notes, want)
-		}
-	}
-	writeLogs := func(content string) {
-		t.Helper()
-		for _, p := range record.Paths {
-			if err := os.WriteFile(filepath.Join(dir, p.FileName()), []byte(content), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	expectNote("fencing has no interval log")
-	writeLogs("")
-	expectNote("fencing: its interval log is corrupt and lacks ")
-	writeLogs("Tag=broken\n")
-	if _, err := newRunPlotter(record, dir); err == nil || !strings.Contains(err.Error(), "line 1 is corrupt") {
-		t.Errorf("got %v, want the read error", err)
-	}
-}
-
 func TestDraw_ErrorsNameFile(t *testing.T) {
 	blocked := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, record := range []any{load(t, "charge"), &results.Capacity{}, &results.Failover{}} {
-		_, err := Draw(record, reference+"charge", filepath.Join(blocked, "figures"))
+		_, err := Draw(record, filepath.Join(blocked, "figures"))
 		if err == nil || !strings.Contains(err.Error(), blocked) {
 			t.Errorf("%T: got %v, want an error naming %s", record, err, blocked)
 		}
@@ -197,20 +157,5 @@ func TestPalette_DistinctStyles(t *testing.T) {
 	}
 	if near, far := again.next("ours"), again.next("ours"); near.color != far.color || near == far {
 		t.Errorf("variants of an unknown path: got %v and %v, want one color with different dashes", near, far)
-	}
-}
-
-func TestResourceChart_UnknownValues(t *testing.T) {
-	primary, sent := 10e3, 70.0
-	rows := resourceChart([]resourceRow{{chart.Row{Name: "setnx"}, map[results.Role]results.Resources{
-		"primary": {CPUNS: &primary, BytesIn: &sent, BytesOut: &sent, ReplicationBytes: &sent}, "ledger": {},
-		"replica": {CPUNS: &primary, ReplicationBytes: &sent},
-	}}}).Rows
-	var texts []string
-	for _, cell := range rows[0].Cells[1:] {
-		texts = append(texts, cell.Text)
-	}
-	if want := []string{"10.0 µs", "10.0 µs", "?", "≥ 20.0 µs", "≥ 210 B"}; !slices.Equal(texts, want) {
-		t.Errorf("got %q, want %q", texts, want)
 	}
 }

@@ -1,8 +1,13 @@
 package plots
 
 import (
+	"math"
+	"slices"
+
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/text"
 )
 
 // percentiles draws the latency distributions of the acquire and of the job.
@@ -14,16 +19,41 @@ func (s *runPlotter) percentiles() []chart.Page {
 	return all
 }
 
-func (s *runPlotter) distribution(title string, span results.SpanName) chart.Page {
+// maxLines is the most lines that stay distinguishable in one panel.
+const maxLines = 8
+
+// distribution has a panel for each comparison, or several if it has too many paths. Each
+// of those repeats the control and the baseline.
+func (s *runPlotter) distribution(title string, metric results.SpanName) chart.Page {
+	styles := stylesOf(s.record.Paths)
+	var panels []chart.Panel
 	end := 0.5
-	panels := s.panels(span, func(ser series) []chart.Point {
-		curve := ser.curves[span]
-		if len(curve) == 0 || !s.record.Reports(*ser.path, span) {
-			return nil
+	for _, c := range s.comparisons {
+		var shared, others []chart.Line
+		for _, p := range c.Paths {
+			h, _, _ := hlog.MergeRuns(p.Usable(), metric) // summarizing has checked the histograms
+			if !p.Measures(metric) || h.Count() == 0 {
+				continue
+			}
+			end = max(end, highestQuantile(h.Count()))
+			line := chart.Line{
+				Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p, metric),
+				Stroke: styles[p.Name()].stroke(1.7), Points: curveOf(h),
+			}
+			if p.Control || p == c.Baseline() {
+				shared = append(shared, line)
+			} else {
+				others = append(others, line)
+			}
 		}
-		end = max(end, curve[len(curve)-1].X)
-		return curve
-	})
+		heading := text.Conditions(s.record.Plan, c.Conditions)
+		if shared != nil && others == nil {
+			panels = append(panels, chart.Panel{Title: heading, Lines: shared})
+		}
+		for lines := range slices.Chunk(others, maxLines-len(shared)) {
+			panels = append(panels, chart.Panel{Title: heading, Lines: slices.Concat(shared, lines)})
+		}
+	}
 	ys := yValues(panels)
 	for i := range panels {
 		panels[i].MinHeight = 130
@@ -32,3 +62,21 @@ func (s *runPlotter) distribution(title string, span results.SpanName) chart.Pag
 	}
 	return s.page(title, "A tail that the control ping has too is not the lock's.", chart.Panels{Panels: panels})
 }
+
+// curveOf reads quantiles from a distribution, up to the highest one that has
+// enough samples. The steps are equally long on an axis of nines.
+func curveOf(h *hlog.Histogram) (curve []chart.Point) {
+	const perNine = 60
+	end := highestQuantile(h.Count())
+	for n := 0.0; n < chart.Nines(end); n += 1.0 / perNine {
+		q := chart.Quantile(n)
+		curve = append(curve, chart.Point{X: q, Y: float64(h.Quantile(q))})
+	}
+	return append(curve, chart.Point{X: end, Y: float64(h.Quantile(end))})
+}
+
+// highestQuantile returns the highest quantile for which n samples give an upper
+// bound at 95 %, two-sided. The probability that all n samples are below the true
+// quantile q is qⁿ, which must be at most 2.5 %. This is the rule of
+// results.MinSamples, but for any quantile.
+func highestQuantile(n int64) float64 { return math.Pow(results.TailProbability, 1/float64(n)) }

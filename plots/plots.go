@@ -1,8 +1,7 @@
 // Package plots draws the figures of runs, failover trials and sweeps from their result
 // directories. The output is deterministic.
 //
-// Percentiles come from merged histograms and are never averaged. Only means are
-// stacked, because only means add up.
+// Percentiles come from merged histograms and are never averaged.
 package plots
 
 import (
@@ -17,8 +16,7 @@ import (
 
 // Figure is a figure that was saved.
 type Figure struct {
-	// Name is cost, percentiles, timeseries or resources for a run;
-	// safety, timeline or failover-time for failovers; knee, rtt or resources for a
+	// Name is cost or percentiles for a run, safety or timeline for failovers, and knee for a
 	// sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
 	Title string   `json:"title"`
@@ -37,10 +35,10 @@ type Drawing struct {
 	Body    []byte   // SVG of the chart only, for embedding
 }
 
-// Draw draws the figures of a record that was loaded from dir, and saves them in out, which
+// Draw draws the figures of a summarized record, and saves them in out, which
 // it creates if necessary. After an error, it returns the figures that it has written.
-func Draw(record any, dir, out string) ([]Figure, error) {
-	figures, err := figuresOf(record, dir)
+func Draw(record any, out string) ([]Figure, error) {
+	figures, err := figuresOf(record)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +46,8 @@ func Draw(record any, dir, out string) ([]Figure, error) {
 }
 
 // Drawings is like Draw, but keeps the figures in memory.
-func Drawings(record any, dir string) ([]Drawing, error) {
-	figures, err := figuresOf(record, dir)
+func Drawings(record any) ([]Drawing, error) {
+	figures, err := figuresOf(record)
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +63,10 @@ func Drawings(record any, dir string) ([]Drawing, error) {
 }
 
 // figuresOf returns the figures of a record in reading order. Claims have none.
-func figuresOf(record any, dir string) ([]figure, error) {
+func figuresOf(record any) ([]figure, error) {
 	switch r := record.(type) {
 	case *results.Record:
-		s, err := newRunPlotter(r, dir)
-		if err != nil {
-			return nil, fmt.Errorf("figures of %s: %w", dir, err)
-		}
-		return s.figures(), nil
+		return runFigures(r), nil
 	case *results.Failover:
 		return failoverPlotter{r}.figures(), nil
 	case *results.Capacity:
@@ -80,7 +74,7 @@ func figuresOf(record any, dir string) ([]figure, error) {
 	case *results.Drill:
 		return drillFigures(r), nil
 	}
-	return nil, fmt.Errorf("%s: a %T has no figures", dir, record)
+	return nil, fmt.Errorf("a %T has no figures", record)
 }
 
 // figure is a page with its file name.

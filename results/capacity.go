@@ -6,7 +6,7 @@ import "time"
 const CapacitySchema = "lockcost/capacity/v5"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
-// Points and Series have the measurements. Limits are computed from them by
+// Points have the measurements. Limits are computed from them by
 // analysis.SummarizeSweep.
 type Capacity struct {
 	Schema      string      `json:"schema"`
@@ -15,9 +15,8 @@ type Capacity struct {
 	Interrupted bool        `json:"interrupted"` // the same command resumes the sweep
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
-	// The rate, duration and rounds of Plan apply to Series.
-	Plan   Plan   `json:"plan"`
-	Search Search `json:"search"`
+	Plan        Plan        `json:"plan"`
+	Search      Search      `json:"search"`
 	// Arguments are the command-line flags, saved for resuming, with secrets redacted.
 	Arguments []string `json:"arguments,omitempty"`
 	// Down lists the nodes that were stopped before the measurements began.
@@ -25,7 +24,6 @@ type Capacity struct {
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
 	Points    []Point   `json:"points"`
 	Limits    []Limit   `json:"limits"`
-	Series    []Series  `json:"series"`
 }
 
 // Count returns the number of runs.
@@ -33,17 +31,12 @@ func (c *Capacity) Count() (n int) {
 	for _, p := range c.Points {
 		n += len(p.Probes) + len(p.Runs)
 	}
-	for _, s := range c.Series {
-		for _, p := range s.Paths {
-			n += len(p.Runs)
-		}
-	}
 	return n
 }
 
 // Search holds the settings of the search for the limits.
 type Search struct {
-	SLOs     []SLO   `json:"slos"`       // empty if there was no search
+	SLOs     []SLO   `json:"slos"`
 	FromPerS float64 `json:"from_per_s"` // the first rate
 	MinPerS  float64 `json:"min_per_s"`
 	MaxPerS  float64 `json:"max_per_s"`
@@ -115,18 +108,4 @@ type Step struct {
 	Outcome    StepOutcome `json:"outcome"`
 	Reason     string      `json:"reason,omitempty"` // why a run failed
 	Bottleneck Bottleneck  `json:"bottleneck,omitempty"`
-}
-
-// Series compares the paths at several RTTs of one hop.
-type Series struct {
-	Hop   Hop    `json:"hop"`
-	Paths []Path `json:"paths"` // ordered by RTT
-}
-
-// Span returns the metric that the hop affects first.
-func (s Series) Span() SpanName {
-	if s.Hop == LedgerRTT {
-		return SpanJob
-	}
-	return SpanAcquire
 }

@@ -50,10 +50,11 @@ func Comparisons(paths []Path) []Comparison {
 	return all
 }
 
-// Baseline returns setnx, or nil if it was not measured.
+// Baseline returns the path that the others are compared with: the first that is not a
+// control. It is nil if there is none.
 func (c Comparison) Baseline() *Path {
 	for _, p := range c.Paths {
-		if p.IsBaseline() {
+		if !p.Control {
 			return p
 		}
 	}

@@ -95,18 +95,11 @@ func (d *Durability) String() string {
 // The record does not say everything about a path, so this package knows some paths
 // by name. A test in bench compares this with the catalog of paths.
 
-// Baseline is the path that all costs are compared with.
-const Baseline = "setnx"
-
 // NullPath takes no lock, so it has no latency to compare a delay with.
 const NullPath = "null"
 
 // lockless are the paths that take no lock. They rely on the ledger alone.
 var lockless = map[string]bool{"optimistic": true, "row-lock": true}
-
-// IsBaseline reports whether costs are compared with this path: setnx without
-// options.
-func (p Path) IsBaseline() bool { return p.Path == Baseline && len(p.Options) == 0 }
 
 // IsClient reports whether the path locks with a library in another process, so that
 // its latencies include IPC overhead. The path must be summarized.

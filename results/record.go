@@ -3,10 +3,7 @@
 // so every table can be regenerated from a result directory.
 package results
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
@@ -141,18 +138,6 @@ type Server struct {
 	Version  string            `json:"version"`
 	Address  string            `json:"address"` // never with a password
 	Settings map[string]string `json:"settings"`
-}
-
-// Reports reports whether p is the entry to show for a span. If the job had to run at a
-// lower rate, a path has two entries per network, and the acquire comes from the one at
-// the full rate.
-func (r *Record) Reports(p Path, span SpanName) bool {
-	if !p.Measures(span) {
-		return false
-	}
-	return span != SpanAcquire || !slices.ContainsFunc(r.Paths, func(other Path) bool {
-		return other.RatePerS > p.RatePerS && other.Label() == p.Label()
-	})
 }
 
 // Title returns "whole job" or "lock alone".

@@ -56,25 +56,20 @@ type Run struct {
 	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`
 	ClientRTT  *MeasuredRTT `json:"client_rtt,omitempty"`
 	ProxyFault string       `json:"proxy_fault,omitempty"`
-	// Resources is what each server and the driver used, by name. It is nil for
-	// interleaved runs, as are Connections and the round trips.
-	Resources map[string]Resources `json:"resources,omitempty"`
-	// Connections is how many connections were in use, by pool: LockPool,
-	// LedgerPool.
-	Connections map[string]Connections `json:"connections,omitempty"`
-	// The mean number of round trips, counted by the client; nil if unknown.
-	RedisRoundTrips  *float64  `json:"redis_round_trips_per_op,omitempty"`
-	LedgerRoundTrips *float64  `json:"ledger_round_trips_per_op,omitempty"`
-	Renewals         *Renewals `json:"renewals,omitempty"` // by a watchdog; warm-up included
-	Clock            *Clock    `json:"clock,omitempty"`    // only with several drivers
+	// CPUNS is the mean CPU time of an operation, by server. It is nil for interleaved runs,
+	// and Work is zero.
+	CPUNS map[string]float64 `json:"cpu_ns_per_op,omitempty"`
+	Work  Work               `json:"work_per_op,omitzero"`
+	Clock *Clock             `json:"clock,omitempty"` // only with several drivers
 }
 
-// Renewals counts how often the locks of a run were renewed.
-type Renewals struct {
-	Count  int64 `json:"count"`
-	Lost   int64 `json:"lost"`    // the lock had gone or had another holder
-	Failed int64 `json:"failed"`  // no reply
-	MeanNS int64 `json:"mean_ns"` // mean round trip
+// Work is the mean number of round trips and commits of an operation. A count is nil if it
+// is unknown.
+type Work struct {
+	RedisRoundTrips   *float64 `json:"redis_round_trips"`   // counted by the client
+	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
+	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
+	Commits           *float64 `json:"commits"`             // counted by the ledger, if lockcost started it
 }
 
 // SpanName names a measured part of an operation.

@@ -10,15 +10,12 @@ import (
 )
 
 // SLO is a service level objective: a percentile of a span is at most LimitNS. Its text
-// and JSON form is p99=5ms for the acquire, or job:p99=20ms for another span.
+// and JSON form is p99=5ms for the acquire, or job:p99=20ms for the job.
 type SLO struct {
 	Span       SpanName
 	Percentile Percentile
 	LimitNS    int64
 }
-
-// sloSpans are the spans that can have an SLO.
-var sloSpans = []SpanName{SpanAcquire, SpanJob, SpanEffect, SpanRelease}
 
 // ParseSLO parses an SLO such as job:p99=20ms.
 func ParseSLO(text string) (SLO, error) {
@@ -29,11 +26,8 @@ func ParseSLO(text string) (SLO, error) {
 	}
 	if span, percentile, found := strings.Cut(name, ":"); found {
 		s.Span, name = SpanName(span), percentile
-		if span == "total" { // the former name
-			s.Span = SpanJob
-		}
-		if !slices.Contains(sloSpans, s.Span) {
-			return s, fmt.Errorf("SLO %q: unknown span %q, want one of %v", text, span, sloSpans)
+		if !slices.Contains(Metrics, s.Span) {
+			return s, fmt.Errorf("SLO %q: unknown span %q, want one of %v", text, span, Metrics)
 		}
 	}
 	var err error

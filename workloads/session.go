@@ -257,7 +257,6 @@ func (c connections) redisClients() []*redis.Client {
 // them, and waits if none is free.
 type pooled interface {
 	PoolSize() int
-	InUse() int
 	PoolWait() time.Duration
 }
 
@@ -304,32 +303,6 @@ func (s *Session) RoundTrips() (r RoundTrips) {
 		r.Ledger = new(s.db.RoundTrips())
 	}
 	return r
-}
-
-// LockInUse returns how many connections to the lock service are in use. It is
-// 0 if all operations share one connection.
-func (s *Session) LockInUse() (n int) {
-	for _, c := range s.pools() {
-		n += c.InUse()
-	}
-	return n
-}
-
-// LedgerInUse returns how many connections to the ledger are in use.
-func (s *Session) LedgerInUse() int {
-	if s.db == nil {
-		return 0
-	}
-	return s.db.InUse()
-}
-
-// Renewals returns the watchdog's renewals so far; ok is false if the path has
-// no watchdog.
-func (s *Session) Renewals() (r redis.Renewals, ok bool) {
-	if s.watchdog == nil {
-		return r, false
-	}
-	return s.watchdog.Renewals(), true
 }
 
 // SessionsLost returns how many lock service sessions have expired or been disconnected,

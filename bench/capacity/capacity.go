@@ -1,5 +1,5 @@
 // Package capacity finds the rate up to which each path meets an SLO, for the lock alone and
-// for the whole job, and measures how latency grows with an RTT.
+// for the whole job.
 //
 // The search brackets a limit with short probes and then confirms both ends with long runs,
 // which overrule the probes. The next step follows from the record alone, so an interrupted
@@ -17,23 +17,20 @@ import (
 	"lockcost/workloads"
 )
 
-// Plan describes a sweep. The embedded plan supplies the conditions, and the rate, rounds
-// and duration for Vary.
+// Plan describes a sweep. The embedded plan supplies the conditions.
 type Plan struct {
 	bench.Plan
-	SLOs []results.SLO // none: no search for the highest rate
+	SLOs []results.SLO
 	// The first, the highest and the lowest rate to try, per second.
 	StartRate, MaxRate, MinRate float64
 	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
-	Repeat int // confirming runs at each end of the bracket
-	Vary   []Variation
+	Repeat int      // confirming runs at each end of the bracket
 	Down   []string // nodes to kill before the first measurement
 }
 
-// DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths, SLOs
-// and what to vary.
+// DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths and SLOs.
 func DefaultPlan() Plan {
 	p := Plan{Plan: bench.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10, Step: 10 * time.Second, Repeat: 2}
 	p.Warmup = 300 * time.Millisecond
@@ -44,8 +41,7 @@ func DefaultPlan() Plan {
 func (p Plan) Check() error {
 	isControl := func(path workloads.Path) bool { return path.Control }
 	err := cmp.Or(
-		bench.ErrorIf(len(p.Vary) > 0 && len(p.Networks()) > 1, "--vary: give the other RTTs one value each"),
-		bench.ErrorIf(len(p.SLOs) == 0 && len(p.Vary) == 0, "nothing to measure: give --slo, such as p99=5ms, or --vary"),
+		bench.ErrorIf(len(p.SLOs) == 0, "--slo: give at least one, such as p99=5ms"),
 		bench.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate),
 			"--start-rate %v: must be from 1 to %d per second", p.StartRate, load.MaxRate),
 		bench.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
@@ -61,14 +57,10 @@ func (p Plan) Check() error {
 	for i, slo := range p.SLOs {
 		err = cmp.Or(err,
 			bench.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
-			bench.ErrorIf(slo.Span != results.SpanAcquire && slo.Span != results.SpanRelease && !p.Ledger,
+			bench.ErrorIf(slo.Span == results.SpanJob && !p.Ledger,
 				"--slo %s: requires a ledger", slo),
 			bench.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
 		)
-	}
-	for i, v := range p.Vary {
-		duplicate := slices.ContainsFunc(p.Vary[:i], func(o Variation) bool { return o.Hop == v.Hop })
-		err = cmp.Or(err, bench.ErrorIf(duplicate, "--vary: %s is listed twice", v.Hop), v.check(p.Plan))
 	}
 	for _, node := range p.Down {
 		role := results.RoleOf(node)
@@ -76,7 +68,7 @@ func (p Plan) Check() error {
 			"--down %s: the sweep needs this node; to kill it, use lockcost failover", node))
 	}
 	first := p.Plan
-	if err == nil && len(p.SLOs) > 0 {
+	if err == nil {
 		first.Rate = p.StartRate
 		first.Duration = p.runDuration(p.StartRate, false)
 	}

@@ -37,7 +37,7 @@ func Sweep(
 	record = &results.Capacity{
 		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
 		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
-		Points: []results.Point{}, Series: []results.Series{},
+		Points: []results.Point{},
 	}
 
 	if previous != nil {
@@ -77,27 +77,14 @@ func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
 	if err := errors.Join(s.save(), s.killNodes(ctx, stack)); err != nil {
 		return err
 	}
-	for _, v := range s.plan.Vary[min(len(s.record.Series), len(s.plan.Vary)):] {
-		entries, err := v.entries(ctx, s.plan.Plan, s.testbed)
-		if err != nil {
-			return err
-		}
-		s.record.Series = append(s.record.Series, results.Series{Hop: v.Hop, Paths: entries})
-	}
-	// The series come first, before the search overloads the servers.
-	rounds := bench.Rounds{Testbed: s.testbed, Save: s.save, Watch: s.watch}
-	for _, series := range s.record.Series {
-		if err := rounds.Measure(ctx, series.Paths); err != nil {
-			return err
-		}
-	}
 	return s.search(ctx)
 }
 
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
 	s.record.Anomalies = append(s.record.Anomalies, s.testbed.TakeAnomalies()...)
-	if err := errors.Join(analysis.SummarizeSweep(s.record), s.dir.Save(s.record)); err != nil {
+	analysis.SummarizeSweep(s.record)
+	if err := s.dir.Save(s.record); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
 	}
 	return nil

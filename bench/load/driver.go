@@ -58,7 +58,7 @@ func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 	return &driver{
 		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan),
 		backlog: newBacklog(plan),
-		stalls:  &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin, sample: plan.Sample},
+		stalls:  &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin},
 	}
 }
 
@@ -120,8 +120,6 @@ func (d *driver) collect(ctx context.Context, c *collector) (err error) {
 			if at < end {
 				at = min(at+time.Second, end)
 				tick.Reset(at - d.clock.Now())
-			} else {
-				d.stalls.endWindow()
 			}
 			if now := d.clock.Now(); now-lastGC >= gcInterval {
 				lastGC = now

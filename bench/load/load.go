@@ -80,11 +80,6 @@ type Plan struct {
 	// may be nil.
 	Observe func(Interval) error
 
-	// Sample, if not nil, is called about once a millisecond during the window, at random
-	// times. It runs on the pacing goroutine and must return in well under a microsecond. It
-	// is not called if both NoStallDetection and Sleep are set.
-	Sample func()
-
 	// Sleep makes the driver sleep whenever it has nothing to do. That is
 	// necessary if servers may run on its CPUs, because a driver that spins
 	// would starve them.

@@ -18,8 +18,6 @@ const (
 	// minDriverStall is the shortest delay that counts as a stall rather than lag. A stall may
 	// be underestimated by up to one tick.
 	minDriverStall = time.Millisecond
-
-	sampleInterval = time.Millisecond // on average
 )
 
 // driverStall is an interval in which the driver did not run.
@@ -30,10 +28,8 @@ type driverStall struct{ from, to time.Duration }
 type stallTracker struct {
 	retention time.Duration
 	clock     *timer.Clock
-	sample    func() // see Plan.Sample
 
 	mu       sync.Mutex
-	next     time.Duration // time of the next sample; 0 outside the window
 	observed time.Duration // stalls are known up to this time
 	recent   []driverStall
 	count    int64         // since the window began
@@ -45,10 +41,6 @@ func (p *stallTracker) observe(from, to time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observed = to
-	if p.next > 0 && to >= p.next {
-		p.next = to + sampleInterval/2 + rand.N(sampleInterval)
-		p.sample()
-	}
 	if late := to - from; late > minDriverStall {
 		p.recent = append(p.recent, driverStall{from, to})
 		p.count++
@@ -69,21 +61,11 @@ func (p *stallTracker) list() []driverStall {
 	return listed
 }
 
-// reset clears the counters and starts sampling.
+// reset clears the counters.
 func (p *stallTracker) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count, p.longest = 0, 0
-	if p.sample != nil {
-		p.next = p.clock.Now()
-	}
-}
-
-// endWindow stops the sampling.
-func (p *stallTracker) endWindow() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.next = 0
 }
 
 // record stores the window's stall statistics.

@@ -1,138 +1,146 @@
-// Package usage reads the cumulative resource counters of a stack's servers: CPU time,
-// bytes, commands and fsyncs. Usage over a period is the difference between two readings.
-// The counters come from the servers' own statistics and from the kernel.
+// Package usage reads cumulative counters of a stack's servers: CPU time, calls of WAIT, and
+// commits. Usage over a period is the difference between two readings.
 package usage
 
 import (
-	"cmp"
 	"context"
+	"database/sql"
 	"errors"
-	"io"
+	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/env"
+	"lockcost/env/database"
 )
 
-// rdbSaves counts RDB snapshots. It is internal and not in env.Counters.
-const rdbSaves env.Counter = "saves"
-
-// since returns the difference between two readings.
-func since(before, r env.Reading) env.Reading {
-	used := env.NewReading()
-	for _, c := range env.Counters {
-		cur, hasCur := r.Values[c]
-		prev, hasPrev := before.Values[c]
-		switch {
-		case !hasCur && r.Unknown[c] != "":
-			used.Unknown[c] = r.Unknown[c]
-		case hasCur && !hasPrev:
-			used.Unknown[c] = cmp.Or(before.Unknown[c], "missing from the previous reading")
-		case c == env.Fsyncs && hasCur && r.Values[rdbSaves] != before.Values[rdbSaves]:
-			used.Unknown[c] = "Redis wrote a snapshot and does not count its fsyncs"
-		case hasCur && cur < prev:
-			used.Unknown[c] = "the server restarted"
-		case hasCur:
-			used.Values[c] = cur - prev
-		}
-	}
-	return used
+// Counter names a counter of one server.
+type Counter struct {
+	Node string
+	Kind Kind
 }
 
-// Usage maps node names to readings.
-type Usage map[string]env.Reading
+// Kind is what a Counter counts.
+type Kind int
 
-// Since returns what was used between before and u.
+// The kinds of counters.
+const (
+	CPU     Kind = iota // user and system time, in nanoseconds
+	Waits               // calls of WAIT and WAITAOF
+	Commits             // the ledger's transactions that wrote something
+)
+
+// Usage holds the counters that are known.
+type Usage map[Counter]float64
+
+// Since returns what was used between before and u. It omits the counters that a restart
+// has reset.
 func (u Usage) Since(before Usage) Usage {
 	used := Usage{}
-	for name, reading := range u {
-		if prev, ok := before[name]; ok {
-			used[name] = since(prev, reading)
+	for c, now := range u {
+		if then, ok := before[c]; ok && now >= then {
+			used[c] = now - then
 		}
 	}
 	return used
 }
 
-// Meter reads the servers of a stack. It keeps its connections open. It is not
-// safe for concurrent use.
+// Meter reads the servers of a stack. It keeps its connections open. It is not safe for
+// concurrent use.
 type Meter struct {
-	nodes   []env.Node
-	readers []reader
-	conns   []io.Closer
-}
+	nodes  []env.Node
+	redis  map[string]*redis.Client // by node
+	ledger *env.Ledger              // nil unless lockcost started it: other clients' commits would count too
 
-// A reader reads the counters of one server.
-type reader func(ctx context.Context) (env.Reading, error)
+	// PostgreSQL's commits from the first reading up to transaction ID nextXID.
+	commits float64
+	nextXID sql.NullInt64
+}
 
 // NewMeter returns a meter for the stack's servers. It does not connect yet.
 func NewMeter(s *env.Stack) *Meter {
-	m := &Meter{nodes: s.Nodes}
+	m := &Meter{nodes: s.Nodes, redis: map[string]*redis.Client{}}
 	for _, n := range s.Nodes {
-		var r reader
-		switch n.Kind {
-		case env.KindRedis:
-			c := s.Redis.Client(n.Addr)
-			m.conns = append(m.conns, c)
-			r = redisReader{client: c, storesData: true, noInfo: !s.Redis.Supports(env.CmdInfo)}.read
-		case env.KindSentinel:
-			c := redis.NewClient(s.Redis.SentinelOptions(n.Addr))
-			m.conns = append(m.conns, c)
-			r = redisReader{client: c}.read
-		case env.KindLedger:
-			db, err := env.OpenLedger(s.Ledger)
-			if err != nil {
-				r = func(context.Context) (env.Reading, error) { return env.Reading{}, err }
-				break
-			}
-			m.conns = append(m.conns, db)
-			r = (&ledgerReader{db: db, owned: s.Owned}).read
-		default:
-			access := s.Services[string(n.Kind)]
-			r = func(ctx context.Context) (env.Reading, error) { return n.Service.Usage(ctx, access, n.Addr) }
+		switch {
+		case n.Kind == env.KindRedis && s.Redis.Supports(env.CmdInfo):
+			m.redis[n.Name] = s.Redis.Client(n.Addr)
+		case n.Kind == env.KindLedger && s.Owned:
+			m.ledger, _ = env.OpenLedger(s.Ledger) // without it, the commits are unknown
 		}
-		m.readers = append(m.readers, r)
 	}
 	return m
 }
 
-// Read reads all servers concurrently. For a server that does not respond, only the CPU
-// time from the kernel may be known.
+// Read reads all servers concurrently. A server that does not respond has at most the CPU
+// time that the kernel reports.
 func (m *Meter) Read(ctx context.Context) Usage {
-	readings := make([]env.Reading, len(m.nodes))
+	u := Usage{}
+	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for i, n := range m.nodes {
+	for _, n := range m.nodes {
+		set := func(kind Kind, value float64) {
+			mu.Lock()
+			defer mu.Unlock()
+			u[Counter{n.Name, kind}] = value
+		}
 		wg.Go(func() {
-			r, err := m.readers[i](ctx)
-			if err != nil {
-				r = env.NewReading()
-				for _, c := range env.Counters {
-					r.Unknown[c] = "no response: " + err.Error()
+			if client := m.redis[n.Name]; client != nil {
+				readRedis(ctx, client, set)
+			}
+			if n.Kind == env.KindLedger && m.ledger != nil {
+				if commits, err := m.readCommits(ctx); err == nil {
+					set(Commits, commits)
 				}
 			}
 			if used, ok := cpuTime(n); ok {
-				r.Values[env.CPU] = float64(used)
-				delete(r.Unknown, env.CPU)
+				set(CPU, float64(used))
 			}
-			readings[i] = r
 		})
 	}
 	wg.Wait()
-	u := Usage{}
-	for i, n := range m.nodes {
-		u[n.Name] = readings[i]
-	}
 	return u
 }
 
-// Close closes the connections. It is a no-op on a nil Meter.
-func (m *Meter) Close() error {
-	if m == nil {
-		return nil
+func readRedis(ctx context.Context, client *redis.Client, set func(Kind, float64)) {
+	text := client.Info(ctx, "all").Val()
+	info := env.ParseInfo(text)
+	var system, user float64
+	if _, err := fmt.Sscan(info["used_cpu_sys"]+" "+info["used_cpu_user"], &system, &user); err == nil {
+		set(CPU, (system+user)*1e9)
 	}
-	var errs []error
-	for _, c := range m.conns {
-		errs = append(errs, c.Close())
+	if strings.Contains(text, "# Commandstats") { // which omits commands that were never called
+		var wait, waitAOF float64
+		_, _ = fmt.Sscanf(info["cmdstat_wait"], "calls=%f", &wait)
+		_, _ = fmt.Sscanf(info["cmdstat_waitaof"], "calls=%f", &waitAOF)
+		set(Waits, wait+waitAOF)
 	}
-	return errors.Join(errs...)
+}
+
+func (m *Meter) readCommits(ctx context.Context) (n float64, err error) {
+	if m.ledger.Address.Engine == database.MySQL { // env/internal/assembly enables this counter
+		const query = "SELECT count FROM information_schema.innodb_metrics WHERE name = 'trx_rw_commits'"
+		err = m.ledger.QueryRowContext(ctx, query).Scan(&n)
+		return n, err
+	}
+	// PostgreSQL's statistics lag by up to ten seconds, and include reads. Transaction IDs are
+	// current, and only writes get one.
+	const query = `SELECT next,
+		(SELECT count(*) FROM generate_series($1::bigint, next - 1) AS id WHERE txid_status(id) = 'committed')
+		FROM txid_snapshot_xmax(txid_current_snapshot()) AS next`
+	err = m.ledger.QueryRowContext(ctx, query, m.nextXID).Scan(&m.nextXID, &n)
+	m.commits += n
+	return m.commits, err
+}
+
+// Close closes the connections.
+func (m *Meter) Close() (err error) {
+	for _, client := range m.redis {
+		err = errors.Join(err, client.Close())
+	}
+	if m.ledger != nil {
+		err = errors.Join(err, m.ledger.Close())
+	}
+	return err
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/text"
 	"lockcost/results/units"
 )
@@ -113,19 +115,19 @@ func (r *Report) rank(candidates []string) (Comparison, []Cost) {
 
 // cheapest returns the first of the ranked paths, and those whose interval overlaps its own.
 func cheapest(network Comparison, ranked []Cost, candidates []string) (paths, reasons []string) {
+	for _, c := range analysis.Cheapest(ranked, func(c Cost) results.Cost { return c.measured }) {
+		paths = append(paths, c.Path)
+	}
 	var costs, unresolved []string
 	unranked := slices.Clone(candidates)
 	for _, c := range ranked {
-		if c.Diff.LowNS <= ranked[0].Diff.HighNS {
-			paths = append(paths, c.Path)
-		}
 		if c.Diff.LowNS <= 0 && c.Diff.HighNS >= 0 {
 			unresolved = append(unresolved, c.Path)
 		}
 		costs = append(costs, c.Path+" "+c.Text)
 		unranked = slices.DeleteFunc(unranked, func(path string) bool { return path == c.Path })
 	}
-	reason := fmt.Sprintf("Job P50 against setnx (%s): %s.", network.Title, strings.Join(costs, "; "))
+	reason := fmt.Sprintf("Job P50 against %s (%s): %s.", network.Costs[0].Path, network.Title, strings.Join(costs, "; "))
 	if len(unresolved) > 0 {
 		reason += " The cost of " + text.List(unresolved, "and") + " is not resolved: the interval includes zero."
 	}

@@ -36,6 +36,8 @@ type Cost struct {
 	Text string `json:"text"` // for the baseline, its own P50
 	// Diff is nil for the baseline, and if the run has no interval that can be trusted.
 	Diff *Interval `json:"diff,omitempty"`
+
+	measured results.Cost
 }
 
 // Interval is an estimate with its 95 % confidence interval.
@@ -52,9 +54,6 @@ func costsOf(s Source) RunCosts {
 		Setup: text.Headline(s.run),
 	}
 	for _, c := range results.Comparisons(s.run.Paths) {
-		if c.Effect != s.run.Plan.Effect {
-			continue // the acquire at the full rate, where the job needed a lower one
-		}
 		column := Comparison{Conditions: c.Conditions, Title: text.Conditions(s.run.Plan, c.Conditions)}
 		for _, p := range c.Subjects() {
 			column.Costs = append(column.Costs, costOf(p, c.Baseline(), run.span()))
@@ -77,7 +76,7 @@ func costsOf(s Source) RunCosts {
 
 func costOf(p, baseline *results.Path, span results.SpanName) Cost {
 	measured := p.Cost[span][results.P50]
-	cost := Cost{Path: p.Name(), Text: text.Cost(measured)}
+	cost := Cost{Path: p.Name(), Text: text.Cost(measured), measured: measured}
 	low, high, hasInterval := measured.Interval()
 	switch {
 	case analysis.Problem(*p, span) != "" || baseline != nil && analysis.Problem(*baseline, span) != "":
@@ -126,7 +125,7 @@ func (r *Report) acquireTable() text.Section {
 	for _, c := range results.Comparisons(record.Paths) {
 		column := Comparison{Title: text.Conditions(record.Plan, c.Conditions)}
 		for _, p := range c.Subjects() {
-			if at := p.Summary[results.SpanAcquire]; record.Reports(*p, results.SpanAcquire) {
+			if at := p.Summary[results.SpanAcquire]; p.Measures(results.SpanAcquire) {
 				cell := text.Latency(at[results.P50]) + " / " + text.Latency(at[results.P99])
 				column.Costs = append(column.Costs, Cost{Path: p.Name(), Text: cell})
 			}

@@ -26,7 +26,7 @@ func (s *Source) readDrill(dir string) (err error) {
 	s.StartedAt, s.EndedAt = s.drill.StartedAt, s.drill.EndedAt
 	s.Unfinished = s.drill.Interrupted
 	s.Validity = cmp.Or(strings.Join(s.drill.Inconclusive, "; "), "conclusive")
-	s.figures, err = plots.Drawings(s.drill, dir)
+	s.figures, err = plots.Drawings(s.drill)
 	return err
 }
 

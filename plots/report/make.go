@@ -88,7 +88,7 @@ func (r *Report) measuredPaths() []results.Path {
 		}
 	}
 	rank := func(p results.Path) int {
-		if p.IsBaseline() {
+		if p.Name() == plainLock {
 			return -1
 		}
 		return p.Kind.Rank()

@@ -10,7 +10,7 @@ import (
 	"lockcost/results/text"
 )
 
-const costNote = "Costs are differences from setnx in a typical round, with 95 % confidence intervals. " +
+const costNote = "Costs are differences from the baseline in a typical round, with 95 % confidence intervals. " +
 	"An interval that includes zero means not resolved. Compare costs only within one column of one table."
 
 // faultNotes state the limits of the safety matrix.

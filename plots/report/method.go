@@ -8,7 +8,7 @@ var method = []term{
 	{"Job", "acquire the lock, read the order in the ledger (the SQL database), charge it if it is unpaid, release."},
 	{"Load", "open loop: operations start on schedule, whether or not earlier ones have finished. " +
 		"This avoids coordinated omission."},
-	{"Cost", "in each round the paths take turns in random order. A cost is the difference from setnx " +
+	{"Cost", "in each round the paths take turns in random order. A cost is the difference from the baseline " +
 		"in the same round, and its interval comes from the variation between rounds."},
 	{"Percentiles", "come from merged histograms and are never averaged."},
 	{"Faults", "two clients request every order, the second while the first holds the lock. A fault is injected " +

@@ -27,7 +27,7 @@ func (r *Report) missing() []Missing {
 		if r.RatePerS > 0 {
 			command += fmt.Sprintf(" --rate %.6g", r.RatePerS)
 		}
-		command += pathsFlag(append([]string{results.Baseline}, paths...))
+		command += pathsFlag(append([]string{plainLock}, paths...))
 		all = append(all, Missing{"job cost of " + text.PathNames(paths), command})
 	}
 	if paths := r.names(func(p Path) bool { return len(p.Untested()) > 0 }); len(paths) > 0 {
@@ -59,7 +59,7 @@ func (r *Report) missing() []Missing {
 // lacksJobCost reports whether no run has an interval for what the path adds to the job.
 func (r *Report) lacksJobCost(p Path) bool {
 	_, ranked := r.rank([]string{p.Path})
-	return len(ranked) == 0 && p.Path != results.Baseline
+	return len(ranked) == 0 && p.Path != plainLock
 }
 
 func (r *Report) missingTable() text.Section {
@@ -85,3 +85,6 @@ func shellQuote(argument string) string {
 	}
 	return "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
 }
+
+// plainLock is the path without any remedy.
+const plainLock = "setnx"

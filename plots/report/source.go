@@ -94,7 +94,7 @@ func (s *Source) readRun(dir string) (err error) {
 	if s.run, err = store.Runs.Load(dir); err != nil {
 		return err
 	}
-	if s.figures, err = plots.Drawings(s.run, dir); err != nil {
+	if s.figures, err = plots.Drawings(s.run); err != nil {
 		return err
 	}
 	if s.run.Plan.Shard > 0 {
@@ -115,7 +115,7 @@ func (s *Source) readFailover(dir string) (err error) {
 	if s.failover, err = store.Failovers.Load(dir); err != nil {
 		return err
 	}
-	if s.figures, err = plots.Drawings(s.failover, dir); err != nil {
+	if s.figures, err = plots.Drawings(s.failover); err != nil {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindFailover, s.failover.StartedAt, s.failover.EndedAt
@@ -132,7 +132,7 @@ func (s *Source) readCapacity(dir string) (err error) {
 	if s.capacity, err = store.Sweeps.Load(dir); err != nil {
 		return err
 	}
-	if s.figures, err = plots.Drawings(s.capacity, dir); err != nil {
+	if s.figures, err = plots.Drawings(s.capacity); err != nil {
 		return err
 	}
 	s.Kind, s.StartedAt, s.EndedAt = KindCapacity, s.capacity.StartedAt, s.capacity.EndedAt

@@ -28,7 +28,7 @@ type costs map[string]int64
 
 // measured returns setnx and the other paths, summarized. Every cost is known to ± 10 µs.
 func measured(conditions results.Conditions, diffs costs) (paths []results.Path) {
-	for _, name := range append([]string{results.Baseline}, slices.Sorted(maps.Keys(diffs))...) {
+	for _, name := range append([]string{"setnx"}, slices.Sorted(maps.Keys(diffs))...) {
 		run := results.Run{Verdict: results.Valid, Offered: 1000, Completed: 1000, Granted: 1000}
 		run.Connections = map[string]results.Connections{results.LockPool: {Mean: 1}}
 		p := results.Path{

@@ -9,9 +9,8 @@ import (
 	"lockcost/results/units"
 )
 
-// SummarizeSweep computes the limits of a sweep and summarizes its series. It is idempotent.
-// It returns an error if a stored histogram is corrupt.
-func SummarizeSweep(c *results.Capacity) error {
+// SummarizeSweep computes the limits of a sweep. It is idempotent.
+func SummarizeSweep(c *results.Capacity) {
 	c.Limits = []results.Limit{}
 	for i, p := range c.Points {
 		if slices.ContainsFunc(c.Points[:i], func(o results.Point) bool { return sameSearch(o.Path, p.Path) }) {
@@ -23,12 +22,6 @@ func SummarizeSweep(c *results.Capacity) error {
 			}
 		}
 	}
-	for _, s := range c.Series {
-		if err := Summarize(s.Paths); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Applies reports whether an SLO applies to a path. A job SLO does not apply to the lock
@@ -168,11 +161,8 @@ const saturatedCPU = 0.85
 // that all servers shared, or 0 if it is unknown.
 func bottleneck(run results.Run, ratePerS float64, serverCPUs int) results.Bottleneck {
 	var lock, primary, ledger float64 // in cores
-	for name, used := range run.Resources {
-		if used.CPUNS == nil || name == results.DriverResources {
-			continue
-		}
-		switch cores := *used.CPUNS * ratePerS / 1e9; results.RoleOf(name) {
+	for name, ns := range run.CPUNS {
+		switch cores := ns * ratePerS / 1e9; results.RoleOf(name) {
 		case results.RoleLedger:
 			ledger = cores
 		case results.RolePrimary:
@@ -210,11 +200,6 @@ func SweepProblems(c *results.Capacity) (problems []string) {
 			problems = append(problems, name+": the range is not confirmed")
 		case l.LowPerS == nil:
 			problems = append(problems, fmt.Sprintf("%s: no rate met %s: %s", name, l.SLO.Title(), l.Steps[0].Reason))
-		}
-	}
-	for _, s := range c.Series {
-		if problem := Problems(s.Paths); problem != "" {
-			problems = append(problems, problem)
 		}
 	}
 	return problems

@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"math"
 	"testing"
 
 	"lockcost/results"
@@ -24,9 +23,7 @@ func TestSummarizeSweep_Range(t *testing.T) {
 		Points: []results.Point{point(1600, 9000, 9000), point(1000, 100, 100), point(1300, 100, 9000), lock},
 	}
 	c.Points[0].Probes = point(1600, 100).Runs // overruled by the long runs
-	if err := SummarizeSweep(c); err != nil {
-		t.Fatal(err)
-	}
+	SummarizeSweep(c)
 	if job := c.Limits[0]; *job.LowPerS != 1000 || *job.HighPerS != 1600 || !job.Confirmed {
 		t.Errorf("job: %+v, want a confirmed range around the mixed step", job)
 	}
@@ -36,18 +33,18 @@ func TestSummarizeSweep_Range(t *testing.T) {
 }
 
 func TestBottleneck(t *testing.T) {
-	cpu := func(primary, ledger float64) map[string]results.Resources {
-		return map[string]results.Resources{"primary": {CPUNS: &primary}, "ledger": {CPUNS: &ledger}}
+	cpu := func(primary, ledger float64) map[string]float64 {
+		return map[string]float64{"primary": primary, "ledger": ledger}
 	}
 	slowEffect := map[results.SpanName]results.Span{results.SpanEffect: {MeanNS: 1e8}}
 	for want, run := range map[results.Bottleneck]results.Run{
-		results.BottleneckLedgerCPU: {Resources: cpu(200e3, 750e3)},
-		results.BottleneckLockCPU:   {Resources: cpu(900e3, 0)},
-		results.BottleneckLedger:    {Resources: cpu(100e3, 200e3), Verdict: results.Saturated, Spans: slowEffect},
+		results.BottleneckLedgerCPU: {CPUNS: cpu(200e3, 750e3)},
+		results.BottleneckLockCPU:   {CPUNS: cpu(900e3, 0)},
+		results.BottleneckLedger:    {CPUNS: cpu(100e3, 200e3), Verdict: results.Saturated, Spans: slowEffect},
 		results.BottleneckPool:      {Verdict: results.Saturated, Driver: results.DriverStats{PoolWaitNS: 1e9}},
 		results.BottleneckDriver:    {Verdict: results.Invalid},
 		results.BottleneckErrors:    {Verdict: results.Failing},
-		results.BottleneckLatency:   {Resources: cpu(100e3, 200e3)},
+		results.BottleneckLatency:   {CPUNS: cpu(100e3, 200e3)},
 	} {
 		if got := bottleneck(run, 1000, 1); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -55,23 +52,10 @@ func TestBottleneck(t *testing.T) {
 	}
 }
 
-func TestTrends_Fit(t *testing.T) {
-	var paths []results.Path
-	for _, us := range []int64{0, 1000, 5000} {
-		p := resultstest.Path("fencing", 700+6*us)
-		p.LedgerRTTNS = us * 1000
-		paths = append(paths, p)
-	}
-	fit := Trends(results.Series{Hop: results.LedgerRTT, Paths: summarized(t, paths...)})[0].Fit
-	if math.Abs(fit.Slope-6) > 0.01 || math.Abs(fit.InterceptNS-700e3) > 1e3 {
-		t.Errorf("got %+v, want 700 µs + 6 × RTT", fit)
-	}
-}
-
 func TestStep_ServerLimitOverridesDriver(t *testing.T) {
 	driverBound := results.Run{Verdict: results.Invalid}
 	serverBound := driverBound
-	serverBound.Resources = map[string]results.Resources{"primary": {CPUNS: new(900e3)}}
+	serverBound.CPUNS = map[string]float64{"primary": 900e3}
 	for _, runs := range [][]results.Run{{driverBound, serverBound}, {serverBound, driverBound}} {
 		p := point(1000)
 		p.Runs = runs

@@ -28,16 +28,13 @@ type SLOCheck struct {
 // successful operations were.
 func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
 	for _, p := range r.Paths {
-		// If the job cannot sustain the rate, a path has two entries: the lock alone at the
-		// full rate, and the job at a lower one.
-		reduced := p.RatePerS < r.Plan.RatePerS
-		if p.Control || !Applies(slo, p) || reduced && spanOf(p, slo.Span) == results.SpanAcquire {
+		if p.Control || !Applies(slo, p) {
 			continue
 		}
 		outcome, detail := checkPathSLO(p, slo)
-		if reduced {
+		if p.RatePerS < r.Plan.RatePerS && outcome == SLOMet {
 			outcome = SLOUnknown
-			detail = fmt.Sprintf("the job was measured at %s/s, not at %s/s",
+			detail = fmt.Sprintf("it was measured at %s/s, not at %s/s",
 				units.Rate(p.RatePerS), units.Rate(r.Plan.RatePerS))
 		}
 		checks = append(checks, SLOCheck{outcome, p.Label() + ": " + detail})

@@ -22,11 +22,7 @@ func TestCheckSLO(t *testing.T) {
 	}
 	latency := results.Latency{ValueNS: 5000, LowNS: 4000}
 	unchanged := func(*results.Record) {}
-	reduceJobRate := func(r *results.Record) {
-		r.Paths = append(r.Paths, path(latency))
-		r.Paths[0].Effect = results.EffectNone
-		r.Paths[1].RatePerS = 500
-	}
+	reduceRate := func(r *results.Record) { r.Paths[0].RatePerS = 500 }
 	type outcomes = []SLOOutcome
 	for _, c := range []struct {
 		name, slo string
@@ -37,8 +33,8 @@ func TestCheckSLO(t *testing.T) {
 		{"above the limit", "p99=3999ns", unchanged, outcomes{SLOMissed}},
 		{"above only with driver stalls", "p99=4us", unchanged, outcomes{SLOUnknown}},
 		{"too few samples", "p99.9=1s", unchanged, outcomes{SLOUnknown}},
-		{"acquire at a reduced job rate", "p99=1s", reduceJobRate, outcomes{SLOMet}},
-		{"job at a reduced rate", "job:p99=1s", reduceJobRate, outcomes{SLOUnknown}},
+		{"met at a reduced rate", "p99=1s", reduceRate, outcomes{SLOUnknown}},
+		{"missed at a reduced rate", "job:p99=1us", reduceRate, outcomes{SLOMissed}},
 		{"lower bound", "p99=1s", func(r *results.Record) {
 			r.Paths[0] = path(results.Latency{ValueNS: 1, LowerBound: true})
 		}, outcomes{SLOUnknown}},

@@ -44,28 +44,6 @@ func TestMedianOf(t *testing.T) {
 	}
 }
 
-func TestDrift(t *testing.T) {
-	steady := []int64{100, 101, 99, 100, 102, 100}
-	rising := []int64{100, 100, 106, 106, 112, 112}
-	if got := Drift(rising); got == "" {
-		t.Error("no warning for a 12 % increase")
-	}
-	for name, medians := range map[string][]int64{
-		"steady": steady,
-		"10 %":   {100, 100, 105, 105, 110, 110},
-		"a hump": {100, 100, 150, 150, 112, 112},
-		"short":  {100, 200, 300},
-		"none":   nil,
-	} {
-		if got := Drift(medians); got != "" {
-			t.Errorf("%s: Drift(%v) = %q, want none", name, medians, got)
-		}
-	}
-	if Drift([]int64{112, 112, 106, 106, 100, 99}) == "" {
-		t.Error("no warning for a 12 % decrease")
-	}
-}
-
 // stalledRun simulates 1000 operations with stalls, which make them strongly correlated.
 func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Span {
 	h.Reset()

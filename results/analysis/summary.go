@@ -76,7 +76,7 @@ func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]results.Cost {
 	all := map[results.SpanName]map[results.Percentile]results.Cost{}
 	for _, span := range results.Metrics {
-		if !p.Measures(span) {
+		if !p.Measures(span) || !base.Measures(span) {
 			continue
 		}
 		all[span] = map[results.Percentile]results.Cost{}
@@ -122,18 +122,19 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	return c, true
 }
 
-// Cheapest returns the path with the lowest job cost at P50, followed by those whose
-// confidence intervals overlap its own. It ranks neither the baseline's variants nor
-// lock clients, whose latencies include IPC. It returns nil unless there are at least
-// two paths to rank, and all of them have an interval and a trustworthy result.
-func Cheapest(c results.Comparison) []*results.Path {
+// CheapestRemedies returns the paths with the Cheapest job at P50. It ranks neither the
+// baseline's variants, nor a lock client against a lock without IPC. It returns nil unless
+// there are at least two paths to rank, and all of them have an interval and a trustworthy
+// result.
+func CheapestRemedies(c results.Comparison) []*results.Path {
 	cost := func(p *results.Path) results.Cost { return p.Cost[results.SpanJob][results.P50] }
+	base := c.Baseline()
 	var ranked []*results.Path
 	for _, p := range c.Subjects() {
 		switch {
 		case Problem(*p, results.SpanJob) != "":
 			return nil
-		case p.Path == results.Baseline || p.IsClient():
+		case p.Path == base.Path && p.Options["guard"] == base.Options["guard"], p.IsClient() != base.IsClient():
 		case cost(p).MarginNS == nil:
 			return nil
 		default:
@@ -143,10 +144,18 @@ func Cheapest(c results.Comparison) []*results.Path {
 	if len(ranked) < 2 {
 		return nil
 	}
-	slices.SortStableFunc(ranked, func(a, b *results.Path) int { return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS) })
+	return Cheapest(ranked, cost)
+}
+
+// Cheapest returns the item with the lowest cost, followed by those whose confidence
+// intervals overlap its own. There must be an item, and every cost must have an interval.
+func Cheapest[T any](items []T, cost func(T) results.Cost) []T {
+	ranked := slices.SortedStableFunc(slices.Values(items), func(a, b T) int {
+		return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS)
+	})
 	_, limit, _ := cost(ranked[0]).Interval()
-	return slices.DeleteFunc(ranked, func(p *results.Path) bool {
-		low, _, _ := cost(p).Interval()
+	return slices.DeleteFunc(ranked, func(item T) bool {
+		low, _, _ := cost(item).Interval()
 		return low > limit
 	})
 }

@@ -37,6 +37,15 @@ func TestSummarize_PairsByRound(t *testing.T) {
 	}
 }
 
+func TestSummarize_BaselineIsFirstPath(t *testing.T) {
+	ping := steady("ping", 50)
+	ping.Control = true
+	paths := summarized(t, ping, steady("redisson", 400), steady("setnx", 100))
+	if c := paths[2].Cost[results.SpanJob][results.P50]; c.DiffNS != -300e3 || paths[1].Cost != nil {
+		t.Errorf("setnx costs %+v and redisson %v, want -300 µs and nothing", c, paths[1].Cost)
+	}
+}
+
 func TestSummarize_StallInOneRound(t *testing.T) {
 	fencing := steady("fencing", 150)
 	fencing.Runs[3] = resultstest.Run(3,
@@ -160,7 +169,7 @@ func TestSummarize_InterruptedRound(t *testing.T) {
 }
 
 func TestWorkOf_InvalidSoloRun(t *testing.T) {
-	solo := results.Run{Verdict: results.Invalid, Offered: 900, Granted: 900, LedgerRoundTrips: new(6.0)}
+	solo := results.Run{Verdict: results.Invalid, Offered: 900, Granted: 900, Work: results.Work{LedgerRoundTrips: new(6.0)}}
 	if got := WorkOf(results.Path{Solo: &solo}).LedgerRoundTrips; got == nil || *got != 6 {
 		t.Errorf("ledger round trips = %v, want 6", got)
 	}

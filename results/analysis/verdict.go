@@ -158,13 +158,11 @@ func (c *classifier) checkWorkers() {
 
 // checkRedisCPU checks for a CPU-bound Redis server.
 func (c *classifier) checkRedisCPU() {
-	for _, name := range slices.Sorted(maps.Keys(c.run.Resources)) {
+	for _, name := range slices.Sorted(maps.Keys(c.run.CPUNS)) {
 		switch results.RoleOf(name) {
 		case results.RolePrimary, results.RoleReplica, results.RoleRedlock:
-			if cpu := c.run.Resources[name].CPUNS; cpu != nil {
-				busy := *cpu * c.run.AchievedPerS / 1e9
-				c.saturatedIf(busy > maxRedisUtilization, "%s was busy for %s of the time", name, units.Percent(busy))
-			}
+			busy := c.run.CPUNS[name] * c.run.AchievedPerS / 1e9
+			c.saturatedIf(busy > maxRedisUtilization, "%s was busy for %s of the time", name, units.Percent(busy))
 		}
 	}
 }

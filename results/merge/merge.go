@@ -16,7 +16,7 @@ import (
 )
 
 // Merge sums the shards' counts and histograms and saves the result in dst, as if one
-// driver had generated the load. Connection usage cannot be merged and is omitted.
+// driver had generated the load.
 //
 // After an error, Merge removes the logs that it wrote.
 func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {

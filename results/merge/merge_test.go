@@ -98,8 +98,8 @@ func (m fixture) run(dir string, run, shard, shards int) results.Run {
 		Granted: n, Errors: map[string]int64{},
 		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(
 			results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
-		Driver:    results.DriverStats{Workers: 600 / shards, StallMaxNS: 1000},
-		Resources: map[string]results.Resources{"primary": {CPUNS: &cpu}},
+		Driver: results.DriverStats{Workers: 600 / shards, StallMaxNS: 1000},
+		CPUNS:  map[string]float64{"primary": cpu},
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/hlog"
 )
 
@@ -16,11 +15,8 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 	sum := results.Run{
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
-		Failovers: runs[0].Failovers, RedisRoundTrips: runs[0].RedisRoundTrips, LedgerRoundTrips: runs[0].LedgerRoundTrips,
-		Renewals: mergeRenewals(runs), Clock: clockSkew(runs),
-		// A mean, because each driver has already divided the servers' use by the
-		// operations of all drivers.
-		Resources: analysis.MeanResources(runs, func(server string) string { return server }),
+		Failovers: runs[0].Failovers, Clock: clockSkew(runs),
+		CPUNS: runs[0].CPUNS, Work: runs[0].Work, // each driver has counted for all
 	}
 	sum.Driver.Polled = true
 	for i, run := range runs {
@@ -113,24 +109,4 @@ func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.GCCycles += o.GCCycles
 	in.GCPauseMaxNS = max(in.GCPauseMaxNS, o.GCPauseMaxNS)
 	in.GCPauseTotalNS += o.GCPauseTotalNS
-}
-
-func mergeRenewals(runs []results.Run) *results.Renewals {
-	var sum *results.Renewals
-	totalNS := 0.0
-	for _, run := range runs {
-		if r := run.Renewals; r != nil {
-			if sum == nil {
-				sum = &results.Renewals{}
-			}
-			sum.Count += r.Count
-			sum.Lost += r.Lost
-			sum.Failed += r.Failed
-			totalNS += float64(r.MeanNS) * float64(r.Count)
-		}
-	}
-	if sum != nil && sum.Count > 0 {
-		sum.MeanNS = int64(math.Round(totalNS / float64(sum.Count)))
-	}
-	return sum
 }

@@ -70,3 +70,26 @@ func Path(name string, micros ...int64) results.Path {
 	}
 	return p
 }
+
+// Sweep returns an unsummarized sweep in which the lock alone misses a P99 of 5 ms between
+// 10,000 and 13,000 a second, and the job between 1,300 and 2,000.
+func Sweep() *results.Capacity {
+	c := &results.Capacity{
+		Schema:      results.CapacitySchema,
+		Environment: results.Environment{Topology: "one primary"},
+		Plan:        results.Plan{Paths: []string{"setnx", "fencing"}, Arrivals: "constant", Networks: []results.Network{{}}},
+		Search: results.Search{
+			SLOs:    []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
+			MaxPerS: 64000, StepNS: 10e9, Repeat: 2,
+		},
+	}
+	for _, name := range c.Plan.Paths {
+		for i, rate := range []float64{10_000, 13_000, 1300, 2000} {
+			micros := []int64{3000, 8000}[i%2]
+			p := Path(name, micros, micros)
+			p.RatePerS, p.Effect = rate, []results.Effect{results.EffectNone, results.EffectCharge}[i/2]
+			c.Points = append(c.Points, results.Point{Path: p})
+		}
+	}
+	return c
+}

@@ -52,7 +52,6 @@ func FuzzLoad_Sweep(f *testing.F) {
 		Plan:   results.Plan{Networks: []results.Network{{}}},
 		Search: results.Search{SLOs: []results.SLO{slo}},
 		Points: []results.Point{{Path: p}},
-		Series: []results.Series{{Hop: results.ReplicaRTT, Paths: []results.Path{p}}},
 	}, text.WriteSweep)
 }
 

@@ -45,7 +45,7 @@ var (
 	}
 	Sweeps = Kind[results.Capacity]{
 		file: "capacity.json", schema: results.CapacitySchema, noun: "a sweep",
-		finalize:    func(_ string, c *results.Capacity) error { return analysis.SummarizeSweep(c) },
+		finalize:    func(_ string, c *results.Capacity) error { analysis.SummarizeSweep(c); return nil },
 		resumeState: func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 	Failovers = Kind[results.Failover]{

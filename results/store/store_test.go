@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/resultstest"
 )
 
@@ -20,7 +21,9 @@ func TestStore_RoundTrip(t *testing.T) {
 		testRoundTrip(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json"))
 	})
 	t.Run("sweep", func(t *testing.T) {
-		testRoundTrip(t, Sweeps, resultstest.Reference[results.Capacity](t, "capacity/capacity.json"))
+		sweep := resultstest.Sweep()
+		analysis.SummarizeSweep(sweep)
+		testRoundTrip(t, Sweeps, sweep)
 	})
 	t.Run("failovers", func(t *testing.T) {
 		testRoundTrip(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))

@@ -63,10 +63,10 @@ func WriteBench(w io.Writer, r *results.Record) error {
 func benchLines(r *results.Record, verdict results.Verdict) []string {
 	var lines []string
 
-	for _, p := range baselineFirst(r) {
+	for _, p := range controlsLast(r) {
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {
-				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && r.Reports(p, span) {
+				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && p.Measures(span) {
 					lines = append(lines, benchLine(span, p, run))
 				}
 			}
@@ -75,20 +75,17 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 	return lines
 }
 
-// baselineFirst returns the baseline, then the other paths, then the controls.
-func baselineFirst(r *results.Record) []results.Path {
-	var first, middle, controls []results.Path
+// controlsLast returns the paths with the controls moved to the end.
+func controlsLast(r *results.Record) []results.Path {
+	var paths, controls []results.Path
 	for _, p := range r.Paths {
-		switch {
-		case p.IsBaseline():
-			first = append(first, p)
-		case p.Control:
+		if p.Control {
 			controls = append(controls, p)
-		default:
-			middle = append(middle, p)
+		} else {
+			paths = append(paths, p)
 		}
 	}
-	return append(append(first, middle...), controls...)
+	return append(paths, controls...)
 }
 
 func benchLine(span results.SpanName, p results.Path, run results.Run) string {

@@ -22,7 +22,7 @@ func WriteCSV(w io.Writer, r *results.Record) error {
 	}}
 	for _, p := range r.Paths {
 		for _, span := range results.Metrics {
-			if !r.Reports(p, span) {
+			if !p.Measures(span) {
 				continue
 			}
 			for _, at := range reportedPercentiles {

@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -24,10 +25,7 @@ func ranking(r *results.Record) string {
 	var cheapest []string
 	ranked := 0
 	for _, c := range results.Comparisons(r.Paths) {
-		if c.Effect != results.EffectCharge {
-			continue
-		}
-		here := names(analysis.Cheapest(c))
+		here := names(analysis.CheapestRemedies(c))
 		if len(here) == 0 {
 			return ""
 		}
@@ -56,12 +54,12 @@ func syncHint(r *results.Record) string {
 // extraWork lists each path's extra work, which is the same on every network.
 func extraWork(r *results.Record) string {
 	for _, c := range results.Comparisons(r.Paths) {
-		if c.Baseline() == nil || c.Effect != r.Plan.Effect {
+		if c.Baseline() == nil {
 			continue
 		}
 		var parts []string
 		for _, p := range c.Subjects() {
-			if extra := ExtraWork(*p, *c.Baseline()); extra != "" && !p.IsBaseline() {
+			if extra := ExtraWork(*p, *c.Baseline()); extra != "" && p != c.Baseline() {
 				parts = append(parts, p.Name()+" "+extra)
 			}
 		}
@@ -78,14 +76,13 @@ func extraWork(r *results.Record) string {
 func ExtraWork(p, base results.Path) string {
 	var parts []string
 	counted := true
-	add := func(noun string, n, baseline *int) {
-		switch {
-		case n == nil || baseline == nil:
+	add := func(noun string, n, baseline *float64) {
+		if n == nil || baseline == nil {
 			counted = false
-		case *n > *baseline:
-			parts = append(parts, "+"+units.Count(*n-*baseline, noun))
-		case *n < *baseline:
-			parts = append(parts, "-"+units.Count(*baseline-*n, noun))
+		} else if extra := int(math.Round(*n - *baseline)); extra > 0 {
+			parts = append(parts, "+"+units.Count(extra, noun))
+		} else if extra < 0 {
+			parts = append(parts, "-"+units.Count(-extra, noun))
 		}
 	}
 	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
@@ -119,7 +116,7 @@ func legend(r *results.Record) string {
 		for _, c := range summaryColumns {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
-			case !r.Reports(p, c.span):
+			case !p.Measures(c.span):
 			case !c.cost && latency.LowerBound:
 				lower = "≥: timeouts or a growing backlog."
 			case !c.cost && latency.Bound() == results.UpperBound:

@@ -18,7 +18,7 @@ func TestREADME_CostTable(t *testing.T) {
 	comparisons := results.Comparisons(record.Paths)
 	network, synced := comparisons[0], comparisons[len(comparisons)-1]
 	job := func(p *results.Path) string {
-		if p.IsBaseline() || p.Control {
+		if p.Cost == nil {
 			return Latency(p.Summary[results.SpanJob][results.P50])
 		}
 		return Cost(p.Cost[results.SpanJob][results.P50])

@@ -3,7 +3,6 @@ package text
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +21,6 @@ func WriteDetails(w io.Writer, r *results.Record) error {
 			latencies(c, "Acquire latency", results.SpanAcquire, results.SpanAcquireIntended),
 			latencies(c, "Job latency", results.SpanJob, results.SpanJobIntended),
 			outcomes(c), work(c))
-		sections = append(sections, resourceTables(c)...)
 	}
 	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun},
 		Section{Title: "Notes", Notes: notes(r)}))
@@ -82,7 +80,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 
 // latencies has a row for each path and percentile.
 func latencies(c results.Comparison, title string, span, intended results.SpanName) Section {
-	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "vs setnx"}}
+	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
 	for _, p := range c.Paths {
 		name := p.Name()
 		for _, at := range reportedPercentiles {
@@ -119,11 +117,11 @@ func outcomes(c results.Comparison) Section {
 }
 
 func work(c results.Comparison) Section {
-	count := func(n *int) string {
+	count := func(n *float64) string {
 		if n == nil {
 			return absent
 		}
-		return fmt.Sprint(*n)
+		return fmt.Sprintf("%.0f", *n)
 	}
 	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
 	for _, p := range c.Subjects() {
@@ -132,63 +130,6 @@ func work(c results.Comparison) Section {
 			count(w.LedgerRoundTrips), count(w.Commits)})
 	}
 	return Section{Title: "Work per operation", Rows: dropEmptyColumns(rows)}
-}
-
-// resourceTables shows the resource usage per operation of the driver and each server.
-func resourceTables(c results.Comparison) (sections []Section) {
-	roles := []results.Role{results.RoleDriver, results.RolePrimary, results.RoleReplica, results.RoleSentinel,
-		results.RoleLedger, results.RoleRedlock}
-	others := map[results.Role]bool{} // lock services other than Redis
-	for _, p := range c.Paths {
-		for role := range analysis.ResourcesByRole(*p) {
-			if !slices.Contains(roles, role) {
-				others[role] = true
-			}
-		}
-	}
-	roles = append(roles, slices.Sorted(maps.Keys(others))...)
-	number := func(x *float64) string {
-		if x == nil || *x < 0.05 {
-			return ""
-		}
-		return fmt.Sprintf("%.1f", *x)
-	}
-	for _, metric := range []struct {
-		title  string
-		format func(results.Resources) string
-	}{
-		{"CPU time per operation", func(u results.Resources) string {
-			if u.CPUNS == nil {
-				return ""
-			}
-			return units.Duration(int64(*u.CPUNS))
-		}},
-		{"Bytes received + sent per operation", func(u results.Resources) string {
-			if u.BytesIn == nil || u.BytesOut == nil {
-				return ""
-			}
-			return fmt.Sprintf("%.0f + %.0f", *u.BytesIn, *u.BytesOut)
-		}},
-		{"Commands per operation", func(u results.Resources) string { return number(u.Commands) }},
-		{"Fsyncs per operation", func(u results.Resources) string { return number(u.Fsyncs) }},
-	} {
-		rows := [][]string{{"path"}}
-		for _, role := range roles {
-			rows[0] = append(rows[0], string(role))
-		}
-		for _, p := range c.Subjects() {
-			row := []string{p.Name()}
-			by := analysis.ResourcesByRole(*p)
-			for _, role := range roles {
-				row = append(row, metric.format(by[role]))
-			}
-			rows = append(rows, row)
-		}
-		if rows = dropEmptyColumns(rows); len(rows[0]) > 1 {
-			sections = append(sections, Section{Title: metric.title, Rows: rows})
-		}
-	}
-	return sections
 }
 
 // notes lists the verdicts, warnings and caveats of a record.
@@ -205,8 +146,8 @@ func notes(r *results.Record) (notes []string) {
 		}
 	}
 	notes = append(notes,
-		"A cost is the interquartile mean of the differences from setnx in the same round, not the difference of two "+
-			"percentiles.",
+		"A cost is the interquartile mean of the differences from the first path in the same round, "+
+			"not the difference of two percentiles.",
 		"Rare stalls decide the job's P99, so its difference is often not resolved.",
 		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)

@@ -96,9 +96,9 @@ var summaryColumns = []column{
 	{results.SpanJob, results.P50, true},
 }
 
-func (c column) cell(r *results.Record, p results.Path) string {
+func (c column) cell(p results.Path) string {
 	switch {
-	case !r.Reports(p, c.span), c.cost && p.Cost == nil:
+	case !p.Measures(c.span), c.cost && p.Cost == nil:
 		return ""
 	case c.cost:
 		return Cost(p.Cost[c.span][c.at])
@@ -106,55 +106,32 @@ func (c column) cell(r *results.Record, p results.Path) string {
 	return Latency(p.Summary[c.span][c.at])
 }
 
-// networkBlock is the paths on one network.
-type networkBlock struct {
-	heading string
-	paths   []*results.Path
-}
-
-// networkBlocks joins the two comparisons of a network whose job ran at a lower rate.
-func networkBlocks(r *results.Record) (blocks []networkBlock) {
-	comparisons := results.Comparisons(r.Paths)
-	for i, c := range comparisons {
-		if i == 0 || comparisons[i-1].Network != c.Network || c.LedgerSync {
-			blocks = append(blocks, networkBlock{Conditions(r.Plan, c.Conditions), c.Paths})
-			continue
-		}
-		last := &blocks[len(blocks)-1]
-		last.paths = append(last.paths, c.Paths...)
-		last.heading = fmt.Sprintf("acquire at %s/s without a job, job at %s/s, %s",
-			units.Rate(comparisons[i-1].RatePerS), units.Rate(c.RatePerS), Network(r.Plan, c.Network))
-	}
-	return blocks
-}
-
 // summaryTable returns one table with a heading for each network.
 func summaryTable(r *results.Record) []string {
+	comparisons := results.Comparisons(r.Paths)
 	rows := [][]string{{""}, {""}}
 	var columns []column
 	for _, c := range summaryColumns {
-		if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return c.cell(r, p) != "" }) {
+		if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return c.cell(p) != "" }) {
 			continue
 		}
 		columns = append(columns, c)
 		top, bottom := string(c.span), c.at.Title()
 		if c.cost {
-			top, bottom = top+" "+bottom, "vs "+results.Baseline
+			top, bottom = top+" "+bottom, "vs "+BaselineName(r)
 		}
 		rows[0] = append(rows[0], top)
 		rows[1] = append(rows[1], bottom)
 	}
 	above := map[int][]string{} // lines to insert, by row
-	for _, block := range networkBlocks(r) {
-		above[len(rows)] = []string{block.heading}
-		for _, name := range names(block.paths) {
-			row := make([]string, len(columns))
-			for _, p := range named(block.paths, name) {
-				for i, column := range columns {
-					row[i] += column.cell(r, *p) // only one entry reports a span
-				}
+	for _, c := range comparisons {
+		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
+		for _, p := range c.Paths {
+			row := []string{p.Name()}
+			for _, column := range columns {
+				row = append(row, column.cell(*p))
 			}
-			rows = append(rows, append([]string{name}, row...))
+			rows = append(rows, row)
 		}
 	}
 	// The longest names get lines of their own until the table fits.
@@ -179,7 +156,7 @@ func summaryTable(r *results.Record) []string {
 func clientTable(r *results.Record) []string {
 	rows := [][]string{{"lock client, P50", "lock call", "plain SET", "IPC (included above; twice in a job)"}}
 	for _, p := range r.Paths {
-		if !p.IsClient() || !r.Reports(p, results.SpanAcquire) {
+		if !p.IsClient() || !p.Measures(results.SpanAcquire) {
 			continue
 		}
 		row := []string{p.Label()}
@@ -192,4 +169,16 @@ func clientTable(r *results.Record) []string {
 		return nil
 	}
 	return append([]string{""}, Columns(rows)...)
+}
+
+// BaselineName names the path that the others are compared with, briefly enough for the
+// header of a column.
+func BaselineName(r *results.Record) string {
+	const maxLength = 12
+	for _, c := range results.Comparisons(r.Paths) {
+		if base := c.Baseline(); base != nil && len(base.Name()) <= maxLength {
+			return base.Name()
+		}
+	}
+	return "first path"
 }

@@ -62,12 +62,7 @@ func TestSummary_Golden(t *testing.T) {
 			r.Plan.Effect = results.EffectNone
 			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
 		},
-		"lower-rate": func(r *results.Record) {
-			jobs := fourPaths()
-			eachPath(jobs, func(p *results.Path) { p.RatePerS = 500 })
-			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
-			r.Paths = append(r.Paths, jobs.Paths...)
-		},
+		"lower-rate": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.RatePerS = 500 }) },
 		"client-polling": func(r *results.Record) {
 			r.Plan.AcquireTimeoutNS = 1e9
 			r.Paths[1].Path = "redisson"
@@ -99,7 +94,7 @@ func TestSummary_Golden(t *testing.T) {
 			}
 			checkFitsScreen(t, summary.String())
 			checkGolden(t, name+".txt", summary.String())
-			if name == "lower-rate" || name == "synced" {
+			if name == "synced" {
 				checkGolden(t, name+".csv", table.String())
 			}
 		})
@@ -114,10 +109,9 @@ func TestSummary_CalmRunHasFiveLines(t *testing.T) {
 	for i, p := range r.Paths {
 		waits, commits := []float64{0, 0, 1, 0, 0}[i], []float64{1, 1, 1, 2, 1}[i]
 		r.Paths[i].Durability = &results.Durability{Ledger: "not synced"}
-		r.Paths[i].Solo = &results.Run{
-			Verdict: results.Valid, RedisRoundTrips: new(2.0), LedgerRoundTrips: new(5.0),
-			Resources: map[string]results.Resources{"primary": {Waits: &waits}, "ledger": {Commits: &commits}},
-		}
+		r.Paths[i].Solo = &results.Run{Verdict: results.Valid, Work: results.Work{
+			RedisRoundTrips: new(2.0), ReplicaRoundTrips: &waits, LedgerRoundTrips: new(5.0), Commits: &commits,
+		}}
 		for j := range p.Runs {
 			p.Runs[j].Interleaved, p.Runs[j].Driver.Excluded = 5, 2
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -14,15 +13,12 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteSweep writes the highest rate of each path for each SLO, what limited it,
-// and how costs depend on round trips. The record must be summarized.
+// WriteSweep writes the highest rate of each path for each SLO, and what limited it.
+// The record must be summarized.
 func WriteSweep(w io.Writer, c *results.Capacity) error {
 	paths := make([]results.Path, len(c.Points))
 	for i, p := range c.Points {
 		paths[i] = p.Path
-	}
-	for _, s := range c.Series {
-		paths = append(paths, s.Paths...)
 	}
 	header := Section{Lead: []string{
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
@@ -35,9 +31,6 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
 	sections := append([]Section{anomalySection(c.Anomalies), header}, LimitTables(c)...)
-	for _, s := range c.Series {
-		sections = append(sections, series(c, s))
-	}
 	var notes []string
 	for _, problem := range analysis.SweepProblems(c) {
 		notes = append(notes, problem+".")
@@ -110,39 +103,4 @@ func limits(c *results.Capacity, slo results.SLO, network results.Network) Secti
 		table.Notes = []string{"For the limit of the lock alone, add an SLO of the acquire, such as --slo p99=5ms."}
 	}
 	return table
-}
-
-// series shows each path's latency and cost at each RTT.
-func series(c *results.Capacity, s results.Series) Section {
-	span := s.Span()
-	section := Section{
-		Title: fmt.Sprintf("Latency of the %s by %s RTT, at %s/s", span, s.Hop.Peer(), units.Rate(c.Plan.RatePerS)),
-		Rows:  [][]string{{"path", string(s.Hop), "P50", "P99", "P50 vs setnx", "P99 vs setnx"}},
-	}
-	for _, t := range analysis.Trends(s) {
-		for _, p := range t.Paths {
-			section.Rows = append(section.Rows, []string{
-				t.Name, p.RTT(s.Hop).String(),
-				Latency(p.Summary[span][results.P50]), Latency(p.Summary[span][results.P99]),
-				Cost(p.Cost[span][results.P50]), Cost(p.Cost[span][results.P99]),
-			})
-		}
-		if t.Fit != nil {
-			section.Notes = append(section.Notes, fmt.Sprintf("%s: P50 = %s, to within %s.",
-				t.Name, Fit(*t.Fit), units.Duration(int64(t.Fit.MaxResidualNS))))
-		}
-	}
-	record := &results.Record{Plan: c.Plan, Paths: s.Paths, Interrupted: c.Interrupted}
-	section.Notes = append(append(section.Notes, Warnings(record)...), legend(record))
-	section.Rows = dropEmptyColumns(section.Rows)
-	return section
-}
-
-// Fit formats a fitted line, such as "140 µs + 1.00 × RTT".
-func Fit(f analysis.Fit) string {
-	sign := "+"
-	if f.Slope <= -0.005 {
-		sign = "-"
-	}
-	return fmt.Sprintf("%s %s %.2f × RTT", units.Duration(int64(f.InterceptNS)), sign, math.Abs(f.Slope))
 }

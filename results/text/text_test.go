@@ -30,7 +30,8 @@ func degrade(t *testing.T, r *results.Record) *results.Record {
 func TestWrite_ReferenceWidth(t *testing.T) {
 	run := func() *results.Record { return resultstest.Reference[results.Record](t, "charge/run.json") }
 	failovers := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
-	sweep := resultstest.Reference[results.Capacity](t, "capacity/capacity.json")
+	sweep := resultstest.Sweep()
+	analysis.SummarizeSweep(sweep)
 	for name, write := range map[string]func(io.Writer) error{
 		"summary":   func(w io.Writer) error { return WriteSummary(w, run()) },
 		"run":       func(w io.Writer) error { return WriteDetails(w, degrade(t, run())) },
@@ -65,40 +66,10 @@ func TestWriteDetails_Golden(t *testing.T) {
 }
 
 func TestWriteSweep_Golden(t *testing.T) {
-	slo, err := results.ParseSLO("p99=5ms")
-	if err != nil {
-		t.Fatal(err)
-	}
-	limit := func(effect results.Effect, low, high float64, bottleneck results.Bottleneck) results.Limit {
-		return results.Limit{
-			Path: "setnx", Effect: effect, SLO: slo, LowPerS: &low, HighPerS: &high, Bottleneck: bottleneck, Confirmed: true,
-			Steps: []results.Step{
-				{RatePerS: low, ValueNS: new(int64(3e6)), Outcome: results.StepPassed},
-				{RatePerS: high, ValueNS: new(int64(8e6)), Outcome: results.StepFailed},
-			},
-		}
-	}
-	series := results.Series{Hop: results.ReplicaRTT}
-	for _, us := range []int64{0, 1000, 5000} {
-		setnx := resultstest.Path("setnx", 100, 110, 120, 100, 110, 120)
-		wait := resultstest.Path("setnx-wait", us+165, us+176, us+184, us+165, us+176, us+184)
-		setnx.ReplicaRTTNS, wait.ReplicaRTTNS = 1000*us, 1000*us
-		series.Paths = append(series.Paths, setnx, wait)
-	}
-	if err := analysis.Summarize(series.Paths); err != nil {
-		t.Fatal(err)
-	}
+	sweep := resultstest.Sweep()
+	analysis.SummarizeSweep(sweep)
 	var out strings.Builder
-	if err := WriteSweep(&out, &results.Capacity{
-		Environment: results.Environment{Topology: "one primary"},
-		Plan:        results.Plan{RatePerS: 1000, Arrivals: "constant", Networks: []results.Network{{}}},
-		Search:      results.Search{SLOs: []results.SLO{slo}, StepNS: 10e9, Repeat: 2},
-		Limits: []results.Limit{
-			limit(results.EffectNone, 10_000, 13_000, results.BottleneckLockCPU),
-			limit(results.EffectCharge, 1300, 2000, results.BottleneckLedgerCPU),
-		},
-		Series: []results.Series{series},
-	}); err != nil {
+	if err := WriteSweep(&out, sweep); err != nil {
 		t.Fatal(err)
 	}
 	checkGolden(t, "sweep.txt", out.String())

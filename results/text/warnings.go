@@ -117,16 +117,23 @@ func failoverNote(r *results.Record) string {
 	return ""
 }
 
-func lowerRateNote(r *results.Record) string {
-	i := slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS })
-	if i < 0 {
+// LowerRate says that the ledger did not sustain the planned rate, or returns "". Synced
+// commits are not part of that plan.
+func LowerRate(r *results.Record) string {
+	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync }) {
 		return ""
 	}
-	load := units.Rate(r.Plan.RatePerS) + " jobs/s"
-	if r.Paths[i].LedgerSync {
-		load += " with synced commits"
+	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
+}
+
+func lowerRateNote(r *results.Record) string {
+	switch {
+	case LowerRate(r) != "":
+		return "The rate is lower because " + LowerRate(r) + "; --ledger none measures the locks alone."
+	case slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }):
+		return fmt.Sprintf("With synced commits, the ledger did not sustain %s jobs/s.", units.Rate(r.Plan.RatePerS))
 	}
-	return fmt.Sprintf("The servers did not sustain %s, so the job was measured at a lower rate.", load)
+	return ""
 }
 
 // utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
@@ -134,13 +141,7 @@ func utilizationNote(r *results.Record, paths []*results.Path) string {
 	const busy = 0.7
 	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
 	for _, p := range paths {
-		cores := 0.0
-		for role, used := range analysis.ResourcesByRole(*p) {
-			if role != results.RoleDriver && used.CPUNS != nil {
-				cores += *used.CPUNS * p.RatePerS / 1e9
-			}
-		}
-		highest = max(highest, cores)
+		highest = max(highest, analysis.ServerCPUs(*p))
 	}
 	if cpus == 0 || highest < busy*cpus {
 		return ""

@@ -114,9 +114,6 @@ func (d *DB) PoolWait() time.Duration { return d.sem.Waited() }
 // PoolSize returns the number of connections.
 func (d *DB) PoolSize() int { return d.sem.Size() }
 
-// InUse returns how many connections are in use.
-func (d *DB) InUse() int { return d.sem.InUse() }
-
 // withSlot waits until a connection is free and runs f.
 func (d *DB) withSlot(ctx context.Context, f func() error) error {
 	if err := d.sem.Acquire(ctx); err != nil {

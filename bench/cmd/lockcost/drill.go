@@ -119,7 +119,7 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 	f.external.announce(c, f.quiet)
 	record, err := f.drill(c, m)
 	if record != nil {
-		figures, drawErr := plots.Draw(record, f.out, f.out)
+		figures, drawErr := plots.Draw(record, f.out)
 		err = errors.Join(err, drawErr)
 		if len(figures) > 0 {
 			m.next = "Timeline: " + figures[0].Files[0]

@@ -67,7 +67,7 @@ func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 	if err != nil {
 		return usage(err)
 	}
-	figures, err := plots.Draw(record, dir, cmp.Or(f.out, dir))
+	figures, err := plots.Draw(record, cmp.Or(f.out, dir))
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +45,7 @@ func newRun() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Measure the latency of each path at a fixed rate",
-		Long: `Run measures each path's latency and its difference from setnx, on servers that it starts or on
+		Long: `Run measures each path's latency and its difference from the first, on servers that it starts or on
 yours. The load is open-loop. In each round the paths take turns in short slices, in random order.
 "lockcost list paths" describes the paths and their options.`,
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
@@ -56,7 +57,17 @@ yours. The load is open-loop. In each round the paths take turns in short slices
 		RunE: f.run,
 	}
 	f.output.flags(c)
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.Float64Var(&plan.Rate, "rate", plan.Rate,
+			fmt.Sprintf("jobs per second; the default is %d with lock libraries or --client", clientsRate))
+		set.IntVar(&plan.Rounds, "rounds", plan.Rounds, "number of rounds; a confidence interval needs at least 6")
+	})
 	f.flags(c)
+	group(c, groupLoad, func(set *pflag.FlagSet) {
+		set.DurationVar(&plan.Duration, "duration", plan.Duration,
+			"measured time per path and round; the default is longer at a --rate below 1000")
+		set.DurationVar(&plan.Slice, "slice", plan.Slice, "minimum length of a path's turn in a round")
+	})
 	group(c, "Multiple drivers", f.shardFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false, "repeat the first network with a ledger that syncs each commit")
@@ -71,11 +82,6 @@ func (f *runFlags) flags(c *cobra.Command) {
 	p := f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
-		set.Float64Var(&p.Rate, "rate", p.Rate,
-			fmt.Sprintf("jobs per second; the default is %d with lock libraries or --client", clientsRate))
-		set.IntVar(&p.Rounds, "rounds", p.Rounds, "number of rounds; a confidence interval needs at least 6")
-		set.DurationVar(&p.Duration, "duration", p.Duration,
-			"measured time per path and round; the default is longer at a --rate below 1000")
 		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		f.outFlag(set)
 	})
@@ -104,7 +110,6 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.IntVar(&p.Workers, "workers", p.Workers, "maximum jobs in flight (default 64 to 4096, by rate and timeout)")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one operation")
 		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "unmeasured load before each round")
-		set.DurationVar(&p.Slice, "slice", p.Slice, "minimum length of a path's turn in a round")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the slice order and Poisson arrivals (default random)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
@@ -192,7 +197,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
 			}
-			return analysis.Problems(r.Paths)
+			return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
 		},
 	})
 }

@@ -57,7 +57,7 @@ func TestRun_SavedResults(t *testing.T) {
 	for _, p := range record.Paths {
 		checkPath(t, dir, p)
 	}
-	checkPlot(t, dir, table, "cost", "percentiles", "timeseries")
+	checkPlot(t, dir, table, "cost", "percentiles")
 }
 
 // checkPlot checks that plot reproduces the summary and draws the named figures.

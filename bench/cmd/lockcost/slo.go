@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,7 +33,6 @@ func (f *runFlags) checkSLOs() error {
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
 			bench.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
-			bench.ErrorIf(!slices.Contains(results.PooledSpans, slo.Span), "--slo %s: run supports only acquire and job", slo),
 			bench.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
 			bench.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),

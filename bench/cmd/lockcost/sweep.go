@@ -21,7 +21,6 @@ import (
 type sweepFlags struct {
 	runFlags
 	sweep capacity.Plan
-	vary  []string
 }
 
 func newSweep() *cobra.Command {
@@ -32,13 +31,12 @@ func newSweep() *cobra.Command {
 		Short: "Find the highest rate that meets an SLO",
 		Long: `Sweep finds the highest rate at which each path meets each --slo, for the lock alone and for the
 whole job. It brackets the limit with short probes, confirms both ends with long runs, and reports
-the range and the bottleneck. With --vary it compares the paths at several RTTs.
+the range and the bottleneck.
 
 An SLO is a percentile (p50, p90, p99 or p99.9) and its limit, such as p99=5ms. It applies to the
-acquire, unless it names job, effect or release: job:p99=20ms.`,
+acquire, unless it names the job: job:p99=20ms.`,
 		Example: `  lockcost sweep                                  # four paths at p99=5ms: about 10 minutes
   lockcost sweep --slo p99=5ms --slo job:p99=20ms
-  lockcost sweep --paths setnx,setnx-wait --vary replica-rtt=0,500us,1ms,2ms,5ms
   lockcost sweep --replicas 2 --down replica-2    # while a replica is down
   lockcost sweep --redis 10.0.0.5:6379            # your own Redis
   lockcost sweep --out results/20260131T120000Z   # resume an interrupted sweep`,
@@ -54,7 +52,6 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	f.runFlags.flags(c)
 	p := &f.sweep
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringArrayVar(&f.vary, "vary", nil, "RTT to vary, as `NAME=LIST`: replica-rtt, ledger-rtt or client-rtt")
 		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
 		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
 		set.Float64Var(&p.MinRate, "min-rate", p.MinRate, "lowest rate to try")
@@ -64,26 +61,13 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.StringSliceVar(&p.Down, "down", nil, "`list` of servers to stop first, such as replica-1 or etcd-2")
 	})
-	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms, none with --vary)"
-	c.Flag("rate").Usage = "jobs per second for --vary"
-	c.Flag("duration").Usage = "measured time per path and round for --vary"
-	c.Flag("rounds").Usage = "number of rounds per value of --vary"
+	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"
 }
 
 // check validates the flags and completes the plan.
 func (f *sweepFlags) check(c *cobra.Command) error {
-	if len(f.sloArgs) == 0 && len(f.vary) == 0 {
+	if len(f.sloArgs) == 0 {
 		f.sloArgs = []string{"p99=5ms"}
-	}
-	for _, text := range f.vary {
-		vary, err := capacity.ParseVariation(text)
-		if err != nil {
-			return err
-		}
-		if c.Flags().Changed(string(vary.Hop)) {
-			return fmt.Errorf("--%s cannot be both set and varied", vary.Hop)
-		}
-		f.sweep.Vary = append(f.sweep.Vary, vary)
 	}
 	if err := f.runFlags.check(c); err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 func smallSweep(dir string, more ...string) []string {
 	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--start-rate", "200", "--max-rate", "400",
 		"--repeat", "1", "--step", "500ms",
-		"--warmup", "100ms", "--slo", "p50=500ms", "--duration", "500ms", "--rounds", "1", "--rate", "200"}, more...)
+		"--warmup", "100ms", "--slo", "p50=500ms"}, more...)
 }
 
 func TestSweep_SavedResults(t *testing.T) {
@@ -29,8 +29,7 @@ func TestSweep_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--vary", "replica-rtt=0,1ms,2ms",
-		"--vary", "client-rtt=0,1ms", "--quiet")...)
+	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--quiet")...)
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
@@ -47,7 +46,7 @@ func TestSweep_SavedResults(t *testing.T) {
 			t.Errorf("%s: %+v; want a confirmed limit", a.Label(), a)
 		}
 	}
-	checkPlot(t, dir, table, "knee", "rtt", "rtt-2")
+	checkPlot(t, dir, table, "knee")
 	wantUsageError(t, "is already finished", smallSweep(dir)...)
 	wantUsageError(t, "already holds a sweep", "run", "--out", dir)
 }

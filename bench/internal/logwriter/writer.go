@@ -4,6 +4,8 @@
 // the driver's CPU. A helper process does it instead, at idle priority on the servers'
 // CPUs. Requests are self-contained and idempotent: if the process dies, a new one
 // retries, and as a last resort the driver writes the log itself.
+//
+// The log of a short run needs no process. The driver writes it when the run has ended.
 package logwriter
 
 import (
@@ -24,7 +26,8 @@ const (
 	maxBacklog = 600
 )
 
-// Writer writes interval logs. The program must pass Worker to reexec.Main.
+// Writer writes interval logs during their runs; a nil Writer writes each when it ends. The
+// program must pass Worker to reexec.Main.
 type Writer struct {
 	mu      sync.Mutex // serializes the logs of interleaved runs
 	process *reexec.Process
@@ -53,6 +56,9 @@ func (w *Writer) Close() error {
 
 // do executes a request in the helper process, falling back to this one.
 func (w *Writer) do(req request) (end int64, err error) {
+	if w == nil {
+		return req.do()
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for range 2 {
@@ -100,7 +106,9 @@ func (l *Log) Add(windowStart time.Time, entry hlog.Entry) error {
 		l.entries = make(chan hlog.Entry, maxBacklog)
 		l.done = make(chan struct{})
 		l.run.Start = windowStart
-		go l.write(l.run)
+		if l.writer != nil {
+			go l.write(l.run)
+		}
 	}
 	select {
 	case err := <-l.failed:
@@ -137,6 +145,9 @@ func (l *Log) End() error {
 	case <-l.done:
 	default:
 		close(l.entries)
+		if l.writer == nil {
+			l.write(l.run)
+		}
 		<-l.done
 	}
 	select {

@@ -26,7 +26,7 @@ var Servers = &env.Service{
 	Program: program, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in env/etcd/go.mod
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
-	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Usage: usage,
+	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect,
 	Hints: map[string]string{
 		"user name is empty":                             "requires authentication: use http://user:password@host:port",
 		"authentication failed":                          "rejected the username or password",
@@ -170,49 +170,6 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 		settings["election-timeout"] = strconv.FormatInt(election.Milliseconds(), 10)
 	}
 	return reply.EtcdServer, settings, nil
-}
-
-// counters maps each of our counters to a member's metrics, which are added up.
-var counters = map[env.Counter][]string{
-	env.CPU:         {"process_cpu_seconds_total"},
-	env.BytesIn:     {"etcd_network_client_grpc_received_bytes_total"},
-	env.BytesOut:    {"etcd_network_client_grpc_sent_bytes_total"},
-	env.Commands:    {"grpc_server_handled_total"},
-	env.Replication: {"etcd_network_peer_sent_bytes_total"},
-	env.Fsyncs:      {"etcd_disk_wal_fsync_duration_seconds_count", "etcd_disk_backend_commit_duration_seconds_count"},
-}
-
-// usage reads a member's metrics, which needs no authentication.
-func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
-	text, err := get(ctx, access, addr, "/metrics", "", nil)
-	if err != nil {
-		return env.Reading{}, err
-	}
-	sums := map[string]float64{"etcd_network_peer_sent_bytes_total": 0} // a single member has no such metric
-	for line := range strings.Lines(string(text)) {
-		name, value, found := strings.Cut(strings.TrimSpace(line), " ")
-		if !found || strings.HasPrefix(name, "#") {
-			continue
-		}
-		name, _, _ = strings.Cut(name, "{")
-		if v, err := strconv.ParseFloat(value, 64); err == nil {
-			sums[name] += v
-		}
-	}
-	r := env.NewReading()
-	for counter, names := range counters {
-		for _, name := range names {
-			if v, ok := sums[name]; ok {
-				r.Values[counter] += v
-			} else {
-				r.Unknown[counter] = "not reported by this member"
-			}
-		}
-	}
-	if v, ok := r.Values[env.CPU]; ok {
-		r.Values[env.CPU] = v * 1e9
-	}
-	return r, nil
 }
 
 const (

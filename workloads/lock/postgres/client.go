@@ -248,9 +248,6 @@ func (c *Client) SessionsLost() int64 { return c.lost.Load() }
 // PoolSize returns the number of connections.
 func (c *Client) PoolSize() int { return c.gate.Size() }
 
-// InUse returns how many connections are in use or have a lock.
-func (c *Client) InUse() int { return c.gate.InUse() }
-
 // PoolWait returns the total time that callers have waited for a connection.
 func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
 

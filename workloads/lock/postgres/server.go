@@ -34,7 +34,7 @@ var Servers = &env.Service{
 	User:      user,
 	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
-	Inspect: inspect, Usage: usage,
+	Inspect: inspect,
 	Hints: map[string]string{
 		"password authentication failed": "rejected the username or password",
 		"no password":                    "requires authentication: use postgres://user:password@host:port",
@@ -111,19 +111,4 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 		"SELECT current_setting('server_version'), current_setting('max_connections')::int", &version, &connections)
 	version, _, _ = strings.Cut(version, " ") // 15.14 (Debian 15.14-0+deb12u1)
 	return version, map[string]string{"max_connections": strconv.Itoa(connections)}, err
-}
-
-func usage(ctx context.Context, access env.Access, addr string) (env.Reading, error) {
-	r := env.NewReading()
-	var transactions float64
-	if err := queryRow(ctx, access, addr, "SELECT sum(xact_commit + xact_rollback)::float8 FROM pg_stat_database",
-		&transactions); err != nil {
-		return r, err
-	}
-	r.Values[env.Commands] = transactions
-	r.Unknown[env.CPU] = env.NoCPU
-	for _, c := range []env.Counter{env.BytesIn, env.BytesOut} {
-		r.Unknown[c] = "not reported by PostgreSQL"
-	}
-	return r, nil
 }

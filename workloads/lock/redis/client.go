@@ -237,9 +237,6 @@ func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
 // RoundTrips returns how many commands and pipelines the client has sent.
 func (c *Client) RoundTrips() int64 { return c.roundTrips.Load() }
 
-// InUse returns how many connections are in use.
-func (c *Client) InUse() int { return c.gate.InUse() }
-
 // PoolSize returns the number of connections.
 func (c *Client) PoolSize() int { return c.gate.Size() }
 

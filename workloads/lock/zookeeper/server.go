@@ -33,7 +33,7 @@ var Servers = &env.Service{
 	Ping:   []byte{0, 0, 0, 8, 0xff, 0xff, 0xff, 0xfe, 0, 0, 0, 11},
 	Config: config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
-	Inspect: inspect, Usage: usage,
+	Inspect: inspect,
 }
 
 // program returns Java if there is also a ZooKeeper that it can run: Debian's,
@@ -175,23 +175,6 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 		known[name] = conf[name]
 	}
 	return version, known, err
-}
-
-// usage sends mntr, which the server's 4lw.commands.whitelist must contain.
-func usage(ctx context.Context, _ env.Access, addr string) (env.Reading, error) {
-	text, err := FourLetterWord(ctx, addr, "mntr")
-	if err != nil {
-		return env.Reading{}, err
-	}
-	fields := parse(text, "\t")
-	r := env.NewReading()
-	r.Unknown[env.CPU] = env.NoCPU
-	r.Parse(env.BytesIn, fields["zk_bytes_received_count"])
-	r.Unknown[env.BytesOut] = "not reported by ZooKeeper"
-	r.Parse(env.Commands, fields["zk_packets_received"])
-	r.Unknown[env.Replication] = "not reported by ZooKeeper"
-	r.Parse(env.Fsyncs, fields["zk_cnt_fsynctime"])
-	return r, nil
 }
 
 // status returns the fields of a server's reply to srvr.

@@ -1,0 +1,33 @@
+package analysis
+
+import (
+	"slices"
+
+	"lockcost/results"
+)
+
+// soloRun returns a complete run in which the path had the servers to itself and nearly
+// every job succeeded, or the zero Run. Driver stalls invalidate its times, but not its counts.
+func soloRun(p results.Path) results.Run {
+	runs := p.Runs
+	if p.Solo != nil {
+		runs = append(slices.Clip(runs), *p.Solo)
+	}
+	for _, run := range runs {
+		if run.Interleaved <= 1 && !run.Interrupted && float64(run.Granted) >= minAchievedRatio*float64(run.Offered) {
+			return run
+		}
+	}
+	return results.Run{}
+}
+
+// WorkOf returns the round trips and commits of one job.
+func WorkOf(p results.Path) results.Work { return soloRun(p).Work }
+
+// ServerCPUs returns how many CPUs all servers together use for the path's rate.
+func ServerCPUs(p results.Path) (cpus float64) {
+	for _, ns := range soloRun(p).CPUNS {
+		cpus += ns * p.RatePerS / 1e9
+	}
+	return cpus
+}
