@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/claims"
 	"lockcost/bench/failover"
 	"lockcost/results/text"
 	"lockcost/workloads"
@@ -24,7 +23,7 @@ type catalogEntry struct {
 	Details []string `json:"details,omitempty"`
 }
 
-var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios, "claims": listClaims}
+var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios}
 
 func newList() *cobra.Command {
 	var o output
@@ -95,23 +94,11 @@ func listScenarios() (entries []catalogEntry) {
 	return entries
 }
 
-func listClaims() (entries []catalogEntry) {
-	for _, c := range claims.Catalog() {
-		needs := fmt.Sprintf("Needs: about %v", c.Estimate)
-		for _, need := range c.Needs {
-			needs += ", " + string(need)
-		}
-		entries = append(entries, catalogEntry{c.ID, c.Statement, []string{"Method: " + c.Method, needs + "."}})
-	}
-	return entries
-}
-
 // registerCompletions adds shell completion for the values of a command's flags.
 func registerCompletions(c *cobra.Command) {
 	// Registering fails if c has no such flag.
 	_ = c.RegisterFlagCompletionFunc("paths", completeList(listPaths, "all"))
 	_ = c.RegisterFlagCompletionFunc("scenario", completeList(listScenarios, "all", "core"))
-	_ = c.RegisterFlagCompletionFunc("only", completeList(listClaims))
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if choices := flag.Annotations[keyChoices]; choices != nil {
 			_ = c.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))

@@ -134,7 +134,6 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 		newReport(),
 		newPlot(),
 		newMerge(),
-		newClaims(),
 		newList(),
 		newDoctor(),
 		newEnv(),
