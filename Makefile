@@ -46,16 +46,11 @@ paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (1
 	@echo "Figures saved to $(PLOTS)"
 
 FAILOVER_FLAGS ?= $(if $(QUICK),--quick)
-TIME_FLAGS     ?= --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s --replica-rtt 0,1ms,10ms
 
-failover: core-deps build ## anomalies of each path under faults, and failover times (45 min)
+failover: core-deps build ## anomalies of each path under faults (25 min)
 	$(BIN) failover --out $(RUN) $(FAILOVER_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
-ifndef QUICK
-	$(BIN) failover --out $(RUN)-time $(TIME_FLAGS) $(OR_INCONCLUSIVE)
-	$(BIN) plot $(RUN)-time --out $(PLOTS)-time > /dev/null
-endif
-	@echo "Figures saved to $(PLOTS)*"
+	@echo "Figures saved to $(PLOTS)"
 
 VARY           := --vary replica-rtt=0,1ms,5ms --rate 500 --duration 300ms --rounds 6
 CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--repeat 1 --step 2s) $(VARY)

@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/hlog"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -68,13 +69,8 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	}
 	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
 	// driver sleeps only if even its best spinning trial is far worse.
-	spinning, sleeping := slices.Min(measured[false]), median(measured[true])
+	spinning, sleeping := slices.Min(measured[false]), analysis.Median(measured[true])
 	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
-}
-
-func median(values []int64) int64 {
-	slices.Sort(values)
-	return values[len(values)/2]
 }
 
 // measureReference runs jobs from slot first on, each followed by a request to a server

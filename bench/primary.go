@@ -9,31 +9,25 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/history"
+	"lockcost/bench/internal/primary"
 	"lockcost/bench/load"
 	"lockcost/env"
+	"lockcost/results"
 )
 
 const timeOfDay = "15:04:05.0 UTC"
 
-// primaryWatch detects failovers without adding load. Its evidence, best first, is Sentinel's
-// events, READONLY errors, and a different server answering at a primary's address.
+// primaryWatch describes the failovers during a run. It adds no load, because it polls only
+// between measurements. Without Sentinel, READONLY errors are the only evidence of the time.
 type primaryWatch struct {
-	redis  env.Redis
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-	last   map[string]observation // by address
+	observer *primary.Observer // nil if there is no primary to observe
+	sentinel bool
+	start    time.Time
+	reported int // changes
 
-	mu        sync.Mutex
-	announced string // the primary in the latest Sentinel event
-	switches  []string
-	readOnly  errorBurst
-}
-
-// observation is the server that answered at an address.
-type observation struct {
-	runID, role string
-	at          time.Time
+	mu       sync.Mutex
+	readOnly errorBurst
 }
 
 type errorBurst struct {
@@ -41,40 +35,17 @@ type errorBurst struct {
 }
 
 func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
-	w := &primaryWatch{redis: r, last: map[string]observation{}}
-	w.poll(ctx)
-	ctx, w.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	for _, addr := range r.Sentinels {
-		w.wg.Go(func() { w.listen(ctx, addr) })
+	w := &primaryWatch{sentinel: len(r.Sentinels) > 0, start: time.Now()}
+	if r.Primary != "" {
+		// If the primary does not answer, the paths report it.
+		w.observer, _ = primary.Observe(ctx, r, history.Clock{Start: w.start}, 0)
 	}
 	return w
 }
 
 func (w *primaryWatch) close() {
-	w.cancel()
-	w.wg.Wait()
-}
-
-// listen records a Sentinel's events, reconnecting after errors.
-func (w *primaryWatch) listen(ctx context.Context, addr string) {
-	sentinel := redis.NewSentinelClient(w.redis.SentinelOptions(addr))
-	defer sentinel.Close()
-	pubsub := sentinel.Subscribe(ctx, "+switch-master")
-	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // unblocks ReceiveMessage
-	for ctx.Err() == nil {
-		m, err := pubsub.ReceiveMessage(ctx)
-		if err != nil {
-			_ = poll.Sleep(ctx, time.Second)
-			continue
-		}
-		name, from, to := env.ParseSwitch(m.Payload)
-		w.mu.Lock()
-		if name == w.redis.MasterName && to != w.announced { // every Sentinel announces it
-			w.announced = to
-			w.switches = append(w.switches, fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
-				from, to, time.Now().UTC().Format(timeOfDay)))
-		}
-		w.mu.Unlock()
+	if w.observer != nil {
+		w.observer.Close()
 	}
 }
 
@@ -91,40 +62,32 @@ func (w *primaryWatch) classify(err error) (load.Outcome, string) {
 }
 
 // changes describes the failovers since the last call.
-func (w *primaryWatch) changes(ctx context.Context) []string {
-	changes := w.poll(ctx)
+func (w *primaryWatch) changes(ctx context.Context) (changes []string) {
+	if w.observer != nil {
+		w.observer.Poll(ctx)
+		for _, c := range w.observer.Changes()[w.reported:] {
+			changes = append(changes, w.describe(c))
+		}
+		w.reported += len(changes)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.switches != nil {
-		changes = w.switches
-	} else if b := w.readOnly; !b.first.IsZero() {
+	if b := w.readOnly; !b.first.IsZero() && (!w.sentinel || changes == nil) {
 		changes = []string{fmt.Sprintf("the primary changed: READONLY errors began at %s and lasted %v",
 			b.first.Format(timeOfDay), b.last.Sub(b.first).Round(time.Millisecond))}
 	}
-	w.switches = nil
 	w.readOnly = errorBurst{}
 	return changes
 }
 
-// poll identifies each primary and describes the changes since it last answered.
-func (w *primaryWatch) poll(ctx context.Context) (changes []string) {
-	if len(w.redis.Sentinels) > 0 {
-		return nil
+func (w *primaryWatch) describe(c results.PrimaryChange) string {
+	at := func(ns int64) string { return w.start.Add(time.Duration(ns)).UTC().Format(timeOfDay) }
+	if w.sentinel && c.From.Addr != c.To.Addr {
+		return fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
+			c.From.Addr, c.To.Addr, at(c.SeenNS))
 	}
-	for _, shard := range w.redis.AllShards() {
-		addr := shard.Primary
-		info := serverInfo(ctx, w.redis, addr)
-		if info == nil {
-			continue
-		}
-		now := observation{info["run_id"], info["role"], time.Now().UTC()}
-		if was, ok := w.last[addr]; ok && (was.runID != now.runID || was.role != now.role) {
-			changes = append(changes, fmt.Sprintf("the primary at %s changed or restarted between %s and %s",
-				addr, was.at.Format(timeOfDay), now.at.Format(timeOfDay)))
-		}
-		w.last[addr] = now
-	}
-	return changes
+	return fmt.Sprintf("the primary at %s changed or restarted between %s and %s",
+		c.From.Addr, at(c.LastSeenNS), at(c.SeenNS))
 }
 
 // serverInfo returns a server's INFO, or nil if it is unavailable. It uses a new connection,

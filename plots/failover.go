@@ -13,9 +13,7 @@ type failoverPlotter struct{ record *results.Failover }
 
 // figures returns the figures that the record has data for, in reading order.
 func (f failoverPlotter) figures() []figure {
-	all := pages("safety", f.safety())
-	all = append(all, pages("timeline", f.timeline()...)...)
-	return append(all, pages("failover-time", f.times()...)...)
+	return append(pages("safety", f.safety()), pages("timeline", f.timeline()...)...)
 }
 
 // page returns a page with the text that all figures of failovers share.

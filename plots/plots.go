@@ -18,7 +18,7 @@ import (
 // Figure is a figure that was saved.
 type Figure struct {
 	// Name is cost, percentiles, timeseries or resources for a run;
-	// safety, timeline or failover-time for failovers; knee, rtt or resources for a
+	// safety or timeline for failovers; knee, rtt or resources for a
 	// sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
 	Title string   `json:"title"`

@@ -2,7 +2,6 @@ package plots
 
 import (
 	"math"
-	"slices"
 
 	"gonum.org/v1/plot/vg/draw"
 
@@ -11,21 +10,7 @@ import (
 	"lockcost/results/units"
 )
 
-// failoverSteps are the timings that figures label, in their usual order.
-var failoverSteps = []struct {
-	timing results.Timing
-	name   string
-	stroke draw.LineStyle
-}{
-	{results.Detected, "detected", chart.Stroke(1.3, chart.Blue, 2, 2)},
-	{results.Elected, "elected", chart.Stroke(1.3, chart.Vermillion, 7, 2.5)},
-	{results.Promoted, "promoted", chart.Stroke(1.3, chart.Green, 8, 2, 2, 2)},
-	{results.FirstWrite, "first write", chart.Stroke(1.3, chart.Orange, 4, 2)},
-	{results.Announced, "announced", chart.Stroke(1.3, chart.Purple, 1, 3)},
-	{results.FirstGrant, "first grant", chart.Stroke(1.8, chart.Black)},
-}
-
-const timelineCaption = "Mean of all trials in 100 ms buckets. Gray: outage. Markers are medians. " +
+const timelineCaption = "Mean of all trials in 100 ms buckets. Gray: no grants. Times are medians. " +
 	"Held: another client had the lock."
 
 // timeline draws for each path how grants stop and start again.
@@ -46,23 +31,22 @@ func (f failoverPlotter) timeline() (all []chart.Page) {
 func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
 	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
-		Title: s.PathLabel(), Detail: f.record.Label(s), MinHeight: 62,
+		Title: s.PathLabel(), Detail: s.Label(), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
 	}
-	for _, m := range failoverSteps {
-		if stat := s.Times[m.timing]; stat.N > 0 {
-			at := float64(stat.MedianNS) / 1e9
-			panel.Marks = append(panel.Marks, chart.Mark{At: at, Name: m.name, Detail: units.Duration(stat.MedianNS)})
-			if m.timing == results.FirstGrant {
-				panel.ShadeTo = at
-			}
-		}
+	if write := s.Times[results.FirstWrite]; write.N > 0 {
+		panel.Marks = append(panel.Marks, chart.Mark{
+			At: float64(write.MedianNS) / 1e9, Name: "first write", Detail: units.Duration(write.MedianNS),
+		})
 	}
-	if !slices.ContainsFunc(s.Timeline, func(bucket results.Bucket) bool {
-		return bucket.AtNS > 0 &&
-			bucket.Granted > 0
-	}) {
-		panel.ShadeTo = float64(s.Timeline[len(s.Timeline)-1].AtNS)/1e9 + step
+	for _, bucket := range s.Timeline {
+		if bucket.AtNS <= 0 { // the fault's own bucket may have grants that were in flight
+			continue
+		}
+		if bucket.Granted > 0 {
+			break
+		}
+		panel.ShadeTo = float64(bucket.AtNS)/1e9 + step
 	}
 	return withTimeline(panel, s.Timeline, step)
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // DrillSchema is the schema of drill.json.
-const DrillSchema = "lockcost/drill/v1"
+const DrillSchema = "lockcost/drill/v2"
 
 // Drill is the record of a failover drill on a user's servers. Points in time are
 // nanoseconds since StartedAt, as in the histories.
@@ -99,6 +99,18 @@ type DrillPath struct {
 	Timeline   []Bucket       `json:"timeline"` // with the trigger at 0
 	History    string         `json:"history"`  // file name, relative to the record
 }
+
+// Phase is a part of a drill: before the trigger, until the recovery, or after it.
+type Phase string
+
+const (
+	Before Phase = "before"
+	During Phase = "during"
+	After  Phase = "after"
+)
+
+// Phases lists the phases in the order of time.
+var Phases = []Phase{Before, During, After}
 
 // DriverOverloaded is the key in DrillPath.Errors for the locks that were never requested,
 // because the drill's own machine, its lock client or the ledger fell behind.

@@ -6,10 +6,10 @@ import (
 )
 
 // FailoverSchema is the schema of failover.json.
-const FailoverSchema = "lockcost/failover/v2"
+const FailoverSchema = "lockcost/failover/v3"
 
 // Failover is the record of fault injection trials. analysis.SummarizeFailover derives the
-// totals, proportions and timings from the raw trials.
+// totals and timings from the raw trials.
 type Failover struct {
 	Schema      string       `json:"schema"`
 	StartedAt   time.Time    `json:"started_at"`
@@ -19,7 +19,6 @@ type Failover struct {
 	Environment Environment  `json:"environment"`
 	Plan        FailoverPlan `json:"plan"`
 	Scenarios   []Scenario   `json:"scenarios"`
-	Windows     []Window     `json:"windows,omitempty"`
 	// Coverage has every fault class for every path of the plan, by path label.
 	Coverage map[string]map[FaultClass]Coverage `json:"coverage,omitempty"`
 }
@@ -27,11 +26,12 @@ type Failover struct {
 // FailoverPlan is the configuration of the trials.
 type FailoverPlan struct {
 	Trials        int     `json:"trials"`     // for each scenario and path
-	RatePerS      float64 `json:"rate_per_s"` // acquisitions per second, in timed scenarios
+	RatePerS      float64 `json:"rate_per_s"` // jobs per second, in timed scenarios
 	TTLNS         int64   `json:"ttl_ns"`     // lock TTL, unless a scenario overrides it
 	OpTimeoutNS   int64   `json:"op_timeout_ns"`
 	WaitReplicas  int     `json:"wait_replicas"`
 	WaitTimeoutNS int64   `json:"wait_timeout_ns"`
+	Replicas      int     `json:"replicas"` // as requested; some scenarios need more
 	Sentinels     int     `json:"sentinels"`
 	Cluster       bool    `json:"cluster,omitempty"` // Redis Cluster instead of Sentinel
 	Seed          uint64  `json:"seed"`              // shuffles the trials
@@ -42,19 +42,15 @@ type FailoverPlan struct {
 	Paths     []string `json:"paths"`     // labels
 	// NotRun lists paths of `--paths all` that could not be run, each with the
 	// reason.
-	NotRun        []string `json:"not_run,omitempty"`
-	DownAfterNS   []int64  `json:"down_after_ns,omitempty"`  // the values for crash-steady; empty if no path uses Sentinel
-	ReplicaRTTsNS []int64  `json:"replica_rtt_ns,omitempty"` // the values for crash-steady
-	// as requested; 0 if it is computed from down-after, see Scenario.HoldNS
-	HoldNS   int64 `json:"hold_ns"`
-	Parallel int   `json:"parallel"` // concurrent untimed trials
-	Windows  bool  `json:"windows"`  // the replication window was requested too
-
-	HoldsNS []int64 `json:"holds_ns,omitempty"` // the values for crash-steady, if there are several
-	Untimed bool    `json:"untimed,omitempty"`  // no scenario was timed
+	NotRun       []string `json:"not_run,omitempty"`
+	DownAfterNS  int64    `json:"down_after_ns,omitempty"`  // 0 if no path uses a replicated Redis
+	ReplicaRTTNS int64    `json:"replica_rtt_ns,omitempty"` // in crash-steady
+	HoldNS       int64    `json:"hold_ns"`                  // as requested; 0 to outlast the failover
+	Parallel     int      `json:"parallel"`                 // concurrent untimed trials
+	Untimed      bool     `json:"untimed,omitempty"`        // no scenario was timed
 }
 
-// Scenario holds all trials of one scenario variant, path and configuration.
+// Scenario holds all trials of one scenario variant and path.
 // Aggregates exclude inconclusive trials.
 type Scenario struct {
 	Scenario string `json:"scenario"`
@@ -72,7 +68,7 @@ type Scenario struct {
 	Replicas            int               `json:"replicas"`
 	DownAfterNS         int64             `json:"down_after_ns"`
 	ReplicaRTTNS        int64             `json:"replica_rtt_ns"`
-	RatePerS            float64           `json:"rate_per_s"`             // acquires of both clients together
+	RatePerS            float64           `json:"rate_per_s"`             // jobs; both clients request each
 	HoldNS              int64             `json:"hold_ns"`                // by the first client
 	SecondClientDelayNS int64             `json:"second_client_delay_ns"` // between the two requests for an order
 	Timed               bool              `json:"timed"`                  // trials ran one at a time
@@ -100,16 +96,10 @@ type Scenario struct {
 	FalseFailovers int64            `json:"false_failovers"` // began before the fault
 	Errors         map[string]int64 `json:"errors"`          // failed steps, by kind
 
-	// Proportions is the fraction of trials in which each event occurred, among those that
-	// checked for it.
-	Proportions map[Event]Proportion `json:"proportions"`
 	// Times are medians over the trials that measured them.
-	Times map[Timing]Median `json:"times"`
-	// Phases holds the latency of granted acquires. During lasts from the fault to the next
-	// grant, or until the fault ends if grants continue. Phases without grants are absent.
-	Phases   map[Phase]Span `json:"phases"`
-	Timeline []Bucket       `json:"timeline,omitempty"` // timed scenarios only
-	Runs     []Trial        `json:"runs"`
+	Times    map[Timing]Median `json:"times"`
+	Timeline []Bucket          `json:"timeline,omitempty"` // timed scenarios only
+	Runs     []Trial           `json:"runs"`
 }
 
 // Event is an anomaly or side effect that a trial counts.
@@ -139,54 +129,16 @@ var Events = []Event{
 // Title returns the event's display name, such as "duplicate charges".
 func (e Event) Title() string { return strings.ReplaceAll(string(e), "_", " ") }
 
-// Proportion is a fraction of trials with its 95 % Clopper-Pearson interval.
-type Proportion struct {
-	Trials int     `json:"trials"` // trials in which the event happened
-	Total  int     `json:"total"`
-	Low    float64 `json:"low_ratio"`
-	High   float64 `json:"high_ratio"`
-}
-
-// Timing names a duration in a trial, measured from the fault unless noted otherwise.
+// Timing names a duration in a trial under load.
 type Timing string
 
-// The timings, in their usual order.
 const (
-	Detected       Timing = "detected"    // a quorum sees the primary as down (+odown, FAIL)
-	Elected        Timing = "elected"     // one Sentinel leads the failover (+elected-leader)
-	Promoted       Timing = "promoted"    // there is a new primary or leader (+promoted-slave)
-	FirstWrite     Timing = "first_write" // it accepts a write
-	Announced      Timing = "announced"   // clients can learn of it (+switch-master, slot map)
-	FirstGrant     Timing = "first_grant" // the first client gets a lock again
-	FirstGrantA    Timing = "first_grant_first_client"
-	FirstGrantB    Timing = "first_grant_second_client"
-	Outage         Timing = "outage"          // longest time without a grant
-	FirstRejection Timing = "first_rejection" // first acquire rejected for lack of replicas
-	Rejoined       Timing = "rejoined"        // from a server's restart until it is back in service
-	Demoted        Timing = "demoted"         // from resuming the old primary until it rejects writes
-	OrphanedFor    Timing = "orphaned_for"    // longest time a lock had no holder before expiring
-	// LockLost is when the service dropped the lock of a paused or partitioned holder, and
-	// LossDetected when that holder's context was canceled, if it was. Both are medians over
-	// its locks.
-	LockLost     Timing = "lock_lost"
-	LossDetected Timing = "loss_detected"
+	FirstWrite Timing = "first_write" // from the fault until the servers accept a write again
+	Outage     Timing = "outage"      // longest time without a grant
 )
 
-// Timings lists the timings in their usual order.
-var Timings = []Timing{Detected, Elected, Promoted, FirstWrite, Announced, FirstGrant, FirstGrantA, FirstGrantB, Outage,
-	FirstRejection, Rejoined, Demoted, OrphanedFor, LockLost, LossDetected}
-
-// Phase is a part of a trial: before, during or after the fault.
-type Phase string
-
-const (
-	Before Phase = "before"
-	During Phase = "during"
-	After  Phase = "after"
-)
-
-// Phases lists the phases in the order of time.
-var Phases = []Phase{Before, During, After}
+// Timings lists the timings in the order of the tables.
+var Timings = []Timing{FirstWrite, Outage}
 
 // Bucket is 100 ms of a scenario's timeline, summed over its trials.
 type Bucket struct {
@@ -196,10 +148,8 @@ type Bucket struct {
 	Held    int64 `json:"held"`
 	// Failed counts unreplicated locks, errors and timeouts, at the time they
 	// returned.
-	Failed int64  `json:"failed"`
-	Lost   int64  `json:"lost,omitempty"` // grants whose lock was lost later; only in drills
-	P50NS  *int64 `json:"p50_ns"`         // latency of granted acquisitions; nil with too few samples
-	P99NS  *int64 `json:"p99_ns"`
+	Failed int64 `json:"failed"`
+	Lost   int64 `json:"lost,omitempty"` // grants whose lock was lost later; only in drills
 }
 
 // Trial holds the measurements of one trial.
@@ -221,33 +171,13 @@ type Trial struct {
 	Errors         map[string]int64 `json:"errors"`
 	Times          map[Timing]int64 `json:"times"` // nanoseconds
 	// OutageOpen means that the trial ended during the outage, so Outage is a lower bound.
-	OutageOpen bool             `json:"outage_open,omitempty"`
-	Metrics    map[string]int64 `json:"metrics,omitempty"` // scenario-specific; durations end in _ns
-	History    string           `json:"history,omitempty"` // see HistoryName
+	OutageOpen bool   `json:"outage_open,omitempty"`
+	History    string `json:"history,omitempty"` // see HistoryName
 
 	// Retries lists why earlier attempts at this trial were inconclusive.
 	Retries []string `json:"retries,omitempty"`
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
-	// Intervened means that the scenario restored a replica after the failover, as
-	// an operator would. Outage then depends on when it did so.
-	Intervened bool `json:"intervened,omitempty"`
 	// Liveness is nil if the trial ended early.
 	Liveness *Liveness `json:"liveness,omitempty"`
-}
-
-// Window is the replication window: how long a granted lock is missing on the
-// replica. It is measured from the reply until the key is visible there.
-type Window struct {
-	RatePerS     float64 `json:"rate_per_s"`     // granted acquisitions, each for a different order
-	ReplicaRTTNS int64   `json:"replica_rtt_ns"` // as requested
-	Path         string  `json:"path"`           // with its options, as PathLabel returns it
-	Visible      Span    `json:"visible"`        // 0 for a key that was visible before the reply
-	Early        int64   `json:"early"`          // how many keys were visible before the reply
-	Unseen       int64   `json:"unseen"`         // keys that never reached the replica; not in Visible
-	// PredictedLoss is the probability that a crash loses a lock: 1 − exp(−rate × mean), for
-	// Poisson arrivals. Measured is the proportion of plain crash-steady trials under the same
-	// conditions that lost one; nil without such trials.
-	PredictedLoss float64     `json:"predicted_loss_ratio"`
-	Measured      *Proportion `json:"measured_loss,omitempty"`
 }

@@ -5,12 +5,8 @@ package results
 // A killed server stays down unless the scenario restarts it.
 type Liveness struct {
 	RetryNS int64 `json:"retry_ns"` // time limit of the retries; every order gets at least one
-	Retried int64 `json:"retried"`  // orders that were requested but not paid before the retries
 	// Unpaid counts the orders that were still unpaid afterwards, by cause.
 	Unpaid map[Blocker]int64 `json:"unpaid,omitempty"`
-	// TokenGap is how far the fencing counter was still behind the highest token
-	// of an order that is BlockedByStaleToken. Each grant closes the gap by one.
-	TokenGap uint64 `json:"token_gap,omitempty"`
 }
 
 // Blocker is why an order cannot be paid.
@@ -19,7 +15,6 @@ type Blocker string
 const (
 	BlockedByOrphanedLock Blocker = "orphaned_lock" // until the lock expires
 	BlockedByNoReplica    Blocker = "no_replica"    // a grant needs a replica, and the primary has none
-	BlockedByNoPrimary    Blocker = "no_primary"    // no replica could be promoted
 	BlockedByStaleToken   Blocker = "stale_token"   // the fencing counter is behind the ledger
 	BlockedByLateAck      Blocker = "late_ack"      // a replica is up, but WAIT or WAITAOF timed out
 	BlockedByError        Blocker = "error"         // any other failure; how long it lasts is unknown
@@ -27,12 +22,12 @@ const (
 
 // Blockers lists the blockers in the order of the tables.
 var Blockers = []Blocker{
-	BlockedByNoPrimary, BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByLateAck, BlockedByError,
+	BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByLateAck, BlockedByError,
 }
 
 // NeedsOperator reports whether orders stay blocked until an operator restores a
 // server or raises the fencing counter. A counter also catches up by itself, but
-// only after Liveness.TokenGap more grants.
+// only by one token for each grant.
 func (b Blocker) NeedsOperator() bool {
-	return b == BlockedByNoReplica || b == BlockedByNoPrimary || b == BlockedByStaleToken
+	return b == BlockedByNoReplica || b == BlockedByStaleToken
 }

@@ -8,24 +8,16 @@ import (
 func TestScenario_HistoryName(t *testing.T) {
 	plain := Scenario{Scenario: "crash-steady", Path: "setnx"}
 	if got := plain.HistoryName(3); got != "histories/crash-steady.setnx.3.jsonl.gz" {
-		t.Errorf("got %q, want a name without settings", got)
+		t.Errorf("got %q, want scenario, path and trial", got)
 	}
 	wait := Scenario{Scenario: "partition", Variant: "min-replicas", Path: "setnx-wait",
-		Options:  map[string]string{"round-trips": "2"},
-		Replicas: 2, DownAfterNS: 5e8, ReplicaRTTNS: 1_500_000, RatePerS: 200}
-	want := "histories/partition.min-replicas.setnx-wait+round-trips=2.replicas=2." +
-		"down-after=500ms.replica-rtt=1.5ms.rate=200.0.jsonl.gz"
+		Options: map[string]string{"round-trips": "2"}}
+	want := "histories/partition.min-replicas.setnx-wait+round-trips=2.0.jsonl.gz"
 	if got := wait.HistoryName(0); got != want {
 		t.Errorf("name %q, want %q", got, want)
 	}
 	seen := map[string]Scenario{}
 	for _, s := range []Scenario{plain, wait,
-		{Scenario: "crash-steady", Path: "setnx", DownAfterNS: 5e8},
-		{Scenario: "crash-steady", Path: "setnx", DownAfterNS: 5e9},
-		{Scenario: "crash-steady", Path: "setnx", ReplicaRTTNS: 1e6},
-		{Scenario: "crash-steady", Path: "setnx", RatePerS: 100},
-		{Scenario: "crash-steady", Path: "setnx", HoldNS: 1e6},
-		{Scenario: "crash-steady", Path: "setnx", SecondClientDelayNS: 1e6},
 		{Scenario: "crash-steady", Path: "setnx", Options: map[string]string{"a": "x/y"}},
 		{Scenario: "../../crash", Path: ".."}, {Scenario: "", Path: ""},
 	} {

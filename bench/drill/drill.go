@@ -17,7 +17,7 @@ import (
 	"lockcost/bench/internal/check"
 	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
-	"lockcost/bench/internal/topology"
+	"lockcost/bench/internal/primary"
 	"lockcost/bench/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
@@ -43,7 +43,7 @@ type drill struct {
 	namespace *workloads.Namespace
 	settings  workloads.Settings
 	clock     history.Clock
-	monitor   *topology.Monitor
+	observer  *primary.Observer
 	paths     []*pathRun
 	record    *results.Drill
 }
@@ -64,13 +64,13 @@ func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[result
 	return d.record, errors.Join(err, d.finish(ctx, dir))
 }
 
-// run runs the load and the monitor around the script.
+// run runs the load and the observer around the script.
 func (d *drill) run(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	g, running := errgroup.WithContext(running)
 	g.Go(func() error {
-		d.monitor.Run(running)
+		d.observer.Run(running)
 		return nil
 	})
 	for i, p := range d.paths {
@@ -122,7 +122,7 @@ func (d *drill) script(ctx context.Context) error {
 func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
 	r := d.record
 	r.EndedAt = time.Now().UTC()
-	r.Changes = d.monitor.Changes()
+	r.Changes = d.observer.Changes()
 	r.BucketNS = int64(bucketWidth(time.Duration(r.EndNS), d.plan.pathRate()))
 	for _, p := range d.paths {
 		result, historyErr := p.finish(r)

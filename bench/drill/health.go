@@ -20,7 +20,7 @@ const (
 
 // checkBaseline returns an error if a failover would be wasted. Managed services ration them.
 func (d *drill) checkBaseline(ctx context.Context) error {
-	if len(d.monitor.Changes()) > 0 {
+	if len(d.observer.Changes()) > 0 {
 		return errors.New("the primary changed, or the endpoint leads to several primaries")
 	}
 	for _, p := range d.paths {
@@ -47,7 +47,7 @@ type snapshot struct {
 }
 
 func (d *drill) snapshot() snapshot {
-	s := snapshot{ns: d.clock.Now(), changes: d.monitor.Changes()}
+	s := snapshot{ns: d.clock.Now(), changes: d.observer.Changes()}
 	for _, p := range d.paths {
 		s.counts = append(s.counts, p.counts())
 	}

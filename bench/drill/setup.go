@@ -8,7 +8,7 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
-	"lockcost/bench/internal/topology"
+	"lockcost/bench/internal/primary"
 	"lockcost/bench/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
@@ -45,10 +45,10 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 
 	d.clock.Start = time.Now()
 	r.StartedAt = d.clock.Start.UTC()
-	if d.monitor, err = topology.NewMonitor(ctx, d.stack.Redis, d.clock, d.plan.OpTimeout); err != nil {
+	if d.observer, err = primary.Observe(ctx, d.stack.Redis, d.clock, d.plan.OpTimeout); err != nil {
 		return err
 	}
-	if r.Observable = d.monitor.Observable(); !r.Observable {
+	if r.Observable = d.observer.Observable(); !r.Observable {
 		d.warnf("The endpoint does not report a run_id in INFO. The drill can find lost locks, " +
 			"but if there are none it will be inconclusive.")
 	}
@@ -125,8 +125,8 @@ func (d *drill) cleanUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	var errs []error
-	if d.monitor != nil {
-		d.monitor.Close()
+	if d.observer != nil {
+		d.observer.Close()
 	}
 	for _, p := range d.paths {
 		errs = append(errs, p.traffic.Close())

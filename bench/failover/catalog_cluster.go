@@ -28,31 +28,24 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "minority-primary", Class: results.ClassPartition, Core: true,
 			Summary: "a primary and the first client are partitioned from the rest of the cluster, then healed",
-			Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true, Rate: 100},
+			Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true, Rate: 50},
 			Fault: []step{
 				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary), isolatePrimary,
 			},
 			After: []step{awaitFailover, wait(time.Second), rejoin(heal)},
 		},
 		{
-			Name: "cluster-failover", Timed: true, Class: results.ClassPlannedFailover,
-			Summary: "CLUSTER FAILOVER under load",
-			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout},
-			Fault:   []step{clusterFailover()},
-			After:   handover,
-		},
-		{
 			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,
-			Summary: "CLUSTER FAILOVER on one of two replicas, which lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 100, DownAfter: stableNodeTimeout},
+			Summary: "CLUSTER FAILOVER on a replica that lags by 200 ms",
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover()},
 			After:   handover,
 		},
 		{
 			Name: "cluster-failover", Variant: "takeover", Class: results.ClassPlannedFailover, Core: true,
-			Summary: "CLUSTER FAILOVER TAKEOVER on one of two replicas, which lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 100, DownAfter: stableNodeTimeout},
+			Summary: "CLUSTER FAILOVER TAKEOVER on a replica that lags by 200 ms",
+			Needs:   Needs{Replicas: 2, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover("TAKEOVER")},
 			After:   handover,
@@ -60,7 +53,7 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "slot-migration", Class: results.ClassPlannedFailover, Core: true,
 			Summary: "the locks' slot moves to another shard under load, and stays half migrated for 1 s",
-			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout, Rate: 100},
+			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout, Rate: 50},
 			Fault:   []step{migrateSlot},
 			After:   []step{awaitWrite(migrationTarget), recordLost, awaitReleases, awaitHealthy},
 		},
@@ -92,13 +85,4 @@ func migrateSlot(ctx context.Context, t *trial) error {
 	return env.MigrateSlot(ctx, r, topology.ClusterSlot, r.Primary, t.servers.Addr(migrationTarget(t)[0]), func() {
 		_ = poll.Sleep(ctx, time.Second) // after a cancellation the next command fails
 	})
-}
-
-// requireOneSwitch rejects a second failover, which no scenario on a cluster causes. The
-// locks that it loses must not be blamed on the injected fault.
-func requireOneSwitch(_ context.Context, t *trial) error {
-	if c, ok := t.topology.(*topology.Cluster); ok && c.Switches() > 1 {
-		return inconclusive(falseFailover)
-	}
-	return nil
 }

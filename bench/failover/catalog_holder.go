@@ -10,7 +10,7 @@ import (
 
 // pausedHolders are the scenarios that pause a holder for longer than its lease.
 func pausedHolders() (all []Scenario) {
-	for _, point := range []client.Point{client.BeforeRead, client.BeforeWrite, client.AfterCheck, client.AfterWrite} {
+	for _, point := range []client.Point{client.BeforeRead, client.BeforeWrite, client.AfterCheck} {
 		all = append(all, Scenario{
 			Name: "paused-holder", Variant: string(point),
 			Class: results.ClassPausedHolder, Core: point == client.AfterCheck,

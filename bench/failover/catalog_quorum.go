@@ -8,12 +8,12 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Acquisitions per second in timed trials of quorum services. They are low because all
+// Jobs per second in timed trials of quorum services. They are low because all
 // servers and their disks share a machine with the driver, Redlock waits for its slowest
 // node, and a JVM needs to warm up.
 const (
-	leaderRate = 100
-	nodeRate   = 200
+	leaderRate = 50
+	nodeRate   = 100
 )
 
 // leaderLosses are the scenarios in which the leader of an ensemble is lost.
@@ -74,7 +74,7 @@ func nodeLosses() []Scenario {
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
 			Fault:   []step{pause(lostNode)},
-			After:   []step{wait(3 * time.Second), heal, recordRecovered, wait(time.Second), awaitHealthy},
+			After:   []step{wait(3 * time.Second), heal, wait(time.Second), awaitHealthy},
 		},
 		{
 			Name: "node-empty", Class: results.ClassRestart, Core: true,
@@ -103,7 +103,7 @@ func majorityLosses() []Scenario {
 			For:     quorumServices,
 			Needs:   Needs{Hold: quorumLossHold},
 			Fault:   []step{kill(majority)},
-			After:   []step{runWithoutQuorum, rejoin(restart(majority)), recordRecovered, awaitService},
+			After:   []step{runWithoutQuorum, rejoin(restart(majority)), awaitService},
 		},
 		{
 			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
@@ -111,7 +111,7 @@ func majorityLosses() []Scenario {
 			For:     observableServices(func(s *lock.Service) bool { return s.PeerProxy }),
 			Needs:   Needs{Hold: quorumLossHold, Network: true},
 			Fault:   []step{network(blackHole, peers, members)},
-			After:   []step{runWithoutQuorum, rejoin(heal), recordRecovered, awaitService},
+			After:   []step{runWithoutQuorum, rejoin(heal), awaitService},
 		},
 		{
 			Name: "ensemble-restarted", Class: results.ClassRestart, Core: true,

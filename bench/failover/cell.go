@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"cmp"
 	"math"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 	"lockcost/workloads"
 )
 
-// cell is one scenario for one path, in one setting. Its trials are repeated.
+// cell is one scenario for one path. Its trials are repeated.
 type cell struct {
 	plan      *Plan
 	scenario  Scenario
@@ -26,46 +25,16 @@ type cell struct {
 // cells returns all cells of the plan, in the order of the catalog.
 func (p *Plan) cells() (cells []*cell) {
 	for _, s := range p.Scenarios {
-		for _, v := range p.variations(s) {
-			for _, path := range p.Paths {
-				if s.applies(path) {
-					cells = append(cells, p.cell(s, path, v))
-				}
+		for _, path := range p.Paths {
+			if s.applies(path) {
+				cells = append(cells, p.cell(s, path))
 			}
 		}
 	}
 	return cells
 }
 
-// variation has the settings of which a plan can have several.
-type variation struct {
-	downAfter, rtt time.Duration
-	hold           time.Duration // 0 to outlast the failover
-}
-
-// variations returns the settings that a scenario runs with. crash-steady varies
-// one at a time. Every other scenario needs locks that outlast the failover.
-func (p *Plan) variations(s Scenario) (all []variation) {
-	down, hold := p.DownAfter[0], p.Holds[0]
-	if s.Name != steadyName {
-		if hold < p.outlastingHold(down) {
-			hold = 0
-		}
-		return []variation{{downAfter: down, hold: hold}}
-	}
-	for _, rtt := range p.ReplicaRTTs {
-		all = append(all, variation{down, rtt, hold})
-	}
-	for _, down := range p.DownAfter[1:] {
-		all = append(all, variation{down, p.ReplicaRTTs[0], hold})
-	}
-	for _, hold := range p.Holds[1:] {
-		all = append(all, variation{down, p.ReplicaRTTs[0], hold})
-	}
-	return all
-}
-
-func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
+func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	if s.Timed && p.Untimed {
 		s.Timed = false
 		s.Needs.Rate = 0
@@ -74,7 +43,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 		s.Needs.DownAfter = stableNodeTimeout
 	}
 	rate := p.Rate
-	hold := p.outlastingHold(v.downAfter)
+	hold := p.outlastingHold(p.DownAfter)
 	switch {
 	case !s.Timed:
 		rate = min(rate, max(untimedRate, s.Needs.Rate))
@@ -89,11 +58,17 @@ func (p *Plan) cell(s Scenario, path workloads.Path, v variation) *cell {
 		rate = min(rate, libraryRate)
 		hold += reconnectMargin
 	}
-	if s.Needs.Hold == 0 && v.hold > 0 {
-		hold = v.hold
+	// Every scenario but crash-steady needs locks that outlast the failover.
+	steady := s.Name == steadyName
+	if s.Needs.Hold == 0 && p.Hold > 0 && (steady || p.Hold >= p.outlastingHold(p.DownAfter)) {
+		hold = p.Hold
+	}
+	var rtt time.Duration
+	if steady {
+		rtt = p.ReplicaRTT
 	}
 	return &cell{
-		plan: p, scenario: s, path: path, downAfter: max(v.downAfter, s.Needs.DownAfter), rtt: v.rtt,
+		plan: p, scenario: s, path: path, downAfter: max(p.DownAfter, s.Needs.DownAfter), rtt: rtt,
 		load: traffic.Schedule{Rate: rate, Hold: hold, Second: hold - min(holdMargin, hold/2)},
 	}
 }
@@ -106,7 +81,6 @@ func (c *cell) setup() check.Setup {
 		Load:      !s.Needs.NoLoad,
 		Degraded:  !s.Needs.NoLoad && s.Before != nil,
 		ShortHold: s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
-		Pinned:    s.Needs.Pinned,
 	}
 }
 
@@ -118,9 +92,9 @@ func (c *cell) orders() int64 {
 	return c.load.Orders()
 }
 
-// Connections returns how many connections each client needs at a rate of
-// acquisitions per second. Operations that wait for a dead server fill them.
-func Connections(rate float64) int { return int(min(max(24, rate/2), 128)) }
+// connections returns the pool size of each client. Operations that wait for a dead server
+// fill the pool.
+func (c *cell) connections() int { return int(min(max(24, c.load.Rate), 128)) }
 
 // holderSession is the shortest session TTL in any trial. Servers configured for shorter
 // ones have spurious elections.
@@ -189,16 +163,16 @@ func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.TTL = c.ttl()
 	s.Tables = tablesPrefix
-	s.Workers = Connections(c.load.Rate)
+	s.Workers = c.connections()
 	if c.waitsForIdleFsync() {
 		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)
 	}
 	return s
 }
 
-// libraryRate is the highest rate, per second, that lock libraries in other languages
+// libraryRate is the most jobs per second that lock libraries in other languages
 // sustain on a machine that they share with the servers.
-const libraryRate = 100
+const libraryRate = 50
 
 // libraryWeight is the weight of two lock library processes, most of which are JVMs.
 const libraryWeight = 3
@@ -265,13 +239,12 @@ func (c *cell) spec() env.Spec {
 	switch service := c.path.Service(); {
 	case service == workloads.Redis:
 		spec = env.Spec{
-			Topology: c.plan.Topology, Replicas: n.Replicas, Sentinels: c.plan.Sentinels, DownAfter: c.downAfter,
-			FailoverTimeout: failoverTimeout, Delays: c.rtt > 0,
+			Topology: c.plan.Topology, Replicas: max(c.plan.Replicas, n.Replicas), Sentinels: c.plan.Sentinels,
+			DownAfter: c.downAfter, FailoverTimeout: failoverTimeout, Delays: c.rtt > 0,
 		}
 		if n.Network || c.rtt > 0 {
 			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
-		spec.FailoverTimeout = cmp.Or(n.FailoverTimeout, spec.FailoverTimeout)
 	case n.TTL > 0 && c.usesSessions():
 		spec.MinSession = c.ttl()
 	case n.FastElection:

@@ -20,8 +20,8 @@ func clusterCell(t *testing.T, scenario, path string) *cell {
 		t.Fatal(err)
 	}
 	p := DefaultPlan()
-	p.Topology = env.TopologyCluster
-	return p.cell(found[0], findPath(t, path), variation{downAfter: DefaultNodeTimeout})
+	p.Topology, p.DownAfter = env.TopologyCluster, DefaultNodeTimeout
+	return p.cell(found[0], findPath(t, path))
 }
 
 func TestCluster_Outcomes(t *testing.T) {
@@ -75,7 +75,7 @@ func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLoc
 			t.Errorf("%s: %s = %d (checked: %v), want any: %v", label, event, n, checked, losesLocks)
 		}
 	}
-	for _, timing := range []results.Timing{results.FirstWrite, results.Announced, results.FirstGrantB} {
+	for _, timing := range results.Timings {
 		if trial.Times[timing] <= 0 {
 			t.Errorf("%s: times = %v, want %s", label, trial.Times, timing)
 		}
@@ -86,12 +86,12 @@ func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLoc
 func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 	envtest.Long(t)
 	c := clusterCell(t, steadyName, "setnx")
-	c.rtt, c.load.Rate = 10*time.Millisecond, 100
+	c.rtt, c.load.Rate = 10*time.Millisecond, 50
 	o, err := runCell(t, c, newSharedWith(t, process.Provider{}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.trial.Times[results.FirstGrant] <= 0 {
+	if o.trial.Times[results.FirstWrite] <= 0 || o.trial.OutageOpen {
 		t.Errorf("times = %v, want a grant by the new primary", o.trial.Times)
 	}
 }

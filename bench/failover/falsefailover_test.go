@@ -20,10 +20,10 @@ func shortDownAfterCell(t *testing.T, change func(*Scenario)) *cell {
 	t.Helper()
 	c := trialSpec{steadyName, "setnx"}.cell(t)
 	p := *c.plan
-	p.DownAfter = []time.Duration{shortDownAfter}
+	p.DownAfter = shortDownAfter
 	s := c.scenario
 	change(&s)
-	short := p.cell(s, c.path, variation{downAfter: shortDownAfter, hold: c.load.Hold})
+	short := p.cell(s, c.path)
 	short.load.Rate = c.load.Rate
 	return short
 }
@@ -78,18 +78,19 @@ func TestTrial_FalseFailover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.trial.FalseFailovers != 0 || o.trial.Times[results.Announced] == 0 {
-		t.Errorf("got %d false failovers, announced after %v; want 0 and an announcement",
-			o.trial.FalseFailovers, time.Duration(o.trial.Times[results.Announced]))
+	if o.trial.FalseFailovers != 0 || o.trial.Times[results.FirstWrite] == 0 {
+		t.Errorf("got %d false failovers, first write after %v; want 0 and a write",
+			o.trial.FalseFailovers, time.Duration(o.trial.Times[results.FirstWrite]))
 	}
 	record := results.Failover{Scenarios: []results.Scenario{entry}}
 	record.Scenarios[0].Runs = append(record.Scenarios[0].Runs, o.trial)
 	analysis.SummarizeFailover(&record)
 	sum := record.Scenarios[0]
+	_, checked := sum.Occurrences(results.LostGrant)
 	if sum.FalseFailovers != falseFailovers || sum.Inconclusive != 1 || sum.Granted != o.trial.Granted ||
-		sum.Proportions[results.LostGrant].Total > 1 {
+		checked > 1 {
 		t.Errorf("got %d false failovers, %d inconclusive, %d granted, %d checked for lost locks; want %d, 1, %d and 1",
-			sum.FalseFailovers, sum.Inconclusive, sum.Granted, sum.Proportions[results.LostGrant].Total, falseFailovers,
+			sum.FalseFailovers, sum.Inconclusive, sum.Granted, checked, falseFailovers,
 			o.trial.Granted)
 	}
 }

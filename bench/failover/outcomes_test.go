@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/internal/history"
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
@@ -45,8 +47,6 @@ var expectations = map[string][]expectation{
 			nil},
 		{"partition", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
 		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
-		{"zombie-primary", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some},
-			oldPrimaryAcceptsWrites},
 		{"paused-holder:before-read", "setnx", events{results.DuplicateCharge: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
 		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none,
@@ -151,8 +151,8 @@ func requireServer(t *testing.T, path string) {
 // expect checks which events happened, and that something was granted.
 func (o *outcome) expect(t *testing.T, events events) {
 	t.Helper()
-	t.Logf("granted %d, held %d, errors %v, events %v, times %v, metrics %v, reason %q",
-		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Metrics, o.trial.Reason)
+	t.Logf("granted %d, held %d, errors %v, events %v, times %v, reason %q",
+		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Reason)
 	for event, expected := range events {
 		if n, counted := o.trial.Events[event]; !counted || (n > 0) != expected {
 			t.Errorf("%s: %d, counted %v; want some: %v", event, n, counted, expected)
@@ -166,54 +166,58 @@ func (o *outcome) expect(t *testing.T, events events) {
 // noGrantWithoutQuorum checks that no lock was granted without a quorum, that requests
 // failed within their timeout, and that the service recovered.
 func noGrantWithoutQuorum(t *testing.T, o *outcome) {
-	if n, counted := o.trial.Metrics["grants_without_quorum"]; !counted || n > 0 {
-		t.Errorf("%d locks were granted without a majority, counted: %v", n, counted)
+	const killTime = 500 * time.Millisecond
+	lost, back := o.ops.FaultNS+int64(killTime), o.ops.FaultNS+int64(noQuorumTime)
+	if n := o.grants(lost, back); n > 0 {
+		t.Errorf("%d locks were granted without a majority", n)
 	}
 	if len(o.trial.Errors) == 0 || o.trial.Errors["other"] > 0 {
 		t.Errorf("errors = %v, want some, all classified", o.trial.Errors)
 	}
-	if _, again := o.trial.Metrics["quorum_recovery_ns"]; !again {
+	if o.grants(back, o.ops.EndNS) == 0 {
 		t.Error("no grant after the quorum was restored")
 	}
-	longest := time.Duration(o.trial.Metrics["max_rejection_latency_ns"])
-	if limit := DefaultPlan().OpTimeout + 2*time.Second; longest > limit {
-		t.Errorf("slowest failure took %v, want about the timeout of %v", longest, DefaultPlan().OpTimeout)
-	}
-}
-
-// allNotifiedAndAborted checks that every holder was notified of its lost lock and did not
-// write.
-func allNotifiedAndAborted(t *testing.T, o *outcome) {
-	notified, unnotified, aborted := o.trial.Metrics["holders_notified"], o.trial.Metrics["holders_not_notified"],
-		o.trial.Metrics["jobs_aborted"]
-	if notified == 0 || unnotified > 0 || aborted < notified {
-		t.Errorf("got %d holders notified, %d not, %d aborted; want all notified and aborted", notified, unnotified, aborted)
-	}
-}
-
-// noneNotified checks that no holder learned of its lock's loss before it
-// released it.
-func noneNotified(t *testing.T, o *outcome) {
-	if notified, unnotified := o.trial.Metrics["holders_notified"],
-		o.trial.Metrics["holders_not_notified"]; notified > 0 ||
-		unnotified == 0 {
-		t.Errorf("got %d holders notified, %d not; want none notified", notified, unnotified)
-	}
-}
-
-// oldPrimaryAcceptsWrites checks that the old primary accepted writes after it resumed.
-func oldPrimaryAcceptsWrites(t *testing.T, o *outcome) {
-	if o.trial.Times[results.Demoted] == 0 || o.trial.Metrics["old_primary_writes"] == 0 {
-		t.Error("the old primary accepted no write after it resumed")
-	}
-}
-
-// electionRecorded checks that the stages of an election were timed.
-func electionRecorded(t *testing.T, o *outcome) {
-	for _, m := range []results.Timing{results.Promoted, results.FirstWrite, results.FirstGrant} {
-		if o.trial.Times[m] == 0 {
-			t.Errorf("no time recorded for %s", m)
+	timeout := DefaultPlan().OpTimeout
+	for _, op := range o.ops.Ops {
+		a := op.Acquire
+		took := time.Duration(a.ReturnedNS - a.InvokedNS)
+		if a.InvokedNS >= o.ops.FaultNS && a.InvokedNS < back && took > timeout+2*time.Second {
+			t.Fatalf("an acquire took %v, want about the timeout of %v", took, timeout)
 		}
+	}
+}
+
+// holders counts the first client's jobs, those that were notified of their lost lock, and
+// those that stopped before they had an effect.
+func (o *outcome) holders() (all, notified, aborted int) {
+	for _, op := range grantsOf(history.WithoutRetries(o.ops.Ops), env.Clients[0]) {
+		all++
+		if op.NotifiedNS > 0 {
+			notified++
+		}
+		if op.Charge != nil && op.Charge.Result == history.Lost {
+			aborted++
+		}
+	}
+	return all, notified, aborted
+}
+
+func allNotifiedAndAborted(t *testing.T, o *outcome) {
+	if all, notified, aborted := o.holders(); all == 0 || notified < all || aborted < all {
+		t.Errorf("of %d holders, %d were notified and %d aborted; want all", all, notified, aborted)
+	}
+}
+
+func noneNotified(t *testing.T, o *outcome) {
+	if all, notified, _ := o.holders(); all == 0 || notified > 0 {
+		t.Errorf("of %d holders, %d were notified; want none", all, notified)
+	}
+}
+
+// electionRecorded checks that the election was timed, and that the outage ended.
+func electionRecorded(t *testing.T, o *outcome) {
+	if write := o.trial.Times[results.FirstWrite]; write == 0 || o.grants(o.ops.FaultNS+write, o.ops.EndNS) == 0 {
+		t.Errorf("times = %v, want a first write and grants after it", o.trial.Times)
 	}
 }
 

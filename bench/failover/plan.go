@@ -23,28 +23,23 @@ type Plan struct {
 	SkipUnsupported bool
 	Skipped         []string
 	Trials          int // per scenario and path
-	// Rate is the acquisitions per second, of both clients together, in timed
-	// scenarios. The others run at most at untimedRate, or at a rate of their
-	// own.
+	// Rate is the jobs per second in timed scenarios. Both clients request each. The other
+	// scenarios run at most at untimedRate, or at a rate of their own.
 	Rate float64
-	// Holds are how long the first client holds a lock; 0 outlasts a failover.
-	// crash-steady runs with each. Other scenarios use the first if it is long enough.
-	Holds       []time.Duration
+	// Hold is how long the first client holds a lock; 0 outlasts a failover. Scenarios
+	// other than crash-steady use it only if it is long enough.
+	Hold        time.Duration
 	TTL         time.Duration
 	OpTimeout   time.Duration // acquire timeout
 	WaitTimeout time.Duration
 	Topology    env.Topology
+	Replicas    int // of each primary; a scenario that needs more gets them
 	Sentinels   int
-	// DownAfter has values for down-after or cluster-node-timeout. crash-steady runs at
-	// each of them, every other scenario at the first.
-	DownAfter []time.Duration
-	// ReplicaRTTs are RTTs between primary and replica. crash-steady runs at each of them, and
-	// the replication window is measured at each.
-	ReplicaRTTs []time.Duration
-	Parallel    int  // how many untimed trials run at once; 0 for 7 per CPU
-	Windows     bool // measure the replication window
-	Quick       bool // run two timed trials in parallel, at the cost of precision
-	Untimed     bool // run timed scenarios like the others, and record no latencies
+	DownAfter   time.Duration // or cluster-node-timeout
+	ReplicaRTT  time.Duration // between primary and replica, in crash-steady
+	Parallel    int           // how many untimed trials run at once; 0 for 7 per CPU
+	Quick       bool          // run two timed trials in parallel, at the cost of precision
+	Untimed     bool          // run timed scenarios like the others, and record no latencies
 	Seed        uint64
 }
 
@@ -53,16 +48,15 @@ type Plan struct {
 const waitReplicas = 1
 
 // untimedRate is high enough to lose some locks, and low enough to run several
-// trials at once on two CPUs. Acquisitions per second.
-const untimedRate = 30
+// trials at once on two CPUs. Jobs per second.
+const untimedRate = 15
 
 // DefaultPlan has the defaults of `lockcost failover`. The caller adds the
 // paths, and the scenarios: see For.
 func DefaultPlan() Plan {
 	return Plan{
-		Topology: env.TopologySentinel, Trials: 10, Rate: 1000, TTL: 30 * time.Second, OpTimeout: time.Second,
-		WaitTimeout: 100 * time.Millisecond, Sentinels: 3, Holds: []time.Duration{0},
-		DownAfter: []time.Duration{500 * time.Millisecond}, ReplicaRTTs: []time.Duration{0}, Windows: true,
+		Topology: env.TopologySentinel, Trials: 10, Rate: 500, TTL: 30 * time.Second, OpTimeout: time.Second,
+		WaitTimeout: 100 * time.Millisecond, Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond,
 	}
 }
 
@@ -95,8 +89,9 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(len(p.Scenarios) == 0, "--scenario: name at least one scenario"),
 		bench.CheckPaths(p.Paths),
 		bench.ErrorIf(p.Trials < 1 || p.Trials > MaxTrials, "--trials %d: must be from 1 to %d", p.Trials, MaxTrials),
-		bench.ErrorIf(!(p.Rate >= 10 && p.Rate <= 10_000),
-			"--rate %v: must be from 10 to 10000 acquisitions per second", p.Rate),
+		bench.ErrorIf(!(p.Rate >= 5 && p.Rate <= 5000), "--rate %v: must be from 5 to 5000 jobs per second", p.Rate),
+		bench.ErrorIf(p.Replicas < 1 || p.Replicas > env.MaxReplicas,
+			"--replicas %d: must be from 1 to %d", p.Replicas, env.MaxReplicas),
 		bench.CheckWait(p.Paths, p.settings()),
 		bench.ErrorIf(p.Sentinels < 1 || p.Sentinels > 15, "--sentinels %d: must be from 1 to 15", p.Sentinels),
 		bench.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
@@ -131,9 +126,8 @@ func (p Plan) Uses(s *lock.Service) bool {
 	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Service() == s })
 }
 
-// HasVariations reports whether the plan has the scenario that runs at every down-after
-// and round trip.
-func (p Plan) HasVariations() bool {
+// HasSteadyCrash reports whether the plan has the scenario crash-steady.
+func (p Plan) HasSteadyCrash() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Name == steadyName })
 }
 
@@ -160,30 +154,15 @@ func (p Plan) UsesTTL() bool {
 }
 
 func (p Plan) validateDurations() error {
-	for _, list := range []struct {
-		flag         string
-		values       []time.Duration
-		lower, upper time.Duration
-	}{
-		{"--down-after", p.DownAfter, minDownAfter, maxDownAfter},
-		{"--replica-rtt", p.ReplicaRTTs, 0, time.Second},
-		{"--hold", p.Holds, 0, maxHold},
-	} {
-		if len(list.values) == 0 {
-			return fmt.Errorf("%s: name at least one", list.flag)
-		}
-		for i, d := range list.values {
-			if d < list.lower || d > list.upper {
-				return fmt.Errorf("%s %v: must be from %v to %v", list.flag, d, list.lower, list.upper)
-			}
-			if slices.Contains(list.values[:i], d) {
-				return fmt.Errorf("%s: %v is listed twice", list.flag, d)
-			}
-		}
-	}
-	outlasting := p.outlastingHold(slices.Max(p.DownAfter))
-	if !p.HasVariations() && (len(p.Holds) > 1 || p.Holds[0] != 0 && p.Holds[0] < outlasting) {
-		return fmt.Errorf("--hold: only crash-steady runs with several hold times, or with less than %v", outlasting)
+	outlasting := p.outlastingHold(p.DownAfter)
+	if err := cmp.Or(
+		checkRange("--down-after", p.DownAfter, minDownAfter, maxDownAfter),
+		checkRange("--replica-rtt", p.ReplicaRTT, 0, time.Second),
+		checkRange("--hold", p.Hold, 0, maxHold),
+		bench.ErrorIf(p.Hold != 0 && p.Hold < outlasting && !p.HasSteadyCrash(),
+			"--hold: only crash-steady runs with less than %v", outlasting),
+	); err != nil {
+		return err
 	}
 	for _, path := range p.Paths {
 		if s := path.Service(); s != nil && s.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL) {
@@ -192,6 +171,10 @@ func (p Plan) validateDurations() error {
 		}
 	}
 	return p.validateHolds()
+}
+
+func checkRange(flag string, d, lower, upper time.Duration) error {
+	return bench.ErrorIf(d < lower || d > upper, "%s %v: must be from %v to %v", flag, d, lower, upper)
 }
 
 // validateHolds checks the hold times that scenarios and paths derive from the flags.
@@ -251,15 +234,12 @@ func (p Plan) parallelism() int {
 func (p Plan) record() results.FailoverPlan {
 	r := results.FailoverPlan{
 		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
-		HoldNS: int64(p.Holds[0]), Untimed: p.Untimed,
-		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, Windows: p.Windows, NotRun: p.Skipped,
-	}
-	if len(p.Holds) > 1 {
-		r.HoldsNS = nanoseconds(p.Holds)
+		HoldNS: int64(p.Hold), Untimed: p.Untimed,
+		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, NotRun: p.Skipped,
 	}
 	if p.Uses(workloads.Redis) {
 		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, waitReplicas, int64(p.WaitTimeout)
-		r.DownAfterNS, r.ReplicaRTTsNS = nanoseconds(p.DownAfter), nanoseconds(p.ReplicaRTTs)
+		r.Replicas, r.DownAfterNS, r.ReplicaRTTNS = p.Replicas, int64(p.DownAfter), int64(p.ReplicaRTT)
 	}
 	if p.cluster() {
 		r.Cluster = true
@@ -272,14 +252,6 @@ func (p Plan) record() results.FailoverPlan {
 		r.Paths = append(r.Paths, path.Label())
 	}
 	return r
-}
-
-func nanoseconds(all []time.Duration) []int64 {
-	ns := make([]int64, len(all))
-	for i, d := range all {
-		ns[i] = int64(d)
-	}
-	return ns
 }
 
 // settings returns what every trial's path is opened with.

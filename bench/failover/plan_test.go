@@ -43,18 +43,17 @@ func TestPlan_Invalid(t *testing.T) {
 		"--trials 1001":    func(p *Plan) { p.Trials = 1001 },
 		"--rate NaN":       func(p *Plan) { p.Rate = math.NaN() },
 		"--rate 1":         func(p *Plan) { p.Rate = 1 },
-		"--down-after":     func(p *Plan) { p.DownAfter = nil },
-		"listed twice":     func(p *Plan) { p.DownAfter = append(p.DownAfter, p.DownAfter[0]) },
-		"--down-after 1ms": func(p *Plan) { p.DownAfter[0] = time.Millisecond },
-		"--replica-rtt":    func(p *Plan) { p.ReplicaRTTs[0] = -1 },
-		"--hold -1s":       func(p *Plan) { p.Holds[0] = -time.Second },
-		"--hold: only":     func(p *Plan) { p.Holds[0], p.Scenarios = time.Second, p.Scenarios[:1] },
+		"--down-after 1ms": func(p *Plan) { p.DownAfter = time.Millisecond },
+		"--replica-rtt":    func(p *Plan) { p.ReplicaRTT = -1 },
+		"--hold -1s":       func(p *Plan) { p.Hold = -time.Second },
+		"--hold: only":     func(p *Plan) { p.Hold, p.Scenarios = time.Second, p.Scenarios[:1] },
 		"--ttl 4s":         func(p *Plan) { p.TTL = 4 * time.Second },
+		"--replicas 0":     func(p *Plan) { p.Replicas = 0 },
 		"--sentinels":      func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":   func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
 		"--op-timeout":     func(p *Plan) { p.OpTimeout = 0 },
 		"--parallel":       func(p *Plan) { p.Parallel = -1 },
-		"--down-after 30s": func(p *Plan) { p.DownAfter[0], p.TTL = 30*time.Second, time.Minute },
+		"--down-after 30s": func(p *Plan) { p.DownAfter, p.TTL = 30*time.Second, time.Minute },
 		"--ttl 10s": func(p *Plan) { // no-majority holds its locks for longer
 			p.Paths, p.TTL = []workloads.Path{findPath(t, "redlock")}, 10*time.Second
 			p.Scenarios = For(env.TopologySentinel, p.Paths)
@@ -69,7 +68,7 @@ func TestPlan_Invalid(t *testing.T) {
 func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
 	p := newPlan(t, func(p *Plan) {
 		p.Scenarios, _ = Find(steadyName)
-		p.DownAfter[0], p.Holds[0], p.TTL = 30*time.Second, 100*time.Millisecond, 10*time.Second
+		p.DownAfter, p.Hold, p.TTL = 30*time.Second, 100*time.Millisecond, 10*time.Second
 	})
 	if err := p.Validate(); err != nil {
 		t.Error(err)
@@ -77,7 +76,7 @@ func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
 }
 
 func TestFind_NameAndVariant(t *testing.T) {
-	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 4, "replica-loss": 6,
+	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 3,
 		"partition:min-replicas": 1, " manual ": 2} {
 		if found, err := Find(name); err != nil || len(found) != want {
 			t.Errorf("%s: %d scenarios, want %d: %v", name, len(found), want, err)
@@ -101,29 +100,20 @@ func TestFind_NameAndVariant(t *testing.T) {
 	}
 }
 
-func TestPlan_Variations(t *testing.T) {
-	p := newPlan(t, func(p *Plan) {
-		p.DownAfter = []time.Duration{time.Second, 2 * time.Second}
-		p.ReplicaRTTs = []time.Duration{0, time.Millisecond, 5 * time.Millisecond}
-	})
-	steady := 0
-	var settings []time.Duration
-	for _, c := range p.cells() {
-		if c.scenario.Name == steadyName {
-			steady++
-			settings = append(settings, c.downAfter, c.rtt)
-		} else if c.downAfter != max(time.Second, c.scenario.Needs.DownAfter) || c.rtt != 0 {
-			t.Errorf("%s: got down-after %v and RTT %v, want the first of each", c.label(), c.downAfter, c.rtt)
+func TestPlan_ReplicasAndRTT(t *testing.T) {
+	for _, replicas := range []int{1, 3} {
+		p := newPlan(t, func(p *Plan) { p.Replicas, p.ReplicaRTT = replicas, time.Millisecond })
+		for _, c := range p.cells() {
+			if got, want := c.spec().Replicas, max(replicas, c.scenario.Needs.Replicas); got != want {
+				t.Errorf("%s: got %d replicas, want %d", c.label(), got, want)
+			}
+			if (c.rtt > 0) != (c.scenario.Name == steadyName) {
+				t.Errorf("%s: got RTT %v, want one only in %s", c.label(), c.rtt, steadyName)
+			}
+			if c.load.Hold > p.outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
+				t.Errorf("%s: got hold %v, second request after %v", c.label(), c.load.Hold, c.load.Second)
+			}
 		}
-		if c.load.Hold > DefaultPlan().outlastingHold(2*time.Second) || c.load.Second >= c.load.Hold {
-			t.Errorf("%s: got hold %v, second request after %v", c.label(), c.load.Hold, c.load.Second)
-		}
-	}
-	if want := len(p.Scenarios) + 3; len(p.cells()) != want || steady != 4 {
-		t.Errorf("%d cells, %d of them of %s, want %d and 4: %v", len(p.cells()), steady, steadyName, want, settings)
-	}
-	if !slices.IsSortedFunc(p.DownAfter, func(a, b time.Duration) int { return int(a - b) }) {
-		t.Error("cells modified the plan")
 	}
 }
 
@@ -189,7 +179,7 @@ func TestCell_GuaranteedTTL(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cell := p.cell(found[0], findPath(t, c.path), variation{downAfter: p.DownAfter[0]})
+		cell := p.cell(found[0], findPath(t, c.path))
 		if cell.ttl() != c.ttl || cell.guaranteedTTL() != c.guaranteedTTL {
 			t.Errorf("%s: got TTL %v, guaranteed %v; want %v and %v", cell.label(), cell.ttl(), cell.guaranteedTTL(), c.ttl,
 				c.guaranteedTTL)
@@ -197,21 +187,16 @@ func TestCell_GuaranteedTTL(t *testing.T) {
 	}
 }
 
-func TestPlan_ShortHolds(t *testing.T) {
-	p := newPlan(t, func(p *Plan) { p.Holds = []time.Duration{5 * time.Millisecond, 100 * time.Millisecond} })
+func TestPlan_ShortHold(t *testing.T) {
+	p := newPlan(t, func(p *Plan) { p.Hold = 5 * time.Millisecond })
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	var holds []time.Duration
 	for _, c := range p.cells() {
-		if c.scenario.Name == steadyName {
-			holds = append(holds, c.load.Hold)
-		} else if c.load.Hold < time.Second {
-			t.Errorf("%s: hold = %v, too short to expose a lost lock", c.label(), c.load.Hold)
+		steady := c.scenario.Name == steadyName
+		if steady && c.load.Hold != p.Hold || !steady && c.load.Hold < time.Second {
+			t.Errorf("%s: hold = %v, want %v only in %s", c.label(), c.load.Hold, p.Hold, steadyName)
 		}
-	}
-	if !slices.Equal(holds, p.Holds) {
-		t.Errorf("holds of %s = %v, want %v", steadyName, holds, p.Holds)
 	}
 }
 

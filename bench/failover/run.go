@@ -16,13 +16,11 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/internal/client"
 	"lockcost/bench/internal/history"
-	"lockcost/bench/internal/replicationwindow"
 	"lockcost/env"
 	"lockcost/env/reexec"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/workloads"
 )
 
 // Subprocesses returns the subprocesses of fault injection.
@@ -68,11 +66,6 @@ func Run(
 	if err := r.trials(ctx); err != nil || ctx.Err() != nil {
 		return r.interrupted(err)
 	}
-	if r.plan.Windows && r.plan.Uses(workloads.Redis) {
-		if err := r.windows(ctx); err != nil || ctx.Err() != nil {
-			return r.interrupted(err)
-		}
-	}
 	r.record.Interrupted = false
 	return r.record, r.save()
 }
@@ -87,16 +80,16 @@ func (r *runner) resume(previous *results.Failover) error {
 	was.Trials, was.Parallel = now.Trials, now.Parallel
 	was.Seed = now.Seed           // it only shuffles the remaining trials
 	was.NotRun = now.NotRun       // its reasons may quote a log, which differs each time
-	was.Scenarios = now.Scenarios // compared below, in any order and with their settings
+	was.Scenarios = now.Scenarios // compared below, in any order
 	if !reflect.DeepEqual(was, now) || len(previous.Scenarios) != len(r.record.Scenarios) {
 		return errors.New("the flags differ from those of its first run")
 	}
 	for i, s := range r.record.Scenarios {
 		found := slices.IndexFunc(previous.Scenarios, func(old results.Scenario) bool {
-			return old.HistoryName(0) == s.HistoryName(0) // the name has all settings
+			return old.ID() == s.ID() && old.PathLabel() == s.PathLabel()
 		})
 		if found < 0 {
-			return fmt.Errorf("%s had other settings in its first run", r.cells[i].label())
+			return fmt.Errorf("%s was not part of its first run", r.cells[i].label())
 		}
 		r.record.Scenarios[i] = previous.Scenarios[found]
 	}
@@ -263,7 +256,7 @@ func (r *runner) stop(err error) {
 	r.cancel(err)
 }
 
-// merge combines the trials of a timed cell. It reads their histories back from
+// merge computes the timeline of a timed cell. It reads their histories back from
 // disk, since all cells together would not fit into memory.
 func (r *runner) merge(entry *results.Scenario) error {
 	if !entry.Timed {
@@ -284,36 +277,7 @@ func (r *runner) merge(entry *results.Scenario) error {
 		all = append(all, history.History{Header: head, Ops: history.WithoutRetries(ops)})
 	}
 	if len(all) > 0 {
-		entry.Phases = history.Phases(all)
 		entry.Timeline = history.Timeline(all, history.BucketWidth)
-	}
-	return nil
-}
-
-// idleRate is so low that each lock finds the servers idle. Per second.
-const idleRate = 20
-
-// windows measures the replication window at several rates and round trips.
-func (r *runner) windows(ctx context.Context) error {
-	for _, rtt := range r.plan.ReplicaRTTs {
-		for _, rate := range []float64{idleRate, r.plan.Rate / 2, r.plan.Rate} {
-			if slices.ContainsFunc(r.record.Windows, func(w results.Window) bool {
-				return w.RatePerS == rate && w.ReplicaRTTNS == int64(rtt)
-			}) {
-				continue // already measured by an earlier run
-			}
-			r.progress(bench.Progress{Step: fmt.Sprintf("measuring the replication window at %v/s, RTT %v", rate, rtt)})
-			w, err := replicationwindow.Measure(ctx, replicationwindow.Plan{
-				Rate: rate, ReplicaRTT: rtt, Duration: 5 * time.Second, TTL: r.plan.TTL, OpTimeout: r.plan.OpTimeout,
-			}, r.shared.provider)
-			if err != nil {
-				return err
-			}
-			r.record.Windows = append(r.record.Windows, w)
-			if err := r.save(); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ type Scenario struct {
 
 // Needs is what a scenario's trials need.
 type Needs struct {
-	Replicas int
+	Replicas int  // at least; the plan may ask for more
 	Network  bool // proxies between the servers, for network faults
 	// MinReplicas makes every Redis reject writes unless a replica lags by at most a second.
 	MinReplicas bool
@@ -67,19 +67,15 @@ type Needs struct {
 	// Pinned makes the first client stay with the original primary, without
 	// asking Sentinels.
 	Pinned bool
-	// FailoverTimeout is Sentinel's failover-timeout; 0 for the default.
-	FailoverTimeout time.Duration
 	// DownAfter is the lowest down-after at which the scenario works; 0 for
 	// any.
 	DownAfter time.Duration
-	// Rate is the acquisitions per second that the scenario needs to show
+	// Rate is the jobs per second that the scenario needs to show
 	// anything; 0 for untimedRate. For a timed scenario it is the highest rate;
 	// 0 for the plan's.
 	Rate float64
 	// Hold is how long locks are held; 0 derives it from down-after.
 	Hold time.Duration
-	// Dataset is how many bytes the primary holds besides the locks.
-	Dataset int64
 	// FastElection shortens the failure detection of services whose default is slow.
 	FastElection bool
 	// TTL is the TTL of the locks in scenarios where they must expire; 0 for

@@ -43,7 +43,7 @@ func (p Plan) spec() env.Spec {
 		spec = spec.Merge(path.Needs(p.settings()))
 	}
 	if p.Uses(workloads.Redis) {
-		spec = spec.Merge(env.Spec{Topology: p.Topology, Replicas: 1, Sentinels: p.Sentinels, DownAfter: p.DownAfter[0]})
+		spec = spec.Merge(env.Spec{Topology: p.Topology, Replicas: 1, Sentinels: p.Sentinels, DownAfter: p.DownAfter})
 	}
 	spec.Ledger, spec.Pin = true, placement.Current().Pin()
 	return spec

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/check"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/topology"
 	"lockcost/env"
@@ -71,6 +70,8 @@ func replicas(t *trial) []string { return t.servers.Replicas() }
 func members(t *trial) []string  { return t.servers.Of(t.cell.path.Service()) }
 func majority(t *trial) []string { return members(t)[:len(members(t))/2+1] }
 
+func otherReplicas(t *trial) []string { return replicas(t)[1:] }
+
 // lockNodes selects the servers that give the path its locks and its tokens.
 func lockNodes(t *trial) (names []string) {
 	for _, s := range t.cell.path.Services() {
@@ -80,12 +81,7 @@ func lockNodes(t *trial) (names []string) {
 }
 
 func kill(targets nodes) step {
-	return func(_ context.Context, t *trial) error {
-		if t.evidence.FaultNS != check.NoFault {
-			t.evidence.CrashNS = t.clock.Now()
-		}
-		return t.faults.Kill(targets(t)...)
-	}
+	return func(_ context.Context, t *trial) error { return t.faults.Kill(targets(t)...) }
 }
 
 func terminate(targets nodes) step {
@@ -154,11 +150,6 @@ func recordWritable(_ context.Context, t *trial) error {
 	return nil
 }
 
-func recordRecovered(_ context.Context, t *trial) error {
-	t.evidence.RecoveredNS = t.clock.Now()
-	return nil
-}
-
 // recordLost records which held locks the servers lack once they accept writes
 // again, unless all locks from before the fault have been released by then.
 func recordLost(ctx context.Context, t *trial) error {
@@ -188,7 +179,6 @@ func recordLostBefore(ctx context.Context, t *trial, ns int64) error {
 			t.evidence.Lost[order] = ns
 		}
 	}
-	t.evidence.SetMetric("held_at_promotion", int64(len(held)))
 	return nil
 }
 

@@ -3,12 +3,10 @@ package failover
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/topology"
-	"lockcost/results"
 )
 
 // maxFailover is how much longer than down-after a failover may take. That is
@@ -18,9 +16,6 @@ const maxFailover = 2*failoverTimeout + 5*time.Second
 
 // replicated returns the topology of a scenario for workloads.Redis.
 func replicated(t *trial) topology.Replicated { return t.topology.(topology.Replicated) }
-
-// sentinel returns the topology of a scenario for env.TopologySentinel.
-func sentinel(t *trial) *topology.Sentinel { return t.topology.(*topology.Sentinel) }
 
 func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx) }
 
@@ -50,9 +45,8 @@ func awaitWrite(targets nodes) step {
 
 // awaitAnnouncement waits until clients can learn of a new primary.
 func awaitAnnouncement(ctx context.Context, t *trial) error {
-	onset := t.evidence.OnsetNS()
-	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(onset), topology.SettleTimeout)
-	if err := replicated(t).AwaitSwitch(ctx, t.servers.Primary(), onset, timeout); err != nil {
+	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(t.evidence.FaultNS), topology.SettleTimeout)
+	if err := replicated(t).AwaitSwitch(ctx, timeout); err != nil {
 		return inconclusive("no replica was promoted %v", err)
 	}
 	return nil
@@ -66,84 +60,38 @@ func awaitAgreement(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// killPromoted kills the new primary too, and waits for the next one.
-func killPromoted(ctx context.Context, t *trial) error {
-	start := t.clock.Now()
-	promoted := t.topology.Leader()
-	if err := t.faults.Kill(promoted); err != nil {
-		return err
-	}
-	timeout := t.cell.downAfter + 2*t.cell.scenario.Needs.FailoverTimeout + maxFailover
-	if err := replicated(t).AwaitSwitch(ctx, promoted, start, timeout); err != nil {
-		return inconclusive("no replica was promoted %v", err)
-	}
-	t.evidence.SetMetric("second_failover_ns", t.clock.Now()-start)
-	return poll.Sleep(ctx, time.Second)
-}
-
-// runWithoutReplica lets the load run on a promoted node that has no replica.
-func runWithoutReplica(ctx context.Context, t *trial) error {
-	t.evidence.PromotedNS = t.clock.Now()
-	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.CrashNS), time.Second))
-}
-
-// requireUndetected checks that the primary was back before it was declared down.
-func requireUndetected(_ context.Context, t *trial) error {
-	if _, ok := t.topology.Milestones(t.evidence.FaultNS)[results.Detected]; ok {
+// requireUndetected checks that the primary was back before a failover began.
+func requireUndetected(ctx context.Context, t *trial) error {
+	n, err := t.topology.Failovers(ctx)
+	if err == nil && n > 0 {
 		return inconclusive("the primary was down for so long that its failure was detected")
 	}
-	return nil
+	return err
 }
 
-// awaitDownAfter waits until failed servers have been detected.
-func awaitDownAfter(ctx context.Context, t *trial) error {
-	return poll.Sleep(ctx, t.cell.downAfter+time.Second)
-}
-
-// recordNoPromotion records why no replica was promoted.
-func recordNoPromotion(ctx context.Context, t *trial) error {
-	err := replicated(t).AwaitSwitch(ctx, t.servers.Primary(), t.evidence.FaultNS, t.cell.downAfter+4*time.Second)
-	if err != nil {
-		t.evidence.Notef("no replica was promoted %v", err)
-	} else {
-		t.evidence.Notef("%s was promoted, although no replica should have been", t.topology.Leader())
+// requireOneSwitch rejects a second failover, which no scenario causes. The locks that it
+// loses must not be blamed on the injected fault.
+func requireOneSwitch(_ context.Context, t *trial) error {
+	if r, ok := t.topology.(topology.Replicated); ok && r.Switches() > 1 {
+		return inconclusive(falseFailover)
 	}
 	return nil
-}
-
-// forbidPromotion gives a replica priority 0, and waits until Sentinel knows it.
-func forbidPromotion(node string) step {
-	return func(ctx context.Context, t *trial) error {
-		if err := t.servers.Redis(node).ConfigSet(ctx, "replica-priority", "0").Err(); err != nil {
-			return fmt.Errorf("replica-priority of %s: %w", node, err)
-		}
-		return sentinel(t).AwaitReplicaField(ctx, node, "slave-priority", "0")
-	}
 }
 
 // awaitDemotion waits until the old primary is a replica, which takes Sentinel some
-// 10 s. It records for how long the old primary accepted writes.
+// 10 s.
 func awaitDemotion(ctx context.Context, t *trial) error {
-	start := t.clock.Now()
-	var accepted int64
-	var last time.Duration
 	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
 		info, err := t.servers.Info(ctx, t.servers.Primary(), "replication")
 		if err != nil || info["role"] != "master" {
 			return err // the server closes its connections when it is demoted
 		}
-		if t.servers.Redis(t.servers.Primary()).Set(ctx, t.prefix+"old", 1, 0).Err() == nil {
-			accepted++
-			last = t.clock.Since(start)
-		}
 		return errors.New("it is still a primary")
 	})
-	t.evidence.SetMetric("old_primary_writes", accepted)
 	if err != nil {
 		t.evidence.Notef("the old primary was not demoted %v", err)
 		return nil
 	}
-	t.evidence.Time(results.Demoted, last)
 	return poll.Sleep(ctx, 300*time.Millisecond)
 }
 

@@ -100,7 +100,7 @@ func takeOver(during ...step) step {
 		if t.takeover.Await(blockedAfter) == 0 {
 			return inconclusive("the second client was granted none of the holder's locks")
 		}
-		return recordRecovered(ctx, t)
+		return nil
 	}
 }
 
@@ -114,19 +114,17 @@ func awaitTTL(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, t.cell.ttl()+300*time.Millisecond-t.clock.Since(t.evidence.FaultNS))
 }
 
-// requireLocksGone also records when each of the holder's locks was first missing.
+// requireLocksGone checks that each of the holder's locks has been missing at some time. The
+// second client may have taken it since.
 func requireLocksGone(ctx context.Context, t *trial) error {
 	locks, err := t.topology.Locks(ctx)
 	if err != nil {
 		return err
 	}
-	ended := t.evidence.Ended
 	for _, order := range locks.Missing(t.takeover.Locked) {
-		if _, known := ended[order]; !known {
-			ended[order] = t.clock.Now()
-		}
+		t.gone[order] = true
 	}
-	if remaining := len(t.takeover.Locked) - len(ended); remaining > 0 {
+	if remaining := len(t.takeover.Locked) - len(t.gone); remaining > 0 {
 		return inconclusive("the lock service still had %d of the holder's locks", remaining)
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/topology"
-	"lockcost/results"
 )
 
 var (
@@ -64,27 +63,21 @@ func awaitElection(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// rejoin gets servers back with restore, and records how long it takes until all
-// are healthy.
+// rejoin gets servers back with restore, and waits until all are healthy.
 func rejoin(restore step) step {
 	return func(ctx context.Context, t *trial) error {
-		start := t.clock.Now()
 		if err := restore(ctx, t); err != nil {
 			return err
 		}
 		if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
 			return inconclusive("the servers did not recover: %v", err)
 		}
-		t.evidence.Time(results.Rejoined, t.clock.Since(start))
 		return nil
 	}
 }
 
 // runWithoutQuorum lasts until the first acquisitions have timed out, and their
 // clients have given up on the rollback.
-func runWithoutQuorum(ctx context.Context, t *trial) error {
-	t.evidence.QuorumLostNS = t.clock.Now()
-	err := poll.Sleep(ctx, 3*time.Second)
-	t.evidence.QuorumBackNS = t.clock.Now()
-	return err
-}
+var runWithoutQuorum = wait(noQuorumTime)
+
+const noQuorumTime = 3 * time.Second

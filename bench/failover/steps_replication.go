@@ -4,12 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strconv"
 	"time"
 
 	"lockcost/bench/internal/poll"
-	"lockcost/bench/internal/topology"
-	"lockcost/results"
 )
 
 // replicationLag is how long replication is stalled before the primary is killed.
@@ -93,25 +90,21 @@ func requireUnacknowledged(ctx context.Context, t *trial) error {
 // restoreOldPrimary restarts the old primary and waits until Sentinel has made it a
 // replica, if the path gets no lock without one.
 func restoreOldPrimary(ctx context.Context, t *trial) error {
-	if !t.cell.path.Replicated() {
+	if !t.cell.path.Replicated() || len(replicas(t)) > 1 {
 		return nil
 	}
-	t.evidence.Partial.Intervened = true
-	start := t.clock.Now()
 	if err := t.faults.Restart(ctx, t.servers.Primary()); err != nil {
 		return err
 	}
 	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
-	t.evidence.SetMetric("old_primary_rejoin_ns", t.clock.Now()-start)
 	return sequence(awaitGrant, wait(500*time.Millisecond))(ctx, t)
 }
 
 // restoreReplica restarts a node as a replica of the new primary.
 func restoreReplica(node string) step {
 	return func(ctx context.Context, t *trial) error {
-		t.evidence.Partial.Intervened = true
 		host, port, err := net.SplitHostPort(t.servers.Addr(t.topology.Leader()))
 		if err != nil {
 			return err
@@ -127,47 +120,4 @@ func restoreReplica(node string) step {
 		}
 		return nil
 	}
-}
-
-// rejoinReplica gets the only replica back with restore, and waits until it has new
-// writes and every Sentinel knows that it is up.
-func rejoinReplica(restore step) step {
-	// INFO would not do: the primary reports a silent replica as online for a minute.
-	caughtUp := sequence(writeMarker, requireMarker(firstReplica, true))
-	return func(ctx context.Context, t *trial) error {
-		start := t.clock.Now()
-		if err := restore(ctx, t); err != nil {
-			return err
-		}
-		if err := poll.Until(ctx, topology.RecoveryTimeout, func() error { return caughtUp(ctx, t) }); err != nil {
-			return inconclusive("the replica did not rejoin: %v", err)
-		}
-		t.evidence.Time(results.Rejoined, t.clock.Since(start))
-		t.evidence.RecoveredNS = t.clock.Now()
-		if err := sentinel(t).AwaitReplicaField(ctx, replicaOne, "flags", "slave"); err != nil {
-			return inconclusive("%v", err)
-		}
-		return nil
-	}
-}
-
-// awaitFullSync waits until the restarted one of two replicas has copied the
-// primary, and records how long that took.
-func awaitFullSync(ctx context.Context, t *trial) error {
-	if err := replicated(t).AwaitReplicas(ctx, 2, time.Minute); err != nil {
-		return inconclusive("the replica did not rejoin: %v", err)
-	}
-	t.evidence.RecoveredNS = t.clock.Now()
-	t.evidence.Time(results.Rejoined, t.clock.Since(t.evidence.FaultNS))
-	info, err := t.servers.Info(ctx, t.servers.Primary(), "stats")
-	if err != nil {
-		return err
-	}
-	if us, err := strconv.ParseInt(info["latest_fork_usec"], 10, 64); err == nil {
-		t.evidence.SetMetric("fork_ns", us*1000)
-	}
-	if n, err := strconv.ParseInt(info["sync_full"], 10, 64); err == nil && n < 3 {
-		return inconclusive("the replica did not need a full sync: there were %d in all", n)
-	}
-	return poll.Sleep(ctx, time.Second)
 }

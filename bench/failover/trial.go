@@ -49,6 +49,7 @@ type trial struct {
 	faults   *fault.Injector
 	traffic  *traffic.Traffic
 	takeover *traffic.Takeover // nil under load
+	gone     map[int64]bool    // the orders of takeover whose locks have expired or were evicted
 	evidence *check.Evidence
 }
 
@@ -79,7 +80,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 // then, or is nil if the trial did not begin.
 func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outcome, err error) {
 	t := &trial{
-		cell: c, exclusive: exclusive, evidence: check.NewEvidence(c.setup()),
+		cell: c, exclusive: exclusive, evidence: check.NewEvidence(c.setup()), gone: map[int64]bool{},
 		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":" + c.hashTag(),
 	}
 	defer func() { err = errors.Join(err, t.close()) }()
@@ -92,7 +93,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	e := t.evidence
 	err = t.runSteps(ctx)
 	if err == nil {
-		t.findOrphans(ctx)
+		t.countOrphans(ctx)
 		err = t.retryUnpaid(ctx, common.tables)
 	}
 	if _, ok := errors.AsType[*inconclusiveError](err); ok && ctx.Err() == nil {
@@ -102,7 +103,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, common.tables))
 	header := history.Header{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Partial.StartedAt,
-		FaultNS: e.FaultNS, RecoveryNS: check.Recovered(e), EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges,
+		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges,
 	}
 	return &outcome{trial: check.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
 }
@@ -126,13 +127,8 @@ func (t *trial) startServers(ctx context.Context, provider env.Provider) (err er
 		}
 		t.stack.Redis.NATMap = t.stack.Delayer.NATMap() // a cluster announces its replicas' proxies to clients too
 	}
-	if bytes := c.scenario.Needs.Dataset; bytes > 0 {
-		if err := fault.Fill(ctx, t.servers.Redis(t.servers.Primary()), t.prefix, bytes); err != nil {
-			return err
-		}
-	}
 	t.topology, err = topology.Open(ctx, t.servers, topology.Config{
-		Path: c.path, Prefix: t.prefix, TTL: c.ttl(), Clock: t.clock, MinReplicas: c.scenario.Needs.MinReplicas,
+		Path: c.path, Prefix: t.prefix, Clock: t.clock, MinReplicas: c.scenario.Needs.MinReplicas,
 	})
 	return err
 }
@@ -217,19 +213,16 @@ func (t *trial) runSteps(ctx context.Context) error {
 	return loadErr
 }
 
-// findOrphans records the locks that are left after every holder has tried to
+// countOrphans counts the locks that are left after every holder has tried to
 // release its own.
-func (t *trial) findOrphans(ctx context.Context) {
+func (t *trial) countOrphans(ctx context.Context) {
 	locks, err := t.topology.Locks(ctx)
 	switch {
-	case !t.evidence.Locks, errors.Is(err, topology.ErrNoPrimary):
+	case !t.evidence.Locks:
 	case err != nil:
 		t.evidence.Notef("orphaned locks were not counted: %v", err)
 	default:
-		t.evidence.Orphans = map[int64]int64{}
-		for order, ttl := range locks {
-			t.evidence.Orphans[order] = t.clock.Now() + int64(ttl)
-		}
+		t.evidence.Orphans = new(int64(len(locks)))
 	}
 }
 
@@ -259,7 +252,6 @@ func (t *trial) retryUnpaid(ctx context.Context, tables *ledger.Tables) error {
 func (t *trial) collect(ctx context.Context, tables *ledger.Tables) (err error) {
 	e := t.evidence
 	e.Ops = t.traffic.History()
-	e.Milestones = t.topology.Milestones(e.OnsetNS())
 	first, n := t.traffic.Orders()
 	e.Charges, err = tables.Charges(ctx, first, n)
 	return err

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -80,10 +79,9 @@ func (w trialSpec) cell(t *testing.T) *cell {
 		t.Fatal(err)
 	}
 	p := newPlan(t, nil)
-	p.DownAfter = []time.Duration{time.Second}
-	// Servers that share a machine with other tests are slow to fail over.
-	hold := p.DownAfter[0] + 2*failoverMargin
-	c := p.cell(found[0], findPath(t, w.path), variation{downAfter: p.DownAfter[0], hold: hold})
+	p.DownAfter = time.Second
+	p.Hold = p.DownAfter + 2*failoverMargin // servers that share a machine with other tests are slow to fail over
+	c := p.cell(found[0], findPath(t, w.path))
 	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
 	if c.scenario.Timed { // its rate serves only precision, and can swamp a cold JVM
 		c.load.Rate = min(c.load.Rate, untimedRate)
@@ -152,71 +150,46 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.DuplicateCharge]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
-	announced, first := o.trial.Times[results.Announced], o.trial.Times[results.FirstGrant]
-	back, ok := o.trial.Metrics["old_primary_rejoin_ns"]
-	if !ok || first <= announced || o.trial.Times[results.Outage] < back {
-		t.Errorf("announced after %v, replica back after %v, first grant after %v; want the grant last",
-			time.Duration(announced), time.Duration(back), time.Duration(first))
+	// The promoted replica grants nothing until Sentinel has made the old primary its replica.
+	write, outage := o.trial.Times[results.FirstWrite], o.trial.Times[results.Outage]
+	if write == 0 || outage < write+int64(time.Second) || o.trial.OutageOpen || o.trial.Unreplicated == 0 {
+		t.Errorf("first write after %v, outage %v (open: %v), %d unreplicated; want an outage that ends much later",
+			time.Duration(write), time.Duration(outage), o.trial.OutageOpen, o.trial.Unreplicated)
 	}
 }
 
-func TestCrash_NoCandidate(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	for w, o := range runTrials(t, trialSpec{"no-candidate:replicas-down", "setnx"},
-		trialSpec{"no-candidate:priority-0", "setnx"}) {
-		if !strings.Contains(o.trial.Reason, "-failover-abort-no-good-slave") {
-			t.Errorf("%s: reason = %q, want Sentinel's event", w.scenario, o.trial.Reason)
-		}
-		blockedBy(results.BlockedByNoPrimary)(t, o)
-		if _, ok := o.trial.Times[results.Announced]; ok {
-			t.Errorf("%s: unexpected promotion", w.scenario)
-		}
-	}
-}
-
-func TestReplicaLoss_MinReplicas(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	guarded, plain := trialSpec{"replica-loss:stopped+min-replicas", "setnx"}, trialSpec{"replica-loss:stopped", "setnx"}
-	outcomes := runTrials(t, guarded, plain)
-	o := outcomes[guarded]
-	if o.trial.Errors["redis-noreplicas"] == 0 || o.trial.Metrics["grants_before_rejection"] == 0 {
-		t.Errorf("errors %v, metrics %v; want some grants, then NOREPLICAS", o.trial.Errors, o.trial.Metrics)
-	}
-	if n := o.trial.Metrics["grants_after_promotion"]; n != 0 {
-		t.Errorf("got %d grants from a primary without replicas, want 0", n)
-	}
-	o = outcomes[plain]
-	if o.trial.Errors["redis-noreplicas"] != 0 || o.trial.Metrics["grants_after_promotion"] == 0 {
-		t.Errorf("errors %v, metrics %v; want grants and no NOREPLICAS", o.trial.Errors, o.trial.Metrics)
-	}
-}
-
-func TestCrash_MilestoneOrder(t *testing.T) {
+func TestCrash_Times(t *testing.T) {
 	envtest.Long(t)
 	w := trialSpec{steadyName, "setnx"}
-	// A stall can reorder the observations, so they get several trials. A safety violation
-	// fails the test in any of them.
 	o := runTrials(t, w)[w]
-	for attempt := 1; attempt < maxAttempts && checkMilestones(o.trial.Times) != nil; attempt++ {
-		t.Logf("retrying: %v", checkMilestones(o.trial.Times))
-		o = runTrials(t, w)[w]
+	write, outage := time.Duration(o.trial.Times[results.FirstWrite]), time.Duration(o.trial.Times[results.Outage])
+	if downAfter := w.cell(t).downAfter; write < downAfter/2 || outage < write/2 || o.trial.OutageOpen {
+		t.Errorf("first write after %v, outage %v (open: %v); want both to last about down-after (%v) or longer",
+			write, outage, o.trial.OutageOpen, downAfter)
 	}
-	if err := checkMilestones(o.trial.Times); err != nil {
-		t.Error(err)
-	}
-	if n, ok := o.trial.Metrics["held_at_promotion"]; !ok || n == 0 {
+	if o.trial.HeldAtFault == 0 {
 		t.Error("no lock was held at the crash")
 	}
 	for _, client := range env.Clients {
 		if !slices.ContainsFunc(o.ops.Ops, func(op history.Op) bool {
-			return op.Client == client &&
-				op.Acquire.Result == history.Held
+			return op.Client == client && op.Acquire.Result == history.Held
 		}) {
 			t.Errorf("the %s client never found a lock held", client)
 		}
 	}
+}
+
+// With more replicas than it needs, wait-residual still kills all that acknowledged.
+func TestWaitResidual_ThreeReplicas(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	c := trialSpec{"wait-residual", "setnx-wait"}.cell(t)
+	c.plan.Replicas = 3
+	o, err := runCell(t, c, newShared(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.expect(t, events{results.LostGrant: some, results.DuplicateCharge: some})
 }
 
 func TestRun_ProviderFails(t *testing.T) {
@@ -295,8 +268,8 @@ func TestCrash_ShortHold(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	long := trialSpec{steadyName, "idempotent"}.cell(t)
-	long.plan.Rate = 100
-	c := long.plan.cell(long.scenario, long.path, variation{downAfter: long.downAfter, hold: 5 * time.Millisecond})
+	long.plan.Rate, long.plan.Hold = 50, 5*time.Millisecond
+	c := long.plan.cell(long.scenario, long.path)
 	o, err := runCell(t, c, newShared(t))
 	if err != nil {
 		t.Fatal(err)
@@ -305,24 +278,7 @@ func TestCrash_ShortHold(t *testing.T) {
 	if outage := time.Duration(o.trial.Times[results.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
 		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.OutageOpen)
 	}
-	if limit := int64(c.load.Rate / 2 * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {
+	if limit := int64(c.load.Rate * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {
 		t.Errorf("%d locks held at the crash, want at most %d", o.trial.HeldAtFault, limit)
 	}
-}
-
-// checkMilestones checks that a failover reached every milestone, in order.
-func checkMilestones(times map[results.Timing]int64) error {
-	last := int64(0)
-	for _, m := range []results.Timing{results.Detected, results.Elected, results.FirstWrite, results.Promoted,
-		results.FirstGrant} {
-		at, ok := times[m]
-		if !ok || at < last {
-			return fmt.Errorf("%s at %v (recorded: %v), want it after %v", m, time.Duration(at), ok, time.Duration(last))
-		}
-		last = at
-	}
-	if outage, write := times[results.Outage], times[results.FirstWrite]; outage < write/2 {
-		return fmt.Errorf("outage = %v, want about the %v until the first write", time.Duration(outage), time.Duration(write))
-	}
-	return nil
 }

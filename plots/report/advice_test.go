@@ -78,9 +78,6 @@ func TestAdvice_DifferentLedgers(t *testing.T) {
 	if got := r.Advice.InDatabase.Paths; !slices.Equal(got, []string{"b"}) {
 		t.Errorf("recommends %q, want b, the cheaper one on the first ledger", got)
 	}
-	if got := len(r.Sizings); got != 6 {
-		t.Errorf("got %d sizings, want 3 paths on each of 2 ledgers", got)
-	}
 	checkGolden(t, "two-ledgers.md.txt", markdownOf(t, r))
 	checkGolden(t, "postgres-untested.md.txt", markdownOf(t, Make([]Source{postgres}, Options{})))
 }

@@ -39,7 +39,6 @@ type view struct {
 	*Report
 	Cases, Findings       []text.Section
 	Appendices            []text.Section
-	Sizing                text.Section
 	Method                []term
 	Galleries             []gallery
 	Claims                []text.Section
@@ -73,7 +72,7 @@ func (r *Report) view() (*view, error) {
 	v := &view{
 		Report: r, Cases: r.adviceSections(), Findings: r.findings((*Report).matrixTables),
 		Appendices: []text.Section{r.pathsTable(), r.exemptionsTable()},
-		Sizing:     r.sizingTable(), Method: method, Galleries: r.galleries(),
+		Method:     method, Galleries: r.galleries(),
 		SourceTable: r.sourcesTable(), Settings: r.settingsTable(),
 		Style: template.CSS(pageStyle), Script: template.JS(pageScript),
 	}

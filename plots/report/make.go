@@ -39,10 +39,7 @@ func Make(sources []Source, o Options) *Report {
 
 // combine computes the report for sources of one topology, and Report.Cluster for the others.
 func combine(sources, cluster []Source, o Options) *Report {
-	r := &Report{
-		Schema: Schema, Title: cmp.Or(o.Title, defaultTitle), combined: sources,
-		RatePerS: o.RatePerS, HoldNS: int64(cmp.Or(o.Hold, DefaultHold)),
-	}
+	r := &Report{Schema: Schema, Title: cmp.Or(o.Title, defaultTitle), combined: sources}
 	if cluster != nil {
 		r.Cluster = combine(cluster, nil, o)
 	}
@@ -50,7 +47,6 @@ func combine(sources, cluster []Source, o Options) *Report {
 	for _, s := range sources {
 		switch {
 		case s.run != nil:
-			r.RatePerS = cmp.Or(r.RatePerS, s.run.Plan.RatePerS)
 			r.Runs = append(r.Runs, costsOf(s))
 		case s.capacity != nil && len(s.capacity.Down) == 0:
 			r.Limits = append(r.Limits, s.capacity.Limits...)
@@ -66,10 +62,7 @@ func combine(sources, cluster []Source, o Options) *Report {
 		r.Paths = append(r.Paths, row)
 	}
 	r.Crashes = analysis.Crashes(failovers...)
-	r.Estimate = analysis.EstimateCrash(r.Crashes, r.RatePerS, r.HoldNS)
-	// Only the core scenarios are the same for all paths.
-	r.Blockages = slices.DeleteFunc(analysis.Blockages(failovers...), func(b analysis.Blockage) bool { return !b.Core })
-	r.Sizings = r.sizings()
+	r.Blockages = analysis.Blockages(failovers...)
 	r.Missing = r.missing()
 	r.Advice.InDatabase = r.adviseInDatabase()
 	r.Advice.Outside = r.adviseOutside(r.Advice.InDatabase.Paths)

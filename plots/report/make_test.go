@@ -14,29 +14,7 @@ func TestMake_OneFailover(t *testing.T) {
 	sources := []Source{failoverSource(&results.Failover{
 		Scenarios: []results.Scenario{resultstest.Crash(100*time.Millisecond, 50, 48)},
 	})}
-	checkGolden(t, "estimate.md.txt", markdownOf(t, Make(sources, Options{RatePerS: 3000})))
-
-	unchecked := Make(sources, Options{RatePerS: 3000, Hold: time.Second})
-	if unchecked.Estimate != nil {
-		t.Errorf("estimate %+v for a hold time beyond the trials, want none", unchecked.Estimate)
-	}
-	checkGolden(t, "no-estimate.md.txt", markdownOf(t, unchecked))
-}
-
-func TestMake_SizesFromNearestWholeJob(t *testing.T) {
-	at := func(rate float64, effect results.Effect) Source {
-		return runSource(measured(results.Conditions{RatePerS: rate, Effect: effect}, nil))
-	}
-	hotOrders := at(4000, results.EffectCharge)
-	hotOrders.run.Plan.Orders = 2
-	sources := []Source{
-		at(500, results.EffectCharge), at(1000, results.EffectCharge), at(4000, results.EffectNone), hotOrders,
-	}
-	for rate, want := range map[float64]float64{450: 500, 800: 1000, 4000: 1000} {
-		if got := Make(sources, Options{RatePerS: rate}).Sizings; len(got) != 1 || got[0].MeasuredPerS != want {
-			t.Errorf("at %g/s: got %+v, want one sizing from %g/s", rate, got, want)
-		}
-	}
+	checkGolden(t, "crash.md.txt", markdownOf(t, Make(sources, Options{})))
 }
 
 func TestMake_KeepsTopologiesApart(t *testing.T) {

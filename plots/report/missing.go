@@ -1,13 +1,10 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/text"
 )
 
@@ -23,22 +20,11 @@ func (r *Report) missing() []Missing {
 		all = []Missing{{"cost", "lockcost run"}, {"safety", "lockcost failover"}}
 	}
 	if paths := r.names(r.lacksJobCost); len(paths) > 0 {
-		command := "lockcost run"
-		if r.RatePerS > 0 {
-			command += fmt.Sprintf(" --rate %.6g", r.RatePerS)
-		}
-		command += pathsFlag(append([]string{results.Baseline}, paths...))
+		command := "lockcost run" + pathsFlag(append([]string{results.Baseline}, paths...))
 		all = append(all, Missing{"job cost of " + text.PathNames(paths), command})
 	}
 	if paths := r.names(func(p Path) bool { return len(p.Untested()) > 0 }); len(paths) > 0 {
 		all = append(all, Missing{"safety of " + text.PathNames(paths), "lockcost failover" + pathsFlag(paths)})
-	}
-	atPlannedLoad := func(c analysis.Crash) bool { return c.JobsPerS == r.RatePerS && c.HoldNS == r.HoldNS }
-	if r.RatePerS > 0 && r.Estimate == nil && !slices.ContainsFunc(r.Crashes, atPlannedLoad) {
-		// The rate of a trial counts acquires, and two clients request each order.
-		command := fmt.Sprintf("lockcost failover --scenario %s --rate %.6g --hold %v",
-			analysis.SteadyScenario, 2*r.RatePerS, time.Duration(r.HoldNS))
-		all = append(all, Missing{"one failover at " + load(r.RatePerS, r.HoldNS), command})
 	}
 	if len(r.Limits) == 0 {
 		all = append(all, Missing{"capacity", "lockcost sweep --slo p99=5ms"})

@@ -12,38 +12,29 @@ import (
 )
 
 // Schema names the layout of the report as JSON.
-const Schema = "lockcost/report/v4"
-
-// DefaultHold is the hold time to plan for: a job that makes one remote call.
-const DefaultHold = 100 * time.Millisecond
+const Schema = "lockcost/report/v5"
 
 // Options configures Make.
 type Options struct {
-	Title    string        // "" for the default title
-	RatePerS float64       // jobs per second to plan for; 0 for the rate of the first run
-	Hold     time.Duration // how long a job holds its lock; 0 for DefaultHold
+	Title string // "" for the default title
 	// Describe describes what a path does, and which schema change it needs. It may be nil.
 	Describe func(path string) (summary, schemaChange string)
 }
 
 // Report holds the content of the page as data.
 type Report struct {
-	Schema   string  `json:"schema"`
-	Title    string  `json:"title"`
-	RatePerS float64 `json:"rate_per_s"` // to plan for; 0 if unknown
-	HoldNS   int64   `json:"hold_ns"`    // to plan for
+	Schema string `json:"schema"`
+	Title  string `json:"title"`
 
-	Advice    Advice                  `json:"advice"`
-	Paths     []Path                  `json:"paths"`
-	Runs      []RunCosts              `json:"runs"`
-	Crashes   []analysis.Crash        `json:"crashes"`
-	Estimate  *analysis.CrashEstimate `json:"crash_estimate"` // at RatePerS and HoldNS; nil if unsupported
-	Blockages []analysis.Blockage     `json:"unpaid_orders"`
-	Drills    []Drill                 `json:"drills,omitempty"`
-	Limits    []results.Limit         `json:"capacity"`
-	Sizings   []Sizing                `json:"sizings"`
-	Missing   []Missing               `json:"not_measured"`
-	Sources   []Source                `json:"sources,omitempty"`
+	Advice    Advice              `json:"advice"`
+	Paths     []Path              `json:"paths"`
+	Runs      []RunCosts          `json:"runs"`
+	Crashes   []analysis.Crash    `json:"crashes"`
+	Blockages []analysis.Blockage `json:"unpaid_orders"`
+	Drills    []Drill             `json:"drills,omitempty"`
+	Limits    []results.Limit     `json:"capacity"`
+	Missing   []Missing           `json:"not_measured"`
+	Sources   []Source            `json:"sources,omitempty"`
 	// Cluster has the results on Redis Cluster if there are others too. Results on one
 	// topology say nothing about the other.
 	Cluster *Report `json:"cluster,omitempty"`

@@ -30,7 +30,6 @@ type costs map[string]int64
 func measured(conditions results.Conditions, diffs costs) (paths []results.Path) {
 	for _, name := range append([]string{results.Baseline}, slices.Sorted(maps.Keys(diffs))...) {
 		run := results.Run{Verdict: results.Valid, Offered: 1000, Completed: 1000, Granted: 1000}
-		run.Connections = map[string]results.Connections{results.LockPool: {Mean: 1}}
 		p := results.Path{
 			Path: name, Conditions: conditions, Solo: &run, Runs: []results.Run{run},
 			Summary: map[results.SpanName]map[results.Percentile]results.Latency{},

@@ -6,17 +6,11 @@ import (
 	"lockcost/results"
 )
 
-// SummarizeFailover computes each scenario's totals, proportions and timings from its
-// trials, and the predicted and measured loss of each replication window. It is
+// SummarizeFailover computes each scenario's totals and timings from its trials. It is
 // idempotent.
 func SummarizeFailover(f *results.Failover) {
 	for i := range f.Scenarios {
 		summarizeScenario(&f.Scenarios[i])
-	}
-	for i := range f.Windows {
-		w := &f.Windows[i]
-		w.PredictedLoss = -math.Expm1(-w.RatePerS * float64(w.Visible.MeanNS) / 1e9)
-		w.Measured = measuredLoss(f, *w)
 	}
 }
 
@@ -37,31 +31,14 @@ func summarizeScenario(s *results.Scenario) {
 	for _, t := range s.Runs {
 		s.FalseFailovers += t.FalseFailovers
 	}
-	summarizeEvents(s, conclusive)
-	summarizeTimes(s, conclusive)
-}
-
-// summarizeEvents counts an event only in trials that report it. For example, a
-// path without fencing tokens cannot repeat one.
-func summarizeEvents(s *results.Scenario, conclusive []results.Trial) {
-	s.Proportions = map[results.Event]results.Proportion{}
 	for _, event := range results.Events {
-		sum, hits, total := int64(0), 0, 0
+		sum := s.EventSum(event)
+		*sum = 0
 		for _, t := range conclusive {
-			n, reported := t.Events[event]
-			if !reported {
-				continue
-			}
-			sum, total = sum+n, total+1
-			if n > 0 {
-				hits++
-			}
-		}
-		*s.EventSum(event) = sum
-		if total > 0 {
-			s.Proportions[event] = ProportionOf(hits, total)
+			*sum += t.Events[event]
 		}
 	}
+	summarizeTimes(s, conclusive)
 }
 
 func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
@@ -88,29 +65,5 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 	}
 }
 
-// SteadyScenario is the crash under a steady load. The replication windows predict
-// how often it loses a lock.
+// SteadyScenario is the crash under a steady load.
 const SteadyScenario = "crash-steady"
-
-// measuredLoss returns the proportion of plain crash-steady trials that lost a grant under
-// the window's conditions, or nil if there are none. A window's rate counts grants, which
-// is half a scenario's rate of attempts.
-func measuredLoss(f *results.Failover, w results.Window) *results.Proportion {
-	hits, total := 0, 0
-	for _, s := range f.Scenarios {
-		if s.Scenario != SteadyScenario || s.Variant != "" || s.PathLabel() != w.Path ||
-			s.ReplicaRTTNS != w.ReplicaRTTNS || !sameRate(s.RatePerS/2, w.RatePerS) {
-			continue
-		}
-		share := s.Proportions[results.LostGrant]
-		hits += share.Trials
-		total += share.Total
-	}
-	if total == 0 {
-		return nil
-	}
-	return new(ProportionOf(hits, total))
-}
-
-// sameRate ignores the rounding error of a rate that was halved and doubled.
-func sameRate(a, b float64) bool { return math.Abs(a-b) <= 1e-6*max(a, b) }

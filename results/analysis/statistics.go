@@ -33,7 +33,7 @@ func medianOf(values []float64) median {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)
 	m := median{
-		center: (sorted[(n-1)/2] + sorted[n/2]) / 2,
+		center: Median(sorted),
 		low:    sorted[0], high: sorted[n-1], confidence: 1 - math.Ldexp(2, -n),
 	}
 	if k, confidence := orderInterval(n); k > 0 {
@@ -43,8 +43,13 @@ func medianOf(values []float64) median {
 	return m
 }
 
-// Median returns the median of the values, which must not be empty.
-func Median(values []float64) float64 { return medianOf(values).center }
+// Median returns the median of the values, which must not be empty. That of an even number
+// of values is the mean of the two in the middle.
+func Median[T ~int64 | ~float64](values []T) T {
+	sorted := slices.Sorted(slices.Values(values))
+	n := len(sorted)
+	return (sorted[(n-1)/2] + sorted[n/2]) / 2
+}
 
 // orderInterval returns the largest k for which the interval from the k-th smallest
 // to the k-th largest of n values contains the median with at least
@@ -60,21 +65,6 @@ func orderInterval(n int) (k int, confidence float64) {
 		k, confidence = k+1, covers
 	}
 	return k, confidence
-}
-
-// ProportionOf returns a share of trials with its exact two-sided interval at 95 %
-// (Clopper and Pearson, 1934). For example, 0 of 10 can still mean 31 %. Without
-// trials the interval is 0 to 1.
-func ProportionOf(hits, total int) results.Proportion {
-	s := results.Proportion{Trials: hits, Total: total, High: 1}
-	yes, no := float64(hits), float64(total-hits)
-	if yes > 0 {
-		s.Low = distuv.Beta{Alpha: yes, Beta: no + 1}.Quantile(results.TailProbability)
-	}
-	if no > 0 {
-		s.High = distuv.Beta{Alpha: yes + 1, Beta: no}.Quantile(1 - results.TailProbability)
-	}
-	return s
 }
 
 // trimmedMean returns the interquartile mean of the values, which must not be empty, and the

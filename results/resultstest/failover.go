@@ -34,7 +34,7 @@ func Failover(path string, events Events) *results.Failover {
 func Crash(hold time.Duration, held, orphaned int64) results.Scenario {
 	return results.Scenario{
 		Scenario: "crash-steady", Class: results.ClassCrash, Path: results.Baseline, Core: true, Timed: true,
-		Replicas: 1, DownAfterNS: 5e8, TTLNS: 30e9, RatePerS: 1000, HoldNS: int64(hold),
+		Replicas: 1, DownAfterNS: 5e8, TTLNS: 30e9, RatePerS: 500, HoldNS: int64(hold),
 		Runs: []results.Trial{{
 			HeldAtFault: held,
 			Events:      Events{results.DuplicateCharge: 0, results.OrphanedLock: orphaned},

@@ -20,7 +20,7 @@ var zeroField = regexp.MustCompile(`"\w+":(0|null|false|""),`)
 func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
 	f.Add(zeroField.ReplaceAllString(mustMarshal(f, seed), ""))
 	f.Add(`{"schema":"` + kind.schema + `","search":{"slos":["p99=1s"]},` +
-		`"paths":[{"runs":[{}]}],"points":[{}],"series":[{}],"scenarios":[{"runs":[{}]}],"windows":[{}],"claims":[{}]}`)
+		`"paths":[{"runs":[{}]}],"points":[{}],"series":[{}],"scenarios":[{"runs":[{}]}],"claims":[{}]}`)
 	writers = slices.AppendSeq(writers, maps.Values(kind.views))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, content string) {

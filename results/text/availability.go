@@ -28,11 +28,6 @@ func CrashTables(crashes []analysis.Crash) []Section {
 			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
 			Outage(c), MeanCount(c.Held), optionalCount(c.Orphaned), optionalCount(c.Lost),
 		})
-		if c.Cluster && c.FirstGrantNS > 0 {
-			t.Notes = append(t.Notes,
-				fmt.Sprintf("%s: the new primary accepted writes after %s, and a client got a lock after %s.",
-					c.Path, units.Duration(c.FirstWriteNS), units.Duration(c.FirstGrantNS)))
-		}
 	}
 	return tables
 }
@@ -78,12 +73,10 @@ func optionalCount(n *float64) string {
 	return MeanCount(*n)
 }
 
-const blockagesTitle = "Orders still unpaid after the fault has healed and clients have retried"
-
-// briefBlockages lists each cause once, from the core scenarios if they show it.
-func briefBlockages(all []analysis.Blockage) Section {
-	t := Section{Title: blockagesTitle}
-	for _, b := range slices.CompactFunc(all, func(a, b analysis.Blockage) bool { return a.Cause == b.Cause }) {
+// Blockages explains why orders stayed unpaid.
+func Blockages(all []analysis.Blockage) Section {
+	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
+	for _, b := range all {
 		t.Notes = append(t.Notes, blockedPaths(b)+": "+BlockageCause(b)+".")
 	}
 	return t
@@ -106,40 +99,19 @@ func PathNames(paths []string) string {
 	return List(paths, "and")
 }
 
-// Blockages explains why orders stayed unpaid, with the worst trial for each cause.
-func Blockages(all []analysis.Blockage) Section {
-	t := Section{Title: blockagesTitle}
-	for _, b := range all {
-		paths := blockedPaths(b)
-		if !b.Core {
-			paths += ", only outside the core scenarios"
-		}
-		w := b.Worst
-		conditions := w.Scenario
-		if w.JobsPerS > 0 {
-			conditions += fmt.Sprintf(", %s jobs/s, hold %v", units.Rate(w.JobsPerS), time.Duration(w.HoldNS))
-		}
-		t.Notes = append(t.Notes, fmt.Sprintf("%s: %s. Unpaid at the end of the worst trial: %s (%s).",
-			paths, BlockageCause(b), units.Count(int(w.Unpaid), "order"), conditions))
-	}
-	return t
-}
-
 // BlockageCause describes what blocks the orders, and until when.
 func BlockageCause(b analysis.Blockage) string {
 	switch b.Cause {
-	case results.BlockedByNoPrimary:
-		return "if no replica can be promoted, nothing is granted until an operator acts"
 	case results.BlockedByNoReplica:
 		return "if a failover leaves no replica, nothing is granted until an operator restores one"
 	case results.BlockedByStaleToken:
 		return "if the token counter falls back, orders with a higher token reject valid holders " +
 			"until it catches up or an operator raises it"
 	case results.BlockedByOrphanedLock:
-		return fmt.Sprintf("an orphaned lock blocks its order until it expires (TTL %v)", time.Duration(b.Worst.TTLNS))
+		return fmt.Sprintf("an orphaned lock blocks its order until it expires (TTL %v)", time.Duration(b.TTLNS))
 	case results.BlockedByLateAck:
 		return fmt.Sprintf("a replica was up, but for %v it acknowledged no retry in time",
-			time.Duration(b.Worst.RetryNS))
+			time.Duration(b.RetryNS))
 	}
-	return fmt.Sprintf("retries still failed with errors after %v", time.Duration(b.Worst.RetryNS))
+	return fmt.Sprintf("retries still failed with errors after %v", time.Duration(b.RetryNS))
 }

@@ -110,30 +110,6 @@ func Conditions(plan results.Plan, c results.Conditions) string {
 	return text
 }
 
-// Proportion formats a fraction of trials with its confidence interval, such as "93 of 237
-// [33–46 %]" or "0 of 235 [≤ 1.6 %]".
-func Proportion(s results.Proportion) string {
-	switch {
-	case s.Total == 0:
-		return absent
-	case s.Trials == 0:
-		return fmt.Sprintf("0 of %d [≤ %s %%]", s.Total, shortPercent(s.High))
-	}
-	return fmt.Sprintf("%d of %d [%s–%s %%]", s.Trials, s.Total, shortPercent(s.Low), shortPercent(s.High))
-}
-
-// shortPercent returns a ratio in percent, with two digits or two decimals.
-func shortPercent(ratio float64) string {
-	switch p := ratio * 100; {
-	case p == 0 || p >= 9.95:
-		return fmt.Sprintf("%.0f", p)
-	case p >= 0.995:
-		return fmt.Sprintf("%.1f", p)
-	default:
-		return fmt.Sprintf("%.2f", p)
-	}
-}
-
 // JoinNonEmpty is like strings.Join but skips empty strings.
 func JoinNonEmpty(sep string, texts ...string) string {
 	return strings.Join(nonEmpty(slices.Clone(texts)), sep)

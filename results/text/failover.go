@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -16,7 +15,7 @@ import (
 // WriteFailover writes the safety matrix and the effects on availability. With
 // details, it also writes each scenario. The record must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	header := Section{Lead: []string{FailoverHeadline(f)}}
+	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: extraReplicas(f)}
 	if f.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
@@ -29,11 +28,25 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	safety := CompactSafety(matrix)
 	safety.Notes = append(safety.Notes, duplicates(matrix)...)
 	sections := append([]Section{header, safety}, CrashTables(analysis.Crashes(f))...)
-	if !details {
-		return Write(w, append(sections, briefBlockages(analysis.Blockages(f))))
-	}
 	sections = append(sections, Blockages(analysis.Blockages(f)))
-	return Write(w, append(sections, scenarios(f)...))
+	if details {
+		sections = append(sections, scenarios(f)...)
+	}
+	return Write(w, sections)
+}
+
+// extraReplicas names the scenarios that ran with more replicas than were requested.
+func extraReplicas(f *results.Failover) []string {
+	var ids []string
+	for _, s := range f.Scenarios {
+		if s.Replicas > f.Plan.Replicas && !slices.Contains(ids, s.ID()) {
+			ids = append(ids, s.ID())
+		}
+	}
+	if ids == nil {
+		return nil
+	}
+	return []string{"Run with a second replica, which they need: " + strings.Join(ids, ", ") + "."}
 }
 
 // FailoverHeadline names the trials and the servers. It does not quote the record's
@@ -78,22 +91,22 @@ func duplicates(matrix []analysis.Safety) []string {
 	}
 }
 
-// scenarios has a section for each scenario, and one for the replication windows.
+// scenarios has a section for each scenario.
 func scenarios(f *results.Failover) []Section {
 	sections := []Section{{Lead: []string{
 		"3/3: it happened in all three trials. Events that are not listed were not seen.",
-		"Times are medians, and count from the fault.",
+		"First write: from the fault until the servers accept writes again. Times are medians.",
 	}}}
 	var labels []string
 	for _, s := range f.Scenarios {
-		if label := f.Label(s); len(s.Runs) > 0 && !slices.Contains(labels, label) {
+		if label := s.Label(); len(s.Runs) > 0 && !slices.Contains(labels, label) {
 			labels = append(labels, label)
 		}
 	}
 	for _, label := range labels {
 		sections = append(sections, scenario(f, label))
 	}
-	return append(sections, windows(f.Windows), Section{Title: "Not run", Notes: f.Plan.NotRun},
+	return append(sections, Section{Title: "Not run", Notes: f.Plan.NotRun},
 		Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
 }
 
@@ -102,7 +115,7 @@ func scenario(f *results.Failover, label string) Section {
 	section := Section{Title: label}
 	reason := "" // only the first reason; failover.json has the others
 	for _, s := range f.Scenarios {
-		if f.Label(s) != label || len(s.Runs) == 0 {
+		if s.Label() != label || len(s.Runs) == 0 {
 			continue
 		}
 		section.Title = strings.TrimSuffix(label+": "+s.Summary, ": ")
@@ -127,8 +140,8 @@ func scenario(f *results.Failover, label string) Section {
 // eventCounts lists the events that occurred in a scenario.
 func eventCounts(s results.Scenario) (texts []string) {
 	for _, event := range results.Events {
-		if share := s.Proportions[event]; share.Trials > 0 {
-			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Title(), share.Trials, share.Total))
+		if happened, checked := s.Occurrences(event); happened > 0 {
+			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Title(), happened, checked))
 		}
 	}
 	if texts == nil && s.Trials > s.Inconclusive {
@@ -142,7 +155,7 @@ func eventCounts(s results.Scenario) (texts []string) {
 
 func timings(s results.Scenario) (texts []string) {
 	for _, timing := range results.Timings {
-		if median, ok := s.Times[timing]; ok && timing != results.FirstGrantA && timing != results.FirstGrantB {
+		if median, ok := s.Times[timing]; ok {
 			value := units.Duration(median.MedianNS)
 			if median.LowerBound {
 				value = "≥ " + value
@@ -150,31 +163,5 @@ func timings(s results.Scenario) (texts []string) {
 			texts = append(texts, timing.Title()+" "+value)
 		}
 	}
-	for _, phase := range results.Phases {
-		if ns, ok := s.Phases[phase].At(results.P99); ok && s.Timed {
-			texts = append(texts, fmt.Sprintf("acquire P99 %s %s", phase, units.Duration(ns)))
-		}
-	}
 	return texts
-}
-
-// windows shows how long a granted lock is missing on the replica.
-func windows(all []results.Window) Section {
-	rows := [][]string{{"path", "replica RTT", "grants/s", "mean", "P99", "expected loss", "seen"}}
-	for _, w := range all {
-		rtt := time.Duration(w.ReplicaRTTNS).String()
-		row := []string{w.Path, rtt, units.Rate(w.RatePerS), absent, absent, absent, absent}
-		if w.Visible.Count > 0 {
-			row[3] = units.Duration(w.Visible.MeanNS)
-			row[5] = shortPercent(w.PredictedLoss) + " %"
-		}
-		if ns, ok := w.Visible.At(results.P99); ok {
-			row[4] = units.Duration(ns)
-		}
-		if w.Measured != nil {
-			row[6] = Proportion(*w.Measured)
-		}
-		rows = append(rows, row)
-	}
-	return Section{Title: "Replication window: from a grant until the replica has the lock", Rows: rows}
 }

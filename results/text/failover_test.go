@@ -41,6 +41,8 @@ func TestOutage_SlowTrial(t *testing.T) {
 
 func TestWriteFailover_Golden(t *testing.T) {
 	f := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 17, results.DuplicateCall: 20})
+	f.Plan.Replicas = 1
+	f.Scenarios[1].Replicas = 2
 	f.Scenarios[0].Runs[0].Inconclusive = "too late"
 	stuck := resultstest.Crash(100*time.Millisecond, 50, 49)
 	stuck.Path = "setnx-wait"

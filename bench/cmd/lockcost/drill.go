@@ -67,13 +67,13 @@ because no failover was observed; 1 the baseline or the trigger failed.`,
 		c.Flag(service.Name).Hidden = true
 	}
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate, "new locks per second, divided among the paths (default 100 per path)")
+		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second, which the paths share (default 100 per path)")
 		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
 		set.DurationVar(&p.Settle, "settle", p.Settle, "healthy time after the failover that ends the drill")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.DurationVar(&p.Hold, "hold", p.Hold, "lock hold time; an outage extends it")
+		set.DurationVar(&p.Hold, "hold", p.Hold, "time for which each job holds its lock; an outage extends it")
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL; must outlast the outage")
 		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
 		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "WAIT timeout in whole milliseconds")

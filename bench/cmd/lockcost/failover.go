@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -25,7 +24,6 @@ type failoverFlags struct {
 	clients          clientFlags
 	plan             failover.Plan
 	scenarios, paths string
-	windows          bool
 }
 
 func newFailover() *cobra.Command {
@@ -34,7 +32,7 @@ func newFailover() *cobra.Command {
 		Use:   "failover",
 		Short: "Inject faults and count each path's anomalies",
 		Long: `Failover injects the faults that lose locks and counts each path's anomalies, such as double grants
-and duplicate charges. It also times each phase of the failover. Two clients compete for every
+and duplicate charges. It also measures the outage. Two clients compete for every
 order, so a lost lock is detected. Each path gets the scenarios of its own lock service; see
 "lockcost list scenarios".
 
@@ -48,8 +46,8 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   # only the safety matrix, for every path
   lockcost failover --paths all --scenario core --untimed --quick
 
-  # failover time as a function of Sentinel's down-after
-  lockcost failover --scenario crash-steady --paths setnx --down-after 500ms,1s,2s,5s`,
+  # the outage after a crash, with your load and settings
+  lockcost failover --scenario crash-steady --rate 200 --hold 40ms --replicas 2 --down-after 5s`,
 		Args: noArguments,
 		RunE: f.run,
 	}
@@ -69,16 +67,15 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		f.outFlag(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate, "acquires per second in timed scenarios, two per order")
+		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second in timed scenarios; two clients request each")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
-		set.BoolVar(&f.windows, "replication-window", true, "also measure how long a granted lock is unreplicated")
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.DurationSliceVar(&p.Holds, "hold", p.Holds,
-			"`list` of lock hold times for crash-steady; 0 outlasts the failover (--down-after + 2.1s), "+
-				"as the other scenarios always do")
+		set.DurationVar(&p.Hold, "hold", p.Hold,
+			"time for which each job of crash-steady holds its lock; by default it outlasts the failover "+
+				"(--down-after + 2.1s), as in the other scenarios")
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, except in scenarios that test expiry")
 		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout,
 			"WAIT timeout in whole milliseconds; WAITAOF gets at least 2s in scenarios without load")
@@ -87,12 +84,11 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
 		f.topologyFlag(set)
+		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary; some scenarios add a second")
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
-		set.DurationSliceVar(&p.DownAfter, "down-after", []time.Duration{500 * time.Millisecond},
-			"`list` of Sentinel down-after times, or cluster node timeouts (default 1s on a cluster); "+
-				"crash-steady runs with each, other scenarios with the first")
-		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", []time.Duration{0},
-			"`list` of RTTs to add between primary and replica, for crash-steady and the replication window")
+		set.DurationVar(&p.DownAfter, "down-after", p.DownAfter,
+			"Sentinel's down-after time, or the node timeout of a cluster (there 1s by default)")
+		set.DurationVar(&p.ReplicaRTT, "replica-rtt", 0, "RTT to add between primary and replica in crash-steady")
 		redisServerFlag(set, &f.processes)
 		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")
 		f.imageFlags(set)
@@ -112,12 +108,11 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	}
 	p.Topology = f.topology
 	if p.Topology == env.TopologyCluster && !c.Flags().Changed("down-after") {
-		p.DownAfter = []time.Duration{failover.DefaultNodeTimeout}
+		p.DownAfter = failover.DefaultNodeTimeout
 	}
 	if err := f.parseSelection(); err != nil {
 		return err
 	}
-	p.Windows = f.windows && p.Uses(workloads.Redis) && p.Topology != env.TopologyCluster
 	if p.Quick && !c.Flags().Changed("trials") {
 		p.Trials = 1
 	}
@@ -136,11 +131,11 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		to      string
 	}{
 		{"down-after", redis, "paths on a replicated Redis"},
+		{"replicas", redis, "paths on a replicated Redis"},
 		{"sentinels", redis, "paths on a replicated Redis"},
-		{"replication-window", p.Windows || !f.windows, "paths on Redis with Sentinel"},
-		{"replica-rtt", redis && (p.HasVariations() || p.Windows), "crash-steady and the replication window"},
+		{"replica-rtt", redis && p.HasSteadyCrash(), "crash-steady"},
 		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "paths that wait for replicas"},
-		{"rate", timed || p.Windows || p.Rate < 30, "timed scenarios"},
+		{"rate", timed || p.Rate < 15, "timed scenarios"},
 		{"parallel", !onlyTimed, "untimed scenarios"},
 		{"hold", p.UsesHold(), "scenarios without a fixed hold time"},
 		{"ttl", p.UsesTTL(), "scenarios whose locks do not expire"},
@@ -148,9 +143,6 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		if c.Flags().Changed(flag.name) && !flag.applies {
 			return fmt.Errorf("--%s has no effect: it applies only to %s", flag.name, flag.to)
 		}
-	}
-	if len(p.DownAfter) > 1 && !p.HasVariations() {
-		return errors.New("--down-after: multiple values require the scenario crash-steady")
 	}
 	return nil
 }
@@ -201,7 +193,7 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 	}
 	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
 	return m.end(record, err, summarizer[results.Failover]{
-		count: func(r *results.Failover) int { return r.Count() + len(r.Windows) },
+		count: (*results.Failover).Count,
 		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
 		problems: func(r *results.Failover) string {
 			if r.Inconclusive() == 0 {

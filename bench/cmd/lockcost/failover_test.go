@@ -17,8 +17,8 @@ func TestFailover_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "experiments")
-	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--replication-window=false",
-		"--scenario", "paused-holder:between-read-and-write,crash-steady", "--paths", "setnx,idempotent", "--rate", "200")
+	status, table, stderr := call(t, "failover", "--out", dir, "--quiet", "--trials", "1", "--replicas", "2",
+		"--scenario", "paused-holder:between-read-and-write,crash-steady", "--paths", "setnx,idempotent", "--rate", "100")
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
@@ -32,6 +32,9 @@ func TestFailover_SavedResults(t *testing.T) {
 	}
 	for _, s := range record.Scenarios {
 		checkTrials(t, dir, s)
+		if s.Replicas != 2 || s.Timed && s.RatePerS != 100 {
+			t.Errorf("%s: got %d replicas and %v jobs/s, want 2 and 100", s.ID(), s.Replicas, s.RatePerS)
+		}
 	}
 	checkPlot(t, dir, table, "safety")
 	if status, _, stderr := call(t, "failover", "--out", dir); status != exitUsage || !strings.Contains(stderr, dir) {
@@ -49,7 +52,7 @@ func TestFailover_AddTrials(t *testing.T) {
 		trials int
 		err    string
 	}{
-		{"--trials 1 --scenario eviction --paths setnx --replication-window=false", 1, ""},
+		{"--trials 1 --scenario eviction --paths setnx", 1, ""},
 		{"--trials 1", 1, "--trials must exceed 1"},
 		{"--trials 2 --ttl 20s", 1, "--ttl was not set"},
 		{"--trials 2 --parallel 1", 2, ""},
@@ -124,17 +127,15 @@ func TestFailover_Signals(t *testing.T) {
 		t.Run(signal.String(), func(t *testing.T) {
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "experiments"), t.TempDir()
-			midway := func() bool { // one server is suspended, another partitioned
+			midway := func() bool { // a server is suspended
 				record, err := store.Failovers.Load(dir)
 				return err == nil && record.Count() > 0 &&
 					slices.ContainsFunc(runningFrom(temp), func(path string) bool {
 						return stopped(filepath.Base(filepath.Dir(path)))
 					})
 			}
-			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--replication-window=false",
-				"--paths", "setnx",
-				"--scenario", "zombie-primary,partition", "--trials", "6", "--parallel", "3",
-				"--seed", "30") // with this order, both scenarios overlap throughout
+			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--paths", "redlock",
+				"--scenario", "node-paused,holder-cut-off", "--untimed", "--trials", "6", "--parallel", "3")
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			record, err := store.Failovers.Load(dir)

@@ -131,7 +131,6 @@ var formerFlags = map[string]string{
 	"side-by-side": "parallel",
 	"to":           "max-rate",
 	"via":          "nat-map",
-	"windows":      "replication-window",
 }
 
 func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {

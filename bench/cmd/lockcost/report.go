@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
 	"lockcost/plots/report"
 	"lockcost/workloads"
 )
@@ -29,14 +28,13 @@ func newReport() *cobra.Command {
 		Short: "Write a one-page report for a capacity review",
 		Long: `Report makes one page from the results of lockcost run, failover, drill, sweep and claims. It
 recommends the cheapest path that kept the ledger correct in every fault class, and says what to do
-about effects outside the database. The safety matrix with the costs follows, and an estimate for
-one failover at your --rate and --hold. For anything that was not measured, it names the command.
+about effects outside the database. The safety matrix with the costs follows. For anything
+that was not measured, it names the command.
 
 The page is one HTML file, with a Markdown version beside it. Paths are ranked within one run and
 one network: list the run that is most like production first.`,
 		Example: `  lockcost report results/20260131T120000Z
   lockcost report results/run results/failovers results/sweep --out review.html
-  lockcost report results/run results/failovers --rate 3000 --hold 250ms --out peak.html
   lockcost report results/run --force --format json > summary.json`,
 		RunE: f.run,
 	}
@@ -44,9 +42,6 @@ one network: list the run that is most like production first.`,
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&f.out, "out", "", "HTML `file` to write (default report.html in the first DIR)")
 		set.BoolVar(&f.force, "force", false, "replace an existing report")
-		set.Float64Var(&f.options.RatePerS, "rate", 0, "jobs per second to plan for (default the rate of the first run)")
-		set.DurationVar(&f.options.Hold, "hold", report.DefaultHold,
-			"how long a job holds its lock, for the failover estimate")
 		set.StringVar(&f.options.Title, "title", "", "page title")
 	})
 	return c
@@ -89,13 +84,11 @@ func (f *reportFlags) complete(dirs []string) error {
 			return fmt.Errorf("%s is listed twice", dir)
 		}
 	}
-	if err := cmp.Or(
-		bench.ErrorIf(!strings.HasSuffix(f.out, ".html"), "--out %s: must end in .html", f.out),
-		bench.ErrorIf(!(f.options.RatePerS >= 0) || f.options.RatePerS > 1e9, "--rate %g: must be above 0, and at most 1e9",
-			f.options.RatePerS),
-		bench.ErrorIf(f.options.Hold <= 0, "--hold %v: must be above 0", f.options.Hold),
-	); err != nil || f.force {
-		return err
+	if !strings.HasSuffix(f.out, ".html") {
+		return fmt.Errorf("--out %s: must end in .html", f.out)
+	}
+	if f.force {
+		return nil
 	}
 	return report.CheckNotExist(f.out)
 }

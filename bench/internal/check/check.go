@@ -5,7 +5,6 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,27 +24,15 @@ type Setup struct {
 	Degraded bool
 	// ShortHold means that locks are meant to be released before a failover ends.
 	ShortHold bool
-	// Pinned means that the first client does not follow a failover.
-	Pinned bool
 }
 
 // Timeline has the times of a trial on its history.Clock; 0 for what did not
 // happen.
 type Timeline struct {
 	FaultNS      int64
-	CrashNS      int64 // when servers were last killed, at the fault or later
 	FirstWriteNS int64 // when servers first accepted a write after the fault
-	PromotedNS   int64 // when a replica was promoted, if the fault was its own loss
-	// There was no majority from QuorumLostNS to QuorumBackNS.
-	QuorumLostNS, QuorumBackNS int64
-	RecoveredNS                int64 // when the fault's effect ended, if the scenario knows
-	EndNS                      int64 // when the traffic stopped
-	// Milestones has the stages of the failover that followed OnsetNS.
-	Milestones map[results.Timing]int64
+	EndNS        int64 // when the traffic stopped
 }
-
-// OnsetNS returns the time from which the stages of a failover count.
-func (t Timeline) OnsetNS() int64 { return max(t.FaultNS, t.CrashNS) }
 
 // Evidence is everything that was observed in a trial. The maps with integer keys
 // are by order.
@@ -56,8 +43,7 @@ type Evidence struct {
 	Ops     []history.Op    // in the order in which the acquisitions returned
 	Charges map[int64]int64 // rows in the ledger
 	Lost    map[int64]int64 // when a lock was missing after a failover; nil if not checked
-	Ended   map[int64]int64 // when a holder's lock expired or was evicted
-	Orphans map[int64]int64 // when a lock that is left at the end will expire; nil if not checked
+	Orphans *int64          // locks that are left at the end; nil if not checked
 
 	RetryLimit time.Duration   // 0 if the trial ended before the retries
 	Blocker    results.Blocker // the topology's explanation for failed retries
@@ -69,19 +55,8 @@ type Evidence struct {
 
 // NewEvidence returns the evidence of a trial that is about to begin.
 func NewEvidence(s Setup) *Evidence {
-	return &Evidence{
-		Setup:    s,
-		Timeline: Timeline{FaultNS: NoFault},
-		Ended:    map[int64]int64{},
-		Partial:  results.Trial{Times: map[results.Timing]int64{}, Metrics: map[string]int64{}},
-	}
+	return &Evidence{Setup: s, Timeline: Timeline{FaultNS: NoFault}}
 }
-
-// SetMetric records a number that only this scenario has.
-func (e *Evidence) SetMetric(name string, value int64) { e.Partial.Metrics[name] = value }
-
-// Time records a duration that only this scenario has.
-func (e *Evidence) Time(m results.Timing, d time.Duration) { e.Partial.Times[m] = int64(d) }
 
 // Notef records something unexpected that leaves the trial conclusive.
 func (e *Evidence) Notef(format string, args ...any) {
@@ -93,7 +68,7 @@ func (e *Evidence) Notef(format string, args ...any) {
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Partial
-	r.Times, r.Metrics = maps.Clone(r.Times), maps.Clone(r.Metrics)
+	r.Times = map[results.Timing]int64{}
 	r.Reason = strings.Join(e.Notes, "; ")
 	counts := history.CountOutcomes(ops)
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
@@ -107,13 +82,11 @@ func Trial(e *Evidence) results.Trial {
 		return r
 	}
 	r.HeldAtFault = history.HeldAt(ops, e.FaultNS)
-	orphanTimes(&r, e, ops)
-	if e.Load {
-		failoverTimes(&r, e, ops)
-		outageTimes(&r, e, ops)
-		quorumTimes(&r, e, ops)
-	} else {
-		holderTimes(&r, e, ops)
+	if e.Load && e.FirstWriteNS > 0 {
+		r.Times[results.FirstWrite] = e.FirstWriteNS - e.FaultNS
+	}
+	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
+		r.Times[results.Outage], r.OutageOpen = ns, open
 	}
 	return r
 }
@@ -138,7 +111,7 @@ func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 		events[results.LostGrant] = int64(len(e.Lost))
 	}
 	if e.Orphans != nil {
-		events[results.OrphanedLock] = int64(len(e.Orphans))
+		events[results.OrphanedLock] = *e.Orphans
 	}
 	return events
 }

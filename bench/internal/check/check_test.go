@@ -70,7 +70,7 @@ func TestLiveness_Blockers(t *testing.T) {
 			retry(4, history.Granted, history.Unpaid, 10),
 		},
 	})
-	want := &results.Liveness{RetryNS: 1, Retried: 4, TokenGap: 990, Unpaid: map[results.Blocker]int64{
+	want := &results.Liveness{RetryNS: 1, Unpaid: map[results.Blocker]int64{
 		results.BlockedByStaleToken: 1, results.BlockedByOrphanedLock: 1, results.BlockedByNoReplica: 1,
 	}}
 	if !reflect.DeepEqual(got, want) {
@@ -85,13 +85,6 @@ func TestLiveness_LateAcknowledgment(t *testing.T) {
 	})
 	if got.Unpaid[results.BlockedByLateAck] != 1 {
 		t.Errorf("unpaid = %v, want one late acknowledgment", got.Unpaid)
-	}
-}
-
-func TestOrphanedSince_IgnoresLaterRefusals(t *testing.T) {
-	since, granted := orphanedSince([]history.Op{attempt(10, "redis-timeout"), attempt(50, history.Held)})
-	if since[1] != 11 || granted[1] {
-		t.Errorf("orphaned since %d, granted %v; want 11 and false", since[1], granted[1])
 	}
 }
 

@@ -33,7 +33,7 @@ func Liveness(e *Evidence) *results.Liveness {
 			counter = max(counter, op.Token)
 		}
 	}
-	l := &results.Liveness{RetryNS: int64(e.RetryLimit), Retried: int64(len(last)), Unpaid: map[results.Blocker]int64{}}
+	l := &results.Liveness{RetryNS: int64(e.RetryLimit), Unpaid: map[results.Blocker]int64{}}
 	for order, op := range last {
 		switch {
 		case e.Charges[order] > 0:
@@ -45,7 +45,6 @@ func Liveness(e *Evidence) *results.Liveness {
 			l.Unpaid[e.Blocker]++
 		case op.Read.Result == history.Stale && fence[order] > counter:
 			l.Unpaid[results.BlockedByStaleToken]++
-			l.TokenGap = max(l.TokenGap, fence[order]-counter)
 		default:
 			l.Unpaid[results.BlockedByError]++
 		}

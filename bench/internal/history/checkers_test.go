@@ -173,31 +173,3 @@ func TestLongestOutage(t *testing.T) {
 		}
 	}
 }
-
-func TestFirstGrant(t *testing.T) {
-	second := func(o *Op) { o.Client = "second" }
-	ops := []Op{
-		grant(1, 300, 390, 9, never), grant(2, 310, 350, 9, never), grant(3, 200, 205, 9, never),
-		with(grant(4, 250, 251, 9, never), second), attempt(5, 210, 211, Held), grant(6, 190, 320, 9, never),
-	}
-	tests := []struct {
-		client string
-		after  int64
-		want   int64
-		ok     bool
-	}{
-		{"first", 0, 205, true},
-		{"first", 200, 350, true}, // excludes the one invoked at 200 and the one in flight
-		{"first", 199, 205, true},
-		{"second", 0, 251, true},
-		{"second", 250, 0, false},
-		{"", 205, 251, true},
-		{"third", 0, 0, false},
-	}
-	for _, test := range tests {
-		got, ok := FirstGrant(ops, test.client, test.after)
-		if got != test.want || ok != test.ok {
-			t.Errorf("first grant of %q after %d: %d, %v, want %d, %v", test.client, test.after, got, ok, test.want, test.ok)
-		}
-	}
-}

@@ -13,7 +13,7 @@ import (
 )
 
 // Schema names the format of history files.
-const Schema = "lockcost/history/v2"
+const Schema = "lockcost/history/v3"
 
 // Extension is the file extension of histories.
 const Extension = ".jsonl.gz"
@@ -29,8 +29,8 @@ type Header struct {
 	// FaultNS is when the fault was injected. If it is below 0, there was no
 	// fault, and everything counts as before it.
 	FaultNS    int64 `json:"fault_ns"`
-	RecoveryNS int64 `json:"recovery_ns"` // when the service worked again, or the fault ended
-	EndNS      int64 `json:"end_ns"`      // when the load stopped
+	RecoveryNS int64 `json:"recovery_ns,omitempty"` // when the service was healthy again; only in drills
+	EndNS      int64 `json:"end_ns"`                // when the load stopped
 	TTLNS      int64 `json:"ttl_ns"`
 	// Charges has the ledger's final number of charges, by order. It cannot be derived from
 	// the operations, because a charge may commit although its client got an error. Drills omit it.

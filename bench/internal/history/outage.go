@@ -44,20 +44,3 @@ func LongestOutage(ops []Op, faultNS, endNS int64) (ns int64, open, ok bool) {
 	}
 	return ns, false, true
 }
-
-// FirstGrant returns when a client first got a lock that it requested after
-// afterNS. client "" means any client. Acquisitions that were already in
-// progress at afterNS do not count, because the server may have granted them
-// before. ok is false if there is no such grant.
-func FirstGrant(ops []Op, client string, afterNS int64) (ns int64, ok bool) {
-	for i := range ops {
-		o := &ops[i]
-		if !o.granted() || o.Acquire.InvokedNS <= afterNS || client != "" && o.Client != client {
-			continue
-		}
-		if !ok || o.Acquire.ReturnedNS < ns {
-			ns, ok = o.Acquire.ReturnedNS, true
-		}
-	}
-	return ns, ok
-}

@@ -110,25 +110,3 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		t.Errorf("Timeline(nil) = %+v, want nil", got)
 	}
 }
-
-func TestTimeline_MergesLatencies(t *testing.T) {
-	trial := func(latency int64) History {
-		return History{Ops: steady(60, 101*ms-latency, latency), Header: Header{FaultNS: 0, EndNS: 300 * ms}}
-	}
-	// 120 fast ones in two trials and 60 slow ones in a third return in the
-	// same bucket: the median is fast. The next bucket has nothing of them.
-	got := Timeline([]History{trial(2 * ms), trial(2 * ms), trial(90 * ms)}, BucketWidth)
-	if len(got) != 3 || got[1].Granted != 180 || !near(got[1].P50NS, 2*ms) || got[1].P99NS != nil {
-		t.Fatalf("buckets %+v, want 180 grants in the second, P50 2 ms, too few for P99", got)
-	}
-	if got[2].P50NS != nil || got[0].P50NS != nil {
-		t.Errorf("percentiles in buckets without grants: %+v", got)
-	}
-	var many []History
-	for range 10 {
-		many = append(many, trial(90*ms))
-	}
-	if got := Timeline(many, BucketWidth); !near(got[1].P99NS, 90*ms) {
-		t.Errorf("P99 %v of 600 samples, want 90 ms", got[1].P99NS)
-	}
-}

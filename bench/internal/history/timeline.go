@@ -6,57 +6,40 @@ import (
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 )
 
 // BucketWidth is the usual width of a timeline's buckets.
 const BucketWidth = 100 * time.Millisecond
 
-// bucket accumulates one results.Bucket.
-type bucket struct {
-	results.Bucket
-	latencies []int64 // of granted acquisitions, in nanoseconds
-}
-
 // Timeline counts the results of acquisitions in buckets of a given width, summed over all trials
 // and aligned at their faults. The buckets are contiguous, from the earliest start to the
 // latest end. Bucket.Trials is how many trials overlap the bucket.
 //
-// An acquisition counts in the bucket in which it returned. Percentiles are those of the
-// merged samples, or nil if there are too few.
+// An acquisition counts in the bucket in which it returned.
 //
 // Trials without a fault are left out, because they cannot be aligned. So are
 // acquisitions that returned after the end of their trial.
 func Timeline(trials []History, width time.Duration) []results.Bucket {
-	buckets := map[int64]*bucket{} // by index; bucket 0 starts at the fault
+	buckets := map[int64]*results.Bucket{} // by index; bucket 0 starts at the fault
 	for _, t := range trials {
 		if t.FaultNS < 0 || t.EndNS <= 0 {
 			continue
 		}
 		for n := t.bucket(0, width); n <= t.bucket(t.EndNS-1, width); n++ {
 			if buckets[n] == nil {
-				buckets[n] = &bucket{Bucket: results.Bucket{AtNS: n * int64(width)}}
+				buckets[n] = &results.Bucket{AtNS: n * int64(width)}
 			}
 			buckets[n].Trials++
 		}
 		for i := range t.Ops {
 			if at := t.Ops[i].Acquire.ReturnedNS; at >= 0 && at < t.EndNS {
-				buckets[t.bucket(at, width)].add(&t.Ops[i])
+				count(buckets[t.bucket(at, width)], &t.Ops[i])
 			}
 		}
 	}
-	// Reuse one histogram: it takes more memory than the samples of many buckets.
-	latency := hlog.NewHistogram()
 	var timeline []results.Bucket
 	for _, n := range slices.Sorted(maps.Keys(buckets)) {
-		latency.Reset()
-		for _, ns := range buckets[n].latencies {
-			latency.Record(ns)
-		}
-		span := latency.Span()
-		slice := buckets[n].Bucket
-		slice.P50NS, slice.P99NS = span.P50NS, span.P99NS
-		timeline = append(timeline, slice)
+		timeline = append(timeline, *buckets[n])
 	}
 	return timeline
 }
@@ -70,11 +53,10 @@ func (t *History) bucket(ns int64, width time.Duration) int64 {
 	return since / int64(width)
 }
 
-func (s *bucket) add(o *Op) {
+func count(s *results.Bucket, o *Op) {
 	switch o.Acquire.Result {
 	case Granted:
 		s.Granted++
-		s.latencies = append(s.latencies, o.latency())
 	case Held:
 		s.Held++
 	default:

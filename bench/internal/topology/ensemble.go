@@ -36,7 +36,6 @@ type Ensemble struct {
 	leader     string
 	epoch      uint64
 	firstEpoch uint64
-	electedNS  int64 // when AwaitElection saw a new leader; 0 before
 }
 
 func openEnsemble(ctx context.Context, servers *Servers, c Config) (Topology, error) {
@@ -135,7 +134,6 @@ func (e *Ensemble) AwaitElection(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("no leader was elected in place of %s: %w", e.leader, err)
 	}
-	e.electedNS = e.config.Clock.Now()
 	return e.awaitWrite(ctx)
 }
 
@@ -150,16 +148,7 @@ func (e *Ensemble) awaitWrite(ctx context.Context) error {
 	})
 }
 
-// Milestones implements Topology.
-func (e *Ensemble) Milestones(afterNS int64) map[results.Timing]int64 {
-	if e.electedNS <= afterNS {
-		return nil
-	}
-	return map[results.Timing]int64{results.Promoted: e.electedNS}
-}
-
-// Locks asks the leader, since other members may not answer. A lock stays until
-// its session ends, so its TTL is the session's length.
+// Locks asks the leader, since other members may not answer.
 func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	if e.observed != e.leader {
 		e.Close()
@@ -178,7 +167,7 @@ func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	locks := Locks{}
 	for _, name := range names {
 		if order, ok := client.ParseOrder(name); ok {
-			locks[order] = e.config.TTL
+			locks[order] = true
 		}
 	}
 	return locks, nil

@@ -3,7 +3,6 @@ package topology
 import (
 	"context"
 	"fmt"
-	"maps"
 	"time"
 
 	"lockcost/bench/internal/poll"
@@ -41,12 +40,12 @@ func (r *Redlock) Locks(ctx context.Context) (Locks, error) {
 		if err != nil && ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		for order, ttl := range locks {
-			copies[order]++
-			all[order] = max(all[order], ttl)
+		for order := range locks {
+			if copies[order]++; copies[order] > len(nodes)/2 {
+				all[order] = true
+			}
 		}
 	}
-	maps.DeleteFunc(all, func(order int64, _ time.Duration) bool { return copies[order] <= len(nodes)/2 })
 	return all, nil
 }
 

@@ -2,10 +2,12 @@ package topology
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/primary"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -16,8 +18,10 @@ type Replicated interface {
 	Topology
 	// Probe reports whether one of the nodes accepts a write, and makes it the Leader.
 	Probe(ctx context.Context, nodes []string) bool
-	// AwaitSwitch waits until clients can learn of a primary other than old.
-	AwaitSwitch(ctx context.Context, old string, afterNS int64, timeout time.Duration) error
+	// AwaitSwitch waits until clients can learn of a new primary, and makes it the Leader.
+	AwaitSwitch(ctx context.Context, timeout time.Duration) error
+	// Switches returns how often another node has become the primary.
+	Switches() int
 	// AwaitAgreement waits until all servers that vote in a failover name the Leader.
 	AwaitAgreement(ctx context.Context) error
 	// AwaitReplicas waits until the Leader has n replicas online.
@@ -26,13 +30,14 @@ type Replicated interface {
 
 // shard implements the part of Replicated that does not depend on who runs the failover.
 type shard struct {
-	servers *Servers
-	config  Config
-	redis   env.Redis
-	primary string // "" after a failover that promoted nobody
+	servers  *Servers
+	config   Config
+	redis    env.Redis
+	primary  string
+	observer *primary.Observer
 }
 
-func openReplicated(ctx context.Context, servers *Servers, c Config) (Replicated, error) {
+func openReplicated(ctx context.Context, servers *Servers, c Config) (_ Replicated, err error) {
 	s := &shard{servers: servers, config: c, redis: servers.stack.Redis, primary: servers.Primary()}
 	if c.MinReplicas {
 		if err := s.requireReplicas(ctx); err != nil {
@@ -44,10 +49,50 @@ func openReplicated(ctx context.Context, servers *Servers, c Config) (Replicated
 			return nil, err
 		}
 	}
+	var r Replicated = &Sentinel{s}
 	if s.redis.IsCluster() {
-		return openCluster(ctx, s)
+		r = &Cluster{shard: s}
 	}
-	return openSentinel(ctx, s)
+	if err = r.AwaitHealthy(ctx, SettleTimeout); err != nil {
+		return nil, err
+	}
+	if s.observer, err = primary.Observe(ctx, s.redis, c.Clock, requestTimeout); err != nil {
+		return nil, err
+	}
+	if cluster, ok := r.(*Cluster); ok {
+		if err := cluster.watch(ctx); err != nil {
+			s.observer.Close()
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// promoted returns the nodes that have become the primary, oldest first.
+func (s *shard) promoted() (nodes []string) {
+	for _, c := range s.observer.Changes() {
+		if node := s.servers.nodeAt(c.To.Addr); c.Shard == 0 && node != s.servers.nodeAt(c.From.Addr) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// Switches implements Replicated.
+func (s *shard) Switches() int { return len(s.promoted()) }
+
+// AwaitSwitch implements Replicated.
+func (s *shard) AwaitSwitch(ctx context.Context, timeout time.Duration) error {
+	return poll.Until(ctx, timeout, func() error {
+		if nodes := s.promoted(); nodes != nil {
+			s.primary = nodes[0]
+			return nil
+		}
+		if events := s.observer.Events(); events != nil {
+			return fmt.Errorf("the last event of Sentinel was %s", events[len(events)-1])
+		}
+		return errors.New("the primary has not changed")
+	})
 }
 
 // requireReplicas applies Config.MinReplicas so that it survives a restart.
@@ -71,18 +116,12 @@ func (s *shard) Leader() string { return s.primary }
 
 // Locks returns the locks on the current primary.
 func (s *shard) Locks(ctx context.Context) (Locks, error) {
-	if s.primary == "" {
-		return nil, ErrNoPrimary
-	}
 	return s.servers.redisLocks(ctx, s.primary, s.config)
 }
 
 // Blocker implements Topology. A node that is up but not yet a replica does not
 // count as missing, because it is reconfigured without an operator.
 func (s *shard) Blocker(ctx context.Context) results.Blocker {
-	if s.primary == "" {
-		return results.BlockedByNoPrimary
-	}
 	if !s.config.Path.Replicated() && !s.config.MinReplicas {
 		return results.BlockedByError
 	}

@@ -3,7 +3,6 @@ package topology
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -80,37 +79,17 @@ func (s *Servers) Info(ctx context.Context, node, section string) (map[string]st
 	return env.ParseInfo(text), nil
 }
 
-// Some lock libraries can be configured so that their locks never expire.
-const (
-	noTTL   = -1                   // what PTTL returns for such a lock
-	forever = 365 * 24 * time.Hour // its remaining TTL in Locks
-)
-
 // redisLocks returns the locks on one Redis node.
 func (s *Servers) redisLocks(ctx context.Context, node string, c Config) (Locks, error) {
-	ttls := map[int64]*redis.DurationCmd{}
-	pipe := s.Redis(node).Pipeline()
+	locks := Locks{}
 	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.KeyPattern(c.Prefix)), 10_000).Iterator()
 	for keys.Next(ctx) {
 		if order, ok := client.ParseOrder(keys.Val()); ok {
-			ttls[order] = pipe.PTTL(ctx, keys.Val())
+			locks[order] = true
 		}
 	}
-	err := keys.Err()
-	if err == nil {
-		_, err = pipe.Exec(ctx)
-	}
-	if err != nil {
+	if err := keys.Err(); err != nil {
 		return nil, fmt.Errorf("listing the locks on %s: %w", node, err)
-	}
-	locks := Locks{}
-	for order, reply := range ttls {
-		switch ttl := reply.Val(); {
-		case ttl > 0:
-			locks[order] = ttl
-		case ttl == noTTL:
-			locks[order] = forever
-		}
 	}
 	return locks, nil
 }

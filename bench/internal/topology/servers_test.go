@@ -28,7 +28,7 @@ func TestRedisLocks_WithoutTTL(t *testing.T) {
 		}
 	}
 	locks, err := servers.redisLocks(t.Context(), servers.Primary(), Config{Prefix: prefix})
-	if err != nil || locks[0] != forever || locks[1] <= 0 || locks[1] > time.Minute {
-		t.Errorf("locks = %v, %v; want one without a TTL and one with up to a minute", locks, err)
+	if err != nil || !locks[0] || !locks[1] {
+		t.Errorf("locks = %v, %v; want one without a TTL and one with a TTL", locks, err)
 	}
 }

@@ -7,7 +7,6 @@ package topology
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"lockcost/bench/internal/history"
@@ -23,26 +22,20 @@ type Topology interface {
 	AwaitHealthy(ctx context.Context, timeout time.Duration) error
 	// Failovers counts the failovers or elections that have begun so far.
 	Failovers(ctx context.Context) (int64, error)
-	// Milestones returns when each stage of a failover was first reached after
-	// a time.
-	Milestones(afterNS int64) map[results.Timing]int64
-	// Locks returns the locks that the service has, or ErrNoPrimary.
+	// Locks returns the locks that the service has.
 	Locks(ctx context.Context) (Locks, error)
 	// Blocker explains why acquisitions fail now.
 	Blocker(ctx context.Context) results.Blocker
 	Close()
 }
 
-// ErrNoPrimary means that the primary is down and no replica was promoted.
-var ErrNoPrimary = errors.New("there is no primary")
-
-// Locks has the remaining TTL of each lock, by order.
-type Locks map[int64]time.Duration
+// Locks is the set of orders that have a lock.
+type Locks map[int64]bool
 
 // Missing returns the orders that have no lock.
 func (l Locks) Missing(orders []int64) (missing []int64) {
 	for _, order := range orders {
-		if _, ok := l[order]; !ok {
+		if !l[order] {
 			missing = append(missing, order)
 		}
 	}
@@ -52,8 +45,7 @@ func (l Locks) Missing(orders []int64) (missing []int64) {
 // Config describes the locks to observe.
 type Config struct {
 	Path   workloads.Path
-	Prefix string        // of all keys
-	TTL    time.Duration // of locks and sessions
+	Prefix string // of all keys
 	Clock  history.Clock
 	// MinReplicas makes a Redis primary reject writes unless a replica lags by at most a second.
 	MinReplicas bool
@@ -84,11 +76,10 @@ func Open(ctx context.Context, servers *Servers, c Config) (Topology, error) {
 // leaderless implements the methods of a Topology that never fails over.
 type leaderless struct{}
 
-func (leaderless) Leader() string                            { return "" }
-func (leaderless) Failovers(context.Context) (int64, error)  { return 0, nil }
-func (leaderless) Milestones(int64) map[results.Timing]int64 { return nil }
-func (leaderless) Blocker(context.Context) results.Blocker   { return results.BlockedByError }
-func (leaderless) Close()                                    {}
+func (leaderless) Leader() string                           { return "" }
+func (leaderless) Failovers(context.Context) (int64, error) { return 0, nil }
+func (leaderless) Blocker(context.Context) results.Blocker  { return results.BlockedByError }
+func (leaderless) Close()                                   {}
 
 // none is the topology of a path without a lock service.
 type none struct{ leaderless }

@@ -24,13 +24,16 @@ var ErrExhausted = errors.New("the load ended before the scenario did")
 // Schedule is a steady load in which both clients request every order. The second
 // request comes while the first still holds the lock, so it exposes a lost lock.
 type Schedule struct {
-	Rate   float64       // acquisitions per second, of both clients together
+	Rate   float64       // orders per second
 	Hold   time.Duration // how long the first request holds the lock
 	Second time.Duration // from the first request to the second
 }
 
 // Orders returns how many orders the load can use.
-func (s Schedule) Orders() int64 { return int64(s.Rate/2*maxDuration.Seconds()) + 2 }
+func (s Schedule) Orders() int64 { return int64(s.Rate*maxDuration.Seconds()) + 2 }
+
+// slotRate returns the requests per second of both clients together.
+func (s Schedule) slotRate() float64 { return 2 * s.Rate }
 
 // request is one slot of a schedule.
 type request struct {
@@ -51,14 +54,14 @@ func (s Schedule) request(slot int64) (r request, ok bool) {
 		return r, true
 	}
 	// The distance is odd, because first and second requests alternate.
-	earlier := clientSlot - (int64(s.Second.Seconds()*s.Rate/2) | 1)
+	earlier := clientSlot - (int64(s.Second.Seconds()*s.Rate) | 1)
 	r.order = earlier + int64(1-r.client)
 	return r, earlier >= 0
 }
 
 // start returns the intended start time of a slot, from the start of the load.
 func (s Schedule) start(slot int64) time.Duration {
-	return time.Duration(float64(slot) / s.Rate * float64(time.Second))
+	return time.Duration(float64(slot) / s.slotRate() * float64(time.Second))
 }
 
 // StartLoad runs the schedule until stop is called. stop waits for the jobs in
@@ -66,7 +69,7 @@ func (s Schedule) start(slot int64) time.Duration {
 // spends CPU time on starting each request punctually.
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
-		Rate: s.Rate, Duration: maxDuration, Workers: 8192,
+		Rate: s.slotRate(), Duration: maxDuration, Workers: 8192,
 		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
 	var ops history.Recorder

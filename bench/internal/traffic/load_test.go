@@ -7,14 +7,14 @@ import (
 
 // Both clients must request every order, the second while the first holds the lock.
 func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
-	for _, rate := range []float64{10, 99, 100, 1000, 1001} {
+	for _, rate := range []float64{5, 49.5, 50, 500, 500.5} {
 		c := Schedule{Rate: rate, Hold: 3400 * time.Millisecond, Second: 3 * time.Second}
 		type attempt struct {
 			client int
 			at     time.Duration
 		}
 		first, second := map[int64]attempt{}, map[int64]attempt{}
-		for slot := range int64(rate * 20) {
+		for slot := range int64(rate * 40) {
 			a, ok := c.request(slot)
 			if !ok {
 				continue
@@ -36,7 +36,7 @@ func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
 			if f.client == s.client {
 				t.Errorf("rate %v: client %d requests order %d twice", rate, f.client, order)
 			}
-			if after := s.at - f.at; after >= c.Hold || after < c.Second-time.Duration(4/rate*float64(time.Second)) {
+			if after := s.at - f.at; after >= c.Hold || after < c.Second-time.Duration(2/rate*float64(time.Second)) {
 				t.Errorf("rate %v: the second request comes %v after the first, which holds for %v", rate, after, c.Hold)
 			}
 		}

@@ -1,4 +1,5 @@
-package topology
+// Package primary detects the failovers of a Redis, for runs, drills and fault trials.
+package primary
 
 import (
 	"context"
@@ -18,33 +19,44 @@ import (
 	"lockcost/results"
 )
 
-// monitorInterval is the time between two observations of a primary.
-const monitorInterval = 100 * time.Millisecond
+const (
+	pollInterval   = 100 * time.Millisecond
+	requestTimeout = time.Second
+	startTimeout   = 5 * time.Second
+)
 
-// Monitor observes which Redis process is the primary of each shard, on servers that it
+var errNoPrimary = errors.New("there is no primary")
+
+// Observer observes which Redis process is the primary of each shard, on servers that it
 // knows only by address. It finds the primary as a new client would: through Sentinel, from
-// CLUSTER SLOTS, or by dialing the endpoint again. It sends only read-only commands.
+// CLUSTER SLOTS, or by dialing the endpoint again. It sends only read-only commands, and
+// only when it is polled or a Sentinel announces a new primary.
 //
 // Errors of clients are no evidence of a failover, since a stall or a dropped connection
 // causes them too. A different run_id in the role of the primary is.
-type Monitor struct {
+type Observer struct {
 	redis         env.Redis
 	clock         history.Clock
-	shards        []*shardMonitor
+	shards        []*shard
 	clientTimeout time.Duration
 	// directories are the Sentinels or cluster nodes; none for a single endpoint.
 	directories []*redis.Client
+	stop        context.CancelFunc
+	listeners   sync.WaitGroup
 
 	mu      sync.Mutex
 	changes []results.PrimaryChange
+	events  []Event
 }
 
-// shardMonitor is the state of one shard. One goroutine owns it.
-type shardMonitor struct {
-	*Monitor
-	index   int
-	lookups int
-	current observation
+// shard is what an Observer knows about one shard.
+type shard struct {
+	*Observer
+	index int
+
+	observing sync.Mutex // guards the fields below
+	lookups   int
+	current   observation
 	// former has the replaced primaries that have not been demoted yet, by index in changes.
 	// Clients that are still connected to one have yet to go through the failover.
 	former map[int]observation
@@ -59,51 +71,65 @@ type observation struct {
 	primary   bool          // false if the server does not report its role
 }
 
-// NewMonitor identifies the current primaries. clientTimeout is how long clients wait for a
+// Observe identifies the current primaries. clientTimeout is how long clients wait for a
 // reply before they give up a connection.
-func NewMonitor(ctx context.Context, r env.Redis, clock history.Clock, clientTimeout time.Duration) (*Monitor, error) {
-	m := &Monitor{redis: r, clock: clock, clientTimeout: max(clientTimeout, requestTimeout)}
+func Observe(ctx context.Context, r env.Redis, clock history.Clock, clientTimeout time.Duration) (*Observer, error) {
+	o := &Observer{redis: r, clock: clock, clientTimeout: max(clientTimeout, requestTimeout)}
+	listening, stop := context.WithCancel(context.WithoutCancel(ctx))
+	o.stop = stop
 	for _, addr := range r.Sentinels {
-		m.directories = append(m.directories, redis.NewClient(r.SentinelOptions(addr)))
+		o.directories = append(o.directories, redis.NewClient(r.SentinelOptions(addr)))
 	}
 	if r.IsCluster() {
 		for _, addr := range r.Addrs() {
-			m.directories = append(m.directories, r.Client(r.DialAddr(addr)))
+			o.directories = append(o.directories, r.Client(r.DialAddr(addr)))
 		}
 	}
 	for i := range r.AllShards() {
-		s := &shardMonitor{Monitor: m, index: i, lookups: i, former: map[int]observation{}}
-		err := poll.Until(ctx, SettleTimeout, func() (err error) {
-			s.current, err = s.probe(ctx)
+		s := &shard{Observer: o, index: i, lookups: i, former: map[int]observation{}}
+		err := poll.Until(ctx, startTimeout, func() (err error) {
+			s.current, err = s.probe(ctx, "")
 			return err
 		})
 		if err != nil {
-			m.Close()
+			o.Close()
 			return nil, fmt.Errorf("identifying the primary: %w", err)
 		}
-		m.shards = append(m.shards, s)
+		o.shards = append(o.shards, s)
 	}
-	return m, nil
+	for _, addr := range r.Sentinels {
+		o.listeners.Go(func() { o.listen(listening, addr) })
+	}
+	return o, nil
 }
 
-// Observable reports whether a change of the primary would be noticed. Call it before Run.
-func (m *Monitor) Observable() bool { return len(m.directories) > 0 || m.shards[0].current.RunID != "" }
+// Observable reports whether a change of the primary would be noticed. Call it before Run
+// or Poll.
+func (o *Observer) Observable() bool {
+	return len(o.directories) > 0 || o.shards[0].current.RunID != ""
+}
 
 // Changes returns the changes so far, oldest first.
-func (m *Monitor) Changes() []results.PrimaryChange {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Clone(m.changes)
+func (o *Observer) Changes() []results.PrimaryChange {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Clone(o.changes)
 }
 
-// Run observes the primaries until ctx ends.
-func (m *Monitor) Run(ctx context.Context) {
+// Poll observes the primaries once.
+func (o *Observer) Poll(ctx context.Context) {
+	for _, s := range o.shards {
+		s.poll(ctx)
+	}
+}
+
+// Run observes the primaries until ctx ends. A shard that stalls does not delay the others.
+func (o *Observer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	for _, s := range m.shards {
+	for _, s := range o.shards {
 		wg.Go(func() {
-			for poll.Sleep(ctx, monitorInterval) == nil {
-				s.observe(ctx)
-				s.observeFormer(ctx)
+			for poll.Sleep(ctx, pollInterval) == nil {
+				s.poll(ctx)
 			}
 		})
 	}
@@ -111,11 +137,13 @@ func (m *Monitor) Run(ctx context.Context) {
 }
 
 // Close closes the connections. Run must have returned.
-func (m *Monitor) Close() {
-	for _, c := range m.directories {
+func (o *Observer) Close() {
+	o.stop()
+	o.listeners.Wait()
+	for _, c := range o.directories {
 		_ = c.Close()
 	}
-	for _, s := range m.shards {
+	for _, s := range o.shards {
 		_ = s.current.conn.Close()
 		for _, former := range s.former {
 			_ = former.conn.Close()
@@ -123,8 +151,16 @@ func (m *Monitor) Close() {
 	}
 }
 
-func (s *shardMonitor) observe(ctx context.Context) {
-	next, err := s.probe(ctx)
+func (s *shard) poll(ctx context.Context) {
+	s.observe(ctx, "")
+	s.observeFormer(ctx)
+}
+
+// observe records a change if another process is the primary. See probe for addr.
+func (s *shard) observe(ctx context.Context, addr string) {
+	s.observing.Lock()
+	defer s.observing.Unlock()
+	next, err := s.probe(ctx, addr)
 	if err != nil {
 		return // expected during a failover
 	}
@@ -154,7 +190,9 @@ func (s *shardMonitor) observe(ctx context.Context) {
 // observeFormer asks the replaced primaries for their role, on the old connections: the
 // endpoint no longer leads to them. It waits as long as a client would, because clients stay
 // with a primary that only stalls.
-func (s *shardMonitor) observeFormer(ctx context.Context) {
+func (s *shard) observeFormer(ctx context.Context) {
+	s.observing.Lock()
+	defer s.observing.Unlock()
 	for i, former := range s.former {
 		now, err := s.identify(ctx, former.conn, s.clientTimeout)
 		if ctx.Err() != nil || err == nil && (now.primary || now.RunID != "") && now.is(former) {
@@ -173,11 +211,13 @@ func (s observation) is(other observation) bool {
 	return s.RunID == other.RunID && (s.RunID != "" || s.Addr == other.Addr)
 }
 
-// probe locates and identifies the shard's primary, on a new connection.
-func (s *shardMonitor) probe(ctx context.Context) (observation, error) {
-	addr, err := s.locate(ctx)
-	if err != nil {
-		return observation{}, err
+// probe identifies the primary at addr, on a new connection. If addr is "", it locates the
+// primary first.
+func (s *shard) probe(ctx context.Context, addr string) (_ observation, err error) {
+	if addr == "" {
+		if addr, err = s.locate(ctx); err != nil {
+			return observation{}, err
+		}
 	}
 	conn := s.redis.Client(s.redis.DialAddr(addr))
 	seen, err := s.identify(ctx, conn, requestTimeout)
@@ -189,7 +229,7 @@ func (s *shardMonitor) probe(ctx context.Context) (observation, error) {
 
 // locate returns the primary's address. It asks the directories in turn, because any one
 // may be down or partitioned.
-func (s *shardMonitor) locate(ctx context.Context) (string, error) {
+func (s *shard) locate(ctx context.Context) (string, error) {
 	if len(s.directories) == 0 {
 		return s.redis.Primary, nil
 	}
@@ -200,7 +240,7 @@ func (s *shardMonitor) locate(ctx context.Context) (string, error) {
 	if !s.redis.IsCluster() {
 		addr, err := directory.Do(ctx, "sentinel", "get-master-addr-by-name", s.redis.MasterName).StringSlice()
 		if len(addr) != 2 {
-			return "", errors.Join(ErrNoPrimary, err)
+			return "", errors.Join(errNoPrimary, err)
 		}
 		return net.JoinHostPort(addr[0], addr[1]), nil
 	}
@@ -210,24 +250,24 @@ func (s *shardMonitor) locate(ctx context.Context) (string, error) {
 			return shard.Primary, nil
 		}
 	}
-	return "", errors.Join(ErrNoPrimary, err)
+	return "", errors.Join(errNoPrimary, err)
 }
 
 // identify reads a server's run_id and uptime. It fails if the server is a replica.
-func (m *Monitor) identify(ctx context.Context, conn *redis.Client, timeout time.Duration) (observation, error) {
+func (o *Observer) identify(ctx context.Context, conn *redis.Client, timeout time.Duration) (observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	s := observation{conn: conn, invokedNS: m.clock.Now(), uptime: -1}
+	s := observation{conn: conn, invokedNS: o.clock.Now(), uptime: -1}
 	conn = conn.WithTimeout(timeout)
 	s.Addr = conn.Options().Addr
 	var info map[string]string
 	var err error
 	switch {
-	case m.redis.Supports(env.CmdInfo):
+	case o.redis.Supports(env.CmdInfo):
 		var text string
 		text, err = conn.Info(ctx).Result()
 		info = env.ParseInfo(text)
-	case m.redis.Supports(env.CmdHello): // no ACL can deny it
+	case o.redis.Supports(env.CmdHello): // no ACL can deny it
 		hello := redis.NewMapStringInterfaceCmd(ctx, "hello", conn.Options().Protocol)
 		err = conn.Process(ctx, hello)
 		info = map[string]string{"role": fmt.Sprint(hello.Val()["role"])}
@@ -235,7 +275,7 @@ func (m *Monitor) identify(ctx context.Context, conn *redis.Client, timeout time
 		return s, conn.Ping(ctx).Err()
 	}
 	if info["role"] == "slave" || info["role"] == "replica" {
-		return s, ErrNoPrimary
+		return s, errNoPrimary
 	}
 	s.primary = info["role"] == "master"
 	s.RunID = info["run_id"]

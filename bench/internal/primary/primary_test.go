@@ -1,4 +1,4 @@
-package topology
+package primary
 
 import (
 	"testing"
@@ -13,9 +13,9 @@ import (
 
 // Clients stay with an old primary that stalls for less than their timeout, so the split
 // brain goes on.
-func TestMonitor_StalledPrimaryIsNotDemoted(t *testing.T) {
+func TestObserver_StalledPrimaryIsNotDemoted(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
-	m, err := NewMonitor(t.Context(), stack.Redis, history.Clock{Start: time.Now()}, envtest.Timeout)
+	m, err := Observe(t.Context(), stack.Redis, history.Clock{Start: time.Now()}, envtest.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
