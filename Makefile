@@ -15,7 +15,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths failover capacity claims report bench build dist clients deps core-deps versions \
+.PHONY: help plots paths failover capacity report bench build dist clients deps core-deps versions \
 	test-deps image driver-image test test-all fuzz lint clean
 
 help:
@@ -65,13 +65,9 @@ capacity: core-deps build ## highest rate that meets an SLO, and the cost of WAI
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
-claims: deps versions build ## test common claims about these locks (10 min; CLAIMS_FLAGS='--only wait-cost')
-	$(BIN) claims --out $(RUN) $(CLAIMS_FLAGS) $(OR_INCONCLUSIVE)
-	@echo "Verdicts saved to $(RUN)/claims.md"
-
 # By default, every directory with a measurement of yours. The newest gives a path's cost.
 DIRS   ?= $(shell find results -mindepth 2 -maxdepth 2 -path 'results/2*' -size +0 \( -name run.json -o -name failover.json \
-	-o -name capacity.json -o -name claims.json -o -name drill.json \) | sed 's,/[^/]*$$,,' | LC_ALL=C sort -ru)
+	-o -name capacity.json -o -name drill.json \) | sed 's,/[^/]*$$,,' | LC_ALL=C sort -ru)
 SKIPPED = $(if $(filter file,$(origin DIRS)),$(filter-out $(DIRS),$(patsubst %/,%,$(wildcard results/2*/))))
 
 report: build ## one page from all your results (DIRS='results/a results/b' OUT=review.html)
@@ -134,7 +130,7 @@ test-deps: versions
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy
 
-RACE = $(addprefix lockcost/,bench bench/failover bench/load bench/internal/logwriter bench/internal/metrics env/proxy \
+RACE = $(addprefix lockcost/,bench bench/failover bench/load bench/internal/logwriter env/proxy \
 	workloads/clients workloads/ledger workloads/lock/internal/session workloads/lock/redis workloads/pool)
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)

@@ -20,7 +20,6 @@ import (
 
 // Interval is what one path did since the last report, usually a second ago.
 type Interval struct {
-	load.Interval
 	Path     string // label
 	P50, P99 int64  // of the acquire, in nanoseconds; 0 if nothing was granted
 }
@@ -110,7 +109,7 @@ const maxLiveSamples = 2000
 func (m *measurement) observe(in load.Interval) error {
 	entry := toPath(m.schedule.Paths[in.Job])
 	entry.Conditions = m.schedule.Conditions
-	now := Interval{Interval: in, Path: entry.Label()}
+	now := Interval{Path: entry.Label()}
 	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
 		now.P50, now.P99 = sorted[len(sorted)/2], sorted[len(sorted)*99/100]

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/doctor"
+	"lockcost/bench/internal/delayserver"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -35,7 +35,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
-	reference, err := doctor.StartDelayServer(ctx, placement.Current().Pin(), []time.Duration{referenceDelay})
+	reference, err := delayserver.Start(ctx, placement.Current().Pin(), referenceDelay)
 	if err != nil || reference == nil {
 		return results.Driver{Spins: true}, err
 	}
@@ -60,7 +60,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
 	for trial := range int64(2 * pacingTrials) {
 		plan.Sleep = trial%2 == 1
-		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker(0))
+		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker())
 		if err != nil {
 			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
 		}

@@ -2,8 +2,6 @@ package bench
 
 import (
 	"time"
-
-	"lockcost/results"
 )
 
 // Progress is a status update from a long-running command.
@@ -16,15 +14,11 @@ type Progress struct {
 	Done, Total int
 	Last        string        // the most recently finished item, if any
 	Remaining   time.Duration // an estimate
-
-	Path     string       // label of the path that Interval and Finished refer to
-	Interval *Interval    // its latest interval, or nil; valid only during the call
-	Finished *results.Run // its run that has just ended, or nil
+	Interval    *Interval     // the latest interval of a run in progress, or nil
 }
 
 // WithInterval adds the latest interval of a run in progress.
 func (p Progress) WithInterval(in Interval) Progress {
-	p.Path = in.Path
 	p.Interval = &in
 	return p
 }

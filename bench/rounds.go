@@ -118,9 +118,6 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress Progre
 		runs, err := t.Measure(ctx, s, func(in Interval) { r.Watch(progress.WithInterval(in)) })
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, run)
-			finished := progress
-			finished.Path, finished.Finished = group[i].Label(), &run
-			r.Watch(finished)
 		}
 		if err = errors.Join(err, r.Save()); err != nil || ctx.Err() != nil {
 			return err

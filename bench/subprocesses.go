@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"lockcost/bench/internal/doctor"
+	"lockcost/bench/internal/delayserver"
 	"lockcost/bench/internal/logwriter"
 	"lockcost/env/proxy"
 	"lockcost/env/reexec"
@@ -10,5 +10,5 @@ import (
 // Subprocesses returns the helper processes of a run. A program that calls Run must first pass
 // them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{doctor.Worker(), proxy.Worker(), logwriter.Worker()}
+	return []reexec.Worker{delayserver.Worker(), proxy.Worker(), logwriter.Worker()}
 }

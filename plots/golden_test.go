@@ -1,19 +1,14 @@
 package plots
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"lockcost/results/resultstest"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 const duration = `[\d.]+ [nµm]?s`
 
@@ -58,24 +53,6 @@ func checkFigures(t *testing.T, name string, figures []figure) map[string][]stri
 			}
 		}
 	}
-	checkGolden(t, name+".txt", got.String())
+	resultstest.Golden(t, name+".txt", got.String())
 	return texts
-}
-
-// checkGolden compares got with a file in testdata, or rewrites the file with -update.
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; -update rewrites it):\n%s", path, diff)
-	}
 }

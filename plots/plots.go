@@ -64,7 +64,7 @@ func Drawings(record any, dir string) ([]Drawing, error) {
 	return all, nil
 }
 
-// figuresOf returns the figures of a record in reading order. Claims have none.
+// figuresOf returns the figures of a record in reading order.
 func figuresOf(record any, dir string) ([]figure, error) {
 	switch r := record.(type) {
 	case *results.Record:

@@ -1,10 +1,11 @@
-// Package results defines the stored records of runs, sweeps, failover trials and claims.
+// Package results defines the stored records of runs, sweeps, failover trials and drills.
 // Its subpackages save, analyze and format them, and depend on no other part of lockcost,
 // so every table can be regenerated from a result directory.
 package results
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -161,4 +162,20 @@ func (e Effect) Title() string {
 		return "whole job"
 	}
 	return "lock alone"
+}
+
+// Versions returns the names of servers with their versions, each once: "Redis
+// 7.0.15".
+func Versions(servers []Server) (names []string) {
+	for _, s := range servers {
+		version := s.Version
+		if i := strings.IndexAny(version, "-+"); i > 0 { // MariaDB appends more words to its version
+			version = version[:i]
+		}
+		name := strings.TrimSpace(s.Kind + " " + version)
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

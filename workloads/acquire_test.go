@@ -20,7 +20,7 @@ func TestPath_Acquire(t *testing.T) {
 		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{RedlockNodes.Name: 3},
 	}
 	specs := []string{
-		"null", "ping", "setnx", "setnx:form=script", "redislock", "watchdog", "watchdog:notify=yes",
+		"null", "ping", "setnx", "setnx:form=script", "watchdog", "watchdog:notify=yes",
 		"setnx-wait", "setnx-wait:round-trips=2",
 		"redlock", "redlock:fail-fast=yes",
 	}

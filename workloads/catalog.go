@@ -62,13 +62,6 @@ func Catalog() []Path {
 			locker:  newSetNX,
 		},
 		{
-			Name: "redislock", Kind: KindSingleNode,
-			Summary: "the Go library bsm/redislock",
-			options: []option{poolOption},
-			service: Redis,
-			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewRedislock(p.redis), nil },
-		},
-		{
 			Name: "watchdog", Kind: KindSingleNode,
 			Summary: "setnx with a lease renewed every TTL/3, as in Redisson",
 			options: []option{

@@ -70,7 +70,6 @@ func TestPath_Needs(t *testing.T) {
 		"redisson":                 {Replicas: 2},
 		"curator":                  {NoRedis: true, Services: env.Services{zookeeper.Servers: 3}},
 		"redis-py":                 {},
-		"redislock":                {},
 		"node-redlock":             {},
 		"spring":                   {},
 		"rueidislock":              {},

@@ -64,7 +64,7 @@ func TestAdvice_Outside(t *testing.T) {
 	if got := r.Advice.Outside.Paths; len(got) > 0 {
 		t.Errorf("recommends %q, want no path", got)
 	}
-	checkGolden(t, "outside.md.txt", markdownOf(t, r))
+	resultstest.Golden(t, "outside.md.txt", markdownOf(t, r))
 }
 
 func TestAdvice_DifferentLedgers(t *testing.T) {
@@ -81,6 +81,6 @@ func TestAdvice_DifferentLedgers(t *testing.T) {
 	if got := len(r.Sizings); got != 6 {
 		t.Errorf("got %d sizings, want 3 paths on each of 2 ledgers", got)
 	}
-	checkGolden(t, "two-ledgers.md.txt", markdownOf(t, r))
-	checkGolden(t, "postgres-untested.md.txt", markdownOf(t, Make([]Source{postgres}, Options{})))
+	resultstest.Golden(t, "two-ledgers.md.txt", markdownOf(t, r))
+	resultstest.Golden(t, "postgres-untested.md.txt", markdownOf(t, Make([]Source{postgres}, Options{})))
 }

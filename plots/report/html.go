@@ -42,7 +42,6 @@ type view struct {
 	Sizing                text.Section
 	Method                []term
 	Galleries             []gallery
-	Claims                []text.Section
 	Numbers               []numbers
 	SourceTable, Settings text.Section
 	Style                 template.CSS
@@ -84,11 +83,6 @@ func (r *Report) view() (*view, error) {
 	v.JSON = download("application/json", summary)
 	if v.Numbers, err = r.numbers(); err != nil {
 		return nil, err
-	}
-	for _, s := range r.Sources {
-		if s.claims != nil {
-			v.Claims = append(v.Claims, claimsTable(s.claims))
-		}
 	}
 	return v, nil
 }

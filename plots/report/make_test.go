@@ -14,13 +14,13 @@ func TestMake_OneFailover(t *testing.T) {
 	sources := []Source{failoverSource(&results.Failover{
 		Scenarios: []results.Scenario{resultstest.Crash(100*time.Millisecond, 50, 48)},
 	})}
-	checkGolden(t, "estimate.md.txt", markdownOf(t, Make(sources, Options{RatePerS: 3000})))
+	resultstest.Golden(t, "estimate.md.txt", markdownOf(t, Make(sources, Options{RatePerS: 3000})))
 
 	unchecked := Make(sources, Options{RatePerS: 3000, Hold: time.Second})
 	if unchecked.Estimate != nil {
 		t.Errorf("estimate %+v for a hold time beyond the trials, want none", unchecked.Estimate)
 	}
-	checkGolden(t, "no-estimate.md.txt", markdownOf(t, unchecked))
+	resultstest.Golden(t, "no-estimate.md.txt", markdownOf(t, unchecked))
 }
 
 func TestMake_SizesFromNearestWholeJob(t *testing.T) {
@@ -52,7 +52,7 @@ func TestMake_KeepsTopologiesApart(t *testing.T) {
 	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
 		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
 	}
-	checkGolden(t, "two-topologies.md.txt", markdownOf(t, r))
+	resultstest.Golden(t, "two-topologies.md.txt", markdownOf(t, r))
 }
 
 func TestMake_HeadingsDistinctAndClusterLast(t *testing.T) {

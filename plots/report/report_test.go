@@ -19,7 +19,7 @@ import (
 
 // referenceSources are read once for all tests.
 var referenceSources = sync.OnceValues(func() (all []Source, err error) {
-	for _, dir := range []string{"charge", "failover/matrix", "failover/services", "capacity", "claims"} {
+	for _, dir := range []string{"charge", "failover/matrix", "failover/services", "capacity"} {
 		s, err := Read("../../results/reference/" + dir)
 		if err != nil {
 			return nil, err

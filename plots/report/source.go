@@ -23,16 +23,14 @@ const (
 	KindFailover Kind = "failover"
 	KindDrill    Kind = "drill"
 	KindCapacity Kind = "sweep"
-	KindClaims   Kind = "claims"
 )
 
-// content holds the record of a directory, which is one of five kinds, and its figures.
+// content holds the record of a directory, which is one of four kinds, and its figures.
 type content struct {
 	run      *results.Record
 	failover *results.Failover
 	drill    *results.Drill
 	capacity *results.Capacity
-	claims   *results.Claims
 	figures  []plots.Drawing
 }
 
@@ -47,8 +45,6 @@ func Read(dir string) (Source, error) {
 		err = s.readDrill(dir)
 	case store.Sweeps.ExistsIn(dir):
 		err = s.readCapacity(dir)
-	case store.Claims.ExistsIn(dir):
-		err = s.readClaims(dir)
 	case store.Runs.ExistsIn(dir):
 		err = s.readRun(dir)
 	default:
@@ -85,8 +81,7 @@ func noRecordError(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("cannot read %s: %w", dir, errors.Unwrap(err))
 	}
-	return fmt.Errorf("%s contains no results: want the output directory of lockcost run, failover, drill, "+
-		"sweep or claims",
+	return fmt.Errorf("%s contains no results: want the output directory of lockcost run, failover, drill or sweep",
 		dir)
 }
 
@@ -144,17 +139,6 @@ func (s *Source) readCapacity(dir string) (err error) {
 	return nil
 }
 
-func (s *Source) readClaims(dir string) (err error) {
-	if s.claims, err = store.Claims.Load(dir); err != nil {
-		return err
-	}
-	s.Kind, s.StartedAt, s.EndedAt = KindClaims, s.claims.StartedAt, s.claims.EndedAt
-	count := len(s.claims.Claims)
-	s.Unfinished = s.claims.Interrupted
-	s.Validity = fmt.Sprintf("%d of %d claims tested", count-s.claims.NotRun(), count)
-	return nil
-}
-
 // environment returns the machine and the servers of the measurement.
 func (s *Source) environment() results.Environment {
 	switch {
@@ -164,10 +148,8 @@ func (s *Source) environment() results.Environment {
 		return s.failover.Environment
 	case s.drill != nil:
 		return s.drill.Environment
-	case s.capacity != nil:
-		return s.capacity.Environment
 	}
-	return s.claims.Environment
+	return s.capacity.Environment
 }
 
 // caption returns the paragraphs above most figures of the source: what was
@@ -199,7 +181,7 @@ func without(texts, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return slices.Contains(others, text) })
 }
 
-// numbers returns the detailed text output for the source, or "" for claims.
+// numbers returns the detailed text output for the source, or "" for a drill.
 func (s *Source) numbers() (string, error) {
 	var out strings.Builder
 	var err error

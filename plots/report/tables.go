@@ -77,17 +77,3 @@ func (r *Report) settingsTable() text.Section {
 	}
 	return t
 }
-
-// claimsTable shows the results of the claims in a directory.
-func claimsTable(c *results.Claims) text.Section {
-	t := text.Section{Title: "Common claims, tested", Rows: [][]string{{"Claim", "Verdict", "Measured"}}}
-	for _, claim := range c.Claims {
-		measured := claim.Measured
-		if claim.Verdict == results.NotRun {
-			measured = claim.Reason
-		}
-		statement := strings.ReplaceAll(claim.Statement, "`", "")
-		t.Rows = append(t.Rows, []string{statement, text.Bold(string(claim.Verdict)), measured})
-	}
-	return t
-}

@@ -20,7 +20,7 @@ var zeroField = regexp.MustCompile(`"\w+":(0|null|false|""),`)
 func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
 	f.Add(zeroField.ReplaceAllString(mustMarshal(f, seed), ""))
 	f.Add(`{"schema":"` + kind.schema + `","search":{"slos":["p99=1s"]},` +
-		`"paths":[{"runs":[{}]}],"points":[{}],"series":[{}],"scenarios":[{"runs":[{}]}],"windows":[{}],"claims":[{}]}`)
+		`"paths":[{"runs":[{}]}],"points":[{}],"series":[{}],"scenarios":[{"runs":[{}]}],"windows":[{}]}`)
 	writers = slices.AppendSeq(writers, maps.Values(kind.views))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, content string) {
@@ -63,13 +63,6 @@ func FuzzLoad_Failover(f *testing.F) {
 	fuzzRecord(f, Failovers, seed,
 		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
 		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, true) })
-}
-
-func FuzzLoad_Claims(f *testing.F) {
-	fuzzRecord(f, Claims, &results.Claims{
-		Schema: results.ClaimsSchema,
-		Claims: []results.Claim{{ID: "a", Statement: "**b**", Measured: "1 ms", Verdict: results.Holds}},
-	}, text.WriteClaims)
 }
 
 func FuzzLoad_Drill(f *testing.F) {

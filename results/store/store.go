@@ -57,19 +57,11 @@ var (
 		file: "drill.json", schema: results.DrillSchema, noun: "a drill", subdir: results.HistoryDir,
 		resumeState: func(d *results.Drill) (*[]string, bool) { return &d.Arguments, false }, // cannot be resumed
 	}
-	Claims = Kind[results.Claims]{
-		file: "claims.json", schema: results.ClaimsSchema, noun: "claims",
-		views:       map[string]func(io.Writer, *results.Claims) error{ClaimsPage: text.WriteClaimsPage},
-		resumeState: func(c *results.Claims) (*[]string, bool) { return &c.Arguments, c.Interrupted },
-	}
 )
-
-// ClaimsPage is the Markdown view of claims.json.
-const ClaimsPage = "claims.md"
 
 // markers identify the kind of record in a directory.
 var markers = []struct{ pattern, noun string }{
-	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun}, {Claims.file, Claims.noun},
+	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun},
 	{Drills.file, Drills.noun}, {"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }
 

@@ -25,9 +25,6 @@ func TestStore_RoundTrip(t *testing.T) {
 	t.Run("failovers", func(t *testing.T) {
 		testRoundTrip(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))
 	})
-	t.Run("claims", func(t *testing.T) {
-		testRoundTrip(t, Claims, resultstest.Reference[results.Claims](t, "claims/claims.json"))
-	})
 }
 
 func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
@@ -61,7 +58,6 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 	}
 	for name, create := range map[string]func(string) error{
 		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers),
-		"claims": createFunc(Claims),
 	} {
 		checkError(t, "Create "+name, create(dir),
 			fmt.Sprintf("%s already holds %s (%s): choose another directory", dir, kind.noun, kind.file))
@@ -139,7 +135,7 @@ func TestLoad_Errors(t *testing.T) {
 		`{"schema": "lockcost/run/v1"}`: `was written by an older lockcost (schema "lockcost/run/v1"; ` +
 			`this one reads "lockcost/run/v5"): measure again with this version, or use the older lockcost`,
 		`{"schema": "lockcost/run/v9"}`:             `has the schema "lockcost/run/v9"` + reads,
-		`{"schema": "lockcost/claims/v2"}`:          `has the schema "lockcost/claims/v2"` + reads,
+		`{"schema": "lockcost/other/v22"}`:          `has the schema "lockcost/other/v22"` + reads,
 		`{"a": 1}`:                                  `has the schema ""` + reads,
 		`{"schema": "lockcost/run/v5", "paths": 3}`: "does not match its schema: ",
 	} {

@@ -34,9 +34,9 @@ func TestWriteBench_Format(t *testing.T) {
 		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"},
 			Conditions: results.Conditions{RatePerS: 1e6, Effect: results.EffectCharge,
 				Network: results.Network{ReplicaRTTNS: 1e6}}, Runs: []results.Run{run}}}}
-	checkGolden(t, "bench-charge.txt", benchText(t, r))
+	resultstest.Golden(t, "bench-charge.txt", benchText(t, r))
 	r.Paths[0].Effect = results.EffectNone
-	checkGolden(t, "bench-no-charge.txt", benchText(t, r))
+	resultstest.Golden(t, "bench-no-charge.txt", benchText(t, r))
 }
 
 func TestWriteBench_LocklessPath(t *testing.T) {
@@ -46,7 +46,7 @@ func TestWriteBench_LocklessPath(t *testing.T) {
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge},
 		Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge},
 			Runs: []results.Run{run}}}})
-	checkGolden(t, "bench-lockless.txt", text)
+	resultstest.Golden(t, "bench-lockless.txt", text)
 }
 
 func TestWriteBench_ConfigLines(t *testing.T) {
@@ -54,7 +54,7 @@ func TestWriteBench_ConfigLines(t *testing.T) {
 		Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
 	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6},
 		Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
-	checkGolden(t, "bench-config.txt", text)
+	resultstest.Golden(t, "bench-config.txt", text)
 }
 
 func TestWriteBench_MissingPercentiles(t *testing.T) {
@@ -69,7 +69,7 @@ func TestWriteBench_MissingPercentiles(t *testing.T) {
 		{Verdict: results.Valid},
 	}}, resultstest.FailingPath()}}
 	// 200 samples have a P50 and no P99. A run without operations has no line, but a failing path has.
-	checkGolden(t, "bench-missing-percentiles.txt", benchText(t, r))
+	resultstest.Golden(t, "bench-missing-percentiles.txt", benchText(t, r))
 }
 
 func TestWriteBench_Benchfmt(t *testing.T) {

@@ -46,7 +46,7 @@ func TestWriteDrill_Golden(t *testing.T) {
 		}
 		out.WriteString("====\n")
 	}
-	checkGolden(t, "drill.txt", out.String())
+	resultstest.Golden(t, "drill.txt", out.String())
 }
 
 func TestDrillConditions_LowRate(t *testing.T) {

@@ -54,7 +54,7 @@ func TestWriteFailover_Golden(t *testing.T) {
 		if err := WriteFailover(&out, f, details); err != nil {
 			t.Fatal(err)
 		}
-		checkGolden(t, name, out.String())
+		resultstest.Golden(t, name, out.String())
 	}
 }
 

@@ -69,7 +69,7 @@ func Write(w io.Writer, sections []Section) error {
 }
 
 // Markdown formats sections as a page, without empty ones. The first title is the
-// title of the page. A cell that has the title of a section links to it.
+// title of the page.
 func Markdown(w io.Writer, sections []Section) error {
 	var out strings.Builder
 	for i, s := range sections {
@@ -89,11 +89,7 @@ func Markdown(w io.Writer, sections []Section) error {
 				out.WriteString("\n")
 			}
 			for _, cell := range row {
-				text := markdown(cell)
-				if slices.ContainsFunc(sections, func(s Section) bool { return s.Title == cell }) {
-					text = fmt.Sprintf("[%s](#%s)", text, cell)
-				}
-				out.WriteString("| " + text + " ")
+				out.WriteString("| " + markdown(cell) + " ")
 			}
 			out.WriteString("|\n")
 			if n == 0 {

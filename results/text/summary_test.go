@@ -2,22 +2,15 @@ package text
 
 import (
 	"errors"
-	"flag"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
-	"github.com/google/go-cmp/cmp"
-
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/resultstest"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 // fourPaths returns a record in which idempotent's cost is not resolved.
 func fourPaths() *results.Record {
@@ -98,9 +91,9 @@ func TestSummary_Golden(t *testing.T) {
 				t.Fatal(err)
 			}
 			checkFitsScreen(t, summary.String())
-			checkGolden(t, name+".txt", summary.String())
+			resultstest.Golden(t, name+".txt", summary.String())
 			if name == "lower-rate" || name == "synced" {
-				checkGolden(t, name+".csv", table.String())
+				resultstest.Golden(t, name+".csv", table.String())
 			}
 		})
 	}
@@ -130,24 +123,7 @@ func TestSummary_CalmRunHasFiveLines(t *testing.T) {
 	if lines := strings.Count(parts[0]+parts[2], "\n") + 2; lines > 5 {
 		t.Errorf("got %d lines besides the table, want at most 5:\n%s", lines, &summary)
 	}
-	checkGolden(t, "calm.txt", summary.String())
-}
-
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	file := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", name, diff)
-	}
+	resultstest.Golden(t, "calm.txt", summary.String())
 }
 
 func TestCSVRow_Bound(t *testing.T) {

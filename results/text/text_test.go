@@ -61,7 +61,7 @@ func TestWriteDetails_Golden(t *testing.T) {
 	if err := WriteDetails(&out, degrade(t, r)); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "details.txt", out.String())
+	resultstest.Golden(t, "details.txt", out.String())
 }
 
 func TestWriteSweep_Golden(t *testing.T) {
@@ -101,7 +101,7 @@ func TestWriteSweep_Golden(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "sweep.txt", out.String())
+	resultstest.Golden(t, "sweep.txt", out.String())
 }
 
 func TestWriteFailover_DescribesScenarios(t *testing.T) {
@@ -115,23 +115,14 @@ func TestWriteFailover_DescribesScenarios(t *testing.T) {
 	}
 }
 
-// testClaims returns a record with one claim for each verdict, and with markup.
-func testClaims() *results.Claims {
-	c := &results.Claims{}
-	for _, v := range results.ClaimVerdicts {
-		c.Claims = append(c.Claims, results.Claim{
-			ID: strings.ReplaceAll(string(v), " ", "-"), Statement: "It is *so* | <always>.",
-			Measured: "3 of 4 `times`, 1.20 ms.",
-			Verdict:  v, Reason: "what was measured says so",
-		})
-	}
-	return c
-}
-
 func TestMarkdown_Escaping(t *testing.T) {
 	var out strings.Builder
-	if err := WriteClaimsPage(&out, testClaims()); err != nil {
+	page := Section{Title: "It is *so*", Rows: [][]string{{"a | <b>", Bold("c_d")}, {Code("e | f"), "`g` [h]"}}}
+	if err := Markdown(&out, []Section{page}); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "claims.md.txt", out.String())
+	want := "# It is \\*so\\*\n\n| a \\| &lt;b> | **c\\_d** |\n|---|---|\n| `e \\| f` | \\`g\\` \\[h] |\n"
+	if out.String() != want {
+		t.Errorf("got\n%s\nwant\n%s", &out, want)
+	}
 }

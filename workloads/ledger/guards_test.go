@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"database/sql"
 	"errors"
+	"fmt"
 	"sync"
 	"testing"
 )
@@ -52,6 +54,50 @@ func TestToken_StrictlyGreater(t *testing.T) {
 			t.Errorf("token beyond float64 precision: %v, want ErrStale", err)
 		}
 	})
+}
+
+// A token only orders the holders. The second one charges again unless it checks Paid.
+func TestToken_SuccessiveHolders(t *testing.T) {
+	forEachEngine(t, func(t *testing.T, f *fixture) {
+		g := f.Token()
+		mustCharge(t, g, mustRead(t, g, 1, 7), 7, Charged)
+		paid := mustRead(t, g, 1, 8)
+		if !paid.Paid {
+			t.Error("the second holder reads the order as unpaid, want paid")
+		}
+		mustCharge(t, g, paid, 8, Charged)
+		if got := f.audit(t).Duplicated; got != 1 {
+			t.Errorf("got %d orders charged twice, want 1", got)
+		}
+	})
+}
+
+// ON DUPLICATE KEY UPDATE cannot replace the marker's plain INSERT. It raises no error for a
+// repeat, and with clientFoundRows it also reports the same number of rows.
+func TestMarker_OnDuplicateKeyUpdate(t *testing.T) {
+	for dsnParameter, want := range map[string][2]int64{"clientFoundRows=false": {1, 0}, "clientFoundRows=true": {1, 1}} {
+		f := newFixture(t, mysqlServer)
+		db, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)%s?%s", f.url.User, f.url.Host, f.url.Path, dsnParameter))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+		table := f.prefix + "upserts"
+		affected := func(statement string) int64 {
+			result, err := db.ExecContext(t.Context(), statement)
+			if err != nil {
+				t.Fatalf("%s: %v", statement, err)
+			}
+			n, _ := result.RowsAffected() // never fails with this driver
+			return n
+		}
+		affected("CREATE TABLE " + table + " (id BIGINT PRIMARY KEY)")
+		upsert := "INSERT INTO " + table + " VALUES (7) ON DUPLICATE KEY UPDATE id = id"
+		if got := [2]int64{affected(upsert), affected(upsert)}; got != want {
+			t.Errorf("%s: affected rows = %v, want %v", dsnParameter, got, want)
+		}
+		affected("DROP TABLE " + table)
+	}
 }
 
 // A counter that a failover rolled back issues the same token again.

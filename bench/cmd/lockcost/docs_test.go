@@ -13,7 +13,7 @@ import (
 func readDocs(t *testing.T) map[string]string {
 	t.Helper()
 	docs := map[string]string{}
-	for _, pattern := range []string{"README.md", "*/README.md", "*/*/README.md", ".github/*.md"} {
+	for _, pattern := range []string{"README.md", "*/*.md", "*/*/README.md"} {
 		files, _ := filepath.Glob("../../../" + pattern)
 		for _, file := range files {
 			data, err := os.ReadFile(file)
@@ -79,6 +79,24 @@ func TestDocs_Flags(t *testing.T) {
 					t.Errorf("%s: %q: unknown flag --%s", source, command[0], flag[1])
 				}
 			}
+		}
+	}
+}
+
+// Every test that the findings cite is in the file that they link to.
+func TestDocs_FindingsCiteTests(t *testing.T) {
+	const dir = "../../../results/"
+	page := readDocs(t)[dir+"FINDINGS.md"]
+	links := regexp.MustCompile(`\[(Test\w+)\]\(([^)]+)\)`).FindAllStringSubmatch(page, -1)
+	if want := len(regexp.MustCompile(`\bTest[A-Z]`).FindAllString(page, -1)); len(links) != want || want == 0 {
+		t.Errorf("got %d links for %d test names, want one for each", len(links), want)
+	}
+	for _, link := range links {
+		source, err := os.ReadFile(dir + link[2])
+		if err != nil {
+			t.Error(err)
+		} else if !strings.Contains(string(source), "\nfunc "+link[1]+"(") {
+			t.Errorf("%s has no %s", link[2], link[1])
 		}
 	}
 }

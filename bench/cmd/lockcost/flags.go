@@ -121,23 +121,6 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
-// formerFlags maps names that existing scripts may use to the current ones.
-var formerFlags = map[string]string{
-	"from":         "start-rate",
-	"min":          "min-rate",
-	"redlock-at":   "redlock",
-	"replicas-at":  "replica-addrs",
-	"runs":         "rounds",
-	"side-by-side": "parallel",
-	"to":           "max-rate",
-	"via":          "nat-map",
-	"windows":      "replication-window",
-}
-
-func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	return pflag.NormalizedName(cmp.Or(formerFlags[name], name))
-}
-
 // allowSpaces lets a list of durations have spaces after its commas: "0, 1ms".
 func allowSpaces(flag *pflag.Flag) {
 	if flag.Value.Type() == "durationSlice" {

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/claims"
 	"lockcost/bench/failover"
 	"lockcost/results/text"
 	"lockcost/workloads"
@@ -24,21 +23,21 @@ type catalogEntry struct {
 	Details []string `json:"details,omitempty"`
 }
 
-var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios, "claims": listClaims}
+var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "scenarios": listScenarios}
 
 func newList() *cobra.Command {
 	var o output
 	c := &cobra.Command{
-		Use:   "list paths|scenarios|claims",
-		Short: "List the paths, failover scenarios or claims",
-		Long: `List prints the values of --paths, failover --scenario and claims --only.
+		Use:   "list paths|scenarios",
+		Short: "List the paths or the failover scenarios",
+		Long: `List prints the values of --paths and failover --scenario.
 A path takes options as name:option=value. Core scenarios decide the safety matrix.`,
 		Example: `  lockcost list paths
   lockcost list scenarios --format json`,
 		ValidArgs: slices.Sorted(maps.Keys(catalogs)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 || catalogs[args[0]] == nil {
-				return usage(errors.New("list takes one argument: paths, scenarios or claims"))
+				return usage(errors.New("list takes one argument: paths or scenarios"))
 			}
 			entries := catalogs[args[0]]()
 			return o.print(c, entries, func(w io.Writer) error { return writeCatalog(w, entries) })
@@ -95,23 +94,11 @@ func listScenarios() (entries []catalogEntry) {
 	return entries
 }
 
-func listClaims() (entries []catalogEntry) {
-	for _, c := range claims.Catalog() {
-		needs := fmt.Sprintf("Needs: about %v", c.Estimate)
-		for _, need := range c.Needs {
-			needs += ", " + string(need)
-		}
-		entries = append(entries, catalogEntry{c.ID, c.Statement, []string{"Method: " + c.Method, needs + "."}})
-	}
-	return entries
-}
-
 // registerCompletions adds shell completion for the values of a command's flags.
 func registerCompletions(c *cobra.Command) {
 	// Registering fails if c has no such flag.
 	_ = c.RegisterFlagCompletionFunc("paths", completeList(listPaths, "all"))
 	_ = c.RegisterFlagCompletionFunc("scenario", completeList(listScenarios, "all", "core"))
-	_ = c.RegisterFlagCompletionFunc("only", completeList(listClaims))
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if choices := flag.Annotations[keyChoices]; choices != nil {
 			_ = c.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))

@@ -25,7 +25,7 @@ const signalDebounce = 500 * time.Millisecond
 
 // tunedCommands run with CPU pinning and GC tuning. The others measure nothing, except for
 // drill, which must use little memory and whose trigger would inherit the pinning.
-var tunedCommands = []string{"run", "sweep", "failover", "claims", "doctor", "env"}
+var tunedCommands = []string{"run", "sweep", "failover", "env"}
 
 // tuned reports whether a command line runs one of tunedCommands. Flags may precede it.
 func tuned(args []string) bool {

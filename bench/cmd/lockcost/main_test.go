@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,10 +17,9 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
+	"lockcost/results/resultstest"
 	"lockcost/workloads/lock/postgres"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 // TestMain puts the test binary on the PATH as "lockcost".
 func TestMain(m *testing.M) {
@@ -62,7 +60,7 @@ func runScripts(t *testing.T, dir string) {
 	}
 	testscript.Run(t, testscript.Params{
 		Dir:           dir,
-		UpdateScripts: *update,
+		UpdateScripts: *resultstest.Update,
 		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"status": checkStatus},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("REFERENCE", reference)

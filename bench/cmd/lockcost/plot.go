@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -51,9 +50,6 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 		return plot(c, f, dir, store.Drills, text.WriteDrill)
 	case store.Sweeps.ExistsIn(dir):
 		return plot(c, f, dir, store.Sweeps, text.WriteSweep)
-	case store.Claims.ExistsIn(dir):
-		return usage(fmt.Errorf("%s contains claims, which have no figures: read %s, or plot a subdirectory",
-			dir, filepath.Join(dir, store.ClaimsPage)))
 	}
 	return plot(c, f, dir, store.Runs, func(w io.Writer, r *results.Record) error {
 		return writeRun(w, r, f.details)

@@ -27,7 +27,7 @@ func newReport() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "report DIR...",
 		Short: "Write a one-page report for a capacity review",
-		Long: `Report makes one page from the results of lockcost run, failover, drill, sweep and claims. It
+		Long: `Report makes one page from the results of lockcost run, failover, drill and sweep. It
 recommends the cheapest path that kept the ledger correct in every fault class, and says what to do
 about effects outside the database. The safety matrix with the costs follows, and an estimate for
 one failover at your --rate and --hold. For anything that was not measured, it names the command.

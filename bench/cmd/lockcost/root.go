@@ -123,7 +123,6 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.SetFlagErrorFunc(flagError)
 	root.SetUsageFunc(printUsage)
 	root.Flags().BoolP("version", "v", false, "print the version")
-	root.SetGlobalNormalizationFunc(normalizeFlag)
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
 	root.AddCommand(
@@ -134,9 +133,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 		newReport(),
 		newPlot(),
 		newMerge(),
-		newClaims(),
 		newList(),
-		newDoctor(),
 		newEnv(),
 		newClean(),
 	)

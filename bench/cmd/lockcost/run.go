@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench"
-	"lockcost/bench/internal/metrics"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
@@ -33,8 +32,6 @@ type runFlags struct {
 	slos             []results.SLO
 	shard            string
 	details          bool
-	metrics          string // address to listen on
-	live             *metrics.Server
 }
 
 func newRun() *cobra.Command {
@@ -62,7 +59,6 @@ yours. The load is open-loop. In each round the paths take turns in short slices
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false, "repeat the first network with a ledger that syncs each commit")
 	})
 	c.Flag("durability").Usage += ", except that the ledger does not fsync"
-	c.Flags().StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics on `[host:]port` (default host 127.0.0.1)")
 	detailsFlag(c, &f.details)
 	return c
 }
@@ -147,19 +143,12 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	return p.Check()
 }
 
-// prepare extends check with what only `lockcost run` has: the SLO gate and the metrics
-// listener.
-func (f *runFlags) prepare(c *cobra.Command) (err error) {
+// prepare extends check with what only `lockcost run` has: the SLO gate.
+func (f *runFlags) prepare(c *cobra.Command) error {
 	if err := f.check(c); err != nil {
 		return err
 	}
-	if err := f.checkSLOs(); err != nil || f.metrics == "" {
-		return err
-	}
-	if f.live, err = metrics.Serve(f.metrics, bench.Revision()); err != nil {
-		return fmt.Errorf("--metrics: %w", err)
-	}
-	return nil
+	return f.checkSLOs()
 }
 
 func (f *runFlags) run(c *cobra.Command, _ []string) error {
@@ -167,20 +156,13 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	defer f.live.Close()
 	if f.shard != "" {
 		m.next = "When all drivers are done, combine their results with: lockcost merge"
 	}
 	var record *results.Record
 	stack, err := f.start(c, f.plan.Spec(), m.show)
 	if err == nil {
-		if f.live != nil {
-			f.log(c, "serving Prometheus metrics at", f.live.URL())
-		}
-		record, err = bench.Run(c.Context(), *f.plan, stack, m.dir, m.previous, func(p bench.Progress) {
-			f.live.Watch(p)
-			m.show(p)
-		})
+		record, err = bench.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Record]{

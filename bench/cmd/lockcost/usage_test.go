@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/google/go-cmp/cmp"
+	"lockcost/results/resultstest"
 )
 
 // call runs the command in this process.
@@ -28,24 +28,6 @@ func wantUsageError(t *testing.T, want string, args ...string) {
 	t.Helper()
 	if status, _, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, want) {
 		t.Errorf("lockcost %q: got status %d and %q, want status 2 and %q", args, status, stderr, want)
-	}
-}
-
-// checkGolden compares got with a file in testdata, or rewrites the file with -update.
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; -update rewrites it):\n%s", path, diff)
 	}
 }
 
@@ -77,7 +59,7 @@ func TestUsageErrors(t *testing.T) {
 		}
 	})
 	if !t.Failed() {
-		checkGolden(t, "usage.golden", got.String())
+		resultstest.Golden(t, "usage.golden", got.String())
 	}
 }
 
@@ -93,7 +75,7 @@ func TestHelp(t *testing.T) {
 	for _, command := range commands {
 		fmt.Fprintf(&got, "$ lockcost %s\n%s\n", command, checkWidth(t, command))
 	}
-	checkGolden(t, "help.golden", got.String())
+	resultstest.Golden(t, "help.golden", got.String())
 }
 
 func TestList_Width(t *testing.T) {
@@ -135,7 +117,7 @@ func TestInterruptedAtStart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, command := range []string{"run", "doctor", "env -- true", "clean --redis 127.0.0.1:1"} {
+	for _, command := range []string{"run", "env -- true", "clean --redis 127.0.0.1:1"} {
 		var out bytes.Buffer
 		if status := run(ctx, strings.Fields(command), &out, &out); status != exitInterrupted {
 			t.Errorf("%s: got status %d, want %d: %s", command, status, exitInterrupted, &out)

@@ -80,7 +80,7 @@ func (b *builder) startRedis(ctx context.Context) error {
 // redisConfig returns the directives that all Redis servers share. By default the first
 // full sync would be delayed by 5 s, during which WAIT does not count the replica.
 func (b *builder) redisConfig(srv *server) string {
-	return RedisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
+	return redisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
 }
 
 func (b *builder) primaryConfig(srv *server) string {
@@ -97,9 +97,9 @@ func (b *builder) replicaConfig(srv *server) string {
 	return b.redisConfig(srv) + "replicaof " + hostSpacePort(b.upstreamAddr(srv)) + "\n"
 }
 
-// RedisDirectives returns the configuration that confines a Redis or Sentinel to loopback
+// redisDirectives returns the configuration that confines a Redis or Sentinel to loopback
 // and its own directory.
-func RedisDirectives(srv env.Instance) string {
+func redisDirectives(srv env.Instance) string {
 	return fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\ndaemonize no\n", portOf(srv.Addr), srv.Dir)
 }
 
@@ -119,7 +119,7 @@ func (b *builder) sentinelConfig(self *server) string {
 		failover = defaultFailoverTimeout
 	}
 	var f strings.Builder
-	f.WriteString(RedisDirectives(self.Instance))
+	f.WriteString(redisDirectives(self.Instance))
 	set := func(directive, rest string, args ...any) {
 		fmt.Fprintf(&f, "sentinel %s %s\n", directive, fmt.Sprintf(rest, args...))
 	}

@@ -185,17 +185,19 @@ func TestClient_SentinelFailover(t *testing.T) {
 }
 
 func TestOpen_InvalidConfig(t *testing.T) {
-	for name, config := range map[string]redis.Config{
-		"nothing":                {},
-		"Sentinels without name": {Sentinels: []string{"127.0.0.1:1"}},
-		"negative pool":          {Primary: "127.0.0.1:1", PoolSize: -1},
-		"primary down":           {Primary: "127.0.0.1:1"},
-		"Sentinels down":         {Sentinels: []string{"127.0.0.1:1"}, MasterName: "mymaster"},
+	const down = "127.0.0.1:1"
+	for want, config := range map[string]redis.Config{
+		"no Redis address":                {},
+		"Sentinels require a master name": {Sentinels: []string{down}},
+		"negative pool size":              {Primary: down, PoolSize: -1},
+		"only database 0":                 {Cluster: []string{down}, DB: 1},
+		"connection refused":              {Primary: down},
+		"from Sentinels " + down:          {Sentinels: []string{down}, MasterName: "mymaster"},
 	} {
 		client, err := redis.Open(t.Context(), config)
 		if err == nil {
 			client.Close()
-			t.Errorf("%s: got nil, want an error", name)
 		}
+		wantError(t, err, "...%s...", want)
 	}
 }

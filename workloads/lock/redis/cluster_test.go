@@ -107,7 +107,6 @@ func (c *testCluster) testAllLockers(t *testing.T) {
 		}
 	}
 	forEachLocker(t, client, test)
-	test(t, redis.NewRedislock(client), "")
 	for shard := range c.shards {
 		if moved := (&server{raw: c.primary(t, shard)}).infoField(t, "errorstat_MOVED"); moved != "" {
 			t.Errorf("shard %d sent MOVED (%s), want every command routed directly", shard, moved)

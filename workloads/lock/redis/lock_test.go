@@ -124,9 +124,8 @@ func TestTryLock_InvalidTTL(t *testing.T) {
 	client := s.open(t, redis.Config{})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		for _, ttl := range []time.Duration{-time.Second, 0, time.Millisecond - 1} {
-			if _, err := locker.TryLock(t.Context(), key, ttl); err == nil {
-				t.Errorf("TTL of %v was accepted", ttl)
-			}
+			_, err := locker.TryLock(t.Context(), key, ttl)
+			wantError(t, err, "...TTL of %v is below...", ttl)
 		}
 		if s.exists(t, key) {
 			t.Error("key was written")

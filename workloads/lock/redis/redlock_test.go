@@ -166,9 +166,8 @@ func TestRedlock_InvalidInput(t *testing.T) {
 		wantError(t, err, "%s", c.want)
 	}
 	locker := must(redis.NewRedlock(s.clients[:3], redis.RedlockOptions{}))(t)
-	if _, err := locker.TryLock(t.Context(), prefix+t.Name(), time.Millisecond-1); err == nil {
-		t.Error("a TTL below 1 ms was accepted")
-	}
+	_, err := locker.TryLock(t.Context(), prefix+t.Name(), time.Millisecond-1)
+	wantError(t, err, "...TTL of 999.999µs is below...")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := locker.TryLock(ctx, prefix+t.Name(), time.Second); lock.Kind(err) != "canceled" {

@@ -11,6 +11,8 @@ import (
 
 	goredis "github.com/redis/go-redis/v9"
 
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -107,4 +109,32 @@ func versionAtLeast(t *testing.T, version string, major, minor int) bool {
 	parts := strings.Split(version, ".")
 	a, b := must(strconv.Atoi(parts[0]))(t), must(strconv.Atoi(parts[1]))(t)
 	return a > major || a == major && b >= minor
+}
+
+// WAIT has no key, so go-redis's ClusterClient sends it to any shard, and that shard's replica
+// confirms a lock that it never saw.
+func TestWait_ClusterClient(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	c := startCluster(t, processtest.Installed, time.Minute)
+	ctx := t.Context()
+	client := goredis.NewClusterClient(&goredis.ClusterOptions{Addrs: c.Redis.Addrs()})
+	defer client.Close()
+	owner := must(client.MasterForKey(ctx, c.newKey(0)))(t)
+	noError(t, c.Faults.Pause(c.NodeAt(c.shards[0].Replicas[0]).Name))
+	confirmed := func(client goredis.UniversalClient) (n int64) {
+		for range 30 {
+			wait := goredis.NewIntCmd(ctx, "wait", 1, 20)
+			must(client.Pipelined(ctx, func(p goredis.Pipeliner) error {
+				p.SetNX(ctx, c.newKey(0), "owner", time.Minute)
+				return p.Process(ctx, wait)
+			}))(t)
+			n += wait.Val()
+		}
+		return n
+	}
+	if onAny, onOwner := confirmed(client), confirmed(owner); onAny == 0 || onOwner > 0 {
+		t.Errorf("with the replica paused, ClusterClient confirmed %d locks and MasterForKey %d; want some and 0",
+			onAny, onOwner)
+	}
 }

@@ -162,22 +162,52 @@ func TestWait_ReplicaRestart(t *testing.T) {
 }
 
 func TestWait_InvalidOptions(t *testing.T) {
-	s := startWithReplica(t)
-	client := s.open(t, redis.Config{ReadTimeout: time.Second})
-	for name, options := range map[string]redis.WaitOptions{
-		"zero value":           {},
-		"no replica":           {Replicas: 0, Timeout: time.Second},
-		"negative replicas":    {Replicas: -1, Timeout: time.Second},
-		"timeout is forever":   {Replicas: 1, Timeout: 0},
-		"timeout becomes 0":    {Replicas: 1, Timeout: time.Millisecond - 1},
-		"three round trips":    {Replicas: 1, Timeout: time.Millisecond, RoundTrips: 3},
-		"read timeout is less": {Replicas: 1, Timeout: time.Second},
+	client := must(redis.New(redis.Config{Primary: "127.0.0.1:1", ReadTimeout: time.Second}))(t)
+	defer client.Close()
+	const valid = 10 * time.Millisecond
+	for want, options := range map[string]redis.WaitOptions{
+		"replicas is 0":             {Replicas: 0, Timeout: valid},
+		"replicas is -1":            {Replicas: -1, Timeout: valid},
+		"round trips is 3":          {Replicas: 1, Timeout: valid, RoundTrips: 3},
+		"round trips is -1":         {Replicas: 1, Timeout: valid, RoundTrips: -1},
+		"WAIT timeout is 0s":        {Replicas: 1, Timeout: 0},
+		"WAIT timeout is 999.999µs": {Replicas: 1, Timeout: time.Millisecond - 1},
+		"read timeout 1s":           {Replicas: 1, Timeout: time.Second},
 	} {
-		if _, err := redis.NewSetNXWait(client, options); err == nil {
-			t.Errorf("%s: got nil, want an error", name)
+		_, err := redis.NewSetNXWait(client, options)
+		wantError(t, err, "setnx-wait: %s...", want)
+		_, err = redis.NewFencingWait(client, prefix, options)
+		wantError(t, err, "fencing...: %s...", want)
+	}
+}
+
+// A lock can expire during WAIT and go to another client. A rollback with DEL would delete
+// that client's lock.
+func TestWait_RollbackSparesNextHolder(t *testing.T) {
+	s := startWithReplica(t)
+	client := s.open(t, redis.Config{ReadTimeout: 2 * testTimeout})
+	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
+	s.pauseReplica(t)
+	const key = prefix + "expires"
+	result := make(chan error, 1)
+	go func() {
+		_, err := locker.TryLock(t.Context(), key, 40*time.Millisecond)
+		result <- err
+	}()
+	eventually(t, "the lock expires during WAIT", func() bool { return s.blocked(t) == "1" && !s.exists(t, key) })
+	next := must(redis.NewSetNX(client).TryLock(t.Context(), key, time.Minute))(t)
+
+	// End the WAIT as its timeout would.
+	for line := range strings.Lines(must(s.raw.ClientList(t.Context()).Result())(t)) {
+		if strings.Contains(line, " cmd=wait ") {
+			id, _, _ := strings.Cut(strings.TrimPrefix(line, "id="), " ")
+			noError(t, s.raw.Do(t.Context(), "client", "unblock", id).Err())
 		}
 	}
-	if _, err := redis.NewFencingWait(client, prefix, redis.WaitOptions{}); err == nil {
-		t.Error("fencing with zero options was accepted")
+	if err := <-result; !errors.Is(err, lock.ErrUnreplicated) {
+		t.Errorf("TryLock = %v, want ErrUnreplicated", err)
+	}
+	if err := next.Unlock(t.Context()); err != nil {
+		t.Errorf("next holder's Unlock = %v, want nil", err)
 	}
 }

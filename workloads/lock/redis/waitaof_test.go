@@ -185,17 +185,15 @@ func TestWaitAOF_RollbackAfterDeadline(t *testing.T) {
 
 func TestWaitAOF_InvalidOptions(t *testing.T) {
 	client := open(t, redis.Config{Primary: processtest.Redis(t), PoolSize: 1, ReadTimeout: time.Second})
-	for name, options := range map[string]redis.WaitAOFOptions{
-		"zero value":           {},
-		"nothing to wait for":  {Timeout: 10 * time.Millisecond},
-		"two local disks":      {Local: 2, Timeout: 10 * time.Millisecond},
-		"negative replicas":    {Local: 1, Replicas: -1, Timeout: 10 * time.Millisecond},
-		"timeout is forever":   {Local: 1},
-		"timeout becomes 0":    {Local: 1, Timeout: time.Millisecond - 1},
-		"read timeout is less": {Local: 1, Timeout: time.Second},
+	for want, options := range map[string]redis.WaitAOFOptions{
+		"local and replicas must not both be 0": {Timeout: 10 * time.Millisecond},
+		"local is 2":                            {Local: 2, Timeout: 10 * time.Millisecond},
+		"replicas is -1":                        {Local: 1, Replicas: -1, Timeout: 10 * time.Millisecond},
+		"WAITAOF timeout is 0s":                 {Local: 1},
+		"WAITAOF timeout is 999.999µs":          {Local: 1, Timeout: time.Millisecond - 1},
+		"read timeout 1s":                       {Local: 1, Timeout: time.Second},
 	} {
-		if _, err := redis.NewWaitAOF(client, options); err == nil {
-			t.Errorf("%s: got nil, want an error", name)
-		}
+		_, err := redis.NewWaitAOF(client, options)
+		wantError(t, err, "waitaof: %s...", want)
 	}
 }
