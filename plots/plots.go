@@ -62,7 +62,7 @@ func Drawings(record any) ([]Drawing, error) {
 	return all, nil
 }
 
-// figuresOf returns the figures of a record in reading order. Claims have none.
+// figuresOf returns the figures of a record in reading order.
 func figuresOf(record any) ([]figure, error) {
 	switch r := record.(type) {
 	case *results.Record:

@@ -14,7 +14,7 @@ func TestMake_OneFailover(t *testing.T) {
 	sources := []Source{failoverSource(&results.Failover{
 		Scenarios: []results.Scenario{resultstest.Crash(100*time.Millisecond, 50, 48)},
 	})}
-	checkGolden(t, "crash.md.txt", markdownOf(t, Make(sources, Options{})))
+	resultstest.Golden(t, "crash.md.txt", markdownOf(t, Make(sources, Options{})))
 }
 
 func TestMake_KeepsTopologiesApart(t *testing.T) {
@@ -30,7 +30,7 @@ func TestMake_KeepsTopologiesApart(t *testing.T) {
 	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
 		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
 	}
-	checkGolden(t, "two-topologies.md.txt", markdownOf(t, r))
+	resultstest.Golden(t, "two-topologies.md.txt", markdownOf(t, r))
 }
 
 func TestMake_HeadingsDistinctAndClusterLast(t *testing.T) {

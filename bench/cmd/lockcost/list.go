@@ -28,16 +28,16 @@ var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "guards": li
 func newList() *cobra.Command {
 	var o output
 	c := &cobra.Command{
-		Use:   "list paths|scenarios|claims",
-		Short: "List the paths, failover scenarios or claims",
-		Long: `List prints the values of --paths, failover --scenario and claims --only.
+		Use:   "list paths|scenarios",
+		Short: "List the paths or the failover scenarios",
+		Long: `List prints the values of --paths and failover --scenario.
 A path takes options as name:option=value. Core scenarios decide the safety matrix.`,
 		Example: `  lockcost list paths
   lockcost list scenarios --format json`,
 		ValidArgs: slices.Sorted(maps.Keys(catalogs)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 || catalogs[args[0]] == nil {
-				return usage(errors.New("list takes one argument: paths, scenarios or claims"))
+				return usage(errors.New("list takes one argument: paths or scenarios"))
 			}
 			entries := catalogs[args[0]]()
 			return o.print(c, entries, func(w io.Writer) error { return writeCatalog(w, entries) })
