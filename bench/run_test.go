@@ -232,14 +232,14 @@ func TestRun_LedgerSync(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	got := map[string]int{}
+	got := map[int]int{} // by finished rounds
 	_, err = Run(t.Context(), plan, stack, newRunDir(t), nil, func(p Progress) {
 		var mode int
-		if p.Finished != nil && db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
-			got[p.Path] = mode
+		if p.Done > 0 && p.Interval == nil && db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
+			got[p.Done] = mode
 		}
 	})
-	want := map[string]int{"ping": 2, "setnx": 2, "fencing": 2, "ping@synced": 1, "setnx@synced": 1, "fencing@synced": 1}
+	want := map[int]int{1: 2, 2: 1}
 	if err != nil || !maps.Equal(got, want) {
 		t.Errorf("innodb_flush_log_at_trx_commit = %v, %v; want %v", got, err, want)
 	}

@@ -4,6 +4,7 @@
 package results
 
 import (
+	"slices"
 	"strings"
 	"time"
 )

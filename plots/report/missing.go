@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/results"
 	"lockcost/results/text"
 )
 

@@ -74,6 +74,8 @@ func TestSummary_Golden(t *testing.T) {
 				span := p.Runs[2].Spans[results.SpanAcquire]
 				span.Stalls = []results.Stall{{LatencyNS: 300e6}}
 				p.Runs[2].Spans[results.SpanAcquire] = span
+				span.Stalls = []results.Stall{{StartNS: 1e9, LatencyNS: 1e9}} // the ledger's
+				p.Runs[2].Spans[results.SpanJob] = span
 			})
 			r.Paths = append(r.Paths, remote.Paths...)
 		},

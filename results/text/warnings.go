@@ -165,18 +165,21 @@ func rttNote(paths []*results.Path) string {
 	return ""
 }
 
-// stallNote reports stalls of the acquire, which the job inherits, or else those of
-// the job alone.
+// stallNote reports the stalls of the acquire, and those of the job unless it only inherits
+// them.
 func stallNote(r *results.Record, paths []*results.Path) string {
 	var withControl []*results.Path
 	for i := range r.Paths {
 		withControl = append(withControl, &r.Paths[i])
 	}
+	var notes []string
+	var reportedNS int64
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(withControl, span)
-		if !s.Significant() {
+		if !s.Significant() || s.LongestNS < 2*reportedNS {
 			continue
 		}
+		reportedNS = s.LongestNS
 		note := "Server stalls"
 		if r.Plan.AcquireTimeoutNS > 0 {
 			note += " or lock waits"
@@ -203,9 +206,9 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 			}
 		}
-		return note
+		notes = append(notes, note)
 	}
-	return ""
+	return strings.Join(notes, " ")
 }
 
 // notableRatio is the share of samples, or of the time, that can decide a P99.

@@ -20,7 +20,7 @@ type dialect struct {
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// updateAndRead runs an UPDATE of one order, given as its SET and WHERE clauses, and
 	// returns the order's paid column in the same round trip. The error is sql.ErrNoRows
-	// if no row changed.
+	// if that is unknown, as when no row matched. The commit need not be durable.
 	updateAndRead func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error)
 	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
 	connectionLimits string
@@ -38,16 +38,18 @@ var dialects = map[database.Engine]dialect{
 		ddl:          strings.NewReplacer(),
 		insertIgnore: "INSERT IGNORE INTO %s",
 		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
+		// It carries 0 if no row matched, and also if the table has a trigger.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (bool, error) {
-			result, err := c.ExecContext(ctx, "UPDATE "+table+" SET "+set+", paid = LAST_INSERT_ID(paid) WHERE "+where)
+			result, err := c.ExecContext(ctx,
+				"UPDATE "+table+" SET "+set+", paid = LAST_INSERT_ID(paid + 1) - 1 WHERE "+where)
 			if err != nil {
 				return false, err
 			}
-			if n, err := result.RowsAffected(); err != nil || n == 0 {
+			id, err := result.LastInsertId()
+			if id == 0 {
 				return false, cmp.Or(err, sql.ErrNoRows)
 			}
-			paid, err := result.LastInsertId()
-			return paid != 0, err
+			return id > 1, nil
 		},
 		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
@@ -71,8 +73,10 @@ var dialects = map[database.Engine]dialect{
 		),
 		insertIgnore: "INSERT INTO %s ON CONFLICT DO NOTHING",
 		warmUp:       "SELECT * FROM %s ORDER BY 1 LIMIT 1",
+		// Unlike MySQL, PostgreSQL can skip the fsync for one transaction.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error) {
-			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+" RETURNING paid").Scan(&paid)
+			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+
+				" RETURNING paid, set_config('synchronous_commit', 'off', true)").Scan(&paid, new(string))
 			return paid, err
 		},
 		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",

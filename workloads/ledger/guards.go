@@ -31,7 +31,8 @@ func (d *DB) Plain() Guard { return guard{db: d} }
 // failover can roll the counter back and issue a token twice.
 //
 // Read raises the fence, which takes no extra round trip but a commit of its own. If only
-// Charge raised it, a stale holder could charge between its successor's read and write.
+// Charge raised it, a stale holder could charge between its successor's read and write. If a
+// crash undoes that commit, the successor's charge is Stale.
 func (d *DB) Token() Guard { return guard{db: d, fence: true} }
 
 // UniqueKey returns the guard that makes the charge idempotent: a unique index on the
@@ -81,8 +82,8 @@ func (d *DB) selectOrder(ctx context.Context, c *sql.Conn, o *Order, locking str
 }
 
 // raiseFence raises the fence to token and reads whether the order is paid, in one round
-// trip. If the fence is not below token, a second round trip finds out who raised it: after
-// a lost reply, that may have been our own first attempt.
+// trip. If that tells nothing, a second one finds out who has raised the fence: after a lost
+// reply, it may have been our own first attempt.
 func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) (err error) {
 	o.Paid, err = d.dialect.updateAndRead(ctx, c, d.tables.orders,
 		fmt.Sprintf("fence = %d, fence_holder = %d", token, o.holder), fmt.Sprintf("id = %d AND fence < %d", o.ID, token))

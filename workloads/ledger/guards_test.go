@@ -223,3 +223,13 @@ func concurrently(t *testing.T, n int, holder func(i int) (Outcome, error)) map[
 	}
 	return counts
 }
+
+// With a trigger, the reply to an UPDATE lacks the argument of LAST_INSERT_ID.
+func TestToken_TableWithTrigger(t *testing.T) {
+	f := newFixture(t, mysqlServer)
+	f.mustExec(t, "CREATE TRIGGER %saudit BEFORE UPDATE ON %s FOR EACH ROW SET @updated = 1", f.prefix, f.tables.orders)
+	mustCharge(t, f.Token(), mustRead(t, f.Token(), 1, 1), 1, Charged)
+	if o := mustRead(t, f.Token(), 1, 2); !o.Paid {
+		t.Error("got an unpaid order after the charge, want a paid one")
+	}
+}

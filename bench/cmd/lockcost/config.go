@@ -96,7 +96,7 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
 		switch {
-		case flag == nil || key == "config" || key == "help":
+		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
 			return nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
 			return nil, fmt.Errorf("%s: duplicate key %q", position, key)

@@ -29,8 +29,31 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 	c.Flags().AddFlagSet(set)
 }
 
+// briefFlags lists the flags that most users of a command need, and that its --help shows. A
+// command that is not listed shows all.
+var briefFlags = map[string][]string{
+	"run":      {"paths", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out"},
+	"sweep":    {"paths", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
+	"failover": {"paths", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},
+	"drill":    {"redis", "sentinel", "trigger", "paths", "rate", "ledger", "timeout", "out"},
+	"env":      {"replicas", "sentinels", "topology", "ledger"},
+	"clean":    {"redis", "sentinel", "ledger"},
+}
+
+// briefFlagHelp formats the named flags in one block.
+func briefFlagHelp(c *cobra.Command, names []string) string {
+	set := &pflag.FlagSet{}
+	for _, name := range append(names, "help-all") {
+		set.AddFlag(c.Flag(name))
+	}
+	return "\nFlags:\n" + set.FlagUsagesWrapped(helpWidth)
+}
+
 // flagHelp formats the flags of a command by group.
 func flagHelp(c *cobra.Command) string {
+	if names := briefFlags[c.Name()]; names != nil && !c.Flag("help-all").Changed {
+		return briefFlagHelp(c, names)
+	}
 	var headings []string
 	groups := map[string]*pflag.FlagSet{groupGeneral: {}}
 	c.Flag("help").Usage = "print this help"

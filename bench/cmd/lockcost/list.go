@@ -28,16 +28,17 @@ var catalogs = map[string]func() []catalogEntry{"paths": listPaths, "guards": li
 func newList() *cobra.Command {
 	var o output
 	c := &cobra.Command{
-		Use:   "list paths|scenarios",
-		Short: "List the paths or the failover scenarios",
-		Long: `List prints the values of --paths and failover --scenario.
-A path takes options as name:option=value. Core scenarios decide the safety matrix.`,
+		Use:   "list paths|guards|scenarios",
+		Short: "List the paths, the guards or the failover scenarios",
+		Long: `List prints the values of --paths and of failover --scenario. A path takes options as
+name:option=value. Any lock takes guard=NAME. A guard that checks tokens gets them from the lock,
+or from token=ledger, etcd or zookeeper. Core scenarios decide the safety matrix.`,
 		Example: `  lockcost list paths
   lockcost list scenarios --format json`,
 		ValidArgs: slices.Sorted(maps.Keys(catalogs)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 || catalogs[args[0]] == nil {
-				return usage(errors.New("list takes one argument: paths or scenarios"))
+				return usage(errors.New("list takes one argument: paths, guards or scenarios"))
 			}
 			entries := catalogs[args[0]]()
 			return o.print(c, entries, func(w io.Writer) error { return writeCatalog(w, entries) })

@@ -106,6 +106,9 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 		SilenceUsage:  true,
 		Args:          cobra.ArbitraryArgs,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			if c.Flags().Changed("help-all") {
+				return pflag.ErrHelp
+			}
 			for _, name := range []string{placement.PinEnv, load.PollEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
@@ -125,6 +128,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.Flags().BoolP("version", "v", false, "print the version")
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
+	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
 		newRun(),
 		newFailover(),

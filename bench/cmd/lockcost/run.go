@@ -44,9 +44,10 @@ func newRun() *cobra.Command {
 		Short: "Measure the latency of each path at a fixed rate",
 		Long: `Run measures each path's latency and its difference from the first, on servers that it starts or on
 yours. The load is open-loop. In each round the paths take turns in short slices, in random order.
-"lockcost list paths" describes the paths and their options.`,
+A path is any lock with any guard: see "lockcost list paths" and "lockcost list guards".`,
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
+  lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
   lockcost run --keys 10 --hold 5ms --acquire-timeout 1s  # contention on ten locks
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
   lockcost run --config staging.yaml --slo p99=5ms        # a gate for CI`,
@@ -77,16 +78,16 @@ yours. The load is open-loop. In each round the paths take turns in short slices
 func (f *runFlags) flags(c *cobra.Command) {
 	p := f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
+		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all; the first is the baseline")
 		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		f.outFlag(set)
 	})
 	f.external.flags(c)
 	group(c, "Injected RTTs (a list such as 0,1ms measures one network per value)", func(set *pflag.FlagSet) {
 		loopback := []time.Duration{0}
-		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs between primary and replicas")
-		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs between client and ledger")
-		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs between client and lock service")
+		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs to inject between primary and replicas")
+		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs to inject between client and ledger")
+		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock service")
 		set.DurationVar(&p.RTTJitter, "rtt-jitter", 0, "jitter of each one-way delay of --replica-rtt and --client-rtt")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {

@@ -36,7 +36,7 @@ func TestLoad_Resolves100Microseconds(t *testing.T) {
 	envtest.Long(t)
 	envtest.RequireDedicatedCPU(t)
 	plan := load.Plan{Rate: 1000, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Timeout: time.Second}
-	paths := []results.Path{{Path: results.Baseline}, {Path: "slower"}}
+	paths := []results.Path{{Path: "fast"}, {Path: "slower"}}
 	for i, delay := range []time.Duration{200 * time.Microsecond, 300 * time.Microsecond} {
 		server, err := Start(t.Context(), placement.Current().Pin(), delay)
 		if err != nil {
