@@ -83,10 +83,6 @@ func Count(n int, noun string) string {
 	return Int(int64(n)) + " " + noun + "s"
 }
 
-// Ratio formats a ratio with three significant digits and a multiplication sign:
-// ×1.54.
-func Ratio(ratio float64) string { return "×" + threeDigits(ratio) }
-
 func abs(ns int64) int64 { return max(ns, -ns) }
 
 // PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The margin is

@@ -17,7 +17,6 @@ import (
 	"lockcost/bench"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
-	"lockcost/results/text"
 )
 
 // Exit statuses. Scripts depend on them.
@@ -159,11 +158,10 @@ type output struct {
 	out    string // file or directory to write
 }
 
-// flags defines --format and --quiet. more are formats besides text and JSON.
-func (o *output) flags(c *cobra.Command, more ...string) {
-	formats := append([]string{"text", "json"}, more...)
-	c.Flags().StringVar(&o.format, "format", "text", "output format: "+text.List(formats, "or"))
-	oneOf(c.Flags(), "format", formats...)
+// flags defines --format and --quiet.
+func (o *output) flags(c *cobra.Command) {
+	c.Flags().StringVar(&o.format, "format", "text", "output format: text or json")
+	oneOf(c.Flags(), "format", "text", "json")
 	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
 }
 

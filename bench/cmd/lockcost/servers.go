@@ -79,7 +79,8 @@ func redisServerFlag(set *pflag.FlagSet, p *process.Provider) {
 const imageHelp = "container `image` of %s (default $%s, else %s)"
 
 func (s *serverFlags) imageFlags(set *pflag.FlagSet) {
-	s.redisImageFlag(set)
+	set.StringVar(&s.containers.RedisImage, "redis-image", "",
+		fmt.Sprintf(imageHelp, "Redis or Valkey", container.RedisImageVariable, container.DefaultRedisImage))
 	set.StringVar(&s.containers.LedgerImage, "ledger-image", "",
 		fmt.Sprintf(imageHelp, "MySQL or MariaDB", container.LedgerImageVariable, container.DefaultLedgerImage))
 	s.images = map[string]*string{}
@@ -87,11 +88,6 @@ func (s *serverFlags) imageFlags(set *pflag.FlagSet) {
 		s.images[service.Name] = set.String(service.Name+"-image", "",
 			fmt.Sprintf(imageHelp, service.Title, service.Variable("_IMAGE"), service.Image))
 	}
-}
-
-func (s *serverFlags) redisImageFlag(set *pflag.FlagSet) {
-	set.StringVar(&s.containers.RedisImage, "redis-image", "",
-		fmt.Sprintf(imageHelp, "Redis or Valkey", container.RedisImageVariable, container.DefaultRedisImage))
 }
 
 // values dereferences the values of a group of flags.

@@ -30,6 +30,7 @@ const (
 )
 
 func TestCheck_Replicas(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{Replicas: 1})
 	primary := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
 	needs := redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}
@@ -100,6 +101,7 @@ func TestCheck_NoPersistentKeysAfterDisconnect(t *testing.T) {
 
 // If WAIT is denied in mid-run, the SET before it has already executed.
 func TestWait_RollbackOnNOPERM(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := must(s.openAs(t, "~* +@all -wait"))(t)
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {

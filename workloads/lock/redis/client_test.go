@@ -16,6 +16,7 @@ import (
 )
 
 func TestFill_OpensAllConnections(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 100, Primary: s.Redis.Primary})
 	before := s.infoField(t, "total_connections_received")
@@ -59,6 +60,7 @@ func TestFill_ServerUnreachable(t *testing.T) {
 }
 
 func TestClient_NoErrorReplies(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
 	client := s.open(t, redis.Config{})
@@ -90,6 +92,7 @@ func (s *server) blocked(t *testing.T) string { return s.infoField(t, "blocked_c
 // Each caller waits for its own write on its own connection: both are in
 // WAIT at the same time.
 func TestWait_ConcurrentCallers(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 2, ReadTimeout: 2 * testTimeout})
 	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
@@ -108,6 +111,7 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 }
 
 func TestClient_TracesPoolWait(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1, ReadTimeout: 2 * testTimeout})
 	holder := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)

@@ -11,6 +11,7 @@ import (
 // A failed handshake means that nothing was sent, so the result is neither a grant nor
 // ErrHeld.
 func TestTryLock_HandshakeError(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	if _, err := s.openAs(t, "~* +@all"); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 // Each error code has its own kind, and nothing is written.
 func TestKind_ErrorReplies(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	for setting, c := range map[string]struct{ value, before, kind string }{
 		"maxmemory":             {value: "1", before: "0", kind: "redis-oom"},

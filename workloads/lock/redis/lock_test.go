@@ -14,6 +14,7 @@ import (
 )
 
 func TestLockers_LockAndUnlock(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -42,6 +43,7 @@ func TestLockers_LockAndUnlock(t *testing.T) {
 
 // The commands are what is measured, so any change to them must be deliberate.
 func TestLockers_CommandsSent(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	sent := map[string]string{ // per lock and unlock
@@ -134,6 +136,7 @@ func TestTryLock_InvalidTTL(t *testing.T) {
 }
 
 func TestUnlock_AfterExpiry(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -153,6 +156,7 @@ func TestUnlock_AfterExpiry(t *testing.T) {
 }
 
 func TestFencing_TokensIncrease(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	for _, variant := range variants {
@@ -175,6 +179,7 @@ func TestFencing_TokensIncrease(t *testing.T) {
 }
 
 func TestFencingWait_SharesCounter(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	var last uint64
@@ -231,6 +236,7 @@ func TestWithMinter_ReleasesOnError(t *testing.T) {
 
 // A script that fails half way has written the lock already.
 func TestFencing_InvalidCounter(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	for _, variant := range variants {
@@ -255,6 +261,7 @@ func TestFencing_InvalidCounter(t *testing.T) {
 
 // A restarted server, or a promoted replica, has none of our scripts.
 func TestLockers_EmptyScriptCache(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	withoutScripts := func(test func(t *testing.T, locker lock.Locker, key string)) func(*testing.T, lock.Locker, string) {

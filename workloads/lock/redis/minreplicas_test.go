@@ -29,6 +29,7 @@ func TestMinReplicas_ReplicaStopped(t *testing.T) {
 
 // The only replica has no replica of its own when it is promoted, so it grants nothing.
 func TestMinReplicas_AfterPromotion(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	promoted := rawClient(t, s.Redis.Replicas[0])
 	noError(t, promoted.ConfigSet(t.Context(), "min-replicas-to-write", "1").Err())

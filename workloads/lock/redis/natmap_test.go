@@ -26,6 +26,7 @@ func startProxies(t *testing.T, s *env.Stack) (natMap map[string]string, proxies
 }
 
 func TestNATMap_DialsProxy(t *testing.T) {
+	t.Parallel()
 	s := start(t, env.Spec{Replicas: 1, Sentinels: 3})
 	natMap, proxies := startProxies(t, s.Stack)
 	for name, config := range map[string]redis.Config{
@@ -57,6 +58,7 @@ func TestNATMap_ErrorNamesServer(t *testing.T) {
 }
 
 func TestNATMap_SentinelFailover(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("a failover takes seconds")
 	}

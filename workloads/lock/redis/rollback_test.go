@@ -13,6 +13,7 @@ import (
 )
 
 func TestTryLock_RollbackOnLostReply(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1})
 	for name, numbers := range map[string][]int{
@@ -42,6 +43,7 @@ func (s *server) wantConnectionError(t *testing.T, err error, key string) {
 
 // The request was lost, so the lock was never written.
 func TestTryLock_LostRequest(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -54,6 +56,7 @@ func TestTryLock_LostRequest(t *testing.T) {
 
 // The reply that would have meant ErrHeld is lost.
 func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -68,6 +71,7 @@ func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
 }
 
 func TestUnlock_Retries(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	for lost, cut := range map[string]func(int) <-chan struct{}{"reply": s.proxy.CutReply, "request": s.proxy.CutRequest} {
@@ -107,6 +111,7 @@ func TestUnlock_CanceledContext(t *testing.T) {
 // The primary writes the lock only after the caller's deadline. The client bypasses the
 // proxy, where the rollback could overtake the write.
 func TestTryLock_RollbackAfterDeadline(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: testTimeout})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
@@ -151,6 +156,7 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 // All replies are lost, so the error reports a failed rollback although the server
 // executed it.
 func TestTryLock_RollbackReplyLost(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ResolveTimeout: 20 * time.Millisecond})
 	test := func(t *testing.T, locker lock.Locker, key string) {
@@ -204,6 +210,7 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 }
 
 func TestTryLock_CanceledContext(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	ctx, cancel := context.WithCancel(t.Context())

@@ -19,6 +19,7 @@ import (
 // WAIT is meaningful only after the write and on the same connection. With the replica
 // stopped, it reports false acknowledgments elsewhere, while setnx-wait reports none.
 func TestWait_FalseAcknowledgments(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	ctx := t.Context()

@@ -74,6 +74,7 @@ func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 }
 
 func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
@@ -91,6 +92,7 @@ func TestWait_ErrHeldTakesPrecedence(t *testing.T) {
 // Reply 1 is SET's; 2 is WAIT's, which comes by itself in either form, since
 // the server sends what it has before it blocks the connection.
 func TestWait_LostReply(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	for _, variant := range variants {
@@ -107,6 +109,7 @@ func TestWait_LostReply(t *testing.T) {
 
 // The deadline passes while WAIT blocks: the lock is written by then.
 func TestWait_RollbackAfterDeadline(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
@@ -184,6 +187,7 @@ func TestWait_InvalidOptions(t *testing.T) {
 // A lock can expire during WAIT and go to another client. A rollback with DEL would delete
 // that client's lock.
 func TestWait_RollbackSparesNextHolder(t *testing.T) {
+	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{ReadTimeout: 2 * testTimeout})
 	locker := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: testTimeout}))(t)
