@@ -46,7 +46,7 @@ func extraReplicas(f *results.Failover) []string {
 	if ids == nil {
 		return nil
 	}
-	return []string{"Run with a second replica, which they need: " + strings.Join(ids, ", ") + "."}
+	return []string{"These scenarios need two replicas, and got them: " + strings.Join(ids, ", ") + "."}
 }
 
 // FailoverHeadline names the trials and the servers. It does not quote the record's
