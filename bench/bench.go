@@ -26,25 +26,22 @@ const (
 
 // Plan describes what to measure. Rates are per second.
 type Plan struct {
-	Paths     []workloads.Path // without ping, which is always measured as well
-	Rate      float64
-	Duration  time.Duration // measured time of each path in a round
-	Slice     time.Duration // minimum length of a path's turn
-	Warmup    time.Duration // before each schedule
-	Rounds    int           // on each network
-	Arrivals  load.Arrivals
-	Workers   int // maximum operations in flight; 0 derives it from the rate
-	OpTimeout time.Duration
-	Seed      uint64 // for the order of the paths and for Poisson arrivals
-	TTL       time.Duration
-	Hold      time.Duration
-	Keys      int // how many keys operations draw from; 0: each has a new key
+	workloads.LockSettings
+
+	Paths    []workloads.Path // without ping, which is always measured as well
+	Rate     float64
+	Duration time.Duration // measured time of each path in a round
+	Slice    time.Duration // minimum length of a path's turn
+	Warmup   time.Duration // before each schedule
+	Rounds   int           // on each network
+	Arrivals load.Arrivals
+	Workers  int    // maximum operations in flight; 0 derives it from the rate
+	Seed     uint64 // for the order of the paths and for Poisson arrivals
+	Hold     time.Duration
+	Keys     int // how many keys operations draw from; 0: each has a new key
 	// Orders is how many hot orders operations draw from, each with its own
 	// lock; 0: each operation has a new order.
-	Orders         int
-	AcquireTimeout time.Duration
-	WaitReplicas   int
-	WaitTimeout    time.Duration
+	Orders int
 	// The RTTs to add. The i-th values form the i-th network; a single value applies to
 	// all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
@@ -72,8 +69,7 @@ func DefaultPlan() Plan {
 	return Plan{
 		Rate: 1000, Rounds: 20,
 		Duration: 500 * time.Millisecond, Slice: 50 * time.Millisecond, Warmup: 150 * time.Millisecond,
-		Arrivals: load.Constant, OpTimeout: time.Second, TTL: 30 * time.Second,
-		WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond, Ledger: true,
+		Arrivals: load.Constant, LockSettings: workloads.DefaultLockSettings(), Ledger: true,
 	}
 }
 
@@ -134,10 +130,7 @@ func (p Plan) Spec() env.Spec {
 // settings returns what the paths are opened with, without addresses.
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
-		OpTimeout: p.OpTimeout, AcquireTimeout: p.AcquireTimeout,
-		WaitReplicas: p.WaitReplicas, WaitTimeout: p.WaitTimeout, TTL: p.TTL,
-		Workers: p.workers(p.Rate), Drivers: p.Shard.Count, Ledger: p.Ledger,
-		Nodes: p.Nodes,
+		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Drivers: p.Shard.Count, Ledger: p.Ledger, Nodes: p.Nodes,
 	}
 }
 

@@ -46,7 +46,7 @@ func (p Plan) Check() error {
 		ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
 		ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
-		CheckWait(p.Paths, p.settings()),
+		CheckWait(p.Paths, p.LockSettings),
 		ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
 		ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v",
@@ -84,7 +84,7 @@ func CheckPaths(paths []workloads.Path) error {
 }
 
 // CheckWait validates the flags of WAIT, and the timeout that must cover it.
-func CheckWait(paths []workloads.Path, s workloads.Settings) error {
+func CheckWait(paths []workloads.Path, s workloads.LockSettings) error {
 	return cmp.Or(
 		ErrorIf(s.OpTimeout <= 0, "--op-timeout %v: must be positive", s.OpTimeout),
 		ErrorIf(s.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", s.WaitReplicas),

@@ -40,7 +40,8 @@ func TestDurability_ByServerSettings(t *testing.T) {
 		{"fencing:token=etcd", defaults, results.Durability{Memory: 1, Nodes: 2}},
 		{"combined", defaults, results.Durability{Memory: 2, Nodes: 2}},
 	} {
-		got := durability(mustFind(t, c.spec), results.Environment{Servers: c.servers}, workloads.Settings{WaitReplicas: 1})
+		got := durability(mustFind(t, c.spec), results.Environment{Servers: c.servers},
+			workloads.Settings{LockSettings: workloads.DefaultLockSettings()})
 		if got == nil || *got != c.want {
 			t.Errorf("%s: got %v, want %v", c.spec, got, &c.want)
 		}

@@ -16,8 +16,10 @@ import (
 // for the lock if there is an acquire timeout.
 func TestPath_Acquire(t *testing.T) {
 	settings := Settings{
-		Prefix: "lockcost:every:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 10 * time.Second,
-		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{RedlockNodes.Name: 3},
+		Prefix: "lockcost:every:", Workers: 4, Nodes: map[string]int{RedlockNodes.Name: 3},
+		LockSettings: LockSettings{
+			OpTimeout: 10 * time.Second, TTL: 10 * time.Second, WaitReplicas: 1, WaitTimeout: 5 * time.Second,
+		},
 	}
 	specs := []string{
 		"null", "ping", "setnx", "setnx:form=script", "watchdog", "watchdog:notify=yes",

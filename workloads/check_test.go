@@ -14,8 +14,10 @@ import (
 
 // Check rejects a server that lacks a feature, but only for the paths that need it.
 func TestCheck_UnsupportedServers(t *testing.T) {
-	settings := Settings{Prefix: "lockcost:refused:", Workers: 4, OpTimeout: 10 * time.Second, WaitReplicas: 1,
-		WaitTimeout: 5 * time.Second}
+	settings := Settings{
+		Prefix: "lockcost:refused:", Workers: 4,
+		LockSettings: LockSettings{OpTimeout: 10 * time.Second, WaitReplicas: 1, WaitTimeout: 5 * time.Second},
+	}
 	waiting := []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"}
 	others := []string{"setnx", "setnx:form=script", "watchdog", "fencing", "idempotent"}
 	standalone := processtest.Redis(t)
@@ -63,7 +65,10 @@ func TestRedlock_NodeDown(t *testing.T) {
 	down.Close()
 	nodes := []string{processtest.Redis(t), down.Addr().String(), processtest.Redis(t)}
 	stack := &env.Stack{RedlockNodes: nodes}
-	settings := Settings{Prefix: "lockcost:down:", Workers: 4, OpTimeout: 10 * time.Second}
+	settings := Settings{
+		Prefix: "lockcost:down:", Workers: 4,
+		LockSettings: LockSettings{OpTimeout: 10 * time.Second},
+	}
 	p := mustFind(t, "redlock")
 	session := mustOpen(t, p, stack, settings)
 	if err := p.Check(t.Context(), session, settings); err != nil {

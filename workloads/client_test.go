@@ -74,7 +74,10 @@ func TestRedisson_BehindTwemproxy(t *testing.T) {
 	if stack.Redis.Unavailable, err = env.Probe(t.Context(), stack.Redis); err != nil {
 		t.Fatal(err)
 	}
-	settings := Settings{Prefix: "lockcost:proxy:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second}
+	settings := Settings{
+		Prefix: "lockcost:proxy:", Workers: 1,
+		LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: 30 * time.Second},
+	}
 	path := mustFind(t, "redisson")
 	if err := path.Probe(t.Context(), stack, settings); !errors.Is(err, lock.ErrUnsupported) {
 		t.Errorf("with the script cache: got %v, want %v", err, lock.ErrUnsupported)
@@ -97,8 +100,10 @@ func TestRedisson_BehindTwemproxy(t *testing.T) {
 func TestLibraries_ConfigFile(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
-	settings := Settings{Prefix: "lockcost:settings:", Workers: 1, OpTimeout: 10 * time.Second, TTL: 30 * time.Second,
-		WaitTimeout: 5 * time.Second}
+	settings := Settings{
+		Prefix: "lockcost:settings:", Workers: 1,
+		LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: 30 * time.Second, WaitTimeout: 5 * time.Second},
+	}
 	for spec, c := range map[string]struct {
 		text string
 		ttl  time.Duration

@@ -16,7 +16,10 @@ import (
 func TestOpen_Cluster(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1, RedlockNodes: 3})
-	s := Settings{Prefix: "lockcost:test:", OpTimeout: 10 * time.Second, TTL: time.Minute, Workers: 4}
+	s := Settings{
+		Prefix: "lockcost:test:", Workers: 4,
+		LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: time.Minute},
+	}
 	for _, spec := range []string{"redlock", "redisson", "redisson:lock=fenced", "redis-py"} {
 		t.Run(spec, func(t *testing.T) {
 			locker := mustOpen(t, mustFind(t, spec), stack, s).Locker

@@ -33,8 +33,8 @@ func TestPath_ExternalServers(t *testing.T) {
 			provider, admin := startExternalServers(t, v)
 			stack := awaitStack(t, provider)
 			settings := Settings{
-				Prefix: "lockcost:test:", Workers: 4, OpTimeout: 10 * time.Second,
-				TTL: time.Minute, WaitReplicas: 1, WaitTimeout: 5 * time.Second,
+				Prefix: "lockcost:test:", Workers: 4,
+				LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: time.Minute, WaitReplicas: 1, WaitTimeout: 5 * time.Second},
 			}
 			for _, spec := range []string{
 				"null", "ping", "setnx", "setnx:form=script", "setnx-wait", "setnx-wait:round-trips=2", "fencing", "idempotent",

@@ -196,5 +196,5 @@ func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys 
 }
 
 func cleanupConfig(stack *env.Stack) redis.Config {
-	return Path{}.config(stack.Redis, Settings{Workers: 1, OpTimeout: 2 * time.Second})
+	return Path{}.config(stack.Redis, Settings{Workers: 1, LockSettings: LockSettings{OpTimeout: 2 * time.Second}})
 }

@@ -52,19 +52,29 @@ type option struct {
 	help   string
 }
 
-// Settings are common to all paths of a run.
-type Settings struct {
-	Prefix         string // key prefix
+// LockSettings are the same for every lock of an experiment.
+type LockSettings struct {
+	TTL            time.Duration // of a lock, or of the session that holds it
 	OpTimeout      time.Duration
-	AcquireTimeout time.Duration // 0: one attempt
+	AcquireTimeout time.Duration // how long to retry a held lock; 0 for one attempt
 	WaitReplicas   int
 	WaitTimeout    time.Duration
-	TTL            time.Duration // lock and session TTL
-	Workers        int           // maximum concurrent operations; sizes the pools
-	Drivers        int           // driver processes sharing the servers; 0 means 1
-	Ledger         bool
-	Tables         string // prefix of the ledger's tables
-	LedgerPool     int    // connections to the ledger; 0 for the default
+}
+
+// DefaultLockSettings waits as WAIT 1 100 does.
+func DefaultLockSettings() LockSettings {
+	return LockSettings{TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond}
+}
+
+// Settings are common to all paths of a run.
+type Settings struct {
+	LockSettings
+	Prefix     string // key prefix
+	Workers    int    // maximum concurrent operations; sizes the pools
+	Drivers    int    // driver processes sharing the servers; 0 means 1
+	Ledger     bool
+	Tables     string // prefix of the ledger's tables
+	LedgerPool int    // connections to the ledger; 0 for the default
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
 	Nodes map[string]int

@@ -95,7 +95,9 @@ func TestPath_Needs(t *testing.T) {
 			t.Fatal(err)
 		}
 		seen[p.Name] = true
-		if got := p.Needs(Settings{WaitReplicas: 2, WaitTimeout: time.Second}); !reflect.DeepEqual(got, want) {
+		if got := p.Needs(Settings{
+			LockSettings: LockSettings{WaitReplicas: 2, WaitTimeout: time.Second},
+		}); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s needs %+v, want %+v", spec, got, want)
 		}
 	}

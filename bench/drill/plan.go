@@ -15,6 +15,8 @@ import (
 
 // Plan describes a drill.
 type Plan struct {
+	workloads.LockSettings // the TTL must outlast the outage
+
 	Paths []workloads.Path
 	// SkipUnsupported skips the paths that the servers cannot run, instead of failing.
 	SkipUnsupported bool
@@ -25,14 +27,9 @@ type Plan struct {
 
 	Rate     float64       // new locks per second, divided among the paths
 	Hold     time.Duration // see traffic.Contests
-	TTL      time.Duration // must outlast the outage
 	Baseline time.Duration // load before the trigger
 	Settle   time.Duration // healthy period that ends the drill
 	Timeout  time.Duration // from the trigger
-
-	OpTimeout    time.Duration
-	WaitReplicas int
-	WaitTimeout  time.Duration
 }
 
 // DefaultPathRate is the default of Plan.Rate, per path. Lock libraries sustain it too.
@@ -40,11 +37,12 @@ const DefaultPathRate = 100
 
 // DefaultPlan has the defaults of `lockcost drill`, except for the paths and the rate.
 func DefaultPlan() Plan {
-	return Plan{
-		Hold: 2 * time.Second, TTL: 5 * time.Minute,
-		Baseline: 15 * time.Second, Settle: 15 * time.Second, Timeout: 10 * time.Minute,
-		OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
+	p := Plan{
+		LockSettings: workloads.DefaultLockSettings(),
+		Hold:         2 * time.Second, Baseline: 15 * time.Second, Settle: 15 * time.Second, Timeout: 10 * time.Minute,
 	}
+	p.TTL = 5 * time.Minute
+	return p
 }
 
 const (
@@ -73,7 +71,7 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
 		bench.ErrorIf(p.Rate*(p.Baseline+p.Timeout).Seconds() > maxLocks,
 			"--rate %v --timeout %v: a drill can check at most %d locks", p.Rate, p.Timeout, maxLocks),
-		bench.CheckWait(p.Paths, p.settings()),
+		bench.CheckWait(p.Paths, p.LockSettings),
 		bench.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
 		p.checkOpenFiles(),
 		checkTrigger(p.Trigger),
@@ -93,9 +91,7 @@ func (p Plan) CheckPath(path workloads.Path) error {
 
 // settings returns what the paths are opened with, without names and pool sizes.
 func (p Plan) settings() workloads.Settings {
-	return workloads.Settings{
-		Ledger: p.Ledger, TTL: p.TTL, OpTimeout: p.OpTimeout, WaitReplicas: p.WaitReplicas, WaitTimeout: p.WaitTimeout,
-	}
+	return workloads.Settings{LockSettings: p.LockSettings, Ledger: p.Ledger}
 }
 
 // pathRate returns the new locks per second of each path.

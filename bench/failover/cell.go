@@ -58,6 +58,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 		rate = min(rate, libraryRate)
 		hold += reconnectMargin
 	}
+	if path.Guard().HoldsTransaction {
+		rate = min(rate, maxOpenTransactions/max(hold, p.Hold).Seconds())
+	}
 	// Every scenario but crash-steady needs locks that outlast the failover.
 	steady := s.Name == steadyName
 	if s.Needs.Hold == 0 && p.Hold > 0 && (steady || p.Hold >= p.outlastingHold(p.DownAfter)) {
@@ -161,14 +164,21 @@ func (c *cell) guaranteedTTL() time.Duration {
 // settings returns what the path is opened with. The trial adds its own prefix.
 func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
-	s.TTL = c.ttl()
-	s.Tables = tablesPrefix
 	s.Workers = c.connections()
+	s.TTL = c.ttl()
+	if c.path.Guard().HoldsTransaction {
+		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
+		s.LedgerPool = s.Workers
+	}
 	if c.waitsForIdleFsync() {
 		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)
 	}
 	return s
 }
+
+// maxOpenTransactions limits the rate of a guard that needs a connection for each job in
+// progress. Parallel trials share one ledger.
+const maxOpenTransactions = 30
 
 // libraryRate is the most jobs per second that lock libraries in other languages
 // sustain on a machine that they share with the servers.

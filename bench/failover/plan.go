@@ -16,6 +16,8 @@ import (
 
 // Plan says which scenarios to run, for which paths, and how often.
 type Plan struct {
+	workloads.LockSettings // the scenarios are made for a WaitReplicas of 1
+
 	Scenarios []Scenario
 	Paths     []workloads.Path
 	// SkipUnsupported skips the paths that the servers cannot run, instead of failing. Skipped
@@ -28,24 +30,17 @@ type Plan struct {
 	Rate float64
 	// Hold is how long the first client holds a lock; 0 outlasts a failover. Scenarios
 	// other than crash-steady use it only if it is long enough.
-	Hold        time.Duration
-	TTL         time.Duration
-	OpTimeout   time.Duration // acquire timeout
-	WaitTimeout time.Duration
-	Topology    env.Topology
-	Replicas    int // of each primary; a scenario that needs more gets them
-	Sentinels   int
-	DownAfter   time.Duration // or cluster-node-timeout
-	ReplicaRTT  time.Duration // between primary and replica, in crash-steady
-	Parallel    int           // how many untimed trials run at once; 0 for 7 per CPU
-	Quick       bool          // run two timed trials in parallel, at the cost of precision
-	Untimed     bool          // run timed scenarios like the others, and record no latencies
-	Seed        uint64
+	Hold       time.Duration
+	Topology   env.Topology
+	Replicas   int // of each primary; a scenario that needs more gets them
+	Sentinels  int
+	DownAfter  time.Duration // or cluster-node-timeout
+	ReplicaRTT time.Duration // between primary and replica, in crash-steady
+	Parallel   int           // how many untimed trials run at once; 0 for 7 per CPU
+	Quick      bool          // run two timed trials in parallel, at the cost of precision
+	Untimed    bool          // run timed scenarios like the others, and record no latencies
+	Seed       uint64
 }
-
-// waitReplicas is how many replicas WAIT waits for. The scenarios are made for
-// one.
-const waitReplicas = 1
 
 // untimedRate is high enough to lose some locks, and low enough to run several
 // trials at once on two CPUs. Jobs per second.
@@ -55,8 +50,8 @@ const untimedRate = 15
 // paths, and the scenarios: see For.
 func DefaultPlan() Plan {
 	return Plan{
-		Topology: env.TopologySentinel, Trials: 10, Rate: 500, TTL: 30 * time.Second, OpTimeout: time.Second,
-		WaitTimeout: 100 * time.Millisecond, Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond,
+		LockSettings: workloads.DefaultLockSettings(), Trials: 10, Rate: 500,
+		Topology: env.TopologySentinel, Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond,
 	}
 }
 
@@ -92,7 +87,7 @@ func (p Plan) Validate() error {
 		bench.ErrorIf(!(p.Rate >= 5 && p.Rate <= 5000), "--rate %v: must be from 5 to 5000 jobs per second", p.Rate),
 		bench.ErrorIf(p.Replicas < 1 || p.Replicas > env.MaxReplicas,
 			"--replicas %d: must be from 1 to %d", p.Replicas, env.MaxReplicas),
-		bench.CheckWait(p.Paths, p.settings()),
+		bench.CheckWait(p.Paths, p.LockSettings),
 		bench.ErrorIf(p.Sentinels < 1 || p.Sentinels > 15, "--sentinels %d: must be from 1 to 15", p.Sentinels),
 		bench.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
 			"--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel),
@@ -238,7 +233,7 @@ func (p Plan) record() results.FailoverPlan {
 		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, NotRun: p.Skipped,
 	}
 	if p.Uses(workloads.Redis) {
-		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, waitReplicas, int64(p.WaitTimeout)
+		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, p.WaitReplicas, int64(p.WaitTimeout)
 		r.Replicas, r.DownAfterNS, r.ReplicaRTTNS = p.Replicas, int64(p.DownAfter), int64(p.ReplicaRTT)
 	}
 	if p.cluster() {
@@ -256,7 +251,5 @@ func (p Plan) record() results.FailoverPlan {
 
 // settings returns what every trial's path is opened with.
 func (p Plan) settings() workloads.Settings {
-	return workloads.Settings{
-		OpTimeout: p.OpTimeout, WaitReplicas: waitReplicas, WaitTimeout: p.WaitTimeout, Ledger: true,
-	}
+	return workloads.Settings{LockSettings: p.LockSettings, Ledger: true, Tables: tablesPrefix}
 }

@@ -94,7 +94,6 @@ func (r *runner) skipPaths(paths []workloads.Path, reason error) {
 func (r *runner) checkPaths(ctx context.Context) error {
 	settings := r.plan.settings()
 	settings.Prefix = "lockcost:check:"
-	settings.Tables = tablesPrefix
 	settings.TTL = r.plan.TTL
 	for _, path := range slices.Clone(r.plan.Paths) {
 		err := checkPath(ctx, r.shared.stack, path, settings)

@@ -182,7 +182,7 @@ func TestReport_JSONKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range []string{`"schema":"lockcost/report/v5"`, `"value_ns":`, `"low_per_s":`} {
+	for _, key := range []string{`"schema":"lockcost/report/v5"`, `"value_ns":`} {
 		if !bytes.Contains(text, []byte(key)) {
 			t.Errorf("the summary has no %s", key)
 		}

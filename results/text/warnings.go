@@ -201,7 +201,8 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 			note += fmt.Sprintf(" in the %s: %s, the longest %s, hitting %s.", span, count, units.Duration(s.LongestNS), hit)
 		}
 		if s.Worst != nil {
-			if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
+			p99 := s.Worst.Summary[span][results.P99]
+			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
 				note += fmt.Sprintf(" One stall can dominate a P99: %s has %s, but %s in a typical round.",
 					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 			}

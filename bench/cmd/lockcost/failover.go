@@ -40,7 +40,6 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
 		Example: `  lockcost failover --quick             # one trial of each scenario: under 5 minutes
   lockcost failover                     # ten trials each: about 35 minutes
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
-  lockcost failover --topology cluster --quick
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
   # only the safety matrix, for every path
