@@ -94,18 +94,25 @@ func TestStart_BrokenJVM(t *testing.T) {
 }
 
 func TestStart_InvalidSpec(t *testing.T) {
-	for _, spec := range []env.Spec{
-		{Services: env.Services{etcd.Servers: 2}}, {Services: env.Services{etcd.Servers: 9}},
-		{Services: env.Services{etcd.Servers: -1}}, {Services: env.Services{zookeeper.Servers: 4}},
-		{Services: env.Services{zookeeper.Servers: -3}}, {RedlockNodes: 10}, {RedlockNodes: -1},
-		{Durability: "some"}, {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond},
-		{NoRedis: true, Network: true},
+	for want, spec := range map[string]env.Spec{
+		"2 etcd nodes":        {Services: env.Services{etcd.Servers: 2}},
+		"9 etcd nodes":        {Services: env.Services{etcd.Servers: 9}},
+		"-1 etcd nodes":       {Services: env.Services{etcd.Servers: -1}},
+		"4 ZooKeeper nodes":   {Services: env.Services{zookeeper.Servers: 4}},
+		"-3 ZooKeeper nodes":  {Services: env.Services{zookeeper.Servers: -3}},
+		"10 Redlock nodes":    {RedlockNodes: 10},
+		"-1 Redlock nodes":    {RedlockNodes: -1},
+		"unknown durability":  {Durability: "some"},
+		"session timeout 1ms": {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond},
+		"need Redis":          {NoRedis: true, Network: true},
 	} {
 		dir := t.TempDir()
 		s, err := process.Provider{Dir: dir}.Start(t.Context(), spec)
 		if err == nil {
 			_ = s.Close()
-			t.Errorf("%+v: started; want an error", spec)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Start(%+v) = %v, want an error containing %q", spec, err, want)
 		}
 		if err := checkEmpty(dir); err != nil {
 			t.Errorf("%+v: %v", spec, err)

@@ -34,7 +34,7 @@ func TestMinReplicas_AfterPromotion(t *testing.T) {
 	promoted := rawClient(t, s.Redis.Replicas[0])
 	noError(t, promoted.ConfigSet(t.Context(), "min-replicas-to-write", "1").Err())
 	noError(t, s.Faults.Kill("primary"))
-	noError(t, promoted.SlaveOf(t.Context(), "NO", "ONE").Err())
+	noError(t, promoted.ReplicaOf(t.Context(), "NO", "ONE").Err())
 	locker := redis.NewSetNX(s.open(t, redis.Config{Primary: s.Redis.Replicas[0]}))
 	wantLock(t, locker, prefix+"order", "redis-noreplicas")
 
