@@ -66,11 +66,6 @@ func RoleOf(node string) Role {
 	return Role(role)
 }
 
-// GrantsLocks reports whether nodes with this role serve lock requests.
-func (r Role) GrantsLocks() bool {
-	return r != RoleDriver && r != RoleReplica && r != RoleSentinel && r != RoleLedger
-}
-
 // Fields returns pointers to all measurements, in a fixed order.
 func (r *Resources) Fields() []**float64 {
 	return []**float64{

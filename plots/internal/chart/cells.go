@@ -2,7 +2,6 @@ package chart
 
 import (
 	"image/color"
-	"math"
 
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
@@ -77,33 +76,6 @@ func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []v
 			from += part.Length
 		}
 		drawTextCentered(c, style, x(from)+gap, centers[i], cell.Text)
-	})
-}
-
-// drawDots draws dots with their intervals, each with its text above.
-func (r Rows) drawDots(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
-	_, size, _ := r.sizes()
-	style := textStyle(size, textColor)
-	r.drawTitle(c, column, area)
-	var ends []float64
-	r.each(column, func(_ int, cell Cell) {
-		if !math.IsNaN(cell.Value) {
-			ends = append(ends, cell.Value, cell.High)
-		}
-	})
-	x := r.place(c, Linear("", Duration, ends...), area)
-	r.each(column, func(i int, cell Cell) {
-		if math.IsNaN(cell.Value) {
-			drawTextCentered(c, style, x(0)+5, centers[i], cell.Text)
-			return
-		}
-		at := vg.Point{X: x(cell.Value), Y: centers[i] - 0.7*size}
-		if cell.Low < cell.High {
-			c.StrokeLine2(Stroke(2.5, r.Rows[i].Color), x(cell.Low), at.Y, x(cell.High), at.Y)
-		}
-		c.DrawGlyph(draw.GlyphStyle{Color: r.Rows[i].Color, Radius: 0.43 * size, Shape: draw.CircleGlyph{}}, at)
-		width := style.Width(cell.Text)
-		drawText(c, style, max(area.Min.X, min(at.X-width/2, area.Max.X-width)), centers[i]+0.26*size, cell.Text)
 	})
 }
 

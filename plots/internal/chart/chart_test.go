@@ -7,58 +7,9 @@ import (
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
-	"gonum.org/v1/plot/vg/recorder"
 )
 
-func TestRows_DotPositions(t *testing.T) {
-	cells := []Cell{
-		{Text: "+8 µs", Value: 8_000}, {Text: "+1.1 ms", Value: 1_100_000, Low: 900_000, High: 1_300_000},
-		{Text: "not known", Value: math.NaN()},
-	}
-	rows := Rows{Columns: []Column{{Kind: Dots, Title: "P50"}}}
-	var ends []float64
-	for _, cell := range cells {
-		rows.Rows = append(rows.Rows, Row{Name: cell.Text, Color: Blue, Cells: []Cell{cell}})
-		ends = append(ends, cell.Value, cell.High)
-	}
-	var drawn recorder.Canvas
-	area := vg.Rectangle{Min: vg.Point{X: 100, Y: 50}, Max: vg.Point{X: 300, Y: 250}}
-	rows.drawDots(draw.NewCanvas(&drawn, pageWidth, 400), 0, area, []vg.Length{210, 170, 130, 90})
-	axis := Linear("", Duration, ends...)
-	at := func(v float64) vg.Length {
-		return area.Min.X + area.Size().X*vg.Length(axis.scale.Normalize(axis.lo, axis.hi, v))
-	}
-	for _, cell := range cells[:2] {
-		if !hasPath(drawn, func(path vg.Path) bool {
-			return slices.ContainsFunc(path, func(p vg.PathComp) bool {
-				return p.Type == vg.ArcComp && near(p.Pos.X, at(cell.Value))
-			})
-		}) {
-			t.Errorf("no dot at %v for %s", at(cell.Value), cell.Text)
-		}
-		if cell.Low < cell.High && !hasPath(drawn, func(path vg.Path) bool {
-			return len(path) == 2 && near(path[0].Pos.X, at(cell.Low)) && near(path[1].Pos.X, at(cell.High))
-		}) {
-			t.Errorf("%s has no line from %v to %v", cell.Text, at(cell.Low), at(cell.High))
-		}
-	}
-}
-
 func near(a, b vg.Length) bool { return math.Abs(float64(a-b)) < 0.01 }
-
-// hasPath reports whether a matching path was filled or stroked.
-func hasPath(c recorder.Canvas, match func(vg.Path) bool) bool {
-	return slices.ContainsFunc(c.Actions, func(a recorder.Action) bool {
-		switch a := a.(type) {
-		case *recorder.Fill:
-			return match(a.Path)
-		case *recorder.Stroke:
-			return match(a.Path)
-		}
-		return false
-	})
-}
 
 func TestLine_GapAtNaN(t *testing.T) {
 	line := Line{Points: []Point{{X: 0, Y: 1}, {X: 1, Y: math.NaN()}, {X: 2, Y: 5}, {X: 3, Y: 4}}}

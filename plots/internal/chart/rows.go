@@ -21,7 +21,7 @@ type Column struct {
 	Kind   ColumnKind
 	Title  string
 	Legend []Part      // for Bars: the names and colors of the parts
-	Weight float64     // for Bars and Dots: relative width; 0 means 1
+	Weight float64     // for Bars: relative width; 0 means 1
 	Fill   color.Color // for Texts: the color of the bar parts that the numbers belong to; nil for none
 }
 
@@ -31,7 +31,6 @@ type ColumnKind int
 // The kinds of columns.
 const (
 	Texts ColumnKind = iota // only the text
-	Dots                    // a dot with an interval, and the text
 	Bars                    // a stacked bar, and the text
 )
 
@@ -40,18 +39,14 @@ type Row struct {
 	Heading      string // a line above the row that starts a group; "" for none
 	Name, Detail string
 	Warning      string // below the name, in the warning color
-	Color        color.Color
 	Cells        []Cell // one for each column
 	Placeholder  string // a text that replaces the cells
 }
 
 // Cell is the content of one row in one column. All durations are in nanoseconds.
 type Cell struct {
-	Text string
-
-	Value     float64 // for Dots; NaN for no dot
-	Low, High float64 // the interval of the dot; drawn only if Low is below High
-	Parts     []Part  // for Bars, from left to right
+	Text  string
+	Parts []Part // for Bars, from left to right
 }
 
 // Part is one part of a stacked bar, in nanoseconds.
@@ -76,19 +71,7 @@ func (r Rows) sizes() (name, text, minHeight vg.Length) {
 	if r.Dense {
 		name, text, minHeight = 10.5, 9, 18
 	}
-	if r.count(Dots) > 0 {
-		minHeight += text
-	}
 	return name, text, minHeight
-}
-
-func (r Rows) count(kind ColumnKind) (n int) {
-	for _, column := range r.Columns {
-		if column.Kind == kind {
-			n++
-		}
-	}
-	return n
 }
 
 func (r Rows) headerHeight() vg.Length {
@@ -198,8 +181,6 @@ func (r Rows) draw(c draw.Canvas) {
 		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom},
 			Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
 		switch r.Columns[i].Kind {
-		case Dots:
-			r.drawDots(c, i, area, centers)
 		case Bars:
 			r.drawBars(c, i, area, centers)
 		default:
