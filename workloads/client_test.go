@@ -19,8 +19,10 @@ import (
 func TestLibraries_AcquireAndLoss(t *testing.T) {
 	envtest.Long(t)
 	settings := Settings{
-		Prefix: "lockcost:client:", Workers: 4, OpTimeout: 10 * time.Second, TTL: 30 * time.Second,
-		WaitReplicas: 1, WaitTimeout: 5 * time.Second, Nodes: map[string]int{"zookeeper": 1},
+		Prefix: "lockcost:client:", Workers: 4, Nodes: map[string]int{"zookeeper": 1},
+		LockSettings: LockSettings{
+			OpTimeout: 10 * time.Second, TTL: 30 * time.Second, WaitReplicas: 1, WaitTimeout: 5 * time.Second,
+		},
 	}
 	settings.Clients = new(Clients) // one JVM per path instead of one per session
 	defer settings.Clients.Close()
