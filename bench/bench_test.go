@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/cost"
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -21,9 +23,10 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/process"
 	"lockcost/env/reexec"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
+	"lockcost/results/store"
 	"lockcost/workloads"
 )
 
@@ -33,15 +36,15 @@ var benchPaths = flag.String("paths", "setnx,setnx-wait,fencing,idempotent", "co
 const defaultBenchtime = "5000x"
 
 func TestMain(m *testing.M) {
-	reexec.Main(append(Subprocesses(), starvedWorker())...)
+	reexec.Main(cost.Subprocesses()...)
 	_ = flag.Set("test.benchtime", defaultBenchtime) // the command line overrides it
 	flag.Parse()
 	if flag.Lookup("test.bench").Value.String() != "" {
 		if flag.Lookup("test.run").Value.String() == "" {
-			_ = flag.Set("test.run", "^$") // the tests take minutes, and must not be pinned to one CPU
+			_ = flag.Set("test.run", "^$") // the test below would run the benchmarks again
 		}
 		if d, err := time.ParseDuration(flag.Lookup("test.benchtime").Value.String()); err == nil {
-			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*DefaultPlan().Rate)))
+			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*cost.DefaultPlan().Rate)))
 		}
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -63,15 +66,19 @@ func BenchmarkCharge(b *testing.B) { benchmark(b, results.SpanJob) }
 var records []*results.Record
 
 func benchmark(b *testing.B, metric results.SpanName) {
-	plan := DefaultPlan()
+	plan := cost.DefaultPlan()
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
 	plan.Ledger = os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") == "" || os.Getenv("LOCKCOST_LEDGER") != ""
 	for name := range strings.SplitSeq(*benchPaths, ",") {
-		plan.Paths = append(plan.Paths, mustFind(b, name))
+		path, err := workloads.Find(name)
+		if err != nil {
+			b.Fatal(err)
+		}
+		plan.Paths = append(plan.Paths, path)
 	}
 	for _, path := range plan.Paths {
-		entry := toPath(path)
-		if entry.Conditions = plan.Conditions(results.Network{}); !entry.Measures(metric) {
+		entry := results.Path{Path: path.Name, Conditions: plan.Conditions(results.Network{})}
+		if !entry.Measures(metric) {
 			continue
 		}
 		repetition := 0
@@ -88,7 +95,7 @@ func benchmark(b *testing.B, metric results.SpanName) {
 }
 
 // measureArrivals measures b.N arrivals of each path on fresh servers, as lockcost run does.
-func measureArrivals(b *testing.B, plan Plan) *results.Record {
+func measureArrivals(b *testing.B, plan cost.Plan) *results.Record {
 	total := time.Duration(float64(b.N) / plan.Rate * float64(time.Second))
 	plan.Rounds = max(1, int(total/plan.Duration))
 	plan.Duration = total / time.Duration(plan.Rounds)
@@ -96,11 +103,16 @@ func measureArrivals(b *testing.B, plan Plan) *results.Record {
 	if err := plan.Check(); err != nil {
 		b.Fatal(err)
 	}
+	dir, err := store.Runs.Create(b.TempDir())
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer dir.Close()
 	stack, err := startBenchStack(b.Context(), plan)
 	if err != nil {
 		b.Fatal(err)
 	}
-	record, err := Run(b.Context(), plan, stack, newRunDir(b), nil, func(Progress) {})
+	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
 	if err := errors.Join(err, stack.Close()); err != nil {
 		b.Fatal(err)
 	}
@@ -135,7 +147,7 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
 // them, or else starts those that the plan needs.
-func startBenchStack(ctx context.Context, plan Plan) (*env.Stack, error) {
+func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
 	provider := external.Provider{
 		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicaAddrs: getenvList("LOCKCOST_REPLICAS"),
 		Sentinels:  getenvList("LOCKCOST_SENTINEL"),

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/text"
 	"lockcost/results/units"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 // cost draws a panel of bars for each network: the acquire's P50 and P99, and the job's P50.

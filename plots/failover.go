@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 type failoverPlotter struct{ record *results.Failover }

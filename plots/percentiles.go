@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/results/text"
 )
 
 // percentiles draws the latency distributions of the acquire and of the job.

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 // Black text is readable on these colors, and they differ in grayscale too.

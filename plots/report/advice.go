@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 	"lockcost/results/units"
 )
 

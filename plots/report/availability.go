@@ -1,7 +1,7 @@
 package report
 
 import (
-	"lockcost/results/text"
+	"lockcost/plots/text"
 )
 
 // availability returns what one crash costs, and which orders stay unpaid.

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"lockcost/results/text"
+	"lockcost/plots/text"
 	"lockcost/results/units"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 // RunCosts holds the costs that one run measured.

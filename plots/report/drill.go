@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/results/text"
 )
 
 // Drill is the result of a failover drill. It stays out of the safety matrix, because

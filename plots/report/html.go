@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"lockcost/results/text"
+	"lockcost/plots/text"
 )
 
 // findings returns the sections between the advice and the appendices. matrix chooses the

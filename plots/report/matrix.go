@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/text"
 )
 
 const costNote = "Costs are differences from the baseline in a typical round, with 95 % confidence intervals. " +

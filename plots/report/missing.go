@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/results/text"
+	"lockcost/plots/text"
 )
 
 // Missing is a measurement that the sources lack.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/results/text"
 	"lockcost/results/units"
 )
 

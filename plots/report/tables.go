@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/text"
 )
 
 const timeLayout = "2006-01-02 15:04 UTC"

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/resultstest"
-	"lockcost/results/text"
 )
 
 // zeroField matches fields that only make a seed longer, and so mutations less effective.

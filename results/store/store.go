@@ -19,7 +19,6 @@ import (
 	"lockcost/results/analysis"
 	"lockcost/results/disk"
 	"lockcost/results/hlog"
-	"lockcost/results/text"
 )
 
 // Kind describes one kind of record, and the files in its directory.
@@ -37,7 +36,7 @@ type Kind[R any] struct {
 var (
 	Runs = Kind[results.Record]{
 		file: "run.json", schema: results.Schema, noun: "a run",
-		views: map[string]func(io.Writer, *results.Record) error{"bench.txt": text.WriteBench, "summary.csv": text.WriteCSV},
+		views: map[string]func(io.Writer, *results.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
 		finalize: func(dir string, r *results.Record) error {
 			return errors.Join(addUnfinished(dir, r), analysis.Summarize(r.Paths))
 		},

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/env"
-	"lockcost/results/text"
+	"lockcost/plots/text"
 	"lockcost/workloads"
 )
 

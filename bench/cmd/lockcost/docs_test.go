@@ -13,7 +13,7 @@ import (
 func readDocs(t *testing.T) map[string]string {
 	t.Helper()
 	docs := map[string]string{}
-	for _, pattern := range []string{"README.md", "*/*.md", "*/*/README.md"} {
+	for _, pattern := range []string{"README.md", "*/*.md", "*/*/README.md", "*/*/*/README.md"} {
 		files, _ := filepath.Glob("../../../" + pattern)
 		for _, file := range files {
 			data, err := os.ReadFile(file)

@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/drill"
+	"lockcost/bench/safety/drill"
 	"lockcost/env"
 	"lockcost/env/external"
 	"lockcost/plots"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/results/text"
 	"lockcost/workloads"
 )
 

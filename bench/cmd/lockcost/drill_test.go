@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,8 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/bench/internal/client"
-	"lockcost/bench/internal/history"
+	"lockcost/bench/safety/history"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
@@ -173,8 +173,8 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		ops := d.history(p)
 		var lost int64
 		for _, key := range without(locks[s.Redis.Primary], locks[promoted]) {
-			order, _ := client.ParseOrder(key)
-			if slices.ContainsFunc(ops, func(op history.Op) bool { return op.Order == order }) {
+			_, order, _ := strings.Cut(key, "order:")
+			if slices.ContainsFunc(ops, func(op history.Op) bool { return fmt.Sprint(op.Order) == order }) {
 				lost++
 			}
 		}

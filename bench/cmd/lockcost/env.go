@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/sys/unix"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/placement"
@@ -73,10 +73,10 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	}
 	if err := cmp.Or(
 		f.serverFlags.check(c),
-		bench.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
+		experiment.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
 			f.replicaRTT, maxRTT),
-		bench.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
-		bench.ErrorIf(!isLedgerEngine(f.ledger) && f.ledger != noLedger, "--ledger: must be mysql, postgres or none"),
+		experiment.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
+		experiment.ErrorIf(!isLedgerEngine(f.ledger) && f.ledger != noLedger, "--ledger: must be mysql, postgres or none"),
 	); err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, error) {
 	progress := newProgress(stderr, f.quiet)
 	defer progress.close()
-	progress.show(bench.Progress{Step: "starting the servers"})
+	progress.show(experiment.Progress{Step: "starting the servers"})
 	stack, err := f.provider(progress.show).Start(ctx, f.spec)
 	if err != nil {
 		return nil, err

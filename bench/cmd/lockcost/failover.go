@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/failover"
+	"lockcost/bench/safety/failover"
 	"lockcost/env"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/results/text"
 	"lockcost/workloads"
 )
 

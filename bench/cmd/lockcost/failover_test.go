@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/bench/internal/history"
+	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/store"

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/results/text"
+	"lockcost/plots/text"
 )
 
 // Keys of flag annotations.

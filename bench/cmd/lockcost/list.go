@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/failover"
-	"lockcost/results/text"
+	"lockcost/bench/safety/failover"
+	"lockcost/plots/text"
 	"lockcost/workloads"
 )
 

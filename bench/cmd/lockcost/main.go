@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"lockcost/bench"
-	"lockcost/bench/failover"
+	"lockcost/bench/cost"
 	"lockcost/bench/load"
+	"lockcost/bench/safety/failover"
 	"lockcost/env/placement"
 	"lockcost/env/reexec"
 )
@@ -54,5 +54,5 @@ func main() {
 
 // subprocesses returns the helper processes that this binary can be re-executed as.
 func subprocesses() []reexec.Worker {
-	return append(bench.Subprocesses(), failover.Subprocesses()...)
+	return append(cost.Subprocesses(), failover.Subprocesses()...)
 }

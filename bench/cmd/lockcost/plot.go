@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/plots"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/results/text"
 )
 
 type plotFlags struct {

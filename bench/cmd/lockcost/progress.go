@@ -10,7 +10,7 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"golang.org/x/term"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/results/units"
 )
 
@@ -35,7 +35,7 @@ func newProgress(out io.Writer, quiet bool) *progress {
 	return p
 }
 
-func (p *progress) show(now bench.Progress) {
+func (p *progress) show(now experiment.Progress) {
 	if now.Warning != "" {
 		if p.bar != nil {
 			_ = p.bar.Clear()
@@ -78,7 +78,7 @@ func (p *progress) show(now bench.Progress) {
 const maxLines = 10
 
 // barLabel returns the text next to the bar.
-func barLabel(now bench.Progress) string {
+func barLabel(now experiment.Progress) string {
 	text := now.Step
 	if in := now.Interval; in != nil && in.P99 > 0 {
 		text += fmt.Sprintf(" (%s: acquire P99 %s)", in.Path, units.Duration(in.P99))
@@ -87,7 +87,7 @@ func barLabel(now bench.Progress) string {
 }
 
 // timeLeft returns the estimated time to the end; "" if there is no estimate yet.
-func timeLeft(now bench.Progress) string {
+func timeLeft(now experiment.Progress) string {
 	if now.Remaining <= 0 {
 		return ""
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 )
@@ -100,7 +100,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
   lockcost drill --redis 10.0.0.5:6379  # does your own Redis lose locks in a failover?
   lockcost sweep --slo p99=5ms          # how much load can it take?
   lockcost report results/2026*         # one page for the capacity review`,
-		Version:       cmp.Or(version, bench.Revision()),
+		Version:       cmp.Or(version, experiment.Revision()),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.ArbitraryArgs,

@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
+	"lockcost/bench/cost"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/results/text"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -25,7 +25,7 @@ type runFlags struct {
 	output
 	serverFlags
 	clients          clientFlags
-	plan             *bench.Plan
+	plan             *cost.Plan
 	paths            string
 	explicitTopology bool // --replicas or --sentinels is set
 	external         externalFlags
@@ -36,7 +36,7 @@ type runFlags struct {
 }
 
 func newRun() *cobra.Command {
-	plan := bench.DefaultPlan()
+	plan := cost.DefaultPlan()
 	plan.RelaxedLedger = true
 	f := &runFlags{plan: &plan}
 	c := &cobra.Command{
@@ -168,7 +168,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	var record *results.Record
 	stack, err := f.start(c, f.plan.Spec(), m.show)
 	if err == nil {
-		record, err = bench.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
+		record, err = cost.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Record]{

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/workloads"
@@ -37,10 +37,10 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	}
 	need := p.Spec().Replicas
 	return cmp.Or(
-		bench.ErrorIf(named != "", "%s cannot be used with --env %s", named, f.env),
-		bench.ErrorIf(p.WaitReplicas > env.MaxReplicas,
+		experiment.ErrorIf(named != "", "%s cannot be used with --env %s", named, f.env),
+		experiment.ErrorIf(p.WaitReplicas > env.MaxReplicas,
 			"--wait-replicas %d: must be at most %d", p.WaitReplicas, env.MaxReplicas),
-		bench.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
+		experiment.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
 			"--replicas %d: a path waits for %d", f.replicas, need),
 		f.checkCluster(),
 	)
@@ -119,7 +119,7 @@ func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 }
 
 // start starts the servers in need, or connects to the user's.
-func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progress)) (stack *env.Stack, err error) {
+func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(experiment.Progress)) (stack *env.Stack, err error) {
 	provider := f.provider(show)
 	if f.env == envExternal {
 		if provider, err = f.external.provider(); err != nil {
@@ -127,7 +127,7 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progre
 		}
 		f.external.announce(c, f.quiet)
 	} else {
-		show(bench.Progress{Step: "starting the servers"})
+		show(experiment.Progress{Step: "starting the servers"})
 	}
 	stack, err = provider.Start(c.Context(), f.stackSpec(need))
 	if _, missing := errors.AsType[*env.MissingError](err); missing {
@@ -138,7 +138,7 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(bench.Progre
 	}
 	for _, warning := range append(stack.Warnings, f.plan.UnguardedNote()) {
 		if warning != "" {
-			show(bench.Progress{Warning: warning})
+			show(experiment.Progress{Warning: warning})
 		}
 	}
 	return stack, nil

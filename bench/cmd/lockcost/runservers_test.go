@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockcost/bench"
+	"lockcost/bench/cost"
 	"lockcost/workloads"
 )
 
 // planOf returns the plan for the flags of run, without starting anything.
-func planOf(t *testing.T, args ...string) (bench.Plan, error) {
+func planOf(t *testing.T, args ...string) (cost.Plan, error) {
 	t.Helper()
-	plan := bench.DefaultPlan()
+	plan := cost.DefaultPlan()
 	f, c := &runFlags{plan: &plan}, &cobra.Command{}
 	f.output.flags(c)
 	f.flags(c)

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/results/text"
 	"lockcost/workloads"
 )
 

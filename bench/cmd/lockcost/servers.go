@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/container"
 	"lockcost/env/process"
-	"lockcost/results/text"
+	"lockcost/plots/text"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/postgres"
@@ -106,27 +106,27 @@ func (s *serverFlags) check(c *cobra.Command) error {
 	}
 	name := firstSet(c, containerFlags...)
 	return cmp.Or(
-		bench.ErrorIf(s.replicas < 0 || s.replicas > env.MaxReplicas, "--replicas %d: must be from 0 to %d",
+		experiment.ErrorIf(s.replicas < 0 || s.replicas > env.MaxReplicas, "--replicas %d: must be from 0 to %d",
 			s.replicas, env.MaxReplicas),
-		bench.ErrorIf(s.sentinels < 0 || s.sentinels > env.MaxSentinels, "--sentinels %d: must be from 0 to %d",
+		experiment.ErrorIf(s.sentinels < 0 || s.sentinels > env.MaxSentinels, "--sentinels %d: must be from 0 to %d",
 			s.sentinels, env.MaxSentinels),
-		bench.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
+		experiment.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
 			"--sentinels cannot be used with --topology cluster"),
-		bench.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
-		bench.ErrorIf(s.containers.LedgerImage != "" && ledgerEngines[s.ledger] != nil,
+		experiment.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
+		experiment.ErrorIf(s.containers.LedgerImage != "" && ledgerEngines[s.ledger] != nil,
 			"--ledger-image is for MySQL: use --postgres-image"),
-		bench.ErrorIf(s.processes.RedisServer != "" && s.env != envProcess, "--redis-server requires --env process"),
+		experiment.ErrorIf(s.processes.RedisServer != "" && s.env != envProcess, "--redis-server requires --env process"),
 	)
 }
 
 // provider returns the provider that --env selects. It reports slow steps to show.
-func (s *serverFlags) provider(show func(bench.Progress)) env.Provider {
+func (s *serverFlags) provider(show func(experiment.Progress)) env.Provider {
 	if s.env == envProcess {
 		return ledgerProvider{s.processes, ledgerEngines[s.ledger]}
 	}
 	p := s.containers
 	p.ServiceImages = values(s.images)
-	p.Progress = func(step string) { show(bench.Progress{Step: step}) }
+	p.Progress = func(step string) { show(experiment.Progress{Step: step}) }
 	return ledgerProvider{p, ledgerEngines[s.ledger]}
 }
 

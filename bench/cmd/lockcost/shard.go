@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
+	"lockcost/plots/text"
 	"lockcost/results/analysis"
 	"lockcost/results/merge"
 	"lockcost/results/store"
-	"lockcost/results/text"
 )
 
 // jobIndex is the environment variable with which Kubernetes numbers the pods
@@ -40,15 +40,15 @@ const maxStartDelay = 24 * time.Hour
 func (f *runFlags) checkShard(now time.Time) (err error) {
 	s := &f.plan.Shard
 	if f.shard == "" {
-		return bench.ErrorIf(!s.StartAt.IsZero() || s.Gap != 0, "--start-at and --gap require --shard")
+		return experiment.ErrorIf(!s.StartAt.IsZero() || s.Gap != 0, "--start-at and --gap require --shard")
 	}
 	wait, at := s.StartAt.Sub(now), s.StartAt.Format(time.RFC3339)
 	if err := cmp.Or(
-		bench.ErrorIf(f.env != envExternal, "--shard requires servers that all drivers share: set --redis"),
-		bench.ErrorIf(s.StartAt.IsZero(),
+		experiment.ErrorIf(f.env != envExternal, "--shard requires servers that all drivers share: set --redis"),
+		experiment.ErrorIf(s.StartAt.IsZero(),
 			"--shard needs --start-at, the same time for all drivers, such as 2026-01-31T12:00:00Z"),
-		bench.ErrorIf(wait > maxStartDelay, "--start-at %s: must be at most %v from now", at, maxStartDelay),
-		bench.ErrorIf(wait <= 0, "--start-at %s is in the past: restart all drivers with a later time", at),
+		experiment.ErrorIf(wait > maxStartDelay, "--start-at %s: must be at most %v from now", at, maxStartDelay),
+		experiment.ErrorIf(wait <= 0, "--start-at %s is in the past: restart all drivers with a later time", at),
 	); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockcost/bench"
+	"lockcost/bench/internal/experiment"
 	"lockcost/results"
 	"lockcost/results/analysis"
 )
@@ -32,9 +32,9 @@ func (f *runFlags) checkSLOs() error {
 		// A run without a P99 is inconclusive, whatever the SLO.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
-			bench.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
-			bench.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
-			bench.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
+			experiment.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
+			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
+			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),
 		); err != nil {
 			return err

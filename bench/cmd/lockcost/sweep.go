@@ -9,22 +9,22 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/capacity"
+	"lockcost/bench/cost/sweep"
 	"lockcost/env"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/results/text"
 )
 
 // sweepFlags are the flags of `lockcost sweep`: those of run, and some more.
 type sweepFlags struct {
 	runFlags
-	sweep capacity.Plan
+	sweep sweep.Plan
 }
 
 func newSweep() *cobra.Command {
-	f := &sweepFlags{sweep: capacity.DefaultPlan()}
+	f := &sweepFlags{sweep: sweep.DefaultPlan()}
 	f.plan = &f.sweep.Plan
 	c := &cobra.Command{
 		Use:   "sweep",
@@ -88,7 +88,7 @@ func (f *sweepFlags) hasNode(node string) bool {
 	spec := f.stackSpec(f.sweep.Spec())
 	counts := map[string]int{
 		"replica": spec.Replicas, "sentinel": spec.Sentinels, "redlock": spec.RedlockNodes,
-		"primary": 1, "ledger": 1, // capacity.Plan rejects these with a better message
+		"primary": 1, "ledger": 1, // sweep.Plan rejects these with a better message
 	}
 	if spec.Topology == env.TopologyCluster {
 		counts["replica"] *= env.ClusterShards
@@ -109,7 +109,7 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 	var record *results.Capacity
 	stack, err := f.start(c, f.sweep.Spec(), m.show)
 	if err == nil {
-		record, err = capacity.Sweep(c.Context(), f.sweep, stack, m.dir, m.previous, m.show)
+		record, err = sweep.Sweep(c.Context(), f.sweep, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Capacity]{

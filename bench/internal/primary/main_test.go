@@ -4,11 +4,11 @@ import (
 	"os"
 	"testing"
 
-	"lockcost/bench"
+	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(bench.Subprocesses()...)
+	reexec.Main(proxy.Worker())
 	os.Exit(m.Run())
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/history"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/results"
@@ -36,7 +35,7 @@ var errNoPrimary = errors.New("there is no primary")
 // causes them too. A different run_id in the role of the primary is.
 type Observer struct {
 	redis         env.Redis
-	clock         history.Clock
+	start         time.Time // the origin of the times in a Change
 	shards        []*shard
 	clientTimeout time.Duration
 	// directories are the Sentinels or cluster nodes; none for a single endpoint.
@@ -73,8 +72,8 @@ type observation struct {
 
 // Observe identifies the current primaries. clientTimeout is how long clients wait for a
 // reply before they give up a connection.
-func Observe(ctx context.Context, r env.Redis, clock history.Clock, clientTimeout time.Duration) (*Observer, error) {
-	o := &Observer{redis: r, clock: clock, clientTimeout: max(clientTimeout, requestTimeout)}
+func Observe(ctx context.Context, r env.Redis, start time.Time, clientTimeout time.Duration) (*Observer, error) {
+	o := &Observer{redis: r, start: start, clientTimeout: max(clientTimeout, requestTimeout)}
 	listening, stop := context.WithCancel(context.WithoutCancel(ctx))
 	o.stop = stop
 	for _, addr := range r.Sentinels {
@@ -181,9 +180,9 @@ func (s *shard) observe(ctx context.Context, addr string) {
 	s.former[len(s.changes)] = last
 	s.changes = append(s.changes, results.PrimaryChange{
 		Shard: s.index, From: last.RedisProcess, To: next.RedisProcess,
-		LastSeenNS: last.invokedNS, SeenNS: s.clock.Now(),
+		LastSeenNS: last.invokedNS, SeenNS: s.now(),
 		// The uptime is a difference of whole seconds.
-		Restart: next.uptime >= 0 && next.uptime < s.clock.Since(last.invokedNS)+time.Second,
+		Restart: next.uptime >= 0 && next.uptime < time.Duration(s.now()-last.invokedNS)+time.Second,
 	})
 }
 
@@ -257,7 +256,7 @@ func (s *shard) locate(ctx context.Context) (string, error) {
 func (o *Observer) identify(ctx context.Context, conn *redis.Client, timeout time.Duration) (observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	s := observation{conn: conn, invokedNS: o.clock.Now(), uptime: -1}
+	s := observation{conn: conn, invokedNS: o.now(), uptime: -1}
 	conn = conn.WithTimeout(timeout)
 	s.Addr = conn.Options().Addr
 	var info map[string]string
@@ -284,3 +283,5 @@ func (o *Observer) identify(ctx context.Context, conn *redis.Client, timeout tim
 	}
 	return s, err
 }
+
+func (o *Observer) now() int64 { return int64(time.Since(o.start)) }

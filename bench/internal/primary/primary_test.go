@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/bench/internal/history"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
@@ -15,7 +14,7 @@ import (
 // brain goes on.
 func TestObserver_StalledPrimaryIsNotDemoted(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
-	m, err := Observe(t.Context(), stack.Redis, history.Clock{Start: time.Now()}, envtest.Timeout)
+	m, err := Observe(t.Context(), stack.Redis, time.Now(), envtest.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,63 @@
+package cost
+
+import (
+	"cmp"
+
+	"lockcost/bench/load"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// toRuns converts the recordings of one schedule, without verdicts.
+func toRuns(recordings []*load.Recording, round int) []results.Run {
+	var offered int64
+	for _, r := range recordings {
+		offered += r.Offered
+	}
+	runs := make([]results.Run, len(recordings))
+	for i, r := range recordings {
+		runs[i] = results.Run{
+			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
+			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
+			Held: r.Refused[kindHeld], Unreplicated: r.Refused[kindUnreplicated], Errors: r.Failed,
+			TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
+			Spans: r.Recorded, Driver: r.Stats,
+		}
+		if r.Window > 0 && offered > 0 {
+			// A backlog belongs to the whole schedule, so every path falls short alike.
+			completed := float64(r.InWindow) * float64(r.Offered) / float64(offered)
+			runs[i].AchievedPerS = completed * float64(len(recordings)) / r.Window.Seconds()
+		}
+	}
+	return runs
+}
+
+func toPath(p workloads.Path) results.Path {
+	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
+		Runs: []results.Run{}}
+}
+
+func (p Plan) record() results.Plan {
+	plan := results.Plan{
+		Effect: results.EffectNone, RatePerS: p.Rate,
+		DurationNS: int64(p.Duration), WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
+		Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
+		Seed: p.Seed, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold), Keys: p.Keys, Orders: p.Orders,
+		Durability:       string(p.Durability),
+		AcquireTimeoutNS: int64(p.AcquireTimeout),
+		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
+		Networks: p.Networks(), RTTJitterNS: int64(p.RTTJitter), LedgerSync: p.LedgerSync,
+	}
+	if p.Ledger {
+		plan.Effect = results.EffectCharge
+	}
+	if p.Shard.Count > 0 {
+		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Count
+		plan.StartAt = p.Shard.StartAt.UTC()
+		plan.GapNS = int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
+	}
+	for _, path := range p.withControl() {
+		plan.Paths = append(plan.Paths, path.Label())
+	}
+	return plan
+}

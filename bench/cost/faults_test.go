@@ -1,0 +1,275 @@
+package cost
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+func mustFind(t testing.TB, spec string) workloads.Path {
+	t.Helper()
+	p, err := workloads.Find(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// When to inject a fault: just before the run, or after its first second.
+const (
+	beforeRun = iota
+	duringRun
+)
+
+// measureWithFault measures the plan's first path once, with a fault.
+func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) results.Run {
+	t.Helper()
+	return measureOnNetwork(t, stack, plan, results.Network{}, when, inject)
+}
+
+func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int,
+	inject func()) results.Run {
+	t.Helper()
+	testbed, err := openTestbed(t.Context(), plan, stack)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if err := testbed.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}()
+	if err := testbed.check(t.Context(), plan.Paths[0]); err != nil {
+		t.Fatal(err)
+	}
+	var once sync.Once
+	var injected sync.WaitGroup
+	if when == beforeRun {
+		once.Do(inject)
+	}
+	runs, err := testbed.Measure(t.Context(), schedule(plan, n), func(experiment.Interval) {
+		once.Do(func() { injected.Go(inject) })
+	})
+	injected.Wait()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return runs[0]
+}
+
+func schedule(plan Plan, n results.Network) Schedule {
+	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration}
+}
+
+func anyHasPrefix(reasons []string, start string) bool {
+	return slices.ContainsFunc(reasons, func(r string) bool { return strings.HasPrefix(r, start) })
+}
+
+func faultPlan(path workloads.Path) Plan {
+	plan := DefaultPlan()
+	plan.Ledger = false
+	plan.Paths = []workloads.Path{path}
+	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
+	return plan
+}
+
+// Redis stalls for 200 ms of 3 s. The 200 arrivals in that time wait 200, 199, …, 1 ms.
+// The P99 of 3000 samples is the 31st largest, 170 ms; the P90 is unaffected.
+func TestMeasure_ServerStall(t *testing.T) {
+	stack := processtest.Start(t, env.Spec{})
+	var frozen time.Duration // 200 ms plus scheduling delays
+	var run results.Run
+	for range 3 { // a busy machine may disturb the driver just then
+		run = measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+			if err := stack.Faults.Pause("primary"); err != nil {
+				t.Error(err)
+			}
+			start := time.Now()
+			time.Sleep(200 * time.Millisecond)
+			if err := stack.Faults.Resume("primary"); err != nil {
+				t.Error(err)
+			}
+			frozen = time.Since(start)
+		})
+		if run.Verdict != results.Invalid {
+			break
+		}
+		t.Logf("retrying: %v", run.Reasons)
+	}
+	if run.Verdict == results.Invalid {
+		t.Fatalf("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
+	}
+	acquire := run.Spans[results.SpanAcquire]
+	want := frozen - 30*time.Millisecond
+	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
+		t.Errorf("P99 = %v, want about %v", p99, want)
+	}
+	if p90 := time.Duration(*acquire.P90NS); p90 > 50*time.Millisecond {
+		t.Errorf("P90 = %v, want it unaffected by the stall", p90)
+	}
+	if run.Offered != 3000 || run.Granted != 3000 {
+		t.Errorf("offered %d, granted %d, want all 3000", run.Offered, run.Granted)
+	}
+}
+
+// The test re-executes itself, and the child gets SIGSTOP for 200 ms while it measures.
+func TestMeasure_DriverStall(t *testing.T) {
+	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
+		stack := processtest.Start(t, env.Spec{})
+		run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+			// A stopped process cannot resume itself, so a shell sends both signals.
+			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
+		})
+		if run.Verdict != results.Valid || run.Driver.Excluded == 0 {
+			t.Errorf("verdict %s, %v; %d operations excluded; want a valid run with exclusions",
+				run.Verdict, run.Reasons, run.Driver.Excluded)
+		}
+		if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
+			t.Errorf("longest driver stall = %v, want about 200ms", pause)
+		}
+		if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
+			t.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
+		}
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	child.Env = append(os.Environ(), "LOCKCOST_TEST_FROZEN=1")
+	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	out, err := child.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	if strings.Contains(string(out), "--- SKIP") {
+		envtest.Missing(t, string(out))
+	}
+}
+
+// With the replica stopped, each WAIT takes its full 100 ms timeout, so four workers
+// complete 40 of the 200 operations a second.
+func TestMeasure_TooFewWorkers(t *testing.T) {
+	envtest.Long(t)
+	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Rate = 200
+	plan.Workers = 4
+	plan.Duration = time.Second
+	plan.OpTimeout = time.Second
+	run := measureWithFault(t, stack, plan, beforeRun, func() {
+		if err := stack.Faults.Pause("replica-1"); err != nil {
+			t.Error(err)
+		}
+	})
+	// On a noisy machine the verdict may be invalid, which outranks saturated.
+	if run.Verdict == results.Valid {
+		t.Errorf("verdict %s: %v; want saturated or invalid", run.Verdict, run.Reasons)
+	}
+	if !anyHasPrefix(run.Reasons, "workers") {
+		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
+	}
+	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
+		t.Errorf("queued %d, offered %d, completed %d, expired %d",
+			run.Driver.Queued, run.Offered, run.Completed, run.Expired)
+	}
+}
+
+// With an unresponsive Redis every operation times out, however many workers there are.
+func TestMeasure_UnresponsiveRedis(t *testing.T) {
+	envtest.Long(t)
+	stack := processtest.Start(t, env.Spec{})
+	plan := faultPlan(mustFind(t, "setnx"))
+	plan.Rate = 200
+	plan.OpTimeout = 300 * time.Millisecond
+	run := measureWithFault(t, stack, plan, duringRun, func() {
+		if err := stack.Faults.Pause("primary"); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(plan.Duration + plan.OpTimeout)
+		if err := stack.Faults.Resume("primary"); err != nil { // for the keys to be removed
+			t.Error(err)
+		}
+	})
+	if run.Verdict == results.Valid ||
+		!slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
+		t.Errorf("verdict %s: %v; want timeouts", run.Verdict, run.Reasons)
+	}
+	if run.Censored() < run.Offered/3 {
+		t.Errorf("%d of %d operations timed out, want at least a third: %v", run.Censored(), run.Offered, run.Errors)
+	}
+}
+
+func TestMeasure_ReplicaRestart(t *testing.T) {
+	envtest.Long(t)
+	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Duration, plan.WaitTimeout = 4*time.Second, 50*time.Millisecond
+	run := measureWithFault(t, stack, plan, duringRun, func() {
+		if err := stack.Faults.Kill("replica-1"); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(300 * time.Millisecond) // outlast the WAIT timeout
+		if _, err := stack.Faults.Restart(t.Context(), "replica-1"); err != nil {
+			t.Error(err)
+		}
+	})
+	if run.Unreplicated == 0 || run.Granted < run.Offered/4 || len(run.Errors) > 0 {
+		t.Errorf("granted %d, unreplicated %d, errors %v of %d", run.Granted, run.Unreplicated, run.Errors, run.Offered)
+	}
+	if run.Completed != run.Granted+run.Held+run.Unreplicated {
+		t.Errorf("completed %d is not granted %d + held %d + unreplicated %d",
+			run.Completed, run.Granted, run.Held, run.Unreplicated)
+	}
+}
+
+func TestMeasure_PoolExhausted(t *testing.T) {
+	envtest.Long(t)
+	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	plan := faultPlan(mustFind(t, "setnx-wait:pool=1"))
+	plan.Rate, plan.OpTimeout, plan.Duration = 200, 300*time.Millisecond, 2*time.Second // enough for a P99
+	run := measureWithFault(t, stack, plan, beforeRun, func() {
+		if err := stack.Faults.Pause("replica-1"); err != nil {
+			t.Error(err)
+		}
+	})
+	if run.Spans[results.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
+		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms",
+			time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
+	}
+	if !anyHasPrefix(run.Reasons, "pool") {
+		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
+	}
+}
+
+func TestMeasure_Contention(t *testing.T) {
+	stack := processtest.Start(t, env.Spec{})
+	plan := faultPlan(mustFind(t, "setnx"))
+	plan.Keys = 1
+	plan.Hold = 50 * time.Millisecond
+	plan.Rate = 200
+	plan.Duration = time.Second
+	run := measureWithFault(t, stack, plan, beforeRun, func() {})
+	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
+		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
+	}
+	if run.Spans[results.SpanAcquire].Count != run.Granted || run.Spans[results.SpanRefused].Count != run.Held {
+		t.Errorf("acquire has %d samples and refused %d",
+			run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count)
+	}
+
+	plan.AcquireTimeout = 500 * time.Millisecond
+	plan.Rate, plan.Hold = 20, 10*time.Millisecond
+	if retrying := measureWithFault(t, stack, plan, beforeRun, func() {}); retrying.Held > 0 {
+		t.Errorf("%d of %d refused despite retries, want none", retrying.Held, retrying.Offered)
+	}
+}

@@ -1,0 +1,86 @@
+package cost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// namespace divides a workloads.Namespace into datasets.
+type namespace struct {
+	*workloads.Namespace
+	nextOrder int64
+	datasets  []*dataset
+}
+
+// newNamespace creates the tables of a private namespace, or with a sharedID those that no
+// other driver has created yet.
+func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (n *namespace, err error) {
+	n = &namespace{Namespace: workloads.NewNamespace(stack, sharedID, plan.withControl())}
+	if sharedID != "" {
+		n.nextOrder = int64(plan.Shard.Number) * shardOrderStride
+	}
+	if plan.Ledger {
+		if err := n.CreateTables(ctx, sharedID != ""); err != nil {
+			return nil, errors.Join(err, n.remove(ctx))
+		}
+	}
+	return n, nil
+}
+
+// settings returns the plan's settings with the namespace's prefixes.
+func (n *namespace) settings(plan Plan) workloads.Settings {
+	s := plan.settings()
+	s.Prefix = n.KeyPrefix()
+	s.Tables = n.TablePrefix()
+	s.Clients = &n.Clients
+	return s
+}
+
+// allocate reserves new keys and orders for a schedule. Drivers that share a namespace
+// get the same keys and hot orders by calling it in the same order.
+func (n *namespace) allocate(plan Plan, schedule load.Plan, effect results.Effect) *dataset {
+	number := len(n.datasets)
+	d := &dataset{
+		plan: schedule, ttl: plan.TTL, slots: load.Slots(schedule),
+		prefix:     fmt.Sprintf("%s%d:", n.KeyPrefix(), number),
+		distinct:   int64(max(plan.Keys, plan.Orders)),
+		persistent: plan.hasClients(),
+	}
+	n.datasets = append(n.datasets, d)
+	if effect != results.EffectCharge {
+		return d
+	}
+	d.tables = n.Tables
+	d.hot = plan.Orders > 0
+	if d.hot {
+		d.firstOrder, d.orders = int64(number)*maxDistinct, d.distinct
+	} else {
+		d.firstOrder, d.orders = n.nextOrder, d.slots
+		n.nextOrder += d.orders
+	}
+	return d
+}
+
+// locks yields the names of the locks that may have left keys.
+func (n *namespace) locks(yield func(string) bool) {
+	for _, d := range n.datasets {
+		for key := range d.liveKeys() {
+			if !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// remove deletes the keys and tables, even if ctx is canceled.
+func (n *namespace) remove(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	return n.Close(ctx, n.locks)
+}

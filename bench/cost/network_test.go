@@ -1,0 +1,101 @@
+package cost
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+const testRTT = 20 * time.Millisecond
+
+func rttPlan(t *testing.T) Plan {
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Rate, plan.Duration = 200, time.Second
+	plan.ReplicaRTTs, plan.ClientRTTs = []time.Duration{0, testRTT, 0, testRTT}, []time.Duration{0, 0, testRTT, testRTT}
+	return plan
+}
+
+func TestMeasure_ProxyRTTs(t *testing.T) {
+	envtest.Long(t)
+	plan := rttPlan(t)
+	stack := processtest.Start(t, plan.Spec())
+	for _, n := range plan.Networks() {
+		run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
+		added := n.ReplicaRTTNS + n.ClientRTTNS
+		if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT) {
+			t.Errorf("%+v: acquire P50 = %v, want just over %v", n, time.Duration(p50), time.Duration(added))
+		}
+		for hop, got := range map[results.Hop]*results.MeasuredRTT{results.ReplicaRTT: run.ReplicaRTT,
+			results.ClientRTT: run.ClientRTT} {
+			if want := int64(n.RTT(hop)); (got != nil) != (want > 0) ||
+				got != nil && (got.TargetNS != want || got.P50NS < want/2) {
+				t.Errorf("%+v: measured %s = %+v, want a target of %d ns and a P50 of at least half that, or nil for 0",
+					n, hop, got, want)
+			}
+		}
+	}
+}
+
+func TestMeasure_ProxyBypassed(t *testing.T) {
+	plan := rttPlan(t)
+	plan.Duration = 2 * time.Second
+	stack := processtest.Start(t, plan.Spec())
+	v := results.Network{ReplicaRTTNS: int64(testRTT)}
+	run := measureOnNetwork(t, stack, plan, v, duringRun, func() {
+		replica := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
+		defer replica.Close()
+		host, port, _ := strings.Cut(stack.Redis.Primary, ":")
+		if err := replica.Do(t.Context(), "REPLICAOF", host, port).Err(); err != nil {
+			t.Error(err)
+		}
+	})
+	if run.Verdict != results.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
+		t.Errorf("verdict %s, reasons %v, fault %q; want invalid because of replica-1",
+			run.Verdict, run.Reasons, run.ProxyFault)
+	}
+}
+
+func TestSetProxies_NoProxy(t *testing.T) {
+	if err := setProxies(t.Context(), &env.Stack{}, results.Network{ClientRTTNS: 1}, 0); err == nil {
+		t.Error("got no error")
+	}
+}
+
+func TestPlanCheck_InvalidRTT(t *testing.T) {
+	for want, change := range map[string]func(*Plan){
+		"--replica-rtt -1ms: must not be negative": func(p *Plan) { p.ReplicaRTTs = []time.Duration{-time.Millisecond} },
+		"has 2 values for 3 networks": func(p *Plan) {
+			p.ReplicaRTTs, p.LedgerRTTs = []time.Duration{0, testRTT}, []time.Duration{0, 1, 2}
+		},
+		"raise --op-timeout": func(p *Plan) {
+			p.LedgerRTTs = []time.Duration{200 * time.Millisecond}
+		},
+		"network 2 repeats": func(p *Plan) {
+			p.ClientRTTs = []time.Duration{time.Millisecond, time.Millisecond}
+		},
+		"--client-rtt 1s: must be below --op-timeout": func(p *Plan) { p.ClientRTTs = []time.Duration{time.Second} },
+		"below --wait-timeout 100ms": func(p *Plan) {
+			p.ReplicaRTTs = []time.Duration{100 * time.Millisecond}
+		},
+		"below a proxy's overhead": func(p *Plan) { p.ReplicaRTTs = []time.Duration{time.Microsecond} },
+		"--rtt-jitter -1ns":        func(p *Plan) { p.RTTJitter = -1 },
+		"--replica-rtt -2ns": func(p *Plan) { // the first error is deterministic
+			p.ReplicaRTTs, p.ClientRTTs = []time.Duration{-2}, []time.Duration{-2}
+		},
+	} {
+		plan := DefaultPlan()
+		plan.Paths = []workloads.Path{mustFind(t, "setnx-wait")}
+		change(&plan)
+		if err := plan.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}

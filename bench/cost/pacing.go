@@ -1,0 +1,105 @@
+package cost
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"lockcost/bench/cost/internal/delayserver"
+	"lockcost/bench/load"
+	"lockcost/env/placement"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Parameters of the calibration that compares spinning with sleeping.
+const (
+	referenceDelay = 300 * time.Microsecond // about as long as a lock's round trip
+	pacingWindow   = 200 * time.Millisecond
+	pacingWarmup   = 50 * time.Millisecond
+	pacingRate     = 1000 // maximum, per second
+	pacingTrials   = 3    // per mode, since an unrelated stall can spoil a trial
+)
+
+// choosePacing decides whether the driver spins or sleeps between arrivals. Spinning is
+// more accurate if the machine has a CPU to spare, and worse by milliseconds otherwise.
+// Both modes measure a reference delay under the load of the real job, and the driver
+// spins unless that is clearly worse.
+func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
+	conditions := s.plan.Conditions(results.Network{})
+	plan := s.plan.load(Schedule{Conditions: conditions})
+	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
+		return results.Driver{}, nil
+	}
+	reference, err := delayserver.Start(ctx, placement.Current().Pin(), referenceDelay)
+	if err != nil || reference == nil {
+		return results.Driver{Spins: true}, err
+	}
+	defer reference.Close()
+	plan.Rate = min(plan.Rate, pacingRate)
+	plan.Arrivals = load.Constant
+	plan.Shard = load.Shard{}
+	plan.Stages = plan.Stages[:1]
+	all := plan
+	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
+	baseline, _ := workloads.Find("setnx")
+	open, err := s.open(ctx, conditions, baseline)
+	if err != nil {
+		return results.Driver{}, err
+	}
+	defer open.close()
+	t := task{s.namespace.allocate(s.plan, all, conditions.Effect), open.paths[0]}
+	if err := t.seed(ctx); err != nil {
+		return results.Driver{}, err
+	}
+	plan.Warmup, plan.Duration = pacingWarmup, pacingWindow
+	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
+	for trial := range int64(2 * pacingTrials) {
+		plan.Sleep = trial%2 == 1
+		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker())
+		if err != nil {
+			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
+		}
+		measured[plan.Sleep] = append(measured[plan.Sleep], referenceError(latencies))
+	}
+	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
+	// driver sleeps only if even its best spinning trial is far worse.
+	spinning, sleeping := slices.Min(measured[false]), analysis.Median(measured[true])
+	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
+}
+
+// measureReference runs jobs from slot first on, each followed by a request to a server
+// that takes referenceDelay. It returns the latencies of those requests.
+func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64,
+	server lock.Locker) (*hlog.Histogram, error) {
+	recording, err := load.Run(ctx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
+		if err := t.runOnce(ctx, first+o.Slot); err != nil {
+			return err
+		}
+		o.Skip()
+		_, err := server.TryLock(ctx, "", plan.Timeout)
+		o.End(0)
+		return err
+	}).Job)
+	if err != nil {
+		return nil, err
+	}
+	return recording.Spans[results.SpanAcquireService], ctx.Err()
+}
+
+// referenceError returns the sum of the absolute errors of P50 and P99, in nanoseconds.
+func referenceError(h *hlog.Histogram) (ns int64) {
+	if h == nil || h.Count() == 0 {
+		return math.MaxInt64 // every sample was excluded
+	}
+	for _, p := range []results.Percentile{results.P50, results.P99} {
+		diff := h.Quantile(p.Quantile()) - int64(referenceDelay)
+		ns += max(diff, -diff)
+	}
+	return ns
+}

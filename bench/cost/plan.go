@@ -1,0 +1,162 @@
+// Package cost measures what the paths cost. Within a round the paths take turns in
+// short slices on one open-loop schedule from bench/load.
+//
+// Start reading at Run. A Testbed holds the prepared servers, Rounds.Measure runs the
+// rounds, Testbed.Measure runs one schedule, and caller.do is one operation.
+package cost
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// Range of the number of workers if the plan does not set it.
+const (
+	minWorkers = 64
+	maxWorkers = 4096
+)
+
+// Plan describes what to measure. Rates are per second.
+type Plan struct {
+	workloads.LockSettings
+
+	Paths    []workloads.Path // without ping, which is always measured as well
+	Rate     float64
+	Duration time.Duration // measured time of each path in a round
+	Slice    time.Duration // minimum length of a path's turn
+	Warmup   time.Duration // before each schedule
+	Rounds   int           // on each network
+	Arrivals load.Arrivals
+	Workers  int    // maximum operations in flight; 0 derives it from the rate
+	Seed     uint64 // for the order of the paths and for Poisson arrivals
+	Hold     time.Duration
+	Keys     int // how many keys operations draw from; 0: each has a new key
+	// Orders is how many hot orders operations draw from, each with its own
+	// lock; 0: each operation has a new order.
+	Orders int
+	// The RTTs to add. The i-th values form the i-th network; a single value applies to
+	// all networks.
+	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
+
+	RTTJitter time.Duration // width of the range in which one-way delays vary, half on either side
+	Ledger    bool          // whether there is a ledger; without one, paths only acquire and release
+	// Durability is passed to the servers: see env.Spec.
+	Durability env.Durability
+	// RelaxedLedger is passed to the servers: see env.Spec.
+	RelaxedLedger bool
+	// LedgerSync repeats the first network with a ledger that syncs each commit.
+	LedgerSync bool
+	// Nodes is how many servers to start for each lock service, by its name.
+	// Services that are missing here have their default number.
+	Nodes map[string]int
+	// SkipUnsupported skips paths that the servers cannot run, and lists them in the record.
+	// At least one path must remain.
+	SkipUnsupported bool
+	Skipped         []string // paths that the caller has already skipped, each with the reason
+	Shard           Shard    // this driver's part, if several drivers share the load
+}
+
+// DefaultPlan has the defaults of `lockcost run`, without paths.
+func DefaultPlan() Plan {
+	return Plan{
+		Rate: 1000, Rounds: 20,
+		Duration: 500 * time.Millisecond, Slice: 50 * time.Millisecond, Warmup: 150 * time.Millisecond,
+		Arrivals: load.Constant, LockSettings: workloads.DefaultLockSettings(), Ledger: true,
+	}
+}
+
+// workers defaults to twice what is needed if every operation takes until its timeout,
+// so that the workers never limit the system.
+func (p Plan) workers(rate float64) int {
+	timeout := max(p.OpTimeout, p.AcquireTimeout, p.WaitTimeout)
+	need := 2 * rate / float64(max(p.Shard.Count, 1)) * (timeout + p.Hold).Seconds()
+	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
+}
+
+// DefaultDuration is long enough for each round to have a P99 of its own, from 200
+// arrivals a second. Several drivers pause between runs, so theirs are longer.
+func (p Plan) DefaultDuration() time.Duration {
+	const samples, maxDuration = 500, 2500 * time.Millisecond
+	if p.Shard.Count > 0 || !(p.Rate > samples/maxDuration.Seconds()) {
+		return maxDuration
+	}
+	return max(DefaultPlan().Duration, time.Duration(samples/p.Rate*float64(time.Second)).Round(time.Millisecond))
+}
+
+// DefaultRounds gives each path about as much time as the default plan. With nine rounds
+// or more, a single stall does not widen a confidence interval.
+func (p Plan) DefaultRounds() int {
+	d := DefaultPlan()
+	return max(9, int(time.Duration(d.Rounds)*d.Duration/max(p.Duration, p.Hold, d.Duration)))
+}
+
+// Conditions returns the plan's rate and effect on a network.
+func (p Plan) Conditions(n results.Network) results.Conditions {
+	c := results.Conditions{RatePerS: p.Rate, Effect: results.EffectNone, Network: n}
+	if p.Ledger {
+		c.Effect = results.EffectCharge
+	}
+	return c
+}
+
+// load returns the load generator's plan for a schedule.
+func (p Plan) load(s Schedule) load.Plan {
+	return load.Plan{
+		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
+		Warmup: p.Warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
+		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout, Hold: p.Hold,
+		Stages: stages, Classify: classify, Shard: p.Shard.toLoad(),
+	}
+}
+
+// Spec returns the servers that the plan's paths need.
+func (p Plan) Spec() env.Spec {
+	// with a Redis, because ping always runs
+	spec := env.Spec{Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger}
+	for _, path := range p.Paths {
+		spec = spec.Merge(path.Needs(p.settings()))
+	}
+	return spec
+}
+
+// settings returns what the paths are opened with, without addresses.
+func (p Plan) settings() workloads.Settings {
+	return workloads.Settings{
+		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Drivers: p.Shard.Count, Ledger: p.Ledger, Nodes: p.Nodes,
+	}
+}
+
+// withControl returns ping, which is always measured, and the plan's paths.
+func (p Plan) withControl() []workloads.Path {
+	paths := workloads.DefaultControls()
+	for _, path := range p.Paths {
+		if path.Name != paths[0].Name {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// UnguardedNote lists the paths that run without their guard because there is no ledger.
+// It is empty if there are none.
+func (p Plan) UnguardedNote() string {
+	var labels []string
+	for _, path := range p.Paths {
+		if path.Guarded() && !p.Ledger {
+			labels = append(labels, path.Label())
+		}
+	}
+	if labels == nil {
+		return ""
+	}
+	return fmt.Sprintf("There is no ledger, so only the locks are measured, without the ledger's guard: %s.",
+		strings.Join(labels, ", "))
+}

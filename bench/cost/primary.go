@@ -1,0 +1,123 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/bench/internal/primary"
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results"
+)
+
+const timeOfDay = "15:04:05.0 UTC"
+
+// primaryWatch describes the failovers during a run. It adds no load, because it polls only
+// between measurements. Without Sentinel, READONLY errors are the only evidence of the time.
+type primaryWatch struct {
+	observer *primary.Observer // nil if there is no primary to observe
+	sentinel bool
+	start    time.Time
+	reported int // changes
+
+	mu       sync.Mutex
+	readOnly errorBurst
+}
+
+type errorBurst struct {
+	first, last time.Time
+}
+
+func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
+	w := &primaryWatch{sentinel: len(r.Sentinels) > 0, start: time.Now()}
+	if r.Primary != "" {
+		// If the primary does not answer, the paths report it.
+		w.observer, _ = primary.Observe(ctx, r, w.start, 0)
+	}
+	return w
+}
+
+func (w *primaryWatch) close() {
+	if w.observer != nil {
+		w.observer.Close()
+	}
+}
+
+// classify wraps the package's classify to time READONLY errors, which come from a demoted
+// primary.
+func (w *primaryWatch) classify(err error) (load.Outcome, string) {
+	if redis.IsReadOnlyError(err) {
+		w.mu.Lock()
+		w.readOnly.last = time.Now().UTC()
+		w.readOnly.first = cmp.Or(w.readOnly.first, w.readOnly.last)
+		w.mu.Unlock()
+	}
+	return classify(err)
+}
+
+// changes describes the failovers since the last call.
+func (w *primaryWatch) changes(ctx context.Context) (changes []string) {
+	if w.observer != nil {
+		w.observer.Poll(ctx)
+		for _, c := range w.observer.Changes()[w.reported:] {
+			changes = append(changes, w.describe(c))
+		}
+		w.reported += len(changes)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if b := w.readOnly; !b.first.IsZero() && (!w.sentinel || changes == nil) {
+		changes = []string{fmt.Sprintf("the primary changed: READONLY errors began at %s and lasted %v",
+			b.first.Format(timeOfDay), b.last.Sub(b.first).Round(time.Millisecond))}
+	}
+	w.readOnly = errorBurst{}
+	return changes
+}
+
+func (w *primaryWatch) describe(c results.PrimaryChange) string {
+	at := func(ns int64) string { return w.start.Add(time.Duration(ns)).UTC().Format(timeOfDay) }
+	if w.sentinel && c.From.Addr != c.To.Addr {
+		return fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
+			c.From.Addr, c.To.Addr, at(c.SeenNS))
+	}
+	return fmt.Sprintf("the primary at %s changed or restarted between %s and %s",
+		c.From.Addr, at(c.LastSeenNS), at(c.SeenNS))
+}
+
+// serverInfo returns a server's INFO, or nil if it is unavailable. It uses a new connection,
+// which a proxy or a DNS name routes to the current primary.
+func serverInfo(ctx context.Context, r env.Redis, addr string) map[string]string {
+	if !r.Supports(env.CmdInfo) {
+		return nil
+	}
+	c := r.Client(addr)
+	defer c.Close()
+	text, err := c.Info(ctx).Result()
+	if err != nil {
+		return nil
+	}
+	return env.ParseInfo(text)
+}
+
+// replicaCount returns how many replicas the primary has, or nil if it does not report them.
+// For a cluster it is the minimum over the shards.
+func replicaCount(ctx context.Context, stack *env.Stack) (count *int) {
+	if stack.Owned {
+		return new(len(stack.Redis.Replicas))
+	}
+	for _, shard := range stack.Redis.AllShards() {
+		info := serverInfo(ctx, stack.Redis, shard.Primary)
+		if info["connected_slaves"] == "" {
+			return nil
+		}
+		if n := env.OnlineReplicas(info); count == nil || n < *count {
+			count = &n
+		}
+	}
+	return count
+}

@@ -1,0 +1,153 @@
+package cost
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/results"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+const (
+	// minSliceJobs is how many times as long as one job a slice must be, so that few
+	// operations overlap those of the previous path. It is also the minimum number of
+	// arrivals in a slice.
+	minSliceJobs = 10
+	// maxLedgerRoundTrips is that of a job with a marker row or a token from the ledger.
+	maxLedgerRoundTrips = 6
+)
+
+// slice returns the minimum length of a slice under the conditions.
+func (p Plan) slice(c results.Conditions) time.Duration {
+	job := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
+	if c.Effect == results.EffectCharge {
+		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
+	}
+	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
+}
+
+// isolated reports whether a path would disturb its neighbors. It then gets one long
+// slice in each round, with a warm-up before it and a drain after it.
+func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
+	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
+	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
+		path.Synced() || // needs other server settings
+		saturated(entry) || // would leave a backlog
+		p.Keys > 0 || p.Orders > 0 || // would contend for the next path's locks
+		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
+		p.slice(entry.Conditions) > p.Duration
+}
+
+// Rounds measures comparisons on a testbed, round by round.
+type Rounds struct {
+	Testbed *Testbed
+	LogDir  string       // "" for no interval logs
+	Save    func() error // called whenever the paths have changed
+	Watch   func(experiment.Progress)
+}
+
+// Measure appends runs to the paths, which are Entries of the testbed, until each of their
+// comparisons has the planned rounds. When ctx ends it returns without an error.
+func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
+	comparisons := results.Comparisons(paths)
+	plan := r.Testbed.plan
+	start, measured := time.Now(), 0
+	progress := func() experiment.Progress {
+		p := experiment.Progress{Step: "measuring", Unit: "rounds"}
+		for _, c := range comparisons {
+			each := plan.Warmup + time.Duration(len(c.Paths))*plan.Duration
+			if measured > 0 {
+				each = time.Since(start) / time.Duration(measured)
+			}
+			p.Done += c.Rounds()
+			p.Total += c.Rounds() + plan.remaining(c)
+			p.Remaining += each * time.Duration(plan.remaining(c))
+		}
+		return p
+	}
+	for _, c := range comparisons {
+		for plan.remaining(c) > 0 && ctx.Err() == nil {
+			r.Watch(progress())
+			if err := r.round(ctx, c, progress()); err != nil && ctx.Err() == nil {
+				abort(c, err)
+				return err
+			}
+			measured++
+		}
+	}
+	r.Watch(progress())
+	return nil
+}
+
+// remaining returns how many more rounds the comparison needs. Only an interrupted round
+// is repeated.
+func (p Plan) remaining(c results.Comparison) int { return max(0, p.Rounds-c.Rounds()) }
+
+// round measures one interleaved schedule and the solo runs, in random order.
+func (r Rounds) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
+	t, number := r.Testbed, 0
+	groups := make([][]*results.Path, 1)
+	for _, entry := range c.Paths {
+		for _, run := range entry.Runs {
+			number = max(number, run.Round+1)
+		}
+		if t.plan.isolated(t.Path(*entry), *entry) {
+			groups = append(groups, []*results.Path{entry})
+		} else {
+			groups[0] = append(groups[0], entry)
+		}
+	}
+	// The order within a group decides which path connects and warms up last.
+	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
+	shuffle(random, groups[0])
+	shuffle(random, groups)
+
+	for _, group := range groups {
+		if len(group) == 0 {
+			continue
+		}
+		s := Schedule{Conditions: c.Conditions, Duration: t.plan.Duration, Round: number, LogDir: r.LogDir}
+		for _, entry := range group {
+			s.Paths = append(s.Paths, t.Path(*entry))
+		}
+		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.Watch(progress.WithInterval(in)) })
+		for i, run := range runs {
+			group[i].Runs = append(group[i].Runs, run)
+		}
+		if err = errors.Join(err, r.Save()); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func shuffle[T any](random *rand.Rand, s []T) {
+	random.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] })
+}
+
+// abort marks the latest runs that the cause of err has already hit, so that a resume
+// repeats their round. A server that dies under load shows first as failed operations, and
+// as err only when the next schedule cannot connect.
+func abort(c results.Comparison, err error) {
+	var latest []*results.Run
+	for _, p := range c.Paths {
+		if len(p.Runs) > 0 {
+			latest = append(latest, &p.Runs[len(p.Runs)-1])
+		}
+	}
+	reason, _, _ := strings.Cut(err.Error(), "\n")
+	for _, run := range latest {
+		hit := func(r *results.Run) bool {
+			return r.Round == run.Round && (r.Interrupted || r.Failed()+r.Unreplicated > 0)
+		}
+		if slices.ContainsFunc(latest, hit) {
+			run.Interrupted, run.Aborted = true, reason
+		}
+	}
+}

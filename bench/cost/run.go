@@ -1,0 +1,122 @@
+package cost
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/store"
+)
+
+// Run measures the plan's paths and the control on each network, and saves the record in
+// dir after every schedule.
+//
+// If previous is not nil, Run resumes that unfinished record. When ctx ends, Run saves
+// what it has measured and marks the record as interrupted. With an error it also returns
+// the partial record, if any.
+func Run(
+	ctx context.Context, plan Plan, stack *env.Stack,
+	dir *store.Dir[results.Record], previous *results.Record, watch func(experiment.Progress),
+) (record *results.Record, err error) {
+	if previous != nil {
+		plan.Seed = previous.Plan.Seed
+	}
+	t, err := NewTestbed(ctx, plan, stack, func(step string) { watch(experiment.Progress{Step: step}) })
+	if err != nil {
+		return previous, err
+	}
+	defer func() { err = errors.Join(err, t.Close(ctx)) }()
+
+	if record = previous; record == nil {
+		if record, err = newRecord(ctx, t); err != nil {
+			return &results.Record{Anomalies: t.TakeAnomalies()}, err
+		}
+	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
+		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
+	}
+	t.Driver = record.Driver // all rounds use the same pacing
+
+	save := func() error {
+		record.EndedAt = time.Now().UTC()
+		record.Anomalies = append(record.Anomalies, t.TakeAnomalies()...)
+		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
+			return fmt.Errorf("saving the results: %w", err)
+		}
+		return nil
+	}
+	if err := save(); err != nil {
+		return record, err
+	}
+	if plan.Shard.Count > 0 {
+		watch(experiment.Progress{Step: "waiting for the other drivers, to begin at " + plan.Shard.StartAt.Format(time.TimeOnly)})
+	}
+	err = Rounds{Testbed: t, LogDir: dir.Name(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
+	record.Interrupted = err != nil || ctx.Err() != nil
+	return record, errors.Join(err, save())
+}
+
+func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
+	record := &results.Record{
+		Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
+		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
+	}
+	var all []results.Conditions
+	for _, network := range record.Plan.Networks {
+		all = append(all, t.plan.Conditions(network))
+	}
+	if t.plan.LedgerSync { // last, because its disk writes can disturb what follows
+		synced := all[0]
+		synced.LedgerSync = true
+		all = append(all, synced)
+	}
+	for _, conditions := range all {
+		entries, err := planComparison(ctx, t, conditions)
+		if err != nil {
+			return nil, err
+		}
+		record.Paths = append(record.Paths, entries...)
+	}
+	return record, nil
+}
+
+// ResumeConflict describes the change of plan or environment that prevents resuming a
+// record, or returns "".
+func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
+	switch {
+	case !EqualJSON(oldPlan, newPlan):
+		return changedField(oldPlan, newPlan)
+	case oldEnv.CPU != newEnv.CPU || oldEnv.CPUs != newEnv.CPUs:
+		return fmt.Sprintf("the machine was %d × %s", oldEnv.CPUs, oldEnv.CPU)
+	case oldEnv.Topology != newEnv.Topology:
+		return fmt.Sprintf("the servers were %s, now %s", oldEnv.Topology, newEnv.Topology)
+	}
+	return ""
+}
+
+// changedField describes the first difference between two plans, by its JSON key.
+func changedField(oldPlan, newPlan results.Plan) string {
+	a, b := reflect.ValueOf(oldPlan), reflect.ValueOf(newPlan)
+	for i := range a.NumField() {
+		if was, now := toJSON(a.Field(i).Interface()), toJSON(b.Field(i).Interface()); was != now {
+			key, _, _ := strings.Cut(a.Type().Field(i).Tag.Get("json"), ",")
+			return fmt.Sprintf("%s was %s, now %s", key, was, now)
+		}
+	}
+	return ""
+}
+
+// EqualJSON reports whether two parts of a record have the same JSON encoding.
+func EqualJSON(a, b any) bool { return toJSON(a) == toJSON(b) }
+
+func toJSON(v any) string {
+	data, _ := json.Marshal(v) // an unencodable record fails when it is saved
+	return string(data)
+}

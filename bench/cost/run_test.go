@@ -1,0 +1,280 @@
+package cost
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
+	"lockcost/results/store"
+)
+
+func runPlan(t *testing.T, paths ...string) Plan {
+	plan := DefaultPlan()
+	plan.Rate = 200
+	plan.Rounds = 6
+	plan.Ledger = false
+	plan.RelaxedLedger = true
+	for _, path := range paths {
+		plan.Paths = append(plan.Paths, mustFind(t, path))
+	}
+	return plan
+}
+
+func newRunDir(t testing.TB) *store.Dir[results.Record] {
+	t.Helper()
+	dir, err := store.Runs.Create(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dir.Close() })
+	return dir
+}
+
+// inRounds returns a watcher that calls inject once each of the rounds, counted from 0, has
+// taken a lock.
+func inRounds(t *testing.T, stack *env.Stack, inject func(*redis.Client), rounds ...int) func(experiment.Progress) {
+	client := redis.NewClient(stack.Redis.Options(stack.Redis.Primary))
+	var injecting sync.WaitGroup
+	t.Cleanup(func() { injecting.Wait(); client.Close() })
+	sets := func() string { return client.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_set") }
+	return func(p experiment.Progress) {
+		if len(rounds) == 0 || p.Done != rounds[0] {
+			return
+		}
+		rounds = rounds[1:]
+		before := sets()
+		injecting.Go(func() {
+			for sets() == before && t.Context().Err() == nil {
+				time.Sleep(5 * time.Millisecond)
+			}
+			inject(client)
+		})
+	}
+}
+
+func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) func(experiment.Progress) {
+	return inRounds(t, stack, inject, 1)
+}
+
+func checkWarning(t *testing.T, record *results.Record, pattern string) {
+	t.Helper()
+	if warnings := text.Warnings(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
+		t.Errorf("warnings = %q, want one that matches %q", warnings, pattern)
+	}
+}
+
+func TestRun_ServerStall(t *testing.T) {
+	envtest.Long(t)
+	const stall = 500 * time.Millisecond
+	plan, dir := runPlan(t, "setnx"), newRunDir(t)
+	plan.Warmup = 0
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(c *redis.Client) {
+		c.ClientPause(t.Context(), stall)
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	setnx := record.Paths[1]
+	intervals, err := hlog.Read(setnx, dir.Name(), 0, results.SpanAcquire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logged := hlog.Pool(intervals, func(hlog.Interval) bool { return true }).Quantile(0.99)
+	if got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS; got != logged || got < int64(stall/4) {
+		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
+	}
+	checkWarning(t, record, `^Server stalls in the acquire: .*the longest \d+ ms`)
+}
+
+// The ledger stops for longer than the timeout, in two of twelve rounds.
+func TestRun_LedgerStall(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx", "fencing")
+	plan.Ledger, plan.Rounds = true, 12
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inRounds(t, stack, func(*redis.Client) {
+		err := stack.Faults.Pause("ledger")
+		time.Sleep(1600 * time.Millisecond)
+		if err := errors.Join(err, stack.Faults.Resume("ledger")); err != nil {
+			t.Error(err)
+		}
+	}, 2, 7))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if problems := analysis.Problems(record.Paths); problems != "" || record.Anomalies != nil {
+		t.Errorf("got problems %q and anomalies %v, want none", problems, record.Anomalies)
+	}
+	for _, p := range record.Paths[1:] {
+		acquire, job := p.Summary[results.SpanAcquire][results.P99], p.Summary[results.SpanJob][results.P99]
+		if len(p.Runs) != plan.Rounds || job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound ||
+			5*acquire.ValueNS > job.ValueNS {
+			t.Errorf("%s: %d rounds, acquire P99 %s, job P99 %s; want 12, and the stalls in the job alone",
+				p.Path, len(p.Runs), text.Latency(acquire), text.Latency(job))
+		}
+	}
+	for _, metric := range results.Metrics {
+		if cost := record.Paths[2].Cost[metric][results.P50]; cost.MarginNS == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
+			t.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
+		}
+	}
+}
+
+func TestRun_OutOfMemory(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx")
+	plan.Rounds = 4
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
+		c.ConfigSet(t.Context(), "maxmemory", "1")
+		// Well over 1 % of the run's operations must fail.
+		for rejected := 0; rejected < 50 && t.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
+			stat := c.InfoMap(t.Context(), "errorstats").Item("Errorstats", "errorstat_OOM")
+			rejected, _ = strconv.Atoi(strings.TrimPrefix(stat, "count="))
+		}
+		c.ConfigSet(t.Context(), "maxmemory", "0")
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkWarning(t, record, `^Errors: \d+ redis-oom \(setnx [\d.]+ %\)`)
+	if problems := analysis.Problems(record.Paths); !strings.Contains(problems, "of the operations failed") {
+		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
+	}
+}
+
+func TestRun_ResumeAfterServerDied(t *testing.T) {
+	envtest.Long(t)
+	plan, dir := runPlan(t, "setnx"), newRunDir(t)
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
+		if err := stack.Faults.Kill("primary"); err != nil {
+			t.Error(err)
+		}
+	}))
+	if err == nil || !record.Interrupted {
+		t.Fatalf("error = %v, want an interrupted run", err)
+	}
+	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), dir, record,
+		func(experiment.Progress) {}); err != nil {
+		t.Fatal(err)
+	}
+	if setnx := &record.Paths[1]; len(setnx.Runs) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
+		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Runs), analysis.CountOutcomes(setnx))
+	}
+	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
+}
+
+// A path costs as many RTTs as it was counted to have extra round trips.
+func TestRun_ExtraRoundTrips(t *testing.T) {
+	const rtt = 5 * time.Millisecond
+	cases := []struct {
+		path, work string
+		rtts       float64
+	}{
+		{"setnx-wait", "+1 replica round trip", 1},
+		{"setnx-wait:round-trips=2", "+1 Redis round trip, +1 replica round trip", 1}, // Redis is on loopback
+		{"fencing", "+1 commit", 0},
+		{"idempotent", "none", 0},
+		{"idempotent:key=marker", "+1 ledger round trip", 1},
+	}
+	plan := runPlan(t, "setnx")
+	for _, c := range cases {
+		plan.Paths = append(plan.Paths, mustFind(t, c.path))
+	}
+	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 100, 4, 400*time.Millisecond, true
+	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(experiment.Progress) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range cases {
+		p := record.Paths[2+i]
+		cost := p.Cost[results.SpanJob][results.P50]
+		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
+			t.Errorf("%s costs %s, want %v × the RTT of %v", c.path, text.Cost(cost), c.rtts, rtt)
+		}
+		if got := text.ExtraWork(p, record.Paths[1]); got != c.work {
+			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
+		}
+		for _, run := range p.Runs {
+			if jobs := run.Spans[results.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 7 {
+				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, run.Offered, run.Interleaved)
+			}
+		}
+	}
+}
+
+func TestRun_LedgerSync(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx", "fencing")
+	plan.Rate, plan.Rounds, plan.Ledger, plan.LedgerSync = 50, 1, true, true
+	stack := processtest.Start(t, plan.Spec())
+	db, err := env.OpenLedger(stack.Ledger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	got := map[int]int{} // by finished rounds
+	_, err = Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+		var mode int
+		if p.Done > 0 && p.Interval == nil && db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
+			got[p.Done] = mode
+		}
+	})
+	want := map[int]int{1: 2, 2: 1}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("innodb_flush_log_at_trx_commit = %v, %v; want %v", got, err, want)
+	}
+}
+
+// A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
+func TestRun_JobAtLowerRate(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx")
+	plan.Rate = 300
+	plan.Rounds = 1
+	plan.Ledger = true
+	plan.Workers = 12
+	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
+	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(experiment.Progress) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := results.Comparisons(record.Paths)
+	if len(c) != 1 || c[0].RatePerS > 150 || c[0].Effect != results.EffectCharge || text.LowerRate(record) == "" {
+		t.Errorf("comparisons = %+v, want the job at half the rate or less, and a note", c)
+	}
+}
+
+func TestPlan_Isolated(t *testing.T) {
+	plan := DefaultPlan()
+	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
+	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
+		"waitaof": true} {
+		if got := plan.isolated(mustFind(t, path), entry); got != want {
+			t.Errorf("isolated(%s) = %v, want %v", path, got, want)
+		}
+	}
+	if plan.Hold = time.Second; !plan.isolated(mustFind(t, "setnx"), entry) {
+		t.Error("a path whose locks outlast its slice is not isolated")
+	}
+}

@@ -1,0 +1,218 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/env/placement"
+	"lockcost/results"
+	"lockcost/workloads"
+	"lockcost/workloads/ledger"
+	"lockcost/workloads/lock"
+)
+
+// servers opens paths on a stack, within a namespace.
+type servers struct {
+	plan      Plan
+	stack     *env.Stack
+	namespace *namespace
+}
+
+// sessions are the open connections of a schedule. Its paths share one pool to the
+// ledger, so that no path gets a faster server thread than another.
+type sessions struct {
+	paths  []*workloads.Session
+	ledger *ledger.DB // nil if no order is charged
+}
+
+func (s *sessions) close() {
+	for _, session := range s.paths {
+		session.Close()
+	}
+	if s.ledger != nil {
+		s.ledger.Close()
+	}
+}
+
+// err returns why a lock client can no longer be used, if one cannot.
+func (s *sessions) err() (err error) {
+	for _, session := range s.paths {
+		err = errors.Join(err, session.Err())
+	}
+	return err
+}
+
+func (s servers) settings(c results.Conditions) workloads.Settings {
+	settings := s.namespace.settings(s.plan)
+	settings.Workers = s.plan.workers(c.RatePerS)
+	settings.Ledger = c.Effect == results.EffectCharge
+	if s.stack.Owned {
+		settings.LedgerPool = s.plan.ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
+	}
+	return settings
+}
+
+// ledgerPoolSize sizes the pool to a ledger that lockcost started. A much larger pool lets a
+// short stall turn into a lasting overload: with 128 busy threads on one CPU, MariaDB did a
+// third fewer jobs than with a few.
+func (p Plan) ledgerPoolSize(c results.Conditions, cpus int) int {
+	const perCPU, maxActive, maxSize = 24, 128, 1024
+	inTransit := c.RatePerS * maxLedgerRoundTrips * c.RTT(results.LedgerRTT).Seconds() // Little's law
+	if slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
+		inTransit += 1.5 * c.RatePerS * p.Hold.Seconds()
+	}
+	return min(min(perCPU*cpus, maxActive)+int(inTransit), maxSize)
+}
+
+// configure sets up the network. It makes Redis sync every write if one of the paths needs
+// that, and otherwise restores the setting that Redis was started with.
+func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {
+	if err := setProxies(ctx, s.stack, n, s.plan.RTTJitter); err != nil {
+		return err
+	}
+	if !s.stack.Owned || s.stack.Redis.Primary == "" || !slices.ContainsFunc(s.plan.Paths, workloads.Path.Synced) {
+		return nil
+	}
+	return env.AppendFsync(ctx, s.stack, slices.ContainsFunc(paths, workloads.Path.Synced))
+}
+
+// open configures the servers and connects the paths.
+func (s servers) open(ctx context.Context, c results.Conditions, paths ...workloads.Path) (_ *sessions, err error) {
+	if err := s.configure(ctx, c.Network, paths...); err != nil {
+		return nil, err
+	}
+	if s.plan.LedgerSync {
+		if err := env.SyncLedger(ctx, s.stack, c.LedgerSync); err != nil {
+			return nil, err
+		}
+	}
+	settings := s.settings(c)
+	if settings.Ledger {
+		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings,
+			ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
+			return nil, err
+		}
+	}
+	open := &sessions{ledger: settings.DB}
+	for _, path := range paths {
+		session, err := path.Open(ctx, s.stack, settings)
+		if err != nil {
+			open.close()
+			return nil, err
+		}
+		open.paths = append(open.paths, session)
+	}
+	return open, nil
+}
+
+// failoverTimeout is how long to wait for servers that answered before. If a primary dies
+// between two schedules, Sentinel needs about 6 s to replace it.
+const failoverTimeout = 15 * time.Second
+
+// reopen is like open, but retries until failoverTimeout.
+func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...workloads.Path) (*sessions, error) {
+	const pause = 500 * time.Millisecond
+	for deadline := time.Now().Add(failoverTimeout); ; {
+		open, err := s.open(ctx, c, paths...)
+		if err == nil || time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
+			return open, err
+		}
+	}
+}
+
+// firstAckTimeout is how long a replica that has just come online may take to acknowledge.
+const firstAckTimeout = 3 * time.Second
+
+// check verifies that the servers have what the path needs, and does one operation, so that
+// a path that cannot work is refused before any load.
+func (s servers) check(ctx context.Context, path workloads.Path) error {
+	if path.Synced() {
+		// Without load, a replica reports what it has synced only once a second.
+		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout) // s is a copy
+	}
+	conditions := s.plan.Conditions(results.Network{})
+	open, err := s.open(ctx, conditions, path)
+	if err != nil {
+		return err
+	}
+	defer open.close()
+	if err := path.Check(ctx, open.paths[0], s.settings(conditions)); err != nil {
+		return err
+	}
+	if err := s.namespace.Register(ctx); err != nil {
+		return err
+	}
+	t := task{s.namespace.allocate(s.plan, load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect), open.paths[0]}
+	if err := t.seed(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.plan.OpTimeout+s.plan.WaitTimeout+2*firstAckTimeout)
+	defer cancel()
+	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(50 * time.Millisecond) {
+		err = t.runOnce(ctx, 0)
+		transient := errors.Is(err, lock.ErrUnreplicated) || errors.Is(err, lock.ErrLost) // the first job is slow
+		if !transient || time.Now().After(deadline) {
+			break
+		}
+	}
+	switch {
+	case errors.Is(err, lock.ErrUnreplicated) && !s.stack.Redis.Supports(env.CmdInfo):
+		return lock.Unsupportedf("%s needs replicas, but fewer than %d acknowledged a lock within --wait-timeout %v",
+			path.Label(), s.plan.WaitReplicas, s.plan.WaitTimeout)
+	case errors.Is(err, lock.ErrLost):
+		return fmt.Errorf("path %s: %w: it expired before one job was done; raise --ttl %v", path.Label(), err, s.plan.TTL)
+	case err != nil:
+		return fmt.Errorf("path %s: %w", path.Label(), err)
+	}
+	return nil
+}
+
+// keyGrowth measures the paths whose libraries leave keys without a TTL, by label.
+func (s servers) keyGrowth(ctx context.Context, paths []workloads.Path) (map[string]*results.KeyGrowth, error) {
+	growth := map[string]*results.KeyGrowth{}
+	conditions := s.plan.Conditions(results.Network{})
+	for _, path := range paths {
+		if !path.LeavesKeys() {
+			continue
+		}
+		open, err := s.open(ctx, conditions, path)
+		if err != nil {
+			return nil, err
+		}
+		g, err := path.MeasureKeyGrowth(ctx, open.paths[0], s.settings(conditions))
+		open.close()
+		if err != nil {
+			return nil, fmt.Errorf("path %s: counting its keys without a TTL: %w", path.Label(), err)
+		}
+		growth[path.Label()] = new(results.KeyGrowth(g))
+	}
+	return growth, nil
+}
+
+// prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the
+// Sentinels, which share its CPUs. Otherwise its P99 would mostly measure the ledger. It
+// applies only to servers that lockcost has pinned.
+func prioritizeRedis(stack *env.Stack) placement.PriorityMode {
+	if len(stack.Pinned) == 0 { // the servers may be on the driver's CPUs
+		return ""
+	}
+	var redis, ledger []int
+	for _, n := range stack.Nodes {
+		switch {
+		case n.PID == 0:
+		case n.Kind == env.KindRedis:
+			redis = append(redis, n.PID)
+		case n.Kind == env.KindLedger:
+			ledger = append(ledger, n.PID)
+		}
+	}
+	return placement.Prioritize(redis, ledger)
+}

@@ -1,0 +1,73 @@
+package cost
+
+import (
+	"slices"
+
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Uses reports whether any path other than the control uses the service.
+func (p Plan) Uses(service *lock.Service) bool {
+	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
+		return slices.Contains(path.Services(), service)
+	})
+}
+
+// durability derives from the servers' settings how many of them hold a granted lock in
+// memory and on disk, and how the ledger commits. It returns nil if the path has neither a
+// lock nor a ledger.
+func durability(path workloads.Path, e results.Environment, s workloads.Settings) *results.Durability {
+	byRole := map[results.Role][]results.Server{}
+	for _, server := range e.Servers {
+		role := results.RoleOf(server.Name)
+		byRole[role] = append(byRole[role], server)
+	}
+	var d results.Durability
+	if path.Service() != nil {
+		d = lockDurability(path, byRole, s)
+	}
+	if ledger := byRole[results.RoleLedger]; ledger != nil && s.Ledger {
+		d.Ledger = string(env.CommitModeOf(ledger[0].Settings))
+	}
+	if path.Control || d == (results.Durability{}) {
+		return nil
+	}
+	return &d
+}
+
+// lockDurability counts the servers that have a lock when it is granted. A replica with
+// appendfsync always fsyncs before it acknowledges, so WAIT then implies that the lock is
+// on its disk.
+func lockDurability(path workloads.Path, byRole map[results.Role][]results.Server,
+	s workloads.Settings) (d results.Durability) {
+	service := path.Service()
+	nodes := byRole[results.Role(service.Name)]
+	if service == workloads.Redis {
+		nodes = slices.Concat(byRole[results.RolePrimary], byRole[results.RoleReplica])
+		if d.Memory = 1; path.Replicated() {
+			d.Memory += s.WaitReplicas
+		}
+		// A lock lives in one shard, and the user may not have given the replicas' addresses.
+		d.Nodes = max(len(nodes)/max(1, len(byRole[results.RolePrimary])), d.Memory)
+	} else {
+		if d.Nodes = len(nodes); service == workloads.RedlockNodes { // its quorum counts nodes that are down too
+			d.Nodes = max(d.Nodes, s.Nodes[service.Name])
+		}
+		d.Memory = d.Nodes/2 + 1
+	}
+	synced := nodes != nil && !slices.ContainsFunc(nodes, acknowledgesBeforeFsync)
+	if !service.InMemory && (synced || path.Synced()) {
+		d.Disk = d.Memory
+	}
+	return d
+}
+
+func acknowledgesBeforeFsync(s results.Server) bool {
+	if fsync, ok := s.Settings["fsync"]; ok { // all services except Redis
+		return fsync != "yes"
+	}
+	return s.Settings["appendonly"] != "yes" || s.Settings["appendfsync"] != "always"
+}

@@ -1,0 +1,14 @@
+package cost
+
+import (
+	"lockcost/bench/cost/internal/delayserver"
+	"lockcost/bench/cost/internal/logwriter"
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
+)
+
+// Subprocesses returns the helper processes of a run. A program that calls Run must first pass
+// them to reexec.Main.
+func Subprocesses() []reexec.Worker {
+	return []reexec.Worker{delayserver.Worker(), proxy.Worker(), logwriter.Worker()}
+}

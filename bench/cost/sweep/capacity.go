@@ -1,0 +1,107 @@
+// Package sweep finds the rate up to which each path meets an SLO, for the lock alone and
+// for the whole job.
+//
+// The search brackets a limit with short probes and then confirms both ends with long runs,
+// which overrule the probes. The next step follows from the record alone, so an interrupted
+// sweep can be resumed.
+package sweep
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockcost/bench/cost"
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// Plan describes a sweep. The embedded plan supplies the conditions.
+type Plan struct {
+	cost.Plan
+	SLOs []results.SLO
+	// The first, the highest and the lowest rate to try, per second.
+	StartRate, MaxRate, MinRate float64
+	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
+	// longer if the SLOs' percentiles need more samples.
+	Step   time.Duration
+	Repeat int      // confirming runs at each end of the bracket
+	Down   []string // nodes to kill before the first measurement
+}
+
+// DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths and SLOs.
+func DefaultPlan() Plan {
+	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10, Step: 10 * time.Second, Repeat: 2}
+	p.Warmup = 300 * time.Millisecond
+	return p
+}
+
+// Check validates the plan. Its errors name command-line flags.
+func (p Plan) Check() error {
+	isControl := func(path workloads.Path) bool { return path.Control }
+	err := cmp.Or(
+		experiment.ErrorIf(len(p.SLOs) == 0, "--slo: give at least one, such as p99=5ms"),
+		experiment.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate),
+			"--start-rate %v: must be from 1 to %d per second", p.StartRate, load.MaxRate),
+		experiment.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
+			"--max-rate %v: must be from --start-rate %v to %d per second",
+			p.MaxRate, p.StartRate, load.MaxRate),
+		experiment.ErrorIf(!(p.MinRate >= 0.1 && p.MinRate <= p.StartRate),
+			"--min-rate %v: must be from 0.1 to --start-rate %v per second", p.MinRate, p.StartRate),
+		experiment.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
+		experiment.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
+		experiment.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
+			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
+	)
+	for i, slo := range p.SLOs {
+		err = cmp.Or(err,
+			experiment.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
+			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger,
+				"--slo %s: requires a ledger", slo),
+			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
+		)
+	}
+	for _, node := range p.Down {
+		role := results.RoleOf(node)
+		err = cmp.Or(err, experiment.ErrorIf(role == results.RolePrimary || role == results.RoleLedger,
+			"--down %s: the sweep needs this node; to kill it, use lockcost failover", node))
+	}
+	first := p.Plan
+	if err == nil {
+		first.Rate = p.StartRate
+		first.Duration = p.runDuration(p.StartRate, false)
+	}
+	return cmp.Or(err, first.Check())
+}
+
+const minStep = 500 * time.Millisecond
+
+// maxStep is the longest measured window of a step. At very low rates, a
+// high percentile would need more, but is not worth the wait.
+const maxStep = 2 * time.Minute
+
+// sampleFactor is the margin over the minimum sample count of a percentile.
+const sampleFactor = 2
+
+// runDuration returns the measured time of a probe or of a long run at a rate.
+func (p Plan) runDuration(rate float64, long bool) time.Duration {
+	length := p.Step
+	if !long {
+		length = max(p.Step/10, minStep)
+	}
+	for _, slo := range p.SLOs {
+		need := time.Duration(sampleFactor * float64(results.MinSamples(slo.Percentile)) / rate * float64(time.Second))
+		length = max(length, min(need, maxStep))
+	}
+	return length
+}
+
+// search returns the plan in the form that is stored.
+func (p Plan) search() results.Search {
+	return results.Search{
+		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.StartRate, MinPerS: p.MinRate, MaxPerS: p.MaxRate,
+		StepNS: int64(p.Step), Repeat: p.Repeat,
+	}
+}

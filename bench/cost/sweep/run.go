@@ -1,0 +1,207 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/cost"
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/store"
+	"lockcost/results/units"
+	"lockcost/workloads"
+)
+
+// Sweep executes the plan and saves the record in dir after every run.
+//
+// If previous is not nil, Sweep resumes that unfinished record. When ctx ends, Sweep saves
+// its results and marks the record as interrupted. With an error it also returns the
+// partial record, if any.
+func Sweep(
+	ctx context.Context, plan Plan, stack *env.Stack,
+	dir *store.Dir[results.Capacity], previous *results.Capacity, watch func(experiment.Progress),
+) (record *results.Capacity, err error) {
+	if previous != nil {
+		plan.Seed = previous.Plan.Seed
+	}
+	t, err := cost.NewTestbed(ctx, plan.Plan, stack, func(step string) { watch(experiment.Progress{Step: step}) })
+	if err != nil {
+		return previous, err
+	}
+	defer func() { err = errors.Join(err, t.Close(ctx)) }()
+
+	record = &results.Capacity{
+		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
+		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
+		Points: []results.Point{},
+	}
+
+	if previous != nil {
+		if changed := resumeConflict(previous, record); changed != "" {
+			return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
+		}
+		record = previous
+		t.Driver = previous.Driver
+	}
+	s := &sweep{plan: plan, testbed: t, dir: dir, watch: watch, record: record}
+	err = s.run(ctx, stack)
+	record.Interrupted = err != nil || ctx.Err() != nil
+	return record, errors.Join(err, s.save())
+}
+
+// resumeConflict describes the change that prevents resuming, or returns "".
+func resumeConflict(previous, current *results.Capacity) string {
+	switch {
+	case !cost.EqualJSON(previous.Search, current.Search):
+		return "--slo or the rates to try have changed"
+	case !cost.EqualJSON(previous.Down, current.Down):
+		return "--down has changed"
+	}
+	return cost.ResumeConflict(previous.Plan, current.Plan, previous.Environment, current.Environment)
+}
+
+// sweep is one call of Sweep.
+type sweep struct {
+	plan    Plan
+	testbed *cost.Testbed
+	dir     *store.Dir[results.Capacity]
+	watch   func(experiment.Progress)
+	record  *results.Capacity
+}
+
+func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
+	if err := errors.Join(s.save(), s.killNodes(ctx, stack)); err != nil {
+		return err
+	}
+	return s.search(ctx)
+}
+
+func (s *sweep) save() error {
+	s.record.EndedAt = time.Now().UTC()
+	s.record.Anomalies = append(s.record.Anomalies, s.testbed.TakeAnomalies()...)
+	analysis.SummarizeSweep(s.record)
+	if err := s.dir.Save(s.record); err != nil {
+		return fmt.Errorf("saving the results: %w", err)
+	}
+	return nil
+}
+
+// failureDetectionTime is how long the other servers have to notice that one is gone.
+const failureDetectionTime = 3 * time.Second
+
+func (s *sweep) killNodes(ctx context.Context, stack *env.Stack) error {
+	if len(s.plan.Down) == 0 {
+		return nil
+	}
+	for _, node := range s.plan.Down {
+		s.watch(experiment.Progress{Step: "killing " + node})
+		if err := stack.Faults.Kill(node); err != nil {
+			return fmt.Errorf("--down %s: %w", node, err)
+		}
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(failureDetectionTime):
+	}
+	return nil
+}
+
+// target is one limit to find.
+type target struct {
+	entry results.Path // without a rate
+	slo   results.SLO
+}
+
+func (s *sweep) targets() (all []target) {
+	effects := []results.Effect{results.EffectNone}
+	if s.plan.Ledger {
+		effects = append(effects, results.EffectCharge)
+	}
+	for _, network := range s.plan.Networks() {
+		for _, effect := range effects {
+			for _, entry := range s.testbed.Entries(results.Conditions{Effect: effect, Network: network}) {
+				for _, slo := range s.plan.SLOs {
+					if !entry.Control && analysis.Applies(slo, entry) {
+						all = append(all, target{entry, slo})
+					}
+				}
+			}
+		}
+	}
+	return all
+}
+
+// search advances all targets in turn, so that a slow minute of the machine affects them
+// alike and the runs at one rate are spread over time.
+func (s *sweep) search(ctx context.Context) error {
+	targets := s.targets()
+	for more := true; more; {
+		more = false
+		for _, t := range targets {
+			rate, long, ok := next(analysis.Steps(s.record, t.entry, t.slo), s.record.Search)
+			if !ok {
+				continue
+			}
+			more = true
+			t.entry.RatePerS = rate
+			err := s.measure(ctx, t.entry, long, s.progress(targets))
+			if ctx.Err() != nil {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// measure makes one run and saves it, unless it is interrupted.
+func (s *sweep) measure(ctx context.Context, entry results.Path, long bool, progress experiment.Progress) error {
+	progress.Step = fmt.Sprintf("%s, %s, %s/s", entry.Label(), entry.Effect.Title(), units.Rate(entry.RatePerS))
+	s.watch(progress)
+	runs, err := s.testbed.Measure(ctx, cost.Schedule{
+		Paths: []workloads.Path{s.testbed.Path(entry)}, Conditions: entry.Conditions,
+		Duration: s.plan.runDuration(entry.RatePerS, long), Round: s.record.Count(),
+	}, func(in experiment.Interval) { s.watch(progress.WithInterval(in)) })
+	if len(runs) == 0 || runs[0].Interrupted {
+		return err
+	}
+	addRun(s.record, entry, runs[0], long)
+	return errors.Join(err, s.save())
+}
+
+func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool) {
+	i := slices.IndexFunc(c.Points, func(p results.Point) bool {
+		return p.Conditions == entry.Conditions && p.Name() == entry.Name()
+	})
+	if i < 0 {
+		i = len(c.Points)
+		c.Points = append(c.Points, results.Point{Path: entry})
+	}
+	if point := &c.Points[i]; long {
+		point.Runs = append(point.Runs, run)
+	} else {
+		point.Probes = append(point.Probes, run)
+	}
+}
+
+// progress counts the long runs, which take most of the time.
+func (s *sweep) progress(targets []target) experiment.Progress {
+	p := experiment.Progress{Unit: "long runs"}
+	for _, point := range s.record.Points {
+		p.Done += len(point.Runs)
+	}
+	remaining := 0
+	for _, t := range targets {
+		remaining += remainingRuns(analysis.Steps(s.record, t.entry, t.slo), s.record.Search)
+	}
+	p.Total = p.Done + remaining
+	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2 // probes and corrections add about half
+	return p
+}

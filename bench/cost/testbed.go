@@ -1,0 +1,287 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/cost/internal/logwriter"
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
+	"lockcost/env"
+	"lockcost/env/usage"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/hlog"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Testbed is a stack that is ready to be measured: its servers were checked and warmed up,
+// it has lockcost's tables, and the driver was calibrated on it. Its plan never changes.
+// It is not safe for concurrent use.
+type Testbed struct {
+	Environment results.Environment
+	Driver      results.Driver
+	Paths       []workloads.Path // the control, and those of the plan that the servers can run
+
+	servers
+	skipped       []string                      // the other paths, each with the reason
+	replicas      *int                          // nil if unknown
+	growth        map[string]*results.KeyGrowth // by path label
+	meter         *usage.Meter
+	primary       *primaryWatch
+	logs          *logwriter.Writer // nil until a schedule needs it
+	anomalies     []results.Anomaly
+	shardSchedule *shardSchedule // nil for a single driver
+}
+
+// Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
+// paths take turns in slices; a single path has a solo run.
+type Schedule struct {
+	Paths []workloads.Path
+	results.Conditions
+	Duration time.Duration // measured time of each path
+	Round    int           // with the plan's seed, decides the arrivals and the order of slices
+	LogDir   string        // "" for no interval logs
+}
+
+// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+const cleanupTimeout = 30 * time.Second
+
+// NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
+// The caller must call Close.
+func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(step string)) (*Testbed, error) {
+	t, err := openTestbed(ctx, plan, stack)
+	if err != nil {
+		return nil, err
+	}
+	watch("checking the servers and calibrating the driver")
+	if err := t.prepare(ctx, watch); err != nil {
+		return nil, errors.Join(err, t.Close(ctx))
+	}
+	return t, nil
+}
+
+// openTestbed creates the tables, and checks nothing.
+func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, error) {
+	namespace, err := newNamespace(ctx, plan, stack, "")
+	if err != nil {
+		return nil, err
+	}
+	return &Testbed{
+		servers: servers{plan, stack, namespace},
+		skipped: plan.Skipped, meter: usage.NewMeter(stack),
+		replicas: replicaCount(ctx, stack), primary: watchPrimary(ctx, stack.Redis),
+	}, nil
+}
+
+func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
+	for _, path := range t.plan.withControl() {
+		switch err := t.check(ctx, path); {
+		case err == nil:
+			t.Paths = append(t.Paths, path)
+		case t.plan.SkipUnsupported && !path.Control && errors.Is(err, lock.ErrUnsupported):
+			t.skipped = append(t.skipped, err.Error())
+		default:
+			return err
+		}
+	}
+	if len(t.Paths) == 1 && len(t.skipped) > 0 {
+		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
+	}
+	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
+		return err
+	}
+	if t.growth, err = t.keyGrowth(ctx, t.Paths); err != nil {
+		return err
+	}
+	if err := t.describe(ctx); err != nil {
+		return err
+	}
+	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
+		return err
+	}
+	if t.plan.Shard.Count > 0 { // other drivers may be measuring already, and a warm-up would disturb them
+		return t.join(ctx)
+	}
+	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
+	t.Environment.Notes = append(t.Environment.Notes, notes...)
+	return err
+}
+
+func (t *Testbed) describe(ctx context.Context) (err error) {
+	if err := t.configure(ctx, results.Network{}); err != nil {
+		return err
+	}
+	if t.Environment, err = experiment.Describe(ctx, t.stack); err != nil {
+		return err
+	}
+	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
+	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
+		t.Environment.Notes = append(t.Environment.Notes, unguarded)
+	}
+	return nil
+}
+
+// join replaces the driver's own namespace, in which it checked the servers, with the one
+// that all drivers share. Every driver removes all of it at the end, even if interrupted,
+// since the load is then useless to the others too.
+func (t *Testbed) join(ctx context.Context) error {
+	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil { // fail now, not under load
+		return err
+	}
+	id, err := t.plan.sharedID()
+	if err != nil {
+		return err
+	}
+	shared, err := newNamespace(ctx, t.plan, t.stack, id)
+	if err != nil {
+		return err
+	}
+	private := t.namespace
+	t.namespace = shared
+	if err := errors.Join(private.remove(ctx), shared.Register(ctx)); err != nil {
+		return err
+	}
+	if t.plan.hasClients() { // restart the adapters now; there is no time between runs
+		open, err := t.open(ctx, t.plan.Conditions(results.Network{}), t.Paths...)
+		if err != nil {
+			return err
+		}
+		open.close()
+	}
+	t.shardSchedule = &shardSchedule{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
+	return nil
+}
+
+// Close removes lockcost's keys and tables, and nothing else. If other drivers share them,
+// it first waits until their last schedule has ended.
+func (t *Testbed) Close(ctx context.Context) error {
+	if t.shardSchedule != nil {
+		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
+	}
+	err := errors.Join(t.namespace.remove(ctx), t.meter.Close())
+	t.primary.close()
+	_ = t.logs.Close() // the logs are complete; a busy machine only delays the writer's exit
+	return err
+}
+
+// Plan returns the plan for the record, with what is known about the servers.
+func (t *Testbed) Plan() results.Plan {
+	plan := t.plan.record()
+	plan.Env = t.stack.Provider
+	plan.Replicas = t.replicas
+	plan.Sentinels = len(t.stack.Redis.Sentinels)
+	plan.NotRun = t.skipped
+	return plan
+}
+
+// Entries returns an empty record for each path that can run under the conditions.
+func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
+	for _, path := range t.Paths {
+		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
+			entry := toPath(path)
+			entry.Conditions = c
+			entry.KeyGrowth = t.growth[path.Label()]
+			entry.Durability = durability(path, t.Environment, t.settings(c))
+			if c.LedgerSync && entry.Durability != nil {
+				entry.Durability.Ledger = string(env.CommitSynced)
+			}
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// Path returns the path that one of Entries stands for.
+func (t *Testbed) Path(entry results.Path) workloads.Path {
+	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
+}
+
+// Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls
+// watch with each interval. The runs are nil if nothing was measured, for example because
+// ctx has ended. Runs that come with an error are still good.
+func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval)) ([]results.Run, error) {
+	if ctx.Err() != nil {
+		return nil, nil
+	}
+	plan := t.plan.load(s)
+	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
+	plan.Start = t.shardSchedule.reserve(plan)
+	data := t.namespace.allocate(t.plan, plan, s.Effect)
+	if run := missedRun(plan, s.Round); run != nil {
+		return []results.Run{*run}, nil
+	}
+
+	open, err := t.reopen(ctx, s.Conditions, s.Paths...)
+	if err != nil {
+		return nil, err
+	}
+	defer open.close()
+	if err := data.seed(ctx); err != nil {
+		return nil, err
+	}
+	logs, err := t.openLogs(ctx, s) // may start a process, for which there is no time after awaitShards
+	if err != nil {
+		return nil, err
+	}
+	clock, err := awaitShards(ctx, t.stack, plan.Start)
+	if err != nil {
+		return nil, err
+	}
+	if run := missedRun(plan, s.Round); run != nil {
+		return []results.Run{*run}, nil
+	}
+
+	m := measurement{
+		schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
+		sessions: open, data: data, logs: logs, watch: watch,
+	}
+	runs, err := m.run(ctx)
+	t.anomalies = append(t.anomalies, m.anomalies...)
+	judged := t.plan.record()
+	judged.RatePerS = s.RatePerS
+	judged.DurationNS = int64(s.Duration)
+	for i := range runs {
+		runs[i].Clock = clock
+		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
+	}
+	return runs, err
+}
+
+// TakeAnomalies returns the anomalies that Measure has found since the last call.
+func (t *Testbed) TakeAnomalies() []results.Anomaly {
+	found := t.anomalies
+	t.anomalies = nil
+	return found
+}
+
+// maxUnlogged is the longest window whose log is written only when it has ended.
+const maxUnlogged = 5 * time.Second
+
+func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog, err error) {
+	logs = make([]intervalLog, len(s.Paths))
+	if s.LogDir == "" {
+		return logs, nil
+	}
+	var writer *logwriter.Writer
+	if s.Duration*time.Duration(len(s.Paths)) > maxUnlogged {
+		if t.logs == nil {
+			if t.logs, err = logwriter.New(ctx); err != nil {
+				return nil, err
+			}
+		}
+		writer = t.logs
+	}
+	for i, path := range s.Paths {
+		run := hlog.RunLog{Dir: s.LogDir, File: toPath(path).FileName(), Round: s.Round, Conditions: s.Conditions}
+		if logs[i].log, err = writer.Begin(run); err != nil {
+			return nil, err
+		}
+	}
+	return logs, nil
+}

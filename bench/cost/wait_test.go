@@ -1,0 +1,24 @@
+package cost
+
+import (
+	"testing"
+	"time"
+
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+)
+
+// Without pipelining, WAIT has its own span, which takes the replica's RTT and is part of
+// the acquire.
+func TestMeasure_WaitSpan(t *testing.T) {
+	plan := faultPlan(mustFind(t, "setnx-wait:round-trips=2"))
+	plan.Rate, plan.Duration = 200, time.Second
+	plan.ReplicaRTTs = []time.Duration{testRTT}
+	stack := processtest.Start(t, plan.Spec())
+	v := plan.Networks()[0]
+	run := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
+	wait, acquire := run.Spans[results.SpanWait], run.Spans[results.SpanAcquireService]
+	if wait.Count < run.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
+		t.Errorf("WAIT span = %+v, want one RTT and less than the acquire %+v", wait, acquire)
+	}
+}

@@ -1,0 +1,48 @@
+package cost
+
+import (
+	"context"
+
+	"lockcost/env/usage"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// countWork reads the counters of the servers and of a session that has them to itself.
+// end adds to a run what each of this driver's operations has used since. The servers also
+// count the operations of the other drivers.
+func countWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
+	end func(ctx context.Context, run *results.Run, operations int64, drivers int),
+) {
+	before, first := meter.Read(ctx), session.RoundTrips()
+	return func(ctx context.Context, run *results.Run, operations int64, drivers int) {
+		if operations == 0 {
+			return
+		}
+		perOp := func(from, to *int64) *float64 {
+			if to == nil {
+				return nil
+			}
+			return new(float64(*to-*from) / float64(operations))
+		}
+		last := session.RoundTrips()
+		work := results.Work{
+			RedisRoundTrips: perOp(first.Redis, last.Redis), LedgerRoundTrips: perOp(first.Ledger, last.Ledger),
+		}
+		run.CPUNS = map[string]float64{}
+		var waits float64
+		for counter, n := range meter.Read(ctx).Since(before) {
+			n /= float64(operations) * float64(drivers)
+			switch counter.Kind {
+			case usage.CPU:
+				run.CPUNS[counter.Node] = n
+			case usage.Commits:
+				work.Commits = &n
+			case usage.Waits:
+				waits += n
+				work.ReplicaRoundTrips = &waits
+			}
+		}
+		run.Work = work
+	}
+}

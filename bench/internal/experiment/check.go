@@ -1,0 +1,45 @@
+// Package experiment has what the cost and safety experiments share: the validation of
+// their plans, their progress reports and the description of their environment.
+package experiment
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/workloads"
+)
+
+// ErrorIf returns a formatted error if cond is true. Combine several with cmp.Or.
+func ErrorIf(cond bool, format string, args ...any) error {
+	if !cond {
+		return nil
+	}
+	return fmt.Errorf(format, args...)
+}
+
+// CheckPaths returns an error if --paths is empty or repeats a path.
+func CheckPaths(paths []workloads.Path) error {
+	seen := map[string]bool{}
+	for _, path := range paths {
+		if seen[path.Label()] {
+			return fmt.Errorf("--paths: %s is listed twice", path.Label())
+		}
+		seen[path.Label()] = true
+	}
+	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
+}
+
+// CheckWait validates the flags of WAIT, and the timeout that must cover it.
+func CheckWait(paths []workloads.Path, s workloads.LockSettings) error {
+	return cmp.Or(
+		ErrorIf(s.OpTimeout <= 0, "--op-timeout %v: must be positive", s.OpTimeout),
+		ErrorIf(s.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", s.WaitReplicas),
+		ErrorIf(s.WaitTimeout < time.Millisecond || s.WaitTimeout%time.Millisecond != 0,
+			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
+			s.WaitTimeout),
+		ErrorIf(s.WaitTimeout >= s.OpTimeout && slices.ContainsFunc(paths, workloads.Path.Replicated),
+			"--wait-timeout %v: must be below --op-timeout %v", s.WaitTimeout, s.OpTimeout),
+	)
+}

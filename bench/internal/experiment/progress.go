@@ -1,0 +1,30 @@
+package experiment
+
+import (
+	"time"
+)
+
+// Progress is a status update from a long-running command.
+type Progress struct {
+	Step string // the current activity
+	// Warning is a sentence that the user must see. If it is set, the other fields are empty.
+	Warning string
+
+	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
+	Done, Total int
+	Last        string        // the most recently finished item, if any
+	Remaining   time.Duration // an estimate
+	Interval    *Interval     // the latest interval of a run in progress, or nil
+}
+
+// WithInterval adds the latest interval of a run in progress.
+func (p Progress) WithInterval(in Interval) Progress {
+	p.Interval = &in
+	return p
+}
+
+// Interval is what one path did since the last report, usually a second ago.
+type Interval struct {
+	Path     string // label
+	P50, P99 int64  // of the acquire, in nanoseconds; 0 if nothing was granted
+}

@@ -1,0 +1,162 @@
+// Package drill checks whether a user's own Redis loses locks in a failover.
+//
+// A drill keeps competing clients of several paths running through one failover, which the
+// user's trigger causes. It uses the traffic, history and checkers of package failover, but
+// injects no faults: it only writes and deletes its own keys and tables.
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/internal/primary"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/traffic"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/workloads"
+)
+
+// cleanupTimeout limits the audit, and the removal of keys and tables.
+const cleanupTimeout = 30 * time.Second
+
+// Output receives the messages of a running drill.
+type Output struct {
+	Progress func(experiment.Progress)
+	// Ready is called in a drill without a trigger when the failover may begin.
+	Ready func()
+}
+
+// drill is one call of Run.
+type drill struct {
+	plan      Plan
+	output    Output
+	stack     *env.Stack
+	namespace *workloads.Namespace
+	settings  workloads.Settings
+	clock     history.Clock
+	observer  *primary.Observer
+	paths     []*pathRun
+	record    *results.Drill
+}
+
+// Run runs a valid plan on a stack, and saves the record and the histories to dir. Once the
+// load has started it always returns a record, also with an error or after ctx has ended.
+func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[results.Drill],
+	output Output) (*results.Drill, error) {
+	d := &drill{
+		plan: plan, output: output, stack: stack, namespace: workloads.NewNamespace(stack, "", plan.Paths),
+		record: &results.Drill{Schema: results.DrillSchema, TriggerNS: -1},
+	}
+	defer d.cleanUp(ctx)
+	if err := d.prepare(ctx, dir); err != nil {
+		return nil, err
+	}
+	err := d.run(ctx)
+	return d.record, errors.Join(err, d.finish(ctx, dir))
+}
+
+// run runs the load and the observer around the script.
+func (d *drill) run(ctx context.Context) error {
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	g, running := errgroup.WithContext(running)
+	g.Go(func() error {
+		d.observer.Run(running)
+		return nil
+	})
+	for i, p := range d.paths {
+		g.Go(func() (err error) {
+			// Stagger the paths, so that none always queues behind another.
+			time.Sleep(time.Duration(float64(i) / d.plan.Rate * float64(time.Second)))
+			contests := traffic.Contests{Rate: d.plan.pathRate(), Hold: d.plan.Hold, Workers: d.plan.workers(), Record: p.record}
+			p.expired, err = p.traffic.RunContests(running, contests)
+			return errors.Join(err, p.traffic.Err())
+		})
+	}
+	err := d.script(running)
+	d.record.EndNS = d.clock.Now()
+	d.record.Interrupted = ctx.Err() != nil
+	stop()
+	d.logf("checking and cleaning up")
+	return errors.Join(err, g.Wait())
+}
+
+// script takes the baseline, runs the trigger and waits for the recovery.
+func (d *drill) script(ctx context.Context) error {
+	d.logf("taking a baseline for %v", d.plan.Baseline)
+	if poll.Sleep(ctx, d.plan.Baseline) != nil {
+		return nil
+	}
+	if err := d.checkBaseline(ctx); err != nil {
+		return fmt.Errorf("no failover was triggered, because the baseline is unhealthy: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.plan.Timeout)
+	defer cancel()
+	d.record.TriggerNS = d.clock.Now()
+	if d.plan.Trigger == "" {
+		d.output.Ready()
+		d.record.RecoveredNS = d.awaitRecovery(ctx, nil)
+		return nil
+	}
+	d.logf("running the trigger, then waiting up to %v for a failover and %v of health", d.plan.Timeout, d.plan.Settle)
+	t := startTrigger(ctx, d.plan.Trigger)
+	d.record.RecoveredNS = d.awaitRecovery(ctx, t)
+	t.stop()
+	d.record.TriggerStatus = t.status
+	if t.killed && errors.Is(ctx.Err(), context.Canceled) {
+		return nil // the drill was cut short, so the trigger did not get its time
+	}
+	return experiment.ErrorIf(t.failed, "the trigger failed: %v", t)
+}
+
+// finish completes the record and saves it.
+func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
+	r := d.record
+	r.EndedAt = time.Now().UTC()
+	r.Changes = d.observer.Changes()
+	r.BucketNS = int64(bucketWidth(time.Duration(r.EndNS), d.plan.pathRate()))
+	for _, p := range d.paths {
+		result, historyErr := p.finish(r)
+		r.Paths = append(r.Paths, result)
+		err = errors.Join(err, historyErr)
+	}
+	r.Inconclusive = check.DrillInconclusive(r)
+	// Save before the audit too: it may wait for a dead server until the user gives up.
+	err = errors.Join(err, dir.Save(r))
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	var audits errgroup.Group
+	for i, p := range d.paths {
+		audits.Go(func() error { return d.audit(ctx, p, r.Paths[i].Events) })
+	}
+	if err := audits.Wait(); err != nil {
+		r.Inconclusive = append(r.Inconclusive, "orphaned locks or duplicate charges could not be counted")
+		d.warnf("%v", err)
+	}
+	return errors.Join(err, dir.Save(r))
+}
+
+// bucketWidth returns a width at which a timeline is neither noisy nor too long to draw.
+func bucketWidth(duration time.Duration, rate float64) time.Duration {
+	const maxBuckets, minRequests = 600, 20
+	width := max(duration/maxBuckets, time.Duration(minRequests/rate*float64(time.Second)))
+	return (width - 1).Truncate(history.BucketWidth) + history.BucketWidth
+}
+
+func (d *drill) logf(format string, args ...any) {
+	d.output.Progress(experiment.Progress{Step: fmt.Sprintf(format, args...)})
+}
+
+func (d *drill) warnf(format string, args ...any) {
+	d.output.Progress(experiment.Progress{Warning: fmt.Sprintf(format, args...)})
+}

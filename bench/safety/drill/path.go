@@ -1,0 +1,127 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/traffic"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// pathRun is one path in a drill. It has a range of orders, and so keys, of its own.
+type pathRun struct {
+	workloads.Path
+	traffic    *traffic.Traffic
+	prefix     string
+	shards     []env.Shard // nil without a cluster
+	firstOrder int64
+	expired    int64 // set when the load ends
+	unseen     bool  // see results.DrillPath.Unseen
+
+	mu      sync.Mutex
+	orders  int64 // used so far
+	tally   check.Tally
+	history *history.Writer
+}
+
+// record saves and checks a contest.
+func (p *pathRun) record(contest []history.Op) {
+	order := contest[0].Order
+	shard := 0
+	if p.shards != nil {
+		slot := env.KeySlot(p.StoredKey(p.prefix, client.Key(p.prefix, order)))
+		shard = slices.IndexFunc(p.shards, func(s env.Shard) bool { return s.Owns(slot) })
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.orders = max(p.orders, order-p.firstOrder+1)
+	p.history.Append(contest)
+	p.tally.Add(contest, shard)
+}
+
+// counts are running totals of a path's finished contests.
+type counts struct{ granted, failed, lost int64 }
+
+func (p *pathRun) counts() counts {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return counts{p.tally.Granted, p.tally.Failed, p.tally.Lost}
+}
+
+func (p *pathRun) baselineError() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.tally.BaselineError(); err != nil {
+		return fmt.Errorf("path %s: %w", p.Label(), err)
+	}
+	return nil
+}
+
+// finish completes the history and returns the result. The load must have ended.
+func (p *pathRun) finish(d *results.Drill) (results.DrillPath, error) {
+	result := p.tally.Result(d, p.Label())
+	result.Unseen = p.unseen
+	if p.expired > 0 {
+		result.Errors[results.DriverOverloaded] = p.expired
+	}
+	return result, p.history.Close(check.DrillHeader(d, p.Label()))
+}
+
+// lockNames yields the name of every lock that the paths requested.
+func lockNames(paths ...*pathRun) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, p := range paths {
+			for i := range p.orders {
+				if !yield(client.Key(p.prefix, p.firstOrder+i)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// seesLocks reports whether Redis has the lock that a path acquired last. A custom client
+// that is configured for another server would survive any failover of this one.
+func (d *drill) seesLocks(ctx context.Context, p *pathRun) (found bool, err error) {
+	err = poll.Until(ctx, d.plan.OpTimeout, func() error {
+		held := p.traffic.Held(d.clock.Now())
+		if len(held) == 0 {
+			return errors.New("no lock is held")
+		}
+		order := slices.Max(held)
+		if found, err = p.HasLock(ctx, d.stack, d.settings, client.Key(p.prefix, order)); found || err != nil {
+			return err
+		}
+		return experiment.ErrorIf(!slices.Contains(p.traffic.Held(d.clock.Now()), order), "the lock was released meanwhile")
+	})
+	return found, err
+}
+
+// audit adds the events that only the servers know. It leaves out those of a server that
+// does not answer.
+func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
+	// Every holder has tried to release its lock, so any that is left is an orphan.
+	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
+	if err == nil && !p.unseen {
+		events[results.OrphanedLock] = orphans
+	}
+	if !d.plan.Ledger {
+		return err
+	}
+	charges, ledgerErr := d.namespace.Tables.Audit(ctx, p.firstOrder, int(p.orders))
+	if ledgerErr == nil {
+		events[results.DuplicateCharge] = charges.Duplicated
+	}
+	return errors.Join(err, ledgerErr)
+}

@@ -1,0 +1,140 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/primary"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/traffic"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// ledgerConnections is the size of the pool that all clients share.
+const ledgerConnections = 32
+
+// prepare checks the servers, connects the clients and starts the clock.
+func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
+	for _, warning := range d.stack.Warnings {
+		d.warnf("%s", warning)
+	}
+	r, plan := d.record, &d.plan
+	if r.Environment, err = experiment.Describe(ctx, d.stack); err != nil {
+		return err
+	}
+	d.settings = plan.settings()
+	d.settings.Prefix, d.settings.Tables = d.namespace.KeyPrefix(), d.namespace.TablePrefix()
+	r.Plan = results.DrillPlan{
+		HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
+		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),
+		Sentinels: len(d.stack.Redis.Sentinels), Shards: len(d.stack.Redis.Shards),
+	}
+	for _, step := range []func(context.Context) error{d.openLedger, d.checkPaths, d.namespace.Register, d.connect} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	r.Plan.RatePerS = plan.pathRate()
+
+	d.clock.Start = time.Now()
+	r.StartedAt = d.clock.Start.UTC()
+	if d.observer, err = primary.Observe(ctx, d.stack.Redis, d.clock.Start, d.plan.OpTimeout); err != nil {
+		return err
+	}
+	if r.Observable = d.observer.Observable(); !r.Observable {
+		d.warnf("The endpoint does not report a run_id in INFO. The drill can find lost locks, " +
+			"but if there are none it will be inconclusive.")
+	}
+	for _, p := range d.paths {
+		p.traffic.SetClock(d.clock)
+		if p.history, err = history.Create(dir.Path(results.DrillHistoryName(p.Label()))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *drill) openLedger(ctx context.Context) (err error) {
+	if !d.plan.Ledger {
+		return nil
+	}
+	if err := d.namespace.CreateTables(ctx, false); err != nil {
+		return err
+	}
+	settings := d.settings
+	settings.Workers = ledgerConnections
+	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings)
+	return err
+}
+
+// checkPaths checks that the servers can run each path, and drops those that it may skip.
+func (d *drill) checkPaths(ctx context.Context) error {
+	var supported []workloads.Path
+	var skipped error
+	for _, path := range d.plan.Paths {
+		switch err := path.Probe(ctx, d.stack, d.settings); {
+		case err == nil:
+			supported = append(supported, path)
+		case d.plan.SkipUnsupported && errors.Is(err, lock.ErrUnsupported):
+			skipped = err
+			d.warnf("Skipped: %v.", skipped)
+			d.record.Plan.Skipped = append(d.record.Plan.Skipped, skipped.Error())
+		default:
+			return err
+		}
+	}
+	if d.plan.Paths = supported; supported == nil {
+		return skipped
+	}
+	return nil
+}
+
+// connect creates each path's orders and connects its two clients.
+func (d *drill) connect(ctx context.Context) (err error) {
+	d.settings.Workers = d.plan.connections()
+	orders := d.plan.orders()
+	for i, path := range d.plan.Paths {
+		p := &pathRun{Path: path, prefix: d.settings.Prefix, shards: d.stack.Redis.Shards, firstOrder: int64(i) * orders}
+		if d.plan.Ledger {
+			if err := d.namespace.Tables.Seed(ctx, p.firstOrder, int(orders)); err != nil {
+				return err
+			}
+		}
+		p.traffic, err = traffic.Open(ctx, traffic.Config{
+			Path: path, Stacks: [2]*env.Stack{d.stack, d.stack}, FirstOrder: p.firstOrder, Orders: orders,
+			Options: client.Options{Settings: d.settings, GuaranteedTTL: d.plan.TTL, Timeout: d.plan.OpTimeout},
+		})
+		if err != nil {
+			return err
+		}
+		d.paths = append(d.paths, p)
+	}
+	return nil
+}
+
+// cleanUp disconnects, and removes the drill's keys and tables. A failure is only a warning,
+// because it does not change the result.
+func (d *drill) cleanUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	var errs []error
+	if d.observer != nil {
+		d.observer.Close()
+	}
+	for _, p := range d.paths {
+		errs = append(errs, p.traffic.Close())
+	}
+	if d.settings.DB != nil {
+		errs = append(errs, d.settings.DB.Close())
+	}
+	if err := errors.Join(append(errs, d.namespace.Close(ctx, lockNames(d.paths...)))...); err != nil {
+		d.warnf("%v", err)
+	}
+}

@@ -1,0 +1,278 @@
+package failover
+
+import (
+	"math"
+	"time"
+
+	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/topology"
+	"lockcost/bench/safety/internal/traffic"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// cell is one scenario for one path. Its trials are repeated.
+type cell struct {
+	plan      *Plan
+	scenario  Scenario
+	path      workloads.Path
+	downAfter time.Duration
+	rtt       time.Duration
+	load      traffic.Schedule
+}
+
+// cells returns all cells of the plan, in the order of the catalog.
+func (p *Plan) cells() (cells []*cell) {
+	for _, s := range p.Scenarios {
+		for _, path := range p.Paths {
+			if s.applies(path) {
+				cells = append(cells, p.cell(s, path))
+			}
+		}
+	}
+	return cells
+}
+
+func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
+	if s.Timed && p.Untimed {
+		s.Timed = false
+		s.Needs.Rate = 0
+	}
+	if p.cluster() && s.Needs.NoLoad {
+		s.Needs.DownAfter = stableNodeTimeout
+	}
+	rate := p.Rate
+	hold := p.outlastingHold(p.DownAfter)
+	switch {
+	case !s.Timed:
+		rate = min(rate, max(untimedRate, s.Needs.Rate))
+		hold += parallelMargin
+	case s.Needs.Rate > 0:
+		rate = min(rate, s.Needs.Rate)
+	}
+	if s.Needs.Hold > 0 {
+		hold = s.Needs.Hold + p.clusterMargin(0)
+	}
+	if path.Client() != nil {
+		rate = min(rate, libraryRate)
+		hold += reconnectMargin
+	}
+	if path.Guard().HoldsTransaction {
+		rate = min(rate, maxOpenTransactions/max(hold, p.Hold).Seconds())
+	}
+	// Every scenario but crash-steady needs locks that outlast the failover.
+	steady := s.Name == steadyName
+	if s.Needs.Hold == 0 && p.Hold > 0 && (steady || p.Hold >= p.outlastingHold(p.DownAfter)) {
+		hold = p.Hold
+	}
+	var rtt time.Duration
+	if steady {
+		rtt = p.ReplicaRTT
+	}
+	return &cell{
+		plan: p, scenario: s, path: path, downAfter: max(p.DownAfter, s.Needs.DownAfter), rtt: rtt,
+		load: traffic.Schedule{Rate: rate, Hold: hold, Second: hold - min(holdMargin, hold/2)},
+	}
+}
+
+// setup describes the cell to the checker.
+func (c *cell) setup() check.Setup {
+	s := c.scenario
+	return check.Setup{
+		Locks:     c.path.Service() != nil,
+		Load:      !s.Needs.NoLoad,
+		Degraded:  !s.Needs.NoLoad && s.Before != nil,
+		ShortHold: s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
+	}
+}
+
+// orders returns how many orders a trial needs.
+func (c *cell) orders() int64 {
+	if c.scenario.Needs.NoLoad {
+		return holderOrders
+	}
+	return c.load.Orders()
+}
+
+// connections returns the pool size of each client. Operations that wait for a dead server
+// fill the pool.
+func (c *cell) connections() int { return int(min(max(24, c.load.Rate), 128)) }
+
+// holderSession is the shortest session TTL in any trial. Servers configured for shorter
+// ones have spurious elections.
+const holderSession = 2 * time.Second
+
+// usesSessions reports whether the path's locks end with a session.
+func (c *cell) usesSessions() bool {
+	s := c.path.Service()
+	return s != nil && s.Sessions
+}
+
+// idleFsyncDelay is the extra latency of WAITAOF without load: an idle replica reports its
+// fsynced offset only once a second.
+const idleFsyncDelay = 2 * time.Second
+
+// waitsForIdleFsync reports whether idleFsyncDelay applies to the cell.
+func (c *cell) waitsForIdleFsync() bool { return c.scenario.Needs.NoLoad && c.path.Synced() }
+
+// coldStartMargin is how much longer the first locks of a new ZooKeeper may take on a busy
+// machine. Without load, nothing has warmed it up.
+const coldStartMargin = 2 * time.Second
+
+// acquireTimeout is how long an acquisition may take.
+func (c *cell) acquireTimeout() time.Duration {
+	if c.waitsForIdleFsync() {
+		return c.plan.OpTimeout + idleFsyncDelay
+	}
+	if c.scenario.Needs.NoLoad && c.usesSessions() {
+		return c.plan.OpTimeout + coldStartMargin
+	}
+	return c.plan.OpTimeout
+}
+
+// ttl is the TTL of the locks, or the length of the session that holds them.
+func (c *cell) ttl() time.Duration {
+	switch ttl := c.scenario.Needs.TTL; {
+	case ttl == 0:
+		return c.plan.TTL
+	case c.usesSessions():
+		return max(ttl, holderSession)
+	case c.waitsForIdleFsync():
+		return ttl + idleFsyncDelay // the TTL is already running during WAITAOF
+	default:
+		return ttl
+	}
+}
+
+// guaranteedTTL is the minimum lifetime of a lock, counted from the request: see
+// history.Op.TTLNS. It is 0 for paths without a lock.
+//
+// A session is renewed after each third of its length, so two thirds of it are
+// left when a lock is granted. Some scenarios stop the renewal for less than a
+// third. At least one third is then left at any time.
+func (c *cell) guaranteedTTL() time.Duration {
+	switch {
+	case c.path.Service() == nil:
+		return 0
+	case c.usesSessions():
+		return c.ttl() / 3
+	}
+	return c.ttl()
+}
+
+// settings returns what the path is opened with. The trial adds its own prefix.
+func (c *cell) settings() workloads.Settings {
+	s := c.plan.settings()
+	s.Workers = c.connections()
+	s.TTL = c.ttl()
+	if c.path.Guard().HoldsTransaction {
+		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
+		s.LedgerPool = s.Workers
+	}
+	if c.waitsForIdleFsync() {
+		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)
+	}
+	return s
+}
+
+// maxOpenTransactions limits the rate of a guard that needs a connection for each job in
+// progress. Parallel trials share one ledger.
+const maxOpenTransactions = 30
+
+// libraryRate is the most jobs per second that lock libraries in other languages
+// sustain on a machine that they share with the servers.
+const libraryRate = 50
+
+// libraryWeight is the weight of two lock library processes, most of which are JVMs.
+const libraryWeight = 3
+
+// weight is the CPU cost of a trial, relative to a trial of a replicated Redis. ZooKeeper
+// is heavy because a JVM is busy for seconds after it starts.
+func (c *cell) weight() int {
+	weight := 1.0
+	spec := c.spec()
+	for _, s := range workloads.Services() {
+		weight += s.Weight * float64(spec.Services[s.Service])
+	}
+	if c.path.Client() != nil {
+		weight += libraryWeight
+	}
+	if c.plan.cluster() {
+		weight += float64(spec.Replicas) // three more servers each
+	}
+	return int(math.Round(weight))
+}
+
+// entry returns the cell's entry in the record, without trials.
+func (c *cell) entry() results.Scenario {
+	spec := c.spec()
+	e := results.Scenario{
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
+		Class: c.scenario.Class, Core: c.scenario.Core,
+		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
+		TTLNS:        int64(c.ttl()),
+		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
+		Runs: []results.Trial{},
+	}
+	service := c.path.Service()
+	if service != nil {
+		e.Service = service.Name
+	}
+	switch service {
+	case nil:
+	case workloads.Redis:
+		e.Nodes, e.Replicas, e.DownAfterNS = 1+spec.Replicas, spec.Replicas, int64(c.downAfter)
+	case workloads.RedlockNodes:
+		e.Nodes = spec.RedlockNodes
+	default:
+		e.Nodes = spec.Services[service.Service]
+	}
+	if !c.scenario.Needs.NoLoad {
+		e.RatePerS, e.HoldNS, e.SecondClientDelayNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
+	}
+	return e
+}
+
+// failoverTimeout is Sentinel's failover-timeout. If the Sentinels split their
+// votes, they try again after twice this time.
+const failoverTimeout = 10 * time.Second
+
+// proxiedFailoverTimeout replaces failoverTimeout in scenarios with proxies. After this
+// time Sentinel reconfigures a replica, which would then bypass its proxy.
+const proxiedFailoverTimeout = 30 * time.Second
+
+// spec returns the servers that a trial starts. All trials share one ledger.
+func (c *cell) spec() env.Spec {
+	n := c.scenario.Needs
+	spec := env.Spec{NoRedis: true}
+	switch service := c.path.Service(); {
+	case service == workloads.Redis:
+		spec = env.Spec{
+			Topology: c.plan.Topology, Replicas: max(c.plan.Replicas, n.Replicas), Sentinels: c.plan.Sentinels,
+			DownAfter: c.downAfter, FailoverTimeout: failoverTimeout, Delays: c.rtt > 0,
+		}
+		if n.Network || c.rtt > 0 {
+			spec.FailoverTimeout = proxiedFailoverTimeout
+		}
+	case n.TTL > 0 && c.usesSessions():
+		spec.MinSession = c.ttl()
+	case n.FastElection:
+		spec.MinSession = service.FailoverSession
+	}
+	spec = spec.Merge(c.path.Needs(c.settings()))
+	spec.Ledger = false
+	spec.Network = n.Network && c.path.Service() != nil
+	return spec
+}
+
+// label names the cell in messages.
+func (c *cell) label() string { return c.scenario.Label() + " " + c.path.Label() }
+
+// hashTag returns the part of the key prefix that puts all keys on the shard under test.
+func (c *cell) hashTag() string {
+	if !c.plan.cluster() {
+		return ""
+	}
+	return env.SlotTag(topology.ClusterSlot)
+}

@@ -1,0 +1,236 @@
+package failover
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"lockcost/bench/safety/history"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+)
+
+// events says which events must happen in a trial, and which must not.
+type events map[results.Event]bool
+
+const some, none = true, false
+
+// expectation is the expected outcome of a scenario for a path.
+type expectation struct {
+	scenario, path string
+	events         events
+	check          func(*testing.T, *outcome) // optional
+}
+
+// expectations groups the trials by the path whose servers they need. Short tests run the
+// first four, one for each default path.
+var expectations = map[string][]expectation{
+	"setnx": {
+		{"crash-unreplicated", "setnx", events{
+			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some, results.LostCharge: none}, nil},
+		{"crash-unreplicated", "fencing", events{
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some}, nil},
+		{"crash-unreplicated", "idempotent", events{
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.LostCharge: none}, nil},
+		{"crash-unreplicated:two-replicas", "setnx-wait", events{
+			results.DoubleGrant: none, results.DuplicateCharge: none}, nil},
+		{"wait-residual", "setnx-wait", events{
+			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
+		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
+		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+			nil},
+		{"restart-empty", "fencing", events{
+			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some, results.FalseRejection: some},
+			nil},
+		{"partition", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
+		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
+		{"paused-holder:before-read", "setnx", events{results.DuplicateCharge: none}, nil},
+		{beforeWrite, "setnx-wait", lateCharge, nil},
+		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none,
+			results.RepeatedToken: none}, nil},
+		{beforeWrite, "optimistic", events{results.DuplicateCharge: none}, nil},
+		// A partitioned holder charges its order again, unless it is notified of the lost lock or
+		// the ledger rejects the write.
+		{"holder-cut-off", "setnx", lateCharge, noneNotified},
+		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
+		{"holder-cut-off", "watchdog:notify=yes", safe, allNotifiedAndAborted},
+		{"holder-cut-off", "fencing", lateWriteRejected, nil},
+		{"holder-cut-off", "combined", lateWriteRejected, nil},
+		{"eviction", "setnx-wait", evicted, nil},
+		{"eviction", "conditional", duplicateCallOnly, nil},
+		{"counter-reset", "fencing", safe, blockedBy(results.BlockedByStaleToken)},
+		{"counter-reset", "fencing:token=ledger", safe, allPaid},
+		{steadyName, "setnx-wait", safe, blockedBy(results.BlockedByNoReplica)},
+		{"ledger-cut-off", "row-lock", duplicateCallOnly, allPaid},
+	},
+	"redlock": {
+		{"eviction", "redlock", evicted, nil},
+		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+			nil},
+		{"node-killed", "redlock", nothingLost, nil},
+		{"node-paused", "redlock", safe, nil},
+		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
+		{"holder-cut-off", "redlock", lateCharge, noneNotified},
+		{beforeWrite, "redlock", lateCharge, nil},
+	},
+	"etcd": {
+		{"paused-holder:after-lease-check", "etcd", lateCharge, nil},
+		{"leader-stopped", "etcd", nothingLost, electionRecorded},
+		{"ensemble-restarted", "etcd", nothingLost, nil},
+		{"leader-killed", "etcd", nothingLost, electionRecorded},
+		{"leader-paused", "etcd", nothingLost, electionRecorded},
+		{"no-majority", "etcd", nothingLost, noGrantWithoutQuorum},
+		{"no-majority:cut-off", "etcd", nothingLost, noGrantWithoutQuorum},
+		{"holder-cut-off", "etcd", safeTokens, allNotifiedAndAborted},
+		{beforeWrite, "etcd:guard=token", safeTokens, nil},
+	},
+	"zookeeper": {
+		{"leader-killed", "zookeeper", nothingLost, electionRecorded},
+		{"leader-paused", "zookeeper", nothingLost, electionRecorded},
+		{"no-majority", "zookeeper", nothingLost, noGrantWithoutQuorum},
+		{"holder-cut-off", "zookeeper", safeTokens, allNotifiedAndAborted},
+		{beforeWrite, "zookeeper:guard=token", safeTokens, nil},
+	},
+}
+
+const beforeWrite = "paused-holder:between-read-and-write"
+
+var (
+	safe        = events{results.DoubleGrant: none, results.DuplicateCharge: none}
+	safeTokens  = events{results.DoubleGrant: none, results.DuplicateCharge: none, results.RepeatedToken: none}
+	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.DuplicateCharge: none,
+		results.LostCharge: none}
+	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: some}
+	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: none}
+
+	evicted           = events{results.DoubleGrant: some, results.DuplicateCharge: some}
+	duplicateCallOnly = events{results.DuplicateCall: some, results.DuplicateCharge: none}
+)
+
+func TestScenarios_Anomalies(t *testing.T) {
+	for _, service := range slices.Sorted(maps.Keys(expectations)) {
+		t.Run(service, func(t *testing.T) {
+			cases := expectations[service]
+			switch {
+			case testing.Short() && service == "setnx":
+				cases = cases[:4]
+			default:
+				requireServer(t, service)
+			}
+			var all []trialSpec
+			for _, c := range cases {
+				all = append(all, trialSpec{c.scenario, c.path})
+			}
+			outcomes := runTrials(t, all...)
+			for _, c := range cases {
+				t.Run(c.scenario+" "+c.path, func(t *testing.T) {
+					o := outcomes[trialSpec{c.scenario, c.path}]
+					o.expect(t, c.events)
+					if c.check != nil {
+						c.check(t, o)
+					}
+				})
+			}
+		})
+	}
+}
+
+// requireServer skips a test where a lock service's servers cannot be started.
+func requireServer(t *testing.T, path string) {
+	t.Helper()
+	envtest.Long(t)
+	for service := range findPath(t, path).Needs(DefaultPlan().settings()).Services {
+		_, err := service.Program()
+		processtest.SkipIfMissing(t, err)
+	}
+}
+
+// expect checks which events happened, and that something was granted.
+func (o *outcome) expect(t *testing.T, events events) {
+	t.Helper()
+	t.Logf("granted %d, held %d, errors %v, events %v, times %v, reason %q",
+		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Reason)
+	for event, expected := range events {
+		if n, counted := o.trial.Events[event]; !counted || (n > 0) != expected {
+			t.Errorf("%s: %d, counted %v; want some: %v", event, n, counted, expected)
+		}
+	}
+	if o.trial.Granted == 0 || len(o.ops.Ops) == 0 {
+		t.Errorf("got %d grants in %d operations, want some", o.trial.Granted, len(o.ops.Ops))
+	}
+}
+
+// noGrantWithoutQuorum checks that no lock was granted without a quorum, that requests
+// failed within their timeout, and that the service recovered.
+func noGrantWithoutQuorum(t *testing.T, o *outcome) {
+	const killTime = 500 * time.Millisecond
+	lost, back := o.ops.FaultNS+int64(killTime), o.ops.FaultNS+int64(noQuorumTime)
+	if n := o.grants(lost, back); n > 0 {
+		t.Errorf("%d locks were granted without a majority", n)
+	}
+	if len(o.trial.Errors) == 0 || o.trial.Errors["other"] > 0 {
+		t.Errorf("errors = %v, want some, all classified", o.trial.Errors)
+	}
+	if o.grants(back, o.ops.EndNS) == 0 {
+		t.Error("no grant after the quorum was restored")
+	}
+	timeout := DefaultPlan().OpTimeout
+	for _, op := range o.ops.Ops {
+		a := op.Acquire
+		took := time.Duration(a.ReturnedNS - a.InvokedNS)
+		if a.InvokedNS >= o.ops.FaultNS && a.InvokedNS < back && took > timeout+2*time.Second {
+			t.Fatalf("an acquire took %v, want about the timeout of %v", took, timeout)
+		}
+	}
+}
+
+// holders counts the first client's jobs, those that were notified of their lost lock, and
+// those that stopped before they had an effect.
+func (o *outcome) holders() (all, notified, aborted int) {
+	for _, op := range grantsOf(history.WithoutRetries(o.ops.Ops), env.Clients[0]) {
+		all++
+		if op.NotifiedNS > 0 {
+			notified++
+		}
+		if op.Charge != nil && op.Charge.Result == history.Lost {
+			aborted++
+		}
+	}
+	return all, notified, aborted
+}
+
+func allNotifiedAndAborted(t *testing.T, o *outcome) {
+	if all, notified, aborted := o.holders(); all == 0 || notified < all || aborted < all {
+		t.Errorf("of %d holders, %d were notified and %d aborted; want all", all, notified, aborted)
+	}
+}
+
+func noneNotified(t *testing.T, o *outcome) {
+	if all, notified, _ := o.holders(); all == 0 || notified > 0 {
+		t.Errorf("of %d holders, %d were notified; want none", all, notified)
+	}
+}
+
+// electionRecorded checks that the election was timed, and that the outage ended.
+func electionRecorded(t *testing.T, o *outcome) {
+	if write := o.trial.Times[results.FirstWrite]; write == 0 || o.grants(o.ops.FaultNS+write, o.ops.EndNS) == 0 {
+		t.Errorf("times = %v, want a first write and grants after it", o.trial.Times)
+	}
+}
+
+func blockedBy(b results.Blocker) func(*testing.T, *outcome) {
+	return func(t *testing.T, o *outcome) {
+		if l := o.trial.Liveness; l.Unpaid[b] == 0 {
+			t.Errorf("liveness = %+v, want orders blocked by %s", l, b)
+		}
+	}
+}
+
+func allPaid(t *testing.T, o *outcome) {
+	if l := o.trial.Liveness; len(l.Unpaid) > 0 {
+		t.Errorf("liveness = %+v, want no unpaid order", l)
+	}
+}

@@ -1,0 +1,255 @@
+package failover
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/placement"
+	"lockcost/results"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Plan says which scenarios to run, for which paths, and how often.
+type Plan struct {
+	workloads.LockSettings // the scenarios are made for a WaitReplicas of 1
+
+	Scenarios []Scenario
+	Paths     []workloads.Path
+	// SkipUnsupported skips the paths that the servers cannot run, instead of failing. Skipped
+	// lists the paths that were already skipped, with reasons.
+	SkipUnsupported bool
+	Skipped         []string
+	Trials          int // per scenario and path
+	// Rate is the jobs per second in timed scenarios. Both clients request each. The other
+	// scenarios run at most at untimedRate, or at a rate of their own.
+	Rate float64
+	// Hold is how long the first client holds a lock; 0 outlasts a failover. Scenarios
+	// other than crash-steady use it only if it is long enough.
+	Hold       time.Duration
+	Topology   env.Topology
+	Replicas   int // of each primary; a scenario that needs more gets them
+	Sentinels  int
+	DownAfter  time.Duration // or cluster-node-timeout
+	ReplicaRTT time.Duration // between primary and replica, in crash-steady
+	Parallel   int           // how many untimed trials run at once; 0 for 7 per CPU
+	Quick      bool          // run two timed trials in parallel, at the cost of precision
+	Untimed    bool          // run timed scenarios like the others, and record no latencies
+	Seed       uint64
+}
+
+// untimedRate is high enough to lose some locks, and low enough to run several
+// trials at once on two CPUs. Jobs per second.
+const untimedRate = 15
+
+// DefaultPlan has the defaults of `lockcost failover`. The caller adds the
+// paths, and the scenarios: see For.
+func DefaultPlan() Plan {
+	return Plan{
+		LockSettings: workloads.DefaultLockSettings(), Trials: 10, Rate: 500,
+		Topology: env.TopologySentinel, Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond,
+	}
+}
+
+// Bounds of a plan.
+const (
+	MaxTrials    = 1000
+	minDownAfter = 100 * time.Millisecond
+	maxDownAfter = time.Minute
+	maxHold      = 25 * time.Second // the load must last for two holds and a failover
+	// On an idle machine a failover takes about 300 ms longer than down-after, and Sentinel
+	// announces it after its next INFO, up to a second later. The second request therefore
+	// comes failoverMargin after down-after, and the first client holds its lock for another
+	// holdMargin.
+	failoverMargin = 1700 * time.Millisecond
+	// parallelMargin is added while other trials run.
+	parallelMargin = 300 * time.Millisecond
+	holdMargin     = 400 * time.Millisecond
+	// reconnectMargin is added for lock libraries. Some take seconds to find the new
+	// primary, and would look safe only because the holder had finished by then.
+	reconnectMargin = 3 * time.Second
+	// A third of a session must outlast the faults that should not end it: see
+	// cell.guaranteedTTL. ZooKeeper allows no session over 40 s.
+	minSessionTTL = 24 * time.Second
+	maxSessionTTL = 40 * time.Second
+)
+
+// Validate returns an error, in terms of the command's flags, if the plan is invalid.
+func (p Plan) Validate() error {
+	if err := cmp.Or(
+		experiment.ErrorIf(len(p.Scenarios) == 0, "--scenario: name at least one scenario"),
+		experiment.CheckPaths(p.Paths),
+		experiment.ErrorIf(p.Trials < 1 || p.Trials > MaxTrials, "--trials %d: must be from 1 to %d", p.Trials, MaxTrials),
+		experiment.ErrorIf(!(p.Rate >= 5 && p.Rate <= 5000), "--rate %v: must be from 5 to 5000 jobs per second", p.Rate),
+		experiment.ErrorIf(p.Replicas < 1 || p.Replicas > env.MaxReplicas,
+			"--replicas %d: must be from 1 to %d", p.Replicas, env.MaxReplicas),
+		experiment.CheckWait(p.Paths, p.LockSettings),
+		experiment.ErrorIf(p.Sentinels < 1 || p.Sentinels > 15, "--sentinels %d: must be from 1 to 15", p.Sentinels),
+		experiment.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
+			"--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel),
+	); err != nil {
+		return err
+	}
+	return cmp.Or(p.validateSelection(), p.validateDurations())
+}
+
+func (p Plan) validateSelection() error {
+	for _, s := range p.Scenarios {
+		if !s.runsOn(p.Topology) {
+			return fmt.Errorf("--scenario %s requires --topology %s", s.Label(), s.Topology)
+		}
+	}
+	for _, path := range p.Paths {
+		switch {
+		case path.Control:
+			return fmt.Errorf("--paths %s: a control takes no lock", path.Label())
+		case p.cluster() && path.Service() != workloads.Redis:
+			return fmt.Errorf("--paths %s does not lock on a replicated Redis: run it without --topology cluster", path.Label())
+		case !AnyApplies(p.Scenarios, path):
+			return fmt.Errorf("--paths %s: none of the scenarios applies to it", path.Label())
+		}
+	}
+	return nil
+}
+
+// Uses reports whether any path of the plan takes its locks from this service.
+func (p Plan) Uses(s *lock.Service) bool {
+	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Service() == s })
+}
+
+// HasSteadyCrash reports whether the plan has the scenario crash-steady.
+func (p Plan) HasSteadyCrash() bool {
+	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Name == steadyName })
+}
+
+// Timed reports whether some of the scenarios are timed, and whether all are.
+func (p Plan) Timed() (some, all bool) {
+	if p.Untimed {
+		return false, false
+	}
+	all = true
+	for _, s := range p.Scenarios {
+		some, all = some || s.Timed, all && s.Timed
+	}
+	return some, all
+}
+
+// UsesHold reports whether any scenario holds its locks for the plan's Hold.
+func (p Plan) UsesHold() bool {
+	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return !s.Needs.NoLoad && s.Needs.Hold == 0 })
+}
+
+// UsesTTL reports whether any scenario uses the plan's TTL.
+func (p Plan) UsesTTL() bool {
+	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.TTL == 0 })
+}
+
+func (p Plan) validateDurations() error {
+	outlasting := p.outlastingHold(p.DownAfter)
+	if err := cmp.Or(
+		checkRange("--down-after", p.DownAfter, minDownAfter, maxDownAfter),
+		checkRange("--replica-rtt", p.ReplicaRTT, 0, time.Second),
+		checkRange("--hold", p.Hold, 0, maxHold),
+		experiment.ErrorIf(p.Hold != 0 && p.Hold < outlasting && !p.HasSteadyCrash(),
+			"--hold: only crash-steady runs with less than %v", outlasting),
+	); err != nil {
+		return err
+	}
+	for _, path := range p.Paths {
+		if s := path.Service(); s != nil && s.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL) {
+			return fmt.Errorf("--ttl %v: must be from %v to %v for the sessions of %s, which must outlast every fault",
+				p.TTL, minSessionTTL, maxSessionTTL, s.Title)
+		}
+	}
+	return p.validateHolds()
+}
+
+func checkRange(flag string, d, lower, upper time.Duration) error {
+	return experiment.ErrorIf(d < lower || d > upper, "%s %v: must be from %v to %v", flag, d, lower, upper)
+}
+
+// validateHolds checks the hold times that scenarios and paths derive from the flags.
+func (p Plan) validateHolds() error {
+	var hold time.Duration
+	for _, c := range p.cells() {
+		if c.scenario.Needs.NoLoad {
+			continue
+		}
+		hold = max(hold, c.load.Hold)
+		if c.load.Hold+max(c.load.Hold, p.outlastingHold(c.downAfter)) > 2*maxHold {
+			return fmt.Errorf("--down-after %v: a trial with a hold time of %v would be too long; "+
+				"lower it, or run only crash-steady with a short --hold", c.downAfter, c.load.Hold)
+		}
+	}
+	if minTTL := hold + 2*time.Second; p.TTL < minTTL {
+		return fmt.Errorf("--ttl %v: must be at least %v, or locks expire while they are held (%v)", p.TTL, minTTL, hold)
+	}
+	return nil
+}
+
+// outlastingHold is the shortest hold time with which the second request for an
+// order comes after the failover.
+func (p Plan) outlastingHold(downAfter time.Duration) time.Duration {
+	return downAfter + failoverMargin + holdMargin + p.clusterMargin(downAfter)
+}
+
+func (p Plan) cluster() bool { return p.Topology == env.TopologyCluster }
+
+// clusterMargin is how much longer than Sentinel a cluster may take to recover. Failure
+// reports spread by gossip within another node timeout, a lagging replica delays its
+// election by a second, and a restarted primary rejects writes for two.
+func (p Plan) clusterMargin(nodeTimeout time.Duration) time.Duration {
+	if !p.cluster() {
+		return 0
+	}
+	return max(nodeTimeout+time.Second, 2*time.Second)
+}
+
+// trialsPerCPU is the default parallelism per CPU. Trials are idle most of the time.
+const trialsPerCPU = 7
+
+// parallelism returns how many trials run at once.
+func (p Plan) parallelism() int {
+	if p.Parallel > 0 {
+		return p.Parallel
+	}
+	placed := placement.Current()
+	cpus := len(placed.Driver)
+	if placed.Pinned {
+		cpus += len(placed.Servers) // this process is pinned, and sees only its own CPUs
+	}
+	return max(1, trialsPerCPU*cpus)
+}
+
+// record returns the plan in the form that is stored.
+func (p Plan) record() results.FailoverPlan {
+	r := results.FailoverPlan{
+		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
+		HoldNS: int64(p.Hold), Untimed: p.Untimed,
+		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, NotRun: p.Skipped,
+	}
+	if p.Uses(workloads.Redis) {
+		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, p.WaitReplicas, int64(p.WaitTimeout)
+		r.Replicas, r.DownAfterNS, r.ReplicaRTTNS = p.Replicas, int64(p.DownAfter), int64(p.ReplicaRTT)
+	}
+	if p.cluster() {
+		r.Cluster = true
+		r.Sentinels = 0
+	}
+	for _, s := range p.Scenarios {
+		r.Scenarios = append(r.Scenarios, s.Label())
+	}
+	for _, path := range p.Paths {
+		r.Paths = append(r.Paths, path.Label())
+	}
+	return r
+}
+
+// settings returns what every trial's path is opened with.
+func (p Plan) settings() workloads.Settings {
+	return workloads.Settings{LockSettings: p.LockSettings, Ledger: true, Tables: tablesPrefix}
+}

@@ -1,0 +1,215 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/internal/topology"
+	"lockcost/env"
+)
+
+// step is a step of a scenario. This file has those that work with any topology.
+// Steps named require… check a precondition, and return an inconclusiveError if it
+// does not hold.
+type step func(ctx context.Context, t *trial) error
+
+// sequence returns a step that runs steps in order.
+func sequence(steps ...step) step {
+	return func(ctx context.Context, t *trial) error {
+		for _, do := range steps {
+			err := do(ctx, t)
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// inconclusiveError says why a trial shows nothing.
+type inconclusiveError struct{ reason string }
+
+func (e *inconclusiveError) Error() string { return e.reason }
+
+func inconclusive(format string, args ...any) error {
+	return &inconclusiveError{fmt.Sprintf(format, args...)}
+}
+
+// nodes selects some of a trial's servers or clients.
+type nodes func(t *trial) []string
+
+func union(a, b nodes) nodes { return func(t *trial) []string { return slices.Concat(a(t), b(t)) } }
+
+func named(names ...string) nodes { return func(*trial) []string { return names } }
+
+const (
+	replicaOne = "replica-1"
+	replicaTwo = "replica-2"
+)
+
+var (
+	firstReplica  = named(replicaOne)
+	secondReplica = named(replicaTwo)
+	sentinels     = named(env.Sentinels)
+	peers         = named(env.Peers)
+	firstClient   = named(env.Clients[0])
+	secondClient  = named(env.Clients[1])
+)
+
+// primary and replicas select by the initial role, leader by the current one.
+func primary(t *trial) []string  { return []string{t.servers.Primary()} }
+func leader(t *trial) []string   { return []string{t.topology.Leader()} }
+func replicas(t *trial) []string { return t.servers.Replicas() }
+func members(t *trial) []string  { return t.servers.Of(t.cell.path.Service()) }
+func majority(t *trial) []string { return members(t)[:len(members(t))/2+1] }
+
+func otherReplicas(t *trial) []string { return replicas(t)[1:] }
+
+// lockNodes selects the servers that give the path its locks and its tokens.
+func lockNodes(t *trial) (names []string) {
+	for _, s := range t.cell.path.Services() {
+		names = append(names, t.servers.Of(s)...)
+	}
+	return names
+}
+
+func kill(targets nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Kill(targets(t)...) }
+}
+
+func terminate(targets nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Terminate(targets(t)...) }
+}
+
+func restart(targets nodes) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.Restart(ctx, targets(t)...) }
+}
+
+func pause(targets nodes) step {
+	return func(_ context.Context, t *trial) error { return t.faults.Pause(targets(t)...) }
+}
+
+var (
+	blackHole = env.RouteState{HoldRequests: true, HoldReplies: true}
+	reset     = env.RouteState{Cut: true}
+)
+
+func network(state env.RouteState, from, to nodes) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.SetNetwork(ctx, state, from(t), to(t)) }
+}
+
+func heal(ctx context.Context, t *trial) error { return t.faults.Heal(ctx) }
+
+func wait(d time.Duration) step {
+	return func(ctx context.Context, _ *trial) error { return poll.Sleep(ctx, d) }
+}
+
+// requireProxies checks that replication does not bypass its proxies.
+func requireProxies(ctx context.Context, t *trial) (err error) {
+	if t.stack.Network != nil {
+		err = t.stack.Network.Check(ctx)
+	} else if t.cell.rtt > 0 {
+		err = t.stack.Delayer.Check(ctx)
+	}
+	if err != nil {
+		return inconclusive("%v", err)
+	}
+	return nil
+}
+
+const falseFailover = "a failover began that the scenario did not cause"
+
+// requireNoFailover checks that the servers have not failed over by themselves, as
+// they do on an overloaded machine.
+func requireNoFailover(ctx context.Context, t *trial) error {
+	n, err := t.topology.Failovers(ctx)
+	if err != nil {
+		return inconclusive("not every server was healthy: %v", err)
+	}
+	t.evidence.Partial.FalseFailovers = n
+	if n > 0 {
+		return inconclusive(falseFailover)
+	}
+	return nil
+}
+
+func beginFault(_ context.Context, t *trial) error {
+	t.evidence.FaultNS = t.clock.Now()
+	return nil
+}
+
+func recordWritable(_ context.Context, t *trial) error {
+	t.evidence.FirstWriteNS = t.clock.Now()
+	return nil
+}
+
+// recordLost records which held locks the servers lack once they accept writes
+// again, unless all locks from before the fault have been released by then.
+func recordLost(ctx context.Context, t *trial) error {
+	if t.evidence.FirstWriteNS == 0 || t.clock.Since(t.evidence.FaultNS) > t.cell.load.Hold {
+		return nil
+	}
+	return recordLostBefore(ctx, t, t.evidence.FirstWriteNS)
+}
+
+// recordLostNow includes the locks that were granted since the first write.
+func recordLostNow(ctx context.Context, t *trial) error {
+	return recordLostBefore(ctx, t, t.clock.Now())
+}
+
+func recordLostBefore(ctx context.Context, t *trial, ns int64) error {
+	held := t.traffic.Held(ns)
+	locks, err := t.topology.Locks(ctx)
+	if err != nil {
+		return err
+	}
+	stillHeld := t.traffic.Held(ns) // a lock that was released meanwhile is not lost
+	if t.evidence.Lost == nil {
+		t.evidence.Lost = map[int64]int64{}
+	}
+	for _, order := range locks.Missing(held) {
+		if slices.Contains(stillHeld, order) {
+			t.evidence.Lost[order] = ns
+		}
+	}
+	return nil
+}
+
+// awaitSecondRequests waits until every order that was locked at the fault has been
+// requested again.
+func awaitSecondRequests(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, max(t.cell.load.Hold-t.clock.Since(t.evidence.FaultNS), 300*time.Millisecond))
+}
+
+// awaitReleases waits until every lock that is held now has been released.
+func awaitReleases(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, t.cell.load.Hold+200*time.Millisecond)
+}
+
+// awaitGrant lets the load run until the outage has ended, so that its length is
+// known. If it does not end, the result says so.
+func awaitGrant(ctx context.Context, t *trial) error {
+	_ = poll.Until(ctx, topology.SettleTimeout, func() error {
+		if !t.traffic.GrantedSince(t.evidence.FirstWriteNS) {
+			return errors.New("no grant")
+		}
+		return nil
+	})
+	return nil
+}
+
+// awaitHealthy waits until all servers are up and agree. If they do not, the trial
+// still counts.
+func awaitHealthy(ctx context.Context, t *trial) error {
+	if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
+		t.evidence.Notef("not healthy afterwards: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,106 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/internal/topology"
+)
+
+// maxFailover is how much longer than down-after a failover may take. That is
+// enough to repeat a failed vote, except in scenarios with proxies, whose
+// failover-timeout is longer.
+const maxFailover = 2*failoverTimeout + 5*time.Second
+
+// replicated returns the topology of a scenario for workloads.Redis.
+func replicated(t *trial) topology.Replicated { return t.topology.(topology.Replicated) }
+
+func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx) }
+
+// awaitFailover waits until a replica is promoted and clients know it, and notes
+// which locks it lacks.
+var awaitFailover = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement, awaitSecondRequests)
+
+// awaitWrite waits until one of the nodes accepts a write. If none does,
+// awaitAnnouncement says why.
+func awaitWrite(targets nodes) step {
+	return func(ctx context.Context, t *trial) error {
+		interval := 10 * time.Millisecond
+		if t.exclusive {
+			interval = 3 * time.Millisecond
+		}
+		for t.clock.Since(t.evidence.FaultNS) < t.cell.downAfter+maxFailover {
+			if replicated(t).Probe(ctx, targets(t)) {
+				return recordWritable(ctx, t)
+			}
+			if err := poll.Sleep(ctx, interval); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// awaitAnnouncement waits until clients can learn of a new primary.
+func awaitAnnouncement(ctx context.Context, t *trial) error {
+	timeout := max(t.cell.downAfter+maxFailover-t.clock.Since(t.evidence.FaultNS), topology.SettleTimeout)
+	if err := replicated(t).AwaitSwitch(ctx, timeout); err != nil {
+		return inconclusive("no replica was promoted %v", err)
+	}
+	return nil
+}
+
+// awaitAgreement is awaitHealthy for scenarios that leave a server down.
+func awaitAgreement(ctx context.Context, t *trial) error {
+	if err := replicated(t).AwaitAgreement(ctx); err != nil {
+		t.evidence.Notef("not healthy afterwards: %v", err)
+	}
+	return nil
+}
+
+// requireUndetected checks that the primary was back before a failover began.
+func requireUndetected(ctx context.Context, t *trial) error {
+	n, err := t.topology.Failovers(ctx)
+	if err == nil && n > 0 {
+		return inconclusive("the primary was down for so long that its failure was detected")
+	}
+	return err
+}
+
+// requireOneSwitch rejects a second failover, which no scenario causes. The locks that it
+// loses must not be blamed on the injected fault.
+func requireOneSwitch(_ context.Context, t *trial) error {
+	if r, ok := t.topology.(topology.Replicated); ok && r.Switches() > 1 {
+		return inconclusive(falseFailover)
+	}
+	return nil
+}
+
+// awaitDemotion waits until the old primary is a replica, which takes Sentinel some
+// 10 s.
+func awaitDemotion(ctx context.Context, t *trial) error {
+	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
+		info, err := t.servers.Info(ctx, t.servers.Primary(), "replication")
+		if err != nil || info["role"] != "master" {
+			return err // the server closes its connections when it is demoted
+		}
+		return errors.New("it is still a primary")
+	})
+	if err != nil {
+		t.evidence.Notef("the old primary was not demoted %v", err)
+		return nil
+	}
+	return poll.Sleep(ctx, 300*time.Millisecond)
+}
+
+// awaitStragglers prolongs a planned failover if clients still lock on the old
+// primary. Some libraries do until it is demoted, and only then lose their locks.
+func awaitStragglers(ctx context.Context, t *trial) error {
+	lost := len(t.evidence.Lost)
+	if err := recordLostNow(ctx, t); err != nil || len(t.evidence.Lost) == lost {
+		return err
+	}
+	return sequence(awaitDemotion, recordLostNow, awaitReleases)(ctx, t)
+}

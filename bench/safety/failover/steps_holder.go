@@ -1,0 +1,211 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/fault"
+	"lockcost/env"
+	"lockcost/workloads"
+	"lockcost/workloads/lock/redis"
+)
+
+const (
+	// holderOrders is how many locks the holder takes in a scenario without load.
+	holderOrders = 20
+	// holderTTL is their shortest TTL if they are meant to expire.
+	holderTTL = time.Second
+	// expiryTimeout is how long after its TTL a server may take to end a session.
+	expiryTimeout = 4 * time.Second
+	// noticeTime lets a holder notice that its lock is lost. Some lockers check
+	// only once a second.
+	noticeTime = 1500 * time.Millisecond
+	// blockedAfter is when a job of a few statements counts as blocked.
+	blockedAfter = 3 * time.Second
+)
+
+// holdLocks makes the first client lock and read all orders.
+func holdLocks(ctx context.Context, t *trial) error {
+	if t.takeover = t.traffic.Hold(ctx); len(t.takeover.Locked) == 0 {
+		return noLocksError(t.traffic.History())
+	}
+	return nil
+}
+
+// startHolder starts a process that locks all orders and works up to a point.
+func startHolder(until client.Point) step {
+	return func(ctx context.Context, t *trial) (err error) {
+		if t.takeover, err = t.traffic.HoldInProcess(ctx, until); err != nil || len(t.takeover.Locked) > 0 {
+			return err
+		}
+		if err := t.takeover.FinishProcess(ctx); err != nil {
+			return err
+		}
+		return noLocksError(t.traffic.History())
+	}
+}
+
+// noLocksError summarizes the attempts of a holder that got no lock.
+func noLocksError(ops []history.Op) error {
+	counts := map[string]int{}
+	for _, op := range ops {
+		counts[op.Acquire.Result]++
+	}
+	var ended []string
+	for _, result := range slices.Sorted(maps.Keys(counts)) {
+		ended = append(ended, fmt.Sprintf("%d %s", counts[result], result))
+	}
+	return inconclusive("the holder was granted no lock: %s", strings.Join(ended, ", "))
+}
+
+func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }
+
+func resumeHolder(ctx context.Context, t *trial) error {
+	if err := t.takeover.Process.Resume(); err != nil {
+		return err
+	}
+	return t.takeover.FinishProcess(ctx)
+}
+
+func chargeOrders(ctx context.Context, t *trial) error {
+	t.takeover.StartCharges(t.takeover.Jobs)
+	return awaitJobs(ctx, t)
+}
+
+func releaseLocks(ctx context.Context, t *trial) error {
+	t.takeover.Release(ctx)
+	return nil
+}
+
+func awaitJobs(_ context.Context, t *trial) error {
+	t.traffic.Wait()
+	return nil
+}
+
+// takeOver makes the second client request the holder's orders while the given
+// steps run, and waits until it has done their jobs or is blocked in the ledger.
+func takeOver(during ...step) step {
+	return func(ctx context.Context, t *trial) error {
+		t.takeover.Start(ctx, t.cell.ttl()+expiryTimeout)
+		if err := sequence(during...)(ctx, t); err != nil {
+			return err
+		}
+		if t.takeover.Await(blockedAfter) == 0 {
+			return inconclusive("the second client was granted none of the holder's locks")
+		}
+		return nil
+	}
+}
+
+// awaitExpiry waits until the lock service has none of the holder's locks.
+func awaitExpiry(ctx context.Context, t *trial) error {
+	return poll.Until(ctx, t.cell.ttl()+expiryTimeout, func() error { return requireLocksGone(ctx, t) })
+}
+
+// awaitTTL waits until the lease has ended by the holder's own clock too.
+func awaitTTL(ctx context.Context, t *trial) error {
+	return poll.Sleep(ctx, t.cell.ttl()+300*time.Millisecond-t.clock.Since(t.evidence.FaultNS))
+}
+
+// requireLocksGone checks that each of the holder's locks has been missing at some time. The
+// second client may have taken it since.
+func requireLocksGone(ctx context.Context, t *trial) error {
+	locks, err := t.topology.Locks(ctx)
+	if err != nil {
+		return err
+	}
+	for _, order := range locks.Missing(t.takeover.Locked) {
+		t.gone[order] = true
+	}
+	if remaining := len(t.takeover.Locked) - len(t.gone); remaining > 0 {
+		return inconclusive("the lock service still had %d of the holder's locks", remaining)
+	}
+	return nil
+}
+
+// delayWrites makes the holder charge its orders while the proxy holds the writes
+// back, half of them at each end of the transaction. A delayed COMMIT takes effect
+// even if the holder learns that its lease has ended and disconnects. A delayed
+// first statement lets the next holder finish first, so a guard has to reject it.
+func delayWrites(ctx context.Context, t *trial) error {
+	atCommit, atStart := halves(t.takeover.Jobs)
+	if err := t.faults.SetLedger(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
+		return err
+	}
+	t.takeover.StartCharges(atCommit)
+	if err := poll.Sleep(ctx, holderTTL/2); err != nil {
+		return err
+	}
+	if err := t.faults.SetLedger(ctx, env.RouteState{HoldRequests: true}); err != nil {
+		return err
+	}
+	t.takeover.StartCharges(atStart)
+	return nil
+}
+
+func halves(jobs []*client.Job) (first, second []*client.Job) {
+	return jobs[:len(jobs)/2], jobs[len(jobs)/2:]
+}
+
+// requireDelayedCommit checks that some transaction of delayWrites got as far as
+// its COMMIT, and that the COMMIT did not pass the proxy at once.
+func requireDelayedCommit(_ context.Context, t *trial) error {
+	atCommit, _ := halves(t.takeover.Jobs)
+	for _, j := range atCommit {
+		if c := j.Op.Charge; c != nil && c.Result != history.Lost && c.ReturnedNS-c.InvokedNS > int64(holderTTL) {
+			return nil
+		}
+	}
+	return inconclusive("no COMMIT of the holder was delayed")
+}
+
+func resetLedgerConnections(ctx context.Context, t *trial) error {
+	return t.faults.SetLedger(ctx, reset)
+}
+
+// evictLocks writes cache entries to every Redis primary until it has evicted the
+// holder's locks. It gives up well before they would expire.
+func evictLocks(ctx context.Context, t *trial) error {
+	primaries := primary(t)
+	if t.cell.path.Service() == workloads.RedlockNodes {
+		primaries = members(t)
+	}
+	for _, node := range primaries {
+		if err := fault.LimitMemory(ctx, t.servers.Redis(node)); err != nil {
+			return fmt.Errorf("limiting the memory of %s: %w", node, err)
+		}
+	}
+	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
+		for _, node := range primaries {
+			if err := fault.Fill(ctx, t.servers.Redis(node), t.prefix, 200<<10); err != nil {
+				return err
+			}
+		}
+		return requireLocksGone(ctx, t)
+	})
+	if err != nil {
+		return err
+	}
+	for _, node := range primaries {
+		if err := fault.UnlimitMemory(ctx, t.servers.Redis(node)); err != nil {
+			return fmt.Errorf("restoring the memory limit of %s: %w", node, err)
+		}
+	}
+	return nil
+}
+
+// pastTokens is about a day of grants at 1000 per second.
+const pastTokens = 100_000_000
+
+// ageCounter sets the fencing counter as if it had been in use for a long time. A
+// new counter that falls back catches up within the trial, which hides the outage.
+func ageCounter(ctx context.Context, t *trial) error {
+	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
+}

@@ -1,0 +1,83 @@
+package failover
+
+import (
+	"context"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/internal/topology"
+)
+
+var (
+	lostNode         = named("redlock-3")
+	unreachableNodes = named("redlock-4", "redlock-5") // the first client cannot reach them in node-empty
+)
+
+// awaitBareMajority allows for holders that a slow ledger has delayed.
+func awaitBareMajority(ctx context.Context, t *trial) error {
+	return poll.Until(ctx, topology.SettleTimeout, func() error { return requireBareMajority(ctx, t) })
+}
+
+// requireBareMajority checks that the first client holds locks, and that none is on
+// a Redlock node that it cannot reach.
+func requireBareMajority(ctx context.Context, t *trial) error {
+	held := t.traffic.Clients[0].Held(t.clock.Now())
+	if len(held) == 0 {
+		return inconclusive("the first client holds no lock")
+	}
+	for _, node := range unreachableNodes(t) {
+		locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+		if err != nil {
+			return err
+		}
+		if n := len(held) - len(locks.Missing(held)); n > 0 {
+			return inconclusive("%d locks of the first client are on %s, which it cannot reach", n, node)
+		}
+	}
+	return nil
+}
+
+// requireEmptyNode checks that the restarted Redlock node has lost its locks. It may
+// have some again: a client writes to every node before it learns that it is refused.
+func requireEmptyNode(ctx context.Context, t *trial) error {
+	node := lostNode(t)[0]
+	locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+	if err != nil {
+		return err
+	}
+	held := t.traffic.Held(t.evidence.FaultNS)
+	if surviving := len(held) - len(locks.Missing(held)); 2*surviving > len(held) {
+		return inconclusive("%s restarted with %d of %d locks", node, surviving, len(held))
+	}
+	return nil
+}
+
+// awaitService follows the moment at which the servers accept writes again.
+var awaitService = sequence(recordWritable, recordLost, awaitGrant, awaitSecondRequests)
+
+// awaitElection waits until another member of an ensemble leads.
+func awaitElection(ctx context.Context, t *trial) error {
+	if err := t.topology.(*topology.Ensemble).AwaitElection(ctx); err != nil {
+		return inconclusive("%v", err)
+	}
+	return nil
+}
+
+// rejoin gets servers back with restore, and waits until all are healthy.
+func rejoin(restore step) step {
+	return func(ctx context.Context, t *trial) error {
+		if err := restore(ctx, t); err != nil {
+			return err
+		}
+		if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
+			return inconclusive("the servers did not recover: %v", err)
+		}
+		return nil
+	}
+}
+
+// runWithoutQuorum lasts until the first acquisitions have timed out, and their
+// clients have given up on the rollback.
+var runWithoutQuorum = wait(noQuorumTime)
+
+const noQuorumTime = 3 * time.Second

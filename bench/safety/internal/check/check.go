@@ -1,0 +1,183 @@
+// Package check turns the evidence of a trial into its result: anomalies, times
+// and liveness, or the reason why the trial is inconclusive. It does no I/O.
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/safety/history"
+	"lockcost/results"
+)
+
+// NoFault is Timeline.FaultNS until the fault is injected.
+const NoFault = -1
+
+// Setup is what the checker must know about the scenario and the path.
+type Setup struct {
+	Locks bool // the path has a lock service
+	Load  bool // the traffic is a steady load, not a takeover
+	// Degraded means that the scenario may make acquisitions fail before the fault.
+	Degraded bool
+	// ShortHold means that locks are meant to be released before a failover ends.
+	ShortHold bool
+}
+
+// Timeline has the times of a trial on its history.Clock; 0 for what did not
+// happen.
+type Timeline struct {
+	FaultNS      int64
+	FirstWriteNS int64 // when servers first accepted a write after the fault
+	EndNS        int64 // when the traffic stopped
+}
+
+// Evidence is everything that was observed in a trial. The maps with integer keys
+// are by order.
+type Evidence struct {
+	Setup
+	Timeline
+
+	Ops     []history.Op    // in the order in which the acquisitions returned
+	Charges map[int64]int64 // rows in the ledger
+	Lost    map[int64]int64 // when a lock was missing after a failover; nil if not checked
+	Orphans *int64          // locks that are left at the end; nil if not checked
+
+	RetryLimit time.Duration   // 0 if the trial ended before the retries
+	Blocker    results.Blocker // the topology's explanation for failed retries
+
+	// Notes and Partial are what the scenario's steps report directly.
+	Notes   []string
+	Partial results.Trial
+}
+
+// NewEvidence returns the evidence of a trial that is about to begin.
+func NewEvidence(s Setup) *Evidence {
+	return &Evidence{Setup: s, Timeline: Timeline{FaultNS: NoFault}}
+}
+
+// Notef records something unexpected that leaves the trial conclusive.
+func (e *Evidence) Notef(format string, args ...any) {
+	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
+}
+
+// Trial returns the result of a trial. Retries count only for liveness and for
+// the charges in the ledger, so that their number inflates nothing else.
+func Trial(e *Evidence) results.Trial {
+	ops := history.WithoutRetries(e.Ops)
+	r := e.Partial
+	r.Times = map[results.Timing]int64{}
+	r.Reason = strings.Join(e.Notes, "; ")
+	counts := history.CountOutcomes(ops)
+	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
+	r.Errors = history.Errors(ops)
+	r.Events = anomalies(e, ops)
+	if !r.CorruptedLedger() { // these reasons only invalidate a clean result
+		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
+	}
+	r.Liveness = Liveness(e)
+	if e.FaultNS == NoFault || !e.Locks {
+		return r
+	}
+	r.HeldAtFault = history.HeldAt(ops, e.FaultNS)
+	if e.Load && e.FirstWriteNS > 0 {
+		r.Times[results.FirstWrite] = e.FirstWriteNS - e.FaultNS
+	}
+	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
+		r.Times[results.Outage], r.OutageOpen = ns, open
+	}
+	return r
+}
+
+// anomalies counts the events that can happen to the path and were checked.
+func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
+	events := map[results.Event]int64{
+		results.DuplicateCharge: history.DuplicateCharges(e.Charges),
+		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
+		results.DuplicateCall:   history.DuplicateCalls(ops),
+		results.FalseRejection:  history.FalseRejections(ops),
+	}
+	if e.Locks {
+		overlap := history.Overlaps(ops)
+		events[results.DoubleGrant] = overlap.DoubleGrants
+		events[results.OutlivedLease] = overlap.OutlivedLeases
+	}
+	if slices.ContainsFunc(ops, func(op history.Op) bool { return op.Token != 0 }) {
+		events[results.RepeatedToken] = history.RepeatedTokens(ops)
+	}
+	if e.Lost != nil {
+		events[results.LostGrant] = int64(len(e.Lost))
+	}
+	if e.Orphans != nil {
+		events[results.OrphanedLock] = *e.Orphans
+	}
+	return events
+}
+
+// maxFailedRatio is the share of steps that may fail without a fault.
+const maxFailedRatio = 0.05
+
+// unhealthyStart returns a reason if too many acquisitions failed before the fault.
+func unhealthyStart(e *Evidence, ops []history.Op) string {
+	if e.FaultNS == NoFault || e.Degraded {
+		return ""
+	}
+	var total, failed int
+	for _, op := range ops {
+		if op.Acquire.ReturnedNS >= e.FaultNS {
+			continue
+		}
+		total++
+		if !op.Answered() {
+			failed++
+		}
+	}
+	if total == 0 || float64(failed) > maxFailedRatio*float64(total) {
+		return fmt.Sprintf("too many acquisitions failed before the fault: %d of %d", failed, total)
+	}
+	return ""
+}
+
+// overloadedLedger returns a reason if too many charges failed under load, where no
+// scenario breaks the ledger. A charge that timed out may have been the duplicate.
+func overloadedLedger(e *Evidence, ops []history.Op) string {
+	var total, failed int
+	for _, op := range ops {
+		if op.Charge == nil {
+			continue
+		}
+		total++
+		switch op.Charge.Result {
+		case history.Charged, history.Duplicate, history.Stale, history.Lost:
+		default:
+			failed++
+		}
+	}
+	if e.Load && float64(failed) > maxFailedRatio*float64(total) {
+		return fmt.Sprintf("too many charges failed in the ledger: %d of %d", failed, total)
+	}
+	return ""
+}
+
+// unexposedLoss returns a reason if a lost lock could not have led to a double grant, so
+// that the path would look safe by accident. A second request for a lost lock must have
+// returned Granted or Held. Unreplicated says nothing about the lock.
+func unexposedLoss(e *Evidence, ops []history.Op) string {
+	if !e.Load || e.ShortHold {
+		return ""
+	}
+	if e.Lost == nil && e.FirstWriteNS > 0 {
+		return "the failover took longer than locks were held, so a lost lock could not show"
+	}
+	answered := slices.ContainsFunc(ops, func(op history.Op) bool {
+		at, lost := e.Lost[op.Order]
+		return lost && op.Acquire.InvokedNS >= at &&
+			(op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held)
+	})
+	if len(e.Lost) == 0 || answered {
+		return ""
+	}
+	return fmt.Sprintf("%d locks were lost, but no second request for one of them was answered", len(e.Lost))
+}

@@ -1,0 +1,187 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/safety/history"
+	"lockcost/results"
+)
+
+// Tally checks the contests of one path in a drill. Every contest has an order of its own,
+// so its anomalies are counted at once, and only its times are kept. The zero value is
+// ready to use. It is not safe for concurrent use.
+type Tally struct {
+	Granted, Failed int64 // holders' acquires
+	Lost            int64
+
+	unverified   int64
+	doubleGrants int64
+	errors       map[string]int64
+	minTTLNS     int64
+	samples      []sample
+}
+
+// sample has the times of a holder. It contains no pointers, so that the garbage collector
+// does not slow the clients down in a long drill.
+type sample struct {
+	invokedNS, returnedNS, releasedNS int64
+	shard                             int32
+	granted, lost                     bool
+}
+
+// Add checks a contest for a lock on the given shard: see traffic.Contests.
+func (t *Tally) Add(contest []history.Op, shard int) {
+	holder := &contest[0]
+	s := sample{
+		invokedNS: holder.Acquire.InvokedNS, returnedNS: holder.Acquire.ReturnedNS,
+		shard: int32(shard), granted: holder.Acquire.Result == history.Granted,
+	}
+	if t.errors == nil {
+		t.errors = map[string]int64{}
+	}
+	for kind, n := range history.Errors(contest) {
+		t.errors[kind] += n
+	}
+	if !s.granted {
+		t.Failed++
+		if holder.Answered() { // the key is new, so any other answer is a failure too
+			t.errors[holder.Acquire.Result]++
+		}
+		t.samples = append(t.samples, s)
+		return
+	}
+	t.Granted++
+	t.minTTLNS = min(holder.TTLNS, cmp.Or(t.minTTLNS, holder.TTLNS))
+	s.releasedNS = holder.Release.InvokedNS
+	switch history.FateOf(contest) {
+	case history.FateLost:
+		s.lost = true
+		t.Lost++
+		t.doubleGrants += history.Overlaps(contest).DoubleGrants
+	case history.FateUnknown:
+		t.unverified++
+	}
+	t.samples = append(t.samples, s)
+}
+
+// BaselineError returns an error unless the contests so far were healthy enough to be
+// worth a failover.
+func (t *Tally) BaselineError() error {
+	total := t.Granted + t.Failed
+	failed := int64(0)
+	for _, n := range t.errors {
+		failed += n
+	}
+	switch {
+	case t.Lost > 0:
+		return fmt.Errorf("%d locks were lost without a failover", t.Lost)
+	case total == 0 || float64(failed) > maxFailedRatio*float64(total):
+		return fmt.Errorf("%d errors in %d finished jobs", failed, total)
+	case float64(t.unverified) > maxFailedRatio*float64(total):
+		return fmt.Errorf("%d of %d locks expired while they were held", t.unverified, total)
+	}
+	return nil
+}
+
+// DrillHeader returns the header of a path's history.
+func DrillHeader(d *results.Drill, path string) history.Header {
+	return history.Header{
+		Scenario: "drill", Path: path, StartedAt: d.StartedAt, TTLNS: d.Plan.TTLNS,
+		FaultNS: d.TriggerNS, RecoveryNS: cmp.Or(d.RecoveredNS, d.EndNS), EndNS: d.EndNS,
+	}
+}
+
+// Result returns the path's result, without the events that only the servers know:
+// duplicate charges and orphaned locks.
+func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
+	p := results.DrillPath{
+		Path: path, Requests: t.Granted + t.Failed, Granted: t.Granted, Unverified: t.unverified,
+		Events: map[results.Event]int64{results.LostGrant: t.Lost, results.DoubleGrant: t.doubleGrants},
+		Errors: map[string]int64{}, History: results.DrillHistoryName(path),
+	}
+	maps.Copy(p.Errors, t.errors)
+
+	slices.SortFunc(t.samples, func(a, b sample) int { return cmp.Compare(a.shard, b.shard) })
+	ops := make([]history.Op, len(t.samples))
+	byShard := map[int][]history.Op{}
+	for i, s := range t.samples {
+		ops[i].Acquire = history.Step{InvokedNS: s.invokedNS, ReturnedNS: s.returnedNS}
+		if s.granted {
+			ops[i].Acquire.Result = history.Granted
+		}
+		byShard[int(s.shard)] = ops[i-len(byShard[int(s.shard)]) : i+1]
+		if s.lost || slices.ContainsFunc(d.Changes, s.heldAt) {
+			p.AtRisk++
+			p.OrphansExpired = p.OrphansExpired || s.invokedNS+t.minTTLNS < d.EndNS
+		}
+	}
+	// The grants of healthy shards would mask the outage of another.
+	p.OutageNS, p.OutageOpen, _ = history.LongestOutage(ops, d.TriggerNS, d.EndNS)
+	for _, c := range d.Changes {
+		if ns, open, _ := history.LongestOutage(byShard[c.Shard], d.TriggerNS, d.EndNS); ns > p.OutageNS {
+			p.OutageNS, p.OutageOpen = ns, open
+		}
+	}
+	all := []history.History{{Header: DrillHeader(d, path), Ops: ops}}
+	p.Phases = history.Phases(all)
+	p.Timeline = history.Timeline(all, time.Duration(d.BucketNS))
+	for _, s := range t.samples {
+		if s.lost && d.TriggerNS >= 0 && s.returnedNS < d.EndNS {
+			p.Timeline[(s.returnedNS-d.TriggerNS-p.Timeline[0].AtNS)/d.BucketNS].Lost++
+		}
+	}
+	// A partial bucket at either end would look like a drop in throughput.
+	p.Timeline = slices.DeleteFunc(p.Timeline, func(b results.Bucket) bool {
+		return d.TriggerNS+b.AtNS < d.BucketNS || d.TriggerNS+b.AtNS+d.BucketNS > d.EndNS
+	})
+	return p
+}
+
+// heldAt reports whether the old primary of a change had the lock when it was last seen.
+func (s sample) heldAt(c results.PrimaryChange) bool {
+	return s.granted && int(s.shard) == c.Shard && s.returnedNS <= c.LastSeenNS && c.LastSeenNS < s.releasedNS
+}
+
+// DrillInconclusive returns the reasons why a drill without anomalies would prove nothing.
+func DrillInconclusive(d *results.Drill) []string {
+	reasons := []string{}
+	if d.Interrupted {
+		reasons = append(reasons, "the drill was interrupted")
+	}
+	switch {
+	case d.TriggerNS < 0:
+		return append(reasons, "the drill ended with its baseline")
+	case !d.Observable:
+		reasons = append(reasons, "the endpoint does not report its run_id, which would show a failover")
+	case len(d.Changes) == 0:
+		reasons = append(reasons, "no failover was observed (no other Redis process became the primary)")
+	case !d.FailedOver():
+		reasons = append(reasons, "the primary restarted, but no replica was promoted")
+	case d.RecoveredNS == 0 && !d.Interrupted:
+		reasons = append(reasons, "the service did not become healthy before the timeout ("+d.Disturbance+")")
+	}
+	var idle []string
+	var unverified int64
+	for _, p := range d.Paths {
+		unverified += p.Unverified
+		if p.Unseen {
+			reasons = append(reasons, "the locks of "+p.Path+" were not found in this Redis")
+		}
+		if p.AtRisk == 0 && d.FailedOver() {
+			idle = append(idle, p.Path)
+		}
+	}
+	if idle != nil {
+		reasons = append(reasons, strings.Join(idle, ", ")+" held no lock on the primary when it changed")
+	}
+	if unverified > 0 {
+		reasons = append(reasons, fmt.Sprintf(
+			"%d locks could not be verified before they expired or the drill ended", unverified))
+	}
+	return reasons
+}

@@ -1,0 +1,56 @@
+package check
+
+import (
+	"testing"
+
+	"lockcost/bench/safety/history"
+	"lockcost/results"
+)
+
+// Two shards get a request every 10 ns, held for 50 ns. Shard 1 is down from 200 to 500.
+func TestTally_OnlyFailedShardCounts(t *testing.T) {
+	var tally Tally
+	for ns := int64(0); ns < 1000; ns += 10 {
+		for shard := range 2 {
+			if shard == 1 && ns > 200 && ns < 500 {
+				tally.Add([]history.Op{attempt(ns, "redis-timeout")}, shard)
+				continue
+			}
+			holder := attempt(ns, history.Granted)
+			holder.TTLNS = 600
+			holder.Release = &history.Step{InvokedNS: ns + 50, Result: history.Released}
+			tally.Add([]history.Op{holder, attempt(ns+40, history.Held)}, shard)
+		}
+	}
+	p := tally.Result(&results.Drill{
+		TriggerNS: 100, EndNS: 1000, BucketNS: 100, Changes: []results.PrimaryChange{{Shard: 1, LastSeenNS: 195}},
+	}, "setnx")
+	if p.AtRisk != 5 || p.OutageNS != 300 || !p.OrphansExpired {
+		t.Errorf("got %d at risk, outage %d, orphans expired %v; want 5, 300, true", p.AtRisk, p.OutageNS, p.OrphansExpired)
+	}
+}
+
+func TestDrillInconclusive(t *testing.T) {
+	for name, change := range map[string]func(*results.Drill){
+		"interrupted":     func(d *results.Drill) { d.Interrupted = true },
+		"not triggered":   func(d *results.Drill) { d.TriggerNS = -1 },
+		"no failover":     func(d *results.Drill) { d.Changes = nil },
+		"restart":         func(d *results.Drill) { d.Changes[0].Restart = true },
+		"no recovery":     func(d *results.Drill) { d.RecoveredNS = 0 },
+		"nothing at risk": func(d *results.Drill) { d.Paths[1].AtRisk = 0 },
+		"locks elsewhere": func(d *results.Drill) { d.Paths[1].Unseen = true },
+		"unverified lock": func(d *results.Drill) { d.Paths[1].Unverified = 1 },
+	} {
+		d := &results.Drill{
+			Observable: true, RecoveredNS: 1, Changes: []results.PrimaryChange{{}},
+			Paths: []results.DrillPath{{AtRisk: 1}, {AtRisk: 1}},
+		}
+		if got := DrillInconclusive(d); len(got) != 0 {
+			t.Fatalf("clean drill: got %q, want no reason", got)
+		}
+		change(d)
+		if got := DrillInconclusive(d); len(got) != 1 {
+			t.Errorf("%s: got %q, want one reason", name, got)
+		}
+	}
+}

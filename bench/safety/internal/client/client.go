@@ -1,0 +1,114 @@
+// Package client implements the instrumented lock clients of fault experiments. A client
+// acquires the lock of an order, runs the job, and records every step as a history.Op.
+package client
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"lockcost/bench/safety/history"
+	"lockcost/env"
+	"lockcost/workloads"
+)
+
+// Options configures a client.
+type Options struct {
+	Name          string
+	Settings      workloads.Settings // includes the lock TTL
+	GuaranteedTTL time.Duration      // see history.Op.TTLNS
+	Timeout       time.Duration      // acquire timeout
+	Clock         history.Clock
+}
+
+// Client is a lock client with its own connections. It is safe for concurrent use.
+type Client struct {
+	Options
+	*workloads.Session
+
+	mu     sync.Mutex
+	held   map[int64]int64 // when each lock was granted, by order, until its release begins
+	latest int64           // when the latest granted lock was requested
+}
+
+// Open connects a client to the servers.
+func Open(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Client, error) {
+	session, err := path.Open(ctx, stack, opts.Settings)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{Options: opts, Session: session, held: map[int64]int64{}}, nil
+}
+
+// Held returns the orders whose lock was granted before a time and is still
+// held.
+func (c *Client) Held(before int64) (orders []int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for order, at := range c.held {
+		if at <= before {
+			orders = append(orders, order)
+		}
+	}
+	return orders
+}
+
+// GrantedSince reports whether a lock that was requested after a time was granted.
+func (c *Client) GrantedSince(ns int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.latest > ns
+}
+
+func (c *Client) now() int64 { return c.Clock.Now() }
+
+// Do runs the job of an order. It calls pay where the job pays.
+func (c *Client) Do(ctx context.Context, order int64, pay func()) history.Op {
+	o := &observer{client: c, Op: c.newOp(order), at: func(p Point) bool {
+		if p == BeforeWrite {
+			pay()
+		}
+		return true
+	}}
+	o.run(ctx)
+	return o.Op
+}
+
+func (c *Client) newOp(order int64) history.Op {
+	return history.Op{Client: c.Name, Order: order, TTLNS: int64(c.GuaranteedTTL)}
+}
+
+func (c *Client) granted(op history.Op) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.held[op.Order] = op.Acquire.ReturnedNS
+	c.latest = max(c.latest, op.Acquire.InvokedNS)
+}
+
+func (c *Client) releasing(order int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.held, order)
+}
+
+const orderPrefix = "order:"
+
+// Key returns the key of an order's lock.
+func Key(prefix string, order int64) string {
+	return prefix + orderPrefix + strconv.FormatInt(order, 10)
+}
+
+// KeyPattern returns a pattern for the keys of all orders' locks.
+func KeyPattern(prefix string) string { return prefix + orderPrefix + "*" }
+
+// ParseOrder finds the order in a lock's name, which contains its key.
+func ParseOrder(name string) (order int64, ok bool) {
+	_, rest, _ := strings.Cut(name, orderPrefix)
+	if end := strings.IndexFunc(rest, func(r rune) bool { return r < '0' || r > '9' }); end >= 0 {
+		rest = rest[:end]
+	}
+	order, err := strconv.ParseInt(rest, 10, 64)
+	return order, err == nil
+}

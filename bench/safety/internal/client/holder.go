@@ -1,0 +1,128 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"syscall"
+
+	"lockcost/bench/safety/history"
+	"lockcost/env"
+	"lockcost/env/reexec"
+	"lockcost/workloads"
+	"lockcost/workloads/clients"
+)
+
+// Holder is a client in a subprocess, which can be paused while it holds locks.
+type Holder struct{ *reexec.Process }
+
+const holderName = "holder"
+
+// Subprocesses returns the holder subprocess.
+func Subprocesses() []reexec.Worker {
+	return []reexec.Worker{reexec.NewWorker(holderName, runHolder)}
+}
+
+// holderConfig is the configuration of a holder's process.
+type holderConfig struct {
+	Path         string
+	Clients      []clients.Client // the path's lock library, if any
+	Redis        env.Redis
+	RedlockNodes []string
+	Services     map[string]env.Access
+	Ledger       string
+	Options      Options
+}
+
+// beginRequest tells a holder to run the jobs of these orders up to a point.
+type beginRequest struct {
+	First, Orders int64
+	Until         Point
+}
+
+// StartHolder starts a holder, which uses the stack's Redis, other lock services
+// and ledger.
+func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opts Options) (*Holder, error) {
+	h := holderConfig{
+		Path: path.Label(), Redis: stack.Redis, RedlockNodes: stack.RedlockNodes, Services: stack.Services,
+		Ledger: stack.Ledger, Options: opts,
+	}
+	h.Options.Settings.SameProcessGroup = true
+	if c := path.Client(); c != nil {
+		h.Clients = []clients.Client{*c}
+	}
+	p, err := reexec.Start(ctx, reexec.Options{Worker: holderName, Config: h}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &Holder{p}, nil
+}
+
+// Begin makes the holder take the locks of n orders and do their jobs up to a
+// point. It returns the orders whose locks were granted.
+func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (granted []int64, err error) {
+	err = h.Call(ctx, beginRequest{first, n, until}, &granted)
+	return granted, err
+}
+
+// Finish makes the holder do the rest of its jobs, and returns what it did.
+func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
+	err = h.Call(ctx, nil, &ops)
+	return ops, err
+}
+
+// Pause sends SIGSTOP to the holder's process group, which includes its lock library.
+func (h *Holder) Pause() error { return h.signal(syscall.SIGSTOP) }
+
+// Resume resumes a paused holder.
+func (h *Holder) Resume() error { return h.signal(syscall.SIGCONT) }
+
+func (h *Holder) signal(s syscall.Signal) error {
+	if err := syscall.Kill(-h.PID, s); err != nil {
+		return fmt.Errorf("sending the holder %v: %w", s, err)
+	}
+	return nil
+}
+
+// Close terminates the holder, even a paused one.
+func (h *Holder) Close() {
+	_ = h.Resume() // a paused process cannot exit
+	_ = h.Process.Close()
+	_ = h.signal(syscall.SIGKILL) // the lock library may have survived
+}
+
+func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
+	path, err := workloads.Find(h.Path, h.Clients...)
+	if err != nil {
+		return err
+	}
+	stack := &env.Stack{Redis: h.Redis, RedlockNodes: h.RedlockNodes, Services: h.Services, Ledger: h.Ledger}
+	c, err := Open(ctx, path, stack, h.Options)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var jobs []*Job
+	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
+		if begin == nil { // Finish
+			return finish(jobs), nil
+		}
+		jobs = c.AcquireAll(ctx, begin.First, begin.Orders)
+		granted := []int64{}
+		for _, j := range jobs {
+			if j.Granted() {
+				granted = append(granted, j.Op.Order)
+			}
+		}
+		EachGranted(jobs, func(j *Job) { j.RunTo(begin.Until) })
+		return granted, nil
+	})
+}
+
+// finish does what is left of each job.
+func finish(jobs []*Job) (ops []history.Op) {
+	EachGranted(jobs, func(j *Job) { j.Finish() })
+	for _, j := range jobs {
+		ops = append(ops, j.Op)
+	}
+	return ops
+}

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"sync"
+
+	"lockcost/bench/safety/history"
+)
+
+// Job is a job that a scenario runs step by step. It is a coroutine, which is suspended at
+// each Point. One that was granted its lock must be ended with Release or Finish.
+type Job struct {
+	observer
+	next      func() (Point, bool)
+	point     Point // where it is suspended; "" once it has ended
+	abandoned bool
+}
+
+// Acquire starts the job of an order, and suspends it once it has the lock.
+func (c *Client) Acquire(ctx context.Context, order int64) *Job {
+	j := &Job{observer: observer{client: c, Op: c.newOp(order)}}
+	j.next, _ = iter.Pull(func(yield func(Point) bool) {
+		j.at = func(p Point) bool { return yield(p) && !j.abandoned }
+		j.run(ctx)
+	})
+	j.point, _ = j.next()
+	return j
+}
+
+// AcquireAll acquires the locks of n orders concurrently, so that none expires before the
+// client has them all.
+func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
+	jobs := make([]*Job, n)
+	var wg sync.WaitGroup
+	for i := range jobs {
+		wg.Go(func() { jobs[i] = c.Acquire(ctx, first+int64(i)) })
+	}
+	wg.Wait()
+	return jobs
+}
+
+// Granted reports whether the client got the lock.
+func (j *Job) Granted() bool { return j.Lease != nil }
+
+// RunTo resumes the job until it reaches or has passed a point.
+func (j *Job) RunTo(until Point) {
+	order := []Point{BeforeRead, BeforeWrite, AfterCheck, AfterWrite, ""}
+	for slices.Index(order, j.point) < slices.Index(order, until) {
+		j.point, _ = j.next()
+	}
+	j.checked = j.point == AfterCheck
+}
+
+// Release ends the job without any further read or charge.
+func (j *Job) Release(ctx context.Context) {
+	j.abandoned, j.release = true, ctx
+	j.RunTo("")
+}
+
+// Finish runs the rest of the job.
+func (j *Job) Finish() history.Op {
+	j.RunTo("")
+	return j.Op
+}
+
+// EachGranted calls do concurrently for every job whose lock was granted.
+func EachGranted(jobs []*Job, do func(*Job)) {
+	var wg sync.WaitGroup
+	for _, j := range jobs {
+		if j.Granted() {
+			wg.Go(func() { do(j) })
+		}
+	}
+	wg.Wait()
+}

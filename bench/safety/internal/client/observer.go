@@ -1,0 +1,178 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"lockcost/bench/safety/history"
+	"lockcost/workloads"
+	"lockcost/workloads/ledger"
+	"lockcost/workloads/lock"
+)
+
+// Point is a place in a job at which a scenario can pause it.
+type Point string
+
+// The points, in the order in which a job reaches them.
+const (
+	BeforeRead  Point = "before-read"
+	BeforeWrite Point = "between-read-and-write" // in the payment, before the last check of the lease
+	AfterCheck  Point = "after-lease-check"      // and before the write
+	AfterWrite  Point = "after-write"            // before the release, also if nothing was written
+)
+
+// observer records one workloads.Job as a history.Op. It stands between the job and its
+// lock and guard.
+type observer struct {
+	lock.Lease // nil until the lock is granted
+	Op         history.Op
+
+	client *Client
+	// at is called at each point. It reports whether the job may go on; otherwise the job
+	// only releases its lock.
+	at func(Point) bool
+	// release, if set, replaces the context of the release.
+	release context.Context
+	// checked is set if the job has checked its lease for the last time, like an application
+	// that tests its lock and then writes.
+	checked bool
+
+	notified     atomic.Int64 // when the client learned that the lock is lost; 0 if it did not
+	stopWatching func() bool
+}
+
+var errAbandoned = errors.New("the job was abandoned")
+
+// run runs the job. Its outcome is in Op.
+func (o *observer) run(ctx context.Context) {
+	s := o.client.Settings
+	job := workloads.Job{Locker: o, Guard: o, Pay: o.pay, TTL: s.TTL}
+	_ = job.Do(ctx, Key(s.Prefix, o.Op.Order), o.Op.Order)
+}
+
+func (o *observer) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
+	c := o.client
+	invoked := c.now()
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	lease, err := c.Locker.TryLock(ctx, key, ttl)
+	o.Op.IntendedNS = invoked
+	o.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.now(), Result: acquireResult(err)}
+	if err != nil {
+		return nil, err
+	}
+	o.Lease, o.Op.Token = lease, lease.Token()
+	if d := lock.LeaseTime(lease); d > 0 {
+		o.Op.TTLNS = int64(d)
+	}
+	if alive := lease.Alive(); alive != nil {
+		o.stopWatching = context.AfterFunc(alive, func() { o.notified.CompareAndSwap(0, c.now()) })
+	}
+	c.granted(o.Op)
+	return o, nil
+}
+
+func (o *observer) Read(ctx context.Context, id int64, token uint64) (order ledger.Order, err error) {
+	if !o.at(BeforeRead) {
+		return order, errAbandoned
+	}
+	o.Op.Read, err = o.step(ctx, func() (result string, err error) {
+		if order, err = o.client.Guard.Read(ctx, id, token); order.Paid {
+			return history.Paid, err
+		}
+		return history.Unpaid, err
+	})
+	return order, err
+}
+
+func (o *observer) pay(context.Context) error {
+	if !o.at(BeforeWrite) {
+		return errAbandoned
+	}
+	return nil
+}
+
+func (o *observer) Charge(ctx context.Context, order ledger.Order, token uint64) (outcome ledger.Outcome, err error) {
+	intact := !o.lost(ctx)
+	if !o.at(AfterCheck) {
+		return 0, errAbandoned
+	}
+	if intact && o.checked {
+		ctx = context.WithoutCancel(ctx)
+	}
+	o.Op.Charge, err = o.step(ctx, func() (result string, err error) {
+		outcome, err = o.client.Guard.Charge(ctx, order, token)
+		return outcome.String(), err
+	})
+	return outcome, err
+}
+
+func (o *observer) Unlock(ctx context.Context) error {
+	o.at(AfterWrite)
+	if o.release != nil {
+		ctx = o.release
+	}
+	o.client.releasing(o.Op.Order)
+	if o.stopWatching != nil {
+		o.stopWatching()
+	}
+	step := &history.Step{InvokedNS: o.client.now(), Result: history.Released}
+	err := o.Lease.Unlock(ctx)
+	step.ReturnedNS = o.client.now()
+	switch {
+	case errors.Is(err, lock.ErrLost):
+		step.Result = history.Lost
+	case err != nil:
+		step.Result = lock.Kind(err)
+	}
+	o.Op.Release, o.Op.NotifiedNS = step, o.notified.Load()
+	return err
+}
+
+// lost reports whether the job knows that its lock is lost.
+func (o *observer) lost(held context.Context) bool {
+	if !errors.Is(context.Cause(held), lock.ErrLost) {
+		return false
+	}
+	o.notified.CompareAndSwap(0, o.client.now()) // in case the AfterFunc has not run yet
+	return true
+}
+
+// step records one ledger operation; without a ledger it returns no step. An operation that
+// was canceled because the lock was lost had no effect, so its result is Lost. If a
+// transaction's outcome is unknown, the result is the error's kind.
+func (o *observer) step(held context.Context, do func() (result string, err error)) (*history.Step, error) {
+	if !o.client.Settings.Ledger {
+		_, err := do()
+		return nil, err
+	}
+	now := o.client.now()
+	if o.lost(held) {
+		return &history.Step{InvokedNS: now, ReturnedNS: now, Result: history.Lost, Skipped: true}, lock.ErrLost
+	}
+	result, err := do()
+	switch {
+	case err == nil:
+	case errors.Is(err, ledger.ErrStale):
+		result = history.Stale
+	case o.lost(held) && errors.Is(err, context.Canceled) && !errors.Is(err, ledger.ErrUnresolved):
+		result = history.Lost
+	default:
+		result = ledger.Kind(err)
+	}
+	return &history.Step{InvokedNS: now, ReturnedNS: o.client.now(), Result: result}, err
+}
+
+func acquireResult(err error) string {
+	switch {
+	case err == nil:
+		return history.Granted
+	case errors.Is(err, lock.ErrHeld):
+		return history.Held
+	case errors.Is(err, lock.ErrUnreplicated):
+		return history.Unreplicated
+	}
+	return lock.Kind(err)
+}

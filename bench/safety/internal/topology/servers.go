@@ -1,0 +1,102 @@
+package topology
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/bench/safety/internal/client"
+	"lockcost/env"
+	"lockcost/workloads"
+	"lockcost/workloads/lock"
+)
+
+// Servers finds the nodes of a stack by name, and has an administrative
+// connection to each Redis. It is not safe for concurrent use.
+type Servers struct {
+	stack  *env.Stack
+	admins map[string]*redis.Client
+}
+
+// NewServers returns the servers of a running stack.
+func NewServers(stack *env.Stack) *Servers {
+	return &Servers{stack: stack, admins: map[string]*redis.Client{}}
+}
+
+// Of names the nodes of a lock service, without Sentinels. On a cluster these are the nodes
+// of the first shard: see ClusterSlot.
+func (s *Servers) Of(service *lock.Service) []string {
+	switch service {
+	case workloads.Redis:
+		return append([]string{s.Primary()}, s.Replicas()...)
+	case workloads.RedlockNodes:
+		return s.Names(s.stack.RedlockNodes...)
+	}
+	return s.Names(s.stack.Services[service.Name].Addrs...)
+}
+
+// Primary names the initial Redis primary.
+func (s *Servers) Primary() string { return s.nodeAt(s.stack.Redis.Primary) }
+
+// Replicas names the initial replicas of Primary.
+func (s *Servers) Replicas() []string { return s.Names(s.stack.Redis.Replicas...) }
+
+// Names names the nodes at the given real or announced addresses.
+func (s *Servers) Names(addrs ...string) (names []string) {
+	for _, addr := range addrs {
+		names = append(names, s.nodeAt(addr))
+	}
+	return names
+}
+
+func (s *Servers) nodeAt(addr string) string { return s.stack.NodeAt(addr).Name }
+
+// Addr returns the address of a node; "" for an unknown one.
+func (s *Servers) Addr(node string) string {
+	for _, n := range s.stack.Nodes {
+		if n.Name == node {
+			return n.Addr
+		}
+	}
+	return ""
+}
+
+// Redis returns the administrative connection to a node.
+func (s *Servers) Redis(node string) *redis.Client {
+	if s.admins[node] == nil {
+		s.admins[node] = redis.NewClient(s.stack.Redis.Options(s.Addr(node)))
+	}
+	return s.admins[node]
+}
+
+// Info returns one section of a node's INFO.
+func (s *Servers) Info(ctx context.Context, node, section string) (map[string]string, error) {
+	text, err := s.Redis(node).Info(ctx, section).Result()
+	if err != nil {
+		return nil, fmt.Errorf("INFO of %s: %w", node, err)
+	}
+	return env.ParseInfo(text), nil
+}
+
+// redisLocks returns the locks on one Redis node.
+func (s *Servers) redisLocks(ctx context.Context, node string, c Config) (Locks, error) {
+	locks := Locks{}
+	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.KeyPattern(c.Prefix)), 10_000).Iterator()
+	for keys.Next(ctx) {
+		if order, ok := client.ParseOrder(keys.Val()); ok {
+			locks[order] = true
+		}
+	}
+	if err := keys.Err(); err != nil {
+		return nil, fmt.Errorf("listing the locks on %s: %w", node, err)
+	}
+	return locks, nil
+}
+
+// Close closes the connections, and leaves the servers running.
+func (s *Servers) Close() {
+	for _, c := range s.admins {
+		_ = c.Close()
+	}
+}

@@ -1,0 +1,86 @@
+package traffic
+
+import (
+	"context"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/load"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/client"
+)
+
+// Contests is a steady load for a failover of unknown length. In each contest one client
+// locks a new order and the other challenges it: it requests the same lock every Hold until
+// the service answers. Only then does the holder charge and release. So the locks that are
+// held when an outage begins are tested when it ends, unless they expire first.
+type Contests struct {
+	Rate    float64 // new contests per second
+	Hold    time.Duration
+	Workers int // maximum number of contests in progress
+	// Record receives each finished contest: the holder's operation, then the challenges.
+	// It is called concurrently.
+	Record func(contest []history.Op)
+}
+
+// RunContests runs one contest per order until ctx ends, and then finishes those in
+// progress early. It returns how many contests could not start in time.
+func (t *Traffic) RunContests(ctx context.Context, c Contests) (expired int64, err error) {
+	o := t.config.Options
+	jobs, abort := context.WithCancel(context.WithoutCancel(ctx))
+	defer abort()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(maxDrain+2*o.Timeout+ledgerTimeout, abort) })()
+
+	schedule := Schedule{Rate: c.Rate}
+	plan := load.Plan{
+		Rate: c.Rate, Start: time.Now(), Duration: schedule.start(t.config.Orders), Workers: c.Workers,
+		Timeout: o.Timeout, Sleep: true, NoStallDetection: true,
+	}
+	recording, err := load.Run(ctx, plan, load.Operation(func(_ context.Context, op *load.Op) error {
+		contest := t.contest(jobs, op.Slot, c.Hold, func() bool { return hold(ctx, c.Hold) })
+		contest[0].IntendedNS = int64(plan.Start.Sub(o.Clock.Start) + schedule.start(op.Slot))
+		c.Record(contest)
+		return nil
+	}).Job)
+	if recording == nil {
+		return 0, err
+	}
+	if err == nil && !recording.Interrupted {
+		err = ErrExhausted
+	}
+	return recording.Expired, err
+}
+
+// maxDrain is how long a holder may keep its lock after the load was stopped.
+const maxDrain = 2 * time.Second
+
+// hold waits for d, and reports whether the load is still running. Once it has stopped, the
+// remaining time shrinks in proportion: releasing all locks at once would cause timeouts.
+func hold(ctx context.Context, d time.Duration) (running bool) {
+	end := time.Now().Add(d)
+	if poll.Sleep(ctx, d) == nil {
+		return true
+	}
+	time.Sleep(time.Duration(float64(time.Until(end)) * min(1, maxDrain.Seconds()/d.Seconds())))
+	return false
+}
+
+// contest runs the contest of a slot. The clients take turns as the holder.
+func (t *Traffic) contest(ctx context.Context, slot int64, interval time.Duration, wait func() bool) []history.Op {
+	holder, challenger := t.Clients[slot%2], t.Clients[1-slot%2]
+	order := t.config.FirstOrder + slot
+	job := holder.Acquire(ctx, order)
+	ops := []history.Op{job.Op}
+	if !job.Granted() {
+		return ops
+	}
+	job.RunTo(client.BeforeWrite)
+	for again := true; again; {
+		running := wait()
+		challenge := challenger.Do(ctx, order, func() {})
+		ops = append(ops, challenge)
+		again = running && !challenge.Answered() && holder.Clock.Now()+int64(interval) < job.Op.LeaseEnd()
+	}
+	ops[0] = job.Finish()
+	return ops
+}

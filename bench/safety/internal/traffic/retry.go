@@ -1,0 +1,51 @@
+package traffic
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/history"
+)
+
+// retryBackoff is the pause between two rounds of retries.
+const retryBackoff = 500 * time.Millisecond
+
+// Retry repeats the job of each order until it is paid. It begins no new round
+// after the time limit. It uses the second client, which always follows a
+// failover.
+func (t *Traffic) Retry(ctx context.Context, orders []int64, limit time.Duration) error {
+	for deadline := time.Now().Add(limit); ; {
+		ops := make([]history.Op, len(orders))
+		var g errgroup.Group
+		g.SetLimit(t.config.Options.Settings.Workers) // so that none times out waiting for a connection
+		for i, order := range orders {
+			g.Go(func() error {
+				ops[i] = t.Clients[1].Do(ctx, order, func() {})
+				ops[i].Retry = true
+				t.recorder.Add(ops[i])
+				return context.Cause(ctx)
+			})
+		}
+		if err := g.Wait(); err != nil {
+			return err
+		}
+		orders = nil
+		for _, op := range slices.DeleteFunc(ops, paid) {
+			orders = append(orders, op.Order)
+		}
+		if len(orders) == 0 || time.Now().After(deadline) {
+			return nil
+		}
+		if err := poll.Sleep(ctx, min(retryBackoff, time.Until(deadline))); err != nil {
+			return err
+		}
+	}
+}
+
+func paid(op history.Op) bool {
+	return op.Read != nil && op.Read.Result == history.Paid || op.Charge != nil && op.Charge.Result == history.Charged
+}

@@ -1,0 +1,132 @@
+package traffic
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/client"
+)
+
+// Takeover is traffic that a scenario drives step by step: the first client, the
+// holder, locks all orders, and the second client later takes them over.
+type Takeover struct {
+	Locked  []int64        // the orders whose locks the holder got
+	Jobs    []*client.Job  // their jobs, after Hold
+	Process *client.Holder // the holder, after HoldInProcess
+
+	traffic   *Traffic
+	acquiring sync.WaitGroup // the second client's jobs that have no lock yet
+	working   sync.WaitGroup // those that have not ended
+	granted   atomic.Int64
+}
+
+// Hold makes the first client lock and read all orders.
+func (t *Traffic) Hold(ctx context.Context) *Takeover {
+	o := &Takeover{traffic: t}
+	for _, j := range t.Clients[0].AcquireAll(ctx, t.config.FirstOrder, t.config.Orders) {
+		if !j.Granted() {
+			t.recorder.Add(j.Op)
+			continue
+		}
+		o.Jobs = append(o.Jobs, j)
+		o.Locked = append(o.Locked, j.Op.Order)
+	}
+	client.EachGranted(o.Jobs, func(j *client.Job) { j.RunTo(client.BeforeWrite) })
+	return o
+}
+
+// HoldInProcess starts a copy of the first client in a process that can be paused.
+// It locks all orders and does their jobs up to a point. The caller closes the
+// process.
+func (t *Traffic) HoldInProcess(ctx context.Context, until client.Point) (*Takeover, error) {
+	process, err := client.StartHolder(ctx, t.config.Path, t.config.Stacks[0], t.Clients[0].Options)
+	if err != nil {
+		return nil, err
+	}
+	locked, err := process.Begin(ctx, t.config.FirstOrder, t.config.Orders, until)
+	if err != nil {
+		process.Close()
+		return nil, err
+	}
+	return &Takeover{Locked: locked, Process: process, traffic: t}, nil
+}
+
+// FinishProcess makes the holder's process do the rest of its jobs.
+func (o *Takeover) FinishProcess(ctx context.Context) error {
+	ops, err := o.Process.Finish(ctx)
+	for _, op := range ops {
+		o.traffic.recorder.Add(op)
+	}
+	return err
+}
+
+// StartCharges makes the holder charge some of its Jobs in the background.
+func (o *Takeover) StartCharges(jobs []*client.Job) {
+	for _, j := range jobs {
+		o.traffic.background.Go(func() { j.RunTo(client.AfterWrite) })
+	}
+}
+
+// Release waits for all charges, and releases the locks of the holder's Jobs.
+func (o *Takeover) Release(ctx context.Context) {
+	o.traffic.Wait()
+	ctx, cancel := context.WithTimeout(ctx, o.traffic.config.Options.Timeout)
+	defer cancel()
+	client.EachGranted(o.Jobs, func(j *client.Job) {
+		j.Release(ctx)
+		o.traffic.recorder.Add(j.Op)
+	})
+}
+
+// acquireBackoff is the pause between the second client's attempts.
+const acquireBackoff = 100 * time.Millisecond
+
+// Start makes the second client request each locked order until it gets the lock
+// or the timeout ends, and then do the job, all in the background.
+func (o *Takeover) Start(ctx context.Context, timeout time.Duration) {
+	deadline := time.Now().Add(timeout)
+	o.acquiring.Add(len(o.Locked))
+	o.working.Add(len(o.Locked))
+	for _, order := range o.Locked {
+		o.traffic.background.Go(func() {
+			defer o.working.Done()
+			o.traffic.recorder.Add(o.takeOver(ctx, order, deadline))
+		})
+	}
+}
+
+// takeOver returns the last attempt at an order, and records the earlier ones.
+func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time) history.Op {
+	second := o.traffic.Clients[1]
+	j := second.Acquire(ctx, order)
+	for !j.Granted() && time.Now().Before(deadline) && poll.Sleep(ctx, acquireBackoff) == nil {
+		o.traffic.recorder.Add(j.Op)
+		j = second.Acquire(ctx, order)
+	}
+	if j.Granted() {
+		o.granted.Add(1)
+	}
+	o.acquiring.Done()
+	return j.Finish()
+}
+
+// Await returns how many locks the second client got after Start. It then waits
+// for its jobs, but no longer than grace: they block in the ledger for as long as
+// the holder has a transaction open.
+func (o *Takeover) Await(grace time.Duration) (granted int64) {
+	o.acquiring.Wait()
+	done := make(chan struct{})
+	go func() {
+		o.working.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-time.After(grace):
+	}
+	return o.granted.Load()
+}

@@ -1,0 +1,118 @@
+package store
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockcost/results"
+)
+
+// benchPackage is the package of the Go benchmarks with the same names. With it,
+// benchstat can compare a run of lockcost with one of go test.
+const benchPackage = "lockcost/bench"
+
+// writeBench writes the record in the Go benchmark format
+// (https://go.dev/design/14313-benchmark-format). Each run of a path has up to two
+// lines:
+//
+// BenchmarkAcquire has the acquire latency, if the path takes a lock.
+// BenchmarkCharge has the whole job, if orders were charged.
+//
+// An iteration is a completed operation. A run without any has no line, and
+// percentiles with too few samples are omitted. The verdict and unusual conditions
+// are configuration lines, so that benchstat does not mix different ones. The
+// baseline comes first, because benchstat compares with the first one. The controls
+// come last.
+//
+// We do not use benchfmt's writer, because it writes 1 ms as 1e+06 ns.
+func writeBench(w io.Writer, r *results.Record) error {
+	out := bufio.NewWriter(w)
+	config := func(key, value string) {
+		if value != "" {
+			fmt.Fprintf(out, "%s: %s\n", key, value)
+		}
+	}
+	config("goos", r.Environment.OS)
+	config("goarch", r.Environment.Arch)
+	config("pkg", benchPackage)
+	config("cpu", r.Environment.CPU)
+	// Conditions that change what an operation does, by the names of their flags.
+	if r.Plan.Orders > 0 {
+		config("orders", fmt.Sprint(r.Plan.Orders))
+	}
+	if r.Plan.Keys > 0 {
+		config("keys", fmt.Sprint(r.Plan.Keys))
+	}
+	if r.Plan.HoldNS > 0 {
+		config("hold", time.Duration(r.Plan.HoldNS).String())
+	}
+	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Failing, results.Invalid} {
+		if lines := benchLines(r, verdict); len(lines) > 0 {
+			config("verdict", string(verdict))
+			fmt.Fprintln(out, strings.Join(lines, "\n"))
+		}
+	}
+	return out.Flush()
+}
+
+// benchLines returns the lines of all runs with this verdict.
+func benchLines(r *results.Record, verdict results.Verdict) []string {
+	var lines []string
+
+	for _, p := range controlsLast(r) {
+		for _, run := range p.Runs {
+			for _, span := range results.Metrics {
+				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && p.Measures(span) {
+					lines = append(lines, benchLine(span, p, run))
+				}
+			}
+		}
+	}
+	return lines
+}
+
+// controlsLast returns the paths with the controls moved to the end.
+func controlsLast(r *results.Record) []results.Path {
+	var paths, controls []results.Path
+	for _, p := range r.Paths {
+		if p.Control {
+			controls = append(controls, p)
+		} else {
+			paths = append(paths, p)
+		}
+	}
+	return append(paths, controls...)
+}
+
+func benchLine(span results.SpanName, p results.Path, run results.Run) string {
+	name := "Charge"
+	if span == results.SpanAcquire {
+		name = "Acquire"
+	}
+	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), formatFloat(p.RatePerS), run.Completed)
+	for _, metric := range []struct {
+		span results.SpanName
+		p    results.Percentile
+		unit string
+	}{
+		{span, results.P50, "p50-ns"}, {span, results.P99, "p99-ns"}, {span, results.P999, "p99.9-ns"},
+		{results.SpanLag, results.P99, "lag-p99-ns"},
+	} {
+		if ns, ok := run.Spans[metric.span].At(metric.p); ok {
+			line += fmt.Sprintf("\t%d %s", ns, metric.unit)
+		}
+	}
+	return line + fmt.Sprintf("\t%s granted/op", formatFloat(float64(run.Granted)/float64(run.Completed)))
+}
+
+func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+
+// benchLabel returns the path's label for use in a benchmark name. It has no spaces
+// and no slashes, because a slash starts the next part of the name.
+func benchLabel(p results.Path) string {
+	return strings.NewReplacer(" ", "_", "\t", "_", "\n", "_", "/", "_").Replace(p.Label())
+}

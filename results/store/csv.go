@@ -1,0 +1,55 @@
+package store
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"strings"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// WriteCSV writes summary.csv for a summarized record: one row for each path, network,
+// metric and percentile that was measured. An unknown value is empty.
+func WriteCSV(w io.Writer, r *results.Record) error {
+	rows := [][]string{{
+		"path", "rate_per_s", "replica_rtt_ns", "ledger_rtt_ns", "client_rtt_ns", "metric", "percentile",
+		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "bound",
+	}}
+	for _, p := range r.Paths {
+		for _, span := range results.Metrics {
+			if !p.Measures(span) {
+				continue
+			}
+			for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
+				rows = append(rows, csvRow(p, span, at))
+			}
+		}
+	}
+	return csv.NewWriter(w).WriteAll(rows)
+}
+
+func csvRow(p results.Path, span results.SpanName, at results.Percentile) []string {
+	optional := func(n int64, known bool) string {
+		if !known {
+			return ""
+		}
+		return fmt.Sprint(n)
+	}
+	latency, hasLatency := p.Summary[span][at]
+	cost, hasCost := p.Cost[span][at]
+	low, high, hasInterval := cost.Interval()
+	outcomes := analysis.CountOutcomes(&p)
+	metric := string(span)
+	if p.LedgerSync { // its network also has rows without synced commits
+		metric += "_synced"
+	}
+	return []string{
+		p.Name(), formatFloat(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
+		metric, strings.ToLower(at.Title()),
+		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, hasCost),
+		optional(low, hasInterval), optional(high, hasInterval),
+		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors), string(latency.Bound()),
+	}
+}
