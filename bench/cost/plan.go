@@ -107,6 +107,16 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 	return c
 }
 
+// Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
+// paths take turns in slices; a single path has a solo run.
+type Schedule struct {
+	Paths []workloads.Path
+	results.Conditions
+	Duration time.Duration // measured time of each path
+	Round    int           // with the plan's seed, decides the arrivals and the order of slices
+	LogDir   string        // "" for no interval logs
+}
+
 // load returns the load generator's plan for a schedule.
 func (p Plan) load(s Schedule) load.Plan {
 	return load.Plan{

@@ -39,19 +39,6 @@ type Testbed struct {
 	shardSchedule *shardSchedule // nil for a single driver
 }
 
-// Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
-// paths take turns in slices; a single path has a solo run.
-type Schedule struct {
-	Paths []workloads.Path
-	results.Conditions
-	Duration time.Duration // measured time of each path
-	Round    int           // with the plan's seed, decides the arrivals and the order of slices
-	LogDir   string        // "" for no interval logs
-}
-
-// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
-const cleanupTimeout = 30 * time.Second
-
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
 // The caller must call Close.
 func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(step string)) (*Testbed, error) {

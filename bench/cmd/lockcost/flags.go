@@ -148,3 +148,11 @@ func firstSet(c *cobra.Command, names ...string) string {
 	}
 	return ""
 }
+
+// noArguments is cobra.NoArgs with the usage exit status.
+func noArguments(c *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return usage(fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0]))
+}

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,32 +17,6 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 )
-
-// Exit statuses. Scripts depend on them.
-const (
-	exitOK           = 0
-	exitFailed       = 1
-	exitUsage        = 2
-	exitInconclusive = 3 // done, but a result is missing or the system was saturated
-	exitViolation    = 4 // wrong data, a lost lock or a missed SLO
-	exitInterrupted  = 130
-)
-
-// statusError carries an exit status. A nil error exits silently.
-type statusError struct {
-	status int
-	error
-}
-
-func (e *statusError) Unwrap() error { return e.error }
-
-// usage marks an error as wrong usage; nil stays nil.
-func usage(err error) error {
-	if err == nil {
-		return nil
-	}
-	return &statusError{exitUsage, err}
-}
 
 // run executes the command line and returns the exit status. Results go to stdout,
 // everything else to stderr.
@@ -145,65 +118,4 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 		registerCompletions(c)
 	}
 	return root
-}
-
-// noArguments is cobra.NoArgs with the usage exit status.
-func noArguments(c *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	return usage(fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0]))
-}
-
-// output holds the output flags that all subcommands share.
-type output struct {
-	format string
-	quiet  bool
-	out    string // file or directory to write
-}
-
-// flags defines --format and --quiet.
-func (o *output) flags(c *cobra.Command) {
-	c.Flags().StringVar(&o.format, "format", "text", "output format: text or json")
-	oneOf(c.Flags(), "format", "text", "json")
-	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
-}
-
-// outFlag defines --out for a command that saves a resumable measurement.
-func (o *output) outFlag(set *pflag.FlagSet) {
-	set.StringVar(&o.out, "out", "", "results `directory` to create or resume (default results/<UTC time>)")
-}
-
-// log prints a line to stderr unless --quiet is set.
-func (o *output) log(c *cobra.Command, what, name string) {
-	if !o.quiet {
-		fmt.Fprintln(c.ErrOrStderr(), what, name)
-	}
-}
-
-// print writes result to stdout as JSON, or calls write for any other format.
-func (o *output) print(c *cobra.Command, result any, write func(io.Writer) error) error {
-	if o.format != "json" {
-		return write(c.OutOrStdout())
-	}
-	encoder := json.NewEncoder(c.OutOrStdout())
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(result)
-}
-
-// inconclusive returns an error with exit status 3, or nil if reason is empty.
-func inconclusive(reason string) error {
-	if reason == "" {
-		return nil
-	}
-	return &statusError{exitInconclusive, errors.New(reason)}
-}
-
-// violation returns an error with exit status 4 that begins with the anomalies and goes on
-// with err, or just err if there are none.
-func violation(anomalies string, err error) error {
-	if anomalies == "" {
-		return err
-	}
-	return &statusError{exitViolation, errors.Join(errors.New(anomalies), err)}
 }

@@ -1,0 +1,47 @@
+package main
+
+import "errors"
+
+// Exit statuses. Scripts depend on them. measurement.end decides among those of a command
+// that has measured something.
+const (
+	exitOK           = 0
+	exitFailed       = 1
+	exitUsage        = 2
+	exitInconclusive = 3 // done, but a result is missing or the system was saturated
+	exitViolation    = 4 // wrong data, a lost lock or a missed SLO
+	exitInterrupted  = 130
+)
+
+// statusError carries an exit status. A nil error exits silently.
+type statusError struct {
+	status int
+	error
+}
+
+func (e *statusError) Unwrap() error { return e.error }
+
+// usage marks an error as wrong usage; nil stays nil.
+func usage(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &statusError{exitUsage, err}
+}
+
+// inconclusive returns an error with exit status 3, or nil if reason is empty.
+func inconclusive(reason string) error {
+	if reason == "" {
+		return nil
+	}
+	return &statusError{exitInconclusive, errors.New(reason)}
+}
+
+// violation returns an error with exit status 4 that begins with the anomalies and goes on
+// with err, or just err if there are none.
+func violation(anomalies string, err error) error {
+	if anomalies == "" {
+		return err
+	}
+	return &statusError{exitViolation, errors.Join(errors.New(anomalies), err)}
+}

@@ -1,0 +1,46 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// output holds the output flags that all subcommands share.
+type output struct {
+	format string
+	quiet  bool
+	out    string // file or directory to write
+}
+
+// flags defines --format and --quiet.
+func (o *output) flags(c *cobra.Command) {
+	c.Flags().StringVar(&o.format, "format", "text", "output format: text or json")
+	oneOf(c.Flags(), "format", "text", "json")
+	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
+}
+
+// outFlag defines --out for a command that saves a resumable measurement.
+func (o *output) outFlag(set *pflag.FlagSet) {
+	set.StringVar(&o.out, "out", "", "results `directory` to create or resume (default results/<UTC time>)")
+}
+
+// log prints a line to stderr unless --quiet is set.
+func (o *output) log(c *cobra.Command, what, name string) {
+	if !o.quiet {
+		fmt.Fprintln(c.ErrOrStderr(), what, name)
+	}
+}
+
+// print writes result to stdout as JSON, or calls write for any other format.
+func (o *output) print(c *cobra.Command, result any, write func(io.Writer) error) error {
+	if o.format != "json" {
+		return write(c.OutOrStdout())
+	}
+	encoder := json.NewEncoder(c.OutOrStdout())
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(result)
+}
