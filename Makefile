@@ -47,7 +47,7 @@ paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (1
 
 FAILOVER_FLAGS ?= $(if $(QUICK),--quick)
 
-failover: core-deps build ## anomalies of each path under faults (25 min)
+failover: core-deps build ## anomalies of each path under faults (30 min)
 	$(BIN) failover --out $(RUN) $(FAILOVER_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"

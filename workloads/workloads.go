@@ -141,6 +141,8 @@ func (p Path) checkTokens() error {
 		return fmt.Errorf("path %s: no guard checks its tokens: add guard=token", p.Label())
 	case p.guard.NeedsToken && p.value("token") == "lock" && !issues:
 		return fmt.Errorf("path %s: the lock has no fencing tokens: add token=ledger, or choose another guard", p.Label())
+	case p.countsInRedis() && p.chosen["form"] != "":
+		return fmt.Errorf("path %s: a lock with tokens is always a script: remove form", p.Label())
 	}
 	return nil
 }
@@ -151,6 +153,8 @@ func (p *Path) set(setting string) error {
 	switch {
 	case name == "guard" && p.named && p.lock != "":
 		return fmt.Errorf("path %s is %s:guard=%s: for another guard, write %[2]s:%[4]s", p.Name, p.lock, p.guard.Name, setting)
+	case name == "guard" && i < 0:
+		return fmt.Errorf("path %s takes no guard: name a lock, as in setnx:%s", p.Name, setting)
 	case i < 0 && len(p.options) == 0:
 		return fmt.Errorf("path %s has no options, got %q", p.Name, name)
 	case i < 0:

@@ -2,7 +2,7 @@
 // short slices on one open-loop schedule from bench/load.
 //
 // Start reading at Run. A Testbed holds the prepared servers, Rounds.Measure runs the
-// rounds, Testbed.Measure runs one schedule, and caller.do is one operation.
+// rounds, Testbed.Measure runs one schedule, and jobTimer.do times one job.
 package cost
 
 import (

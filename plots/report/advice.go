@@ -121,7 +121,7 @@ func cheapest(network Comparison, ranked []Cost, candidates []string) (paths, re
 	var costs, unresolved []string
 	unranked := slices.Clone(candidates)
 	for _, c := range ranked {
-		if c.Diff.LowNS <= 0 && c.Diff.HighNS >= 0 {
+		if c.Path != network.Costs[0].Path && c.Diff.LowNS <= 0 && c.Diff.HighNS >= 0 {
 			unresolved = append(unresolved, c.Path)
 		}
 		costs = append(costs, c.Path+" "+c.Text)

@@ -59,6 +59,15 @@ func TestAdvice_InDatabase(t *testing.T) {
 	}
 }
 
+func TestAdvice_BaselineIsCheapest(t *testing.T) {
+	run := runSource(measured(loopback, costs{"b": 200}))
+	baseline := results.Comparisons(run.run.Paths)[0].Baseline().Name()
+	r := Make([]Source{run, guarded(baseline), guarded("b")}, Options{})
+	if got := r.Advice.InDatabase.Paths; !slices.Equal(got, []string{baseline}) {
+		t.Errorf("recommends %q, want the baseline, %s", got, baseline)
+	}
+}
+
 func TestAdvice_Outside(t *testing.T) {
 	r := Make([]Source{guarded("a"), failoverSource(resultstest.Failover("b", nil))}, Options{})
 	if got := r.Advice.Outside.Paths; len(got) > 0 {

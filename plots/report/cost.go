@@ -34,7 +34,7 @@ type Comparison struct {
 type Cost struct {
 	Path string `json:"path"`
 	Text string `json:"text"` // for the baseline, its own P50
-	// Diff is nil for the baseline, and if the run has no interval that can be trusted.
+	// Diff is zero for the baseline, and nil if the run has no interval that can be trusted.
 	Diff *Interval `json:"diff,omitempty"`
 
 	measured results.Cost
@@ -56,7 +56,7 @@ func costsOf(s Source) RunCosts {
 	for _, c := range results.Comparisons(s.run.Paths) {
 		column := Comparison{Conditions: c.Conditions, Title: text.Conditions(s.run.Plan, c.Conditions)}
 		for _, p := range c.Subjects() {
-			column.Costs = append(column.Costs, costOf(p, c.Baseline(), run.span()))
+			column.Costs = append(column.Costs, costOf(p, c, run.span()))
 		}
 		run.Comparisons = append(run.Comparisons, column)
 	}
@@ -74,8 +74,8 @@ func costsOf(s Source) RunCosts {
 	return run
 }
 
-func costOf(p, baseline *results.Path, span results.SpanName) Cost {
-	measured := p.Cost[span][results.P50]
+func costOf(p *results.Path, c results.Comparison, span results.SpanName) Cost {
+	baseline, measured := c.Baseline(), p.Cost[span][results.P50]
 	cost := Cost{Path: p.Name(), Text: text.Cost(measured), measured: measured}
 	low, high, hasInterval := measured.Interval()
 	switch {
@@ -83,6 +83,9 @@ func costOf(p, baseline *results.Path, span results.SpanName) Cost {
 		cost.Text = "inconclusive"
 	case p == baseline:
 		cost.Text = "baseline: " + text.Latency(p.Summary[span][results.P50])
+		if slices.ContainsFunc(c.Paths, func(o *results.Path) bool { return o.Cost[span][results.P50].MarginNS != nil }) {
+			cost.Diff, cost.measured = &Interval{}, results.Cost{MarginNS: new(int64)} // it can be the cheapest
+		}
 	case hasInterval:
 		cost.Diff = &Interval{NS: measured.DiffNS, LowNS: low, HighNS: high}
 	case measured.Rounds > 0:

@@ -98,6 +98,9 @@ func (r *Report) pathsTable() text.Section {
 	t := text.Section{Title: "The paths", Rows: [][]string{{"path", "what it does"}}}
 	for _, p := range r.Paths {
 		name, _, _ := strings.Cut(p.Path, ":")
+		if strings.Contains(p.Path, ":guard=") || strings.Contains(p.Path, ":key=") { // these change the summary
+			name = p.Path
+		}
 		if row := []string{text.Code(name), p.Summary}; p.Summary != "" && !slices.Equal(row, t.Rows[len(t.Rows)-1]) {
 			t.Rows = append(t.Rows, row)
 			t.Notes = []string{"A colon introduces an option. The command “lockcost list paths” explains them."}

@@ -12,8 +12,9 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteFailover writes the safety matrix and the effects on availability. With
-// details, it also writes each scenario. The record must be summarized.
+// WriteFailover writes the safety matrix and the effects on availability. With details, or
+// if there are too few scenarios to fill the matrix, it also writes each scenario. The record
+// must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: extraReplicas(f)}
 	if f.Interrupted {
@@ -29,8 +30,13 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	safety.Notes = append(safety.Notes, duplicates(matrix)...)
 	sections := append([]Section{header, safety}, CrashTables(analysis.Crashes(f))...)
 	sections = append(sections, Blockages(analysis.Blockages(f)))
+	const few = 3
+	if labels := scenarioLabels(f); details || len(labels) <= few {
+		sections = append(sections, scenarios(f, labels)...)
+	}
 	if details {
-		sections = append(sections, scenarios(f)...)
+		sections = append(sections, Section{Title: "Not run", Notes: f.Plan.NotRun},
+			Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
 	}
 	return Write(w, sections)
 }
@@ -91,23 +97,26 @@ func duplicates(matrix []analysis.Safety) []string {
 	}
 }
 
-// scenarios has a section for each scenario.
-func scenarios(f *results.Failover) []Section {
-	sections := []Section{{Lead: []string{
-		"3/3: it happened in all three trials. Events that are not listed were not seen.",
-		"First write: from the fault until the servers accept writes again. Times are medians.",
-	}}}
-	var labels []string
+// scenarioLabels lists the scenarios that have a trial.
+func scenarioLabels(f *results.Failover) (labels []string) {
 	for _, s := range f.Scenarios {
 		if label := s.Label(); len(s.Runs) > 0 && !slices.Contains(labels, label) {
 			labels = append(labels, label)
 		}
 	}
+	return labels
+}
+
+// scenarios has a section for each scenario.
+func scenarios(f *results.Failover, labels []string) []Section {
+	sections := []Section{{Lead: []string{
+		"1/3: it happened in one of three trials. Events that are not listed were not seen.",
+		"First write: from the fault until the servers accept writes again. Times are medians.",
+	}}}
 	for _, label := range labels {
 		sections = append(sections, scenario(f, label))
 	}
-	return append(sections, Section{Title: "Not run", Notes: f.Plan.NotRun},
-		Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
+	return sections
 }
 
 // scenario shows the events and times of each path in one scenario.

@@ -130,5 +130,9 @@ func legend(r *results.Record) string {
 			}
 		}
 	}
-	return JoinNonEmpty(" ", control, interval, few, lower, upper)
+	baseline := ""
+	if name := BaselineName(r); name != baselineHeader(r) {
+		baseline = "Baseline: " + name + "."
+	}
+	return JoinNonEmpty(" ", baseline, control, interval, few, lower, upper)
 }

@@ -24,7 +24,7 @@ var anomalyNames = map[analysis.Anomaly]struct{ long, short, meaning string }{
 // classHeaders has each class's title in two short lines.
 var classHeaders = map[results.FaultClass][2]string{
 	results.ClassCrash:           {"crash", "with lag"},
-	results.ClassDoubleCrash:     {"double", "crash"},
+	results.ClassDoubleCrash:     {"several", "crashes"},
 	results.ClassPartition:       {"network", "partition"},
 	results.ClassPlannedFailover: {"planned", "failover"},
 	results.ClassRestart:         {"server", "restart"},
@@ -120,6 +120,9 @@ func CompactSafety(matrix []analysis.Safety) Section {
 	}
 	if anyCell(matrix, partlyTested) {
 		t.Notes = append(t.Notes, "+: or worse; not all scenarios of the class were tested.")
+	}
+	if anyCell(matrix, func(c analysis.SafetyCell) bool { _, short := SafetyCell(c); return short == "untested" }) {
+		t.Notes = append(t.Notes, "untested: a class needs a conclusive trial of each of its scenarios in --scenario core.")
 	}
 	t.Notes = append(t.Notes, unattributed(matrix)...)
 	return t

@@ -118,7 +118,7 @@ func summaryTable(r *results.Record) []string {
 		columns = append(columns, c)
 		top, bottom := string(c.span), c.at.Title()
 		if c.cost {
-			top, bottom = top+" "+bottom, "vs "+BaselineName(r)
+			top, bottom = top+" "+bottom, "vs "+baselineHeader(r)
 		}
 		rows[0] = append(rows[0], top)
 		rows[1] = append(rows[1], bottom)
@@ -171,14 +171,20 @@ func clientTable(r *results.Record) []string {
 	return append([]string{""}, Columns(rows)...)
 }
 
-// BaselineName names the path that the others are compared with, briefly enough for the
-// header of a column.
+// BaselineName names the path that the others are compared with.
 func BaselineName(r *results.Record) string {
-	const maxLength = 12
 	for _, c := range results.Comparisons(r.Paths) {
-		if base := c.Baseline(); base != nil && len(base.Name()) <= maxLength {
+		if base := c.Baseline(); base != nil {
 			return base.Name()
 		}
 	}
-	return "first path"
+	return "baseline"
+}
+
+// baselineHeader is the baseline's name if it fits in the header of a column.
+func baselineHeader(r *results.Record) string {
+	if name := BaselineName(r); len(name) <= 12 {
+		return name
+	}
+	return "baseline"
 }

@@ -132,7 +132,7 @@ func CheapestRemedies(c results.Comparison) []*results.Path {
 	var ranked []*results.Path
 	for _, p := range c.Subjects() {
 		switch {
-		case Problem(*p, results.SpanJob) != "":
+		case Problem(*p, results.SpanJob) != "", base.Kind == results.KindGuarded: // the baseline may be the cheapest
 			return nil
 		case p.Path == base.Path && p.Options["guard"] == base.Options["guard"], p.IsClient() != base.IsClient():
 		case cost(p).MarginNS == nil:

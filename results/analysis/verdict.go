@@ -37,7 +37,7 @@ func Classify(r results.Run, p results.Path, plan results.Plan, span results.Spa
 	stats := r.Driver
 	c.invalidIf(stats.Overflow > 0, "%d samples were outside the histograms' range", stats.Overflow)
 	c.invalidIf(float64(stats.Excluded) > maxExcludedRatio*float64(r.Offered),
-		"too many driver stalls: %d of %d operations were excluded", stats.Excluded, r.Offered)
+		"too many driver stalls: %d of %d operations of a round were excluded", stats.Excluded, r.Offered)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()

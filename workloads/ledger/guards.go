@@ -10,12 +10,14 @@ import (
 // guard is a set of checks that are added to the job. It implements those that keep no
 // transaction open while the job pays.
 type guard struct {
-	db      *DB
+	db *DB
+	// At most one of these three is set.
 	fence   bool // Read raises the order's fence, and Charge requires it to be unchanged
 	version bool // Charge requires the version that was read
 	unpaid  bool // Charge requires the order to be unpaid
-	marker  bool // Charge first inserts a marker row
-	unique  bool // the charge goes into the table with a unique key on the order
+
+	marker bool // Charge first inserts a marker row
+	unique bool // the charge goes into the table with a unique key on the order
 }
 
 // Plain returns the guard that does nothing: after a double grant, both holders read the

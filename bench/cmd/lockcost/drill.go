@@ -135,7 +135,6 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 			}
 			return ""
 		},
-		noResume: true,
 	})
 }
 

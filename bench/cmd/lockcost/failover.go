@@ -34,11 +34,11 @@ func newFailover() *cobra.Command {
 		Long: `Failover injects the faults that lose locks and counts each path's anomalies, such as double grants
 and duplicate charges. It also measures the outage. Two clients compete for every
 order, so a lost lock is detected. Each path gets the scenarios of its own lock service; see
-"lockcost list scenarios".
+"lockcost list scenarios". Anomalies are expected here, and do not change the exit status.
 
 Every trial starts fresh servers. Failover never connects to yours, even if LOCKCOST_REDIS is set.`,
 		Example: `  lockcost failover --quick             # one trial of each scenario: under 5 minutes
-  lockcost failover                     # ten trials each: about 35 minutes
+  lockcost failover                     # ten trials each: about half an hour
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
@@ -66,7 +66,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		f.outFlag(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second in timed scenarios; two clients request each")
+		set.Float64Var(&p.Rate, "rate", p.Rate,
+			"jobs per second in timed scenarios; lower for lock libraries, and for guard=marker or row-lock")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
@@ -192,8 +193,9 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 	}
 	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
 	return m.end(record, err, summarizer[results.Failover]{
-		count: (*results.Failover).Count,
-		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
+		resumable: func(r *results.Failover) bool { return r.Interrupted },
+		count:     (*results.Failover).Count,
+		write:     func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
 		problems: func(r *results.Failover) string {
 			if r.Inconclusive() == 0 {
 				return ""

@@ -73,8 +73,8 @@ type summarizer[R any] struct {
 	// errors and an interruption.
 	anomalies func(*R) string
 	// gate, if set, can fail a completed measurement. It takes precedence over problems.
-	gate     func(*cobra.Command, *R) error
-	noResume bool // an interrupted record is final
+	gate      func(*cobra.Command, *R) error
+	resumable func(*R) bool // nil if an interrupted record is final
 }
 
 // end prints the results and returns the command's error. It removes the directory if
@@ -102,7 +102,7 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 	next := strings.Replace(m.next, "lockcost ", m.command.Root().CommandPath()+" ", 1)
 	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, next)
 	err = errors.Join(err, printed, m.dir.Close())
-	if interrupted() && a.noResume {
+	if interrupted() && (a.resumable == nil || !a.resumable(record)) {
 		return &statusError{exitInterrupted, errors.Join(err, errors.New("interrupted"))}
 	}
 	if interrupted() {

@@ -12,7 +12,7 @@ import (
 )
 
 // transientFlags do not affect the measurement, so they may change on resume.
-var transientFlags = []string{"out", "quiet", "format", "details", "metrics", "config"}
+var transientFlags = []string{"out", "quiet", "format", "details", "config"}
 
 func adjustable(flag *pflag.Flag) bool { return annotation(flag, keyAdjust) != "" }
 

@@ -59,7 +59,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 		hold += reconnectMargin
 	}
 	if path.Guard().HoldsTransaction {
-		rate = min(rate, maxOpenTransactions/max(hold, p.Hold).Seconds())
+		rate = min(rate, math.Ceil(maxOpenTransactions/max(hold, p.Hold).Seconds()))
 	}
 	// Every scenario but crash-steady needs locks that outlast the failover.
 	steady := s.Name == steadyName

@@ -249,6 +249,10 @@ func (p Plan) record() results.FailoverPlan {
 	return r
 }
 
+// tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the
+// ledger is temporary.
+const tablesPrefix = "lockcost_failover_"
+
 // settings returns what every trial's path is opened with.
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{LockSettings: p.LockSettings, Ledger: true, Tables: tablesPrefix}

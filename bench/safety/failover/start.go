@@ -121,10 +121,6 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 	return path.Probe(ctx, stack, settings)
 }
 
-// tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the
-// ledger is temporary.
-const tablesPrefix = "lockcost_failover_"
-
 // shared is what all trials share: the ledger, and the provider of their
 // servers. Each trial has its own orders in the ledger.
 type shared struct {
