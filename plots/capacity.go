@@ -1,8 +1,6 @@
 package plots
 
 import (
-	"strings"
-
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -41,9 +39,6 @@ func (s sweepPlotter) page(title, caption string, body chart.Body) chart.Page {
 	page := chart.Page{Title: title, Caption: []string{machine, caption}, Body: body}
 	if s.record.Interrupted {
 		page.Warning = "INTERRUPTED: partial results"
-	}
-	if len(s.record.Down) > 0 {
-		page.Notes = []string{"Nodes down during the sweep: " + strings.Join(s.record.Down, ", ") + "."}
 	}
 	return page
 }

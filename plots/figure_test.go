@@ -89,7 +89,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		"sweep": func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
 		"sweep-inconclusive": func(t *testing.T) []figure {
 			return sweepOf(t, func(c *results.Capacity) {
-				c.Interrupted, c.Down = true, []string{"replica-2"}
+				c.Interrupted = true
 				c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
 				c.Limits[1].Confirmed = false
 			})

@@ -18,9 +18,7 @@ type Capacity struct {
 	Plan        Plan        `json:"plan"`
 	Search      Search      `json:"search"`
 	// Arguments are the command-line flags, saved for resuming, with secrets redacted.
-	Arguments []string `json:"arguments,omitempty"`
-	// Down lists the nodes that were stopped before the measurements began.
-	Down      []string  `json:"down,omitempty"`
+	Arguments []string  `json:"arguments,omitempty"`
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
 	Points    []Point   `json:"points"`
 	Limits    []Limit   `json:"limits"`

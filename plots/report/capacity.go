@@ -5,10 +5,10 @@ import (
 	"lockcost/results/units"
 )
 
-// capacityTables returns the limits of the sweeps in which all servers were up.
+// capacityTables returns the limits of the sweeps.
 func (r *Report) capacityTables() (tables []text.Section) {
 	for _, s := range r.combined {
-		if s.capacity == nil || len(s.capacity.Down) > 0 {
+		if s.capacity == nil {
 			continue
 		}
 		env := s.capacity.Environment

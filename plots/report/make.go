@@ -48,7 +48,7 @@ func combine(sources, cluster []Source, o Options) *Report {
 		switch {
 		case s.run != nil:
 			r.Runs = append(r.Runs, costsOf(s))
-		case s.capacity != nil && len(s.capacity.Down) == 0:
+		case s.capacity != nil:
 			r.Limits = append(r.Limits, s.capacity.Limits...)
 		case s.failover != nil:
 			failovers = append(failovers, s.failover)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"lockcost/results"
@@ -24,9 +23,6 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
 		JoinNonEmpty("; ", c.Environment.Topology, Durability(c.Plan, paths)),
 	}}
-	if len(c.Down) > 0 {
-		header.Lead = append(header.Lead, "Nodes down during the sweep: "+strings.Join(c.Down, ", "))
-	}
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}

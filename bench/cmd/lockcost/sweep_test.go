@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -115,35 +114,6 @@ func TestSweep_Resume(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// While the only replica is down, setnx-wait meets the SLO at no rate.
-func TestSweep_NodeDown(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	needServers(t)
-	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, "sweep", "--out", dir, "--ledger", "none", "--start-rate", "200", "--max-rate", "200",
-		"--min-rate", "150", "--repeat", "1", "--step", "2s",
-		"--warmup", "100ms", "--slo", "p50=500ms", "--paths", "setnx,setnx-wait", "--down", "replica-1", "--quiet")
-	record, err := store.Sweeps.Load(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	busy := slices.ContainsFunc(record.Limits, func(a results.Limit) bool {
-		return a.Bottleneck == results.BottleneckDriver
-	})
-	if status != exitInconclusive || !busy && !strings.Contains(stderr, "no rate met") {
-		t.Errorf("status %d, want 3: %s\n%s", status, stderr, table)
-	}
-	for _, a := range record.Limits {
-		if a.Path == "setnx-wait" && a.LowPerS != nil || a.Path == "setnx" && !busy && a.LowPerS == nil {
-			t.Errorf("limit = %+v, want one for setnx and none for setnx-wait", a)
-		}
-	}
-	if !strings.Contains(table, "Nodes down during the sweep: replica-1") {
-		t.Errorf("the summary does not name the node that is down:\n%s", table)
 	}
 }
 

@@ -27,8 +27,7 @@ type Plan struct {
 	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
-	Repeat int      // confirming runs at each end of the bracket
-	Down   []string // nodes to kill before the first measurement
+	Repeat int // confirming runs at each end of the bracket
 }
 
 // DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths and SLOs.
@@ -62,11 +61,6 @@ func (p Plan) Check() error {
 				"--slo %s: requires a ledger", slo),
 			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
 		)
-	}
-	for _, node := range p.Down {
-		role := results.RoleOf(node)
-		err = cmp.Or(err, experiment.ErrorIf(role == results.RolePrimary || role == results.RoleLedger,
-			"--down %s: the sweep needs this node; to kill it, use lockcost failover", node))
 	}
 	first := p.Plan
 	if err == nil {

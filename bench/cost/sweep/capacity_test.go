@@ -41,7 +41,6 @@ func TestPlanCheck_Invalid(t *testing.T) {
 		"below --op-timeout":       func(p *Plan) { p.SLOs[0].LimitNS = 1e9 },
 		"is listed twice":          func(p *Plan) { p.SLOs = append(p.SLOs, p.SLOs[0]) },
 		"requires a ledger":        func(p *Plan) { p.Ledger = false; p.SLOs[0].Span = results.SpanJob },
-		"use lockcost failover":    func(p *Plan) { p.Down = []string{"primary"} },
 	} {
 		p := valid()
 		change(&p)

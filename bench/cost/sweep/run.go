@@ -37,7 +37,7 @@ func Sweep(
 
 	record = &results.Capacity{
 		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
-		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(), Down: plan.Down,
+		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), Search: plan.search(),
 		Points: []results.Point{},
 	}
 
@@ -49,18 +49,15 @@ func Sweep(
 		t.Driver = previous.Driver
 	}
 	s := &sweep{plan: plan, testbed: t, dir: dir, watch: watch, record: record}
-	err = s.run(ctx, stack)
+	err = s.run(ctx)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, s.save())
 }
 
 // resumeConflict describes the change that prevents resuming, or returns "".
 func resumeConflict(previous, current *results.Capacity) string {
-	switch {
-	case !cost.EqualJSON(previous.Search, current.Search):
+	if !cost.EqualJSON(previous.Search, current.Search) {
 		return "--slo or the rates to try have changed"
-	case !cost.EqualJSON(previous.Down, current.Down):
-		return "--down has changed"
 	}
 	return cost.ResumeConflict(previous.Plan, current.Plan, previous.Environment, current.Environment)
 }
@@ -74,8 +71,8 @@ type sweep struct {
 	record  *results.Capacity
 }
 
-func (s *sweep) run(ctx context.Context, stack *env.Stack) error {
-	if err := errors.Join(s.save(), s.killNodes(ctx, stack)); err != nil {
+func (s *sweep) run(ctx context.Context) error {
+	if err := s.save(); err != nil {
 		return err
 	}
 	return s.search(ctx)
@@ -87,26 +84,6 @@ func (s *sweep) save() error {
 	analysis.SummarizeSweep(s.record)
 	if err := s.dir.Save(s.record); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
-	}
-	return nil
-}
-
-// failureDetectionTime is how long the other servers have to notice that one is gone.
-const failureDetectionTime = 3 * time.Second
-
-func (s *sweep) killNodes(ctx context.Context, stack *env.Stack) error {
-	if len(s.plan.Down) == 0 {
-		return nil
-	}
-	for _, node := range s.plan.Down {
-		s.watch(experiment.Progress{Step: "killing " + node})
-		if err := stack.Faults.Kill(node); err != nil {
-			return fmt.Errorf("--down %s: %w", node, err)
-		}
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(failureDetectionTime):
 	}
 	return nil
 }
