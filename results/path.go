@@ -17,8 +17,6 @@ type Path struct {
 	Kind    Kind `json:"kind"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
-	// KeyGrowth is set for a library that is known to write keys without a TTL.
-	KeyGrowth *KeyGrowth `json:"key_growth,omitempty"`
 	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
 	// rate and measures its resource usage, and counts in no percentile. It is nil for
 	// controls, sweep searches and sharded runs.
@@ -29,13 +27,6 @@ type Path struct {
 	// Cost holds the differences from the baseline, for acquire and job. It lacks those
 	// for which either side is only a lower bound.
 	Cost map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
-}
-
-// KeyGrowth counts the Redis keys that remained after distinct locks were released.
-type KeyGrowth struct {
-	Locks    int64 `json:"locks"`
-	Keys     int64 `json:"keys"`
-	KeyBytes int64 `json:"key_bytes,omitempty"` // MEMORY USAGE of one key; 0 if unavailable
 }
 
 // Kind classifies a path by its safety mechanism.

@@ -63,37 +63,6 @@ func (p Path) tokenKey(name string) string {
 	return redissonTokenPrefix + "{" + name + "}"
 }
 
-// LeavesKeys reports whether the path's library is known to write keys that never expire.
-func (p Path) LeavesKeys() bool { return p.tokenKey("") != "" }
-
-// KeyGrowth counts the keys that outlive their locks.
-type KeyGrowth struct {
-	Locks    int64 // distinct locks that were acquired and released
-	Keys     int64 // keys that remained
-	KeyBytes int64 // MEMORY USAGE of one of them; 0 if unavailable
-}
-
-// MeasureKeyGrowth acquires and releases new locks, then counts and deletes the keys that
-// remain. It requires LeavesKeys and s.Clients.
-func (p Path) MeasureKeyGrowth(ctx context.Context, session *Session, s Settings) (g KeyGrowth, err error) {
-	g.Locks = 50
-	var keys []string
-	for range g.Locks {
-		name := s.Clients.ScratchKey(s.Prefix)
-		lease, err := session.Locker.TryLock(ctx, name, s.TTL)
-		if err != nil {
-			return g, err
-		}
-		if err := lease.Unlock(ctx); err != nil {
-			return g, err
-		}
-		keys = append(keys, p.tokenKey(name))
-	}
-	g.KeyBytes, _ = session.redis.Do(ctx, keys[0], "memory", "usage", keys[0]).Int64()
-	g.Keys, err = session.redis.Remove(ctx, keys)
-	return g, err
-}
-
 // WithConfig returns a copy of the path whose library reads the given config file.
 func (p Path) WithConfig(file string) Path {
 	client := *p.client

@@ -175,28 +175,6 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 	return nil
 }
 
-// keyGrowth measures the paths whose libraries leave keys without a TTL, by label.
-func (s servers) keyGrowth(ctx context.Context, paths []workloads.Path) (map[string]*results.KeyGrowth, error) {
-	growth := map[string]*results.KeyGrowth{}
-	conditions := s.plan.Conditions(results.Network{})
-	for _, path := range paths {
-		if !path.LeavesKeys() {
-			continue
-		}
-		open, err := s.open(ctx, conditions, path)
-		if err != nil {
-			return nil, err
-		}
-		g, err := path.MeasureKeyGrowth(ctx, open.paths[0], s.settings(conditions))
-		open.close()
-		if err != nil {
-			return nil, fmt.Errorf("path %s: counting its keys without a TTL: %w", path.Label(), err)
-		}
-		growth[path.Label()] = new(results.KeyGrowth(g))
-	}
-	return growth, nil
-}
-
 // prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the
 // Sentinels, which share its CPUs. Otherwise its P99 would mostly measure the ledger. It
 // applies only to servers that lockcost has pinned.

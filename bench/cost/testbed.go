@@ -29,9 +29,8 @@ type Testbed struct {
 	Paths       []workloads.Path // the control, and those of the plan that the servers can run
 
 	servers
-	skipped       []string                      // the other paths, each with the reason
-	replicas      *int                          // nil if unknown
-	growth        map[string]*results.KeyGrowth // by path label
+	skipped       []string // the other paths, each with the reason
+	replicas      *int     // nil if unknown
 	meter         *usage.Meter
 	primary       *primaryWatch
 	logs          *logwriter.Writer // nil until a schedule needs it
@@ -94,9 +93,6 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
 	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
-		return err
-	}
-	if t.growth, err = t.keyGrowth(ctx, t.Paths); err != nil {
 		return err
 	}
 	if err := t.describe(ctx); err != nil {
@@ -186,7 +182,6 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
 			entry := toPath(path)
 			entry.Conditions = c
-			entry.KeyGrowth = t.growth[path.Label()]
 			entry.Durability = durability(path, t.Environment, t.settings(c))
 			if c.LedgerSync && entry.Durability != nil {
 				entry.Durability.Ledger = string(env.CommitSynced)

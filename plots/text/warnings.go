@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/units"
@@ -26,32 +24,12 @@ func Warnings(r *results.Record) []string {
 		utilizationNote(r, paths), rttNote(paths),
 		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(r),
 		contentionNote(r, paths),
-		notRunNote(r.Plan), unavailableNote(r.Environment), keyGrowthNote(paths),
+		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
 }
 
 func nonEmpty(texts []string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
-}
-
-// keyGrowthNote reports the keys that a library never expires, extrapolated to a day.
-func keyGrowthNote(paths []*results.Path) string {
-	var sentences []string
-	for _, name := range names(paths) {
-		p := named(paths, name)[0]
-		g := p.KeyGrowth
-		if g == nil || g.Keys == 0 || g.Locks == 0 {
-			continue
-		}
-		perDay := int64(float64(g.Keys) / float64(g.Locks) * p.RatePerS * 24 * 60 * 60)
-		growth := units.Int(perDay) + " keys"
-		if g.KeyBytes > 0 {
-			growth += " (" + humanize.Bytes(uint64(perDay*g.KeyBytes)) + ")"
-		}
-		sentences = append(sentences, fmt.Sprintf("%s wrote %d keys that never expire for %d lock names: "+
-			"at %s new names/s, Redis would grow by %s a day.", name, g.Keys, g.Locks, units.Rate(p.RatePerS), growth))
-	}
-	return strings.Join(sentences, " ")
 }
 
 func errorNote(paths []*results.Path) string {

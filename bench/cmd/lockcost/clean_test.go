@@ -19,7 +19,6 @@ import (
 	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
@@ -152,9 +151,9 @@ func (d *deployment) signalRun(t *testing.T, paths string, signal syscall.Signal
 	return c.ProcessState.ExitCode(), output.String()
 }
 
-func (d *deployment) testComplete(t *testing.T, paths string) (record *results.Record, summary string) {
+func (d *deployment) testComplete(t *testing.T, paths string) {
 	dir := filepath.Join(t.TempDir(), "run")
-	status, summary, stderr := call(t, d.runArgs(paths, dir, 1)...)
+	status, _, stderr := call(t, d.runArgs(paths, dir, 1)...)
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("run: got status %d, want 0 or 3: %s", status, stderr)
 	}
@@ -162,7 +161,6 @@ func (d *deployment) testComplete(t *testing.T, paths string) (record *results.R
 	if stats := d.redis[0].Info(t.Context(), "commandstats").Val(); strings.Contains(stats, "cmdstat_scan") {
 		t.Error("the run used SCAN")
 	}
-	return must(store.Runs.Load(dir))(t), summary
 }
 
 func (d *deployment) testInterrupt(t *testing.T, paths string) {
@@ -290,17 +288,7 @@ func TestCleanup_EveryPath(t *testing.T) {
 	d := deploy(t, env.Spec{
 		RedlockNodes: 3, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1, postgres.Servers: 1},
 	})
-	record, summary := d.testComplete(t, paths)
-	t.Log(summary)
-	for _, p := range record.Paths {
-		g := p.KeyGrowth
-		if fenced := p.Name() == "redisson:lock=fenced"; fenced != (g != nil && g.Keys == g.Locks && g.KeyBytes > 0) {
-			t.Errorf("%s: key growth = %+v, want one key per lock: %v", p.Name(), g, fenced)
-		}
-	}
-	if want := "redisson:lock=fenced wrote 50 keys that never expire"; !strings.Contains(summary, want) {
-		t.Errorf("got summary\n%s\nwant it to contain %q", summary, want)
-	}
+	d.testComplete(t, paths)
 	d.testInterrupt(t, paths)
 	d.testKill(t, persistent)
 }
