@@ -34,7 +34,7 @@ func annotate(flag *pflag.Flag, key, value string) {
 
 func annotation(flag *pflag.Flag, key string) string { return strings.Join(flag.Annotations[key], "") }
 
-// oneOf restricts a flag to some values, which shell completion then offers.
+// oneOf restricts a flag to some values.
 func oneOf(set *pflag.FlagSet, name string, values ...string) {
 	_ = set.SetAnnotation(name, keyChoices, values) // fails only for an undefined flag
 }

@@ -9,14 +9,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"lockcost/bench/safety/failover"
 	"lockcost/plots/text"
 	"lockcost/workloads"
 )
 
-// catalogEntry is one item of `lockcost list` and of shell completion.
+// catalogEntry is one item of `lockcost list`.
 type catalogEntry struct {
 	Name    string   `json:"name"`
 	Summary string   `json:"summary"`
@@ -100,32 +99,4 @@ func listScenarios() (entries []catalogEntry) {
 		entries = append(entries, e)
 	}
 	return entries
-}
-
-// registerCompletions adds shell completion for the values of a command's flags.
-func registerCompletions(c *cobra.Command) {
-	// Registering fails if c has no such flag.
-	_ = c.RegisterFlagCompletionFunc("paths", completeList(listPaths, "all"))
-	_ = c.RegisterFlagCompletionFunc("scenario", completeList(listScenarios, "all", "core"))
-	c.Flags().VisitAll(func(flag *pflag.Flag) {
-		if choices := flag.Annotations[keyChoices]; choices != nil {
-			_ = c.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))
-		}
-	})
-}
-
-// completeList completes the last item of a comma-separated list. keywords are offered
-// only as the first item.
-func completeList(catalog func() []catalogEntry, keywords ...string) cobra.CompletionFunc {
-	return func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		head := typed[:strings.LastIndex(typed, ",")+1]
-		matches := slices.Clone(keywords)
-		for _, e := range catalog() {
-			if !slices.Contains(strings.Split(head, ","), e.Name) {
-				matches = append(matches, cobra.CompletionWithDesc(head+e.Name, e.Summary))
-			}
-		}
-		matches = slices.DeleteFunc(matches, func(m string) bool { return !strings.HasPrefix(m, typed) })
-		return matches, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
-	}
 }

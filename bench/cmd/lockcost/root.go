@@ -142,7 +142,6 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	)
 	for _, c := range root.Commands() {
 		c.Flags().VisitAll(allowSpaces)
-		registerCompletions(c)
 	}
 	return root
 }
