@@ -18,10 +18,8 @@ type Server struct {
 	// Settings has the server's own names and values. Settings that the server
 	// lacks or hides are left out.
 	//
-	// lockcost adds some: fsync (yes or no) is whether a lock service that
-	// lockcost started syncs its log. datadir_filesystem is where a server on
-	// this machine keeps its data (see Filesystem); a Redis has it only with an
-	// append-only file.
+	// lockcost adds fsync (yes or no): whether a lock service that it started
+	// syncs its log.
 	Settings map[string]string
 }
 
@@ -48,7 +46,7 @@ func Inspect(ctx context.Context, s *Stack) ([]Server, error) {
 		case KindSentinel:
 			v, err = inspectSentinel(ctx, s.Redis, n.Addr)
 		case KindLedger:
-			v, err = inspectLedger(ctx, s.Ledger, n)
+			v, err = inspectLedger(ctx, s.Ledger)
 		default:
 			v, err = inspectService(ctx, s, n)
 		}
@@ -92,11 +90,6 @@ func inspectRedis(ctx context.Context, r Redis, n Node) (Server, error) {
 		}
 		if value, ok := values[name]; ok {
 			v.Settings[name] = value
-		}
-	}
-	if v.Settings["appendonly"] == "yes" {
-		if values, err := c.ConfigGet(ctx, "dir").Result(); err == nil {
-			v.set("datadir_filesystem", n.Filesystem(values["dir"]))
 		}
 	}
 	return v, nil

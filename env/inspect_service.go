@@ -3,10 +3,6 @@ package env
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 )
 
 // inspectService describes a server of a lock service. We know whether it syncs
@@ -39,30 +35,4 @@ func (v *Server) set(name, value string) {
 	if value != "" {
 		v.Settings[name] = value
 	}
-}
-
-// OpenFileDir returns the directory of a file with the given suffix that the node's
-// process has open, or "" if none is found.
-func (n Node) OpenFileDir(suffix string) string {
-	if n.PID == 0 {
-		return ""
-	}
-	open, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(n.PID), "fd", "*"))
-	for _, fd := range open {
-		if path, err := os.Readlink(fd); err == nil && strings.HasSuffix(path, suffix) {
-			return filepath.Dir(path)
-		}
-	}
-	return ""
-}
-
-// Filesystem returns the file system type of a directory of the node, or "" if unknown.
-func (n Node) Filesystem(dir string) string {
-	switch {
-	case n.PID == 0 || dir == "": // possibly remote
-		return ""
-	case n.Container != "": // in its own mount namespace
-		return Filesystem(filepath.Join("/proc", strconv.Itoa(n.PID), "root", dir))
-	}
-	return Filesystem(dir)
 }

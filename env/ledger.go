@@ -14,13 +14,13 @@ import (
 // ledgerAdmin holds each engine's administrative statements.
 var ledgerAdmin = map[database.Engine]struct {
 	product string
-	// settings lists version, datadir, and what affects a commit's cost and durability.
+	// settings lists the version, and what affects a commit's cost and durability.
 	settings     string
 	sync, noSync string // turn the fsync on commit on and off, for new connections
 }{
 	database.MySQL: {
 		product: "MySQL",
-		settings: `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'datadir',
+		settings: `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version',
 			'innodb_flush_log_at_trx_commit', 'sync_binlog', 'log_bin', 'innodb_flush_method', 'thread_handling',
 			'innodb_log_file_buffering', 'innodb_buffer_pool_size', 'transaction_isolation', 'tx_isolation')`,
 		sync:   "SET GLOBAL innodb_flush_log_at_trx_commit=1, GLOBAL sync_binlog=1",
@@ -30,8 +30,8 @@ var ledgerAdmin = map[database.Engine]struct {
 		product: "PostgreSQL",
 		// pg_settings omits what the user may not read.
 		settings: `SELECT 'version', split_part(current_setting('server_version'), ' ', 1) UNION ALL
-			SELECT replace(name, 'data_directory', 'datadir'), current_setting(name) FROM pg_settings
-			WHERE setting <> '' AND name IN ('data_directory', 'fsync', 'synchronous_commit',
+			SELECT name, current_setting(name) FROM pg_settings
+			WHERE setting <> '' AND name IN ('fsync', 'synchronous_commit',
 			'synchronous_standby_names', 'wal_sync_method', 'shared_buffers', 'transaction_isolation')`,
 		sync:   "ALTER ROLE CURRENT_USER SET synchronous_commit = on",
 		noSync: "ALTER ROLE CURRENT_USER SET synchronous_commit = off",
@@ -58,7 +58,7 @@ func OpenLedger(dsn string) (*Ledger, error) {
 	return &Ledger{db, address}, nil
 }
 
-func inspectLedger(ctx context.Context, dsn string, n Node) (Server, error) {
+func inspectLedger(ctx context.Context, dsn string) (Server, error) {
 	db, err := OpenLedger(dsn)
 	if err != nil {
 		return Server{}, err
@@ -73,8 +73,6 @@ func inspectLedger(ctx context.Context, dsn string, n Node) (Server, error) {
 	if strings.Contains(v.Version, "MariaDB") {
 		v.Kind = "MariaDB"
 	}
-	v.set("datadir_filesystem", n.Filesystem(settings["datadir"]))
-	delete(settings, "datadir")
 	delete(settings, "version")
 	return v, nil
 }

@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"syscall"
 
-	"lockcost/env"
-
 	"github.com/shirou/gopsutil/v4/disk"
 )
 
@@ -19,7 +17,7 @@ import (
 // /var/tmp.
 func diskTempDir() string {
 	tmp := os.TempDir()
-	if fs := env.Filesystem(tmp); os.Getenv("TMPDIR") == "" && (fs == "tmpfs" || fs == "ramfs") {
+	if os.Getenv("TMPDIR") == "" && inMemory(tmp) {
 		const varTmp = "/var/tmp"
 		if i, err := os.Stat(varTmp); err == nil && i.IsDir() {
 			return varTmp

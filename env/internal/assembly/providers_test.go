@@ -103,9 +103,6 @@ func testInspect(t *testing.T, s *env.Stack) {
 		if n.Service != nil && v.Kind != n.Service.Title {
 			t.Errorf("%s is a %s", v.Name, v.Kind)
 		}
-		if (n.Service != nil || n.Kind == env.KindLedger) && n.PID != 0 && v.Settings["datadir_filesystem"] == "" {
-			t.Errorf("the file system of %s is not known: %v", v.Name, v.Settings)
-		}
 	}
 }
 

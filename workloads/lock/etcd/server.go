@@ -163,7 +163,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 	if err := Call(ctx, s.Services[n.Service.Name], n.Addr, "/version", nil, &reply); err != nil {
 		return "", nil, err
 	}
-	settings = map[string]string{"datadir_filesystem": n.Filesystem(n.OpenFileDir("/member/snap/db"))}
+	settings = map[string]string{}
 	if s.Owned {
 		heartbeat, election := raftTimeouts(s.MinSession)
 		settings["heartbeat-interval"] = strconv.FormatInt(heartbeat.Milliseconds(), 10)

@@ -170,7 +170,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 	if errors.Is(err, errNotWhitelisted) {
 		return version, nil, nil
 	}
-	known = map[string]string{"datadir_filesystem": n.Filesystem(conf["dataLogDir"])}
+	known = map[string]string{}
 	for _, name := range []string{"tickTime", "initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout"} {
 		known[name] = conf[name]
 	}
