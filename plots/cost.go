@@ -32,11 +32,11 @@ func (s *runPlotter) cost() chart.Page {
 
 // costPanel draws all comparisons on the network of first, on the same axes.
 func (s *runPlotter) costPanel(first results.Comparison) chart.Titled {
-	body := chart.Rows{Dense: true, Columns: []chart.Column{
-		{Kind: chart.Bars, Title: "acquire P50"}, {Kind: chart.Bars, Title: "acquire P99"},
+	body := chart.Rows{Columns: []chart.Column{
+		{Title: "acquire P50"}, {Title: "acquire P99"},
 	}}
 	if s.hasJob() {
-		body.Columns = append(body.Columns, chart.Column{Kind: chart.Bars, Title: "job P50", Weight: 2.3, Legend: s.stages()})
+		body.Columns = append(body.Columns, chart.Column{Title: "job P50", Weight: 2.3, Legend: s.stages()})
 	}
 	for _, c := range s.comparisons {
 		if c.Network != first.Network {

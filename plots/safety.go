@@ -21,7 +21,7 @@ var (
 func (f failoverPlotter) safety() chart.Page {
 	matrix := analysis.SafetyMatrix(f.record)
 	if len(matrix) == 0 {
-		return f.page(text.SafetyTitle, "No trial has finished.", chart.Rows{})
+		return f.page(text.SafetyTitle, "No trial has finished.", chart.Panels{})
 	}
 	grid := chart.Grid{Columns: text.ClassTitles(results.FaultClasses)}
 	for _, s := range matrix {

@@ -109,9 +109,6 @@ const (
 	After  Phase = "after"
 )
 
-// Phases lists the phases in the order of time.
-var Phases = []Phase{Before, During, After}
-
 // DriverOverloaded is the key in DrillPath.Errors for the locks that were never requested,
 // because the drill's own machine, its lock client or the ledger fell behind.
 const DriverOverloaded = "driver-overloaded"

@@ -43,21 +43,6 @@ const (
 // Kinds lists the kinds in the order of the tables.
 var Kinds = []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}
 
-// Title is the kind's heading in figures and tables.
-func (k Kind) Title() string {
-	switch k {
-	case KindControl:
-		return "control"
-	case KindSingleNode:
-		return "acknowledged by one server"
-	case KindReplicated:
-		return "acknowledged by several servers"
-	case KindGuarded:
-		return "checked by the ledger"
-	}
-	return string(k)
-}
-
 // Durability describes which servers have a lock when the acquire returns. It follows
 // from the settings that the servers had in this run. Tokens minted by another
 // service are not covered. A path without a lock has only Ledger.
@@ -144,28 +129,6 @@ func safeName(text string) string {
 		return '_'
 	}
 	return strings.TrimLeft(strings.Map(safe, text), ".-")
-}
-
-// KindGroup holds the items of one kind, which figures and tables show together.
-type KindGroup[T any] struct {
-	Kind  Kind
-	Items []T
-}
-
-// GroupByKind groups items by kind, in the order of Kinds. Unknown kinds come last.
-// Items of the same kind keep their order.
-func GroupByKind[T any](all []T, kind func(T) Kind) []KindGroup[T] {
-	var groups []KindGroup[T]
-	for _, item := range all {
-		i := slices.IndexFunc(groups, func(g KindGroup[T]) bool { return g.Kind == kind(item) })
-		if i < 0 {
-			i = len(groups)
-			groups = append(groups, KindGroup[T]{Kind: kind(item)})
-		}
-		groups[i].Items = append(groups[i].Items, item)
-	}
-	slices.SortStableFunc(groups, func(a, b KindGroup[T]) int { return a.Kind.Rank() - b.Kind.Rank() })
-	return groups
 }
 
 // Rank is the position of the kind in figures and tables.

@@ -1,7 +1,6 @@
 package results
 
 import (
-	"fmt"
 	"testing"
 )
 
@@ -19,15 +18,5 @@ func TestPath_Names(t *testing.T) {
 		if label, file := c.path.Label(), c.path.FileName(); label != c.label || file != c.file {
 			t.Errorf("got %q and %q, want %q and %q", label, file, c.label, c.file)
 		}
-	}
-}
-
-func TestGroupByKind_Order(t *testing.T) {
-	groups := GroupByKind([]Kind{"new", KindGuarded, KindControl, KindGuarded, KindReplicated}, func(k Kind) Kind {
-		return k
-	})
-	if got, want := fmt.Sprint(groups), "[{control [control]} {replicated [replicated]} {guarded [guarded guarded]} "+
-		"{new [new]}]"; got != want {
-		t.Errorf("groups %s, want %s", got, want)
 	}
 }

@@ -93,11 +93,11 @@ func TestRun_ServerStall(t *testing.T) {
 		t.Fatal(err)
 	}
 	setnx := record.Paths[1]
-	intervals, err := hlog.Read(setnx, dir.Name(), 0, results.SpanAcquire)
+	intervals, err := hlog.Read(setnx, dir.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
-	logged := hlog.Pool(intervals, func(hlog.Interval) bool { return true }).Quantile(0.99)
+	logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == results.SpanAcquire }).Quantile(0.99)
 	if got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS; got != logged || got < int64(stall/4) {
 		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
 	}

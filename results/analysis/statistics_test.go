@@ -45,8 +45,8 @@ func TestMedianOf(t *testing.T) {
 }
 
 // stalledRun simulates 1000 operations with stalls, which make them strongly correlated.
-func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Span {
-	h.Reset()
+func stalledRun(rng *rand.Rand, medianNS float64) results.Span {
+	h := hlog.NewHistogram()
 	stalled := 0
 	for range 1000 {
 		ns := latency(rng, medianNS)
@@ -64,12 +64,11 @@ func stalledRun(rng *rand.Rand, h *hlog.Histogram, medianNS float64) results.Spa
 
 // countResolved simulates comparisons of two paths and counts the significant differences.
 func countResolved(rng *rand.Rand, times int, ratio float64, p results.Percentile) (resolved int) {
-	h := hlog.NewHistogram()
 	for range times {
 		r := results.Record{Paths: []results.Path{{Path: "setnx"}, {Path: "fencing"}}}
 		for round := range 6 {
 			for i, median := range []float64{200_000, 200_000 * ratio} {
-				spans := map[results.SpanName]results.Span{results.SpanAcquire: stalledRun(rng, h, median)}
+				spans := map[results.SpanName]results.Span{results.SpanAcquire: stalledRun(rng, median)}
 				r.Paths[i].Runs = append(r.Paths[i].Runs, results.Run{Round: round, Verdict: results.Valid, Spans: spans})
 			}
 		}

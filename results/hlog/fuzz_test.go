@@ -1,12 +1,10 @@
 package hlog
 
 import (
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/results"
 )
@@ -19,14 +17,13 @@ func FuzzRead(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	f.Add(seed, int64(time.Second))
-	f.Add(seed[:len(seed)/2], int64(time.Hour))
-	f.Add(seed, int64(math.MaxInt64))
-	f.Fuzz(func(t *testing.T, content []byte, windowNS int64) {
+	f.Add(seed)
+	f.Add(seed[:len(seed)/2])
+	f.Fuzz(func(t *testing.T, content []byte) {
 		if err := os.WriteFile(file, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		runs, err := Unfinished(dir, p, time.Duration(windowNS))
+		runs, err := Unfinished(dir, p)
 		if err != nil && !strings.Contains(err.Error(), file+", line ") {
 			t.Errorf("got %q, want an error that names the file and line", err)
 		}

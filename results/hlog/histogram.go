@@ -162,14 +162,6 @@ func (h *Histogram) Span() results.Span {
 	}
 }
 
-// Reset empties the histogram but keeps its memory.
-func (h *Histogram) Reset() {
-	if h.hdr != nil {
-		h.hdr.Reset()
-	}
-	h.min, h.max, h.sum, h.overflow = 0, 0, 0, 0
-}
-
 // lowerPercentiles returns the percentiles that are lower in h than in observed.
 func (h *Histogram) lowerPercentiles(observed *Histogram) map[results.Percentile]int64 {
 	var lower map[results.Percentile]int64

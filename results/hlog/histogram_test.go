@@ -115,10 +115,6 @@ func TestHistogram_Overflow(t *testing.T) {
 	if sum.Count() != 8 || sum.Overflow() != 10 {
 		t.Errorf("merged: count %d, overflow %d; want 8, 10", sum.Count(), sum.Overflow())
 	}
-	sum.Reset()
-	if sum.Count() != 0 || sum.Overflow() != 0 || sum.Max() != 0 || sum.Mean() != 0 || sum.Quantile(0.5) != 0 {
-		t.Error("histogram is not empty after Reset")
-	}
 }
 
 func TestHistogram_MergeMinMax(t *testing.T) {

@@ -1,15 +1,13 @@
 package hlog
 
 import (
-	"time"
-
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
 	"lockcost/results"
 )
 
-// Interval has one span of one run during a second, or during a step of a long run
-// (see StepOf). Times count from the start of the measured window.
+// Interval has one span of one run during a second. Times count
+// from the start of the measured window.
 type Interval struct {
 	Round    int
 	Span     results.SpanName
@@ -52,26 +50,4 @@ func Pool(intervals []Interval, keep func(Interval) bool) *Histogram {
 		}
 	}
 	return pooled
-}
-
-// maxSteps is the time resolution of a figure.
-const maxSteps = 300
-
-// stepLengths are lengths that are easy to read on a clock.
-var stepLengths = []time.Duration{
-	time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second,
-	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour,
-}
-
-// StepOf returns the length of the steps that a run with this window is shown in.
-// It is a second for up to five minutes. Longer runs have longer steps, so that
-// there are at most 300.
-func StepOf(window time.Duration) time.Duration {
-	for _, step := range stepLengths {
-		if window <= maxSteps*step {
-			return step
-		}
-	}
-	last := stepLengths[len(stepLengths)-1]
-	return last * ((window + maxSteps*last - 1) / (maxSteps * last))
 }

@@ -62,7 +62,7 @@ func all(Interval) bool { return true }
 
 func TestLog_RoundTrip(t *testing.T) {
 	dir := writeTestLog(t)
-	remote, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 2*time.Second)
+	remote, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 	if err != nil || len(remote) != 4 {
 		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(remote), err)
 	}
@@ -74,7 +74,7 @@ func TestLog_RoundTrip(t *testing.T) {
 	if h := Pool(remote[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
 		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.Min(), h.Max())
 	}
-	near, err := Read(results.Path{Path: "setnx-wait"}, dir, 2*time.Second)
+	near, err := Read(results.Path{Path: "setnx-wait"}, dir)
 	if err != nil || len(near) != 4 || near[0].Round != 0 {
 		t.Errorf("on loopback: %d intervals, %v; want run 0's four", len(near), err)
 	}
@@ -92,7 +92,7 @@ func TestRead_Truncated(t *testing.T) {
 		if err := os.WriteFile(path, content[:len(content)-cut], 0o644); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Read(remote, dir, 2*time.Second)
+		got, err := Read(remote, dir)
 		if err != nil {
 			t.Fatalf("cut by %d bytes: %v", cut, err)
 		}
@@ -105,7 +105,7 @@ func TestRead_Truncated(t *testing.T) {
 			t.Fatal(err)
 		}
 		writeSecond(t, &l, 0, map[results.SpanName][]int64{results.SpanLag: {1}})
-		if more, err := Read(remote, dir, 2*time.Second); err != nil || len(more) != len(got)+1 {
+		if more, err := Read(remote, dir); err != nil || len(more) != len(got)+1 {
 			t.Fatalf("cut by %d bytes, then appended: %v", cut, err)
 		}
 	}
@@ -124,8 +124,8 @@ func TestRead_CorruptHistogram(t *testing.T) {
 		if err := os.WriteFile(path, corrupt, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		_, near := Read(results.Path{Path: "setnx-wait"}, dir, 0)
-		_, remote := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir, 0)
+		_, near := Read(results.Path{Path: "setnx-wait"}, dir)
+		_, remote := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 		if near == nil && remote == nil {
 			t.Errorf("a log corrupt at byte %d was read without an error", at)
 		}
@@ -139,7 +139,7 @@ func TestRead_CorruptLineRemoved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := Read(near, dir, 0)
+	want, err := Read(near, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +147,7 @@ func TestRead_CorruptLineRemoved(t *testing.T) {
 		if err := os.WriteFile(path, []byte(strings.Join(lines, "")), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		return Read(near, dir, 0)
+		return Read(near, dir)
 	}
 	lines := strings.SplitAfter(string(content), "\n")
 	for n, line := range lines {
@@ -184,10 +184,10 @@ func TestWrite_DiskFull(t *testing.T) {
 func TestUnfinished_RecoversRun(t *testing.T) {
 	dir := writeTestLog(t) // run 0 on loopback, run 1 at 1 ms
 	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
-	if runs, err := Unfinished(dir, remote, time.Minute); err != nil || len(runs) != 0 {
+	if runs, err := Unfinished(dir, remote); err != nil || len(runs) != 0 {
 		t.Errorf("a run that is in the record was added: %+v, %v", runs, err)
 	}
-	runs, err := Unfinished(dir, results.Path{Path: "setnx-wait"}, time.Minute)
+	runs, err := Unfinished(dir, results.Path{Path: "setnx-wait"})
 	if err != nil || len(runs) != 1 {
 		t.Fatalf("got %+v, %v; want one unfinished run", runs, err)
 	}
@@ -199,37 +199,6 @@ func TestUnfinished_RecoversRun(t *testing.T) {
 	if !run.Interrupted || !run.StartedAt.Equal(logStart) || run.Spans[results.SpanAcquire].Count != 8 ||
 		!strings.Contains(strings.Join(run.Warnings, ""), "unfinished") {
 		t.Errorf("got %+v, want an interrupted run with 8 samples", run)
-	}
-}
-
-func TestRead_DownsamplesLongRun(t *testing.T) {
-	for window, want := range map[time.Duration]time.Duration{
-		0: time.Second, 6 * time.Second: time.Second, 5 * time.Minute: time.Second, 6 * time.Minute: 2 * time.Second,
-		2 * time.Hour: 30 * time.Second, 24 * time.Hour: 5 * time.Minute, 30 * 24 * time.Hour: 3 * time.Hour,
-	} {
-		if got := StepOf(window); got != want {
-			t.Errorf("a window of %v has steps of %v, want %v", window, got, want)
-		}
-	}
-	const seconds = 601 // the last one completed after the window
-	var log []Interval
-	for i := range int64(seconds) {
-		for _, span := range []results.SpanName{results.SpanAcquire, results.SpanLag} {
-			log = append(log, Interval{Span: span, StartNS: i * 1e9, LengthNS: 1e9, Samples: SamplesOf(100_000, 100_000+i)})
-		}
-	}
-	l := RunLog{Dir: t.TempDir(), File: "setnx.hlog", Start: logStart}
-	if _, err := l.WriteIntervals(log); err != nil {
-		t.Fatal(err)
-	}
-	steps, err := Read(results.Path{Path: "setnx"}, l.Dir, 10*time.Minute)
-	if err != nil || len(steps) != 2*301 || steps[0].LengthNS != 2e9 || steps[600].StartNS != 600e9 {
-		t.Fatalf("%d steps, %v; want 300 of 2 s, and one for late completions", len(steps), err)
-	}
-	pooled := Pool(steps, func(i Interval) bool { return i.Span == results.SpanLag })
-	if pooled.Count() != 2*seconds || pooled.Min() != 99_968 || pooled.Max() != 100_600 {
-		t.Errorf("got %d samples from %d to %d, want %d from 99968 to 100600",
-			pooled.Count(), pooled.Min(), pooled.Max(), 2*seconds)
 	}
 }
 
@@ -344,7 +313,7 @@ func BenchmarkRead(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		if _, err := Read(results.Path{Path: "setnx"}, l.Dir, 0); err != nil {
+		if _, err := Read(results.Path{Path: "setnx"}, l.Dir); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -20,13 +20,12 @@ import (
 	"lockcost/results/disk"
 )
 
-// Read returns a path's intervals from a run directory, downsampled to StepOf(window). If
-// spans are given, it decodes only those, which is much faster.
+// Read returns a path's intervals from a run directory.
 //
 // A truncated last line, as left by a killed driver, is ignored. Other corruption is an
 // error that names the line.
-func Read(p results.Path, dir string, window time.Duration, spans ...results.SpanName) ([]Interval, error) {
-	log, err := read(p, dir, window, spans...)
+func Read(p results.Path, dir string) ([]Interval, error) {
+	log, err := read(p, dir, false)
 	if err != nil {
 		return nil, err
 	}
@@ -36,8 +35,7 @@ func Read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 // reader parses the lines of a path's log that match one set of conditions.
 type reader struct {
 	conditions string // as in a tag
-	window     time.Duration
-	spans      []results.SpanName // to read; empty for all
+	pooled     bool   // keep one interval for each run and span, so that a long run fits in memory
 	base       time.Time
 	starts     map[int]time.Time // by run
 	counts     map[int]Counts
@@ -45,7 +43,7 @@ type reader struct {
 	last       map[results.SpanName]int // position of the span's last interval
 }
 
-func read(p results.Path, dir string, window time.Duration, spans ...results.SpanName) (*reader, error) {
+func read(p results.Path, dir string, pooled bool) (*reader, error) {
 	path := filepath.Join(dir, p.FileName())
 	file, err := os.Open(path)
 	if err != nil {
@@ -53,7 +51,7 @@ func read(p results.Path, dir string, window time.Duration, spans ...results.Spa
 	}
 	defer file.Close()
 	r := &reader{
-		conditions: conditionsTag(p.Conditions), window: window, spans: spans,
+		conditions: conditionsTag(p.Conditions), pooled: pooled,
 		starts: map[int]time.Time{}, counts: map[int]Counts{}, last: map[results.SpanName]int{},
 	}
 	lines := bufio.NewReaderSize(file, 64<<10)
@@ -122,7 +120,7 @@ func (r *reader) parseInterval(line string) error {
 	}
 	round, span, match, err := r.parseTag(fields[0], "span")
 	i := Interval{Round: round, Span: results.SpanName(span)}
-	if !match || len(r.spans) > 0 && !slices.Contains(r.spans, i.Span) {
+	if !match {
 		return err
 	}
 	runStart, known := r.starts[i.Round]
@@ -154,19 +152,13 @@ func (r *reader) parseTag(tag, key string) (round int, value string, match bool,
 	return round, value, conditions == r.conditions, nil
 }
 
-// add adds an interval. In a long run it merges those of the same step, so that the
-// memory does not grow with the length of the run.
+// add appends an interval, or extends the span's last one if the reader pools them.
 func (r *reader) add(i Interval) {
-	if StepOf(r.window) > time.Second {
-		start := i.StartNS - i.StartNS%int64(StepOf(r.window))
-		i.LengthNS += i.StartNS - start
-		i.StartNS = start
-		if at, found := r.last[i.Span]; found && r.intervals[at].Round == i.Round && r.intervals[at].StartNS == start {
-			step := &r.intervals[at]
-			step.LengthNS = i.LengthNS
-			step.Samples.Merge(i.Samples)
-			return
-		}
+	if at, found := r.last[i.Span]; found && r.pooled && r.intervals[at].Round == i.Round {
+		whole := &r.intervals[at]
+		whole.LengthNS = i.StartNS + i.LengthNS - whole.StartNS
+		whole.Samples.Merge(i.Samples)
+		return
 	}
 	r.last[i.Span] = len(r.intervals)
 	r.intervals = append(r.intervals, i)
@@ -178,8 +170,8 @@ const unfinishedWarning = "unfinished: recovered from the interval log, without 
 
 // Unfinished returns the runs that are in the path's interval log but not in its
 // record.
-func Unfinished(dir string, p results.Path, window time.Duration) ([]results.Run, error) {
-	log, err := read(p, dir, window)
+func Unfinished(dir string, p results.Path) ([]results.Run, error) {
+	log, err := read(p, dir, true)
 	if err != nil {
 		return nil, err
 	}

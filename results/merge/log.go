@@ -20,7 +20,7 @@ func (s Shards) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	position := map[second]int{}
 	for n, shard := range s {
 		path := shard.Paths[i]
-		intervals, err := hlog.Read(path, shard.dir, 0)
+		intervals, err := hlog.Read(path, shard.dir)
 		if err == nil {
 			err = checkComplete(path, intervals)
 		}

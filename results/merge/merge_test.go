@@ -160,7 +160,7 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 			t.Errorf("run %d:\n got %+v\nwant %+v", i, got, want)
 		}
 	}
-	intervals, err := hlog.Read(merged.Paths[0], out, 0)
+	intervals, err := hlog.Read(merged.Paths[0], out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/gofrs/flock"
 
@@ -259,7 +258,7 @@ func addUnfinished(dir string, r *results.Record) error {
 	}
 	for i := range r.Paths {
 		p := &r.Paths[i]
-		runs, err := hlog.Unfinished(dir, *p, time.Duration(r.Plan.DurationNS))
+		runs, err := hlog.Unfinished(dir, *p)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // without logs, the record stays as it is
 			return err
 		}

@@ -49,9 +49,6 @@ func NewSemaphore(size int) *Semaphore {
 // Size returns the number of slots.
 func (s *Semaphore) Size() int { return cap(s.slots) }
 
-// InUse returns the number of slots currently held.
-func (s *Semaphore) InUse() int { return len(s.slots) }
-
 // Waited returns the total time that callers have waited.
 func (s *Semaphore) Waited() time.Duration { return time.Duration(s.waited.Load()) }
 

@@ -92,7 +92,7 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 	if len(p.Runs) != 2 {
 		t.Errorf("%s: %d runs, want 2", p.Label(), len(p.Runs))
 	}
-	intervals, err := hlog.Read(p, dir, time.Minute)
+	intervals, err := hlog.Read(p, dir)
 	if err != nil {
 		t.Error(err)
 	}

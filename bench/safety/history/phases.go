@@ -11,26 +11,24 @@ type History struct {
 	Ops []Op
 }
 
-// Phases returns the latency of granted acquisitions before, during and after the fault,
-// from the merged samples of all trials. An acquisition belongs to the phase in which it
-// was invoked; "during" is [FaultNS, RecoveryNS). Phases without grants are omitted.
+// Phases returns the latency of granted acquisitions before, during and after the fault.
+// An acquisition belongs to the phase in which it was invoked; "during" is
+// [FaultNS, RecoveryNS). Phases without grants are omitted.
 //
 // Latency counts from the invocation. There is no coordinated omission, because operations
 // never wait for a worker here; those that could not start in time are counted as expired.
-func Phases(trials []History) map[results.Phase]results.Span {
+func Phases(t History) map[results.Phase]results.Span {
 	latencies := make(map[results.Phase]*hlog.Histogram)
-	for _, t := range trials {
-		for i := range t.Ops {
-			o := &t.Ops[i]
-			if !o.granted() {
-				continue
-			}
-			phase := t.phase(o.Acquire.InvokedNS)
-			if latencies[phase] == nil {
-				latencies[phase] = hlog.NewHistogram()
-			}
-			latencies[phase].Record(o.latency())
+	for i := range t.Ops {
+		o := &t.Ops[i]
+		if !o.granted() {
+			continue
 		}
+		phase := t.phase(o.Acquire.InvokedNS)
+		if latencies[phase] == nil {
+			latencies[phase] = hlog.NewHistogram()
+		}
+		latencies[phase].Record(o.latency())
 	}
 	spans := make(map[results.Phase]results.Span, len(latencies))
 	for phase, latency := range latencies {

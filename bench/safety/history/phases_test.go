@@ -1,7 +1,6 @@
 package history
 
 import (
-	"math"
 	"reflect"
 	"testing"
 
@@ -9,43 +8,6 @@ import (
 )
 
 const ms = int64(1_000_000)
-
-// steady returns n grants with the same latency, one per millisecond.
-func steady(n int, from, latency int64) []Op {
-	var ops []Op
-	for i := range int64(n) {
-		invoked := from + i*ms
-		ops = append(ops, grant(i, invoked, invoked+latency, 1000*ms, never))
-	}
-	return ops
-}
-
-// near reports whether got is within the histogram's precision of want.
-func near(got *int64, want int64) bool {
-	return got != nil && math.Abs(float64(*got-want)) <= float64(want)/1000
-}
-
-func TestPhases_MergesTrials(t *testing.T) {
-	// Of 1,000 grants before the fault 11 are slow, all in one trial: rank 990
-	// is the first of them. The mean of ten trials' P99 would be far below.
-	var trials []History
-	for i := range 10 {
-		before := steady(100, 0, 2*ms)
-		if i == 9 {
-			before = append(steady(89, 0, 2*ms), steady(11, 100*ms, 500*ms)...)
-		}
-		trials = append(trials,
-			History{Ops: before, Header: Header{FaultNS: 200 * ms, RecoveryNS: 300 * ms, EndNS: 1000 * ms}})
-	}
-	got := Phases(trials)
-	before := got[results.Before]
-	if len(got) != 1 || before.Count != 1000 || !near(before.P50NS, 2*ms) || !near(before.P99NS, 500*ms) {
-		t.Errorf("phases %+v, want 1000 grants before, with P50 2 ms and P99 500 ms", got)
-	}
-	if before.MinNS != 2*ms || before.MaxNS != 500*ms || before.P999NS != nil {
-		t.Errorf("min %d, max %d, P99.9 %v, want 2 ms, 500 ms and none", before.MinNS, before.MaxNS, before.P999NS)
-	}
-}
 
 func TestPhases_SplitByInvocation(t *testing.T) {
 	ops := []Op{
@@ -55,7 +17,7 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 		with(grant(4, 200, 203, 1, never), func(o *Op) { o.IntendedNS = 0 }), // at the end of during
 		attempt(5, 50, 60, Held), attempt(5, 150, 160, "x"), attempt(5, 250, 260, Unreplicated),
 	}
-	got := Phases([]History{{Ops: ops, Header: Header{FaultNS: 100, RecoveryNS: 200, EndNS: 1000}}})
+	got := Phases(History{Ops: ops, Header: Header{FaultNS: 100, RecoveryNS: 200, EndNS: 1000}})
 	want := map[results.Phase][3]int64{ // count, min and max latency
 		results.Before: {1, 301, 301}, results.During: {2, 1, 301}, results.After: {1, 3, 3},
 	}
@@ -67,12 +29,12 @@ func TestPhases_SplitByInvocation(t *testing.T) {
 	if p := got[results.After].P50NS; p != nil {
 		t.Errorf("got P50 %d from one sample, want none", *p)
 	}
-	if got := Phases([]History{{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}}); len(got) != 1 ||
+	if got := Phases(History{Ops: ops, Header: Header{FaultNS: -1, EndNS: 1000}}); len(got) != 1 ||
 		got[results.Before].Count != 4 {
 		t.Errorf("without a fault: %+v, want all 4 before", got)
 	}
-	if got := Phases(nil); len(got) != 0 {
-		t.Errorf("Phases(nil) = %+v, want none", got)
+	if got := Phases(History{}); len(got) != 0 {
+		t.Errorf("Phases(History{}) = %+v, want none", got)
 	}
 }
 

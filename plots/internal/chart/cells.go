@@ -16,30 +16,11 @@ func (r Rows) each(column int, fn func(i int, cell Cell)) {
 	}
 }
 
-// drawTexts writes the texts of a column, aligned to the right.
-func (r Rows) drawTexts(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
-	_, size, _ := r.sizes()
-	align, x := draw.XRight, area.Max.X
-	title := r.title(column, area.Size().X)
-	for i, line := range title.lines {
-		drawText(c, aligned(title.style, align), x, area.Max.Y+6+vg.Length(len(title.lines)-1-i)*leading(title.style), line)
-	}
-	if swatch := r.Columns[column].Fill; swatch != nil {
-		right := x - title.style.Width(title.lines[len(title.lines)-1]) - 3
-		fillOutlined(c, swatch, vg.Rectangle{Min: vg.Point{X: right - 8, Y: area.Max.Y + 5.5},
-			Max: vg.Point{X: right, Y: area.Max.Y + 13.5}})
-	}
-	r.each(column, func(i int, cell Cell) {
-		drawTextCentered(c, aligned(textStyle(size, textColor), align), x, centers[i], cell.Text)
-	})
-}
-
-// drawTitle writes the title of a chart column, with its legend below.
+// drawTitle writes the title of a column, with its legend below.
 func (r Rows) drawTitle(c draw.Canvas, column int, area vg.Rectangle) {
-	_, size, _ := r.sizes()
 	title := r.title(column, area.Size().X)
 	drawParagraphs(c, []paragraph{title}, area.Min.X, area.Max.Y+r.headerHeight()-3)
-	left, style := area.Min.X, textStyle(size, mutedColor)
+	left, style := area.Min.X, textStyle(rowFont, mutedColor)
 	for _, part := range r.Columns[column].Legend {
 		fillOutlined(c, part.Fill, vg.Rectangle{Min: vg.Point{X: left, Y: area.Max.Y + 5},
 			Max: vg.Point{X: left + 7, Y: area.Max.Y + 12}})
@@ -51,8 +32,7 @@ func (r Rows) drawTitle(c draw.Canvas, column int, area vg.Rectangle) {
 // drawBars draws stacked bars that start at zero, each with its text at the end.
 func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
 	const gap = 4
-	_, size, _ := r.sizes()
-	style := textStyle(size, textColor)
+	style := textStyle(rowFont, textColor)
 	r.drawTitle(c, column, area)
 	var totals []float64
 	var textWidth vg.Length
@@ -70,8 +50,8 @@ func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []v
 		from := 0.0
 		for _, part := range cell.Parts {
 			fillOutlined(c, part.Fill, vg.Rectangle{
-				Min: vg.Point{X: x(from), Y: centers[i] - 0.6*size},
-				Max: vg.Point{X: x(from + part.Length), Y: centers[i] + 0.6*size},
+				Min: vg.Point{X: x(from), Y: centers[i] - 0.6*rowFont},
+				Max: vg.Point{X: x(from + part.Length), Y: centers[i] + 0.6*rowFont},
 			})
 			from += part.Length
 		}

@@ -23,19 +23,15 @@ type Line struct {
 
 // Point is a point of a line.
 type Point struct {
-	X, Y      float64 // Y is NaN if there is no value, which leaves a gap in the line
-	Low, High float64 // an interval around Y; drawn only if Low is below High
-	Hollow    bool
+	X, Y   float64 // Y is NaN if there is no value, which leaves a gap in the line
+	Hollow bool
 }
 
-// YValues returns the Y values and interval bounds of all points, for sizing an axis.
+// YValues returns the Y values of all points, for sizing an axis.
 func YValues(lines ...Line) (all []float64) {
 	for _, line := range lines {
 		for _, p := range line.Points {
 			all = append(all, p.Y)
-			if p.Low < p.High {
-				all = append(all, p.Low, p.High)
-			}
 		}
 	}
 	return all
@@ -86,9 +82,6 @@ func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 			continue
 		}
 		at := vg.Point{X: x(point.X), Y: y(point.Y)}
-		if point.Low < point.High {
-			c.StrokeLine2(Stroke(1.5, l.Stroke.Color), at.X, y(point.Low), at.X, y(point.High))
-		}
 		l.drawDot(c, at, point.Hollow)
 	}
 }

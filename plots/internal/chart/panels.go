@@ -22,9 +22,7 @@ type Panel struct {
 	MinHeight     vg.Length // of the plot area
 	Lines         []Line
 	Marks         []Mark
-	// The part of X from ShadeFrom to ShadeTo has a gray background. There is none
-	// unless ShadeFrom is below ShadeTo.
-	ShadeFrom, ShadeTo float64
+	ShadeTo       float64 // if positive, X from 0 to here has a gray background
 }
 
 // Mark is a vertical line with a label above the panel.
@@ -166,10 +164,10 @@ type plotterFunc func(draw.Canvas, *plot.Plot)
 func (f plotterFunc) Plot(c draw.Canvas, p *plot.Plot) { f(c, p) }
 
 func (p Panel) drawShade(c draw.Canvas, chart *plot.Plot) {
-	if p.ShadeFrom < p.ShadeTo {
+	if p.ShadeTo > 0 {
 		x, _ := chart.Transforms(&c)
 		fill(c, shadeGray, vg.Rectangle{
-			Min: vg.Point{X: max(x(p.ShadeFrom), c.Min.X), Y: c.Min.Y}, Max: vg.Point{X: min(x(p.ShadeTo), c.Max.X), Y: c.Max.Y},
+			Min: vg.Point{X: max(x(0), c.Min.X), Y: c.Min.Y}, Max: vg.Point{X: min(x(p.ShadeTo), c.Max.X), Y: c.Max.Y},
 		})
 	}
 }

@@ -8,37 +8,23 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// Rows is a table in which each row has a name and one cell per column. The text is
-// large enough for a slide.
+// Rows is a table in which each row has a name and one stacked bar per column.
 type Rows struct {
 	Columns []Column
 	Rows    []Row
-	Dense   bool // smaller text, if there are more rows than fit on a slide
 }
 
 // Column is a column beside the names.
 type Column struct {
-	Kind   ColumnKind
 	Title  string
-	Legend []Part      // for Bars: the names and colors of the parts
-	Weight float64     // for Bars: relative width; 0 means 1
-	Fill   color.Color // for Texts: the color of the bar parts that the numbers belong to; nil for none
+	Legend []Part  // the names and colors of the parts
+	Weight float64 // relative width; 0 means 1
 }
-
-// ColumnKind selects how a column draws its cells.
-type ColumnKind int
-
-// The kinds of columns.
-const (
-	Texts ColumnKind = iota // only the text
-	Bars                    // a stacked bar, and the text
-)
 
 // Row is one row.
 type Row struct {
 	Heading      string // a line above the row that starts a group; "" for none
 	Name, Detail string
-	Warning      string // below the name, in the warning color
 	Cells        []Cell // one for each column
 	Placeholder  string // a text that replaces the cells
 }
@@ -46,7 +32,7 @@ type Row struct {
 // Cell is the content of one row in one column. All durations are in nanoseconds.
 type Cell struct {
 	Text  string
-	Parts []Part // for Bars, from left to right
+	Parts []Part // from left to right
 }
 
 // Part is one part of a stacked bar, in nanoseconds.
@@ -58,21 +44,13 @@ type Part struct {
 
 // Sizes of the rows, in points.
 const (
-	maxRowNames vg.Length = 142
-	rowGap      vg.Length = 14 // between two columns
-	rowFoot     vg.Length = 18
-	rowNumber   vg.Length = 58 // width of a column of texts beside a chart
+	maxRowNames  vg.Length = 142
+	rowGap       vg.Length = 14 // between two columns
+	rowFoot      vg.Length = 18
+	rowMinHeight vg.Length = 18
+	rowNameFont  vg.Length = 10.5
+	rowFont      vg.Length = 9
 )
-
-// sizes returns the font sizes of names and of other text, and the minimum height
-// of a row.
-func (r Rows) sizes() (name, text, minHeight vg.Length) {
-	name, text, minHeight = 14, 11.5, 26
-	if r.Dense {
-		name, text, minHeight = 10.5, 9, 18
-	}
-	return name, text, minHeight
-}
 
 func (r Rows) headerHeight() vg.Length {
 	lines := 1
@@ -83,8 +61,7 @@ func (r Rows) headerHeight() vg.Length {
 }
 
 func (r Rows) title(column int, width vg.Length) paragraph {
-	_, size, _ := r.sizes()
-	return wrap(bold(textStyle(min(size, 10.5), textColor)), r.Columns[column].Title, width)
+	return wrap(bold(textStyle(rowFont, textColor)), r.Columns[column].Title, width)
 }
 
 // namesWidth returns the width of the first column, with the gap after it.
@@ -102,13 +79,9 @@ func (r Rows) namesWidth() (width vg.Length) {
 // name returns the text at the start of a row.
 func (r Rows) name(row Row) []paragraph {
 	const width = maxRowNames - 14
-	name, text, _ := r.sizes()
-	all := []paragraph{wrap(bold(textStyle(name, textColor)), row.Name, width)}
+	all := []paragraph{wrap(bold(textStyle(rowNameFont, textColor)), row.Name, width)}
 	if row.Detail != "" {
-		all = append(all, wrap(textStyle(text, mutedColor), row.Detail, width))
-	}
-	if row.Warning != "" {
-		all = append(all, wrap(bold(textStyle(text, Vermillion)), row.Warning, width))
+		all = append(all, wrap(textStyle(rowFont, mutedColor), row.Detail, width))
 	}
 	return all
 }
@@ -121,8 +94,7 @@ func (row Row) headingHeight() vg.Length {
 }
 
 func (r Rows) rowHeight(row Row) vg.Length {
-	_, _, minHeight := r.sizes()
-	return max(minHeight, heightOf(r.name(row))+5)
+	return max(rowMinHeight, heightOf(r.name(row))+5)
 }
 
 func (r Rows) height() vg.Length {
@@ -133,33 +105,20 @@ func (r Rows) height() vg.Length {
 	return height
 }
 
-// widths returns the widths of the columns, including the gap after each. Texts
-// beside a chart get the width that they need. The other columns share the rest.
+// widths returns the widths of the columns, including the gap after each.
 func (r Rows) widths(all vg.Length) []vg.Length {
 	var weights float64
 	for _, column := range r.Columns {
-		if column.Kind == Texts {
-			all -= rowNumber
-		} else {
-			weights += cmp.Or(column.Weight, 1)
-		}
+		weights += cmp.Or(column.Weight, 1)
 	}
 	widths := make([]vg.Length, len(r.Columns))
 	for i, column := range r.Columns {
-		widths[i] = rowNumber
-		if column.Kind != Texts {
-			widths[i] = all * vg.Length(cmp.Or(column.Weight, 1)/weights)
-		}
+		widths[i] = all * vg.Length(cmp.Or(column.Weight, 1)/weights)
 	}
 	return widths
 }
 
 func (r Rows) draw(c draw.Canvas) {
-	if len(r.Rows) == 0 {
-		drawText(c, textStyle(11.5, mutedColor), c.Min.X, c.Max.Y-r.headerHeight(), "There is nothing to draw.")
-		return
-	}
-	_, text, _ := r.sizes()
 	rowNames := r.namesWidth()
 	centers := make([]vg.Length, len(r.Rows))
 	bottom := c.Max.Y - r.headerHeight()
@@ -173,19 +132,14 @@ func (r Rows) draw(c draw.Canvas) {
 		}
 		name := r.name(row)
 		drawParagraphs(c, name, c.Min.X+4, centers[i]+heightOf(name)/2)
-		style := textStyle(text, mutedColor)
+		style := textStyle(rowFont, mutedColor)
 		drawTextCentered(c, style, c.Min.X+rowNames, centers[i], truncate(style, row.Placeholder, c.Size().X-rowNames-4))
 	}
 	left := c.Min.X + rowNames
 	for i, width := range r.widths(c.Max.X - left + rowGap - 4) {
 		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom},
 			Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
-		switch r.Columns[i].Kind {
-		case Bars:
-			r.drawBars(c, i, area, centers)
-		default:
-			r.drawTexts(c, i, area, centers)
-		}
+		r.drawBars(c, i, area, centers)
 		left += width
 	}
 	for i, row := range r.Rows { // last, to cover the grid
@@ -193,7 +147,7 @@ func (r Rows) draw(c draw.Canvas) {
 			top := centers[i] + r.rowHeight(row)/2
 			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top},
 				Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
-			style := bold(textStyle(text+0.5, mutedColor))
+			style := bold(textStyle(rowFont+0.5, mutedColor))
 			drawText(c, style, c.Min.X+4, top+6, truncate(style, row.Heading, c.Size().X-4))
 		}
 	}

@@ -1,4 +1,4 @@
-// Package chart provides the building blocks of the figures: tables with dot or bar
+// Package chart provides the building blocks of the figures: tables with bar
 // charts, line chart panels, and the page layout.
 package chart
 

@@ -50,7 +50,7 @@ func add(t *testing.T, l *Log, second int) error {
 // count returns the number of logged operations and their maximum latency.
 func count(t *testing.T, dir string) (int64, int64) {
 	t.Helper()
-	intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir, time.Hour)
+	intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir)
 	if err != nil {
 		return 0, 0
 	}

@@ -127,9 +127,9 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 			p.OutageNS, p.OutageOpen = ns, open
 		}
 	}
-	all := []history.History{{Header: DrillHeader(d, path), Ops: ops}}
-	p.Phases = history.Phases(all)
-	p.Timeline = history.Timeline(all, time.Duration(d.BucketNS))
+	h := history.History{Header: DrillHeader(d, path), Ops: ops}
+	p.Phases = history.Phases(h)
+	p.Timeline = history.Timeline([]history.History{h}, time.Duration(d.BucketNS))
 	for _, s := range t.samples {
 		if s.lost && d.TriggerNS >= 0 && s.returnedNS < d.EndNS {
 			p.Timeline[(s.returnedNS-d.TriggerNS-p.Timeline[0].AtNS)/d.BucketNS].Lost++
