@@ -128,8 +128,7 @@ type Cost struct {
 	DiffNS int64 `json:"diff_ns"`
 	// MarginNS is the half-width of the 95 % confidence interval around
 	// DiffNS. It is nil with fewer than MinRounds.
-	MarginNS *int64  `json:"margin_ns"`
-	Ratio    float64 `json:"ratio"` // median of the paired ratios
+	MarginNS *int64 `json:"margin_ns"`
 }
 
 // Interval returns the ends of the confidence interval, if there is one.

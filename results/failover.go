@@ -89,13 +89,6 @@ type Scenario struct {
 	OutlivedLeases   int64 `json:"outlived_leases"`
 	DuplicateCalls   int64 `json:"duplicate_calls"`
 
-	Granted        int64            `json:"granted"`
-	Held           int64            `json:"held"`
-	Unreplicated   int64            `json:"unreplicated"`
-	Expired        int64            `json:"expired"`
-	FalseFailovers int64            `json:"false_failovers"` // began before the fault
-	Errors         map[string]int64 `json:"errors"`          // failed steps, by kind
-
 	// Times are medians over the trials that measured them.
 	Times    map[Timing]Median `json:"times"`
 	Timeline []Bucket          `json:"timeline,omitempty"` // timed scenarios only

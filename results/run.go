@@ -188,15 +188,10 @@ const (
 // Percentiles lists the percentiles in rising order.
 var Percentiles = []Percentile{P50, P90, P99, P999}
 
-// Median is the median over runs with its exact order-statistic confidence interval. With
-// fewer than 6 runs the interval is the full range and Confidence is below 95 %. LowNS and
-// HighNS are nil for a single run.
+// Median is the median over trials.
 type Median struct {
-	N          int     `json:"n"` // number of runs
-	MedianNS   int64   `json:"median_ns"`
-	LowNS      *int64  `json:"low_ns"`
-	HighNS     *int64  `json:"high_ns"`
-	Confidence float64 `json:"confidence"` // 0 to 1
+	N        int   `json:"n"` // number of trials
+	MedianNS int64 `json:"median_ns"`
 	// LowerBound means that the slowest operations are missing, because they timed
 	// out or never started.
 	LowerBound bool `json:"lower_bound,omitempty"`

@@ -17,20 +17,6 @@ func SummarizeFailover(f *results.Failover) {
 func summarizeScenario(s *results.Scenario) {
 	conclusive := s.Conclusive()
 	s.Trials, s.Inconclusive = len(s.Runs), len(s.Runs)-len(conclusive)
-	s.Granted, s.Held, s.Unreplicated, s.Expired, s.FalseFailovers = 0, 0, 0, 0, 0
-	s.Errors = map[string]int64{}
-	for _, t := range conclusive {
-		s.Granted += t.Granted
-		s.Held += t.Held
-		s.Unreplicated += t.Unreplicated
-		s.Expired += t.Expired
-		for kind, n := range t.Errors {
-			s.Errors[kind] += n
-		}
-	}
-	for _, t := range s.Runs {
-		s.FalseFailovers += t.FalseFailovers
-	}
 	for _, event := range results.Events {
 		sum := s.EventSum(event)
 		*sum = 0
@@ -57,10 +43,8 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 			}
 		}
 		if len(values) > 0 {
-			l := medianInterval(values)
-			upper := medianOf(longest)
-			l.LowerBound = math.IsInf(upper.center, 1) || upper.bounded && math.IsInf(upper.high, 1)
-			s.Times[timing] = l
+			median := Median(values)
+			s.Times[timing] = results.Median{N: len(values), MedianNS: round(median), LowerBound: Median(longest) > median}
 		}
 	}
 }

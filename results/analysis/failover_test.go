@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"encoding/json"
-	"math"
 	"reflect"
 	"testing"
 
@@ -16,11 +15,8 @@ func summedScenario() results.Scenario {
 		results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
 	for i := range s.Runs {
 		t := &s.Runs[i]
-		t.Granted, t.Held, t.Unreplicated, t.Expired, t.FalseFailovers = 10, 4, 3, 2, 1
-		t.Errors = map[string]int64{"redis-timeout": 2}
 		t.Times[results.FirstWrite] = int64(1000 + i)
 	}
-	s.Runs[2].Errors["ledger-timeout"] = 5
 	delete(s.Runs[3].Events, results.RepeatedToken)
 	s.Runs[0].Times[results.Outage] = 2000
 	s.Runs[6].Inconclusive = "the key was on the candidate"
@@ -37,13 +33,9 @@ func TestSummarizeFailover_Totals(t *testing.T) {
 		t.Error("SummarizeFailover is not idempotent")
 	}
 	s := f.Scenarios[0]
-	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.DuplicateCharges, s.RepeatedTokens,
-		s.Granted, s.Held, s.Unreplicated, s.Expired, s.FalseFailovers}
-	if want := []int64{7, 1, 8, 0, 5, 60, 24, 18, 12, 7}; !reflect.DeepEqual(got, want) {
+	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.DuplicateCharges, s.RepeatedTokens}
+	if want := []int64{7, 1, 8, 0, 5}; !reflect.DeepEqual(got, want) {
 		t.Errorf("sums %v, want %v", got, want)
-	}
-	if want := map[string]int64{"redis-timeout": 12, "ledger-timeout": 5}; !reflect.DeepEqual(s.Errors, want) {
-		t.Errorf("errors %v, want %v", s.Errors, want)
 	}
 	for event, want := range map[results.Event][2]int{
 		results.DoubleGrant: {3, 6}, results.DuplicateCharge: {0, 6}, results.RepeatedToken: {5, 5}, results.LostGrant: {},
@@ -61,13 +53,12 @@ func TestSummarizeFailover_Timings(t *testing.T) {
 	s := summedScenario()
 	summarizeScenario(&s)
 	write := s.Times[results.FirstWrite]
-	if write.N != 6 || write.MedianNS != 1003 || *write.LowNS != 1000 || *write.HighNS != 1005 ||
-		math.Abs(write.Confidence-0.96875) > 1e-9 {
-		t.Errorf("write = %+v, want 1003 [1000, 1005] from 6 trials", write)
+	if write.N != 6 || write.MedianNS != 1003 {
+		t.Errorf("write = %+v, want 1003 from 6 trials", write)
 	}
 	first := s.Times[results.Outage]
-	if first.N != 1 || first.MedianNS != 2000 || first.LowNS != nil || first.HighNS != nil {
-		t.Errorf("outage = %+v, want 2000 without an interval", first)
+	if first.N != 1 || first.MedianNS != 2000 {
+		t.Errorf("outage = %+v, want 2000 from one trial", first)
 	}
 }
 
@@ -109,7 +100,7 @@ func TestSummarizeFailover_OpenOutage(t *testing.T) {
 	for _, test := range []struct {
 		open []int // trials, of six that took 1000 to 1005 ns
 		want bool
-	}{{nil, false}, {[]int{5}, true}, {[]int{2, 3, 4, 5}, true}} {
+	}{{nil, false}, {[]int{5}, false}, {[]int{0}, true}, {[]int{2, 3, 4, 5}, true}} {
 		s := results.Scenario{Scenario: "crash-steady", Path: "setnx",
 			Runs: trialsOf(6, map[results.Event][]int64{results.DoubleGrant: {0}})}
 		for i := range s.Runs {

@@ -9,41 +9,6 @@ import (
 	"lockcost/results/hlog"
 )
 
-func approxEqual(got, want float64) bool { return math.Abs(got-want) < 1e-9 }
-
-// The coverages are sums of binomials at one half, by hand.
-func TestOrderInterval(t *testing.T) {
-	cases := []struct {
-		n, k       int
-		confidence float64
-	}{
-		{1, 0, 0}, {2, 0, 0}, {5, 0, 0},
-		{6, 1, 1 - 2.0/64},
-		{8, 1, 1 - 2.0/256},        // k = 2 would be 1 − 18/256 = 93 %
-		{9, 2, 1 - 2.0*10/512},     // 1 + 9
-		{10, 2, 1 - 2.0*11/1024},   // 1 + 10
-		{12, 3, 1 - 2.0*79/4096},   // 1 + 12 + 66
-		{15, 4, 1 - 2.0*576/32768}, // 1 + 15 + 105 + 455
-	}
-	for _, c := range cases {
-		k, confidence := orderInterval(c.n)
-		if k != c.k || !approxEqual(confidence, c.confidence) {
-			t.Errorf("n = %d: k = %d at %v, want %d at %v", c.n, k, confidence, c.k, c.confidence)
-		}
-	}
-}
-
-func TestMedianOf(t *testing.T) {
-	m := medianOf([]float64{6, 1, 5, 2, 4, 3})
-	if m.center != 3.5 || m.low != 1 || m.high != 6 || !m.bounded {
-		t.Errorf("got %+v, want 3.5 [1, 6]", m)
-	}
-	if m := medianOf([]float64{9, 7, 8}); m.center != 8 || m.bounded || m.low != 7 || m.high != 9 ||
-		!approxEqual(m.confidence, 0.75) {
-		t.Errorf("got %+v, want 8 [7, 9] at confidence 0.75", m)
-	}
-}
-
 // stalledRun simulates 1000 operations with stalls, which make them strongly correlated.
 func stalledRun(rng *rand.Rand, medianNS float64) results.Span {
 	h := hlog.NewHistogram()

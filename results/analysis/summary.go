@@ -99,12 +99,10 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 		}
 	}
 	var lows, highs []float64
-	var logRatios []float64 // so that 2× and ½× are equally far from 1×
 	for _, run := range runs {
 		a, ok := valueOf(run, span, at)
 		if b, paired := baseline[run.Round]; ok && paired && !run.Interrupted {
 			lows, highs = append(lows, a.low-b.limit()), append(highs, a.limit()-b.low)
-			logRatios = append(logRatios, math.Log(max(a.middle(), 1)/max(b.middle(), 1)))
 		}
 	}
 	if len(lows) == 0 {
@@ -115,7 +113,7 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	if math.IsInf(low, 0) || math.IsInf(high, 0) {
 		return c, false
 	}
-	c = results.Cost{Rounds: len(lows), DiffNS: round((low + high) / 2), Ratio: math.Exp(Median(logRatios))}
+	c = results.Cost{Rounds: len(lows), DiffNS: round((low + high) / 2)}
 	if c.Rounds >= results.MinRounds {
 		c.MarginNS = new(round((high-low)/2 + max(lowMargin, highMargin)))
 	}
@@ -158,16 +156,6 @@ func Cheapest[T any](items []T, cost func(T) results.Cost) []T {
 		low, _, _ := cost(item).Interval()
 		return low > limit
 	})
-}
-
-// medianInterval returns the median over runs with its confidence interval.
-func medianInterval(values []float64) results.Median {
-	m := medianOf(values)
-	l := results.Median{N: len(values), MedianNS: round(m.center), Confidence: m.confidence}
-	if len(values) > 1 {
-		l.LowNS, l.HighNS = new(round(m.low)), new(round(m.high))
-	}
-	return l
 }
 
 func round(x float64) int64 { return int64(math.Round(x)) }
