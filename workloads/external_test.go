@@ -34,7 +34,9 @@ func TestPath_ExternalServers(t *testing.T) {
 			stack := awaitStack(t, provider)
 			settings := Settings{
 				Prefix: "lockcost:test:", Workers: 4,
-				LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: time.Minute, WaitReplicas: 1, WaitTimeout: 5 * time.Second},
+				LockSettings: LockSettings{
+					OpTimeout: 10 * time.Second, TTL: time.Minute, WaitReplicas: 1, WaitTimeout: 5 * time.Second,
+				},
 			}
 			for _, spec := range []string{
 				"null", "ping", "setnx", "setnx:form=script", "setnx-wait", "setnx-wait:round-trips=2", "fencing", "idempotent",

@@ -63,7 +63,9 @@ type LockSettings struct {
 
 // DefaultLockSettings waits as WAIT 1 100 does.
 func DefaultLockSettings() LockSettings {
-	return LockSettings{TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond}
+	return LockSettings{
+		TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
+	}
 }
 
 // Settings are common to all paths of a run.
@@ -152,7 +154,8 @@ func (p *Path) set(setting string) error {
 	i := slices.IndexFunc(p.options, func(o option) bool { return o.name == name })
 	switch {
 	case name == "guard" && p.named && p.lock != "":
-		return fmt.Errorf("path %s is %s:guard=%s: for another guard, write %[2]s:%[4]s", p.Name, p.lock, p.guard.Name, setting)
+		return fmt.Errorf("path %s is %s:guard=%s: for another guard, write %[2]s:%[4]s",
+			p.Name, p.lock, p.guard.Name, setting)
 	case name == "guard" && i < 0:
 		return fmt.Errorf("path %s takes no guard: name a lock, as in setnx:%s", p.Name, setting)
 	case i < 0 && len(p.options) == 0:

@@ -33,8 +33,10 @@ func (p Plan) Check() error {
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
 		experiment.ErrorIf(p.Keys < 0, "--keys %d: must not be negative", p.Keys),
 		experiment.ErrorIf(p.Orders < 0, "--orders %d: must not be negative", p.Orders),
-		experiment.ErrorIf(max(p.Keys, p.Orders) > maxDistinct, "--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
-		experiment.ErrorIf(p.Orders > 0 && p.Keys > 0, "--orders %d --keys %d: mutually exclusive, since each order has its own key",
+		experiment.ErrorIf(max(p.Keys, p.Orders) > maxDistinct,
+			"--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
+		experiment.ErrorIf(p.Orders > 0 && p.Keys > 0,
+			"--orders %d --keys %d: mutually exclusive, since each order has its own key",
 			p.Orders, p.Keys),
 		experiment.ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
@@ -69,8 +71,10 @@ func (p Plan) checkPathNeeds() error {
 		label := path.Label()
 		service := path.Service()
 		if err := cmp.Or(
-			experiment.ErrorIf(path.NeedsLedger() && !p.Ledger, "--paths %s: requires a ledger: set --ledger, or remove the path", label),
-			experiment.ErrorIf(path.Synced() && p.Durability == env.Relaxed, "--durability %s: %s requires fsync; remove the path",
+			experiment.ErrorIf(path.NeedsLedger() && !p.Ledger,
+				"--paths %s: requires a ledger: set --ledger, or remove the path", label),
+			experiment.ErrorIf(path.Synced() && p.Durability == env.Relaxed,
+				"--durability %s: %s requires fsync; remove the path",
 				p.Durability, path.Name),
 			experiment.ErrorIf(service != nil && service.Sessions && (p.TTL < minSessionTTL || p.TTL > maxSessionTTL),
 				"--ttl %v: %s uses it as the session timeout, which must be from %v to %v",
@@ -115,7 +119,8 @@ func (p Plan) checkNetworks() error {
 				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && hop != results.LedgerRTT,
 					"--%s %v: is below a proxy's overhead: use 0, or about 200us or more", hop, rtt),
 				experiment.ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
-				experiment.ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT, "--rtt-jitter %v: must not exceed --%s %v",
+				experiment.ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT,
+					"--rtt-jitter %v: must not exceed --%s %v",
 					p.RTTJitter, hop, rtt),
 			); err != nil {
 				return err
@@ -142,7 +147,8 @@ func (p Plan) checkNetworks() error {
 	}
 	return cmp.Or(
 		experiment.ErrorIf(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
-		experiment.ErrorIf(p.RTTJitter > 0 && !p.proxied(), "--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary",
+		experiment.ErrorIf(p.RTTJitter > 0 && !p.proxied(),
+			"--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary",
 			p.RTTJitter),
 	)
 }

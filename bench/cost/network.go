@@ -46,7 +46,8 @@ func (p Plan) proxied() bool {
 func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter time.Duration) error {
 	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
 	if stack.Delayer == nil {
-		return experiment.ErrorIf(replica > 0 || client > 0, "--replica-rtt and --client-rtt need servers that lockcost starts")
+		return experiment.ErrorIf(replica > 0 || client > 0,
+			"--replica-rtt and --client-rtt need servers that lockcost starts")
 	}
 	if err := stack.Delayer.Set(ctx, replica, client, jitter); err != nil {
 		return err

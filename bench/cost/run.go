@@ -56,7 +56,8 @@ func Run(
 		return record, err
 	}
 	if plan.Shard.Count > 0 {
-		watch(experiment.Progress{Step: "waiting for the other drivers, to begin at " + plan.Shard.StartAt.Format(time.TimeOnly)})
+		at := plan.Shard.StartAt.Format(time.TimeOnly)
+		watch(experiment.Progress{Step: "waiting for the other drivers, to begin at " + at})
 	}
 	err = Rounds{Testbed: t, LogDir: dir.Name(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
 	record.Interrupted = err != nil || ctx.Err() != nil

@@ -202,7 +202,8 @@ func TestRun_ExtraRoundTrips(t *testing.T) {
 	}
 	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 100, 4, 400*time.Millisecond, true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
-	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(experiment.Progress) {})
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -255,7 +256,8 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	plan.Ledger = true
 	plan.Workers = 12
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
-	record, err := Run(t.Context(), plan, processtest.Start(t, plan.Spec()), newRunDir(t), nil, func(experiment.Progress) {})
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -85,7 +85,8 @@ func TestSummary_Golden(t *testing.T) {
 			r := fourPaths()
 			edit(r)
 			var summary, table strings.Builder
-			if err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r), store.WriteCSV(&table, r)); err != nil {
+			err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r), store.WriteCSV(&table, r))
+			if err != nil {
 				t.Fatal(err)
 			}
 			checkFitsScreen(t, summary.String())

@@ -169,7 +169,9 @@ func TestSummarize_InterruptedRound(t *testing.T) {
 }
 
 func TestWorkOf_InvalidSoloRun(t *testing.T) {
-	solo := results.Run{Verdict: results.Invalid, Offered: 900, Granted: 900, Work: results.Work{LedgerRoundTrips: new(6.0)}}
+	solo := results.Run{
+		Verdict: results.Invalid, Offered: 900, Granted: 900, Work: results.Work{LedgerRoundTrips: new(6.0)},
+	}
 	if got := WorkOf(results.Path{Solo: &solo}).LedgerRoundTrips; got == nil || *got != 6 {
 		t.Errorf("ledger round trips = %v, want 6", got)
 	}

@@ -87,7 +87,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		loopback := []time.Duration{0}
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs to inject between primary and replicas")
 		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs to inject between client and ledger")
-		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock service")
+		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock")
 		set.DurationVar(&p.RTTJitter, "rtt-jitter", 0, "jitter of each one-way delay of --replica-rtt and --client-rtt")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {

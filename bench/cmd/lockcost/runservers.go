@@ -119,7 +119,8 @@ func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 }
 
 // start starts the servers in need, or connects to the user's.
-func (f *runFlags) start(c *cobra.Command, need env.Spec, show func(experiment.Progress)) (stack *env.Stack, err error) {
+func (f *runFlags) start(c *cobra.Command, need env.Spec,
+	show func(experiment.Progress)) (stack *env.Stack, err error) {
 	provider := f.provider(show)
 	if f.env == envExternal {
 		if provider, err = f.external.provider(); err != nil {

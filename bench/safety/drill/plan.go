@@ -64,8 +64,10 @@ func (p Plan) Validate() error {
 	minTTL := 2 * (p.Hold + p.OpTimeout)
 	return cmp.Or(
 		experiment.CheckPaths(p.Paths),
-		experiment.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
-		experiment.ErrorIf(p.Hold < minHold, "--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
+		experiment.ErrorIf(!(p.Rate >= minRate),
+			"--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
+		experiment.ErrorIf(p.Hold < minHold,
+			"--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
 		experiment.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
 		experiment.ErrorIf(p.Settle < p.Hold, "--settle %v: must be at least --hold %v", p.Settle, p.Hold),
 		experiment.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
