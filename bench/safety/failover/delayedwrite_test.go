@@ -30,9 +30,10 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 	}
 	for w, o := range runTrials(t, all...) {
 		t.Run(w.path, func(t *testing.T) {
+			path := findPath(t, w.path)
 			o.expect(t, events{
-				results.DuplicateCharge: !findPath(t, w.path).Guarded(),
-				results.DuplicateCall:   w.path != "row-lock", // its lock lasts as long as the connection
+				results.DuplicateCharge: !path.Guarded(),
+				results.DuplicateCall:   !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
 				results.LostCharge:      none,
 			})
 		})

@@ -49,15 +49,12 @@ func TestHold_CanceledWithParent(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	// An unmonitored lease needs no child context.
+	// Guards roll back an open transaction when the context ends, whatever the lease.
 	lease := must(redis.NewSetNX(client).TryLock(t.Context(), prefix+t.Name(), time.Hour))(t)
 	ctx, done := lock.Hold(t.Context(), lease)
-	if ctx != t.Context() {
-		t.Error("got a new context for an unmonitored lease, want the parent")
-	}
 	done()
-	if ctx.Err() != nil {
-		t.Error("done ended the parent")
+	if ctx.Err() == nil {
+		t.Error("done did not end the context of an unmonitored lease")
 	}
 }
 
