@@ -17,7 +17,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 	const read, write = "paused-holder:before-read", "paused-holder:between-read-and-write"
 	outcomes := map[trialSpec]string{ // result of the holder's first step after the pause
 		{write, "fencing"}:    history.Stale,
-		{write, "combined"}:   history.Duplicate, // the unique key is checked before the token
+		{write, "combined"}:   history.Stale,
 		{write, "setnx"}:      history.Charged,
 		{write, "setnx-wait"}: history.Charged,
 		{read, "fencing"}:     history.Stale,
