@@ -135,7 +135,7 @@ func TestSweep_ClosedStdout(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "sweep")
 	status := run(ctx, smallSweep(dir, "--paths", "setnx", "--quiet"), interruptingWriter{interrupt}, &stderr)
 	want := "Results saved to DIR. Plot them with: lockcost plot DIR\n" +
-		"lockcost: " + io.ErrClosedPipe.Error() + "; interrupted; resume with: lockcost sweep --out DIR --ledger=none\n"
+		"lockcost: " + io.ErrClosedPipe.Error() + "; interrupted\n" // the sweep had finished, so there is nothing to resume
 	got := strings.NewReplacer(dir, "DIR", os.Args[0], "lockcost").Replace(stderr.String())
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("stderr (-want +got):\n%s", diff)
