@@ -63,7 +63,7 @@ func driveSlowServer(t *testing.T) *Recording {
 		if o.Slot%25 == 0 {
 			latency *= 5
 		}
-		o.Sleep(latency)
+		_ = o.timer.Wait(o.clock.Now() + latency) // unlike Sleep, it counts in the stage
 		o.End(0)
 		return nil
 	})
