@@ -43,6 +43,9 @@ func (s Spec) Check() error {
 	if session := s.MinSession; session != 0 && session < minSession {
 		return fmt.Errorf("session timeout %v is too short: want at least %v", session, minSession)
 	}
+	if s.LedgerReplica && (!s.Ledger || s.LedgerService != nil) {
+		return errors.New("only a MySQL or MariaDB ledger can have a replica")
+	}
 	if s.Delays && s.Network {
 		return errors.New("added RTTs and network faults are mutually exclusive")
 	}

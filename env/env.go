@@ -20,6 +20,8 @@ type Spec struct {
 	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
 	// MySQL or MariaDB. The ledger is a separate server from those in Services.
 	LedgerService *Service
+	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
+	LedgerReplica bool
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
 	Services     Services // lock services other than Redis
@@ -96,6 +98,8 @@ type Stack struct {
 	Owned  bool
 	Redis  Redis
 	Ledger string // data source name of the ledger, with its password; "" for none
+	// LedgerReplica is nil unless Spec.LedgerReplica was set.
+	LedgerReplica *LedgerReplica
 	// RedlockNodes share the credentials and TLS settings of Redis.
 	RedlockNodes []string
 	Services     map[string]Access // by the service's name

@@ -7,10 +7,9 @@ import (
 
 // Network injects network faults through proxies. There is a route from each replica to
 // its primary, from the Sentinels to the primary, to each etcd member from its peers, and
-// from each of the Clients to every lock server. ZooKeeper peers connect directly, because
-// they announce their own addresses.
+// from each of the Clients to every lock server.
 //
-// On a cluster every node has two routes to every other node: see Route.Bus.
+// In a cluster and in ZooKeeper every node has two routes to every other node: see Route.Bus.
 //
 // A route keeps its upstream after a failover. A replica that Sentinel points to a new
 // primary connects to it directly.
@@ -35,7 +34,7 @@ type Network interface {
 type Route struct {
 	From string // a node's name, Sentinels, Peers, or one of the Clients
 	To   string // a node's name
-	Bus  bool   // the cluster bus instead of the client and replication port
+	Bus  bool   // the cluster bus or ZooKeeper's election port, instead of the replication port
 }
 
 // Peers as From stands for all other members of To's ensemble. The route does not affect

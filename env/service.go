@@ -28,6 +28,8 @@ type Service struct {
 	// in front of the first.
 	PeerPorts int
 	PeerProxy bool
+	// PeerRoutes allows two proxies, one for each port, from every member to every other.
+	PeerRoutes bool
 
 	// Program finds the installed program. It is started with Arguments and the
 	// path of its configuration. The error is a *MissingError if it is not
@@ -89,8 +91,11 @@ type Instance struct {
 	Peers  []string // its addresses for the other servers
 	// AdvertisedPeer is where they reach Peers[0]: that address or a proxy.
 	AdvertisedPeer string
-	Dir            string // data directory
-	File           string // configuration file
+	// Via has the proxies at which it reaches the Peers of each other member, by name. It is
+	// nil without Service.PeerRoutes and Spec.Network.
+	Via  map[string][]string
+	Dir  string // data directory
+	File string // configuration file
 	// Options are added to the command line of a MySQL-family ledger.
 	Options []string
 }

@@ -12,9 +12,10 @@ import (
 
 // Black text is readable on these colors, and they differ in grayscale too.
 var (
-	corruptFill = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
-	anomalyFill = color.RGBA{R: 0xf7, G: 0xd6, B: 0x8c, A: 0xff}
-	cleanFill   = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
+	chargedFill  = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
+	noGrantsFill = color.RGBA{R: 0xc9, G: 0xc3, B: 0xe6, A: 0xff}
+	harmFill     = color.RGBA{R: 0xf7, G: 0xd6, B: 0x8c, A: 0xff}
+	cleanFill    = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
 )
 
 // safety draws the safety matrix.
@@ -23,10 +24,11 @@ func (f failoverPlotter) safety() chart.Page {
 	if len(matrix) == 0 {
 		return f.page(text.SafetyTitle, "No trial has finished.", chart.Panels{})
 	}
-	grid := chart.Grid{Columns: text.ClassTitles(results.FaultClasses)}
+	classes := text.SafetyClasses(matrix)
+	grid := chart.Grid{Columns: text.ClassTitles(classes)}
 	for _, s := range matrix {
 		row := chart.GridRow{Name: strings.ReplaceAll(s.Path, ":", " ")}
-		for _, class := range results.FaultClasses {
+		for _, class := range classes {
 			row.Cells = append(row.Cells, safetyCell(s.Cells[class]))
 		}
 		grid.Rows = append(grid.Rows, row)
@@ -39,12 +41,14 @@ func (f failoverPlotter) safety() chart.Page {
 }
 
 func safetyCell(c analysis.SafetyCell) chart.GridCell {
-	name, _ := text.SafetyCell(c)
+	name := text.SafetyCell(c)
 	switch {
-	case c.Worst.CorruptsLedger():
-		return chart.GridCell{Text: name, Fill: corruptFill, Bold: true}
-	case c.Worst != analysis.NoAnomaly:
-		return chart.GridCell{Text: name, Fill: anomalyFill}
+	case c.Has(results.ChargedTwice):
+		return chart.GridCell{Text: name, Fill: chargedFill, Bold: true}
+	case c.Harms != nil:
+		return chart.GridCell{Text: name, Fill: harmFill}
+	case c.Tested && c.NoGrants:
+		return chart.GridCell{Text: name, Fill: noGrantsFill}
 	case c.Tested:
 		return chart.GridCell{Text: name, Fill: cleanFill}
 	}

@@ -13,7 +13,7 @@ type AnomalyKind string
 
 // The kinds of anomalies, the worst first.
 const (
-	ChargedTwice  AnomalyKind = "charged_twice"  // orders with more than one charge
-	MissingCharge AnomalyKind = "missing_charge" // jobs that succeeded and left no charge
-	LostLock      AnomalyKind = "lost_lock"      // jobs that found their lock gone
+	DuplicateCharge AnomalyKind = "charged_twice"  // orders with more than one charge
+	MissingCharge   AnomalyKind = "missing_charge" // jobs that succeeded and left no charge
+	LostLock        AnomalyKind = "lost_lock"      // jobs that found their lock gone
 )

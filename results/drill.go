@@ -6,7 +6,7 @@ import (
 )
 
 // DrillSchema is the schema of drill.json.
-const DrillSchema = "lockcost/drill/v2"
+const DrillSchema = "lockcost/drill/v3"
 
 // Drill is the record of a failover drill on a user's servers. Points in time are
 // nanoseconds since StartedAt, as in the histories.
@@ -116,9 +116,9 @@ const DriverOverloaded = "driver-overloaded"
 // DrillHistoryName returns DrillPath.History for a path's label.
 func DrillHistoryName(path string) string { return HistoryDir + "/" + safeName(path) + ".jsonl.gz" }
 
-// Unsafe reports whether the path lost a lock, granted one twice or charged twice.
+// Unsafe reports whether the path lost a lock, granted one twice, or charged or recorded an order twice.
 func (p DrillPath) Unsafe() bool {
-	return p.Events[LostGrant]+p.Events[DoubleGrant]+p.Events[DuplicateCharge] > 0
+	return p.Events[LostGrant]+p.Events[DoubleGrant]+p.Events[ChargedTwice]+p.Events[RecordedTwice] > 0
 }
 
 // Unsafe reports whether any path is unsafe. That holds even if the drill is inconclusive.

@@ -1,12 +1,13 @@
 package results
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
 
 // FailoverSchema is the schema of failover.json.
-const FailoverSchema = "lockcost/failover/v3"
+const FailoverSchema = "lockcost/failover/v4"
 
 // Failover is the record of fault injection trials. analysis.SummarizeFailover derives the
 // totals and timings from the raw trials.
@@ -40,8 +41,7 @@ type FailoverPlan struct {
 
 	Scenarios []string `json:"scenarios"` // names, with a variant as name:variant
 	Paths     []string `json:"paths"`     // labels
-	// NotRun lists paths of `--paths all` that could not be run, each with the
-	// reason.
+	// NotRun lists the paths and scenarios that the servers could not run, each with the reason.
 	NotRun       []string `json:"not_run,omitempty"`
 	DownAfterNS  int64    `json:"down_after_ns,omitempty"`  // 0 if no path uses a replicated Redis
 	ReplicaRTTNS int64    `json:"replica_rtt_ns,omitempty"` // in crash-steady
@@ -56,9 +56,9 @@ type Scenario struct {
 	Scenario string `json:"scenario"`
 	// what differs from the plain scenario, such as min-replicas
 	Variant             string            `json:"variant,omitempty"`
-	Class               FaultClass        `json:"class"`
-	Core                bool              `json:"core"`    // see Coverage
-	Summary             string            `json:"summary"` // one-line description
+	Class               FaultClass        `json:"class,omitempty"` // "" if it is outside the safety matrix
+	Core                bool              `json:"core"`            // see Coverage
+	Summary             string            `json:"summary"`         // one-line description
 	Path                string            `json:"path"`
 	Options             map[string]string `json:"options"`
 	Kind                Kind              `json:"kind"`              // of the path
@@ -79,15 +79,18 @@ type Scenario struct {
 	// are those of that shard, and DownAfterNS is the cluster-node-timeout.
 	Cluster bool `json:"cluster,omitempty"`
 
-	DoubleGrants     int64 `json:"double_grants"`
-	DuplicateCharges int64 `json:"duplicate_charges"`
-	LostCharges      int64 `json:"lost_charges"`
-	RepeatedTokens   int64 `json:"repeated_tokens"`
-	FalseRejections  int64 `json:"false_rejections"`
-	OrphanedLocks    int64 `json:"orphaned_locks"`
-	LostGrants       int64 `json:"lost_grants"`
-	OutlivedLeases   int64 `json:"outlived_leases"`
-	DuplicateCalls   int64 `json:"duplicate_calls"`
+	// The sums of the Events of all conclusive trials.
+	ChargedTwice    int64 `json:"charged_twice"`
+	RecordedTwice   int64 `json:"recorded_twice"`
+	PaidNotRecorded int64 `json:"paid_not_recorded"`
+	Stuck           int64 `json:"stuck"`
+	DoubleGrants    int64 `json:"double_grants"`
+	LostCharges     int64 `json:"lost_charges"`
+	RepeatedTokens  int64 `json:"repeated_tokens"`
+	FalseRejections int64 `json:"false_rejections"`
+	OrphanedLocks   int64 `json:"orphaned_locks"`
+	LostGrants      int64 `json:"lost_grants"`
+	OutlivedLeases  int64 `json:"outlived_leases"`
 
 	// Times are medians over the trials that measured them.
 	Times    map[Timing]Median `json:"times"`
@@ -98,29 +101,39 @@ type Scenario struct {
 // Event is an anomaly or side effect that a trial counts.
 type Event string
 
+// The events that harm a customer. They count orders, after the retries at the end of a trial.
 const (
-	DoubleGrant     Event = "double_grants"     // a lock was granted during another holder's lease
-	DuplicateCharge Event = "duplicate_charges" // an order was charged more than once
-	LostCharge      Event = "lost_charges"      // an acknowledged charge is missing from the ledger
-	RepeatedToken   Event = "repeated_tokens"   // a fencing token was issued twice
-	FalseRejection  Event = "false_rejections"  // the ledger rejected the current holder
-	OrphanedLock    Event = "orphaned_locks"    // a lock remains on the primary without a holder
-	LostGrant       Event = "lost_grants"       // a held lock is missing on the promoted replica
-	OutlivedLease   Event = "outlived_leases"   // a holder still worked after its lock expired and was regranted
-	// DuplicateCall counts the orders for which two holders read "unpaid" and passed
-	// their last check of the lease. Both would have called a payment provider,
-	// whatever the ledger then did with their writes.
-	DuplicateCall Event = "duplicate_calls"
+	ChargedTwice    Event = "charged_twice"     // the provider's log has more than one payment
+	RecordedTwice   Event = "recorded_twice"    // the ledger has more than one charge
+	PaidNotRecorded Event = "paid_not_recorded" // the provider has a payment, and the ledger no charge
+	Stuck           Event = "stuck"             // neither has one, although the lock service grants locks
 )
 
-// Events lists the events in the order of the tables.
-var Events = []Event{
-	DoubleGrant, DuplicateCharge, DuplicateCall, LostCharge, RepeatedToken, FalseRejection,
-	OrphanedLock, LostGrant, OutlivedLease,
-}
+// The events that show what happened to the locks and the ledger.
+const (
+	DoubleGrant    Event = "double_grants"    // a lock was granted during another holder's lease
+	LostCharge     Event = "lost_charges"     // an acknowledged charge is missing from the ledger
+	RepeatedToken  Event = "repeated_tokens"  // a fencing token was issued twice
+	FalseRejection Event = "false_rejections" // the ledger rejected the current holder
+	OrphanedLock   Event = "orphaned_locks"   // a lock remains on the primary without a holder
+	LostGrant      Event = "lost_grants"      // a held lock is missing on the promoted replica
+	OutlivedLease  Event = "outlived_leases"  // a holder still worked after its lock expired and was regranted
+)
 
-// Title returns the event's display name, such as "duplicate charges".
-func (e Event) Title() string { return strings.ReplaceAll(string(e), "_", " ") }
+// Harms lists the events that harm a customer, the worst first.
+var Harms = []Event{ChargedTwice, RecordedTwice, PaidNotRecorded, Stuck}
+
+// Events lists all events in the order of the tables.
+var Events = slices.Concat(Harms,
+	[]Event{DoubleGrant, LostCharge, RepeatedToken, FalseRejection, OrphanedLock, LostGrant, OutlivedLease})
+
+// Title returns the event's display name, such as "charged twice".
+func (e Event) Title() string {
+	if e == PaidNotRecorded {
+		return "paid, not recorded"
+	}
+	return strings.ReplaceAll(string(e), "_", " ")
+}
 
 // Timing names a duration in a trial under load.
 type Timing string
@@ -164,8 +177,10 @@ type Trial struct {
 	Errors         map[string]int64 `json:"errors"`
 	Times          map[Timing]int64 `json:"times"` // nanoseconds
 	// OutageOpen means that the trial ended during the outage, so Outage is a lower bound.
-	OutageOpen bool   `json:"outage_open,omitempty"`
-	History    string `json:"history,omitempty"` // see HistoryName
+	OutageOpen bool `json:"outage_open,omitempty"`
+	// NoGrants means that the path granted nothing for longer than a job holds its lock.
+	NoGrants bool   `json:"no_grants,omitempty"`
+	History  string `json:"history,omitempty"` // see HistoryName
 
 	// Retries lists why earlier attempts at this trial were inconclusive.
 	Retries []string `json:"retries,omitempty"`

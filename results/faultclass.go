@@ -1,41 +1,48 @@
 package results
 
-// FaultClass is a kind of fault. Every scenario belongs to one.
+// FaultClass is one cause of anomalies, and a column of the safety matrix.
 type FaultClass string
 
+// The fault classes. In a quorum, the primary is the leader or any one node.
 const (
-	ClassCrash           FaultClass = "crash"            // one lock server dies, with whatever it had not replicated
+	ClassCrash           FaultClass = "primary_crash"    // it dies, with whatever it had not replicated
+	ClassIsolation       FaultClass = "primary_isolated" // it runs, but cannot reach the other servers
+	ClassPlannedFailover FaultClass = "planned_failover" // an operator replaces it
 	ClassDoubleCrash     FaultClass = "double_crash"     // two or more lock servers die
-	ClassPartition       FaultClass = "partition"        // a lock server or a holder is alive but unreachable
-	ClassPlannedFailover FaultClass = "planned_failover" // an operator replaces the primary or leader
-	ClassRestart         FaultClass = "restart"          // a lock server restarts with only what it had on disk
+	ClassRestart         FaultClass = "restart"          // lock servers restart with only what they had on disk
 	ClassEviction        FaultClass = "eviction"         // Redis evicts held locks under maxmemory
-	ClassPausedHolder    FaultClass = "paused_holder"    // the holder's process stops for longer than its lease
-	ClassDelayedWrite    FaultClass = "delayed_write"    // the holder's write reaches the ledger after its lease
+	ClassHolderCutOff    FaultClass = "holder_cut_off"   // the holder cannot reach the lock service
+	ClassSlowHolder      FaultClass = "slow_holder"      // the job, or its write, takes longer than the lease
+	ClassHolderDies      FaultClass = "holder_dies"      // between the payment and the commit
+	ClassReplyLost       FaultClass = "reply_lost"       // the customer has paid, but the holder gets an error
+	ClassLedgerFailover  FaultClass = "ledger_failover"  // to an asynchronous replica that lags
 )
 
 // FaultClasses lists the classes in the order of the tables.
 var FaultClasses = []FaultClass{
-	ClassCrash, ClassDoubleCrash, ClassPartition, ClassPlannedFailover,
-	ClassRestart, ClassEviction, ClassPausedHolder, ClassDelayedWrite,
+	ClassCrash, ClassIsolation, ClassPlannedFailover, ClassDoubleCrash, ClassRestart, ClassEviction,
+	ClassHolderCutOff, ClassSlowHolder, ClassHolderDies, ClassReplyLost, ClassLedgerFailover,
 }
 
 // Title is the class's name in tables.
 func (c FaultClass) Title() string {
 	return map[FaultClass]string{
-		ClassCrash:           "crash with replication lag",
-		ClassDoubleCrash:     "several servers crash",
-		ClassPartition:       "network partition",
+		ClassCrash:           "primary crashes",
+		ClassIsolation:       "primary isolated",
 		ClassPlannedFailover: "planned failover",
-		ClassRestart:         "restart, memory lost",
+		ClassDoubleCrash:     "several servers crash",
+		ClassRestart:         "lock service restarts",
 		ClassEviction:        "lock evicted",
-		ClassPausedHolder:    "paused holder",
-		ClassDelayedWrite:    "delayed write",
+		ClassHolderCutOff:    "holder cut off",
+		ClassSlowHolder:      "slow holder",
+		ClassHolderDies:      "holder dies",
+		ClassReplyLost:       "provider's reply lost",
+		ClassLedgerFailover:  "ledger fails over",
 	}[c]
 }
 
 // Coverage lists the scenarios that test a path against a fault class. It depends on
-// the path's lock service only, and not on which scenarios were run.
+// the path and the topology, and not on which scenarios were run.
 //
 // The class is tested if Scenarios is not empty and each of them has a conclusive
 // trial. So the zero value means "not tested".

@@ -1,6 +1,7 @@
 package results
 
-// Liveness is the result of retrying every unpaid order at the end of a trial.
+// Liveness is the result of retrying, at the end of a trial, every order that no job has
+// recorded. The retries go on until orphaned locks and pending claims have expired.
 // By then the network has healed, paused processes run, and any failover is over.
 // A killed server stays down unless the scenario restarts it.
 type Liveness struct {
@@ -13,7 +14,8 @@ type Liveness struct {
 type Blocker string
 
 const (
-	BlockedByOrphanedLock Blocker = "orphaned_lock" // until the lock expires
+	BlockedByOrphanedLock Blocker = "orphaned_lock" // the lock outlasts its TTL
+	BlockedByClaim        Blocker = "pending_claim" // so does the claim of guard=claim
 	BlockedByNoReplica    Blocker = "no_replica"    // a grant needs a replica, and the primary has none
 	BlockedByStaleToken   Blocker = "stale_token"   // the fencing counter is behind the ledger
 	BlockedByLateAck      Blocker = "late_ack"      // a replica is up, but WAIT or WAITAOF timed out
@@ -22,7 +24,7 @@ const (
 
 // Blockers lists the blockers in the order of the tables.
 var Blockers = []Blocker{
-	BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByLateAck, BlockedByError,
+	BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByClaim, BlockedByLateAck, BlockedByError,
 }
 
 // NeedsOperator reports whether orders stay blocked until an operator restores a

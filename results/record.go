@@ -61,8 +61,9 @@ type Plan struct {
 	Seed             uint64    `json:"seed"`
 	TTLNS            int64     `json:"ttl_ns"`
 	HoldNS           int64     `json:"hold_ns"`
-	Keys             int       `json:"keys"`   // 0: a new key for each operation
-	Orders           int       `json:"orders"` // hot orders, picked at random; 0: always a new one
+	CallsProvider    bool      `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
+	Keys             int       `json:"keys"`                     // 0: a new key for each operation
+	Orders           int       `json:"orders"`                   // hot orders, picked at random; 0: always a new one
 	AcquireTimeoutNS int64     `json:"acquire_timeout_ns"`
 	WaitReplicas     int       `json:"wait_replicas"`
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`

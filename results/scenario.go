@@ -71,11 +71,10 @@ func (s Scenario) Conclusive() []Trial {
 // EventSum returns the field that has the sum for an event.
 func (s *Scenario) EventSum(event Event) *int64 {
 	return map[Event]*int64{
-		DoubleGrant: &s.DoubleGrants, DuplicateCharge: &s.DuplicateCharges, LostCharge: &s.LostCharges,
-		RepeatedToken:  &s.RepeatedTokens,
+		ChargedTwice: &s.ChargedTwice, RecordedTwice: &s.RecordedTwice, PaidNotRecorded: &s.PaidNotRecorded, Stuck: &s.Stuck,
+		DoubleGrant: &s.DoubleGrants, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
 		FalseRejection: &s.FalseRejections, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants,
 		OutlivedLease: &s.OutlivedLeases,
-		DuplicateCall: &s.DuplicateCalls,
 	}[event]
 }
 
@@ -94,8 +93,10 @@ func (s Scenario) Occurrences(event Event) (happened, checked int) {
 	return happened, checked
 }
 
-// CorruptedLedger reports whether the trial left a duplicate or a lost charge.
-func (t Trial) CorruptedLedger() bool { return t.Events[DuplicateCharge]+t.Events[LostCharge] > 0 }
+// WrongData reports whether the trial charged or recorded an order twice, or lost a charge.
+func (t Trial) WrongData() bool {
+	return t.Events[ChargedTwice]+t.Events[RecordedTwice]+t.Events[LostCharge] > 0
+}
 
 // Durations returns a timing's values in the conclusive trials, sorted, in nanoseconds.
 func (s Scenario) Durations(m Timing) (all []int64) {

@@ -77,7 +77,7 @@ func locks() []Path {
 				{name: "notify", values: []string{"no", "yes"}, help: "cancel the holder's context when the lock is lost"},
 				poolOption,
 			},
-			service: Redis,
+			service: Redis, renews: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
 				return redis.NewWatchdog(p.redis, redis.WatchdogOptions{Notify: p.value("notify") == "yes"}), nil
 			},

@@ -22,7 +22,7 @@ import (
 // clientPath returns the path that locks with a library's own client.
 func clientPath(c clients.Client) Path {
 	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis,
-		waitsForReplicas: c.Waits, client: &c}
+		waitsForReplicas: c.Waits, renews: c.Renews, client: &c}
 	for _, service := range Services() {
 		if service.Name == c.Service {
 			p.service = service
@@ -90,7 +90,9 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		Prefix: s.Prefix, TTL: s.TTL,
 	}
 	arguments := slices.DeleteFunc(p.arguments(), func(argument string) bool {
-		return strings.HasPrefix(argument, "guard=") || strings.HasPrefix(argument, "token=")
+		return !slices.ContainsFunc(p.client.Options, func(o clients.Option) bool {
+			return strings.HasPrefix(argument, o.Name+"=")
+		})
 	})
 	start := func() (*clients.Adapter, error) {
 		options := clients.Options{SameGroup: s.SameProcessGroup}

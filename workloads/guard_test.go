@@ -15,9 +15,10 @@ func TestPath_Guard(t *testing.T) {
 		"idempotent:key=marker":      db.Marker(),
 		"redisson:guard=conditional": db.Conditional(),
 		"redlock:guard=row-lock":     db.RowLock(),
+		"setnx:guard=claim":          db.Claim(0),
 		"etcd:guard=token":           db.Token(),
 	} {
-		if got := mustFind(t, spec).Guard().open(db); got != want {
+		if got := mustFind(t, spec).Guard().open(db, Settings{}); got != want {
 			t.Errorf("%s: guard is %T, want %T", spec, got, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"slices"
 
 	"lockcost/workloads/ledger"
@@ -16,40 +17,50 @@ type Guard struct {
 	// job pays.
 	HoldsTransaction bool
 
-	open func(*ledger.DB) ledger.Guard
+	open func(*ledger.DB, Settings) ledger.Guard
+}
+
+// plain adapts the constructor of a guard that has no settings.
+func plain(open func(*ledger.DB) ledger.Guard) func(*ledger.DB, Settings) ledger.Guard {
+	return func(db *ledger.DB, _ Settings) ledger.Guard { return open(db) }
 }
 
 // Guards lists the guards. A new one needs its statements in package ledger, and a line here.
 func Guards() []Guard {
 	return []Guard{
-		{Name: "none", Summary: "the ledger checks nothing", SchemaChange: "none", open: (*ledger.DB).Plain},
+		{Name: "none", Summary: "the ledger checks nothing", SchemaChange: "none", open: plain((*ledger.DB).Plain)},
 		{
 			Name: "conditional", Summary: "the ledger charges only an unpaid order (UPDATE … WHERE paid = 0)",
-			SchemaChange: "none", open: (*ledger.DB).Conditional,
+			SchemaChange: "none", open: plain((*ledger.DB).Conditional),
 		},
 		{
 			Name: "unique", Summary: "a unique key in the ledger rejects a duplicate charge",
-			SchemaChange: "a unique key on the charge", open: (*ledger.DB).UniqueKey,
+			SchemaChange: "a unique key on the charge", open: plain((*ledger.DB).UniqueKey),
 		},
 		{
 			Name: "marker", Summary: "a marker row with a unique key is inserted before the payment",
-			SchemaChange: "a table of markers", HoldsTransaction: true, open: (*ledger.DB).Marker,
+			SchemaChange: "a table of markers", HoldsTransaction: true, open: plain((*ledger.DB).Marker),
+		},
+		{
+			Name: "claim", Summary: "a pending claim is committed before the payment, and expires after the TTL",
+			SchemaChange: "two columns for the claim",
+			open:         func(db *ledger.DB, s Settings) ledger.Guard { return db.Claim(cmp.Or(s.ClaimTTL, s.TTL)) },
 		},
 		{
 			Name: "token", Summary: "the ledger rejects a stale fencing token",
-			SchemaChange: "a fence column", NeedsToken: true, open: (*ledger.DB).Token,
+			SchemaChange: "a fence column", NeedsToken: true, open: plain((*ledger.DB).Token),
 		},
 		{
 			Name: "token+unique", Summary: "the ledger rejects stale tokens and duplicate charges",
-			SchemaChange: "a fence column and a unique key", NeedsToken: true, open: (*ledger.DB).Combined,
+			SchemaChange: "a fence column and a unique key", NeedsToken: true, open: plain((*ledger.DB).Combined),
 		},
 		{
 			Name: "version", Summary: "the ledger rejects a charge if the order's version has changed",
-			SchemaChange: "a version column", open: (*ledger.DB).Version,
+			SchemaChange: "a version column", open: plain((*ledger.DB).Version),
 		},
 		{
 			Name: "row-lock", Summary: "the ledger locks the order's row (SELECT … FOR UPDATE)",
-			SchemaChange: "none", HoldsTransaction: true, open: (*ledger.DB).RowLock,
+			SchemaChange: "none", HoldsTransaction: true, open: plain((*ledger.DB).RowLock),
 		},
 	}
 }
@@ -78,4 +89,8 @@ func tokenOption() option {
 		}
 	}
 	return o
+}
+
+var providerKeyOption = option{
+	name: "provider-key", values: []string{"no", "yes"}, help: "send the payment provider an idempotency key",
 }

@@ -14,7 +14,7 @@ import (
 type Job struct {
 	Locker lock.Locker
 	Guard  ledger.Guard
-	// Pay stands for the call to a payment provider. If it fails, the order stays unpaid.
+	// Pay calls the payment provider: see Session.Pay. If it fails, no charge is recorded.
 	Pay func(context.Context) error
 	TTL time.Duration
 }

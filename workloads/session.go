@@ -14,6 +14,7 @@ import (
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
+	"lockcost/workloads/provider"
 )
 
 // A pool has one connection per worker, up to these limits; beyond them, connection
@@ -34,6 +35,8 @@ type Session struct {
 	LedgerPoolSize int
 
 	connections
+	provider      *provider.Client // nil without Settings.Provider
+	providerKey   bool
 	watchdog      *redis.Watchdog  // nil if no lock is renewed
 	adapter       *clients.Adapter // nil for a built-in locker
 	sharedAdapter bool             // the adapter outlives the session
@@ -50,7 +53,10 @@ type connections struct {
 // Open opens the path on the stack. It establishes connections, loads scripts
 // and starts sessions, so that none of this is measured.
 func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session, error) {
-	session := &Session{Guard: ledger.Absent{}}
+	session := &Session{Guard: ledger.Absent{}, providerKey: p.SendsProviderKey()}
+	if s.Provider != "" {
+		session.provider = provider.NewClient(s.Provider)
+	}
 	if err := p.open(ctx, stack, s, session); err != nil {
 		return nil, errors.Join(fmt.Errorf("path %s: %w", p.Label(), err), session.Close())
 	}
@@ -73,7 +79,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 			session.ownsDB = true
 		}
 		session.LedgerPoolSize = session.db.PoolSize()
-		session.Guard = p.Guard().open(session.db)
+		session.Guard = p.Guard().open(session.db, s)
 	}
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
@@ -99,6 +105,20 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.Locker = lock.WithMinter(session.Locker, session.db)
 	}
 	return nil
+}
+
+// HasProvider reports whether the session can Pay.
+func (s *Session) HasProvider() bool { return s.provider != nil }
+
+// Pay pays an order at the provider of Settings.Provider, which takes latency to answer. An
+// idempotency key is derived from the order: a random one would have to be stored, and could
+// be lost with the ledger's last commits.
+func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) error {
+	r := provider.Request{Order: order, Latency: latency}
+	if s.providerKey {
+		r.IdempotencyKey = "order-" + strconv.FormatInt(order, 10)
+	}
+	return s.provider.Pay(ctx, r)
 }
 
 // OpenLedger opens a pool to the ledger with all its connections established.
@@ -319,6 +339,9 @@ func (s *Session) Close() error {
 	var errs []error
 	if s.adapter != nil && !s.sharedAdapter {
 		errs = append(errs, s.adapter.Close())
+	}
+	if s.provider != nil {
+		s.provider.Close()
 	}
 	if s.watchdog != nil {
 		errs = append(errs, s.watchdog.Close())

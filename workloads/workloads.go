@@ -29,6 +29,7 @@ type Path struct {
 
 	service          *lock.Service // the service for its locks; nil for none
 	waitsForReplicas bool
+	renews           bool // it renews its lease while it holds the lock
 	needsFsync       bool // needs appendfsync always
 	tokens           bool // its lock can issue fencing tokens
 	locker           func(lockerDeps) (lock.Locker, error)
@@ -75,8 +76,10 @@ type Settings struct {
 	Workers    int    // maximum concurrent operations; sizes the pools
 	Drivers    int    // driver processes sharing the servers; 0 means 1
 	Ledger     bool
-	Tables     string // prefix of the ledger's tables
-	LedgerPool int    // connections to the ledger; 0 for the default
+	Tables     string        // prefix of the ledger's tables
+	LedgerPool int           // connections to the ledger; 0 for the default
+	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
+	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
 	Nodes map[string]int
@@ -111,6 +114,9 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	if !p.named && !p.Control {
 		p.options = append(p.options, guardOption(), tokenOption())
 	}
+	if !p.Control {
+		p.options = append(p.options, providerKeyOption)
+	}
 	if rest != "" {
 		for setting := range strings.SplitSeq(rest, ":") {
 			if err := p.set(setting); err != nil {
@@ -124,6 +130,9 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 		p.setGuard("marker")
 	case p.chosen["guard"] != "":
 		p.setGuard(p.chosen["guard"])
+	}
+	if p.SendsProviderKey() {
+		p.Summary += "; the payment has an idempotency key"
 	}
 	return p, p.checkTokens()
 }
@@ -242,6 +251,14 @@ func (p Path) Guard() Guard {
 
 // Guarded reports whether the ledger checks anything.
 func (p Path) Guarded() bool { return p.Guard().Name != "none" }
+
+// SendsProviderKey reports whether the path's payments have an idempotency key.
+func (p Path) SendsProviderKey() bool { return p.value(providerKeyOption.name) == "yes" }
+
+// Renews reports whether the path keeps its lock beyond the TTL by renewing a lease or a session.
+func (p Path) Renews() bool {
+	return p.renews && p.value("lease") != "fixed" || p.service != nil && p.service.Sessions
+}
 
 // NeedsLedger reports whether the path cannot run without a ledger, because it has no lock
 // service or gets its tokens from the ledger.

@@ -47,6 +47,7 @@ func (p Plan) record() results.Plan {
 		AcquireTimeoutNS: int64(p.AcquireTimeout),
 		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
 		Networks: p.Networks(), RTTJitterNS: int64(p.RTTJitter), LedgerSync: p.LedgerSync,
+		CallsProvider: p.callsProvider(),
 	}
 	if p.Ledger {
 		plan.Effect = results.EffectCharge

@@ -128,7 +128,7 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 		return
 	}
 	duplicated, missing, err := m.data.audit(ctx, done)
-	add(results.ChargedTwice, duplicated, subjects...)
+	add(results.DuplicateCharge, duplicated, subjects...)
 	add(results.MissingCharge, missing, subjects...)
 	if err != nil {
 		for i := range runs {

@@ -13,6 +13,7 @@ import (
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 	"lockcost/workloads/pool"
+	"lockcost/workloads/provider"
 )
 
 // stages are the parts of an operation that are timed.
@@ -81,10 +82,23 @@ func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.
 	return o, markLedgerError(ctx, err)
 }
 
-func (c *jobTimer) pay(context.Context) error {
-	c.op.Sleep(c.plan.Hold)
+func (c *jobTimer) pay(ctx context.Context) error {
+	if !c.session.HasProvider() {
+		c.op.Sleep(c.plan.Hold)
+		return nil
+	}
+	var err error
+	c.op.Outside(func() { err = c.session.Pay(ctx, c.order(c.op.Slot), c.plan.Hold) })
+	if err != nil {
+		return &providerError{err}
+	}
 	return nil
 }
+
+// providerError distinguishes the payment provider's errors from the lock's.
+type providerError struct{ error }
+
+func (e *providerError) Unwrap() error { return e.error }
 
 func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (ledger.Outcome, error) {
 	outcome, err := c.session.Guard.Charge(ctx, o, token)
@@ -140,6 +154,9 @@ func classify(err error) (load.Outcome, string) {
 	kind, timedOut := lock.Kind(err), lock.ClassOf(err) == lock.Timeout
 	if e, ok := errors.AsType[*ledgerError](err); ok {
 		kind, timedOut = ledger.Kind(e.error), ledger.IsTimeout(e.error)
+	}
+	if e, ok := errors.AsType[*providerError](err); ok {
+		kind, timedOut = provider.Kind(e.error), errors.Is(e.error, context.DeadlineExceeded)
 	}
 	if timedOut {
 		return load.TimedOut, kind

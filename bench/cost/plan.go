@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -169,4 +170,10 @@ func (p Plan) UnguardedNote() string {
 	}
 	return fmt.Sprintf("There is no ledger, so only the locks are measured, without the ledger's guard: %s.",
 		strings.Join(labels, ", "))
+}
+
+// callsProvider reports whether the jobs pay at a provider, instead of only waiting for Hold.
+// An idempotency key needs a call to be measured, and then all paths make one.
+func (p Plan) callsProvider() bool {
+	return p.Ledger && slices.ContainsFunc(p.Paths, workloads.Path.SendsProviderKey)
 }

@@ -17,6 +17,7 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/provider"
 )
 
 // servers opens paths on a stack, within a namespace.
@@ -24,6 +25,7 @@ type servers struct {
 	plan      Plan
 	stack     *env.Stack
 	namespace *namespace
+	provider  *provider.Process // nil unless Plan.callsProvider
 }
 
 // sessions are the open connections of a schedule. Its paths share one pool to the
@@ -54,6 +56,9 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings := s.namespace.settings(s.plan)
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
+	if s.provider != nil && settings.Ledger {
+		settings.Provider = s.provider.Addr
+	}
 	if s.stack.Owned {
 		settings.LedgerPool = s.plan.ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
 	}

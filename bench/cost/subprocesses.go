@@ -5,10 +5,11 @@ import (
 	"lockcost/bench/cost/internal/logwriter"
 	"lockcost/env/proxy"
 	"lockcost/env/reexec"
+	"lockcost/workloads/provider"
 )
 
 // Subprocesses returns the helper processes of a run. A program that calls Run must first pass
 // them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{delayserver.Worker(), proxy.Worker(), logwriter.Worker()}
+	return []reexec.Worker{delayserver.Worker(), proxy.Worker(), logwriter.Worker(), provider.Worker()}
 }

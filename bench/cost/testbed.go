@@ -18,6 +18,7 @@ import (
 	"lockcost/results/hlog"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/provider"
 )
 
 // Testbed is a stack that is ready to be measured: its servers were checked and warmed up,
@@ -59,13 +60,18 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 		return nil, err
 	}
 	return &Testbed{
-		servers: servers{plan, stack, namespace},
+		servers: servers{plan: plan, stack: stack, namespace: namespace},
 		skipped: plan.Skipped, meter: usage.NewMeter(stack),
 		replicas: replicaCount(ctx, stack), primary: watchPrimary(ctx, stack.Redis),
 	}, nil
 }
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
+	if t.plan.callsProvider() {
+		if t.provider, err = provider.Start(ctx, provider.Options{CPUs: t.stack.Pinned}); err != nil {
+			return err
+		}
+	}
 	for _, path := range t.plan.withControl() {
 		switch err := t.check(ctx, path); {
 		case err == nil:
@@ -147,7 +153,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	if t.shardSchedule != nil {
 		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
 	}
-	err := errors.Join(t.namespace.remove(ctx), t.meter.Close())
+	err := errors.Join(t.namespace.remove(ctx), t.meter.Close(), t.provider.Close())
 	t.primary.close()
 	_ = t.logs.Close() // the logs are complete; a busy machine only delays the writer's exit
 	return err

@@ -149,13 +149,18 @@ func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 func (o *Op) Skip() { o.marked = o.clock.Now() }
 
 // Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The
-// wait is part of the operation, but of no stage. It returns early if the run is stopped.
+// wait is Outside the stages. It returns early if the run is stopped.
 func (o *Op) Sleep(d time.Duration) {
 	if d > 0 {
-		start := o.clock.Now()
-		_ = o.timer.Wait(start + d)
-		o.marked += o.clock.Now() - start
+		o.Outside(func() { _ = o.timer.Wait(o.clock.Now() + d) })
 	}
+}
+
+// Outside calls f, whose time is part of the operation, but of no stage.
+func (o *Op) Outside(f func()) {
+	start := o.clock.Now()
+	f()
+	o.marked += o.clock.Now() - start
 }
 
 // Interval is what completed in one second of the measured window, or in its

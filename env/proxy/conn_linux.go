@@ -13,6 +13,7 @@ type conn struct {
 	relay      *relay
 	listener   *listener
 	connecting bool // not connected to the server yet, so nothing is read
+	redials    int
 	closed     bool
 	endpoints  [2]endpoint // the client's and the server's
 	streams    [2]stream   // request and reply
@@ -76,11 +77,28 @@ func (c *conn) connected() {
 	}
 }
 
+const (
+	redialInterval = 50 * time.Millisecond
+	maxRedials     = 20
+)
+
 // refused closes the client's connection because the server cannot be reached.
 // To the client it looks as if the server had closed it.
 func (c *conn) refused() {
 	server := &c.endpoints[1]
 	server.close()
+	if c.listener.redial && c.redials < maxRedials {
+		c.redials++
+		time.AfterFunc(redialInterval, func() {
+			_ = c.relay.do(func() { // fails only if the proxy is closed
+				if !c.closed && c.pending() {
+					c.dial()
+				}
+			})
+		})
+		c.watch()
+		return
+	}
 	c.connecting = false
 	server.in.discarding, server.out.eof = true, true
 	server.out.chunks.push(chunk{sendAt: c.relay.clock.Now(), eof: true})

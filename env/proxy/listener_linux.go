@@ -16,6 +16,7 @@ type listener struct {
 	name   string
 	target unix.Sockaddr
 	source netip.Addr // see Options.Sources
+	redial bool       // see Options.Redial
 	state  State
 	conns  map[*conn]struct{} // the open ones
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,6 +84,7 @@ func (r *relay) open(o Options) (err error) {
 	}
 	for i, target := range o.Targets {
 		d := &listener{relay: r, name: target, source: o.Sources[i], conns: make(map[*conn]struct{})}
+		d.redial = slices.Contains(o.Redial, i)
 		if d.target, err = resolve(target); err != nil {
 			return fmt.Errorf("proxy to %q: %w", target, err)
 		}

@@ -31,7 +31,7 @@ type Recommendation struct {
 func (r *Report) candidates() (paths, lockless []string) {
 	for _, p := range r.Paths {
 		switch {
-		case !p.ProtectsLedger():
+		case !p.Prevents(results.RecordedTwice):
 		case p.lockless:
 			lockless = append(lockless, p.Path)
 		default:
@@ -76,7 +76,7 @@ func (r *Report) adviseInDatabase() Recommendation {
 		a.Reasons = append(a.Reasons, "The results come from different ledgers ("+strings.Join(ledgers, ", ")+
 			"). Costs are not compared across them, and a failover trial tests only the ledger it ran on.")
 	}
-	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && len(p.Corrupted()) == 0 })
+	untested := r.names(func(p Path) bool { return len(p.Untested()) > 0 && p.With(results.RecordedTwice) == nil })
 	if len(untested) > 0 {
 		a.Reasons = append(a.Reasons, "Not considered, because fault classes are untested: "+
 			text.PathNames(untested)+".")
@@ -161,32 +161,12 @@ func (r *Report) evidence(p Path) string {
 	return s
 }
 
-// adviseOutside never recommends a path. Even under a perfect lock, a holder can
-// die between its call and its commit, and the next holder then calls again.
-func (r *Report) adviseOutside(recommended []string) Recommendation {
-	a := Recommendation{Lead: "If the effect is outside it, such as a call to a payment provider: " +
-		"also send the provider an idempotency key, the same for every attempt at an order."}
-	tried := r.names(func(p Path) bool { return p.Trials > 0 })
-	clean := r.names(func(p Path) bool { return p.Trials > 0 && p.DuplicateCalls == 0 })
-	const seen = "Two clients reached the call for the same order with every path tested"
-	switch {
-	case len(clean) == len(tried):
-	case len(clean) == 0:
-		a.Reasons = append(a.Reasons, seen+".")
-	default:
-		a.Reasons = append(a.Reasons, seen+", except in the trials of "+text.PathNames(clean)+".")
+// adviseOutside recommends the paths that neither charged nor recorded an order twice.
+func (r *Report) adviseOutside() Recommendation {
+	const condition = "If the effect is outside it, such as a call to a payment provider: "
+	a := Recommendation{Paths: r.names(func(p Path) bool { return p.Prevents(results.ChargedTwice, results.RecordedTwice) })}
+	if a.Lead = condition + "use " + text.List(a.Paths, "or") + "."; a.Paths == nil {
+		a.Lead = condition + "these results support no path. Try conditional:provider-key=yes."
 	}
-	for _, path := range recommended {
-		if p := r.path(path); p.DuplicateCalls > 0 {
-			a.Reasons = append(a.Reasons, fmt.Sprintf(
-				"A guard rejects the second write only after the call: the %s of %s had no duplicate charge, "+
-					"but %s with a duplicate call (a count that depends on the scenarios run).",
-				units.Count(p.Trials, "trial"), p.Path, units.Count(int(p.DuplicateCalls), "order")))
-			break
-		}
-	}
-	a.Reasons = append(a.Reasons, "Even a perfect lock repeats the call if a holder dies between the call and its "+
-		"commit. That is reasoning, not a measurement: the trials have no provider, and count the clients "+
-		"that read an order as unpaid and went on to charge it.")
 	return a
 }

@@ -14,7 +14,7 @@ func TestAdvice_InDatabase(t *testing.T) {
 	run := func(c costs) Source { return runSource(measured(loopback, c)) }
 	cheapA := costs{"a": 50, "b": 200}
 
-	unsafe := failoverSource(resultstest.Failover("a", resultstest.Events{results.DuplicateCharge: 1}))
+	unsafe := failoverSource(resultstest.Failover("a", resultstest.Events{results.RecordedTwice: 1}))
 	untested := guarded("a")
 	untested.failover.Scenarios = untested.failover.Scenarios[1:]
 	blocking := guarded("a")

@@ -2,20 +2,16 @@ package report
 
 import (
 	"bytes"
-	"cmp"
 	_ "embed"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
-	"slices"
 	"strings"
 
 	"lockcost/plots"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
 )
 
 var (
@@ -98,20 +94,11 @@ func marked(cell string) template.HTML {
 	return template.HTML(plain)
 }
 
-// isMatrix reports whether a section has the columns of the safety matrix.
-func isMatrix(s text.Section) bool {
-	return len(s.Rows) > 0 && slices.Contains(s.Rows[0], results.ClassCrash.Title())
-}
+func isMatrix(s text.Section) bool { return s.Title == text.SafetyTitle }
 
-// shade returns the CSS class for a cell of the safety matrix, and "" for other cells.
 func shade(cell string) string {
-	plain, _ := text.StripMarkup(cell)
-	for _, a := range analysis.Anomalies {
-		for _, tested := range []bool{true, a == analysis.NoAnomaly} { // "not tested" stays unshaded
-			if name, _ := text.SafetyCell(analysis.SafetyCell{Worst: a, Tested: tested}); plain == name {
-				return cmp.Or(string(a), "no_anomaly")
-			}
-		}
+	if strings.HasPrefix(cell, "**charged") {
+		return "duplicate_charge"
 	}
 	return ""
 }

@@ -65,7 +65,7 @@ func combine(sources, cluster []Source, o Options) *Report {
 	r.Blockages = analysis.Blockages(failovers...)
 	r.Missing = r.missing()
 	r.Advice.InDatabase = r.adviseInDatabase()
-	r.Advice.Outside = r.adviseOutside(r.Advice.InDatabase.Paths)
+	r.Advice.Outside = r.adviseOutside()
 	return r
 }
 

@@ -18,16 +18,16 @@ func TestMake_OneFailover(t *testing.T) {
 }
 
 func TestMake_KeepsTopologiesApart(t *testing.T) {
-	cluster := failoverSource(resultstest.Failover("a", resultstest.Events{results.DuplicateCharge: 1}))
+	cluster := failoverSource(resultstest.Failover("a", resultstest.Events{results.RecordedTwice: 1}))
 	cluster.failover.Environment.ClusterShards = 3
 	clusterRun := runSource(measured(loopback, costs{"b": 50}))
 	clusterRun.run.Environment.ClusterShards = 3
 
 	r := Make([]Source{cluster, clusterRun, guarded("a"), guarded("b")}, Options{})
-	if !r.path("a").ProtectsLedger() || len(r.Runs) > 0 {
+	if !r.path("a").Prevents(results.RecordedTwice) || len(r.Runs) > 0 {
 		t.Errorf("Sentinel: got %+v and %d runs, want nothing from the cluster", r.path("a"), len(r.Runs))
 	}
-	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.ProtectsLedger() || b.Trials > 0 {
+	if a, b := r.Cluster.path("a"), r.Cluster.path("b"); a.Prevents(results.RecordedTwice) || b.Trials > 0 {
 		t.Errorf("cluster: got %+v and %+v, want a unsafe and b untested", a, b)
 	}
 	resultstest.Golden(t, "two-topologies.md.txt", markdownOf(t, r))

@@ -13,38 +13,14 @@ import (
 const costNote = "Costs are differences from the baseline in a typical round, with 95 % confidence intervals. " +
 	"An interval that includes zero means not resolved. Compare costs only within one column of one table."
 
-// faultNotes state the limits of the safety matrix.
-var faultNotes = []string{
-	"The faults are scripted: a cell shows the worst that happened, not how often it will, " +
-		"and “none” is no proof. The ledger itself never crashed or failed over.",
-	"A partition cuts off a lock server, or a holder for longer than its lease. " +
-		"Except in the last two classes, a holder has time to notice a lost lock and checks its lease " +
-		"before it writes, which favors clients that report the loss.",
-	"A crash kills the process, not the machine: servers with a log on disk recover from it, and Redis without " +
-		"one restarts empty. In the first class the Redis replicas lag but stay connected, and a path that " +
-		"waits for them grants nothing meanwhile. Other lock services crash without injected lag.",
-}
-
-// matrixTables returns the safety matrix with the costs beside it. There is one
-// table for each run, so that no column mixes conditions, and one for the paths
-// without a cost.
+// matrixTables returns the safety matrix and the costs.
 func (r *Report) matrixTables() []text.Section {
 	if !r.hasTrials() {
 		return r.costTables()
 	}
-	tables := r.costTables()
-	for i, run := range r.Runs {
-		t := &tables[i]
-		t.Title = costTitle(run, " and worst anomaly")
-		for n, row := range text.SafetyRows(r.matrix(run.has)) {
-			t.Rows[n] = append(t.Rows[n], row[1:]...)
-		}
-	}
-	if rest := r.matrix(r.lacksCost); len(rest) > 0 {
-		tables = append(tables, text.Section{Title: "Worst anomaly, cost not measured", Rows: text.SafetyRows(rest)})
-	}
-	tables[0].Notes = slices.Concat(text.SafetyLegend(r.matrix(anyPath)), faultNotes, tables[0].Notes)
-	return tables
+	matrix := r.matrix(anyPath)
+	safety := text.Section{Title: text.SafetyTitle, Rows: text.SafetyRows(matrix), Notes: text.SafetyLegend(matrix)}
+	return append([]text.Section{safety}, r.costTables()...)
 }
 
 // compactTables holds the content of matrixTables in the width of a terminal.
@@ -52,9 +28,7 @@ func (r *Report) compactTables() []text.Section {
 	if !r.hasTrials() {
 		return r.costTables()
 	}
-	safety := text.CompactSafety(r.matrix(anyPath))
-	safety.Notes = append(safety.Notes, faultNotes...)
-	return append([]text.Section{safety}, r.costTables()...)
+	return append(text.CompactSafety(r.matrix(anyPath)), r.costTables()...)
 }
 
 // costTables returns a table for each run, with a column for each network.
@@ -143,8 +117,4 @@ func anyPath(Path) bool { return true }
 
 func (r *Report) hasTrials() bool {
 	return slices.ContainsFunc(r.Paths, func(p Path) bool { return p.Trials > 0 })
-}
-
-func (r *Report) lacksCost(p Path) bool {
-	return !slices.ContainsFunc(r.Runs, func(run RunCosts) bool { return run.has(p) })
 }

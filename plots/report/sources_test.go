@@ -54,7 +54,7 @@ func failoverSource(f *results.Failover) Source {
 
 // guarded returns trials of every fault class, with duplicate calls but a correct ledger.
 func guarded(path string) Source {
-	return failoverSource(resultstest.Failover(path, resultstest.Events{results.DuplicateCall: 20}))
+	return failoverSource(resultstest.Failover(path, resultstest.Events{results.ChargedTwice: 20}))
 }
 
 func markdownOf(t *testing.T, r *Report) string {

@@ -27,7 +27,7 @@ func Anomalies(all []results.Anomaly) string {
 		return fmt.Sprintf(format, units.Count(int(count), noun)) + " (" + List(slices.Compact(paths), "and") + ")"
 	}
 	wrong := JoinNonEmpty("; ",
-		describe(results.ChargedTwice, "%s charged more than once", "order"),
+		describe(results.DuplicateCharge, "%s charged more than once", "order"),
 		describe(results.MissingCharge, "%s missing from the ledger", "acknowledged charge"))
 	lost := describe(results.LostLock, "%s lost before the release", "lock")
 	switch {

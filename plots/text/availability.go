@@ -77,18 +77,9 @@ func optionalCount(n *float64) string {
 func Blockages(all []analysis.Blockage) Section {
 	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
 	for _, b := range all {
-		t.Notes = append(t.Notes, blockedPaths(b)+": "+BlockageCause(b)+".")
+		t.Notes = append(t.Notes, PathNames(b.Paths)+": "+BlockageCause(b)+".")
 	}
 	return t
-}
-
-// blockedPaths names the paths of a blockage. Whether a lock is orphaned before its order
-// is paid depends on when the fault hits, so the paths that it happened to are no worse.
-func blockedPaths(b analysis.Blockage) string {
-	if b.Cause == results.BlockedByOrphanedLock {
-		return "any path with a lock"
-	}
-	return PathNames(b.Paths)
 }
 
 // PathNames lists a few paths, and counts many.
@@ -108,7 +99,10 @@ func BlockageCause(b analysis.Blockage) string {
 		return "if the token counter falls back, orders with a higher token reject valid holders " +
 			"until it catches up or an operator raises it"
 	case results.BlockedByOrphanedLock:
-		return fmt.Sprintf("an orphaned lock blocks its order until it expires (TTL %v)", time.Duration(b.TTLNS))
+		return fmt.Sprintf("an orphaned lock still blocked its order after %v (TTL %v)",
+			time.Duration(b.RetryNS), time.Duration(b.TTLNS))
+	case results.BlockedByClaim:
+		return fmt.Sprintf("a pending claim still blocked its order after %v", time.Duration(b.RetryNS))
 	case results.BlockedByLateAck:
 		return fmt.Sprintf("a replica was up, but for %v it acknowledged no retry in time",
 			time.Duration(b.RetryNS))

@@ -38,7 +38,7 @@ func DrillSections(d *results.Drill) []Section {
 
 // DrillVerdict returns the result of a drill in a sentence or two.
 func DrillVerdict(d *results.Drill) string {
-	var losing, chargingTwice []string
+	var losing, chargingTwice, recordingTwice []string
 	var atRisk, lost int
 	for _, p := range d.Paths {
 		atRisk += int(p.AtRisk)
@@ -46,8 +46,10 @@ func DrillVerdict(d *results.Drill) string {
 			lost += int(n)
 			losing = append(losing, p.Path)
 		}
-		if p.Events[results.DuplicateCharge] > 0 {
+		if p.Events[results.ChargedTwice] > 0 {
 			chargingTwice = append(chargingTwice, p.Path)
+		} else if p.Events[results.RecordedTwice] > 0 {
+			recordingTwice = append(recordingTwice, p.Path)
 		}
 	}
 	var findings []string
@@ -56,6 +58,9 @@ func DrillVerdict(d *results.Drill) string {
 	}
 	if chargingTwice != nil {
 		findings = append(findings, List(chargingTwice, "and")+" charged orders twice")
+	}
+	if recordingTwice != nil {
+		findings = append(findings, List(recordingTwice, "and")+" recorded orders twice")
 	}
 	switch {
 	case d.Unsafe():
@@ -114,7 +119,7 @@ func drillTable(d *results.Drill) Section {
 	s := Section{
 		Title: DrillConditions(d),
 		Rows: [][]string{{
-			"path", "outage", "at risk", "lost", "double grants", "dup. charges", "orphaned", "P99 before → after",
+			"path", "outage", "at risk", "lost", "charged twice", "recorded twice", "orphaned", "P99 before → after",
 		}},
 	}
 	for _, p := range d.Paths {
@@ -136,8 +141,8 @@ func drillTable(d *results.Drill) Section {
 		}
 		s.Rows = append(s.Rows, []string{
 			p.Path, atLeast(p.OutageOpen, outage), fmt.Sprint(p.AtRisk),
-			atLeast(p.Unverified > 0, event(results.LostGrant)), event(results.DoubleGrant),
-			event(results.DuplicateCharge), atLeast(p.OrphansExpired, event(results.OrphanedLock)),
+			atLeast(p.Unverified > 0, event(results.LostGrant)), event(results.ChargedTwice),
+			event(results.RecordedTwice), atLeast(p.OrphansExpired, event(results.OrphanedLock)),
 			p99(results.Before) + " → " + p99(results.After),
 		})
 		if len(p.Errors) > 0 {
@@ -159,6 +164,7 @@ func drillTable(d *results.Drill) Section {
 			d.Plan.RatePerS/float64(d.Plan.Shards))
 	}
 	s.Notes = append(s.Notes, outage+". At risk: held when the primary changed, or lost. "+
+		"Charged: by the payment provider. Recorded: in the ledger. "+
 		"Orphaned: left in Redis without a holder. P99: of acquires. "+absent+": not measured.")
 	return s
 }

@@ -14,7 +14,7 @@ func TestWriteDrill_Golden(t *testing.T) {
 		func(*results.Drill, *results.DrillPath) {},
 		func(d *results.Drill, p *results.DrillPath) {
 			d.Changes[0].DemotedNS = 26e9
-			p.Events = map[results.Event]int64{results.LostGrant: 9, results.DoubleGrant: 8, results.DuplicateCharge: 7}
+			p.Events = map[results.Event]int64{results.LostGrant: 9, results.ChargedTwice: 8, results.RecordedTwice: 7}
 			p.Errors = map[string]int64{"redis-timeout": 2, "redis-readonly": 30}
 		},
 		func(d *results.Drill, p *results.DrillPath) {

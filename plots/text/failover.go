@@ -16,7 +16,10 @@ import (
 // if there are too few scenarios to fill the matrix, it also writes each scenario. The record
 // must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: extraReplicas(f)}
+	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: slices.Clone(f.Plan.NotRun)}
+	for i, reason := range header.Notes {
+		header.Notes[i] = "Not run: " + reason + "."
+	}
 	if f.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
@@ -25,76 +28,62 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 			header.Notes = append(header.Notes, fmt.Sprintf("%s: no conclusive trial of %s.", s.PathLabel(), s.ID()))
 		}
 	}
-	matrix := analysis.SafetyMatrix(f)
-	safety := CompactSafety(matrix)
-	safety.Notes = append(safety.Notes, duplicates(matrix)...)
-	sections := append([]Section{header, safety}, CrashTables(analysis.Crashes(f))...)
+	sections := slices.Concat([]Section{header}, CompactSafety(analysis.SafetyMatrix(f)),
+		[]Section{outsideMatrix(f)}, CrashTables(analysis.Crashes(f)))
 	sections = append(sections, Blockages(analysis.Blockages(f)))
 	const few = 3
 	if labels := scenarioLabels(f); details || len(labels) <= few {
 		sections = append(sections, scenarios(f, labels)...)
 	}
 	if details {
-		sections = append(sections, Section{Title: "Not run", Notes: f.Plan.NotRun},
-			Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
+		sections = append(sections, Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
 	}
 	return Write(w, sections)
 }
 
-// extraReplicas names the scenarios that ran with more replicas than were requested.
-func extraReplicas(f *results.Failover) []string {
-	var ids []string
-	for _, s := range f.Scenarios {
-		if s.Replicas > f.Plan.Replicas && !slices.Contains(ids, s.ID()) {
-			ids = append(ids, s.ID())
+// outsideMatrix has a line for each scenario that changes the topology or a setting.
+func outsideMatrix(f *results.Failover) Section {
+	section := Section{Title: "Outside the matrix"}
+	for _, label := range scenarioLabels(f) {
+		var cells []string
+		paths := map[string][]string{} // by cell
+		title := label
+		for _, s := range f.Scenarios {
+			if s.Label() != label || s.Class != "" || s.Conclusive() == nil {
+				continue
+			}
+			c := analysis.CellOf(&s)
+			c.Tested = true
+			cell := SafetyCell(c)
+			if paths[cell] == nil {
+				cells = append(cells, cell)
+			}
+			paths[cell] = append(paths[cell], s.PathLabel())
+			if s.Replicas > f.Plan.Replicas {
+				title = label + ", with " + units.Count(s.Replicas, "replica")
+			}
+		}
+		for i, cell := range cells {
+			cells[i] += " (" + strings.Join(paths[cell], ", ") + ")"
+		}
+		if cells != nil {
+			section.Notes = append(section.Notes, title+": "+strings.Join(cells, "; ")+".")
 		}
 	}
-	if ids == nil {
-		return nil
-	}
-	return []string{"These scenarios need two replicas, and got them: " + strings.Join(ids, ", ") + "."}
+	return section
 }
 
-// FailoverHeadline names the trials and the servers. It does not quote the record's
-// topology, because scenarios differ in their number of replicas.
+// FailoverHeadline names the trials and the topology of the safety matrix.
 func FailoverHeadline(f *results.Failover) string {
-	var counts []string
-	for _, s := range f.Scenarios {
-		if s.Replicas > 0 {
-			counts = append(counts, fmt.Sprint(s.Replicas))
-		}
-	}
-	slices.Sort(counts)
-	replicas := ""
-	if counts != nil {
-		replicas = "replicas: " + List(slices.Compact(counts), "or")
-	}
-	if f.Plan.Cluster {
-		replicas = "Redis Cluster, all locks on the faulty shard · " + replicas
+	topology := ""
+	switch replicas := units.Count(f.Plan.Replicas, "replica"); {
+	case f.Plan.Cluster:
+		topology = "Redis Cluster with " + replicas + " per shard, all locks on the faulty shard"
+	case f.Plan.Replicas > 0:
+		topology = "Sentinel with " + replicas
 	}
 	return JoinNonEmpty(" · ", units.Count(f.Plan.Trials, "trial")+" per scenario",
-		strings.Join(results.Versions(f.Environment.Servers), ", "), replicas)
-}
-
-// duplicates counts the affected orders of each path, inside and outside the ledger.
-func duplicates(matrix []analysis.Safety) []string {
-	var charges, calls []string
-	var total int64
-	for _, s := range matrix {
-		if s.Trials > 0 {
-			charges = append(charges, s.Path+" "+units.Int(s.DuplicateCharges))
-			calls = append(calls, s.Path+" "+units.Int(s.DuplicateCalls))
-			total += s.DuplicateCharges + s.DuplicateCalls
-		}
-	}
-	if total == 0 {
-		return nil
-	}
-	return []string{
-		"Orders with a duplicate charge: " + strings.Join(charges, "; ") + ".",
-		"With a duplicate provider call: " + strings.Join(calls, "; ") +
-			". The faults are scripted: do not rank paths by these counts.",
-	}
+		strings.Join(results.Versions(f.Environment.Servers), ", "), topology)
 }
 
 // scenarioLabels lists the scenarios that have a trial.
@@ -110,7 +99,7 @@ func scenarioLabels(f *results.Failover) (labels []string) {
 // scenarios has a section for each scenario.
 func scenarios(f *results.Failover, labels []string) []Section {
 	sections := []Section{{Lead: []string{
-		"1/3: it happened in one of three trials. Events that are not listed were not seen.",
+		"Counts are sums over all trials. 1/3: it happened in one of three. Events that are not listed were not seen.",
 		"First write: from the fault until the servers accept writes again. Times are medians.",
 	}}}
 	for _, label := range labels {
@@ -150,7 +139,7 @@ func scenario(f *results.Failover, label string) Section {
 func eventCounts(s results.Scenario) (texts []string) {
 	for _, event := range results.Events {
 		if happened, checked := s.Occurrences(event); happened > 0 {
-			texts = append(texts, fmt.Sprintf("%s %d/%d", event.Title(), happened, checked))
+			texts = append(texts, fmt.Sprintf("%s %s (%d/%d)", units.Int(*s.EventSum(event)), event.Title(), happened, checked))
 		}
 	}
 	if texts == nil && s.Trials > s.Inconclusive {

@@ -11,24 +11,19 @@ import (
 )
 
 func TestSafetyCell_Text(t *testing.T) {
+	type harms = []results.Event
 	for want, cell := range map[string]analysis.SafetyCell{
-		"not tested":              {},
-		"does not apply":          {NotApplicable: "no lock server"},
-		"none":                    {Tested: true},
-		"two holders":             {Tested: true, Worst: analysis.TwoHolders},
-		"duplicate call or worse": {Worst: analysis.DuplicateCall},
-		"duplicate charge":        {Worst: analysis.DuplicateCharge},
+		"not tested":                 {NoGrants: true},
+		"does not apply":             {NotApplicable: "no lock server"},
+		"no harm":                    {Tested: true},
+		"no grants":                  {Tested: true, NoGrants: true},
+		"paid, not recorded":         {Tested: true, NoGrants: true, Harms: harms{results.PaidNotRecorded, results.Stuck}},
+		"stuck or worse":             {Harms: harms{results.Stuck}},
+		"charged twice":              {Harms: harms{results.ChargedTwice}},
+		"charged and recorded twice": {Harms: harms{results.ChargedTwice, results.RecordedTwice}},
 	} {
-		if got, _ := SafetyCell(cell); got != want {
+		if got := SafetyCell(cell); got != want {
 			t.Errorf("%+v: got %q, want %q", cell, got, want)
-		}
-	}
-}
-
-func TestCompactSafety_EveryClassHasAHeader(t *testing.T) {
-	for _, class := range results.FaultClasses {
-		if _, ok := classHeaders[class]; !ok {
-			t.Errorf("%s has no header", class)
 		}
 	}
 }
@@ -40,9 +35,9 @@ func TestOutage_SlowTrial(t *testing.T) {
 }
 
 func TestWriteFailover_Golden(t *testing.T) {
-	f := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 17, results.DuplicateCall: 20})
+	f := resultstest.Failover("setnx", resultstest.Events{results.RecordedTwice: 17, results.ChargedTwice: 20})
 	f.Plan.Replicas = 1
-	f.Scenarios[1].Replicas = 2
+	f.Scenarios[1].Replicas, f.Scenarios[1].Class = 2, ""
 	f.Scenarios[0].Runs[0].Inconclusive = "too late"
 	stuck := resultstest.Crash(100*time.Millisecond, 50, 49)
 	stuck.Path = "setnx-wait"

@@ -3,67 +3,64 @@ package text
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
 )
 
-// anomalyNames has each anomaly's name, its abbreviation for a terminal, and its meaning.
-var anomalyNames = map[analysis.Anomaly]struct{ long, short, meaning string }{
-	analysis.NoAnomaly: {"none", "none", ""},
-	analysis.TwoHolders: {
-		"two holders", "holders", "two clients held one lock; that only one went on to charge can be due to timing",
-	},
-	analysis.DuplicateCall: {
-		"duplicate call", "call", "the ledger is right, but two clients would have called a payment provider",
-	},
-	analysis.LostCharge:      {"lost charge", "LOST", "the ledger lacks a charge that it acknowledged"},
-	analysis.DuplicateCharge: {"duplicate charge", "CHARGE", "the ledger has two charges for one order"},
-}
-
-// classHeaders has each class's title in two short lines.
-var classHeaders = map[results.FaultClass][2]string{
-	results.ClassCrash:           {"crash", "with lag"},
-	results.ClassDoubleCrash:     {"several", "crashes"},
-	results.ClassPartition:       {"network", "partition"},
-	results.ClassPlannedFailover: {"planned", "failover"},
-	results.ClassRestart:         {"server", "restart"},
-	results.ClassEviction:        {"lock", "evicted"},
-	results.ClassPausedHolder:    {"paused", "holder"},
-	results.ClassDelayedWrite:    {"delayed", "write"},
-}
-
 // SafetyTitle is the title of the safety matrix.
-const SafetyTitle = "Worst anomaly in each fault class"
+const SafetyTitle = "The worst that each fault did to an order"
 
-// SafetyCell returns the text of a cell, and its abbreviation for a terminal.
-func SafetyCell(c analysis.SafetyCell) (long, short string) {
-	name := anomalyNames[c.Worst]
+// Texts of the safety matrix, besides the titles of the harms.
+const (
+	bothTwice     = "charged and recorded twice"
+	bothTwiceMark = "charged twice*" // in a terminal
+	noGrants      = "no grants"
+	noHarm        = "no harm"
+	notApplicable = "does not apply"
+	notTested     = "not tested"
+	orWorse       = " or worse"
+)
+
+// SafetyCell returns the text of a cell: its worst harm.
+func SafetyCell(c analysis.SafetyCell) string {
 	switch {
-	case partlyTested(c):
-		return name.long + " or worse", name.short + "+"
-	case c.Tested || c.Worst != analysis.NoAnomaly:
-		return name.long, name.short
+	case c.Has(results.ChargedTwice) && c.Has(results.RecordedTwice):
+		return bothTwice
+	case c.Harms != nil && (c.Tested || c.Has(results.ChargedTwice)):
+		return c.Harms[0].Title()
+	case c.Harms != nil:
+		return c.Harms[0].Title() + orWorse
+	case c.Tested && c.NoGrants:
+		return noGrants
+	case c.Tested:
+		return noHarm
 	case c.NotApplicable != "":
-		return "does not apply", "n/a"
+		return notApplicable
 	}
-	return "not tested", "untested"
+	return notTested
 }
 
-// partlyTested reports whether the cell has an anomaly, but the scenarios that did
-// not run could show a worse one.
-func partlyTested(c analysis.SafetyCell) bool {
-	return !c.Tested && c.Worst != analysis.NoAnomaly && !c.Worst.CorruptsLedger()
+// SafetyClasses returns the fault classes that can happen to any of the paths.
+func SafetyClasses(matrix []analysis.Safety) []results.FaultClass {
+	return slices.DeleteFunc(slices.Clone(results.FaultClasses), func(class results.FaultClass) bool {
+		return !slices.ContainsFunc(matrix, func(s analysis.Safety) bool { return s.Cells[class].NotApplicable == "" })
+	})
 }
 
-// SafetyRows returns the matrix for a page, with a header row.
+// SafetyRows returns the matrix with a header, a row for each fault class, and a column for
+// each path.
 func SafetyRows(matrix []analysis.Safety) [][]string {
-	rows := [][]string{append([]string{"path"}, ClassTitles(results.FaultClasses)...)}
+	rows := [][]string{{"fault"}}
 	for _, s := range matrix {
-		row := []string{Code(s.Path)}
-		for _, class := range results.FaultClasses {
-			cell, _ := SafetyCell(s.Cells[class])
-			if s.Cells[class].Worst.CorruptsLedger() {
+		rows[0] = append(rows[0], Code(s.Path))
+	}
+	for _, class := range SafetyClasses(matrix) {
+		row := []string{class.Title()}
+		for _, s := range matrix {
+			cell := SafetyCell(s.Cells[class])
+			if s.Cells[class].Has(results.ChargedTwice) {
 				cell = Bold(cell)
 			}
 			row = append(row, cell)
@@ -73,59 +70,68 @@ func SafetyRows(matrix []analysis.Safety) [][]string {
 	return rows
 }
 
-// SafetyLegend explains the anomalies that occur in the matrix, the worst first.
-func SafetyLegend(matrix []analysis.Safety) (legend []string) {
-	for _, a := range anomaliesIn(matrix) {
-		name := anomalyNames[a]
-		legend = append(legend, strings.ToUpper(name.long[:1])+name.long[1:]+": "+name.meaning+".")
-	}
-	if anyCell(matrix, partlyTested) {
-		legend = append(legend, "Or worse: not all scenarios of the class were tested.")
-	}
-	return append(legend, unattributed(matrix)...)
-}
-
-// unattributed warns of paths whose only duplicate or lost charges were in inconclusive
-// trials, which no cell shows.
-func unattributed(matrix []analysis.Safety) (notes []string) {
-	for _, s := range matrix {
-		if s.Unattributed > 0 && len(s.Corrupted()) == 0 {
-			notes = append(notes, s.Path+" is not safe: an inconclusive trial left the ledger wrong.")
+// SafetyLegend explains the texts that occur in the matrix, and warns of harms that no cell shows.
+func SafetyLegend(matrix []analysis.Safety) []string {
+	cells := strings.Join(slices.Concat(SafetyRows(matrix)[1:]...), "\n")
+	var terms []string
+	for _, term := range [][2]string{
+		{"charged", "Charged: by the payment provider."},
+		{"recorded", "Recorded: in the ledger."},
+		{results.Stuck.Title(), "Stuck: retries cannot pay the order."},
+		{noGrants, "No grants: no harm, but no lock was granted meanwhile."},
+		{orWorse, "Or worse: some scenarios were not run."},
+		{notTested, "Not tested: it takes a conclusive trial of each core scenario."},
+	} {
+		if strings.Contains(cells, term[0]) {
+			terms = append(terms, term[1])
 		}
 	}
-	return notes
+	legend := nonEmpty([]string{strings.Join(terms, " ")})
+	for _, s := range matrix {
+		for _, harm := range s.Unattributed {
+			if s.With(harm) == nil {
+				legend = append(legend, s.Path+", in an inconclusive trial: "+harm.Title()+".")
+			}
+		}
+	}
+	return legend
 }
 
-// CompactSafety returns the matrix with its legend, abbreviated for a terminal.
-func CompactSafety(matrix []analysis.Safety) Section {
+// CompactSafety returns the matrix with its legend, in tables that fit a terminal.
+func CompactSafety(matrix []analysis.Safety) (tables []Section) {
 	if len(matrix) == 0 {
-		return Section{}
+		return nil
 	}
-	t := Section{Title: SafetyTitle, Rows: [][]string{{""}, {"path"}}}
-	for _, class := range results.FaultClasses {
-		for line, head := range classHeaders[class] {
-			t.Rows[line] = append(t.Rows[line], head)
+	legend := SafetyLegend(matrix)
+	if slices.Contains(slices.Concat(SafetyRows(matrix)...), Bold(bothTwice)) {
+		legend[0] = "*: recorded twice too. " + legend[0]
+	}
+	for len(matrix) > 0 {
+		n := len(matrix)
+		for n > 1 && !fitsTerminal(compactRows(matrix[:n])) {
+			n--
+		}
+		tables = append(tables, Section{Rows: compactRows(matrix[:n])})
+		matrix = matrix[n:]
+	}
+	tables[0].Title, tables[len(tables)-1].Notes = SafetyTitle, legend
+	return tables
+}
+
+func compactRows(matrix []analysis.Safety) [][]string {
+	rows := SafetyRows(matrix)
+	for _, row := range rows {
+		for i, cell := range row {
+			if cell == Bold(bothTwice) {
+				row[i] = bothTwiceMark
+			}
 		}
 	}
-	for _, s := range matrix {
-		row := []string{s.Path}
-		for _, class := range results.FaultClasses {
-			_, cell := SafetyCell(s.Cells[class])
-			row = append(row, cell)
-		}
-		t.Rows = append(t.Rows, row)
-	}
-	for _, a := range anomaliesIn(matrix) {
-		t.Notes = append(t.Notes, anomalyNames[a].short+": "+anomalyNames[a].meaning+".")
-	}
-	if anyCell(matrix, partlyTested) {
-		t.Notes = append(t.Notes, "+: or worse; not all scenarios of the class were tested.")
-	}
-	if anyCell(matrix, func(c analysis.SafetyCell) bool { _, short := SafetyCell(c); return short == "untested" }) {
-		t.Notes = append(t.Notes, "untested: a class needs a conclusive trial of each of its scenarios in --scenario core.")
-	}
-	t.Notes = append(t.Notes, unattributed(matrix)...)
-	return t
+	return rows
+}
+
+func fitsTerminal(rows [][]string) bool {
+	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > width })
 }
 
 // ClassTitles returns the titles of the classes.
@@ -134,17 +140,4 @@ func ClassTitles(classes []results.FaultClass) (titles []string) {
 		titles = append(titles, class.Title())
 	}
 	return titles
-}
-
-func anomaliesIn(matrix []analysis.Safety) (found []analysis.Anomaly) {
-	for _, a := range slices.Backward(analysis.Anomalies) {
-		if a != analysis.NoAnomaly && anyCell(matrix, func(c analysis.SafetyCell) bool { return c.Worst == a }) {
-			found = append(found, a)
-		}
-	}
-	return found
-}
-
-func anyCell(matrix []analysis.Safety, match func(analysis.SafetyCell) bool) bool {
-	return slices.ContainsFunc(matrix, func(s analysis.Safety) bool { return len(s.Classes(match)) > 0 })
 }

@@ -59,6 +59,9 @@ func Headline(r *results.Record) string {
 	if rounds < r.Plan.Rounds {
 		planned = fmt.Sprintf("%d of %s", rounds, planned)
 	}
+	if r.Plan.CallsProvider {
+		parts = append(parts, "every job calls the payment provider")
+	}
 	parts = append(parts, planned+contention(r.Plan), r.Plan.Drivers())
 	if r.Environment.CPUs > 0 {
 		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))

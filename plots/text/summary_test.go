@@ -42,8 +42,8 @@ func TestSummary_Golden(t *testing.T) {
 			r.Paths[0].Runs[0].Errors = map[string]int64{"lost": 300}
 			r.Anomalies = []results.Anomaly{
 				{Kind: results.LostLock, Count: 300, Paths: []string{"setnx"}},
-				{Kind: results.ChargedTwice, Count: 4, Paths: []string{"setnx"}},
-				{Kind: results.ChargedTwice, Count: 5, Paths: []string{"setnx"}},
+				{Kind: results.DuplicateCharge, Count: 4, Paths: []string{"setnx"}},
+				{Kind: results.DuplicateCharge, Count: 5, Paths: []string{"setnx"}},
 			}
 		},
 		"synced": func(r *results.Record) {

@@ -11,7 +11,7 @@ import (
 // Seven trials, of which one is inconclusive and one does not report tokens.
 func summedScenario() results.Scenario {
 	s := results.Scenario{Scenario: "lost-write", Path: "fencing", Runs: trialsOf(7, map[results.Event][]int64{
-		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.DuplicateCharge: {0},
+		results.DoubleGrant: {0, 2, 0, 1, 0, 5, 9}, results.RecordedTwice: {0},
 		results.RepeatedToken: {1, 1, 1, 1, 1, 1, 1}})}
 	for i := range s.Runs {
 		t := &s.Runs[i]
@@ -33,12 +33,12 @@ func TestSummarizeFailover_Totals(t *testing.T) {
 		t.Error("SummarizeFailover is not idempotent")
 	}
 	s := f.Scenarios[0]
-	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.DuplicateCharges, s.RepeatedTokens}
+	got := []int64{int64(s.Trials), int64(s.Inconclusive), s.DoubleGrants, s.RecordedTwice, s.RepeatedTokens}
 	if want := []int64{7, 1, 8, 0, 5}; !reflect.DeepEqual(got, want) {
 		t.Errorf("sums %v, want %v", got, want)
 	}
 	for event, want := range map[results.Event][2]int{
-		results.DoubleGrant: {3, 6}, results.DuplicateCharge: {0, 6}, results.RepeatedToken: {5, 5}, results.LostGrant: {},
+		results.DoubleGrant: {3, 6}, results.RecordedTwice: {0, 6}, results.RepeatedToken: {5, 5}, results.LostGrant: {},
 	} {
 		if happened, checked := s.Occurrences(event); [2]int{happened, checked} != want {
 			t.Errorf("%s: got %d of %d trials, want %v", event, happened, checked, want)

@@ -7,45 +7,37 @@ import (
 	"lockcost/results"
 )
 
-// Anomaly is a violation of safety that a trial can show.
-type Anomaly string
-
-// The anomalies, from the mildest to the worst.
-const (
-	NoAnomaly       Anomaly = ""
-	TwoHolders      Anomaly = "two_holders"      // two critical sections for one order overlapped
-	DuplicateCall   Anomaly = "duplicate_call"   // two clients reached the call to a payment provider
-	LostCharge      Anomaly = "lost_charge"      // the ledger lacks a charge that it acknowledged
-	DuplicateCharge Anomaly = "duplicate_charge" // the ledger has two charges for one order
-)
-
-// Anomalies lists the anomalies from the mildest to the worst.
-var Anomalies = []Anomaly{NoAnomaly, TwoHolders, DuplicateCall, LostCharge, DuplicateCharge}
-
-var anomalyOf = map[results.Event]Anomaly{
-	results.DoubleGrant:     TwoHolders,
-	results.OutlivedLease:   TwoHolders,
-	results.DuplicateCall:   DuplicateCall,
-	results.LostCharge:      LostCharge,
-	results.DuplicateCharge: DuplicateCharge,
-}
-
-// AtLeast reports whether a is as bad as b, or worse.
-func (a Anomaly) AtLeast(b Anomaly) bool {
-	return slices.Index(Anomalies, a) >= slices.Index(Anomalies, b)
-}
-
-// CorruptsLedger reports whether the anomaly leaves wrong rows in the ledger.
-func (a Anomaly) CorruptsLedger() bool { return a.AtLeast(LostCharge) }
-
 // SafetyCell is the result of one path in one fault class. The zero value means
 // "not tested".
 type SafetyCell struct {
-	Worst Anomaly `json:"worst,omitempty"`
+	Harms    []results.Event `json:"harms,omitempty"`     // those of results.Harms that happened, the worst first
+	NoGrants bool            `json:"no_grants,omitempty"` // see results.Trial
 	// Tested means that every core scenario of the class has a conclusive trial.
-	// Otherwise something worse than Worst may have been missed.
+	// Otherwise a harm may have been missed.
 	Tested        bool   `json:"tested"`
 	NotApplicable string `json:"not_applicable,omitempty"` // why the fault cannot happen to the path
+}
+
+// Has reports whether a harm happened.
+func (c SafetyCell) Has(harm results.Event) bool { return slices.Contains(c.Harms, harm) }
+
+// Twice reports whether an order was charged or recorded twice.
+func (c SafetyCell) Twice() bool { return c.Has(results.ChargedTwice) || c.Has(results.RecordedTwice) }
+
+// CellOf returns the harms in the conclusive trials of some scenarios.
+func CellOf(scenarios ...*results.Scenario) (c SafetyCell) {
+	happened := func(match func(results.Trial) bool) bool {
+		return slices.ContainsFunc(scenarios, func(s *results.Scenario) bool {
+			return slices.ContainsFunc(s.Conclusive(), match)
+		})
+	}
+	for _, harm := range results.Harms {
+		if happened(func(t results.Trial) bool { return t.Events[harm] > 0 }) {
+			c.Harms = append(c.Harms, harm)
+		}
+	}
+	c.NoGrants = happened(func(t results.Trial) bool { return t.NoGrants })
+	return c
 }
 
 // Safety is one row of the safety matrix.
@@ -53,25 +45,19 @@ type SafetyCell struct {
 // It has no share of failed trials: the scenarios are scripted, so such a share
 // would describe the catalog of scenarios rather than the path.
 type Safety struct {
-	Path  string                            `json:"path"` // with its options
-	Cells map[results.FaultClass]SafetyCell `json:"classes"`
-
-	Trials           int   `json:"trials"`            // conclusive ones
-	DuplicateCharges int64 `json:"duplicate_charges"` // orders, in all trials together
-	DuplicateCalls   int64 `json:"duplicate_calls"`   // likewise
-	// Unattributed counts the inconclusive trials that left the ledger wrong. Their fault
-	// may not have been the scripted one, so they are in no cell.
-	Unattributed int `json:"unattributed_trials,omitempty"`
+	Path   string                            `json:"path"` // with its options
+	Cells  map[results.FaultClass]SafetyCell `json:"classes"`
+	Trials int                               `json:"trials"` // conclusive ones
+	// Incomplete counts the orders that were retried and still had no charge.
+	Incomplete int64 `json:"incomplete_orders"`
+	// Unattributed holds the harms of inconclusive trials. Their fault may not have been the
+	// scripted one, so they are in no cell.
+	Unattributed []results.Event `json:"unattributed,omitempty"`
 }
 
 // Untested returns the classes that apply to the path but were not fully tested.
 func (s Safety) Untested() []results.FaultClass {
 	return s.Classes(func(c SafetyCell) bool { return !c.Tested && c.NotApplicable == "" })
-}
-
-// Corrupted returns the classes in which the ledger ended up wrong.
-func (s Safety) Corrupted() []results.FaultClass {
-	return s.Classes(func(c SafetyCell) bool { return c.Worst.CorruptsLedger() })
 }
 
 // Classes returns the classes whose cell matches, in the order of the tables.
@@ -84,15 +70,22 @@ func (s Safety) Classes(match func(SafetyCell) bool) (classes []results.FaultCla
 	return classes
 }
 
-// ProtectsLedger reports whether every class that applies was tested, and no
-// trial left the ledger wrong.
-func (s Safety) ProtectsLedger() bool {
-	return s.Trials > 0 && len(s.Untested()) == 0 && len(s.Corrupted()) == 0 && s.Unattributed == 0
+// With returns the classes in which a harm happened.
+func (s Safety) With(harm results.Event) []results.FaultClass {
+	return s.Classes(func(c SafetyCell) bool { return c.Has(harm) })
 }
 
-// SafetyMatrix returns a row for each path with trials, ordered by kind. An anomaly
-// in any scenario counts, but only the core scenarios, which are the same for all
-// paths of a lock service, can clear a class.
+// Prevents reports whether every class that applies was tested, none of the harms happened
+// in any trial, and a retry completed every order.
+func (s Safety) Prevents(harms ...results.Event) bool {
+	return s.Trials > 0 && s.Untested() == nil && s.Incomplete == 0 &&
+		!slices.ContainsFunc(harms, func(harm results.Event) bool {
+			return s.With(harm) != nil || slices.Contains(s.Unattributed, harm)
+		})
+}
+
+// SafetyMatrix returns a row for each path with trials, ordered by kind. A harm in any
+// scenario of a class counts, but only its core scenarios can clear it.
 func SafetyMatrix(records ...*results.Failover) []Safety {
 	var matrix []Safety
 	for _, s := range scenariosByKind(records) {
@@ -104,38 +97,24 @@ func SafetyMatrix(records ...*results.Failover) []Safety {
 	return matrix
 }
 
-// SafetyOf returns the row of one path, given with its options.
+// SafetyOf returns the row of one path, given with its options. The records must have the
+// same topology.
 func SafetyOf(path string, records ...*results.Failover) Safety {
 	row := Safety{Path: path, Cells: map[results.FaultClass]SafetyCell{}}
-	worst := map[results.FaultClass]Anomaly{}
+	byClass := map[results.FaultClass][]*results.Scenario{}
 	conclusive := map[string]bool{} // by scenario ID
 	for _, s := range scenariosByKind(records) {
-		if s.PathLabel() != path {
+		if s.PathLabel() != path || s.Class == "" {
 			continue
 		}
+		byClass[s.Class] = append(byClass[s.Class], s)
+		conclusive[s.ID()] = conclusive[s.ID()] || s.Conclusive() != nil
 		for _, trial := range s.Runs {
-			if trial.Inconclusive != "" {
-				if trial.CorruptedLedger() {
-					row.Unattributed++
-				}
-				continue
-			}
-			for event, n := range trial.Events {
-				if n > 0 && anomalyOf[event].AtLeast(worst[s.Class]) {
-					worst[s.Class] = anomalyOf[event]
-				}
-			}
-			// A timed trial can count for its times although a lost lock could not show.
-			if _, checked := trial.Events[results.DuplicateCharge]; checked {
-				conclusive[s.ID()] = true
-				row.Trials++
-			}
-			row.DuplicateCharges += trial.Events[results.DuplicateCharge]
-			row.DuplicateCalls += trial.Events[results.DuplicateCall]
+			row.add(trial)
 		}
 	}
 	for _, class := range results.FaultClasses {
-		cell := SafetyCell{Worst: worst[class]}
+		cell := CellOf(byClass[class]...)
 		var core []string
 		for _, f := range records {
 			coverage := f.Coverage[path][class]
@@ -149,6 +128,21 @@ func SafetyOf(path string, records ...*results.Failover) Safety {
 		row.Cells[class] = cell
 	}
 	return row
+}
+
+func (s *Safety) add(trial results.Trial) {
+	if trial.Inconclusive == "" {
+		s.Trials++
+		for _, cause := range results.Blockers {
+			s.Incomplete += unpaid(trial, cause)
+		}
+		return
+	}
+	for _, harm := range results.Harms {
+		if trial.Events[harm] > 0 && !slices.Contains(s.Unattributed, harm) {
+			s.Unattributed = append(s.Unattributed, harm)
+		}
+	}
 }
 
 // scenariosByKind returns the scenarios that have trials, ordered by their path's kind.

@@ -60,9 +60,9 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 func (s Shards) anomalies() (all []results.Anomaly) {
 	for _, r := range s {
 		counted := r.Plan.Orders > 0 &&
-			slices.ContainsFunc(all, func(a results.Anomaly) bool { return a.Kind == results.ChargedTwice })
+			slices.ContainsFunc(all, func(a results.Anomaly) bool { return a.Kind == results.DuplicateCharge })
 		for _, a := range r.Anomalies {
-			if !counted || a.Kind != results.ChargedTwice {
+			if !counted || a.Kind != results.DuplicateCharge {
 				all = append(all, a)
 			}
 		}

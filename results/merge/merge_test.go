@@ -126,7 +126,7 @@ func TestMerge_KeepsProblemsOfOneShard(t *testing.T) {
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
 		if run := &r.Paths[0].Runs[0]; shard == 2 {
 			run.AuditFailure, run.StealRatio, run.TimedOut = audit, 0.25, 3
-			r.Anomalies = []results.Anomaly{{Kind: results.ChargedTwice, Count: 2}}
+			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 2}}
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))

@@ -12,13 +12,13 @@ type Events = map[results.Event]int64
 
 // Failover returns a record in which a path went through every fault class. Each
 // class has one core scenario, named after it, with one trial. The events happened
-// in the delayed write, and nothing happened elsewhere.
+// to a slow holder, and nothing happened elsewhere.
 func Failover(path string, events Events) *results.Failover {
 	coverage := map[results.FaultClass]results.Coverage{}
 	f := &results.Failover{Coverage: map[string]map[results.FaultClass]results.Coverage{path: coverage}}
 	for _, class := range results.FaultClasses {
-		trial := results.Trial{Events: Events{results.DuplicateCharge: 0, results.DuplicateCall: 0}}
-		if class == results.ClassDelayedWrite {
+		trial := results.Trial{Events: Events{results.RecordedTwice: 0, results.ChargedTwice: 0}}
+		if class == results.ClassSlowHolder {
 			maps.Copy(trial.Events, events)
 		}
 		coverage[class] = results.Coverage{Scenarios: []string{string(class)}}
@@ -37,7 +37,7 @@ func Crash(hold time.Duration, held, orphaned int64) results.Scenario {
 		Replicas: 1, DownAfterNS: 5e8, TTLNS: 30e9, RatePerS: 500, HoldNS: int64(hold),
 		Runs: []results.Trial{{
 			HeldAtFault: held,
-			Events:      Events{results.DuplicateCharge: 0, results.OrphanedLock: orphaned},
+			Events:      Events{results.RecordedTwice: 0, results.OrphanedLock: orphaned},
 			Times:       map[results.Timing]int64{results.Outage: 2e9},
 		}},
 	}

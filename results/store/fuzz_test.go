@@ -56,7 +56,7 @@ func FuzzLoad_Sweep(f *testing.F) {
 }
 
 func FuzzLoad_Failover(f *testing.F) {
-	seed := resultstest.Failover("setnx", resultstest.Events{results.DuplicateCharge: 1})
+	seed := resultstest.Failover("setnx", resultstest.Events{results.RecordedTwice: 1})
 	seed.Schema = results.FailoverSchema
 	seed.Scenarios = append(seed.Scenarios, resultstest.Crash(time.Second, 50, 49))
 	fuzzRecord(f, Failovers, seed,

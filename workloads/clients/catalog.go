@@ -25,7 +25,9 @@ type Client struct {
 	Summary string // one line
 	Service string // the lock service: redis or zookeeper
 	// Waits reports whether the library itself waits for replicas.
-	Waits   bool
+	Waits bool
+	// Renews reports whether the library renews its lease. A custom client is assumed to.
+	Renews  bool
 	Options []Option
 	// Infix is what the library inserts into Redis keys after the common prefix.
 	Infix string
@@ -54,7 +56,8 @@ func Catalog() []Client {
 	return []Client{
 		{
 			Name: "redisson", Summary: "Redisson's RLock (Java): waits for replicas and renews the lease",
-			Service: "redis", Waits: true, Language: "java", Command: java("Redisson"), Configurable: true, Cluster: true,
+			Service: "redis", Language: "java", Command: java("Redisson"),
+			Waits: true, Renews: true, Configurable: true, Cluster: true,
 			Options: []Option{
 				{"lock", []string{"plain", "fenced"}, "RLock, or RFencedLock, which issues fencing tokens"},
 				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
@@ -75,11 +78,12 @@ func Catalog() []Client {
 		},
 		{
 			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis: renews the lease",
-			Service: "redis", Language: "node", Command: []string{"node", "node_redlock.mjs"}, Configurable: true,
+			Service: "redis", Language: "node", Command: []string{"node", "node_redlock.mjs"},
+			Renews: true, Configurable: true,
 		},
 		{
 			Name: "rueidislock", Summary: "rueidislock (Go): renews the lease and notifies the holder of a lost lock",
-			Service: "redis", Infix: "0:", Language: "go", Command: []string{"./rueidislock"},
+			Service: "redis", Infix: "0:", Language: "go", Command: []string{"./rueidislock"}, Renews: true,
 		},
 	}
 }
@@ -87,7 +91,7 @@ func Catalog() []Client {
 // Custom returns a client whose adapter is a user's shell command.
 func Custom(name, command string) Client {
 	return Client{Name: name, Summary: "custom lock client: " + command, Service: "redis",
-		Command: []string{"sh", "-c", command}, Cluster: true}
+		Command: []string{"sh", "-c", command}, Renews: true, Cluster: true}
 }
 
 // Target is an adapter's servers and lock settings.

@@ -59,7 +59,8 @@ var errDuplicate = errors.New("the order has been charged already")
 // isRejection reports whether err is a guard's decision, which leaves the connection
 // usable.
 func isRejection(err error) bool {
-	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrUnknownOrder)
+	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrClaimed) ||
+		errors.Is(err, ErrUnknownOrder)
 }
 
 // commitError means that a COMMIT was sent but not confirmed. All other errors

@@ -17,6 +17,7 @@ type dialect struct {
 	ddl   *strings.Replacer         // translates the schema from MySQL's dialect
 
 	insertIgnore string // format of an INSERT that skips existing rows
+	nowMicros    string // the server's clock, in microseconds since 1970
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// updateAndRead runs an UPDATE of one order, given as its SET and WHERE clauses, and
 	// returns the order's paid column in the same round trip. The error is sql.ErrNoRows
@@ -37,6 +38,7 @@ var dialects = map[database.Engine]dialect{
 		bind:         func(query string) string { return query },
 		ddl:          strings.NewReplacer(),
 		insertIgnore: "INSERT IGNORE INTO %s",
+		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
 		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
 		// It carries 0 if no row matched, and also if the table has a trigger.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (bool, error) {
@@ -72,6 +74,7 @@ var dialects = map[database.Engine]dialect{
 			" ENGINE=InnoDB", "",
 		),
 		insertIgnore: "INSERT INTO %s ON CONFLICT DO NOTHING",
+		nowMicros:    "(extract(epoch FROM now()) * 1000000)::bigint",
 		warmUp:       "SELECT * FROM %s ORDER BY 1 LIMIT 1",
 		// Unlike MySQL, PostgreSQL can skip the fsync for one transaction.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error) {

@@ -57,7 +57,7 @@ func TestGuards_MessageLost(t *testing.T) {
 // roundTrips is the documented count for Read + Charge, by guard.
 var roundTrips = map[string]int{
 	"none": 1 + 4, "token": 1 + 4, "marker": 1 + 5, "version": 1 + 4, "combined": 1 + 4, "row lock": 2 + 3,
-	"conditional": 1 + 4, "unique key": 1 + 4,
+	"conditional": 1 + 4, "unique key": 1 + 4, "claim": 1 + 4,
 }
 
 func TestGuards_RoundTrips(t *testing.T) {

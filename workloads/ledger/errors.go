@@ -20,6 +20,8 @@ func Kind(err error) string {
 		return ""
 	case errors.Is(err, ErrStale):
 		return "ledger-stale"
+	case errors.Is(err, ErrClaimed):
+		return "ledger-claimed"
 	case errors.Is(err, ErrUnresolved):
 		return "ledger-unresolved"
 	case errors.Is(err, ErrUnknownOrder):

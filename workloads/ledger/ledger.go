@@ -42,6 +42,9 @@ func (o Outcome) String() string {
 // token that is at least as new as ours.
 var ErrStale = errors.New("token is stale: another holder has read the order since")
 
+// ErrClaimed is returned by Read while another job's claim on the order is pending.
+var ErrClaimed = errors.New("another job has claimed the order")
+
 // ErrUnknownOrder means that an order is not in the ledger: it was never
 // created, or the tables belong to another run.
 var ErrUnknownOrder = errors.New("no such order in the ledger")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 // fixture holds seeded tables on a real server, and a pool to them.
@@ -95,7 +96,7 @@ func guards(d *DB) map[string]Guard {
 	return map[string]Guard{
 		"none": d.Plain(), "token": d.Token(), "marker": d.Marker(), "version": d.Version(),
 		"combined": d.Combined(), "row lock": d.RowLock(),
-		"conditional": d.Conditional(), "unique key": d.UniqueKey(),
+		"conditional": d.Conditional(), "unique key": d.UniqueKey(), "claim": d.Claim(time.Hour),
 	}
 }
 

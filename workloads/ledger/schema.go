@@ -64,7 +64,9 @@ func (n tableNames) create() []string {
 			paid TINYINT NOT NULL DEFAULT 0,
 			version BIGINT NOT NULL DEFAULT 0,
 			fence BIGINT UNSIGNED NOT NULL DEFAULT 0,
-			fence_holder BIGINT UNSIGNED NOT NULL DEFAULT 0
+			fence_holder BIGINT UNSIGNED NOT NULL DEFAULT 0,
+			claimed_by BIGINT UNSIGNED NOT NULL DEFAULT 0,
+			claimed_until BIGINT NOT NULL DEFAULT 0
 		) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.charges + ` (` + charge + `) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.uniqueCharges + ` (` + charge + `, UNIQUE (order_id)) ENGINE=InnoDB`,

@@ -61,7 +61,7 @@ because no failover was observed; 1 the baseline or the trigger failed.`,
 	})
 	f.external.flags(c)
 	c.Flag("out").Usage = "results `directory` to create (default results/<UTC time>)"
-	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…), to count duplicate charges [$LOCKCOST_LEDGER]"
+	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…), to run the guards [$LOCKCOST_LEDGER]"
 	c.Flag("redlock").Hidden = true
 	for _, service := range workloads.Services() {
 		c.Flag(service.Name).Hidden = true

@@ -181,9 +181,12 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		want := map[string][3]int64{ // setnx-wait wrote such keys too, but did not acknowledge them
 			"setnx": {lost, lost, lost}, "idempotent": {lost, lost, 0}, "setnx-wait": {0, 0, 0},
 		}[p.Path]
-		got := [3]int64{p.Events[results.LostGrant], p.Events[results.DoubleGrant], p.Events[results.DuplicateCharge]}
+		got := [3]int64{p.Events[results.LostGrant], p.Events[results.DoubleGrant], p.Events[results.RecordedTwice]}
 		if got != want || lost == 0 || history.Overlaps(ops).DoubleGrants != want[1] {
-			t.Errorf("%s: lost locks, double grants, duplicate charges = %v, want %v", p.Path, got, want)
+			t.Errorf("%s: lost locks, double grants, recorded twice = %v, want %v", p.Path, got, want)
+		}
+		if got := p.Events[results.ChargedTwice]; got != want[1] {
+			t.Errorf("%s: %d orders charged twice, want one for each of %d double grants", p.Path, got, want[1])
 		}
 		if p.OutageNS <= record.Plan.HoldNS || p.Events[results.OrphanedLock] == 0 {
 			t.Errorf("%s: got an outage of %d ns and %v; want one beyond the hold, and orphans", p.Path, p.OutageNS, p.Events)

@@ -31,9 +31,9 @@ func newFailover() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "failover",
 		Short: "Inject faults and count each path's anomalies",
-		Long: `Failover injects the faults that lose locks and counts each path's anomalies, such as double grants
-and duplicate charges. It also measures the outage. Two clients compete for every
-order, so a lost lock is detected. Each path gets the scenarios of its own lock service; see
+		Long: `Failover injects the faults that lose locks and counts the orders that are charged twice by a
+payment provider, recorded twice in the ledger, or left unfinished. It also measures the outage.
+Two clients compete for every order. Each path gets the scenarios of its own lock service; see
 "lockcost list scenarios". Anomalies are expected here, and do not change the exit status.
 
 Every trial starts fresh servers. Failover never connects to yours, even if LOCKCOST_REDIS is set.`,
@@ -42,8 +42,8 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
-  # only the safety matrix, for every path
-  lockcost failover --paths all --scenario core --untimed --quick
+  # only the safety matrix, without and with an idempotency key
+  lockcost failover --paths conditional,conditional:provider-key=yes --scenario core --untimed --quick
 
   # the outage after a crash, with your load and settings
   lockcost failover --scenario crash-steady --rate 200 --hold 40ms --replicas 2 --down-after 5s`,
@@ -84,7 +84,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
 		f.topologyFlag(set)
-		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary; some scenarios add a second")
+		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary")
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationVar(&p.DownAfter, "down-after", p.DownAfter,
 			"Sentinel's down-after time, or the node timeout of a cluster (there 1s by default)")

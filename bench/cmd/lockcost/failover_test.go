@@ -89,9 +89,9 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 			t.Error(err)
 			continue
 		}
-		if n := history.DuplicateCharges(header.Charges); n != trial.Events[results.DuplicateCharge] {
+		if n := history.Duplicates(header.Charges); n != trial.Events[results.RecordedTwice] {
 			t.Errorf("%s %s: %d duplicate charges in the record, %d by the history",
-				s.Label(), s.Path, trial.Events[results.DuplicateCharge], n)
+				s.Label(), s.Path, trial.Events[results.RecordedTwice], n)
 		}
 		ops = history.WithoutRetries(ops)
 		granted := int64(0)

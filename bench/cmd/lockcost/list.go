@@ -30,8 +30,9 @@ func newList() *cobra.Command {
 		Use:   "list paths|guards|scenarios",
 		Short: "List the paths, the guards or the failover scenarios",
 		Long: `List prints the values of --paths and of failover --scenario. A path takes options as
-name:option=value. Any lock takes guard=NAME. A guard that checks tokens gets them from the lock,
-or from token=ledger, etcd or zookeeper. Core scenarios decide the safety matrix.`,
+name:option=value. Any lock takes guard=NAME, and any path provider-key=yes, which sends the payment
+provider an idempotency key. A guard that checks tokens gets them from the lock, or from
+token=ledger, etcd or zookeeper. Core scenarios decide the safety matrix.`,
 		Example: `  lockcost list paths
   lockcost list scenarios --format json`,
 		ValidArgs: slices.Sorted(maps.Keys(catalogs)),

@@ -23,6 +23,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/workloads"
+	"lockcost/workloads/provider"
 )
 
 // cleanupTimeout limits the audit, and the removal of keys and tables.
@@ -42,6 +43,7 @@ type drill struct {
 	stack     *env.Stack
 	namespace *workloads.Namespace
 	settings  workloads.Settings
+	payments  *provider.Process
 	clock     history.Clock
 	observer  *primary.Observer
 	paths     []*pathRun
@@ -50,6 +52,7 @@ type drill struct {
 
 // Run runs a valid plan on a stack, and saves the record and the histories to dir. Once the
 // load has started it always returns a record, also with an error or after ctx has ended.
+// The program must pass provider.Worker to reexec.Main.
 func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[results.Drill],
 	output Output) (*results.Drill, error) {
 	d := &drill{
@@ -140,7 +143,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 		audits.Go(func() error { return d.audit(ctx, p, r.Paths[i].Events) })
 	}
 	if err := audits.Wait(); err != nil {
-		r.Inconclusive = append(r.Inconclusive, "orphaned locks or duplicate charges could not be counted")
+		r.Inconclusive = append(r.Inconclusive, "orphaned locks, payments or charges could not be counted")
 		d.warnf("%v", err)
 	}
 	return errors.Join(err, dir.Save(r))

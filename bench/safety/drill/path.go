@@ -116,12 +116,16 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	if err == nil && !p.unseen {
 		events[results.OrphanedLock] = orphans
 	}
-	if !d.plan.Ledger {
+	payments, providerErr := d.payments.Payments(ctx, p.firstOrder, p.orders)
+	if providerErr == nil {
+		events[results.ChargedTwice] = history.Duplicates(payments)
+	}
+	if err = errors.Join(err, providerErr); !d.plan.Ledger {
 		return err
 	}
 	charges, ledgerErr := d.namespace.Tables.Audit(ctx, p.firstOrder, int(p.orders))
 	if ledgerErr == nil {
-		events[results.DuplicateCharge] = charges.Duplicated
+		events[results.RecordedTwice] = charges.Duplicated
 	}
 	return errors.Join(err, ledgerErr)
 }

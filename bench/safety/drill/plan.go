@@ -23,7 +23,7 @@ type Plan struct {
 	// Trigger is a shell command that causes the failover. If it is empty, the drill waits
 	// for someone else to cause it.
 	Trigger string
-	Ledger  bool // run the job under each lock, and count duplicate charges
+	Ledger  bool // without one, a job only pays
 
 	Rate     float64       // new locks per second, divided among the paths
 	Hold     time.Duration // see traffic.Contests

@@ -15,6 +15,7 @@ import (
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/provider"
 )
 
 // ledgerConnections is the size of the pool that all clients share.
@@ -96,8 +97,11 @@ func (d *drill) checkPaths(ctx context.Context) error {
 	return nil
 }
 
-// connect creates each path's orders and connects its two clients.
+// connect starts the payment provider, creates each path's orders and connects its two clients.
 func (d *drill) connect(ctx context.Context) (err error) {
+	if d.payments, err = provider.Start(ctx, provider.Options{}); err != nil {
+		return err
+	}
 	d.settings.Workers = d.plan.connections()
 	orders := d.plan.orders()
 	for i, path := range d.plan.Paths {
@@ -109,7 +113,8 @@ func (d *drill) connect(ctx context.Context) (err error) {
 		}
 		p.traffic, err = traffic.Open(ctx, traffic.Config{
 			Path: path, Stacks: [2]*env.Stack{d.stack, d.stack}, FirstOrder: p.firstOrder, Orders: orders,
-			Options: client.Options{Settings: d.settings, GuaranteedTTL: d.plan.TTL, Timeout: d.plan.OpTimeout},
+			Providers: [2]string{d.payments.Addr, d.payments.Addr},
+			Options:   client.Options{Settings: d.settings, GuaranteedTTL: d.plan.TTL, Timeout: d.plan.OpTimeout},
 		})
 		if err != nil {
 			return err
@@ -124,7 +129,7 @@ func (d *drill) connect(ctx context.Context) (err error) {
 func (d *drill) cleanUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	var errs []error
+	errs := []error{d.payments.Close()}
 	if d.observer != nil {
 		d.observer.Close()
 	}

@@ -1,7 +1,10 @@
 package failover
 
 import (
+	"errors"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"lockcost/env"
@@ -29,7 +32,7 @@ func observableServices(match func(*lock.Service) bool) []*lock.Service {
 // Catalog lists every scenario.
 func Catalog() []Scenario {
 	return slices.Concat(
-		crashes(), pausedHolders(), isolatedHolders(), keyLosses(),
+		crashes(), keyLosses(), isolatedHolders(), slowHolders(), lostWork(),
 		onlyOn(env.TopologySentinel, partitions(), plannedFailovers()),
 		onlyOn(env.TopologyCluster, clusterScenarios()),
 		leaderLosses(), nodeLosses(), majorityLosses(),
@@ -49,21 +52,15 @@ const steadyName = "crash-steady"
 
 // crashes are the scenarios in which the primary is killed.
 func crashes() []Scenario {
-	unreplicated := Scenario{
-		Name: "crash-unreplicated", Class: results.ClassCrash,
-		Summary: "replication is black-holed, locks are granted, the primary is killed",
-		Needs:   Needs{Replicas: 1, Network: true},
-		Before:  []step{stallReplication(replicas)},
-		Fault:   []step{kill(primary)},
-		After:   []step{awaitFailover, restoreOldPrimary, awaitAgreement},
-	}
-	two := unreplicated
-	two.Variant = "two-replicas"
-	two.Core = true
-	two.Needs.Replicas = 2
-	two.After = []step{awaitFailover, awaitGrant, awaitAgreement}
 	return []Scenario{
-		unreplicated, two,
+		{
+			Name: "crash-unreplicated", Class: results.ClassCrash, Core: true,
+			Summary: "replication is black-holed, locks are granted, the primary is killed",
+			Needs:   Needs{Replicas: 1, Network: true},
+			Before:  []step{stallReplication(replicas)},
+			Fault:   []step{kill(primary)},
+			After:   []step{awaitFailover, restoreOldPrimary, awaitGrant, awaitAgreement},
+		},
 		{
 			Name: steadyName, Timed: true, Class: results.ClassCrash, Core: true,
 			Summary: "the primary is killed under load",
@@ -117,9 +114,9 @@ func crashes() []Scenario {
 // with the old one.
 func partitions() []Scenario {
 	partition := Scenario{
-		Name: "partition", Class: results.ClassPartition, Core: true,
+		Name: "partition", Class: results.ClassIsolation, Core: true,
 		Summary: "the primary and the first client are partitioned from all others, then the network heals",
-		Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true},
+		Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, Pinned: true},
 		Fault: []step{
 			network(blackHole, replicas, primary),
 			network(blackHole, sentinels, primary),
@@ -130,27 +127,43 @@ func partitions() []Scenario {
 	guarded := partition
 	guarded.Variant = "min-replicas"
 	guarded.Needs.MinReplicas = true
-	guarded.Core = false
+	guarded.Summary += "; with min-replicas-to-write 1"
+	guarded.Class, guarded.Core = "", false
 	return []Scenario{partition, guarded}
 }
 
 // plannedFailovers are the scenarios that an operator causes.
 func plannedFailovers() []Scenario {
 	manual := Scenario{
-		Name: "manual", Timed: true, Class: results.ClassPlannedFailover,
+		Name: "manual", Timed: true, Class: results.ClassPlannedFailover, Core: true,
 		Summary: "SENTINEL FAILOVER under load",
-		Needs:   Needs{Replicas: 1, Hold: failoverMargin},
-		Fault:   []step{sentinelFailover},
+		Needs:   Needs{Replicas: 1, Hold: 2 * failoverMargin},
+		Fault:   []step{sentinelFailover()},
 		// Until clients know the new primary, the old one grants locks that
 		// the new one does not have.
-		After: []step{awaitWrite(replicas), recordLost, awaitAnnouncement, recordLostNow, awaitReleases, awaitAgreement},
+		After: []step{
+			awaitWrite(replicas), recordLost, awaitAnnouncement, recordLostNow, awaitReleases, awaitAgreement, awaitStragglers,
+		},
 	}
-	// A second replica keeps acknowledging the old primary's writes for a while.
-	two := manual
-	two.Variant = "two-replicas"
-	two.Core = true
-	two.Timed = false
-	two.After = append(slices.Clone(manual.After), awaitStragglers)
-	two.Needs = Needs{Replicas: 2, Hold: 2 * failoverMargin}
-	return []Scenario{manual, two}
+	coordinated := manual
+	coordinated.Variant = "coordinated"
+	coordinated.Summary = "SENTINEL FAILOVER COORDINATED under load: the primary hands over (Valkey 9)"
+	coordinated.Class, coordinated.Core = "", false
+	coordinated.Requires = valkey9
+	// The hand-over closes the Sentinels' connections. With a down-after of a second or less they
+	// take that for a failure, and fail over again without coordination.
+	coordinated.Needs.DownAfter = stableNodeTimeout
+	coordinated.Fault = []step{sentinelFailover("COORDINATED")}
+	return []Scenario{manual, coordinated}
+}
+
+func valkey9(e results.Environment) error {
+	if slices.ContainsFunc(e.Servers, func(s results.Server) bool {
+		major, _, _ := strings.Cut(s.Version, ".")
+		n, _ := strconv.Atoi(major)
+		return s.Kind == "Valkey" && n >= 9
+	}) {
+		return nil
+	}
+	return errors.New("needs Valkey 9 as --redis-server")
 }

@@ -26,9 +26,9 @@ func clusterScenarios() []Scenario {
 	handover := []step{awaitWrite(firstReplica), awaitAnnouncement, recordLostNow, awaitReleases, awaitHealthy}
 	return []Scenario{
 		{
-			Name: "minority-primary", Class: results.ClassPartition, Core: true,
+			Name: "minority-primary", Class: results.ClassIsolation, Core: true,
 			Summary: "a primary and the first client are partitioned from the rest of the cluster, then healed",
-			Needs:   Needs{Replicas: 2, Network: true, ClientProxies: true, Pinned: true, Rate: 50},
+			Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, Pinned: true, Rate: 50},
 			Fault: []step{
 				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary), isolatePrimary,
 			},
@@ -37,15 +37,15 @@ func clusterScenarios() []Scenario {
 		{
 			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,
 			Summary: "CLUSTER FAILOVER on a replica that lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
+			Needs:   Needs{Replicas: 1, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover()},
 			After:   handover,
 		},
 		{
-			Name: "cluster-failover", Variant: "takeover", Class: results.ClassPlannedFailover, Core: true,
+			Name: "cluster-failover", Variant: "takeover",
 			Summary: "CLUSTER FAILOVER TAKEOVER on a replica that lags by 200 ms",
-			Needs:   Needs{Replicas: 2, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
+			Needs:   Needs{Replicas: 1, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
 			Before:  lagging,
 			Fault:   []step{clusterFailover("TAKEOVER")},
 			After:   handover,

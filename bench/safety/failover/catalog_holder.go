@@ -3,17 +3,20 @@ package failover
 import (
 	"time"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/env"
 	"lockcost/results"
+	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
 
-// pausedHolders are the scenarios that pause a holder for longer than its lease.
-func pausedHolders() (all []Scenario) {
+// slowHolders are the scenarios in which a job takes longer than its lease.
+func slowHolders() (all []Scenario) {
 	for _, point := range []client.Point{client.BeforeRead, client.BeforeWrite, client.AfterCheck} {
 		all = append(all, Scenario{
 			Name: "paused-holder", Variant: string(point),
-			Class: results.ClassPausedHolder, Core: point == client.AfterCheck,
+			Class: results.ClassSlowHolder, Core: point == client.AfterCheck,
 			Summary: "the holder's process is paused beyond its lease, " +
 				"and resumes after another client has done the job",
 			For:    allServicesOrNone,
@@ -23,45 +26,92 @@ func pausedHolders() (all []Scenario) {
 			After:  []step{awaitExpiry, awaitTTL, takeOver(), resumeHolder, awaitHealthy},
 		})
 	}
-	return all
+	return append(all, Scenario{
+		Name: "delayed-write", Class: results.ClassSlowHolder, Core: true,
+		Summary: "the holder's network stalls; " +
+			"writes that it sent under its lease arrive after the lease has ended",
+		For: allServicesOrNone,
+		Needs: Needs{
+			Replicas: 1, Network: true, ClientProxies: true, LedgerProxy: true, NoLoad: true, TTL: 2 * holderTTL,
+		},
+		Before: []step{holdLocks(client.BeforeWrite)},
+		// A lease that is renewed ends only if the renewals stall too.
+		Fault: []step{delayWrites, network(blackHole, firstClient, lockNodes)},
+		After: []step{awaitExpiry, awaitTTL, takeOver(), heal, releaseLocks, requireDelayedCommit, awaitHealthy},
+	})
 }
 
-// isolatedHolders are the scenarios in which the holder's network fails.
+// isolatedHolders are the scenarios in which the holder cannot reach its lock service. Its
+// job would be safe otherwise: it outlasts a lease that is renewed, but not a fixed TTL.
 func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
-			Name: "holder-cut-off", Class: results.ClassPartition, Core: true,
-			Summary: "the holder cannot reach the lock service for longer than its lease, but can reach the ledger",
-			For:     allServices,
-			Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
-			Before:  []step{holdLocks},
-			Fault:   []step{network(blackHole, firstClient, lockNodes)},
-			After:   []step{takeOver(awaitExpiry), wait(noticeTime), chargeOrders, heal, releaseLocks, awaitHealthy},
+			Name: "holder-cut-off", Variant: "renewed", Class: results.ClassHolderCutOff, Core: true,
+			Summary: "the holder cannot renew its lease until that has ended, but can reach the ledger",
+			For:     allServices, Only: workloads.Path.Renews,
+			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
+			Before: []step{holdLocks(client.BeforeWrite)},
+			Fault:  []step{network(blackHole, firstClient, lockNodes)},
+			After:  []step{takeOver(awaitExpiry), wait(noticeTime), chargeOrders, heal, releaseLocks, awaitHealthy},
 		},
 		{
-			// For a path without a lock service, this is the partition that matters.
-			Name: "ledger-cut-off", Class: results.ClassPartition, Core: true,
-			Summary: "the holder's connections to the ledger are reset between its read and its write",
+			Name: "holder-cut-off", Variant: "fixed-ttl", Class: results.ClassHolderCutOff, Core: true,
+			Summary: "the holder cannot reach the lock service, and finishes its job within the TTL",
+			For:     allServices, Only: func(p workloads.Path) bool { return !p.Renews() },
+			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true},
+			Before: []step{holdLocks(client.BeforeWrite)},
+			Fault:  []step{network(blackHole, firstClient, lockNodes)},
+			After:  []step{wait(holderTTL + noticeTime), requestOnce, chargeOrders, heal, releaseLocks, awaitHealthy},
+		},
+		{
+			// The ledger is the lock service of a path without one.
+			Name: "ledger-cut-off", Class: results.ClassHolderCutOff, Core: true,
+			Summary: "the holder's connections to the ledger are reset between its payment and its write",
 			For:     []*lock.Service{nil},
 			Needs:   Needs{LedgerProxy: true, NoLoad: true, TTL: holderTTL},
-			Before:  []step{holdLocks},
-			Fault:   []step{resetLedgerConnections},
+			Before:  []step{holdLocks(client.BeforeWrite)},
+			Fault:   []step{setProxy(reset)},
 			After:   []step{takeOver(), heal, chargeOrders, releaseLocks},
 		},
+	}
+}
+
+// lostWork are the scenarios in which the lock works, but a payment or its record is forgotten.
+func lostWork() []Scenario {
+	return []Scenario{
 		{
-			Name: "delayed-write", Class: results.ClassDelayedWrite, Core: true,
-			Summary: "the holder's network stalls; " +
-				"writes that it sent under its lease arrive after the lease has ended",
-			For: allServicesOrNone,
-			Needs: Needs{
-				Replicas: 1, Network: true, ClientProxies: true, LedgerProxy: true, NoLoad: true, TTL: 2 * holderTTL,
-			},
-			Before: []step{holdLocks},
-			// A lease that is renewed ends only if the renewals stall too.
-			Fault: []step{delayWrites, network(blackHole, firstClient, lockNodes)},
-			After: []step{awaitExpiry, takeOver(), heal, releaseLocks, requireDelayedCommit, awaitHealthy},
+			Name: "holder-killed", Class: results.ClassHolderDies, Core: true,
+			Summary: "the holder's process is killed between its payment and its commit",
+			For:     allServicesOrNone,
+			Needs:   Needs{Replicas: 1, NoLoad: true, TTL: holderTTL, DownAfter: stableNodeTimeout},
+			Before:  []step{startHolder(client.BeforeWrite), awaitPayments},
+			Fault:   []step{killHolder},
+			After:   []step{awaitExpiry, awaitTTL, takeOver(), awaitHealthy},
+		},
+		{
+			Name: "reply-lost", Class: results.ClassReplyLost, Core: true,
+			Summary: "the provider charges the customer, but the connection is reset before its reply arrives",
+			For:     allServicesOrNone,
+			Needs:   Needs{Replicas: 1, ProviderProxy: true, NoLoad: true, TTL: 2 * holderTTL, DownAfter: stableNodeTimeout},
+			Before:  []step{holdLocks(client.BeforePay)},
+			Fault:   []step{setProxy(env.RouteState{HoldReplies: true}), startJobs, awaitPayments, setProxy(reset)},
+			After:   []step{releaseLocks, takeOver(), awaitHealthy},
+		},
+		{
+			Name: "ledger-failover", Class: results.ClassLedgerFailover, Core: true,
+			Summary: "the ledger is killed, and a replica without its last commits is promoted; " +
+				"half of those orders are requested again",
+			For: allServicesOrNone, Requires: mySQLFamily,
+			Needs:  Needs{Replicas: 1, LedgerReplica: true, NoLoad: true, DownAfter: stableNodeTimeout},
+			Before: []step{disconnectLedgerReplica, holdLocks(client.BeforeWrite), chargeOrders, releaseLocks},
+			Fault:  []step{kill(named("ledger")), promoteLedgerReplica},
+			After:  []step{forgetHalf, takeOver(), awaitHealthy},
 		},
 	}
+}
+
+func mySQLFamily(e results.Environment) error {
+	return experiment.ErrorIf(e.Ledger() == "PostgreSQL", "needs MySQL or MariaDB as the ledger")
 }
 
 // keyLosses are the scenarios in which Redis loses keys without a failover.
@@ -72,7 +122,7 @@ func keyLosses() []Scenario {
 			Summary: "cache entries fill Redis to maxmemory, and the policy volatile-lru evicts held locks",
 			For:     redisServices,
 			Needs:   Needs{Replicas: 1, NoLoad: true},
-			Before:  []step{holdLocks},
+			Before:  []step{holdLocks(client.BeforeWrite)},
 			Fault:   []step{evictLocks},
 			After:   []step{takeOver(), chargeOrders, releaseLocks, awaitHealthy},
 		},
@@ -80,7 +130,7 @@ func keyLosses() []Scenario {
 			Name: "counter-reset", Class: results.ClassRestart, Core: true,
 			Summary: "after 100 million fencing tokens, orders are read but left unpaid; then the primary restarts",
 			Needs:   Needs{Replicas: 1, NoLoad: true, DownAfter: 3 * time.Second},
-			Before:  []step{ageCounter, holdLocks, releaseLocks},
+			Before:  []step{ageCounter, holdLocks(client.BeforePay), releaseLocks},
 			Fault:   []step{kill(primary), restart(primary)},
 			After:   []step{awaitWrite(primary), awaitHealthy, takeOver()},
 		},

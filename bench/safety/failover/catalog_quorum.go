@@ -37,7 +37,15 @@ func leaderLosses() []Scenario {
 			After:   []step{awaitElection, awaitService},
 		},
 		{
-			Name: "leader-paused", Timed: true, Class: results.ClassPartition, Core: true,
+			Name: "leader-isolated", Class: results.ClassIsolation, Core: true,
+			Summary: "the leader and the first client are partitioned from all others, then the network heals",
+			For:     ensembles,
+			Needs:   Needs{Hold: 6 * time.Second, Network: true, ClientProxies: true, FastElection: true},
+			Fault:   []step{network(reset, firstClient, followers), network(reset, secondClient, leader), isolateLeader},
+			After:   []step{awaitElection, awaitService, requireSplit, rejoin(heal)},
+		},
+		{
+			Name: "leader-paused", Timed: true,
 			Summary: "the leader is paused under load until another is elected (ZooKeeper: tickTime 500 ms)",
 			For:     ensembles,
 			Needs:   Needs{Hold: 6 * time.Second, Rate: leaderRate, FastElection: true},
@@ -69,7 +77,15 @@ func nodeLosses() []Scenario {
 			After:   []step{awaitService},
 		},
 		{
-			Name: "node-paused", Timed: true, Class: results.ClassPartition, Core: true,
+			Name: "node-isolated", Class: results.ClassIsolation, Core: true,
+			Summary: "one of the servers and the first client are partitioned from all others, then the network heals",
+			For:     redlock,
+			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
+			Fault:   []step{network(reset, firstClient, otherNodes), network(reset, secondClient, lostNode)},
+			After:   []step{awaitService, heal, awaitHealthy},
+		},
+		{
+			Name: "node-paused", Timed: true,
 			Summary: "one of the servers is paused under load, and resumed after 3 s",
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
@@ -106,7 +122,7 @@ func majorityLosses() []Scenario {
 			After:   []step{runWithoutQuorum, rejoin(restart(majority)), awaitService},
 		},
 		{
-			Name: "no-majority", Variant: "cut-off", Class: results.ClassPartition,
+			Name: "no-majority", Variant: "cut-off",
 			Summary: "all members run, but the network between them is black-holed for 3 s",
 			For:     observableServices(func(s *lock.Service) bool { return s.PeerProxy }),
 			Needs:   Needs{Hold: quorumLossHold, Network: true},

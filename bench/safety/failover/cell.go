@@ -39,6 +39,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 		s.Timed = false
 		s.Needs.Rate = 0
 	}
+	if s.Needs.Replicas > p.Replicas && path.Service() == workloads.Redis {
+		s.Class, s.Core = "", false
+	}
 	if p.cluster() && s.Needs.NoLoad {
 		s.Needs.DownAfter = stableNodeTimeout
 	}
@@ -82,6 +85,7 @@ func (c *cell) setup() check.Setup {
 	return check.Setup{
 		Locks:     c.path.Service() != nil,
 		Load:      !s.Needs.NoLoad,
+		Hold:      c.load.Hold,
 		Degraded:  !s.Needs.NoLoad && s.Before != nil,
 		ShortHold: s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
 	}
@@ -145,6 +149,15 @@ func (c *cell) ttl() time.Duration {
 	}
 }
 
+// claimTTL is how long a claim of guard=claim is pending. It is not renewed, so a holder that is
+// not slow has one that outlasts its job.
+func (c *cell) claimTTL() time.Duration {
+	if c.scenario.Class == results.ClassHolderCutOff {
+		return c.plan.TTL
+	}
+	return c.ttl()
+}
+
 // guaranteedTTL is the minimum lifetime of a lock, counted from the request: see
 // history.Op.TTLNS. It is 0 for paths without a lock.
 //
@@ -165,7 +178,7 @@ func (c *cell) guaranteedTTL() time.Duration {
 func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.Workers = c.connections()
-	s.TTL = c.ttl()
+	s.TTL, s.ClaimTTL = c.ttl(), c.claimTTL()
 	if c.path.Guard().HoldsTransaction {
 		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
 		s.LedgerPool = s.Workers
@@ -187,6 +200,9 @@ const libraryRate = 50
 // libraryWeight is the weight of two lock library processes, most of which are JVMs.
 const libraryWeight = 3
 
+// ledgerWeight is the weight of creating a ledger and its replica.
+const ledgerWeight = 4
+
 // weight is the CPU cost of a trial, relative to a trial of a replicated Redis. ZooKeeper
 // is heavy because a JVM is busy for seconds after it starts.
 func (c *cell) weight() int {
@@ -197,6 +213,9 @@ func (c *cell) weight() int {
 	}
 	if c.path.Client() != nil {
 		weight += libraryWeight
+	}
+	if spec.Ledger {
+		weight += ledgerWeight
 	}
 	if c.plan.cluster() {
 		weight += float64(spec.Replicas) // three more servers each
@@ -242,7 +261,7 @@ const failoverTimeout = 10 * time.Second
 // time Sentinel reconfigures a replica, which would then bypass its proxy.
 const proxiedFailoverTimeout = 30 * time.Second
 
-// spec returns the servers that a trial starts. All trials share one ledger.
+// spec returns the servers that a trial starts. Most trials share one ledger.
 func (c *cell) spec() env.Spec {
 	n := c.scenario.Needs
 	spec := env.Spec{NoRedis: true}
@@ -261,7 +280,7 @@ func (c *cell) spec() env.Spec {
 		spec.MinSession = service.FailoverSession
 	}
 	spec = spec.Merge(c.path.Needs(c.settings()))
-	spec.Ledger = false
+	spec.Ledger, spec.LedgerReplica, spec.RelaxedLedger = n.LedgerReplica, n.LedgerReplica, true
 	spec.Network = n.Network && c.path.Service() != nil
 	return spec
 }

@@ -13,14 +13,14 @@ import (
 	"lockcost/results"
 )
 
-func clusterCell(t *testing.T, scenario, path string) *cell {
+func clusterCell(t *testing.T, scenario, path string, replicas int) *cell {
 	t.Helper()
 	found, err := Find(scenario)
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := DefaultPlan()
-	p.Topology, p.DownAfter = env.TopologyCluster, DefaultNodeTimeout
+	p.Topology, p.DownAfter, p.Replicas = env.TopologyCluster, DefaultNodeTimeout, replicas
 	return p.cell(found[0], findPath(t, path))
 }
 
@@ -28,15 +28,16 @@ func TestCluster_Outcomes(t *testing.T) {
 	envtest.Long(t)
 	tests := []struct {
 		scenario, path string
+		replicas       int
 		losesLocks     bool
 		wantError      string // evidence that clients met the fault
 	}{
-		{"crash-unreplicated", "setnx", true, ""},
-		{"crash-unreplicated:two-replicas", "setnx-wait", false, ""},
-		{"minority-primary", "setnx", true, "redis-clusterdown"},
-		{"cluster-failover:lagging", "setnx", false, ""},
-		{"cluster-failover:takeover", "setnx", true, ""},
-		{"slot-migration", "fencing", false, "redis-tryagain"},
+		{"crash-unreplicated", "setnx", 1, true, ""},
+		{"crash-unreplicated", "setnx-wait", 2, false, ""},
+		{"minority-primary", "setnx", 1, true, "redis-clusterdown"},
+		{"cluster-failover:lagging", "setnx", 1, false, ""},
+		{"cluster-failover:takeover", "setnx", 1, true, ""},
+		{"slot-migration", "fencing", 1, false, "redis-tryagain"},
 	}
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
@@ -44,7 +45,7 @@ func TestCluster_Outcomes(t *testing.T) {
 			var g errgroup.Group
 			g.SetLimit(3)
 			for _, test := range tests {
-				c := clusterCell(t, test.scenario, test.path)
+				c := clusterCell(t, test.scenario, test.path, test.replicas)
 				g.Go(func() error {
 					o, err := runCell(t, c, common)
 					if err != nil {
@@ -66,7 +67,7 @@ func TestCluster_Outcomes(t *testing.T) {
 
 func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLocks bool) {
 	t.Helper()
-	for _, event := range []results.Event{results.LostGrant, results.DoubleGrant, results.DuplicateCharge} {
+	for _, event := range []results.Event{results.LostGrant, results.DoubleGrant, results.RecordedTwice} {
 		n, checked := trial.Events[event]
 		if !checked && losesLocks && event == results.LostGrant {
 			continue // not counted if the failover outlasts the hold time
@@ -85,7 +86,7 @@ func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLoc
 // With a replica RTT, the primaries announce the addresses of their proxies.
 func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 	envtest.Long(t)
-	c := clusterCell(t, steadyName, "setnx")
+	c := clusterCell(t, steadyName, "setnx", 1)
 	c.rtt, c.load.Rate = 10*time.Millisecond, 50
 	o, err := runCell(t, c, newSharedWith(t, process.Provider{}))
 	if err != nil {
@@ -97,7 +98,8 @@ func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 }
 
 func TestCluster_CoversEveryFaultClass(t *testing.T) {
-	for class, c := range coverage(env.TopologyCluster, findPath(t, "setnx")) {
+	p := newPlan(t, func(p *Plan) { p.Topology, p.Replicas = env.TopologyCluster, 2 })
+	for class, c := range p.coverage(findPath(t, "setnx")) {
 		if len(c.Scenarios) == 0 {
 			t.Errorf("no core scenario for class %s", class)
 		}

@@ -15,7 +15,7 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 	envtest.Long(t)
 	var all []trialSpec
 	for _, label := range []string{
-		"watchdog:notify=yes", "idempotent:key=marker", "fencing:token=ledger", "fencing:token=etcd",
+		"setnx:guard=claim", "watchdog:notify=yes", "idempotent:key=marker", "fencing:token=ledger", "fencing:token=etcd",
 		"etcd:guard=token", "zookeeper:guard=token",
 	} {
 		all = append(all, trialSpec{"delayed-write", label})
@@ -32,9 +32,9 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 		t.Run(w.path, func(t *testing.T) {
 			path := findPath(t, w.path)
 			o.expect(t, events{
-				results.DuplicateCharge: !path.Guarded(),
-				results.DuplicateCall:   !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
-				results.LostCharge:      none,
+				results.RecordedTwice: !path.Guarded(),
+				results.ChargedTwice:  !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
+				results.LostCharge:    none,
 			})
 		})
 	}

@@ -26,54 +26,55 @@ type expectation struct {
 }
 
 // expectations groups the trials by the path whose servers they need. Short tests run the
-// first four, one for each default path.
+// first four.
 var expectations = map[string][]expectation{
 	"setnx": {
 		{"crash-unreplicated", "setnx", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some, results.LostCharge: none}, nil},
+			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none}, nil},
 		{"crash-unreplicated", "fencing", events{
-			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some}, nil},
+			results.DoubleGrant: some, results.RecordedTwice: none, results.RepeatedToken: some}, nil},
 		{"crash-unreplicated", "idempotent", events{
-			results.DoubleGrant: some, results.DuplicateCharge: none, results.LostCharge: none}, nil},
-		{"crash-unreplicated:two-replicas", "setnx-wait", events{
-			results.DoubleGrant: none, results.DuplicateCharge: none}, nil},
+			results.DoubleGrant: some, results.RecordedTwice: none, results.LostCharge: none}, nil},
+		{"crash-unreplicated", keyed, unharmed, nil},
 		{"wait-residual", "setnx-wait", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
+			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some}, nil},
 		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
-		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
 			nil},
 		{"restart-empty", "fencing", events{
-			results.DoubleGrant: some, results.DuplicateCharge: none, results.RepeatedToken: some, results.FalseRejection: some},
+			results.DoubleGrant: some, results.RecordedTwice: none, results.RepeatedToken: some, results.FalseRejection: some},
 			nil},
-		{"partition", "setnx", events{results.DoubleGrant: some, results.DuplicateCharge: some}, nil},
-		{"partition", "setnx-wait", events{results.DoubleGrant: none}, nil},
-		{"paused-holder:before-read", "setnx", events{results.DuplicateCharge: none}, nil},
+		{"partition", "setnx", events{results.DoubleGrant: some, results.RecordedTwice: some}, nil},
+		{"partition", "setnx-wait", unharmed, grantedNothing},
+		{"manual", "setnx-wait", unharmed, grantedNothing},
+		{"paused-holder:before-read", "setnx", events{results.RecordedTwice: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
-		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.DuplicateCharge: none,
+		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.RecordedTwice: none,
 			results.RepeatedToken: none}, nil},
-		{beforeWrite, "optimistic", events{results.DuplicateCharge: none}, nil},
-		// A partitioned holder charges its order again, unless it is notified of the lost lock or
-		// the ledger rejects the write.
-		{"holder-cut-off", "setnx", lateCharge, noneNotified},
+		{beforeWrite, "optimistic", events{results.RecordedTwice: none}, nil},
+		// A holder that is cut off has paid already. If it is notified of the lost lock, it only
+		// records nothing.
+		{"holder-cut-off", "setnx", unharmed, noneNotified},
 		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
-		{"holder-cut-off", "watchdog:notify=yes", safe, allNotifiedAndAborted},
-		{"holder-cut-off", "fencing", lateWriteRejected, nil},
-		{"holder-cut-off", "combined", lateWriteRejected, nil},
+		{"holder-cut-off", "watchdog:notify=yes", chargedTwiceOnly, allNotifiedAndAborted},
+		{"holder-cut-off", "watchdog:guard=conditional", chargedTwiceOnly, nil},
+		{"holder-cut-off", "watchdog:guard=claim", unharmed, nil},
 		{"eviction", "setnx-wait", evicted, nil},
-		{"eviction", "conditional", duplicateCallOnly, nil},
-		{"counter-reset", "fencing", safe, blockedBy(results.BlockedByStaleToken)},
+		{"eviction", "conditional", chargedTwiceOnly, nil},
+		{"counter-reset", "fencing", events{results.Stuck: some}, blockedBy(results.BlockedByStaleToken)},
 		{"counter-reset", "fencing:token=ledger", safe, allPaid},
 		{steadyName, "setnx-wait", safe, blockedBy(results.BlockedByNoReplica)},
-		{"ledger-cut-off", "row-lock", duplicateCallOnly, allPaid},
+		{"ledger-cut-off", "row-lock", chargedTwiceOnly, allPaid},
 	},
 	"redlock": {
 		{"eviction", "redlock", evicted, nil},
-		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.DuplicateCharge: some},
+		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
 			nil},
 		{"node-killed", "redlock", nothingLost, nil},
 		{"node-paused", "redlock", safe, nil},
 		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
-		{"holder-cut-off", "redlock", lateCharge, noneNotified},
+		{"node-isolated", "redlock", nothingLost, nil},
+		{"holder-cut-off", "redlock", unharmed, noneNotified},
 		{beforeWrite, "redlock", lateCharge, nil},
 	},
 	"etcd": {
@@ -81,6 +82,7 @@ var expectations = map[string][]expectation{
 		{"leader-stopped", "etcd", nothingLost, electionRecorded},
 		{"ensemble-restarted", "etcd", nothingLost, nil},
 		{"leader-killed", "etcd", nothingLost, electionRecorded},
+		{"leader-isolated", "etcd", nothingLost, electionRecorded},
 		{"leader-paused", "etcd", nothingLost, electionRecorded},
 		{"no-majority", "etcd", nothingLost, noGrantWithoutQuorum},
 		{"no-majority:cut-off", "etcd", nothingLost, noGrantWithoutQuorum},
@@ -89,6 +91,7 @@ var expectations = map[string][]expectation{
 	},
 	"zookeeper": {
 		{"leader-killed", "zookeeper", nothingLost, electionRecorded},
+		{"leader-isolated", "zookeeper", nothingLost, electionRecorded},
 		{"leader-paused", "zookeeper", nothingLost, electionRecorded},
 		{"no-majority", "zookeeper", nothingLost, noGrantWithoutQuorum},
 		{"holder-cut-off", "zookeeper", safeTokens, allNotifiedAndAborted},
@@ -96,18 +99,23 @@ var expectations = map[string][]expectation{
 	},
 }
 
-const beforeWrite = "paused-holder:between-read-and-write"
+const (
+	beforeWrite = "paused-holder:between-read-and-write"
+	keyed       = "conditional:provider-key=yes"
+)
 
 var (
-	safe        = events{results.DoubleGrant: none, results.DuplicateCharge: none}
-	safeTokens  = events{results.DoubleGrant: none, results.DuplicateCharge: none, results.RepeatedToken: none}
-	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.DuplicateCharge: none,
+	safe        = events{results.DoubleGrant: none, results.RecordedTwice: none}
+	safeTokens  = events{results.DoubleGrant: none, results.RecordedTwice: none, results.RepeatedToken: none}
+	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.RecordedTwice: none,
 		results.LostCharge: none}
-	lateCharge        = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: some}
-	lateWriteRejected = events{results.DoubleGrant: none, results.OutlivedLease: some, results.DuplicateCharge: none}
+	lateCharge = events{results.DoubleGrant: none, results.OutlivedLease: some, results.RecordedTwice: some}
 
-	evicted           = events{results.DoubleGrant: some, results.DuplicateCharge: some}
-	duplicateCallOnly = events{results.DuplicateCall: some, results.DuplicateCharge: none}
+	evicted  = events{results.DoubleGrant: some, results.RecordedTwice: some}
+	unharmed = events{
+		results.ChargedTwice: none, results.RecordedTwice: none, results.PaidNotRecorded: none, results.Stuck: none,
+	}
+	chargedTwiceOnly = events{results.ChargedTwice: some, results.RecordedTwice: none}
 )
 
 func TestScenarios_Anomalies(t *testing.T) {
@@ -218,6 +226,12 @@ func noneNotified(t *testing.T, o *outcome) {
 func electionRecorded(t *testing.T, o *outcome) {
 	if write := o.trial.Times[results.FirstWrite]; write == 0 || o.grants(o.ops.FaultNS+write, o.ops.EndNS) == 0 {
 		t.Errorf("times = %v, want a first write and grants after it", o.trial.Times)
+	}
+}
+
+func grantedNothing(t *testing.T, o *outcome) {
+	if !o.trial.NoGrants {
+		t.Errorf("times = %v, want an outage that is longer than a job", o.trial.Times)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 					duplicates++
 				}
 			}
-			if n := o.trial.Events[results.DuplicateCharge]; n != duplicates || late == 0 {
+			if n := o.trial.Events[results.RecordedTwice]; n != duplicates || late == 0 {
 				t.Errorf("got %d duplicate charges, want %d of %d late holders", n, duplicates, late)
 			}
 		})

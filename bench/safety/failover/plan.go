@@ -21,7 +21,7 @@ type Plan struct {
 	Scenarios []Scenario
 	Paths     []workloads.Path
 	// SkipUnsupported skips the paths that the servers cannot run, instead of failing. Skipped
-	// lists the paths that were already skipped, with reasons.
+	// lists the paths and scenarios that were skipped, with reasons.
 	SkipUnsupported bool
 	Skipped         []string
 	Trials          int // per scenario and path
@@ -32,7 +32,7 @@ type Plan struct {
 	// other than crash-steady use it only if it is long enough.
 	Hold       time.Duration
 	Topology   env.Topology
-	Replicas   int // of each primary; a scenario that needs more gets them
+	Replicas   int // of each primary; a scenario that needs more gets them, outside the matrix
 	Sentinels  int
 	DownAfter  time.Duration // or cluster-node-timeout
 	ReplicaRTT time.Duration // between primary and replica, in crash-steady

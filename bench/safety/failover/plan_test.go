@@ -107,6 +107,9 @@ func TestPlan_ReplicasAndRTT(t *testing.T) {
 			if got, want := c.spec().Replicas, max(replicas, c.scenario.Needs.Replicas); got != want {
 				t.Errorf("%s: got %d replicas, want %d", c.label(), got, want)
 			}
+			if c.spec().Replicas != replicas && c.entry().Class != "" {
+				t.Errorf("%s: got class %q, want none for another number of replicas", c.label(), c.entry().Class)
+			}
 			if (c.rtt > 0) != (c.scenario.Name == steadyName) {
 				t.Errorf("%s: got RTT %v, want one only in %s", c.label(), c.rtt, steadyName)
 			}
@@ -169,7 +172,7 @@ func TestCell_GuaranteedTTL(t *testing.T) {
 		scenario, path     string
 		ttl, guaranteedTTL time.Duration
 	}{
-		{"holder-cut-off", "setnx", holderTTL, holderTTL},
+		{"holder-cut-off", "watchdog", holderTTL, holderTTL},
 		{"holder-cut-off", "etcd", holderSession, holderSession / 3},
 		{"leader-killed", "zookeeper", p.TTL, p.TTL / 3},
 		{"node-killed", "redlock", p.TTL, p.TTL},
@@ -202,7 +205,7 @@ func TestPlan_ShortHold(t *testing.T) {
 
 func TestCoverage_EveryPathAndClass(t *testing.T) {
 	for _, path := range workloads.Catalog() {
-		classes := coverage(env.TopologySentinel, path)
+		classes := newPlan(t, nil).coverage(path)
 		for _, class := range results.FaultClasses {
 			if c := classes[class]; (c.NotApplicable == "") != (len(c.Scenarios) > 0) {
 				t.Errorf("%s, %s: coverage = %+v, want either scenarios or a reason", path.Name, class, c)
@@ -210,7 +213,7 @@ func TestCoverage_EveryPathAndClass(t *testing.T) {
 		}
 	}
 	for _, s := range Catalog() {
-		if !slices.Contains(results.FaultClasses, s.Class) {
+		if (s.Core || s.Class != "") && !slices.Contains(results.FaultClasses, s.Class) {
 			t.Errorf("%s: unknown class %q", s.Label(), s.Class)
 		}
 	}

@@ -34,7 +34,7 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 			}
 			want := events{results.LostCharge: none}
 			if name == "unreplicated" {
-				want[results.LostGrant], want[results.DoubleGrant], want[results.DuplicateCharge] = some, some, some
+				want[results.LostGrant], want[results.DoubleGrant], want[results.RecordedTwice] = some, some, some
 			}
 			o.expect(t, want)
 			checkPlannedFailover(t, o)

@@ -26,7 +26,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 				t.Fatal(err)
 			}
 			o.expect(t, events{
-				results.OrphanedLock: none, results.DoubleGrant: none, results.DuplicateCharge: none, results.LostCharge: none,
+				results.OrphanedLock: none, results.DoubleGrant: none, results.RecordedTwice: none, results.LostCharge: none,
 			})
 			if o.trial.Unreplicated == 0 || len(o.trial.Errors) > 0 || o.trial.FalseFailovers > 0 {
 				t.Errorf("got %d unreplicated, errors %v, %d failovers; want some, none, 0",
@@ -44,8 +44,12 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 func TestPartition_MinReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	w := trialSpec{"partition:min-replicas", "setnx"}
-	o := runTrials(t, w)[w]
+	c := trialSpec{"partition:min-replicas", "setnx"}.cell(t)
+	c.plan.Replicas = 2 // or the new primary would grant nothing
+	o, err := runCell(t, c, newShared(t))
+	if err != nil {
+		t.Fatal(err)
+	}
 	o.expect(t, events{results.DoubleGrant: some})
 	if o.trial.Errors["redis-noreplicas"] == 0 {
 		t.Errorf("errors = %v, want NOREPLICAS", o.trial.Errors)

@@ -21,25 +21,26 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
+	"lockcost/workloads/provider"
 )
 
 // Subprocesses returns the subprocesses of fault injection.
-func Subprocesses() []reexec.Worker { return client.Subprocesses() }
+func Subprocesses() []reexec.Worker { return append(client.Subprocesses(), provider.Worker()) }
 
 // maxFailures, times the parallelism, is how many consecutive trials may fail to run
 // before Run gives up.
 const maxFailures = 3
 
-// Run runs the plan's trials on the provider's servers, and saves each to dir when it
+// Run runs the plan's trials on servers that it starts, and saves each to dir when it
 // ends. If previous is not nil, Run resumes or extends that run. After cancellation or an
 // error it returns what was saved so far.
 func Run(
-	ctx context.Context, plan Plan, provider env.Provider, dir *store.Dir[results.Failover],
+	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[results.Failover],
 	previous *results.Failover, progress func(experiment.Progress),
 ) (record *results.Failover, err error) {
 	r := &runner{plan: plan, dir: dir, progress: progress}
 	progress(experiment.Progress{Step: "starting the ledger and checking the servers"})
-	environment, err := r.start(ctx, provider)
+	environment, err := r.start(ctx, servers)
 	if err != nil {
 		return previous, err
 	}
@@ -52,7 +53,7 @@ func Run(
 	r.record.Plan.Env = r.shared.stack.Provider
 	r.record.Coverage = map[string]map[results.FaultClass]results.Coverage{}
 	for _, path := range r.plan.Paths {
-		r.record.Coverage[path.Label()] = coverage(r.plan.Topology, path)
+		r.record.Coverage[path.Label()] = r.plan.coverage(path)
 	}
 	r.cells = r.plan.cells()
 	for _, c := range r.cells {

@@ -8,7 +8,7 @@
 //   - traffic makes two clients compete for the same orders;
 //   - fault kills, pauses and disconnects servers;
 //   - topology observes the lock service;
-//   - check computes the result from the history and the ledger.
+//   - check computes the result from the history, the provider's log and the ledger.
 package failover
 
 import (
@@ -29,13 +29,18 @@ type Scenario struct {
 	Name    string
 	Variant string // "" if there is only one
 	Summary string // one line
-	Class   results.FaultClass
-	// Core scenarios decide a path's verdict for their class. The others are milder
-	// variants, or measure something other than safety.
+	// Class is its column of the safety matrix. A scenario that changes the servers' settings,
+	// or needs more replicas than the plan has, is outside the matrix.
+	Class results.FaultClass
+	// Core scenarios decide a path's verdict for their class. The others are milder variants.
 	Core bool
 	// For lists the lock services that the scenario applies to; a nil element stands for paths
 	// without a lock. The default is the replicated Redis.
 	For []*lock.Service
+	// Only, if set, further restricts the paths.
+	Only func(workloads.Path) bool
+	// Requires, if set, returns why the servers cannot run the scenario.
+	Requires func(results.Environment) error
 	// Topology restricts the scenario to one Redis topology; "" for any.
 	Topology env.Topology
 	Needs    Needs
@@ -60,8 +65,11 @@ type Needs struct {
 	MinReplicas bool
 	// ClientProxies gives each client its own proxies to the lock servers.
 	ClientProxies bool
-	// LedgerProxy puts a proxy between the first client and the ledger.
-	LedgerProxy bool
+	// LedgerProxy puts a proxy between the first client and the ledger, or else ProviderProxy one
+	// between the first client and the payment provider.
+	LedgerProxy, ProviderProxy bool
+	// LedgerReplica gives the trial a ledger of its own. The second client uses its replica.
+	LedgerReplica bool
 	// NoLoad means that only the scenario's steps ask for locks.
 	NoLoad bool
 	// Pinned makes the first client stay with the original primary, without
@@ -80,7 +88,7 @@ type Needs struct {
 	FastElection bool
 	// TTL is the TTL of the locks in scenarios where they must expire; 0 for
 	// the plan's. Sessions that hold locks are this long too, but at least
-	// holderSession.
+	// holderSession. A claim expires with them, unless the holder is only cut off.
 	TTL time.Duration
 }
 
@@ -92,9 +100,12 @@ func (s Scenario) Label() string {
 	return s.Name + ":" + s.Variant
 }
 
-// applies reports whether the scenario applies to the path's lock service.
+// applies reports whether the scenario applies to the path.
 func (s Scenario) applies(p workloads.Path) bool {
-	if s.For == nil {
+	switch {
+	case s.Only != nil && !s.Only(p):
+		return false
+	case s.For == nil:
 		return p.Service() == workloads.Redis
 	}
 	return slices.Contains(s.For, p.Service())

@@ -13,19 +13,20 @@ import (
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
+	"lockcost/workloads/provider"
 )
 
 // start starts what all trials share, describes the machine and the servers,
 // and checks that the servers can run the paths.
-func (r *runner) start(ctx context.Context, provider env.Provider) (results.Environment, error) {
-	s, err := r.startAvailable(ctx, provider)
+func (r *runner) start(ctx context.Context, servers env.Provider) (results.Environment, error) {
+	s, err := r.startAvailable(ctx, servers)
 	if err != nil {
 		return results.Environment{}, err
 	}
 	r.shared = s
 	environment, err := experiment.Describe(ctx, s.stack)
 	if err == nil {
-		err = r.checkPaths(ctx)
+		err = errors.Join(r.checkPaths(ctx), r.checkScenarios(environment))
 	}
 	if err == nil {
 		err = s.stopAllButLedger()
@@ -51,8 +52,8 @@ func (p Plan) spec() env.Spec {
 
 // startAvailable starts what all trials share. If that fails and SkipUnsupported is set,
 // it tries each lock service separately and skips those that do not start.
-func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*shared, error) {
-	s, err := startShared(ctx, provider, r.plan.spec())
+func (r *runner) startAvailable(ctx context.Context, servers env.Provider) (*shared, error) {
+	s, err := startShared(ctx, servers, r.plan.spec())
 	if err == nil || !r.plan.SkipUnsupported || ctx.Err() != nil {
 		return s, err
 	}
@@ -64,7 +65,7 @@ func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*sh
 		if len(only.Paths) == 0 {
 			continue
 		}
-		s, err := startShared(ctx, provider, only.spec())
+		s, err := startShared(ctx, servers, only.spec())
 		if err == nil {
 			err = s.close()
 		}
@@ -75,7 +76,7 @@ func (r *runner) startAvailable(ctx context.Context, provider env.Provider) (*sh
 	if len(r.plan.Paths) == 0 {
 		return nil, err
 	}
-	return startShared(ctx, provider, r.plan.spec())
+	return startShared(ctx, servers, r.plan.spec())
 }
 
 // skipPaths removes paths from the plan, and notes why.
@@ -111,6 +112,22 @@ func (r *runner) checkPaths(ctx context.Context) error {
 	return nil
 }
 
+// checkScenarios skips the scenarios that the servers cannot run. It fails if none is left.
+func (r *runner) checkScenarios(e results.Environment) (err error) {
+	r.plan.Scenarios = slices.DeleteFunc(slices.Clone(r.plan.Scenarios), func(s Scenario) bool {
+		if s.Requires == nil || s.Requires(e) == nil {
+			return false
+		}
+		err = fmt.Errorf("scenario %s %w", s.Label(), s.Requires(e))
+		r.plan.Skipped = append(r.plan.Skipped, err.Error())
+		return true
+	})
+	if len(r.plan.Scenarios) > 0 {
+		return nil
+	}
+	return err
+}
+
 func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, settings workloads.Settings) error {
 	if path.Synced() {
 		if err := env.AppendFsync(ctx, stack, true); err != nil {
@@ -121,28 +138,32 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 	return path.Probe(ctx, stack, settings)
 }
 
-// shared is what all trials share: the ledger, and the provider of their
-// servers. Each trial has its own orders in the ledger.
+// shared is what all trials share: the ledger, the payment provider, and the way to start their
+// servers. Each trial has its own orders.
 type shared struct {
-	provider env.Provider
+	servers  env.Provider
 	stack    *env.Stack
 	tables   *ledger.Tables
+	payments *provider.Process
 
 	mu   sync.Mutex
-	next int64 // the first order that is not in the ledger yet
+	next int64 // the first order that no trial has
 }
 
-// startShared starts the servers of spec, and creates the ledger's tables.
-func startShared(ctx context.Context, provider env.Provider, spec env.Spec) (*shared, error) {
-	stack, err := provider.Start(ctx, spec)
+// startShared starts the servers of spec, and the payment provider, and creates the ledger's tables.
+func startShared(ctx context.Context, servers env.Provider, spec env.Spec) (*shared, error) {
+	stack, err := servers.Start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
-	tables, err := ledger.CreateTables(ctx, stack.Ledger, tablesPrefix)
-	if err != nil {
-		return nil, errors.Join(err, stack.Close())
+	s := &shared{servers: servers, stack: stack}
+	if s.tables, err = ledger.CreateTables(ctx, stack.Ledger, tablesPrefix); err == nil {
+		s.payments, err = provider.Start(ctx, provider.Options{CPUs: stack.Pinned})
 	}
-	return &shared{provider: provider, stack: stack, tables: tables}, nil
+	if err != nil {
+		return nil, errors.Join(err, s.close())
+	}
+	return s, nil
 }
 
 // stopAllButLedger stops the other servers, since every trial starts its own.
@@ -158,13 +179,14 @@ func (s *shared) stopAllButLedger() error {
 	return nil
 }
 
-// seed puts n orders into the ledger and returns the first one's number.
-func (s *shared) seed(ctx context.Context, n int64) (first int64, err error) {
+// reserve returns the first of n new order numbers.
+func (s *shared) reserve(n int64) (first int64) {
 	s.mu.Lock()
-	first = s.next
+	defer s.mu.Unlock()
 	s.next += n
-	s.mu.Unlock()
-	return first, s.tables.Seed(ctx, first, int(n))
+	return s.next - n
 }
 
-func (s *shared) close() error { return errors.Join(s.tables.Close(), s.stack.Close()) }
+func (s *shared) close() error {
+	return errors.Join(s.payments.Close(), s.tables.Close(), s.stack.Close())
+}

@@ -17,7 +17,9 @@ const maxFailover = 2*failoverTimeout + 5*time.Second
 // replicated returns the topology of a scenario for workloads.Redis.
 func replicated(t *trial) topology.Replicated { return t.topology.(topology.Replicated) }
 
-func sentinelFailover(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx) }
+func sentinelFailover(options ...any) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx, options...) }
+}
 
 // awaitFailover waits until a replica is promoted and clients know it, and notes
 // which locks it lacks.

@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/fault"
+	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
 	"lockcost/workloads"
 	"lockcost/workloads/lock/redis"
@@ -31,12 +33,14 @@ const (
 	blockedAfter = 3 * time.Second
 )
 
-// holdLocks makes the first client lock and read all orders.
-func holdLocks(ctx context.Context, t *trial) error {
-	if t.takeover = t.traffic.Hold(ctx); len(t.takeover.Locked) == 0 {
-		return noLocksError(t.traffic.History())
+// holdLocks makes the first client lock all orders and work up to a point.
+func holdLocks(until client.Point) step {
+	return func(ctx context.Context, t *trial) error {
+		if t.takeover = t.traffic.Hold(ctx, until); len(t.takeover.Locked) == 0 {
+			return noLocksError(t.traffic.History())
+		}
+		return nil
 	}
-	return nil
 }
 
 // startHolder starts a process that locks all orders and works up to a point.
@@ -67,6 +71,8 @@ func noLocksError(ops []history.Op) error {
 
 func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }
 
+func killHolder(_ context.Context, t *trial) error { return t.takeover.KillProcess() }
+
 func resumeHolder(ctx context.Context, t *trial) error {
 	if err := t.takeover.Process.Resume(); err != nil {
 		return err
@@ -74,9 +80,30 @@ func resumeHolder(ctx context.Context, t *trial) error {
 	return t.takeover.FinishProcess(ctx)
 }
 
-func chargeOrders(ctx context.Context, t *trial) error {
+func startJobs(_ context.Context, t *trial) error {
 	t.takeover.StartCharges(t.takeover.Jobs)
-	return awaitJobs(ctx, t)
+	return nil
+}
+
+var chargeOrders = sequence(startJobs, awaitJobs)
+
+// awaitPayments waits until the provider's log has all of the holder's orders.
+func awaitPayments(ctx context.Context, t *trial) error {
+	return poll.Until(ctx, topology.SettleTimeout, func() error {
+		first, n := t.traffic.Orders()
+		payments, err := t.payments.Payments(ctx, first, n)
+		if err == nil && len(payments) < len(t.takeover.Locked) {
+			return inconclusive("the holder paid %d of its %d orders", len(payments), len(t.takeover.Locked))
+		}
+		return err
+	})
+}
+
+func requestOnce(ctx context.Context, t *trial) error {
+	if t.takeover.RequestOnce(ctx) == 0 {
+		return inconclusive("no request of the second client was answered")
+	}
+	return nil
 }
 
 func releaseLocks(ctx context.Context, t *trial) error {
@@ -136,14 +163,14 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 // first statement lets the next holder finish first, so a guard has to reject it.
 func delayWrites(ctx context.Context, t *trial) error {
 	atCommit, atStart := halves(t.takeover.Jobs)
-	if err := t.faults.SetLedger(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
+	if err := t.faults.SetProxy(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
 		return err
 	}
 	t.takeover.StartCharges(atCommit)
 	if err := poll.Sleep(ctx, holderTTL/2); err != nil {
 		return err
 	}
-	if err := t.faults.SetLedger(ctx, env.RouteState{HoldRequests: true}); err != nil {
+	if err := t.faults.SetProxy(ctx, env.RouteState{HoldRequests: true}); err != nil {
 		return err
 	}
 	t.takeover.StartCharges(atStart)
@@ -166,8 +193,31 @@ func requireDelayedCommit(_ context.Context, t *trial) error {
 	return inconclusive("no COMMIT of the holder was delayed")
 }
 
-func resetLedgerConnections(ctx context.Context, t *trial) error {
-	return t.faults.SetLedger(ctx, reset)
+// setProxy sets the state of the first client's proxy to the ledger or the provider.
+func setProxy(state env.RouteState) step {
+	return func(ctx context.Context, t *trial) error { return t.faults.SetProxy(ctx, state) }
+}
+
+func disconnectLedgerReplica(ctx context.Context, t *trial) error {
+	return t.stack.LedgerReplica.Disconnect(ctx)
+}
+
+// promoteLedgerReplica also checks that the replica lacks the charges that the holder has made.
+func promoteLedgerReplica(ctx context.Context, t *trial) error {
+	if err := errors.Join(t.stack.LedgerReplica.Promote(ctx), t.collect(ctx)); err != nil {
+		return err
+	}
+	if lost := history.LostCharges(t.evidence.Ops, t.evidence.Charges); lost < int64(len(t.takeover.Locked)) {
+		return inconclusive("the failover lost the charges of %d of %d orders", lost, len(t.takeover.Locked))
+	}
+	return nil
+}
+
+// forgetHalf leaves half of the holder's orders out of the takeover. Their jobs have succeeded,
+// so only a duplicate request would run them again.
+func forgetHalf(_ context.Context, t *trial) error {
+	t.takeover.Locked = t.takeover.Locked[len(t.takeover.Locked)/2:]
+	return nil
 }
 
 // evictLocks writes cache entries to every Redis primary until it has evicted the

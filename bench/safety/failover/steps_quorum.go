@@ -2,16 +2,47 @@ package failover
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
+	"lockcost/env"
 )
 
 var (
 	lostNode         = named("redlock-3")
 	unreachableNodes = named("redlock-4", "redlock-5") // the first client cannot reach them in node-empty
 )
+
+func followers(t *trial) []string  { return except(members(t), leader(t)[0]) }
+func otherNodes(t *trial) []string { return except(members(t), lostNode(t)[0]) }
+
+func except(all []string, node string) []string {
+	return slices.DeleteFunc(all, func(n string) bool { return n == node })
+}
+
+// isolateLeader black-holes the traffic between the leader and its followers, in both
+// directions.
+func isolateLeader(ctx context.Context, t *trial) error {
+	if t.cell.path.Service().PeerRoutes {
+		return t.faults.Isolate(ctx, leader(t)[0], followers(t))
+	}
+	// All members dial a follower through one proxy, which recognizes the leader by the address
+	// that it introduces itself with. So the open connections are reset first.
+	fromLeader := env.RouteState{HoldFrom: t.stack.Network.Address(env.Peers, leader(t)[0])}
+	return sequence(
+		network(blackHole, peers, leader), network(reset, peers, followers), network(fromLeader, peers, followers),
+	)(ctx, t)
+}
+
+// requireSplit checks that the old leader has not heard of its successor.
+func requireSplit(ctx context.Context, t *trial) error {
+	if t.topology.AwaitHealthy(ctx, 0) == nil {
+		return inconclusive("the old leader still reached the other members")
+	}
+	return nil
+}
 
 // awaitBareMajority allows for holders that a slow ledger has delayed.
 func awaitBareMajority(ctx context.Context, t *trial) error {

@@ -99,7 +99,7 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
 		return inconclusive("the old primary did not become a replica: %v", err)
 	}
-	return sequence(awaitGrant, wait(500*time.Millisecond))(ctx, t)
+	return nil
 }
 
 // restoreReplica restarts a node as a replica of the new primary.

@@ -16,11 +16,13 @@ import (
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
+	"lockcost/env/database"
 	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/provider"
 )
 
 const (
@@ -43,6 +45,8 @@ type trial struct {
 	prefix    string // of all keys
 	clock     history.Clock
 	stack     *env.Stack
+	tables    *ledger.Tables // of the ledger that is audited
+	payments  *provider.Process
 
 	servers  *topology.Servers
 	topology topology.Topology
@@ -60,7 +64,7 @@ type outcome struct {
 }
 
 // runConclusive repeats an inconclusive trial, which a busy machine or a split vote
-// of the Sentinels can cause. It never discards an attempt that left the ledger wrong.
+// of the Sentinels can cause. It never discards an attempt with wrong data.
 func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	var reasons []string
 	for {
@@ -69,7 +73,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 			return o, err
 		}
 		o.trial.Retries = reasons
-		if o.trial.Inconclusive == "" || o.trial.CorruptedLedger() || len(reasons) == maxRepeats {
+		if o.trial.Inconclusive == "" || o.trial.WrongData() || len(reasons) == maxRepeats {
 			return o, nil
 		}
 		reasons = append(reasons, o.trial.Inconclusive)
@@ -81,10 +85,10 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outcome, err error) {
 	t := &trial{
 		cell: c, exclusive: exclusive, evidence: check.NewEvidence(c.setup()), gone: map[int64]bool{},
-		prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":" + c.hashTag(),
+		payments: common.payments, prefix: "lockcost:" + strings.ToLower(rand.Text()[:8]) + ":" + c.hashTag(),
 	}
 	defer func() { err = errors.Join(err, t.close()) }()
-	if err := t.startServers(ctx, common.provider); err != nil {
+	if err := t.startServers(ctx, common.servers); err != nil {
 		return nil, err
 	}
 	if err := t.connectClients(ctx, common); err != nil {
@@ -94,27 +98,27 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	err = t.runSteps(ctx)
 	if err == nil {
 		t.countOrphans(ctx)
-		err = t.retryUnpaid(ctx, common.tables)
+		err = t.retryUnpaid(ctx)
 	}
 	if _, ok := errors.AsType[*inconclusiveError](err); ok && ctx.Err() == nil {
 		e.Partial.Inconclusive = err.Error()
 		err = nil
 	}
-	err = errors.Join(err, t.traffic.Err(), t.collect(ctx, common.tables))
+	err = errors.Join(err, t.traffic.Err(), t.collect(ctx))
 	header := history.Header{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Partial.StartedAt,
-		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges,
+		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges, Payments: e.Payments,
 	}
 	return &outcome{trial: check.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
 }
 
-func (t *trial) startServers(ctx context.Context, provider env.Provider) (err error) {
+func (t *trial) startServers(ctx context.Context, servers env.Provider) (err error) {
 	c := t.cell
 	spec := c.spec()
 	if t.exclusive {
 		spec.Pin = placement.Current().Pin()
 	}
-	if t.stack, err = provider.Start(ctx, spec); err != nil {
+	if t.stack, err = servers.Start(ctx, spec); err != nil {
 		return err
 	}
 	t.clock.Start = time.Now()
@@ -142,24 +146,56 @@ func (t *trial) connectClients(ctx context.Context, common *shared) (err error) 
 		},
 	}
 	config.Options.Settings.Prefix = t.prefix
-	if config.FirstOrder, err = common.seed(ctx, config.Orders); err != nil {
+	config.FirstOrder = common.reserve(config.Orders)
+	ledgers, err := t.seed(ctx, common, config.FirstOrder)
+	if err != nil {
 		return err
 	}
 	for i, name := range env.Clients {
 		config.Stacks[i] = t.clientStack(name)
-		config.Stacks[i].Ledger = common.stack.Ledger
+		config.Stacks[i].Ledger, config.Providers[i] = ledgers[i], common.payments.Addr
 	}
-	first := config.Stacks[0]
-	if c.scenario.Needs.Pinned {
+	switch first, needs := config.Stacks[0], c.scenario.Needs; {
+	case needs.Pinned:
 		first.Redis.Sentinels, first.Redis.MasterName = nil, ""
+	case needs.LedgerProxy:
+		first.Ledger, err = t.proxyLedger(ctx, first.Ledger)
+	case needs.ProviderProxy:
+		config.Providers[0], err = t.faults.Proxy(ctx, config.Providers[0])
 	}
-	if c.scenario.Needs.LedgerProxy {
-		if first.Ledger, err = t.faults.ProxyLedger(ctx, first.Ledger); err != nil {
-			return err
-		}
+	if err != nil {
+		return err
 	}
 	t.traffic, err = traffic.Open(ctx, config)
 	return err
+}
+
+// seed puts the trial's orders into its ledger, and returns each client's data source name.
+func (t *trial) seed(ctx context.Context, common *shared, first int64) (ledgers [2]string, err error) {
+	replica := t.stack.LedgerReplica
+	if replica == nil {
+		t.tables = common.tables
+		return [2]string{common.stack.Ledger, common.stack.Ledger}, t.tables.Seed(ctx, first, int(t.cell.orders()))
+	}
+	tables, err := ledger.CreateTables(ctx, replica.Primary, tablesPrefix)
+	if err != nil {
+		return ledgers, err
+	}
+	if err := errors.Join(tables.Seed(ctx, first, int(t.cell.orders())), tables.Close(), replica.CatchUp(ctx)); err != nil {
+		return ledgers, err
+	}
+	t.tables, err = ledger.ShareTables(ctx, replica.DSN, tablesPrefix)
+	return [2]string{replica.Primary, replica.DSN}, err
+}
+
+// proxyLedger returns a data source name that leads to the ledger through a proxy.
+func (t *trial) proxyLedger(ctx context.Context, dsn string) (string, error) {
+	address, err := database.Parse(dsn)
+	if err != nil {
+		return "", err
+	}
+	addr, err := t.faults.Proxy(ctx, address.Addr)
+	return address.WithAddr(addr), err
 }
 
 // clientStack returns a copy of the stack with the addresses that a client dials.
@@ -227,34 +263,43 @@ func (t *trial) countOrphans(ctx context.Context) {
 }
 
 // retryUnpaid tests liveness: see results.Liveness.
-func (t *trial) retryUnpaid(ctx context.Context, tables *ledger.Tables) error {
+func (t *trial) retryUnpaid(ctx context.Context) error {
 	e := t.evidence
-	if err := t.collect(ctx, tables); err != nil {
+	if err := t.collect(ctx); err != nil {
 		return err
 	}
-	for e.RetryLimit < maxRetry {
-		if err := t.traffic.Retry(ctx, check.Unpaid(e.Ops, e.Charges), retryPeriod); err != nil {
+	for {
+		if err := t.traffic.Retry(ctx, check.ToRetry(e), retryPeriod); err != nil {
 			return err
 		}
 		e.RetryLimit += retryPeriod
 		e.Blocker = t.topology.Blocker(ctx)
-		if err := t.collect(ctx, tables); err != nil {
+		if err := t.collect(ctx); err != nil || e.RetryLimit >= t.retryLimit(check.Liveness(e).Unpaid) {
 			return err
 		}
-		if unpaid := check.Liveness(e).Unpaid; unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] == 0 {
-			break
-		}
 	}
-	return nil
 }
 
-// collect updates the evidence from the clients, the servers and the ledger.
-func (t *trial) collect(ctx context.Context, tables *ledger.Tables) (err error) {
+// retryLimit returns how long it can take until orders that are blocked can be paid.
+func (t *trial) retryLimit(unpaid map[results.Blocker]int64) (limit time.Duration) {
+	if unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] > 0 {
+		limit = maxRetry
+	}
+	if unpaid[results.BlockedByOrphanedLock]+unpaid[results.BlockedByClaim] > 0 {
+		limit = max(limit, t.cell.claimTTL()+expiryTimeout) // no lock lasts longer than a claim
+	}
+	return limit
+}
+
+// collect updates the evidence from the clients, the ledger and the provider.
+func (t *trial) collect(ctx context.Context) error {
 	e := t.evidence
 	e.Ops = t.traffic.History()
 	first, n := t.traffic.Orders()
-	e.Charges, err = tables.Charges(ctx, first, n)
-	return err
+	var ledgerErr, providerErr error
+	e.Charges, ledgerErr = t.tables.Charges(ctx, first, n)
+	e.Payments, providerErr = t.payments.Payments(ctx, first, n)
+	return errors.Join(ledgerErr, providerErr)
 }
 
 // close stops everything that the trial started.
@@ -270,6 +315,9 @@ func (t *trial) close() (err error) {
 	}
 	if t.traffic != nil {
 		err = t.traffic.Close()
+	}
+	if t.stack.LedgerReplica != nil {
+		err = errors.Join(err, t.tables.Close())
 	}
 	t.servers.Close()
 	return errors.Join(err, t.faults.Close(), t.stack.Close())

@@ -75,7 +75,7 @@ func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 
 func (w trialSpec) cell(t *testing.T) *cell {
 	t.Helper()
-	found, err := Find(w.scenario)
+	found, err := FindFor(w.scenario, []workloads.Path{findPath(t, w.path)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,8 @@ func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, er
 	if err != nil {
 		return o, err
 	}
-	if n := o.trial.Events; n[results.LostCharge] > 0 || c.path.Guarded() && n[results.DuplicateCharge] > 0 {
+	if n := o.trial.Events; n[results.LostCharge] > 0 && !c.scenario.Needs.LedgerReplica ||
+		c.path.Guarded() && n[results.RecordedTwice] > 0 {
 		return o, fmt.Errorf("safety violation: %v", n)
 	}
 	return o, nil
@@ -148,7 +149,7 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	t.Parallel()
 	w := trialSpec{"crash-unreplicated", "setnx-wait"}
 	o := runTrials(t, w)[w]
-	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.DuplicateCharge]; n > 0 {
+	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.RecordedTwice]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
 	// The promoted replica grants nothing until Sentinel has made the old primary its replica.
@@ -190,7 +191,7 @@ func TestWaitResidual_ThreeReplicas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.expect(t, events{results.LostGrant: some, results.DuplicateCharge: some})
+	o.expect(t, events{results.LostGrant: some, results.RecordedTwice: some})
 }
 
 func TestRun_ProviderFails(t *testing.T) {
@@ -275,7 +276,7 @@ func TestCrash_ShortHold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.expect(t, events{results.DuplicateCharge: none})
+	o.expect(t, events{results.RecordedTwice: none})
 	if outage := time.Duration(o.trial.Times[results.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
 		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.OutageOpen)
 	}

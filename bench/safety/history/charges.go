@@ -19,29 +19,14 @@ func LostCharges(ops []Op, charges map[int64]int64) int64 {
 	return lost
 }
 
-// DuplicateCharges counts the orders that were charged more than once. charges has the number
-// of charges in the ledger, by order. Acknowledgments do not matter: a charge whose reply
-// was lost is still a charge.
-func DuplicateCharges(charges map[int64]int64) int64 {
-	var double int64
-	for _, n := range charges {
+// Duplicates counts the orders with more than one entry, given the number of entries by order
+// in the provider's log or in the ledger. Acknowledgments do not matter: a payment whose
+// reply was lost is still a payment.
+func Duplicates(entries map[int64]int64) (orders int64) {
+	for _, n := range entries {
 		if n > 1 {
-			double++
+			orders++
 		}
 	}
-	return double
-}
-
-// DuplicateCalls counts the orders for which more than one holder began to
-// charge: it had read that the order was unpaid, and had passed its last check of
-// the lease. A real job calls the payment provider at that point, and no guard in
-// the ledger can undo the call.
-func DuplicateCalls(ops []Op) int64 {
-	calls := make(map[int64]int64)
-	for i := range ops {
-		if charge := ops[i].Charge; charge != nil && !charge.Skipped {
-			calls[ops[i].Order]++
-		}
-	}
-	return DuplicateCharges(calls)
+	return orders
 }

@@ -99,7 +99,7 @@ func TestCharges(t *testing.T) {
 		if got := LostCharges(test.ops, test.charges); got != test.lost {
 			t.Errorf("%s: %d charges lost, want %d", test.name, got, test.lost)
 		}
-		if got := DuplicateCharges(test.charges); got != test.double {
+		if got := Duplicates(test.charges); got != test.double {
 			t.Errorf("%s: %d orders charged twice, want %d", test.name, got, test.double)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Schema names the format of history files.
-const Schema = "lockcost/history/v3"
+const Schema = "lockcost/history/v4"
 
 // Extension is the file extension of histories.
 const Extension = ".jsonl.gz"
@@ -35,6 +35,8 @@ type Header struct {
 	// Charges has the ledger's final number of charges, by order. It cannot be derived from
 	// the operations, because a charge may commit although its client got an error. Drills omit it.
 	Charges map[int64]int64 `json:"charges,omitempty"`
+	// Payments likewise has the number of payments in the provider's log.
+	Payments map[int64]int64 `json:"payments,omitempty"`
 }
 
 // Write atomically writes a trial's history as gzipped JSON Lines: the header, then the

@@ -62,7 +62,7 @@ func (o *Op) guaranteedUntil() int64 {
 // returns.
 func (o *Op) criticalSectionEnd() int64 {
 	last := o.Acquire.ReturnedNS
-	for _, step := range []*Step{o.Read, o.Charge} {
+	for _, step := range []*Step{o.Read, o.Pay, o.Charge} {
 		if step != nil && step.Result != Lost {
 			last = step.ReturnedNS
 		}

@@ -26,7 +26,8 @@ type Op struct {
 	Retry bool `json:"retry,omitempty"`
 
 	// The steps after a grant; nil if the operation did not get that far.
-	Read    *Step `json:"read,omitempty"`    // Unpaid, Paid, Stale, Lost, or an error's kind
+	Read    *Step `json:"read,omitempty"`    // Unpaid, Paid, Stale, Claimed, Lost, or an error's kind
+	Pay     *Step `json:"pay,omitempty"`     // Paid, InProgress, Lost, or an error's kind
 	Charge  *Step `json:"charge,omitempty"`  // Charged, Duplicate, Stale, Lost, or an error's kind
 	Release *Step `json:"release,omitempty"` // Released, Lost, or an error's kind
 }
@@ -47,17 +48,20 @@ const (
 	Held         = "held"
 	Unreplicated = "unreplicated"
 
-	Unpaid = "unpaid"
-	Paid   = "paid"
-	Stale  = "stale"
+	Unpaid  = "unpaid"
+	Paid    = "paid"
+	Stale   = "stale"
+	Claimed = "claimed" // by another job
+
+	InProgress = "in-progress" // the provider is processing another payment with the same idempotency key
 
 	Charged   = "charged"
 	Duplicate = "duplicate"
 
 	Released = "released"
 	// Lost is the result of a release if the lock no longer belonged to the
-	// holder. It is also the result of a read or a charge that was not made, or
-	// was canceled without effect, because the holder already knew that the
+	// holder. It is also the result of an earlier step that was not made, or
+	// was canceled, because the holder already knew that the
 	// lock was lost.
 	Lost = "lost"
 )

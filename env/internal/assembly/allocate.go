@@ -16,7 +16,14 @@ func (b *builder) allocateAll() error {
 	}
 	if b.spec.Ledger {
 		inst := env.Instance{Name: "ledger", Options: ledgerOptions(b.spec)}
+		if b.spec.LedgerReplica {
+			inst.Options = append(inst.Options, "--server-id=1", "--log-bin=binlog")
+		}
 		b.ledger = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
+	}
+	if b.spec.LedgerReplica {
+		inst := env.Instance{Name: "ledger-replica", Options: []string{"--server-id=2", "--relay-log=relay"}}
+		b.ledgerReplica = b.allocate(inst, env.KindLedger, nil)
 	}
 	b.redlockNodes = b.allocateN(b.spec.RedlockNodes, "redlock", env.KindRedis, nil)
 	for _, service := range b.spec.Services.Enabled() {

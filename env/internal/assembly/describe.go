@@ -5,11 +5,12 @@ import "lockcost/env"
 // describe returns the public view of the stack.
 func (b *builder) describe() *env.Stack {
 	d := &env.Stack{
-		Owned:  true,
-		Ledger: b.ledgerDSN,
-		Faults: b.stack,
-		Close:  b.stack.Close,
-		Redis:  b.redis(),
+		Owned:         true,
+		Ledger:        b.ledgerDSN,
+		LedgerReplica: b.replication,
+		Faults:        b.stack,
+		Close:         b.stack.Close,
+		Redis:         b.redis(),
 
 		RedlockNodes: addrs(b.redlockNodes),
 		Services:     map[string]env.Access{},

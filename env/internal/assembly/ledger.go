@@ -22,12 +22,24 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledger.service != nil {
 		return b.startPostgresLedger(ctx, password)
 	}
-	b.ledgerDSN = fmt.Sprintf("%s:%s@tcp(%s)/%[1]s", database, password, b.ledger.Addr)
+	dsn := func(srv *server) string { return fmt.Sprintf("%s:%s@tcp(%s)/%[1]s", database, password, srv.Addr) }
+	b.ledgerDSN = dsn(b.ledger)
+	servers := []*server{b.ledger}
+	if b.ledgerReplica != nil {
+		servers = append(servers, b.ledgerReplica)
+	}
 	// The settings are reapplied after every restart. The last one enables the commit counter
 	// that env/usage reads.
 	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
-	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN, settings...) }
-	return b.launch(ctx, b.ledger, initSQL(password))
+	for _, srv := range servers {
+		srv.ready = func(ctx context.Context) error { return ping(ctx, dsn(srv), settings...) }
+	}
+	err := b.launchAll(ctx, servers, func(*server) string { return initSQL(password) })
+	if err != nil || b.ledgerReplica == nil {
+		return err
+	}
+	b.replication = &env.LedgerReplica{DSN: dsn(b.ledgerReplica), Primary: b.ledgerDSN}
+	return b.replication.Follow(ctx, b.ledger.Addr, database, password)
 }
 
 func (b *builder) startPostgresLedger(ctx context.Context, password string) error {

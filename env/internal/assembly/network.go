@@ -46,6 +46,13 @@ func (b *builder) startNetwork(ctx context.Context) error {
 			if c.PeerProxy {
 				n.addUpstream(env.Route{From: env.Peers, To: srv.Name}, srv.Peers[0])
 			}
+			for _, from := range c.servers {
+				if c.PeerRoutes && from != srv {
+					n.options.Redial = append(n.options.Redial, len(n.options.Targets)) // a new leader listens late
+					n.addUpstream(env.Route{From: from.Name, To: srv.Name}, srv.Peers[0])
+					n.addUpstream(env.Route{From: from.Name, To: srv.Name, Bus: true}, srv.Peers[1])
+				}
+			}
 		}
 	}
 	for _, client := range env.Clients {
@@ -99,6 +106,19 @@ func (b *builder) advertisePeer(srv *server) {
 	if target, ok := b.network.routes[env.Route{From: env.Peers, To: srv.Name, Bus: bus}]; ok {
 		srv.AdvertisedPeer = b.network.Addr(target)
 	}
+}
+
+// via returns a member's proxies to the other members.
+func (n *network) via(from *server, members []*server) map[string][]string {
+	all := map[string][]string{}
+	for _, to := range members {
+		for _, bus := range []bool{false, true} {
+			if target, ok := n.routes[env.Route{From: from.Name, To: to.Name, Bus: bus}]; ok {
+				all[to.Name] = append(all[to.Name], n.Addr(target))
+			}
+		}
+	}
+	return all
 }
 
 func (n *network) Set(ctx context.Context, route env.Route, s env.RouteState) error {

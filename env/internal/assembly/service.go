@@ -20,6 +20,9 @@ func (b *builder) startService(ctx context.Context, c *ensemble) error {
 		if len(srv.Peers) > 0 {
 			b.advertisePeer(srv)
 		}
+		if c.PeerRoutes && b.network != nil {
+			srv.Via = b.network.via(srv, c.servers)
+		}
 		c.Servers = append(c.Servers, srv.Instance)
 	}
 	for _, srv := range c.servers {

@@ -123,9 +123,11 @@ type builder struct {
 
 	deployment
 
-	ledger       *server // nil without one
-	ledgerDSN    string
-	redlockNodes []*server
-	ensembles    []*ensemble
-	network      *network // nil without one
+	ledger        *server // nil without one
+	ledgerDSN     string
+	ledgerReplica *server // nil without one
+	replication   *env.LedgerReplica
+	redlockNodes  []*server
+	ensembles     []*ensemble
+	network       *network // nil without one
 }

@@ -23,8 +23,8 @@ var script string
 // Servers describes the servers of a ZooKeeper ensemble.
 var Servers = &env.Service{
 	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", MaxNodes: 7,
-	PeerPorts: 2, // for the quorum and for elections
-	Program:   program, Script: script,
+	PeerPorts: 2, PeerRoutes: true, // for the quorum and for elections
+	Program: program, Script: script,
 	Image: "zookeeper:3.9", Volume: "/data",
 	// The RTT probe sends a ConnectRequest (length, version, last zxid, 30 s timeout, session
 	// ID, password length, password) and then pings (length, xid -2, type 11).
@@ -91,25 +91,36 @@ func config(v env.Instance, c env.Ensemble) string {
 	if c.Durability == env.Relaxed {
 		set("forceSync", "no")
 	}
-	for key, at := range members(c) {
+	for key, at := range members(v, c) {
 		set(key, at)
 	}
 	return f.String()
 }
 
-// members returns the list of servers for each server's configuration. A single
+// members returns the list of servers for the configuration of one of them. A single
 // server gets an empty list, because otherwise it would report that it is in no
 // ensemble.
-func members(c env.Ensemble) map[string]string {
+func members(self env.Instance, c env.Ensemble) map[string]string {
 	all := map[string]string{}
 	for _, v := range c.Servers {
+		peers, proxied := self.Via[v.Name]
+		if !proxied {
+			peers = v.Peers
+		}
+		_, election, _ := net.SplitHostPort(peers[1])
+		if proxied && v.Number > self.Number {
+			// The server with the higher number would hang up and dial our real address. This
+			// way it dials by itself, through its proxy.
+			election = closedPort
+		}
 		if len(c.Servers) > 1 {
-			_, election, _ := net.SplitHostPort(v.Peers[1])
-			all["server."+strconv.Itoa(v.Number)] = v.Peers[0] + ":" + election
+			all["server."+strconv.Itoa(v.Number)] = peers[0] + ":" + election
 		}
 	}
 	return all
 }
+
+const closedPort = "1"
 
 // ready checks that a server serves, as a leader or a follower, and is the one
 // we started.
@@ -126,7 +137,7 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	if dir := v.Dir + "/version-2"; conf["dataDir"] != dir {
 		return fmt.Errorf("%s belongs to another server: dataDir is %q, want %s", v.Addr, conf["dataDir"], dir)
 	}
-	for key, at := range members(c) {
+	for key, at := range members(v, c) {
 		if !strings.HasPrefix(conf[key], at) {
 			return fmt.Errorf("%s belongs to another server: %s is %q, want %s", v.Addr, key, conf[key], at)
 		}

@@ -22,6 +22,7 @@ type Setup struct {
 	Load  bool // the traffic is a steady load, not a takeover
 	// Degraded means that the scenario may make acquisitions fail before the fault.
 	Degraded bool
+	Hold     time.Duration // of a lock under load
 	// ShortHold means that locks are meant to be released before a failover ends.
 	ShortHold bool
 }
@@ -40,10 +41,11 @@ type Evidence struct {
 	Setup
 	Timeline
 
-	Ops     []history.Op    // in the order in which the acquisitions returned
-	Charges map[int64]int64 // rows in the ledger
-	Lost    map[int64]int64 // when a lock was missing after a failover; nil if not checked
-	Orphans *int64          // locks that are left at the end; nil if not checked
+	Ops      []history.Op    // in the order in which the acquisitions returned
+	Charges  map[int64]int64 // rows in the ledger
+	Payments map[int64]int64 // entries in the provider's log
+	Lost     map[int64]int64 // when a lock was missing after a failover; nil if not checked
+	Orphans  *int64          // locks that are left at the end; nil if not checked
 
 	RetryLimit time.Duration   // 0 if the trial ended before the retries
 	Blocker    results.Blocker // the topology's explanation for failed retries
@@ -63,8 +65,8 @@ func (e *Evidence) Notef(format string, args ...any) {
 	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
 }
 
-// Trial returns the result of a trial. Retries count only for liveness and for
-// the charges in the ledger, so that their number inflates nothing else.
+// Trial returns the result of a trial. Retries count only for liveness, payments and
+// charges, so that their number inflates nothing else.
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Partial
@@ -74,10 +76,16 @@ func Trial(e *Evidence) results.Trial {
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
-	if !r.CorruptedLedger() { // these reasons only invalidate a clean result
-		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloadedLedger(e, ops), unexposedLoss(e, ops))
+	if !r.WrongData() { // these reasons only invalidate a clean result
+		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
 	}
-	r.Liveness = Liveness(e)
+	if r.Liveness = Liveness(e); r.Liveness != nil {
+		r.NoGrants = r.Liveness.Unpaid[results.BlockedByNoReplica] > 0
+		r.Events[results.PaidNotRecorded], r.Events[results.Stuck] = unrecorded(e)
+		if r.NoGrants {
+			r.Events[results.Stuck] = 0
+		}
+	}
 	if e.FaultNS == NoFault || !e.Locks {
 		return r
 	}
@@ -87,6 +95,7 @@ func Trial(e *Evidence) results.Trial {
 	}
 	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
 		r.Times[results.Outage], r.OutageOpen = ns, open
+		r.NoGrants = r.NoGrants || !e.ShortHold && ns > int64(e.Hold)
 	}
 	return r
 }
@@ -94,10 +103,10 @@ func Trial(e *Evidence) results.Trial {
 // anomalies counts the events that can happen to the path and were checked.
 func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 	events := map[results.Event]int64{
-		results.DuplicateCharge: history.DuplicateCharges(e.Charges),
-		results.LostCharge:      history.LostCharges(e.Ops, e.Charges),
-		results.DuplicateCall:   history.DuplicateCalls(ops),
-		results.FalseRejection:  history.FalseRejections(ops),
+		results.ChargedTwice:   history.Duplicates(e.Payments),
+		results.RecordedTwice:  history.Duplicates(e.Charges),
+		results.LostCharge:     history.LostCharges(e.Ops, e.Charges),
+		results.FalseRejection: history.FalseRejections(ops),
 	}
 	if e.Locks {
 		overlap := history.Overlaps(ops)
@@ -140,23 +149,22 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// overloadedLedger returns a reason if too many charges failed under load, where no
-// scenario breaks the ledger. A charge that timed out may have been the duplicate.
-func overloadedLedger(e *Evidence, ops []history.Op) string {
+// overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
+// ledger or the provider. A job that timed out may have been the duplicate.
+func overloaded(e *Evidence, ops []history.Op) string {
 	var total, failed int
 	for _, op := range ops {
-		if op.Charge == nil {
+		if op.Read == nil {
 			continue
 		}
 		total++
-		switch op.Charge.Result {
-		case history.Charged, history.Duplicate, history.Stale, history.Lost:
-		default:
+		op.Release = nil // the fault may well break that
+		if len(history.Errors([]history.Op{op})) > 0 {
 			failed++
 		}
 	}
 	if e.Load && float64(failed) > maxFailedRatio*float64(total) {
-		return fmt.Sprintf("too many charges failed in the ledger: %d of %d", failed, total)
+		return fmt.Sprintf("too many jobs failed in the ledger or at the provider: %d of %d", failed, total)
 	}
 	return ""
 }

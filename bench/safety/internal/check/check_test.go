@@ -2,6 +2,7 @@ package check
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"lockcost/bench/safety/history"
@@ -34,21 +35,34 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 	}
 }
 
-func TestTrial_DuplicateCalls(t *testing.T) {
-	for name, c := range map[string]struct {
-		charge *history.Step
-		want   int64
-	}{
-		"read paid":              {nil, 0},
-		"failed the lease check": {&history.Step{Result: history.Lost, Skipped: true}, 0},
-		"canceled in flight":     {&history.Step{Result: history.Lost}, 1},
-		"rejected by a guard":    {&history.Step{Result: history.Stale}, 1},
+func TestTrial_Harms(t *testing.T) {
+	e := NewEvidence(Setup{})
+	e.RetryLimit = 1
+	for order := range int64(6) {
+		e.Ops = append(e.Ops, history.Op{Order: order})
+	}
+	e.Payments = map[int64]int64{0: 1, 1: 2, 2: 3, 3: 1, 4: 1}
+	e.Charges = map[int64]int64{0: 1, 1: 1, 2: 2}
+	got := Trial(e).Events
+	for harm, want := range map[results.Event]int64{
+		results.ChargedTwice: 2, results.RecordedTwice: 1, results.PaidNotRecorded: 2, results.Stuck: 1,
 	} {
-		e := NewEvidence(Setup{})
-		e.Ops = []history.Op{{Charge: &history.Step{Result: history.Charged}}, {Charge: c.charge}}
-		if got := Trial(e).Events[results.DuplicateCall]; got != c.want {
-			t.Errorf("%s: %d duplicate calls, want %d", name, got, c.want)
+		if got[harm] != want {
+			t.Errorf("%s = %d, want %d", harm, got[harm], want)
 		}
+	}
+}
+
+// Nobody retries an order whose charge the ledger has acknowledged and then lost.
+func TestToRetry_LostCharge(t *testing.T) {
+	read, charged := &history.Step{Result: history.Unpaid}, &history.Step{Result: history.Charged}
+	e := &Evidence{Charges: map[int64]int64{1: 1}, Ops: []history.Op{
+		{Order: 1}, {Order: 2},
+		{Order: 3, Read: read, Charge: charged}, {Order: 3},
+		{Order: 4, Read: read, Charge: charged}, {Order: 4, Read: read},
+	}}
+	if got, want := ToRetry(e), []int64{2, 4}; !slices.Equal(got, want) {
+		t.Errorf("got orders %v, want %v", got, want)
 	}
 }
 
@@ -60,7 +74,7 @@ func TestLiveness_Blockers(t *testing.T) {
 		}
 	}
 	got := Liveness(&Evidence{
-		RetryLimit: 1, Blocker: results.BlockedByNoReplica, Charges: map[int64]int64{4: 1},
+		RetryLimit: 1, Blocker: results.BlockedByError, Charges: map[int64]int64{4: 1},
 		Ops: []history.Op{
 			{Order: 1, Token: 1000},
 			retry(1, history.Granted, history.Stale, 9),
@@ -68,30 +82,40 @@ func TestLiveness_Blockers(t *testing.T) {
 			retry(3, history.Held, "", 0),
 			retry(3, history.Unreplicated, "", 0),
 			retry(4, history.Granted, history.Unpaid, 10),
+			retry(5, history.Granted, history.Claimed, 0),
 		},
 	})
 	want := &results.Liveness{RetryNS: 1, Unpaid: map[results.Blocker]int64{
-		results.BlockedByStaleToken: 1, results.BlockedByOrphanedLock: 1, results.BlockedByNoReplica: 1,
+		results.BlockedByStaleToken: 1, results.BlockedByOrphanedLock: 1, results.BlockedByLateAck: 1,
+		results.BlockedByClaim: 1,
 	}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("liveness = %+v, want %+v", got, want)
 	}
 }
 
-func TestLiveness_LateAcknowledgment(t *testing.T) {
-	got := Liveness(&Evidence{
-		RetryLimit: 1, Blocker: results.BlockedByError,
-		Ops: []history.Op{{Retry: true, Acquire: history.Step{Result: history.Unreplicated}}},
-	})
-	if got.Unpaid[results.BlockedByLateAck] != 1 {
-		t.Errorf("unpaid = %v, want one late acknowledgment", got.Unpaid)
+func TestTrial_NoReplicaIsNotStuck(t *testing.T) {
+	e := NewEvidence(Setup{})
+	e.RetryLimit, e.Blocker = 1, results.BlockedByNoReplica
+	e.Ops = []history.Op{
+		{Order: 1, Retry: true, Acquire: history.Step{Result: history.Unreplicated}},
+		{Order: 2, Retry: true, Acquire: history.Step{Result: history.Held}},
+	}
+	if got := Trial(e); !got.NoGrants || got.Events[results.Stuck] != 0 || got.Liveness.Unpaid[results.BlockedByNoReplica] != 2 {
+		t.Errorf("got %+v with %+v, want no grants and two orders that wait for a replica", got, got.Liveness)
 	}
 }
 
-func TestTrial_OverloadedLedger(t *testing.T) {
-	e := NewEvidence(Setup{Load: true})
-	e.Ops = []history.Op{{Charge: &history.Step{Result: "ledger-timeout"}}}
-	if Trial(e).Inconclusive == "" {
-		t.Error("a trial whose charges timed out is conclusive")
+func TestTrial_Overloaded(t *testing.T) {
+	read := &history.Step{Result: history.Unpaid}
+	for name, op := range map[string]history.Op{
+		"charges":  {Read: read, Charge: &history.Step{Result: "ledger-timeout"}},
+		"payments": {Read: read, Pay: &history.Step{Result: "provider-timeout"}},
+	} {
+		e := NewEvidence(Setup{Load: true})
+		op.Acquire.Result = history.Granted
+		if e.Ops = []history.Op{op}; Trial(e).Inconclusive == "" {
+			t.Errorf("a trial whose %s timed out is conclusive", name)
+		}
 	}
 }

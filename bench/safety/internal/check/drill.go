@@ -97,7 +97,7 @@ func DrillHeader(d *results.Drill, path string) history.Header {
 }
 
 // Result returns the path's result, without the events that only the servers know:
-// duplicate charges and orphaned locks.
+// orders that were charged or recorded twice, and orphaned locks.
 func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 	p := results.DrillPath{
 		Path: path, Requests: t.Granted + t.Failed, Granted: t.Granted, Unverified: t.unverified,

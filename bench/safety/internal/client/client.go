@@ -64,14 +64,9 @@ func (c *Client) GrantedSince(ns int64) bool {
 
 func (c *Client) now() int64 { return c.Clock.Now() }
 
-// Do runs the job of an order. It calls pay where the job pays.
-func (c *Client) Do(ctx context.Context, order int64, pay func()) history.Op {
-	o := &observer{client: c, Op: c.newOp(order), at: func(p Point) bool {
-		if p == BeforeWrite {
-			pay()
-		}
-		return true
-	}}
+// Do runs the job of an order, whose payment takes latency.
+func (c *Client) Do(ctx context.Context, order int64, latency time.Duration) history.Op {
+	o := &observer{client: c, Op: c.newOp(order), latency: latency, at: func(Point) bool { return true }}
 	o.run(ctx)
 	return o.Op
 }

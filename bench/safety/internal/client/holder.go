@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// Holder is a client in a subprocess, which can be paused while it holds locks.
+// Holder is a client in a subprocess, which can be paused or killed while it holds locks.
 type Holder struct{ *reexec.Process }
 
 const holderName = "holder"
@@ -58,10 +58,10 @@ func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opt
 }
 
 // Begin makes the holder take the locks of n orders and do their jobs up to a
-// point. It returns the orders whose locks were granted.
-func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (granted []int64, err error) {
-	err = h.Call(ctx, beginRequest{first, n, until}, &granted)
-	return granted, err
+// point. It returns what it has done so far.
+func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (ops []history.Op, err error) {
+	err = h.Call(ctx, beginRequest{first, n, until}, &ops)
+	return ops, err
 }
 
 // Finish makes the holder do the rest of its jobs, and returns what it did.
@@ -76,6 +76,9 @@ func (h *Holder) Pause() error { return h.signal(syscall.SIGSTOP) }
 // Resume resumes a paused holder.
 func (h *Holder) Resume() error { return h.signal(syscall.SIGCONT) }
 
+// Kill sends SIGKILL to the holder's process group.
+func (h *Holder) Kill() error { return h.signal(syscall.SIGKILL) }
+
 func (h *Holder) signal(s syscall.Signal) error {
 	if err := syscall.Kill(-h.PID, s); err != nil {
 		return fmt.Errorf("sending the holder %v: %w", s, err)
@@ -87,7 +90,7 @@ func (h *Holder) signal(s syscall.Signal) error {
 func (h *Holder) Close() {
 	_ = h.Resume() // a paused process cannot exit
 	_ = h.Process.Close()
-	_ = h.signal(syscall.SIGKILL) // the lock library may have survived
+	_ = h.Kill() // the lock library may have survived
 }
 
 func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
@@ -103,26 +106,15 @@ func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 	defer c.Close()
 	var jobs []*Job
 	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
-		if begin == nil { // Finish
-			return finish(jobs), nil
+		until := Point("") // Finish
+		if begin != nil {
+			jobs, until = c.AcquireAll(ctx, begin.First, begin.Orders), begin.Until
 		}
-		jobs = c.AcquireAll(ctx, begin.First, begin.Orders)
-		granted := []int64{}
+		EachGranted(jobs, func(j *Job) { j.RunTo(until) })
+		var ops []history.Op
 		for _, j := range jobs {
-			if j.Granted() {
-				granted = append(granted, j.Op.Order)
-			}
+			ops = append(ops, j.Op)
 		}
-		EachGranted(jobs, func(j *Job) { j.RunTo(begin.Until) })
-		return granted, nil
+		return ops, nil
 	})
-}
-
-// finish does what is left of each job.
-func finish(jobs []*Job) (ops []history.Op) {
-	EachGranted(jobs, func(j *Job) { j.Finish() })
-	for _, j := range jobs {
-		ops = append(ops, j.Op)
-	}
-	return ops
 }

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"lockcost/bench/safety/history"
 )
@@ -18,9 +19,10 @@ type Job struct {
 	abandoned bool
 }
 
-// Acquire starts the job of an order, and suspends it once it has the lock.
-func (c *Client) Acquire(ctx context.Context, order int64) *Job {
-	j := &Job{observer: observer{client: c, Op: c.newOp(order)}}
+// Acquire starts the job of an order, and suspends it once it has the lock. Its payment will
+// take latency.
+func (c *Client) Acquire(ctx context.Context, order int64, latency time.Duration) *Job {
+	j := &Job{observer: observer{client: c, Op: c.newOp(order), latency: latency}}
 	j.next, _ = iter.Pull(func(yield func(Point) bool) {
 		j.at = func(p Point) bool { return yield(p) && !j.abandoned }
 		j.run(ctx)
@@ -35,7 +37,7 @@ func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
 	jobs := make([]*Job, n)
 	var wg sync.WaitGroup
 	for i := range jobs {
-		wg.Go(func() { jobs[i] = c.Acquire(ctx, first+int64(i)) })
+		wg.Go(func() { jobs[i] = c.Acquire(ctx, first+int64(i), 0) })
 	}
 	wg.Wait()
 	return jobs
@@ -46,14 +48,14 @@ func (j *Job) Granted() bool { return j.Lease != nil }
 
 // RunTo resumes the job until it reaches or has passed a point.
 func (j *Job) RunTo(until Point) {
-	order := []Point{BeforeRead, BeforeWrite, AfterCheck, AfterWrite, ""}
+	order := []Point{BeforeRead, BeforePay, BeforeWrite, AfterCheck, AfterWrite, ""}
 	for slices.Index(order, j.point) < slices.Index(order, until) {
 		j.point, _ = j.next()
 	}
 	j.checked = j.point == AfterCheck
 }
 
-// Release ends the job without any further read or charge.
+// Release ends the job without any further step but the release.
 func (j *Job) Release(ctx context.Context) {
 	j.abandoned, j.release = true, ctx
 	j.RunTo("")

@@ -10,6 +10,7 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/provider"
 )
 
 // Point is a place in a job at which a scenario can pause it.
@@ -18,7 +19,8 @@ type Point string
 // The points, in the order in which a job reaches them.
 const (
 	BeforeRead  Point = "before-read"
-	BeforeWrite Point = "between-read-and-write" // in the payment, before the last check of the lease
+	BeforePay   Point = "before-payment"
+	BeforeWrite Point = "between-read-and-write" // after the payment, before the last check of the lease
 	AfterCheck  Point = "after-lease-check"      // and before the write
 	AfterWrite  Point = "after-write"            // before the release, also if nothing was written
 )
@@ -29,7 +31,8 @@ type observer struct {
 	lock.Lease // nil until the lock is granted
 	Op         history.Op
 
-	client *Client
+	client  *Client
+	latency time.Duration // of the payment
 	// at is called at each point. It reports whether the job may go on; otherwise the job
 	// only releases its lock.
 	at func(Point) bool
@@ -78,7 +81,7 @@ func (o *observer) Read(ctx context.Context, id int64, token uint64) (order ledg
 	if !o.at(BeforeRead) {
 		return order, errAbandoned
 	}
-	o.Op.Read, err = o.step(ctx, func() (result string, err error) {
+	o.Op.Read, err = o.ledgerStep(ctx, func() (result string, err error) {
 		if order, err = o.client.Guard.Read(ctx, id, token); order.Paid {
 			return history.Paid, err
 		}
@@ -87,11 +90,17 @@ func (o *observer) Read(ctx context.Context, id int64, token uint64) (order ledg
 	return order, err
 }
 
-func (o *observer) pay(context.Context) error {
-	if !o.at(BeforeWrite) {
+func (o *observer) pay(ctx context.Context) (err error) {
+	if !o.at(BeforePay) {
 		return errAbandoned
 	}
-	return nil
+	o.Op.Pay, err = o.step(ctx, provider.Kind, func() (string, error) {
+		return history.Paid, o.client.Pay(ctx, o.Op.Order, o.latency)
+	})
+	if err == nil && !o.at(BeforeWrite) {
+		return errAbandoned
+	}
+	return err
 }
 
 func (o *observer) Charge(ctx context.Context, order ledger.Order, token uint64) (outcome ledger.Outcome, err error) {
@@ -102,7 +111,7 @@ func (o *observer) Charge(ctx context.Context, order ledger.Order, token uint64)
 	if intact && o.checked {
 		ctx = context.WithoutCancel(ctx)
 	}
-	o.Op.Charge, err = o.step(ctx, func() (result string, err error) {
+	o.Op.Charge, err = o.ledgerStep(ctx, func() (result string, err error) {
 		outcome, err = o.client.Guard.Charge(ctx, order, token)
 		return outcome.String(), err
 	})
@@ -140,14 +149,18 @@ func (o *observer) lost(held context.Context) bool {
 	return true
 }
 
-// step records one ledger operation; without a ledger it returns no step. An operation that
-// was canceled because the lock was lost had no effect, so its result is Lost. If a
-// transaction's outcome is unknown, the result is the error's kind.
-func (o *observer) step(held context.Context, do func() (result string, err error)) (*history.Step, error) {
+// ledgerStep is step for the ledger. Without a ledger it returns no step.
+func (o *observer) ledgerStep(held context.Context, do func() (result string, err error)) (*history.Step, error) {
 	if !o.client.Settings.Ledger {
 		_, err := do()
 		return nil, err
 	}
+	return o.step(held, ledger.Kind, do)
+}
+
+// step records one operation. If it was canceled because the lock was lost, its result is
+// Lost. If it failed, or a transaction's outcome is unknown, the result is the error's kind.
+func (o *observer) step(held context.Context, kind func(error) string, do func() (string, error)) (*history.Step, error) {
 	now := o.client.now()
 	if o.lost(held) {
 		return &history.Step{InvokedNS: now, ReturnedNS: now, Result: history.Lost, Skipped: true}, lock.ErrLost
@@ -157,10 +170,15 @@ func (o *observer) step(held context.Context, do func() (result string, err erro
 	case err == nil:
 	case errors.Is(err, ledger.ErrStale):
 		result = history.Stale
-	case o.lost(held) && errors.Is(err, context.Canceled) && !errors.Is(err, ledger.ErrUnresolved):
+	case errors.Is(err, ledger.ErrClaimed):
+		result = history.Claimed
+	case errors.Is(err, provider.ErrInProgress):
+		result = history.InProgress
+	case o.lost(held) && (errors.Is(err, context.Canceled) || errors.Is(err, lock.ErrLost)) &&
+		!errors.Is(err, ledger.ErrUnresolved):
 		result = history.Lost
 	default:
-		result = ledger.Kind(err)
+		result = kind(err)
 	}
 	return &history.Step{InvokedNS: now, ReturnedNS: o.client.now(), Result: result}, err
 }

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lockcost/env"
-	"lockcost/env/database"
 	"lockcost/env/proxy"
 )
 
@@ -19,7 +18,7 @@ import (
 type Injector struct {
 	stack  *env.Stack
 	paused []string
-	ledger *proxy.Process // nil until ProxyLedger
+	proxy  *proxy.Process // nil until Proxy
 }
 
 // New returns an injector for a stack that lockcost has started.
@@ -54,11 +53,12 @@ func (in *Injector) Pause(nodes ...string) error {
 }
 
 // SentinelFailover starts a failover as an operator does.
-func (in *Injector) SentinelFailover(ctx context.Context) error {
+func (in *Injector) SentinelFailover(ctx context.Context, options ...any) error {
 	r := in.stack.Redis
 	c := redis.NewSentinelClient(r.SentinelOptions(r.Sentinels[0]))
 	defer c.Close()
-	if err := c.Failover(ctx, r.MasterName).Err(); err != nil {
+	command := redis.NewStatusCmd(ctx, append([]any{"SENTINEL", "FAILOVER", r.MasterName}, options...)...)
+	if err := c.Process(ctx, command); err != nil {
 		return fmt.Errorf("SENTINEL FAILOVER on %s: %w", r.Sentinels[0], err)
 	}
 	return nil
@@ -76,8 +76,8 @@ func (in *Injector) SetNetwork(ctx context.Context, state env.RouteState, from, 
 	return nil
 }
 
-// Isolate blackholes replication and the cluster bus, in both directions, between a
-// cluster node and its peers until Heal.
+// Isolate blackholes both routes, in both directions, between a node of a cluster or of
+// ZooKeeper and its peers until Heal.
 func (in *Injector) Isolate(ctx context.Context, node string, peers []string) error {
 	blackhole := env.RouteState{HoldRequests: true, HoldReplies: true}
 	for _, bus := range []bool{false, true} {
@@ -92,22 +92,18 @@ func (in *Injector) Isolate(ctx context.Context, node string, peers []string) er
 	return nil
 }
 
-// ProxyLedger starts a proxy in front of the ledger, and returns the data source
-// name that leads through it. Other clients of the ledger are not affected.
-func (in *Injector) ProxyLedger(ctx context.Context, dsn string) (string, error) {
-	address, err := database.Parse(dsn)
-	if err != nil {
+// Proxy starts a proxy in front of a server that is not part of the stack, and returns its
+// address. Other clients of that server are not affected. An injector has at most one.
+func (in *Injector) Proxy(ctx context.Context, addr string) (_ string, err error) {
+	if in.proxy, err = proxy.Start(ctx, proxy.Options{Targets: []string{addr}}); err != nil {
 		return "", err
 	}
-	if in.ledger, err = proxy.Start(ctx, proxy.Options{Targets: []string{address.Addr}}); err != nil {
-		return "", fmt.Errorf("starting the ledger's proxy: %w", err)
-	}
-	return address.WithAddr(in.ledger.Addr(0)), nil
+	return in.proxy.Addr(0), nil
 }
 
-// SetLedger sets the state of the proxy of ProxyLedger until Heal.
-func (in *Injector) SetLedger(ctx context.Context, state env.RouteState) error {
-	return in.ledger.SetState(ctx, 0, proxy.State(state))
+// SetProxy sets the state of the proxy of Proxy until Heal.
+func (in *Injector) SetProxy(ctx context.Context, state env.RouteState) error {
+	return in.proxy.SetState(ctx, 0, proxy.State(state))
 }
 
 // Heal resumes paused nodes and restores the network. Data that a proxy has held
@@ -117,8 +113,8 @@ func (in *Injector) Heal(ctx context.Context) error {
 		return err
 	}
 	in.paused = nil
-	if in.ledger != nil {
-		if err := in.SetLedger(ctx, env.RouteState{}); err != nil {
+	if in.proxy != nil {
+		if err := in.SetProxy(ctx, env.RouteState{}); err != nil {
 			return err
 		}
 	}
@@ -128,10 +124,10 @@ func (in *Injector) Heal(ctx context.Context) error {
 	return in.stack.Network.Heal(ctx)
 }
 
-// Close stops the ledger's proxy.
+// Close stops the proxy of Proxy.
 func (in *Injector) Close() error {
-	if in.ledger == nil {
+	if in.proxy == nil {
 		return nil
 	}
-	return in.ledger.Close()
+	return in.proxy.Close()
 }

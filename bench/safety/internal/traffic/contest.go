@@ -37,7 +37,7 @@ func (t *Traffic) RunContests(ctx context.Context, c Contests) (expired int64, e
 		Timeout: o.Timeout, Sleep: true, NoStallDetection: true,
 	}
 	recording, err := load.Run(ctx, plan, load.Operation(func(_ context.Context, op *load.Op) error {
-		contest := t.contest(jobs, op.Slot, c.Hold, func() bool { return hold(ctx, c.Hold) })
+		contest := t.contest(jobs, op.Slot, c.Hold, func(d time.Duration) bool { return hold(ctx, d) })
 		contest[0].IntendedNS = int64(plan.Start.Sub(o.Clock.Start) + schedule.start(op.Slot))
 		c.Record(contest)
 		return nil
@@ -58,26 +58,28 @@ const maxDrain = 2 * time.Second
 // remaining time shrinks in proportion: releasing all locks at once would cause timeouts.
 func hold(ctx context.Context, d time.Duration) (running bool) {
 	end := time.Now().Add(d)
-	if poll.Sleep(ctx, d) == nil {
-		return true
+	if d == 0 || poll.Sleep(ctx, d) == nil {
+		return ctx.Err() == nil
 	}
 	time.Sleep(time.Duration(float64(time.Until(end)) * min(1, maxDrain.Seconds()/d.Seconds())))
 	return false
 }
 
 // contest runs the contest of a slot. The clients take turns as the holder.
-func (t *Traffic) contest(ctx context.Context, slot int64, interval time.Duration, wait func() bool) []history.Op {
+func (t *Traffic) contest(ctx context.Context, slot int64, interval time.Duration,
+	wait func(time.Duration) bool) []history.Op {
 	holder, challenger := t.Clients[slot%2], t.Clients[1-slot%2]
 	order := t.config.FirstOrder + slot
-	job := holder.Acquire(ctx, order)
+	payment := min(interval, maxDrain) // a payment cannot be cut short when the load stops
+	job := holder.Acquire(ctx, order, payment)
 	ops := []history.Op{job.Op}
 	if !job.Granted() {
 		return ops
 	}
 	job.RunTo(client.BeforeWrite)
-	for again := true; again; {
-		running := wait()
-		challenge := challenger.Do(ctx, order, func() {})
+	for again := true; again; payment = 0 {
+		running := wait(interval - payment)
+		challenge := challenger.Do(ctx, order, 0)
 		ops = append(ops, challenge)
 		again = running && !challenge.Answered() && holder.Clock.Now()+int64(interval) < job.Op.LeaseEnd()
 	}

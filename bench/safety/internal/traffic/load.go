@@ -25,7 +25,7 @@ var ErrExhausted = errors.New("the load ended before the scenario did")
 // request comes while the first still holds the lock, so it exposes a lost lock.
 type Schedule struct {
 	Rate   float64       // orders per second
-	Hold   time.Duration // how long the first request holds the lock
+	Hold   time.Duration // how long the payment of the first request takes
 	Second time.Duration // from the first request to the second
 }
 
@@ -78,11 +78,11 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 		if !ok {
 			return nil
 		}
-		op := t.Clients[r.client].Do(ctx, t.config.FirstOrder+r.order, func() {
-			if r.first {
-				o.Sleep(s.Hold)
-			}
-		})
+		var latency time.Duration
+		if r.first {
+			latency = s.Hold
+		}
+		op := t.Clients[r.client].Do(ctx, t.config.FirstOrder+r.order, latency)
 		op.IntendedNS = int64(s.start(o.Slot))
 		ops.Add(op)
 		return nil

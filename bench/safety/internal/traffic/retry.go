@@ -24,7 +24,7 @@ func (t *Traffic) Retry(ctx context.Context, orders []int64, limit time.Duration
 		g.SetLimit(t.config.Options.Settings.Workers) // so that none times out waiting for a connection
 		for i, order := range orders {
 			g.Go(func() error {
-				ops[i] = t.Clients[1].Do(ctx, order, func() {})
+				ops[i] = t.Clients[1].Do(ctx, order, 0)
 				ops[i].Retry = true
 				t.recorder.Add(ops[i])
 				return context.Cause(ctx)

@@ -19,13 +19,14 @@ type Takeover struct {
 	Process *client.Holder // the holder, after HoldInProcess
 
 	traffic   *Traffic
+	begun     []history.Op   // what the process has reported
 	acquiring sync.WaitGroup // the second client's jobs that have no lock yet
 	working   sync.WaitGroup // those that have not ended
 	granted   atomic.Int64
 }
 
-// Hold makes the first client lock and read all orders.
-func (t *Traffic) Hold(ctx context.Context) *Takeover {
+// Hold makes the first client lock all orders and do their jobs up to a point.
+func (t *Traffic) Hold(ctx context.Context, until client.Point) *Takeover {
 	o := &Takeover{traffic: t}
 	for _, j := range t.Clients[0].AcquireAll(ctx, t.config.FirstOrder, t.config.Orders) {
 		if !j.Granted() {
@@ -35,7 +36,7 @@ func (t *Traffic) Hold(ctx context.Context) *Takeover {
 		o.Jobs = append(o.Jobs, j)
 		o.Locked = append(o.Locked, j.Op.Order)
 	}
-	client.EachGranted(o.Jobs, func(j *client.Job) { j.RunTo(client.BeforeWrite) })
+	client.EachGranted(o.Jobs, func(j *client.Job) { j.RunTo(until) })
 	return o
 }
 
@@ -47,12 +48,26 @@ func (t *Traffic) HoldInProcess(ctx context.Context, until client.Point) (*Takeo
 	if err != nil {
 		return nil, err
 	}
-	locked, err := process.Begin(ctx, t.config.FirstOrder, t.config.Orders, until)
+	ops, err := process.Begin(ctx, t.config.FirstOrder, t.config.Orders, until)
 	if err != nil {
 		process.Close()
 		return nil, err
 	}
-	return &Takeover{Locked: locked, Process: process, traffic: t}, nil
+	o := &Takeover{Process: process, traffic: t, begun: ops}
+	for _, op := range ops {
+		if op.Acquire.Result == history.Granted {
+			o.Locked = append(o.Locked, op.Order)
+		}
+	}
+	return o, nil
+}
+
+// KillProcess kills the holder's process, whose jobs stay unfinished.
+func (o *Takeover) KillProcess() error {
+	for _, op := range o.begun {
+		o.traffic.recorder.Add(op)
+	}
+	return o.Process.Kill()
 }
 
 // FinishProcess makes the holder's process do the rest of its jobs.
@@ -64,7 +79,7 @@ func (o *Takeover) FinishProcess(ctx context.Context) error {
 	return err
 }
 
-// StartCharges makes the holder charge some of its Jobs in the background.
+// StartCharges makes the holder run some of its Jobs up to the release, in the background.
 func (o *Takeover) StartCharges(jobs []*client.Job) {
 	for _, j := range jobs {
 		o.traffic.background.Go(func() { j.RunTo(client.AfterWrite) })
@@ -80,6 +95,19 @@ func (o *Takeover) Release(ctx context.Context) {
 		j.Release(ctx)
 		o.traffic.recorder.Add(j.Op)
 	})
+}
+
+// RequestOnce makes the second client request each locked order once. It returns how many of
+// these requests the lock service answered.
+func (o *Takeover) RequestOnce(ctx context.Context) (answered int) {
+	for _, order := range o.Locked {
+		op := o.traffic.Clients[1].Do(ctx, order, 0)
+		o.traffic.recorder.Add(op)
+		if op.Answered() {
+			answered++
+		}
+	}
+	return answered
 }
 
 // acquireBackoff is the pause between the second client's attempts.
@@ -102,10 +130,10 @@ func (o *Takeover) Start(ctx context.Context, timeout time.Duration) {
 // takeOver returns the last attempt at an order, and records the earlier ones.
 func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time) history.Op {
 	second := o.traffic.Clients[1]
-	j := second.Acquire(ctx, order)
+	j := second.Acquire(ctx, order, 0)
 	for !j.Granted() && time.Now().Before(deadline) && poll.Sleep(ctx, acquireBackoff) == nil {
 		o.traffic.recorder.Add(j.Op)
-		j = second.Acquire(ctx, order)
+		j = second.Acquire(ctx, order, 0)
 	}
 	if j.Granted() {
 		o.granted.Add(1)

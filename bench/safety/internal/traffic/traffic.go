@@ -19,9 +19,10 @@ import (
 
 // Config describes the two clients and their orders.
 type Config struct {
-	Path    workloads.Path
-	Stacks  [2]*env.Stack  // the servers, at the addresses that each client dials
-	Options client.Options // of both clients; Open sets the names
+	Path      workloads.Path
+	Stacks    [2]*env.Stack  // the servers, at the addresses that each client dials
+	Providers [2]string      // likewise, the payment provider
+	Options   client.Options // of both clients; Open sets the names and providers
 	// The orders are numbered from FirstOrder. Nobody else may use them.
 	FirstOrder, Orders int64
 }
@@ -39,7 +40,7 @@ type Traffic struct {
 func Open(ctx context.Context, c Config) (_ *Traffic, err error) {
 	t := &Traffic{config: c}
 	for i := range t.Clients {
-		c.Options.Name = env.Clients[i]
+		c.Options.Name, c.Options.Settings.Provider = env.Clients[i], c.Providers[i]
 		if t.Clients[i], err = client.Open(ctx, c.Path, c.Stacks[i], c.Options); err != nil {
 			return nil, errors.Join(err, t.Close())
 		}

@@ -1,0 +1,83 @@
+package failover
+
+import (
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads/provider"
+)
+
+// The counts of orders that were charged twice are from the provider's log.
+func TestRemedies_ChargedTwice(t *testing.T) {
+	envtest.Long(t)
+	const claim, marker = "setnx:guard=claim", "idempotent:key=marker"
+	forgotten := events{results.ChargedTwice: none, results.RecordedTwice: none, results.PaidNotRecorded: some}
+	want := map[trialSpec]events{
+		{"eviction", "conditional"}:            chargedTwiceOnly,
+		{"eviction", claim}:                    unharmed,
+		{"eviction", marker}:                   unharmed,
+		{"eviction", keyed}:                    unharmed,
+		{"eviction", "setnx:provider-key=yes"}: {results.ChargedTwice: none, results.RecordedTwice: some},
+		{"holder-killed", claim}:               chargedTwiceOnly,
+		{"holder-killed", marker}:              chargedTwiceOnly,
+		{"holder-killed", keyed}:               unharmed,
+		{"reply-lost", claim}:                  chargedTwiceOnly,
+		{"reply-lost", keyed}:                  unharmed,
+		{"ledger-failover", "idempotent"}:      chargedTwiceOnly,
+		{"ledger-failover", keyed}:             forgotten,
+	}
+	var all []trialSpec
+	for w := range want {
+		all = append(all, w)
+	}
+	for w, o := range runTrials(t, all...) {
+		t.Run(w.scenario+" "+w.path, func(t *testing.T) {
+			o.expect(t, want[w])
+			allPaid(t, o)
+		})
+	}
+}
+
+// The key protects only a retry that comes before the provider has forgotten it.
+func TestProviderKey_Expired(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	common := newShared(t)
+	forgetful, err := provider.Start(t.Context(), provider.Options{KeyTTL: time.Millisecond})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer common.payments.Close()
+	common.payments = forgetful
+	o, err := runCell(t, trialSpec{"holder-killed", keyed}.cell(t), common)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.expect(t, chargedTwiceOnly)
+}
+
+func TestManual_Coordinated(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	server := process.Provider{RedisServer: processtest.NewestValkey().Program(t)}
+	common := newSharedWith(t, server)
+	stack, err := server.Start(t.Context(), env.Spec{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stack.Close()
+	if e, err := experiment.Describe(t.Context(), stack); err != nil || valkey9(e) != nil {
+		t.Skip("needs Valkey 9: make versions")
+	}
+	o, err := runCell(t, trialSpec{"manual:coordinated", "setnx"}.cell(t), common)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.expect(t, nothingLost)
+}

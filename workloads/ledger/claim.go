@@ -1,0 +1,57 @@
+package ledger
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"time"
+)
+
+// claimGuard claims the order in Read, and charges it as Conditional does.
+type claimGuard struct {
+	guard
+	ttl time.Duration
+}
+
+// Claim returns the guard that commits a pending claim before the job pays (Leach,
+// "Implementing Stripe-like Idempotency Keys in Postgres", 2017). Read returns ErrClaimed
+// while the claim of another job is pending, so that job is the only one to pay.
+//
+// A claim expires after ttl on the ledger's clock, or a holder that dies would block its order
+// forever. The next job then pays again. A job whose payment fails leaves its claim to expire
+// too, because it cannot know whether the customer has paid.
+//
+// The claim takes no extra round trip, but a durable commit of its own.
+func (d *DB) Claim(ttl time.Duration) Guard { return claimGuard{guard{db: d, unpaid: true}, ttl} }
+
+func (g claimGuard) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
+	o := Order{ID: order, attempt: newID()}
+	if err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error { return g.claim(ctx, c, &o) }); err != nil {
+		return Order{}, readError(order, err)
+	}
+	return o, nil
+}
+
+// claim claims an unpaid order. If it cannot, a second round trip finds out why: after a
+// lost reply, the pending claim may be our own.
+func (g claimGuard) claim(ctx context.Context, c *sql.Conn, o *Order) error {
+	d := g.db
+	result, err := c.ExecContext(ctx, fmt.Sprintf(
+		"UPDATE %s SET claimed_by = %d, claimed_until = %s + %d WHERE id = %d AND paid = 0 AND claimed_until < %[3]s",
+		d.tables.orders, o.attempt, d.dialect.nowMicros, g.ttl.Microseconds(), o.ID))
+	if err != nil {
+		return err
+	}
+	if n, err := result.RowsAffected(); err != nil || n > 0 {
+		return err
+	}
+	var claimedBy uint64
+	row := d.queryRow(ctx, c, "SELECT paid, claimed_by FROM "+d.tables.orders+" WHERE id = ?", o.ID)
+	if err := row.Scan(&o.Paid, &claimedBy); err != nil {
+		return orderError(err)
+	}
+	if !o.Paid && claimedBy != o.attempt {
+		return ErrClaimed
+	}
+	return nil
+}
