@@ -15,7 +15,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths failover capacity report bench build dist clients deps core-deps versions \
+.PHONY: help plots paths failover capacity review bench build dist clients deps core-deps versions \
 	test-deps image driver-image test test-all fuzz lint clean
 
 help:
@@ -35,6 +35,9 @@ plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
+
+review: core-deps build ## one page for your service (5 min; REVIEW_FLAGS='--config service.yaml')
+	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
 # Three JVMs and three etcd members share one CPU with the other servers, and sync every
 # write. A higher rate would measure that CPU's limit.
@@ -58,15 +61,6 @@ capacity: core-deps build ## highest rate that meets an SLO (15 min)
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
-
-# By default, every directory with a measurement of yours. The newest gives a path's cost.
-DIRS   ?= $(shell find results -mindepth 2 -maxdepth 2 -path 'results/2*' -size +0 \( -name run.json -o -name failover.json \
-	-o -name capacity.json -o -name drill.json \) | sed 's,/[^/]*$$,,' | LC_ALL=C sort -ru)
-SKIPPED = $(if $(filter file,$(origin DIRS)),$(filter-out $(DIRS),$(patsubst %/,%,$(wildcard results/2*/))))
-
-report: build ## one page from all your results (DIRS='results/a results/b' OUT=review.html)
-	@for dir in $(SKIPPED); do echo "Skipped, no measurements: $$dir"; done
-	$(BIN) report $(DIRS) --force $(if $(OUT),--out $(OUT))
 
 bench: core-deps ## go test -bench, summarized by benchstat
 	@mkdir -p $(RUN)
@@ -118,7 +112,7 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 test: core-deps ## the short tests, on real Redis and MariaDB (5 min)
 	@.ci/test ./... -short
 
-# Java reads our interval logs, Chromium renders the report, and the race detector needs gcc.
+# Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
 test-deps: versions
 	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \

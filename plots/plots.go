@@ -24,17 +24,6 @@ type Figure struct {
 	Notes []string `json:"notes"` // what is missing from the figure, and why; also written on it
 }
 
-// Drawing is a figure as SVG, in memory, with its texts. Use it for documents that
-// contain figures.
-type Drawing struct {
-	Name    string   // same as Figure.Name
-	Title   string   // what it shows
-	Warning string   // shown prominently; optional
-	Caption []string // paragraphs: what was measured, and how to read it
-	Notes   []string // what is missing from the figure, and why
-	Body    []byte   // SVG of the chart only, for embedding
-}
-
 // Draw draws the figures of a summarized record, and saves them in out, which
 // it creates if necessary. After an error, it returns the figures that it has written.
 func Draw(record any, out string) ([]Figure, error) {
@@ -43,23 +32,6 @@ func Draw(record any, out string) ([]Figure, error) {
 		return nil, err
 	}
 	return save(figures, out)
-}
-
-// Drawings is like Draw, but keeps the figures in memory.
-func Drawings(record any) ([]Drawing, error) {
-	figures, err := figuresOf(record)
-	if err != nil {
-		return nil, err
-	}
-	var all []Drawing
-	for _, f := range figures {
-		body, err := f.BodySVG()
-		if err != nil {
-			return nil, fmt.Errorf("draw figure %s: %w", f.name, err)
-		}
-		all = append(all, Drawing{f.name, f.Title, f.Warning, f.Caption, f.Notes, body})
-	}
-	return all, nil
 }
 
 // figuresOf returns the figures of a record in reading order.

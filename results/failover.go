@@ -48,6 +48,8 @@ type FailoverPlan struct {
 	HoldNS       int64    `json:"hold_ns"`                  // as requested; 0 to outlast the failover
 	Parallel     int      `json:"parallel"`                 // concurrent untimed trials
 	Untimed      bool     `json:"untimed,omitempty"`        // no scenario was timed
+	// Service is set if the trials ran the traffic of a service, on its network.
+	Service *Service `json:"service,omitempty"`
 }
 
 // Scenario holds all trials of one scenario variant and path.
@@ -186,6 +188,8 @@ type Trial struct {
 	Retries []string `json:"retries,omitempty"`
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
+	// Strata is set only in a trial with the Traffic of a service.
+	Strata []StratumCounts `json:"strata,omitempty"`
 	// Liveness is nil if the trial ended early.
 	Liveness *Liveness `json:"liveness,omitempty"`
 }

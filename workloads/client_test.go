@@ -112,6 +112,8 @@ func TestLibraries_ConfigFile(t *testing.T) {
 	}{
 		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n",
 			20 * time.Second},
+		"redisson:lease=fixed": {"lockWatchdogTimeout: 20000\nsentinelServersConfig:\n  masterName: theirs\n" +
+			"  sentinelAddresses: [redis://192.0.2.1:1]\n  timeout: 2000\n", 20 * time.Second},
 		"redis-py":     {`{"client": {"host": "192.0.2.1", "port": 1}, "lock": {"timeout": 20}}`, 20 * time.Second},
 		"node-redlock": {`{"client": {"sentinels": [{"host": "192.0.2.1", "port": 1}], "name": "theirs"}}`, settings.TTL},
 	} {

@@ -73,7 +73,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	}
 	if s.Ledger {
 		if session.db = s.DB; s.DB == nil {
-			if session.db, err = OpenLedger(ctx, stack, s); err != nil {
+			if session.db, err = OpenLedger(ctx, stack, s, ledger.WithRTT(s.LedgerRTT)); err != nil {
 				return err
 			}
 			session.ownsDB = true
@@ -93,7 +93,11 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		return err
 	}
 	session.watchdog, _ = session.Locker.(*redis.Watchdog)
-	if s.AcquireTimeout > 0 {
+	switch {
+	case s.AcquireTimeout == 0:
+	case p.client != nil && p.client.Language != "":
+		session.Locker = session.adapter.Blocking(s.AcquireTimeout)
+	default:
 		session.Locker = lock.Retry(session.Locker, s.AcquireTimeout)
 	}
 	switch service := p.minter(); {

@@ -78,6 +78,7 @@ type Settings struct {
 	Ledger     bool
 	Tables     string        // prefix of the ledger's tables
 	LedgerPool int           // connections to the ledger; 0 for the default
+	LedgerRTT  time.Duration // added to each round trip, unless DB is set
 	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
 	// Nodes is how many servers to start for each service, by name; 0 means the

@@ -1,4 +1,4 @@
-# Merges the results of load.yaml on the volume, for lockcost plot and report.
+# Merges the results of load.yaml on the volume, for lockcost plot.
 # kubectl logs job/lockcost-merge shows the summary, even if the job failed with exit
 # status 3 (saturated or inconclusive). The image has no tar, so kubectl cp needs another
 # pod that mounts the volume; the directory to copy is load/merged.

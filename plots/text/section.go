@@ -16,12 +16,13 @@ import (
 type Section struct {
 	Title string
 	Lead  []string   // sentences between the title and the table
+	Code  string     // a block after them; only in documents
 	Rows  [][]string // the first row names the columns
 	Notes []string   // a list below the table
 }
 
 // Empty reports whether the section has nothing but a title.
-func (s Section) Empty() bool { return len(s.Lead)+len(s.Notes) == 0 && len(s.Rows) < 2 }
+func (s Section) Empty() bool { return len(s.Lead)+len(s.Code)+len(s.Notes) == 0 && len(s.Rows) < 2 }
 
 // Bold marks a whole sentence or cell as important.
 func Bold(text string) string { return "**" + text + "**" }
@@ -83,6 +84,9 @@ func Markdown(w io.Writer, sections []Section) error {
 		}
 		for _, text := range s.Lead {
 			fmt.Fprintf(&out, "\n%s\n", markdown(text))
+		}
+		if s.Code != "" {
+			fmt.Fprintf(&out, "\n```\n%s\n```\n", s.Code)
 		}
 		for n, row := range s.Rows {
 			if n == 0 {

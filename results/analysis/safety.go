@@ -12,6 +12,7 @@ import (
 type SafetyCell struct {
 	Harms    []results.Event `json:"harms,omitempty"`     // those of results.Harms that happened, the worst first
 	NoGrants bool            `json:"no_grants,omitempty"` // see results.Trial
+	LostLock bool            `json:"lost_lock,omitempty"` // the servers lost a lock, or granted it twice
 	// Tested means that every core scenario of the class has a conclusive trial.
 	// Otherwise a harm may have been missed.
 	Tested        bool   `json:"tested"`
@@ -37,6 +38,7 @@ func CellOf(scenarios ...*results.Scenario) (c SafetyCell) {
 		}
 	}
 	c.NoGrants = happened(func(t results.Trial) bool { return t.NoGrants })
+	c.LostLock = happened(func(t results.Trial) bool { return t.Events[results.LostGrant]+t.Events[results.DoubleGrant] > 0 })
 	return c
 }
 

@@ -51,6 +51,10 @@ var (
 		finalize:    func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
 		resumeState: func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
 	}
+	Reviews = Kind[analysis.Review]{
+		file: "review.json", schema: analysis.ReviewSchema, noun: "a review",
+		resumeState: func(r *analysis.Review) (*[]string, bool) { return &r.Arguments, r.Interrupted },
+	}
 	Drills = Kind[results.Drill]{
 		file: "drill.json", schema: results.DrillSchema, noun: "a drill", subdir: results.HistoryDir,
 		resumeState: func(d *results.Drill) (*[]string, bool) { return &d.Arguments, false }, // cannot be resumed
@@ -60,7 +64,8 @@ var (
 // markers identify the kind of record in a directory.
 var markers = []struct{ pattern, noun string }{
 	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun},
-	{Drills.file, Drills.noun}, {"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
+	{Reviews.file, Reviews.noun}, {Drills.file, Drills.noun},
+	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }
 
 // Dir is an open result directory. It is locked against other writers until closed.
@@ -187,6 +192,12 @@ func (f *Dir[R]) Discard() error {
 	_ = os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
 	_ = os.Remove(f.dir)
 	return err
+}
+
+// Interrupted reports whether a record is unfinished and can be resumed.
+func (k Kind[R]) Interrupted(r *R) bool {
+	_, interrupted := k.resumeState(r)
+	return interrupted
 }
 
 // ExistsIn reports whether dir has a record of this kind, complete or not.

@@ -16,9 +16,31 @@ var _ lock.Locker = (*Adapter)(nil)
 // TryLock acquires the lock on an idle worker. The TTL is fixed when the adapter starts. A
 // lock that is granted after ctx is done is released.
 func (a *Adapter) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
+	return a.acquire(ctx, key)
+}
+
+// Blocking returns a locker that waits up to timeout for a held lock, in the library's own
+// blocking call.
+func (a *Adapter) Blocking(timeout time.Duration) lock.Locker { return blocking{a, timeout} }
+
+type blocking struct {
+	adapter *Adapter
+	timeout time.Duration
+}
+
+func (b blocking) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
+	timeout := b.timeout
+	if deadline, ok := ctx.Deadline(); ok { // leave time for the reply, which tells a held lock from a dead server
+		timeout = min(timeout, time.Until(deadline)*9/10)
+	}
+	return b.adapter.acquire(ctx, key, strconv.FormatInt(max(timeout.Milliseconds(), 0), 10))
+}
+
+// acquire sends an acquire request, which ends with the optional wait.
+func (a *Adapter) acquire(ctx context.Context, key string, wait ...string) (lock.Lease, error) {
 	l := &lease{adapter: a, worker: a.acquireWorker(), key: key}
 	l.alive, l.cancel = context.WithCancelCause(context.Background())
-	granted := a.send(l, "acquire", strconv.Itoa(l.worker), key)
+	granted := a.send(l, append([]string{"acquire", strconv.Itoa(l.worker), key}, wait...)...)
 	select {
 	case r := <-granted:
 		if r.status == "granted" {

@@ -193,12 +193,6 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		}
 	}
 	checkNoKeys(t, promoted)
-
-	var report bytes.Buffer
-	run(t.Context(), []string{"report", d.dir, "--out", filepath.Join(d.dir, "report.html")}, &report, &report)
-	if !strings.Contains(report.String(), d.stdout.String()) {
-		t.Errorf("the report lacks the drill's summary:\n%s", &report)
-	}
 }
 
 func TestDrill_SentinelFailover(t *testing.T) {

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"lockcost/plots"
+	"lockcost/plots/page"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/store"
@@ -16,6 +18,7 @@ import (
 type plotFlags struct {
 	output
 	details bool
+	drill   string
 }
 
 func newPlot() *cobra.Command {
@@ -23,8 +26,8 @@ func newPlot() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plot DIR",
 		Short: "Draw the figures of saved results and print their summary",
-		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. It needs no
-servers, and also works on a run in progress.`,
+		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. For a
+review it writes the page again. It needs no servers, and also works on a run in progress.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
   lockcost plot results/20260131T120000Z --out figures`,
@@ -33,6 +36,7 @@ servers, and also works on a run in progress.`,
 	f.output.flags(c)
 	detailsFlag(c, &f.details)
 	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR)")
+	drillFlag(c.Flags(), &f.drill)
 	return c
 }
 
@@ -42,6 +46,10 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	}
 	dir := args[0]
 	switch {
+	case store.Reviews.ExistsIn(dir):
+		return f.writePage(c, dir)
+	case f.drill != "":
+		return usage(fmt.Errorf("--drill: %s does not hold a review", dir))
 	case store.Failovers.ExistsIn(dir):
 		return plot(c, f, dir, store.Failovers, func(w io.Writer, r *results.Failover) error {
 			return text.WriteFailover(w, r, f.details)
@@ -54,6 +62,28 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	return plot(c, f, dir, store.Runs, func(w io.Writer, r *results.Record) error {
 		return writeRun(w, r, f.details)
 	})
+}
+
+// writePage writes the page of a review again.
+func (f *plotFlags) writePage(c *cobra.Command, dir string) error {
+	record, err := store.Reviews.Load(dir)
+	if err != nil {
+		return usage(err)
+	}
+	if record.Interrupted {
+		return inconclusive("the review is unfinished; resume it with: lockcost review --out " + dir)
+	}
+	drill, err := loadDrill(f.drill)
+	if err != nil {
+		return usage(err)
+	}
+	record.Drill = cmp.Or(drill, record.Drill)
+	out := cmp.Or(f.out, dir)
+	if err := page.Save(record, out); err != nil {
+		return err
+	}
+	f.log(c, "wrote", filepath.Join(out, page.HTMLFile))
+	return f.print(c, record, func(w io.Writer) error { return page.WriteText(w, record) })
 }
 
 // plot draws the figures of a results directory and prints its summary.

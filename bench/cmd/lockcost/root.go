@@ -67,12 +67,12 @@ servers. A path is a lock together with its check in the ledger, the SQL databas
 
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
 system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
-		Example: `  lockcost run                          # what does each remedy cost?
+		Example: `  lockcost review --lock redisson       # what should our service change, and what will it cost?
+  lockcost run                          # what does each remedy cost?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
   lockcost failover --quick             # what goes wrong when the primary dies?
   lockcost drill --redis 10.0.0.5:6379  # does your own Redis lose locks in a failover?
-  lockcost sweep --slo p99=5ms          # how much load can it take?
-  lockcost report results/2026*         # one page for the capacity review`,
+  lockcost sweep --slo p99=5ms          # how much load can it take?`,
 		Version:       cmp.Or(version, experiment.Revision()),
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -102,11 +102,11 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
+		newReview(),
 		newRun(),
 		newFailover(),
 		newDrill(),
 		newSweep(),
-		newReport(),
 		newPlot(),
 		newMerge(),
 		newList(),

@@ -20,6 +20,7 @@ type cell struct {
 	downAfter time.Duration
 	rtt       time.Duration
 	load      traffic.Schedule
+	service   *traffic.Service // replaces the load if the plan has a Service
 }
 
 // cells returns all cells of the plan, in the order of the catalog.
@@ -35,6 +36,12 @@ func (p *Plan) cells() (cells []*cell) {
 }
 
 func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
+	if p.Service != nil {
+		return &cell{
+			plan: p, scenario: s, path: path, downAfter: p.DownAfter, service: traffic.NewService(p.Service.Traffic, p.Rate),
+			load: traffic.Schedule{Rate: p.Rate, Hold: time.Duration(p.Service.HoldNS)},
+		}
+	}
 	if s.Timed && p.Untimed {
 		s.Timed = false
 		s.Needs.Rate = 0
@@ -87,7 +94,8 @@ func (c *cell) setup() check.Setup {
 		Load:      !s.Needs.NoLoad,
 		Hold:      c.load.Hold,
 		Degraded:  !s.Needs.NoLoad && s.Before != nil,
-		ShortHold: s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
+		Counted:   c.service != nil,
+		ShortHold: c.service != nil || s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
 	}
 }
 
@@ -95,6 +103,9 @@ func (c *cell) setup() check.Setup {
 func (c *cell) orders() int64 {
 	if c.scenario.Needs.NoLoad {
 		return holderOrders
+	}
+	if c.service != nil {
+		return c.service.Orders()
 	}
 	return c.load.Orders()
 }
@@ -132,7 +143,7 @@ func (c *cell) acquireTimeout() time.Duration {
 	if c.scenario.Needs.NoLoad && c.usesSessions() {
 		return c.plan.OpTimeout + coldStartMargin
 	}
-	return c.plan.OpTimeout
+	return c.plan.OpTimeout + c.plan.AcquireTimeout
 }
 
 // ttl is the TTL of the locks, or the length of the session that holds them.
@@ -179,6 +190,9 @@ func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.Workers = c.connections()
 	s.TTL, s.ClaimTTL = c.ttl(), c.claimTTL()
+	if c.service != nil {
+		s.LedgerRTT, s.LedgerPool = time.Duration(c.plan.Service.LedgerRTTNS), servicePool
+	}
 	if c.path.Guard().HoldsTransaction {
 		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
 		s.LedgerPool = s.Workers
@@ -188,6 +202,9 @@ func (c *cell) settings() workloads.Settings {
 	}
 	return s
 }
+
+// servicePool is each client's pool to the ledger under the traffic of a service.
+const servicePool = 32
 
 // maxOpenTransactions limits the rate of a guard that needs a connection for each job in
 // progress. Parallel trials share one ledger.
@@ -206,6 +223,9 @@ const ledgerWeight = 4
 // weight is the CPU cost of a trial, relative to a trial of a replicated Redis. ZooKeeper
 // is heavy because a JVM is busy for seconds after it starts.
 func (c *cell) weight() int {
+	if c.service != nil {
+		return 1 // they are all alike, so Parallel alone decides
+	}
 	weight := 1.0
 	spec := c.spec()
 	for _, s := range workloads.Services() {

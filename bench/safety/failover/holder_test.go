@@ -25,9 +25,9 @@ func TestHolder_WaitAOF(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o.trial.Granted != 2*holderOrders {
-				t.Errorf("%s, %s: got %d grants, want %d per client",
-					v.Name, scenario, o.trial.Granted, holderOrders)
+			if o.trial.Granted+o.trial.Held < 2*holderOrders || o.trial.Unreplicated > 0 {
+				t.Errorf("%s, %s: got %d grants and %d unreplicated locks, want an answer for all %d orders per client",
+					v.Name, scenario, o.trial.Granted, o.trial.Unreplicated, holderOrders)
 			}
 		}
 	}

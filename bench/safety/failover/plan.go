@@ -40,6 +40,9 @@ type Plan struct {
 	Quick      bool          // run two timed trials in parallel, at the cost of precision
 	Untimed    bool          // run timed scenarios like the others, and record no latencies
 	Seed       uint64
+	// Service, if set, supplies the traffic and the network of ServiceScenarios, which must be the
+	// only ones. They run at Rate.
+	Service *results.Service
 }
 
 // untimedRate is high enough to lose some locks, and low enough to run several
@@ -176,7 +179,7 @@ func checkRange(flag string, d, lower, upper time.Duration) error {
 func (p Plan) validateHolds() error {
 	var hold time.Duration
 	for _, c := range p.cells() {
-		if c.scenario.Needs.NoLoad {
+		if c.scenario.Needs.NoLoad || c.service != nil {
 			continue
 		}
 		hold = max(hold, c.load.Hold)
@@ -185,7 +188,7 @@ func (p Plan) validateHolds() error {
 				"lower it, or run only crash-steady with a short --hold", c.downAfter, c.load.Hold)
 		}
 	}
-	if minTTL := hold + 2*time.Second; p.TTL < minTTL {
+	if minTTL := hold + 2*time.Second; hold > 0 && p.TTL < minTTL {
 		return fmt.Errorf("--ttl %v: must be at least %v, or locks expire while they are held (%v)", p.TTL, minTTL, hold)
 	}
 	return nil
@@ -229,7 +232,7 @@ func (p Plan) parallelism() int {
 func (p Plan) record() results.FailoverPlan {
 	r := results.FailoverPlan{
 		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
-		HoldNS: int64(p.Hold), Untimed: p.Untimed,
+		HoldNS: int64(p.Hold), Untimed: p.Untimed, Service: p.Service,
 		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, NotRun: p.Skipped,
 	}
 	if p.Uses(workloads.Redis) {

@@ -47,6 +47,7 @@ func (p Plan) spec() env.Spec {
 		spec = spec.Merge(env.Spec{Topology: p.Topology, Replicas: 1, Sentinels: p.Sentinels, DownAfter: p.DownAfter})
 	}
 	spec.Ledger, spec.Pin = true, placement.Current().Pin()
+	spec.RelaxedLedger = p.Service != nil // parallel trials would saturate a ledger that syncs
 	return spec
 }
 

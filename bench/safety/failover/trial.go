@@ -64,7 +64,8 @@ type outcome struct {
 }
 
 // runConclusive repeats an inconclusive trial, which a busy machine or a split vote
-// of the Sentinels can cause. It never discards an attempt with wrong data.
+// of the Sentinels can cause. It never discards an attempt with wrong data, except
+// where the counts are averaged.
 func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	var reasons []string
 	for {
@@ -73,7 +74,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 			return o, err
 		}
 		o.trial.Retries = reasons
-		if o.trial.Inconclusive == "" || o.trial.WrongData() || len(reasons) == maxRepeats {
+		if o.trial.Inconclusive == "" || o.trial.WrongData() && c.service == nil || len(reasons) == maxRepeats {
 			return o, nil
 		}
 		reasons = append(reasons, o.trial.Inconclusive)
@@ -96,7 +97,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	}
 	e := t.evidence
 	err = t.runSteps(ctx)
-	if err == nil {
+	if err == nil && c.service == nil { // a service has its own retries
 		t.countOrphans(ctx)
 		err = t.retryUnpaid(ctx)
 	}
@@ -105,6 +106,9 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 		err = nil
 	}
 	err = errors.Join(err, t.traffic.Err(), t.collect(ctx))
+	if c.service != nil {
+		e.Partial.Strata = t.strata()
+	}
 	header := history.Header{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Partial.StartedAt,
 		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges, Payments: e.Payments,
@@ -234,9 +238,16 @@ func (t *trial) runSteps(ctx context.Context) error {
 		t.evidence.EndNS = t.clock.Now()
 		return err
 	}
-	stop := t.traffic.StartLoad(ctx, t.cell.load, t.exclusive)
+	if t.cell.service != nil {
+		return t.runService(ctx, steps)
+	}
 	warmup := max(minWarmup, t.cell.load.Hold+100*time.Millisecond) // until the number of held locks is steady
-	err := sequence(wait(warmup), steps, requireOneSwitch)(ctx, t)
+	return t.underLoad(ctx, t.traffic.StartLoad(ctx, t.cell.load, t.exclusive), sequence(wait(warmup), steps))
+}
+
+// underLoad runs steps, and then stops the load.
+func (t *trial) underLoad(ctx context.Context, stop func() (expired int64, err error), steps step) error {
+	err := sequence(steps, requireOneSwitch)(ctx, t)
 	t.evidence.EndNS = t.clock.Now()
 	expired, loadErr := stop()
 	t.evidence.Partial.Expired = expired

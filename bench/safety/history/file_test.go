@@ -66,7 +66,7 @@ func TestFile_JSONLinesFormat(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(unzip(t, file.Bytes())), "\n")
 	want := []string{
-		`{"schema":"lockcost/history/v3","scenario":"crash-once","variant":"min-replicas","path":"fencing","trial":7,` +
+		`{"schema":"lockcost/history/v4","scenario":"crash-once","variant":"min-replicas","path":"fencing","trial":7,` +
 			`"started_at":"2026-03-01T12:00:00.123456789Z","fault_ns":-1,"end_ns":0,"ttl_ns":30000000000,` +
 			`"charges":{"1":2}}`,
 		`{"client":"first","order":1,"intended_ns":10,"acquire":{"invoked_ns":10,"returned_ns":20,"result":"granted"},` +

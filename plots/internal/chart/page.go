@@ -91,7 +91,7 @@ func (p Page) SVG() ([]byte, error) {
 // BodySVG returns only the body as SVG, for a document that writes the text itself.
 func (p Page) BodySVG() ([]byte, error) {
 	const padding = 6 // labels may reach a little outside
-	return svg(bodyWidth+2*padding, p.Body.height()+2*padding, "", func(c draw.Canvas) {
+	return svg(bodyWidth+2*padding, p.Body.height()+2*padding, p.Title, func(c draw.Canvas) {
 		p.Body.draw(draw.Crop(c, padding, -padding, padding, -padding))
 	})
 }

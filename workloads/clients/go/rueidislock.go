@@ -60,10 +60,25 @@ type held struct {
 	release context.CancelFunc
 }
 
-// acquire makes one attempt, and returns the reply.
-func (a *adapter) acquire(worker, key string) string {
+// lock makes one attempt, or waits for as many milliseconds as the request says.
+func (a *adapter) lock(name string, waitMS []string) (context.Context, context.CancelFunc, error) {
+	if len(waitMS) == 0 {
+		return a.locker.TryWithContext(context.Background(), name)
+	}
+	wait, _ := time.ParseDuration(waitMS[0] + "ms")
+	ctx, cancel := context.WithCancel(context.Background()) // a deadline would end the lock too
+	timeout := time.AfterFunc(wait, cancel)
+	alive, release, err := a.locker.WithContext(ctx, name)
+	if !timeout.Stop() {
+		return nil, nil, rueidislock.ErrNotLocked
+	}
+	return alive, release, err
+}
+
+// acquire returns the reply to an acquire.
+func (a *adapter) acquire(worker, key string, waitMS []string) string {
 	start := time.Now()
-	alive, release, err := a.locker.TryWithContext(context.Background(), strings.TrimPrefix(key, a.prefix))
+	alive, release, err := a.lock(strings.TrimPrefix(key, a.prefix), waitMS)
 	elapsed := time.Since(start).Nanoseconds()
 	switch {
 	case errors.Is(err, rueidislock.ErrNotLocked):
@@ -140,12 +155,12 @@ func main() {
 	a := &adapter{locker: locker, prefix: prefix, ttlMS: os.Getenv("LOCKCOST_TTL_MS"), held: map[string]held{}}
 	fmt.Println("- ready")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		request := strings.Fields(lines.Text()) // id, command, worker, key
+		request := strings.Fields(lines.Text()) // id, command, worker, key, wait
 		go func() {
 			reply := "done"
 			switch request[1] {
 			case "acquire":
-				reply = a.acquire(request[2], request[3])
+				reply = a.acquire(request[2], request[3], request[4:])
 			case "release":
 				reply = a.release(request[2])
 			case "plain":

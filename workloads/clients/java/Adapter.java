@@ -15,8 +15,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class Adapter {
 	/** A lock library. Its locks belong to the thread that takes them. */
 	interface Library extends AutoCloseable {
-		/** Makes one attempt. Returns null if somebody else holds the lock. */
-		Held tryLock(String key) throws Exception;
+		/** Returns null if somebody else still holds the lock after waitMillis, which may be 0. */
+		Held tryLock(String key, long waitMillis) throws Exception;
 
 		/** Writes a key that expires, through the same client but without a lock. */
 		void plain(String key) throws Exception;
@@ -49,7 +49,7 @@ final class Adapter {
 		send("- ready");
 		var in = new BufferedReader(new InputStreamReader(System.in));
 		for (String line; (line = in.readLine()) != null;) {
-			String[] request = line.split(" "); // id, command, worker, key
+			String[] request = line.split(" "); // id, command, worker, key, wait
 			if (request[1].equals("nothing")) {
 				send(request[0] + " done");
 			} else {
@@ -110,7 +110,7 @@ final class Adapter {
 			try {
 				switch (request[1]) {
 					case "acquire" -> {
-						held = library.tryLock(request[3]);
+						held = library.tryLock(request[3], request.length > 4 ? Long.parseLong(request[4]) : 0);
 						long elapsed = System.nanoTime() - start;
 						reply = held == null ? "held " + elapsed : "granted " + elapsed + " " + held.token() + " " + leaseMillis;
 					}

@@ -39,9 +39,9 @@ final class Curator implements Adapter.Library {
 	private String path(String key) { return root + key.replace("/", "%2F"); }
 
 	@Override
-	public Adapter.Held tryLock(String key) throws Exception {
+	public Adapter.Held tryLock(String key, long waitMillis) throws Exception {
 		var mutex = new InterProcessMutex(client, path(key));
-		if (!mutex.acquire(0, TimeUnit.MILLISECONDS)) {
+		if (!mutex.acquire(waitMillis, TimeUnit.MILLISECONDS)) {
 			return null;
 		}
 		return () -> {

@@ -3,12 +3,16 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.redisson.api.RFencedLock;
 import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.codec.StringCodec;
+import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
 
 /** Redisson's RLock, or its RFencedLock, with the watchdog or a fixed lease. */
@@ -25,7 +29,18 @@ final class Redisson implements Adapter.Library {
 
 	public static void main(String[] options) throws Exception {
 		Map<String, String> env = System.getenv();
-		Config config = config(env);
+		Config config;
+		try {
+			config = config(env);
+		} catch (RuntimeException e) { // a stack trace would not help with a mistake in the file
+			Throwable cause = e;
+			while (cause.getCause() != null) {
+				cause = cause.getCause();
+			}
+			System.err.println(env.get("LOCKCOST_CONFIG") + ": " + String.valueOf(cause.getMessage()).replaceAll("\\s+", " "));
+			System.exit(1);
+			return;
+		}
 		long lease = config.getLockWatchdogTimeout();
 		Adapter.serve(new Redisson(config, Arrays.asList(options), lease), lease);
 	}
@@ -33,7 +48,7 @@ final class Redisson implements Adapter.Library {
 	/** Returns the settings in the team's own file, or the recommended ones. The servers are always lockcost's. */
 	private static Config config(Map<String, String> env) throws Exception {
 		String file = env.get("LOCKCOST_CONFIG");
-		Config config = file == null ? new Config() : Config.fromYAML(new File(file));
+		var config = new Settings(file == null ? new Config() : Config.fromYAML(new File(file)));
 		if (file == null) {
 			config.setLockWatchdogTimeout(Long.parseLong(env.get("LOCKCOST_TTL_MS")));
 		}
@@ -41,23 +56,39 @@ final class Redisson implements Adapter.Library {
 		String sentinels = env.get("LOCKCOST_SENTINELS");
 		String cluster = env.get("LOCKCOST_CLUSTER");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
-		try {
-			if (cluster != null) {
-				config.useClusterServers().setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
-				return config;
-			}
-			if (sentinels == null || config.isSingleConfig()) {
-				config.useSingleServer().setAddress("redis://" + env.get("LOCKCOST_REDIS")).setDatabase(database);
-				return config;
-			}
-			config.useSentinelServers().setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
+		if (cluster != null) {
+			config.use(config.isClusterConfig(), config::useClusterServers).setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
+		} else if (sentinels == null) {
+			config.use(config.isSingleConfig(), config::useSingleServer)
+				.setAddress("redis://" + env.get("LOCKCOST_REDIS")).setDatabase(database);
+		} else {
+			config.use(config.isSentinelConfig(), config::useSentinelServers)
+				.setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
-			return config;
-		} catch (IllegalStateException e) { // the file has another kind of servers
-			String part = cluster != null ? "clusterServersConfig"
-				: sentinels == null ? "singleServerConfig" : "sentinelServersConfig";
-			throw new IllegalArgumentException("for this run, give the settings for the servers in " + file + " as " + part, e);
+		}
+		return config;
+	}
+
+	/** A Config that can change its kind of servers. */
+	private static final class Settings extends Config {
+		Settings(Config config) { super(config); }
+
+		/** Returns the file's servers if they are of the right kind, or else new ones with their timeouts and retries. */
+		<T extends BaseConfig<T>> T use(boolean rightKind, Supplier<T> kind) {
+			BaseConfig<?> old = Stream.<BaseConfig<?>>of(getSingleServerConfig(), getSentinelServersConfig(), getClusterServersConfig(),
+				getReplicatedServersConfig(), getMasterSlaveServersConfig()).filter(Objects::nonNull).findFirst().orElse(null);
+			if (rightKind || old == null) {
+				return kind.get();
+			}
+			setSingleServerConfig(null);
+			setSentinelServersConfig(null);
+			setClusterServersConfig(null);
+			setReplicatedServersConfig(null);
+			setMasterSlaveServersConfig(null);
+			return kind.get().setTimeout(old.getTimeout()).setConnectTimeout(old.getConnectTimeout())
+				.setRetryAttempts(old.getRetryAttempts()).setRetryDelay(old.getRetryDelay()).setReconnectionDelay(old.getReconnectionDelay())
+				.setPingConnectionInterval(old.getPingConnectionInterval());
 		}
 	}
 
@@ -66,16 +97,16 @@ final class Redisson implements Adapter.Library {
 	}
 
 	@Override
-	public Adapter.Held tryLock(String key) throws Exception {
+	public Adapter.Held tryLock(String key, long waitMillis) throws Exception {
 		RLock lock = fenced ? client.getFencedLock(key) : client.getLock(key);
 		long token = 0;
 		if (fenced) {
-			Long minted = ((RFencedLock) lock).tryLockAndGetToken(0, fixedMillis, TimeUnit.MILLISECONDS);
+			Long minted = ((RFencedLock) lock).tryLockAndGetToken(waitMillis, fixedMillis, TimeUnit.MILLISECONDS);
 			if (minted == null) {
 				return null;
 			}
 			token = minted;
-		} else if (!lock.tryLock(0, fixedMillis, TimeUnit.MILLISECONDS)) {
+		} else if (!lock.tryLock(waitMillis, fixedMillis, TimeUnit.MILLISECONDS)) {
 			return null;
 		}
 		return new Lock(lock, token);

@@ -2,6 +2,7 @@ import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 import io.lettuce.core.internal.HostAndPort;
 import io.lettuce.core.resource.ClientResources;
@@ -66,10 +67,10 @@ final class Spring implements Adapter.Library {
 	}
 
 	@Override
-	public Adapter.Held tryLock(String key) {
+	public Adapter.Held tryLock(String key, long waitMillis) throws InterruptedException {
 		// The registry names a lock's key registryKey:name.
 		var lock = registry.obtain(key.substring(registryKey.length() + 1));
-		if (!lock.tryLock()) {
+		if (!(waitMillis == 0 ? lock.tryLock() : lock.tryLock(waitMillis, TimeUnit.MILLISECONDS))) {
 			return null;
 		}
 		return () -> {

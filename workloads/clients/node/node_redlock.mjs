@@ -27,7 +27,6 @@ client.on("error", (e) => console.error(e.message));
 const redlock = new Redlock([client], {
 	...config.lock,
 	db: Number(env.LOCKCOST_DB), // it selects the database itself
-	retryCount: 0, // lockcost asks for one attempt
 });
 redlock.on("error", (e) => e instanceof ResourceLockedError || console.error(e.message));
 
@@ -35,10 +34,11 @@ const send = (...fields) => writeSync(1, fields.join(" ").replaceAll("\n", " ") 
 const since = (start) => process.hrtime.bigint() - start;
 const held = new Map(); // by worker: the function that ends the routine that holds its lock
 
-function acquire(id, worker, key) {
+function acquire(id, worker, key, waitMS = 0) {
 	const start = process.hrtime.bigint();
 	let releasing;
-	redlock.using([key], ttl, async (signal) => {
+	const retryCount = Math.floor(waitMS / redlock.settings.retryDelay); // it has no timeout
+	redlock.using([key], ttl, { retryCount }, async (signal) => {
 		send(id, "granted", since(start), 0, ttl);
 		signal.onabort = () => send("-", "lost", key);
 		releasing = await new Promise((release) => held.set(worker, release));
@@ -59,10 +59,10 @@ function acquire(id, worker, key) {
 await client.ping();
 send("-", "ready");
 for await (const line of createInterface({ input: process.stdin })) {
-	const [id, command, worker, key] = line.split(" ");
+	const [id, command, worker, key, waitMS] = line.split(" ");
 	const start = process.hrtime.bigint();
 	if (command === "nothing") send(id, "done");
-	else if (command === "acquire") acquire(id, worker, key);
+	else if (command === "acquire") acquire(id, worker, key, waitMS);
 	else if (command === "release") held.get(worker)({ id, start });
 	else client.set(key, 1, "PX", 1000, "NX").then(() => send(id, "done", since(start)), (e) => send(id, "error", e.name, e.message));
 }

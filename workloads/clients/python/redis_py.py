@@ -73,12 +73,12 @@ def work(requests):
     """Executes a worker's requests. The token of a Lock belongs to its thread."""
     lock = None
     while True:
-        id, command, _, key = requests.get()
+        id, command, _, key, *wait_ms = requests.get()
         start = time.perf_counter_ns()
         try:
             if command == "acquire":
                 lock = client.lock(key, **lock_options)
-                granted = lock.acquire(blocking=False)
+                granted = lock.acquire(blocking=bool(wait_ms), blocking_timeout=int(wait_ms[0]) / 1000 if wait_ms else None)
                 result = "granted" if granted else "held"
             elif command == "release":
                 lock.release()

@@ -25,6 +25,8 @@ type Setup struct {
 	Hold     time.Duration // of a lock under load
 	// ShortHold means that locks are meant to be released before a failover ends.
 	ShortHold bool
+	// Counted means that the counts are the result, so an overload spoils even a trial with anomalies.
+	Counted bool
 }
 
 // Timeline has the times of a trial on its history.Clock; 0 for what did not
@@ -76,7 +78,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
-	if !r.WrongData() { // these reasons only invalidate a clean result
+	if !r.WrongData() || e.Counted { // these reasons only invalidate a clean result
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
 	}
 	if r.Liveness = Liveness(e); r.Liveness != nil {

@@ -87,18 +87,9 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 		ops.Add(op)
 		return nil
 	}
-	job := func(ctx context.Context) (context.Context, load.Operation) { return ctx, operation }
-
-	ctx, cancel := context.WithCancel(ctx)
-	var recording *load.Recording
-	var g errgroup.Group
-	g.Go(func() (err error) {
-		recording, err = load.Run(ctx, plan, job)
-		return err
-	})
+	stopLoad := start(ctx, plan, operation)
 	return func() (int64, error) {
-		cancel()
-		err := g.Wait()
+		recording, err := stopLoad()
 		if recording == nil {
 			return 0, err
 		}
@@ -106,9 +97,25 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 			op.IntendedNS += int64(recording.WindowStart.Sub(t.config.Options.Clock.Start))
 			t.recorder.Add(op)
 		}
+		return recording.Expired, err
+	}
+}
+
+// start runs a load in the background. stop returns ErrExhausted if it has ended by itself.
+func start(ctx context.Context, plan load.Plan, operation load.Operation) (stop func() (*load.Recording, error)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var recording *load.Recording
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		recording, err = load.Run(ctx, plan, operation.Job)
+		return err
+	})
+	return func() (*load.Recording, error) {
+		cancel()
+		err := g.Wait()
 		if err == nil && !recording.Interrupted {
 			err = ErrExhausted
 		}
-		return recording.Expired, err
+		return recording, err
 	}
 }

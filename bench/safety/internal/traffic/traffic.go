@@ -1,8 +1,8 @@
 // Package traffic makes two clients compete for the same orders, and records their
-// history. It knows nothing about faults. There are four patterns: a steady load with a
-// fixed hold time (load.go), one that holds its locks through an outage (contest.go), one
-// holder whose orders the other client takes over (takeover.go), and the retries at the end
-// of a trial (retry.go).
+// history. It knows nothing about faults. There are five patterns: a steady load with a
+// fixed hold time (load.go), one that holds its locks through an outage (contest.go), that of
+// a user's service (service.go), one holder whose orders the other client takes over
+// (takeover.go), and the retries at the end of a trial (retry.go).
 package traffic
 
 import (

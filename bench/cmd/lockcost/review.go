@@ -1,0 +1,200 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"lockcost/bench/review"
+	"lockcost/plots/page"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/store"
+	"lockcost/workloads"
+)
+
+// libraryWait is the default --acquire-timeout of a lock library, whose users make its blocking call.
+const libraryWait = 5 * time.Second
+
+type reviewFlags struct {
+	output
+	serverFlags
+	clients             clientFlags
+	plan                review.Plan
+	lock, guard, effect string
+	providerKey         bool
+	drillDir            string
+}
+
+func newReview() *cobra.Command {
+	f := &reviewFlags{plan: review.DefaultPlan()}
+	c := &cobra.Command{
+		Use:   "review",
+		Short: "Answer a capacity review for your service, on one page",
+		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, how many
+customers does that charge twice a year, what should change, and what does that cost? It starts its
+own servers, takes 5 minutes (10 with a lock library), and writes review.html, .md and .json.`,
+		Example: `  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
+  lockcost review --config service.yaml       # the same flags as YAML, such as "duplicates: 2%"`,
+		Args: noArguments,
+		RunE: f.run,
+	}
+	f.output.flags(c)
+	f.flags(c)
+	return c
+}
+
+func (f *reviewFlags) flags(c *cobra.Command) {
+	p := &f.plan
+	duration := func(set *pflag.FlagSet, ns *int64, name, usage string) {
+		set.DurationVar((*time.Duration)(ns), name, time.Duration(*ns), usage)
+	}
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.StringVar(&f.lock, "lock", "setnx", "`lock` that the service uses, such as redisson")
+		set.StringVar(&f.guard, "guard", "none", "`guard` that it has today: see lockcost list guards")
+		set.StringVar(&f.effect, "effect", "payment", "a job's `effect`: payment, or database if it only writes there")
+		oneOf(set, "effect", "payment", "database")
+		set.Float64Var(&p.RatePerS, "rate", p.RatePerS, "orders per second")
+		duration(set, &p.HoldNS, "hold", "time that a payment takes")
+		set.Var((*percentage)(&p.SlowRatio), "slow-payments", "payments that take --slow-hold")
+		duration(set, &p.SlowHoldNS, "slow-hold", "time that a slow payment takes")
+		set.Var((*percentage)(&p.DuplicateRatio), "duplicates", "orders that are requested twice")
+		duration(set, &p.DuplicateGapNS, "duplicate-gap", "time between these two requests")
+		set.IntVar(&p.Retries, "retries", p.Retries, "further requests for an unfinished order")
+		duration(set, &p.RetryDelayNS, "retry-delay", "time until each of them, even if the job still runs")
+		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of Redis replicas")
+		duration(set, &p.ReplicaRTTNS, "replica-rtt", "RTT between primary and replicas")
+		duration(set, &p.LedgerRTTNS, "ledger-rtt", "RTT between client and database")
+		set.Float64Var(&p.CrashesPerYear, "crashes-per-year", p.CrashesPerYear, "crashes of the primary")
+		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", p.PlannedFailoversPerYear, "SENTINEL FAILOVERs")
+		f.outFlag(set)
+	})
+	group(c, groupLock, func(set *pflag.FlagSet) {
+		set.BoolVar(&f.providerKey, "provider-key", false, "the service already sends the provider an idempotency key")
+		duration(set, &p.TTLNS, "ttl", "lock TTL")
+		duration(set, &p.AcquireTimeoutNS, "acquire-timeout",
+			fmt.Sprintf("how long to wait for a held lock (default %v with a lock library, else one attempt)", libraryWait))
+		duration(set, &p.ClientRTTNS, "client-rtt", "RTT between client and Redis")
+		f.clients.flags(set)
+	})
+	group(c, groupLoad, func(set *pflag.FlagSet) {
+		set.IntVar(&p.Trials, "trials", p.Trials, "number of crashes, and of planned failovers, to count orders in")
+		drillFlag(set, &f.drillDir)
+	})
+	group(c, groupStarted, func(set *pflag.FlagSet) {
+		f.envFlag(set)
+		duration(set, &p.DownAfterNS, "down-after", "Sentinel's down-after time")
+		redisServerFlag(set, &f.processes)
+		f.imageFlags(set)
+	})
+	annotate(c.Flag("drill"), keyAdjust, "true")
+}
+
+// percentage is a flag for a share, written as 2%. Its value is from 0 to 1.
+type percentage float64
+
+func (p *percentage) String() string { return fmt.Sprintf("%.10g%%", 100*float64(*p)) }
+func (p *percentage) Type() string   { return "share" }
+
+func (p *percentage) Set(s string) error {
+	number, marked := strings.CutSuffix(strings.TrimSpace(s), "%")
+	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if err != nil || !(n >= 0 && n <= 100) || !marked && n != 0 { // a bare 0.5 could mean either
+		return errors.New("want a percentage from 0% to 100%")
+	}
+	*p = percentage(n / 100)
+	return nil
+}
+
+func drillFlag(set *pflag.FlagSet, dir *string) {
+	set.StringVar(dir, "drill", "", "`directory` of a lockcost drill to show on the page of the review")
+}
+
+// loadDrill returns the drill of --drill without its timelines, or nil if dir is "".
+func loadDrill(dir string) (*results.Drill, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	drill, err := store.Drills.Load(dir)
+	if err != nil {
+		return nil, fmt.Errorf("--drill: %w", err)
+	}
+	for i := range drill.Paths {
+		drill.Paths[i].Timeline = nil
+	}
+	return drill, nil
+}
+
+// check validates the flags and completes the plan.
+func (f *reviewFlags) check(c *cobra.Command) (err error) {
+	p := &f.plan
+	p.DatabaseOnly = f.effect == "database"
+	if p.DatabaseOnly && f.providerKey {
+		return errors.New("--provider-key: with --effect database there is no provider")
+	}
+	if p.Candidates, err = f.candidates(); err != nil {
+		return err
+	}
+	p.Path, p.Seed = p.Candidates[0].Label(), seedOrRandom(0)
+	if f.clients.config != "" {
+		p.ClientConfig = filepath.Base(f.clients.config)
+	}
+	if p.Candidates[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
+		p.AcquireTimeoutNS = int64(libraryWait)
+	}
+	p.Drill, err = loadDrill(f.drillDir)
+	return cmp.Or(err, f.serverFlags.check(c), p.Validate())
+}
+
+// candidates parses --lock and --guard, and returns today's path and the changes to try.
+func (f *reviewFlags) candidates() ([]workloads.Path, error) {
+	parse := func(flag string, labels ...string) ([]workloads.Path, error) {
+		paths, _, err := f.clients.paths(strings.Join(labels, ","))
+		switch {
+		case err != nil:
+			return nil, errors.New(strings.ReplaceAll(err.Error(), "--paths", flag))
+		case len(paths) != len(labels):
+			return nil, fmt.Errorf("--lock %s: name one lock; with --client, that client", f.lock)
+		}
+		return paths, nil
+	}
+	locks, err := parse("--lock", f.lock)
+	if err != nil {
+		return nil, err
+	}
+	if err := review.CheckLock(locks[0]); err != nil {
+		return nil, fmt.Errorf("--lock %w", err)
+	}
+	return parse("--guard", review.Candidates(f.lock, f.guard, f.providerKey, f.plan.DatabaseOnly)...)
+}
+
+func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
+	m, err := begin(c, &f.output, store.Reviews, f.check)
+	if err != nil {
+		return err
+	}
+	record, err := review.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
+	m.next = "Resume with: " + resumeCommand(c, f.out)
+	if record != nil && !record.Interrupted {
+		m.next = "Open " + filepath.Join(f.out, page.HTMLFile)
+		err = errors.Join(err, page.Save(record, f.out))
+	}
+	if c.Context().Err() != nil {
+		m.next, err = "", nil
+	}
+	return m.end(record, err, summarizer[analysis.Review]{
+		resumable: func(r *analysis.Review) bool { return r.Interrupted },
+		count:     func(r *analysis.Review) int { return len(r.Candidates) },
+		write:     page.WriteText,
+		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.Anomalies) },
+		problems:  (*analysis.Review).Problem,
+	})
+}

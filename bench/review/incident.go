@@ -1,0 +1,100 @@
+package review
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"lockcost/bench/safety/history"
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// source is the record of some trials, with the name of its subdirectory.
+type source struct {
+	name   string
+	record *results.Failover
+}
+
+// findIncident returns an order that came to the harm with the given path, from the first source
+// that has one. It returns nil if there is none.
+func findIncident(dir string, sources []source, label string, harm results.Event) (*analysis.Incident, error) {
+	for _, from := range sources {
+		for _, s := range from.record.Scenarios {
+			for _, trial := range s.Conclusive() {
+				if s.PathLabel() != label || trial.Events[harm] == 0 {
+					continue
+				}
+				file := path.Join(from.name, trial.History)
+				header, ops, err := history.Read(filepath.Join(dir, file))
+				if errors.Is(err, fs.ErrNotExist) { // removed to save space
+					continue
+				}
+				if err != nil {
+					return nil, err
+				}
+				if incident := incidentOf(header, ops, trial, harm); incident != nil {
+					incident.Class, incident.Scripted, incident.History = s.Class, from.record.Plan.Service == nil, file
+					return incident, nil
+				}
+			}
+		}
+	}
+	return nil, nil
+}
+
+// incidentOf returns the steps of the first order that two different clients paid.
+func incidentOf(header history.Header, ops []history.Op, trial results.Trial, harm results.Event) *analysis.Incident {
+	entries := header.Payments
+	if harm == results.RecordedTwice {
+		entries = header.Charges
+	}
+	first := map[int64]history.Op{}
+	for _, b := range ops {
+		if entries[b.Order] < 2 || b.Pay == nil || b.Pay.Skipped {
+			continue
+		}
+		a, seen := first[b.Order]
+		if !seen {
+			first[b.Order] = b
+		}
+		if !seen || a.Client == b.Client {
+			continue
+		}
+		steps := slices.Concat(stepsOf("A", a), stepsOf("B", b),
+			[]analysis.IncidentStep{{AtNS: header.FaultNS, Action: analysis.ActionFault}})
+		if ns, ok := trial.Times[results.FirstWrite]; ok {
+			steps = append(steps, analysis.IncidentStep{AtNS: header.FaultNS + ns, Action: analysis.ActionPromotion})
+		}
+		slices.SortStableFunc(steps, func(a, b analysis.IncidentStep) int { return cmp.Compare(a.AtNS, b.AtNS) })
+		start := steps[0].AtNS
+		for i := range steps {
+			steps[i].AtNS -= start
+		}
+		return &analysis.Incident{Order: b.Order, Steps: steps}
+	}
+	return nil
+}
+
+// stepsOf returns the steps of a job. A payment counts from its request, the others from their reply.
+func stepsOf(client string, op history.Op) (steps []analysis.IncidentStep) {
+	add := func(action analysis.Action, s *history.Step) {
+		if s == nil {
+			return
+		}
+		at := s.ReturnedNS
+		if action == analysis.ActionPay {
+			at = s.InvokedNS
+		}
+		steps = append(steps, analysis.IncidentStep{AtNS: at, Client: client, Action: action, Result: s.Result})
+	}
+	add(analysis.ActionAcquire, &op.Acquire)
+	add(analysis.ActionRead, op.Read)
+	add(analysis.ActionPay, op.Pay)
+	add(analysis.ActionCharge, op.Charge)
+	add(analysis.ActionRelease, op.Release)
+	return steps
+}

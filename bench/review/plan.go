@@ -1,0 +1,232 @@
+// Package review answers the questions of a capacity review for one service: can it lose a
+// lock, how often does that charge a customer twice, what should change, and what does that cost?
+//
+// It measures nothing itself. Run plans the runs, fault trials and the sweep that the answers
+// need, each in a directory of its own, and collects their results in an analysis.Review.
+package review
+
+import (
+	"cmp"
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+
+	"lockcost/bench/cost"
+	"lockcost/bench/cost/sweep"
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/safety/failover"
+	"lockcost/env"
+	"lockcost/env/placement"
+	"lockcost/results"
+	"lockcost/workloads"
+)
+
+// Plan describes a review.
+type Plan struct {
+	results.Service
+	// Candidates are today's path and those to try, the smaller changes first: see Candidates.
+	Candidates []workloads.Path
+	Trials     int // of each kind of event, with today's path
+	Seed       uint64
+	Drill      *results.Drill // to show beside the results; may be nil
+}
+
+// DefaultPlan has the defaults of `lockcost review`. The caller adds the candidates.
+func DefaultPlan() Plan {
+	return Plan{Trials: 5, Service: results.Service{
+		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
+		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
+		CrashesPerYear: 1, PlannedFailoversPerYear: 4,
+		Traffic: results.Traffic{
+			RatePerS: 1000, HoldNS: int64(40 * time.Millisecond), SlowRatio: 0.001, SlowHoldNS: int64(10 * time.Second),
+			DuplicateRatio: 0.02, DuplicateGapNS: int64(20 * time.Millisecond),
+			Retries: 3, RetryDelayNS: int64(3 * time.Second),
+		},
+	}}
+}
+
+// Candidates returns the labels of today's path and of the changes that fit it. All keep its lock.
+func Candidates(lock, guard string, providerKey, databaseOnly bool) (labels []string) {
+	add := func(lock, guard string, key bool) {
+		if guard != "none" {
+			lock += ":guard=" + guard
+		}
+		if key {
+			lock += ":provider-key=yes"
+		}
+		if !slices.Contains(labels, lock) {
+			labels = append(labels, lock)
+		}
+	}
+	add(lock, guard, providerKey)
+	if lock == "setnx" {
+		add("setnx-wait", guard, providerKey)
+	}
+	add(lock, "conditional", providerKey)
+	if databaseOnly {
+		add(lock, "unique", false)
+		return labels
+	}
+	add(lock, "claim", providerKey)
+	if guard != "none" {
+		add(lock, guard, true)
+	}
+	add(lock, "conditional", true)
+	return labels
+}
+
+// Limits that keep a trial within its orders.
+const (
+	maxHold      = 30 * time.Second
+	maxDownAfter = 30 * time.Second
+	maxRetries   = 20
+)
+
+// Validate returns an error, in terms of the command's flags, if the plan is invalid.
+func (p Plan) Validate() error {
+	within := func(flag string, ns int64, lower, upper time.Duration) error {
+		d := time.Duration(ns)
+		return experiment.ErrorIf(d < lower || d > upper, "--%s %v: must be from %v to %v", flag, d, lower, upper)
+	}
+	count := func(flag string, n float64) error {
+		return experiment.ErrorIf(!(n >= 0 && n <= 1e4), "--%s %v: must be from 0 to 10000", flag, n)
+	}
+	today := p.Candidates[0]
+	longest := time.Duration(p.HoldNS)
+	if p.SlowRatio > 0 {
+		longest = max(longest, time.Duration(p.SlowHoldNS))
+	}
+	if err := cmp.Or(
+		experiment.ErrorIf(!(p.RatePerS >= 0.01 && p.RatePerS <= 1e6), "--rate %v: must be from 0.01 to 1000000", p.RatePerS),
+		within("hold", p.HoldNS, 0, maxHold), within("slow-hold", p.SlowHoldNS, 0, maxHold),
+		within("duplicate-gap", p.DuplicateGapNS, 0, maxHold), within("retry-delay", p.RetryDelayNS, 0, maxHold),
+		within("acquire-timeout", p.AcquireTimeoutNS, 0, maxHold), within("ttl", p.TTLNS, time.Second, time.Hour),
+		within("down-after", p.DownAfterNS, 100*time.Millisecond, maxDownAfter),
+		experiment.ErrorIf(p.Retries < 0 || p.Retries > maxRetries, "--retries %d: must be from 0 to %d", p.Retries, maxRetries),
+		experiment.ErrorIf(p.Retries > 0 && p.RetryDelayNS == 0, "--retry-delay 0: for no retries, set --retries 0"),
+		count("crashes-per-year", p.CrashesPerYear), count("planned-failovers-per-year", p.PlannedFailoversPerYear),
+		experiment.ErrorIf(!today.Renews() && longest >= time.Duration(p.TTLNS),
+			"--ttl %v: a payment of %v outlasts it, so the lock is lost without any failover; raise the TTL first",
+			time.Duration(p.TTLNS), longest),
+	); err != nil {
+		return err
+	}
+	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(minCostRate).Check())
+}
+
+// cpus returns the machine's CPUs. This process may be pinned to some of them.
+func cpus() int {
+	if placed := placement.Current(); placed.Pinned {
+		return len(placed.Driver) + len(placed.Servers)
+	}
+	return runtime.NumCPU()
+}
+
+func (p Plan) library() bool { return p.Candidates[0].Client() != nil }
+
+// spec returns the servers of the runs without faults. The ledger syncs its commits.
+func (p Plan) spec(plan cost.Plan) env.Spec {
+	spec := plan.Spec()
+	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, failover.DefaultPlan().Sentinels, placement.Current().Pin()
+	return spec
+}
+
+// minCostRate is the lowest rate of the runs without faults. A slower service is measured at this
+// one, so that it has a P99 within minutes.
+const minCostRate = 200
+
+// costRate returns the service's rate, halved until it leaves this machine a third of the highest
+// rate that it sustains. Near that limit the latency would be the machine's.
+func (p Plan) costRate(sustained float64) float64 {
+	rate := p.RatePerS
+	for rate > 2*sustained/3 && rate > minCostRate {
+		rate /= 2
+	}
+	return max(rate, minCostRate)
+}
+
+func (p Plan) cost(rate float64) cost.Plan {
+	c := cost.DefaultPlan()
+	c.Paths, c.Rate, c.Seed = p.Candidates, rate, p.Seed
+	c.TTL, c.Hold = time.Duration(p.TTLNS), time.Duration(p.HoldNS)
+	c.AcquireTimeout = min(time.Duration(p.AcquireTimeoutNS), c.OpTimeout)
+	c.Warmup, c.Rounds = max(c.Warmup, c.Hold), 7
+	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
+	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
+	c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
+	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
+	return c
+}
+
+// headroom plans a short search for the rate at which a path's job P99 exceeds the payment by
+// slack.
+func (p Plan) headroom(path workloads.Path) sweep.Plan {
+	const slack, start = 100 * time.Millisecond, 2 * minCostRate
+	s := sweep.DefaultPlan()
+	s.Plan, s.StartRate, s.MinRate, s.Step, s.Repeat = p.cost(start), start, minCostRate, 2*time.Second, 1
+	s.Paths, s.OpTimeout = []workloads.Path{path}, s.OpTimeout+s.Hold
+	s.SLOs = []results.SLO{{Span: results.SpanJob, Percentile: results.P99, LimitNS: int64(s.Hold + slack)}}
+	return s
+}
+
+// matrix plans the scripted faults. They bring their own traffic and timing.
+func (p Plan) matrix(paths []workloads.Path) failover.Plan {
+	f := failover.DefaultPlan()
+	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
+	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
+		return s.Needs.Replicas > p.Replicas
+	})
+	return f
+}
+
+// screening plans two short faults that most candidates fail, which spares them the others.
+func (p Plan) screening() failover.Plan {
+	f := p.matrix(p.Candidates[1:])
+	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
+		return s.Class != results.ClassReplyLost && s.Class != results.ClassEviction
+	})
+	return f
+}
+
+// traffic plans the trials with the service's own traffic. Their rate does not depend on the
+// service's: it is as high as leaves the machine idle enough to keep the timing.
+func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
+	f := failover.DefaultPlan()
+	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), []workloads.Path{path}, &p.Service
+	f.Trials, f.Replicas, f.Seed = trials, p.Replicas, p.Seed
+	f.TTL, f.AcquireTimeout, f.DownAfter = time.Duration(p.TTLNS), time.Duration(p.AcquireTimeoutNS), time.Duration(p.DownAfterNS)
+	f.Rate, f.Parallel = 120, 2*cpus()
+	maxInFlight := 1000.0
+	if p.library() { // each job in progress has a thread
+		f.Rate, maxInFlight = 60, 200
+	}
+	if path.Guard().HoldsTransaction { // or a connection
+		maxInFlight = 40
+	}
+	f.Rate = max(5, min(f.Rate, maxInFlight/p.meanTrialHold().Seconds()))
+	f.Parallel = min(f.Parallel, 16)
+	return f
+}
+
+// meanTrialHold is the mean payment in a trial, in which a tenth of the orders is slow.
+func (p Plan) meanTrialHold() time.Duration {
+	switch p.SlowRatio {
+	case 0:
+		return time.Duration(p.HoldNS)
+	case 1:
+		return time.Duration(p.SlowHoldNS)
+	}
+	return time.Duration(9*p.HoldNS+p.SlowHoldNS) / 10
+}
+
+// CheckLock returns why a path cannot be the lock of a review.
+func CheckLock(lock workloads.Path) error {
+	switch {
+	case lock.Control || lock.Service() != workloads.Redis || lock.Synced():
+		return fmt.Errorf("%s: a review needs a lock on a replicated Redis, such as setnx or redisson", lock.Label())
+	case lock.Guarded() || lock.SendsProviderKey():
+		return fmt.Errorf("%s: name only the lock, and the rest in --guard and --provider-key", lock.Label())
+	}
+	return nil
+}

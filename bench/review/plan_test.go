@@ -1,0 +1,40 @@
+package review
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestCandidates(t *testing.T) {
+	for name, c := range map[string]struct{ got, want []string }{
+		"payment": {Candidates("redisson", "none", false, false), []string{
+			"redisson", "redisson:guard=conditional", "redisson:guard=claim", "redisson:guard=conditional:provider-key=yes",
+		}},
+		"database": {Candidates("setnx", "none", false, true), []string{
+			"setnx", "setnx-wait", "setnx:guard=conditional", "setnx:guard=unique",
+		}},
+		"guarded today": {Candidates("spring", "unique", false, false), []string{
+			"spring:guard=unique", "spring:guard=conditional", "spring:guard=claim",
+			"spring:guard=unique:provider-key=yes", "spring:guard=conditional:provider-key=yes",
+		}},
+		"safe today": {Candidates("spring", "conditional", true, false), []string{
+			"spring:guard=conditional:provider-key=yes", "spring:guard=claim:provider-key=yes",
+		}},
+	} {
+		if !slices.Equal(c.got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, c.got, c.want)
+		}
+	}
+}
+
+func TestPlan_CostRate(t *testing.T) {
+	for _, c := range []struct{ rate, sustained, want float64 }{
+		{1000, 1600, 1000}, {1000, 1200, 500}, {100_000, 1200, 781.25}, {1000, 0, minCostRate}, {3, 1600, minCostRate},
+	} {
+		p := DefaultPlan()
+		p.RatePerS = c.rate
+		if got := p.costRate(c.sustained); got != c.want {
+			t.Errorf("%v/s on a machine that sustains %v/s: measured at %v/s, want %v/s", c.rate, c.sustained, got, c.want)
+		}
+	}
+}

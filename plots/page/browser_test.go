@@ -1,0 +1,70 @@
+package page
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+)
+
+// openPage opens the reference review in Chromium. Without Chromium it skips the test, or fails
+// it in CI.
+func openPage(t *testing.T) context.Context {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("long: make test-all runs it")
+	}
+	program, err := exec.LookPath("chromium")
+	if err != nil {
+		if os.Getenv("CI") != "" {
+			t.Fatal(err)
+		}
+		t.Skip("Debian's chromium is not installed:", err)
+	}
+	dir := t.TempDir()
+	if err := Save(reference(t), dir); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox)
+	ctx, cancel = chromedp.NewExecAllocator(ctx, options...)
+	t.Cleanup(cancel)
+	ctx, cancel = chromedp.NewContext(ctx)
+	t.Cleanup(cancel)
+	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+filepath.Join(dir, HTMLFile))); err != nil {
+		t.Fatal(err)
+	}
+	return ctx
+}
+
+func TestPage_Browser(t *testing.T) {
+	ctx := openPage(t)
+	const screenHeight = 800
+	for _, c := range []struct {
+		width           int64
+		what, condition string
+	}{
+		{1280, "the answers and the chart fit the first screen", `document.querySelector(".bars").getBoundingClientRect().bottom <= innerHeight`},
+		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
+		{1280, "the latency is drawn", `document.querySelectorAll(".cost svg text").length > 5`},
+		{400, "the page fits the width", `document.documentElement.scrollWidth <= document.documentElement.clientWidth`},
+		{400, "no table scrolls", `[...document.querySelectorAll("div.scroll")].every(d => d.scrollWidth <= d.clientWidth)`},
+	} {
+		if err := chromedp.Do(ctx, chromedp.EmulateViewport(c.width, screenHeight)); err != nil {
+			t.Fatal(err)
+		}
+		if ok, err := chromedp.Run(ctx, chromedp.Evaluate[bool](c.condition)); !ok || err != nil {
+			t.Errorf("at %d pixels, %s: got %v, %v", c.width, c.what, ok, err)
+		}
+	}
+	pdf, err := chromedp.Run(ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))
+	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 5 {
+		t.Errorf("got %d A4 pages (%v), want 1 to 5", pages, err)
+	}
+}

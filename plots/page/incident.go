@@ -1,0 +1,99 @@
+package page
+
+import (
+	"fmt"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// Columns of the timeline.
+const (
+	laneTime = iota
+	laneA
+	laneB
+	laneRedis
+	laneProvider
+)
+
+// incident tells how one order was charged twice, with a column for each party.
+func (r review) incident() text.Section {
+	in := r.Incident
+	if in == nil {
+		return text.Section{}
+	}
+	source := "our own traffic"
+	if in.Scripted {
+		source = "a fault at the worst moment, since our own traffic showed none"
+	}
+	s := text.Section{
+		Title: "How one order was " + r.twice(),
+		Lead:  []string{fmt.Sprintf("This is order %d of a real trial, with %s.", in.Order, source)},
+		Rows:  [][]string{{"time", "client A", "client B", "Redis", "payment provider"}},
+	}
+	done := map[analysis.Action]int{}
+	for _, step := range in.Steps {
+		row := make([]string, len(s.Rows[0]))
+		row[laneTime] = fmt.Sprintf("%.3f s", float64(step.AtNS)/1e9)
+		done[step.Action]++
+		r.describe(row, step, done[step.Action] > 1)
+		s.Rows = append(s.Rows, row)
+	}
+	if r.Service.DatabaseOnly {
+		for i := range s.Rows {
+			s.Rows[i] = s.Rows[i][:laneProvider]
+		}
+	}
+	return s
+}
+
+// describe fills in the row of a step. again is set if the other client has done the same.
+func (r review) describe(row []string, step analysis.IncidentStep, again bool) {
+	client := &row[map[string]int{"A": laneA, "B": laneB}[step.Client]]
+	switch class := r.Incident.Class; step.Action {
+	case analysis.ActionFault:
+		lane := laneA
+		if class == results.ClassLedgerFailover {
+			lane = laneB
+		} else if onRedis[class] {
+			lane = laneRedis
+		}
+		row[lane] = text.Bold(faults[class].row)
+	case analysis.ActionPromotion:
+		row[laneRedis] = "a replica becomes the primary"
+		if class == results.ClassRestart {
+			row[laneRedis] = "is back"
+		}
+	case analysis.ActionAcquire:
+		*client, row[laneRedis] = "gets the lock", "grants the lock to "+step.Client
+		if again && onRedis[class] {
+			row[laneRedis] = text.Bold("does not have A's lock, and grants it to B")
+		}
+	case analysis.ActionRead:
+		*client = "reads the order: " + step.Result
+	case analysis.ActionPay:
+		if *client, row[laneProvider] = "pays", "charges the customer"; again {
+			row[laneProvider] = text.Bold("charges the customer again")
+		}
+		if r.Service.DatabaseOnly {
+			*client = "does the work"
+		}
+	case analysis.ActionCharge:
+		if *client = "records the charge"; step.Result != "charged" {
+			*client = "cannot record the charge: " + step.Result
+		} else if again && r.Service.DatabaseOnly {
+			*client = text.Bold("records the charge again")
+		}
+	case analysis.ActionRelease:
+		if *client = "releases the lock"; step.Result != "released" {
+			*client = "cannot release the lock: " + step.Result
+		}
+	}
+}
+
+// onRedis has the faults that hit Redis.
+var onRedis = map[results.FaultClass]bool{
+	results.ClassCrash: true, results.ClassIsolation: true, results.ClassPlannedFailover: true,
+	results.ClassDoubleCrash: true, results.ClassRestart: true, results.ClassEviction: true,
+}

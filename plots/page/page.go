@@ -1,0 +1,153 @@
+// Package page writes a review for people who have never seen lockcost: as one HTML file, as
+// Markdown, and as a summary for a terminal. It uses none of lockcost's own terms.
+package page
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results/analysis"
+	"lockcost/results/disk"
+)
+
+// The files that Save writes.
+const (
+	HTMLFile     = "review.html"
+	MarkdownFile = "review.md"
+)
+
+const title = "Review of our Redis lock"
+
+// review adds the texts of the page to a finished review.
+type review struct {
+	*analysis.Review
+	today *analysis.Candidate
+	after *analysis.Candidate // nil if nothing is to be changed, or no change qualifies
+}
+
+func newReview(record *analysis.Review) review {
+	compared := record.Compared()
+	r := review{Review: record, today: compared[0]}
+	if len(compared) > 1 {
+		r.after = compared[1]
+	}
+	return r
+}
+
+// section is a text.Section with the name of its style in page.css.
+type section struct {
+	text.Section
+	Style  string
+	Figure template.HTML
+}
+
+// details returns what follows the first screen.
+func (r review) details() []section {
+	all := []section{
+		{Section: r.change()},
+		{Section: r.matrix(), Style: "matrix"},
+		{Section: r.incident(), Style: "timeline"},
+		{Section: r.yearly()}, {Section: r.arithmetic()},
+		{Section: r.cost(), Style: "cost"}, {Section: r.candidates()},
+	}
+	if r.Drill != nil {
+		drill := text.DrillSections(r.Drill)
+		drill[0].Title = "A failover drill on our own Redis, " + r.Drill.StartedAt.Format("2006-01-02")
+		all = append(all, section{Section: drill[0]}, section{Section: drill[1], Style: "wide"})
+	}
+	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
+}
+
+// firstScreen returns the service and the four answers.
+func (r review) firstScreen() []text.Section {
+	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), []string{r.service()})}}
+	for _, a := range r.answers() {
+		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
+	}
+	return all
+}
+
+// WriteText writes the service and the four answers for a terminal.
+func WriteText(w io.Writer, record *analysis.Review) error {
+	if record.Interrupted {
+		_, err := fmt.Fprintln(w, "The review is unfinished. What it has measured is in its subdirectories.")
+		return err
+	}
+	return text.Write(w, newReview(record).firstScreen())
+}
+
+// Save writes the page of a finished review into dir, as HTMLFile and MarkdownFile.
+func Save(record *analysis.Review, dir string) error {
+	r := newReview(record)
+	var html, markdown bytes.Buffer
+	if err := r.writeHTML(&html); err != nil {
+		return fmt.Errorf("writing %s: %w", HTMLFile, err)
+	}
+	sections := r.firstScreen()
+	for _, s := range r.details() {
+		sections = append(sections, s.Section)
+	}
+	if err := text.Markdown(&markdown, sections); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return disk.WrapError("create directory", dir, err)
+	}
+	if err := disk.WriteFile(filepath.Join(dir, HTMLFile), html.Bytes()); err != nil {
+		return err
+	}
+	return disk.WriteFile(filepath.Join(dir, MarkdownFile), markdown.Bytes())
+}
+
+var (
+	//go:embed page.html.tmpl
+	pageTemplate string
+	//go:embed page.css
+	pageStyle string
+)
+
+func (r review) writeHTML(w io.Writer) error {
+	page, err := template.New("page").Funcs(template.FuncMap{"marked": marked, "shade": shade}).Parse(pageTemplate)
+	if err != nil {
+		return err
+	}
+	details := r.details()
+	if details[slices.IndexFunc(details, func(s section) bool { return s.Style == "cost" })].Figure, err = r.percentiles(); err != nil {
+		return err
+	}
+	return page.Execute(w, map[string]any{
+		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
+		"Answers": r.answers(), "Chart": r.chart(), "Details": details,
+	})
+}
+
+// marked turns the markup of package text into HTML.
+func marked(cell string) template.HTML {
+	plain, mark := text.StripMarkup(cell)
+	plain = template.HTMLEscapeString(plain)
+	if tag := map[string]string{"**": "strong", "`": "code"}[mark]; tag != "" {
+		plain = "<" + tag + ">" + plain + "</" + tag + ">"
+	}
+	return template.HTML(plain)
+}
+
+// shade returns the class in page.css for a cell of the matrix or the timeline.
+func shade(cell string) string {
+	switch {
+	case strings.HasPrefix(cell, "**"):
+		return "bad"
+	case cell == "":
+		return "empty"
+	case cell == noHarm:
+		return "good"
+	}
+	return "other"
+}

@@ -1,0 +1,123 @@
+package page
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// faults describes each fault class as a noun, and as a row of the matrix.
+var faults = map[results.FaultClass]struct{ noun, row string }{
+	results.ClassCrash:           {"a crash with replication lag", "The Redis primary crashes while its replica lags"},
+	results.ClassIsolation:       {"a network partition", "The primary is cut off, with one client"},
+	results.ClassPlannedFailover: {"a planned failover", "An operator runs SENTINEL FAILOVER"},
+	results.ClassDoubleCrash:     {"a crash of two servers", "The primary and a replica crash"},
+	results.ClassRestart:         {"a restart of Redis", "Redis restarts without its data"},
+	results.ClassEviction:        {"an eviction", "Redis runs out of memory and evicts locks"},
+	results.ClassHolderCutOff:    {"a client's loss of Redis", "A client that holds a lock cannot reach Redis"},
+	results.ClassSlowHolder:      {"a pause beyond the TTL", "A client pauses for longer than the lock's TTL"},
+	results.ClassHolderDies:      {"the death of a client", "A client dies just before its commit"},
+	results.ClassReplyLost:       {"a lost reply", "The reply of the payment provider is lost"},
+	results.ClassLedgerFailover:  {"a database failover", "The database fails over to a replica that lags"},
+}
+
+// events names the events of a Risk.
+var events = map[results.FaultClass]struct{ one, many string }{
+	results.ClassCrash:           {"crash", "crashes"},
+	results.ClassPlannedFailover: {"planned failover", "planned failovers"},
+}
+
+// guards describes each guard to a reader who knows SQL.
+var guards = map[string]string{
+	"conditional":  "a conditional UPDATE",
+	"unique":       "a unique key on the charge",
+	"marker":       "a marker row before the payment",
+	"claim":        "a pending claim before the payment",
+	"token":        "a fencing token",
+	"token+unique": "a fencing token and a unique key",
+	"version":      "a version check",
+	"row-lock":     "SELECT … FOR UPDATE",
+}
+
+// additions lists what a candidate has that base lacks.
+func additions(c, base analysis.Candidate) (parts []string) {
+	if c.Waits && !base.Waits {
+		parts = append(parts, "WAIT for a replica")
+	}
+	if c.Guard != base.Guard && guards[c.Guard] != "" {
+		parts = append(parts, guards[c.Guard])
+	}
+	if c.ProviderKey && !base.ProviderKey {
+		parts = append(parts, "an idempotency key for the payment provider")
+	}
+	return parts
+}
+
+// victims and twice name the harm that the review counts: "customers", "charged twice".
+func (r review) victims() string {
+	if r.Service.DatabaseOnly {
+		return "orders"
+	}
+	return "customers"
+}
+
+func (r review) twice() string { return r.Service.Harms()[0].Title() }
+
+// amount formats an estimated count with two significant digits.
+func amount(n float64) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(n, 'g', 2, 64), 64)
+	if rounded >= 1000 {
+		return units.Int(int64(rounded))
+	}
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// between formats the ends of a range, or one of them if they round alike.
+func between(low, high float64) string {
+	if amount(low) == amount(high) {
+		return amount(low)
+	}
+	return amount(low) + " to " + amount(high)
+}
+
+// setting formats a duration that the user has given, without further digits: 0.8 ms, 10 s.
+func setting(ns int64) string {
+	if d := time.Duration(ns); d >= time.Second {
+		return fmt.Sprintf("%g s", d.Seconds())
+	}
+	return fmt.Sprintf("%g ms", float64(ns)/1e6)
+}
+
+func share(ratio float64) string { return fmt.Sprintf("%.4g %%", 100*ratio) }
+
+func chance(p float64) string { return fmt.Sprintf("%.0f %%", math.Ceil(100*p)) }
+
+// times formats a number of events: "1 crash", "4 planned failovers".
+func times(n float64, class results.FaultClass) string {
+	if n == 1 {
+		return "1 " + events[class].one
+	}
+	return fmt.Sprintf("%g %s", n, events[class].many)
+}
+
+func nouns(classes []results.FaultClass, conjunction string) string {
+	var all []string
+	for _, class := range classes {
+		all = append(all, faults[class].noun)
+	}
+	return text.List(all, conjunction)
+}
+
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+// latency formats a percentile, with its bound in words.
+func latency(l results.Latency) string {
+	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(text.Latency(l))
+}

@@ -1,0 +1,77 @@
+package results
+
+// Service describes a user's service, which a review measures. Durations are in nanoseconds.
+type Service struct {
+	Path         string `json:"path"`                    // its lock and guard today
+	ClientConfig string `json:"client_config,omitempty"` // base name of the lock library's file
+	// DatabaseOnly means that a job has no effect but its write to the ledger.
+	DatabaseOnly bool `json:"database_only,omitempty"`
+
+	Replicas     int   `json:"replicas"`
+	DownAfterNS  int64 `json:"down_after_ns"`
+	ClientRTTNS  int64 `json:"client_rtt_ns"`
+	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
+	LedgerRTTNS  int64 `json:"ledger_rtt_ns"`
+
+	TTLNS            int64 `json:"ttl_ns"`
+	AcquireTimeoutNS int64 `json:"acquire_timeout_ns"` // 0 for one attempt
+
+	Traffic
+
+	CrashesPerYear          float64 `json:"crashes_per_year"`
+	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year"`
+}
+
+// Harms returns the events that must not happen, the one that a review counts first.
+func (s Service) Harms() []Event {
+	if s.DatabaseOnly {
+		return []Event{RecordedTwice}
+	}
+	return []Event{ChargedTwice, RecordedTwice}
+}
+
+// Traffic describes the orders of a service and the requests for them.
+type Traffic struct {
+	RatePerS float64 `json:"rate_per_s"` // orders
+	HoldNS   int64   `json:"hold_ns"`    // of a payment
+	// The share of the orders whose payment takes SlowHoldNS instead.
+	SlowRatio  float64 `json:"slow_ratio"`
+	SlowHoldNS int64   `json:"slow_hold_ns"`
+	// The share of the orders that are requested again DuplicateGapNS after the first request.
+	DuplicateRatio float64 `json:"duplicate_ratio"`
+	DuplicateGapNS int64   `json:"duplicate_gap_ns"`
+	// An order that has not succeeded, even if its job still runs, is requested again every
+	// RetryDelayNS, up to Retries times.
+	Retries      int   `json:"retries"`
+	RetryDelayNS int64 `json:"retry_delay_ns"`
+}
+
+// Stratum is a kind of orders. Trials oversample the rare kinds, and the counts of each are
+// scaled to its rate in the service (stratified sampling).
+type Stratum struct {
+	Slow       bool `json:"slow"`
+	Duplicated bool `json:"duplicated"`
+}
+
+// Strata lists the kinds of orders.
+var Strata = []Stratum{{false, false}, {false, true}, {true, false}, {true, true}}
+
+// Rate returns the orders per second of one kind.
+func (t Traffic) Rate(s Stratum) float64 {
+	share := func(is bool, ratio float64) float64 {
+		if is {
+			return ratio
+		}
+		return 1 - ratio
+	}
+	return t.RatePerS * share(s.Slow, t.SlowRatio) * share(s.Duplicated, t.DuplicateRatio)
+}
+
+// StratumCounts is what happened to one kind of orders in a trial.
+type StratumCounts struct {
+	Stratum
+	RatePerS      float64 `json:"rate_per_s"` // in the trial
+	ChargedTwice  int64   `json:"charged_twice"`
+	RecordedTwice int64   `json:"recorded_twice"`
+	Failed        int64   `json:"failed"` // no request recorded a charge
+}
