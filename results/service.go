@@ -1,5 +1,7 @@
 package results
 
+import "time"
+
 // Service describes a user's service, which a review measures. Durations are in nanoseconds.
 type Service struct {
 	Path         string `json:"path"`                    // its lock and guard today
@@ -44,6 +46,14 @@ type Traffic struct {
 	// RetryDelayNS, up to Retries times.
 	Retries      int   `json:"retries"`
 	RetryDelayNS int64 `json:"retry_delay_ns"`
+}
+
+// LongestHold returns how long the slowest payments take.
+func (t Traffic) LongestHold() time.Duration {
+	if t.SlowRatio > 0 {
+		return time.Duration(t.SlowHoldNS)
+	}
+	return time.Duration(t.HoldNS)
 }
 
 // Stratum is a kind of orders. Trials oversample the rare kinds, and the counts of each are

@@ -87,7 +87,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	target := clients.Target{
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
-		Prefix: s.Prefix, TTL: s.TTL,
+		Prefix: s.Prefix, TTL: s.TTL, ForceTTL: s.ForceTTL,
 	}
 	arguments := slices.DeleteFunc(p.arguments(), func(argument string) bool {
 		return !slices.ContainsFunc(p.client.Options, func(o clients.Option) bool {

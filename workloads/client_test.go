@@ -40,6 +40,7 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 			path := mustFind(t, spec)
 			session := mustOpen(t, path, stack, settings)
 			testAcquire(t, path, stack, settings)
+			testBlocking(t, session, settings)
 			if path.Service() != Redis {
 				return
 			}
@@ -65,6 +66,31 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 				t.Errorf("Unlock of a deleted lock = %v, want ErrLost", err)
 			}
 		})
+	}
+}
+
+// testBlocking checks that a library's blocking call gives up after its timeout, and gets a lock
+// that is released meanwhile.
+func testBlocking(t *testing.T, session *Session, s Settings) {
+	const timeout = 600 * time.Millisecond
+	key := s.Prefix + "blocking"
+	first, err := session.Locker.TryLock(t.Context(), key, s.TTL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	_, err = session.adapter.Blocking(timeout).TryLock(t.Context(), key, s.TTL)
+	if took := time.Since(began); !errors.Is(err, lock.ErrHeld) || took < timeout/3 {
+		t.Errorf("waiting for a held lock: got %v after %v, want ErrHeld after about %v", err, took, timeout)
+	}
+	released := make(chan error, 1)
+	time.AfterFunc(timeout/2, func() { released <- first.Unlock(t.Context()) })
+	second, err := session.adapter.Blocking(envtest.Timeout).TryLock(t.Context(), key, s.TTL)
+	if err = errors.Join(err, <-released); err != nil {
+		t.Fatalf("waiting for a lock that is released: %v", err)
+	}
+	if err := second.Unlock(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -110,10 +136,10 @@ func TestLibraries_ConfigFile(t *testing.T) {
 		text string
 		ttl  time.Duration
 	}{
-		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n",
+		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n  password: theirs\n",
 			20 * time.Second},
 		"redisson:lease=fixed": {"lockWatchdogTimeout: 20000\nsentinelServersConfig:\n  masterName: theirs\n" +
-			"  sentinelAddresses: [redis://192.0.2.1:1]\n  timeout: 2000\n", 20 * time.Second},
+			"  sentinelAddresses: [redis://192.0.2.1:1]\n  password: theirs\n  timeout: 2000\n", 20 * time.Second},
 		"redis-py":     {`{"client": {"host": "192.0.2.1", "port": 1}, "lock": {"timeout": 20}}`, 20 * time.Second},
 		"node-redlock": {`{"client": {"sentinels": [{"host": "192.0.2.1", "port": 1}], "name": "theirs"}}`, settings.TTL},
 	} {

@@ -116,7 +116,7 @@ func (s *Session) HasProvider() bool { return s.provider != nil }
 
 // Pay pays an order at the provider of Settings.Provider, which takes latency to answer. An
 // idempotency key is derived from the order: a random one would have to be stored, and could
-// be lost with the ledger's last commits.
+// be lost with the ledger's last commits. This relies on order IDs that are never reused.
 func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) error {
 	r := provider.Request{Order: order, Latency: latency}
 	if s.providerKey {

@@ -81,6 +81,7 @@ const (
 	maxHold      = 30 * time.Second
 	maxDownAfter = 30 * time.Second
 	maxRetries   = 20
+	maxRTT       = 200 * time.Millisecond
 )
 
 // Validate returns an error, in terms of the command's flags, if the plan is invalid.
@@ -93,10 +94,6 @@ func (p Plan) Validate() error {
 		return experiment.ErrorIf(!(n >= 0 && n <= 1e4), "--%s %v: must be from 0 to 10000", flag, n)
 	}
 	today := p.Candidates[0]
-	longest := time.Duration(p.HoldNS)
-	if p.SlowRatio > 0 {
-		longest = max(longest, time.Duration(p.SlowHoldNS))
-	}
 	if err := cmp.Or(
 		experiment.ErrorIf(!(p.RatePerS >= 0.01 && p.RatePerS <= 1e6), "--rate %v: must be from 0.01 to 1000000", p.RatePerS),
 		within("hold", p.HoldNS, 0, maxHold), within("slow-hold", p.SlowHoldNS, 0, maxHold),
@@ -106,13 +103,32 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(p.Retries < 0 || p.Retries > maxRetries, "--retries %d: must be from 0 to %d", p.Retries, maxRetries),
 		experiment.ErrorIf(p.Retries > 0 && p.RetryDelayNS == 0, "--retry-delay 0: for no retries, set --retries 0"),
 		count("crashes-per-year", p.CrashesPerYear), count("planned-failovers-per-year", p.PlannedFailoversPerYear),
-		experiment.ErrorIf(!today.Renews() && longest >= time.Duration(p.TTLNS),
-			"--ttl %v: a payment of %v outlasts it, so the lock is lost without any failover; raise the TTL first",
-			time.Duration(p.TTLNS), longest),
+		within("client-rtt", p.ClientRTTNS, 0, maxRTT), within("replica-rtt", p.ReplicaRTTNS, 0, maxRTT),
+		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
+		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
+			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
+		p.checkTTL("--ttl", time.Duration(p.TTLNS)),
 	); err != nil {
 		return err
 	}
 	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(minCostRate).Check())
+}
+
+// checkTTL refuses a service whose payments outlast a lock that is not renewed. It would charge
+// customers twice all the time, which the trials would blame on their failover.
+func (p Plan) checkTTL(name string, ttl time.Duration) error {
+	return experiment.ErrorIf(!p.Candidates[0].Renews() && p.LongestHold() >= ttl,
+		"%s %v: a payment of %v outlasts it, so the lock is lost without any failover; raise the TTL first",
+		name, ttl, p.LongestHold())
+}
+
+// lockSettings returns the service's settings, with timeouts that suit its network.
+func (p Plan) lockSettings() workloads.LockSettings {
+	s := workloads.DefaultLockSettings()
+	s.TTL, s.AcquireTimeout = time.Duration(p.TTLNS), time.Duration(p.AcquireTimeoutNS)
+	s.WaitTimeout = max(s.WaitTimeout, 2*time.Duration(p.ReplicaRTTNS).Truncate(time.Millisecond))
+	s.OpTimeout += 10 * time.Duration(max(p.ClientRTTNS, p.ReplicaRTTNS, p.LedgerRTTNS))
+	return s
 }
 
 // cpus returns the machine's CPUs. This process may be pinned to some of them.
@@ -149,12 +165,14 @@ func (p Plan) costRate(sustained float64) float64 {
 func (p Plan) cost(rate float64) cost.Plan {
 	c := cost.DefaultPlan()
 	c.Paths, c.Rate, c.Seed = p.Candidates, rate, p.Seed
-	c.TTL, c.Hold = time.Duration(p.TTLNS), time.Duration(p.HoldNS)
-	c.AcquireTimeout = min(time.Duration(p.AcquireTimeoutNS), c.OpTimeout)
+	c.LockSettings, c.Hold = p.lockSettings(), time.Duration(p.HoldNS)
+	c.AcquireTimeout = min(c.AcquireTimeout, c.OpTimeout) // nobody waits: every order has its own lock
 	c.Warmup, c.Rounds = max(c.Warmup, c.Hold), 7
 	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
-	c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
+	if slices.ContainsFunc(p.Candidates, workloads.Path.Replicated) { // the others do not depend on it
+		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
+	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
 	return c
 }
@@ -195,7 +213,7 @@ func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), []workloads.Path{path}, &p.Service
 	f.Trials, f.Replicas, f.Seed = trials, p.Replicas, p.Seed
-	f.TTL, f.AcquireTimeout, f.DownAfter = time.Duration(p.TTLNS), time.Duration(p.AcquireTimeoutNS), time.Duration(p.DownAfterNS)
+	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
 	f.Rate, f.Parallel = 120, 2*cpus()
 	maxInFlight := 1000.0
 	if p.library() { // each job in progress has a thread
@@ -225,7 +243,7 @@ func CheckLock(lock workloads.Path) error {
 	switch {
 	case lock.Control || lock.Service() != workloads.Redis || lock.Synced():
 		return fmt.Errorf("%s: a review needs a lock on a replicated Redis, such as setnx or redisson", lock.Label())
-	case lock.Guarded() || lock.SendsProviderKey():
+	case lock.Guarded() || lock.Options()["guard"]+lock.Options()["provider-key"] != "":
 		return fmt.Errorf("%s: name only the lock, and the rest in --guard and --provider-key", lock.Label())
 	}
 	return nil

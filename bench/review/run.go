@@ -17,6 +17,7 @@ import (
 	"lockcost/results/analysis"
 	"lockcost/results/store"
 	"lockcost/workloads"
+	"lockcost/workloads/lock"
 )
 
 // afterTrials is the number of trials of each event with the recommended path. Its safety rests
@@ -87,22 +88,39 @@ func newRecord(plan Plan) *analysis.Review {
 	}
 	for _, path := range plan.Candidates {
 		r.Candidates = append(r.Candidates, analysis.Candidate{
-			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(), Waits: path.Replicated(),
+			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(),
+			Waits: path.Replicated(), Renews: path.Renews(),
 		})
 	}
 	return r
 }
 
-// checkLock opens today's lock as the trials do, so that a missing library or a mistake in its
-// file shows before anything is measured.
-func checkLock(ctx context.Context, plan Plan, servers env.Provider) error {
+// checkLock takes today's lock once, so that a missing library or a mistake in its file shows
+// before anything is measured.
+func checkLock(ctx context.Context, plan Plan, servers env.Provider) (err error) {
 	stack, err := servers.Start(ctx, env.Spec{Replicas: 1, Sentinels: failover.DefaultPlan().Sentinels})
 	if err != nil {
 		return err
 	}
-	lock := plan.Candidates[len(plan.Candidates)-1] // its guard needs no tokens from the ledger
-	settings := workloads.Settings{LockSettings: plan.cost(minCostRate).LockSettings, Prefix: "lockcost:check:"}
-	return errors.Join(lock.Probe(ctx, stack, settings), stack.Close())
+	defer func() { err = errors.Join(err, stack.Close()) }()
+	path := plan.Candidates[len(plan.Candidates)-1] // its guard needs no tokens from the ledger
+	settings := workloads.Settings{LockSettings: plan.lockSettings(), Prefix: "lockcost:check:", Workers: 1}
+	settings.WaitTimeout = 3 * time.Second // a new replica acknowledges late
+	session, err := path.Open(ctx, stack, settings)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	lease, err := session.Locker.TryLock(ctx, settings.Prefix+"lock", settings.TTL)
+	if err != nil {
+		return err
+	}
+	if ttl := lock.LeaseTime(lease); ttl > 0 {
+		err = plan.checkTTL("--client-config sets the TTL", ttl)
+	}
+	return errors.Join(err, lease.Unlock(ctx))
 }
 
 func (r *review) estimate(stages []stage) (d time.Duration) {

@@ -11,12 +11,18 @@ import (
 	"lockcost/results/units"
 )
 
-// alarms reports wrong data that needed no fault.
-func (r review) alarms() []string {
+// alarms reports harm that the answers do not expect.
+func (r review) alarms() (all []string) {
 	if found := text.Anomalies(r.Anomalies); found != "" {
-		return []string{text.Bold("Without any fault: " + found + ".")}
+		all = append(all, text.Bold("Without any fault: "+found+"."))
 	}
-	return nil
+	for _, c := range r.Compared() {
+		if c.Path == r.Recommended && slices.ContainsFunc(c.Risks, func(risk analysis.Risk) bool { return risk.Harmful > 0 }) {
+			all = append(all, text.Bold("Do not rely on the recommendation: under our own traffic, "+
+				r.victims()+" were "+r.twice()+" all the same."))
+		}
+	}
+	return all
 }
 
 // service restates what the user has said about the service.
@@ -101,10 +107,11 @@ func (r review) howMany() string {
 		return strings.Join(append([]string{count}, others...), "; ") + "."
 	case others == nil:
 		return "None from failovers, since we assume that there are none."
-	case !slices.ContainsFunc(r.today.Risks, func(risk analysis.Risk) bool { return risk.Trials == 0 }):
+	case !slices.ContainsFunc(r.today.Risks, func(risk analysis.Risk) bool { return risk.Trials == 0 || risk.Harmful > 0 }):
 		n := min(r.today.Risks[0].Trials, r.today.Risks[1].Trials)
-		return fmt.Sprintf("None in %d trials each of a crash and a planned failover, which shows only that "+
-			"under %s of these events cause any.", n, chance(analysis.MaxChance(n)))
+		return fmt.Sprintf("None in %s each of a crash and a planned failover, which shows only that under %s of these "+
+			"events cause any at the trials' %s orders a second.",
+			units.Count(n, "trial"), chance(analysis.MaxChance(n)), units.Rate(r.TrialRatePerS))
 	}
 	return "Unknown: " + strings.Join(others, "; ") + "."
 }
@@ -115,7 +122,7 @@ func (r review) whatToChange() string {
 	}
 	best, change := r.today, "Nothing"
 	if r.after != nil {
-		best, change = r.after, "Keep the lock, and add "+text.List(additions(*r.after, *r.today), "and")
+		best, change = r.after, "Keep the lock, and add "+r.changeTo(r.after)
 	}
 	result := fmt.Sprintf("%s: none of %d faults then left an order %s", change, len(r.classes()), r.twice())
 	if r.after == nil {

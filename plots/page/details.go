@@ -23,7 +23,7 @@ COMMIT;`,
 }
 
 const header = `POST /payments
-Idempotency-Key: order-<id of the order>`
+Idempotency-Key: <UUID of the order>`
 
 // change shows the code to add.
 func (r review) change() text.Section {
@@ -34,16 +34,18 @@ func (r review) change() text.Section {
 	if r.after.ProviderKey && !r.today.ProviderKey {
 		s.Code = header
 		s.Notes = []string{
-			"Derive the key from the order. A random key that is stored in the database is lost with its last commits.",
+			"Every request for an order must carry the same key, made before the order reaches the database. After a " +
+				"failover the database forgets a key that only it has stored, and issues an AUTO_INCREMENT id again.",
 			"The provider answers a repeated key with the first result, or with 409 while that payment runs: retry later.",
-			"Providers forget a key, typically after 24 hours. Retry or reconcile every unfinished order before then.",
+			"Providers forget a key, typically after 24 hours. Retry every unfinished order before then, and " +
+				"reconcile with the provider after a database failover.",
 		}
 	}
 	if r.after.Guard != r.today.Guard {
 		s.Code = text.JoinNonEmpty("\n\n", s.Code, statements[r.after.Guard])
 	}
 	if r.after.Guard == "conditional" && r.today.Guard != "conditional" {
-		s.Notes = append(s.Notes, "The UPDATE relies on an order never going back to unpaid.")
+		s.Notes = append(s.Notes, "The UPDATE relies on a single writable database, and on an order never going back to unpaid.")
 	}
 	return s
 }
@@ -78,6 +80,9 @@ func (r review) matrix() text.Section {
 	}
 	for _, class := range r.classes() {
 		row := []string{faults[class].row}
+		if class == results.ClassHolderCutOff {
+			row[0] += map[bool]string{true: ", until its lease ends", false: ", but finishes within the TTL"}[r.today.Renews]
+		}
 		for _, c := range r.Compared() {
 			row = append(row, r.cell(c.Safety.Cells[class]))
 		}
@@ -89,8 +94,9 @@ func (r review) matrix() text.Section {
 func (r review) yearly() text.Section {
 	s := text.Section{
 		Title: "How often it happens today",
-		Lead: []string{"Our own traffic ran through each kind of event. The ranges go from the mildest trial to the worst. " +
-			"The events a year and the traffic at the top of this page are our assumptions."},
+		Lead: []string{fmt.Sprintf("Our own traffic ran through each kind of event, at %s orders a second, and the counts "+
+			"are scaled to our rate. The ranges go from the mildest trial to the worst. The events a year and the traffic "+
+			"at the top of this page are our assumptions.", units.Rate(r.TrialRatePerS))},
 		Rows: [][]string{{"event", "trials with harm", r.victims() + " " + r.twice() + " in each", "× events a year", "= a year"}},
 	}
 	for _, risk := range r.today.Risks {
@@ -101,7 +107,8 @@ func (r review) yearly() text.Section {
 			each, total = "not measured", "unknown"
 		case risk.Harmful == 0:
 			each, total = "none seen", "none seen"
-			s.Notes = append(s.Notes, fmt.Sprintf("None in %s is not never: with 95 %% confidence, it shows only that under %s of %s do harm.",
+			s.Notes = append(s.Notes, fmt.Sprintf("None in %s is not never: with 95 %% confidence, it shows only that "+
+				"under %s of %s do harm at the trials' rate.",
 				units.Count(risk.Trials, "trial"), chance(analysis.MaxChance(risk.Trials)), name.many))
 		}
 		s.Rows = append(s.Rows, []string{
@@ -116,7 +123,7 @@ func (r review) yearly() text.Section {
 // arithmetic shows how the counts of the trials were scaled.
 func (r review) arithmetic() text.Section {
 	s := text.Section{
-		Lead: []string{"The trials had more of the rare kinds of orders than we do, so each count is scaled to our rate of that kind:"},
+		Lead: []string{"The trials had a larger share of the rare kinds of orders, so each kind is scaled by itself:"},
 		Rows: [][]string{{"event, kind of order", "mean count in a trial", "× our orders/s", "÷ the trial's orders/s", "= for each event"}},
 	}
 	for _, risk := range r.today.Risks {
@@ -221,7 +228,7 @@ func (r review) candidates() text.Section {
 	for i := range r.Candidates[1:] {
 		c := &r.Candidates[i+1]
 		s.Rows = append(s.Rows, []string{
-			text.List(additions(*c, *r.today), "and"), r.verdict(c),
+			r.changeTo(c), r.verdict(c),
 			fmt.Sprintf("%d, %d", c.RoundTrips()-r.today.RoundTrips(), c.Commits()-r.today.Commits()),
 			r.difference(c, results.SpanJob, results.P50),
 		})
@@ -261,8 +268,10 @@ func (r review) method() text.Section {
 		fmt.Sprintf("A client %s if the lock is held. It reads the order, pays if that is unpaid, records the charge and "+
 			"releases the lock. The TTL is %s, unless the library's file sets another.", wait, setting(s.TTLNS)),
 		fmt.Sprintf("In a crash the primary is killed, and what it had in flight to its replicas is lost. Sentinel reacts "+
-			"after %s (down-after). A planned failover is SENTINEL FAILOVER. A repeated request goes to the other of two clients.",
+			"after %s (down-after). A planned failover is SENTINEL FAILOVER. A repeated request goes to the other of two clients, "+
+			"and does not cancel the first.",
 			setting(s.DownAfterNS)),
+		"The table of faults comes from trials with their own timing, such as a short TTL and no waiting for a lock.",
 		"Orders start on a schedule, whether or not earlier ones have finished, so a stall shows in full. " +
 			"The changes take turns in random order, and see the same machine.",
 	}}

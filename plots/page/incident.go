@@ -37,7 +37,7 @@ func (r review) incident() text.Section {
 		row := make([]string, len(s.Rows[0]))
 		row[laneTime] = fmt.Sprintf("%.3f s", float64(step.AtNS)/1e9)
 		done[step.Action]++
-		r.describe(row, step, done[step.Action] > 1)
+		r.describe(row, step, done[step.Action] > 1, done[analysis.ActionRelease] > 0)
 		s.Rows = append(s.Rows, row)
 	}
 	if r.Service.DatabaseOnly {
@@ -48,8 +48,9 @@ func (r review) incident() text.Section {
 	return s
 }
 
-// describe fills in the row of a step. again is set if the other client has done the same.
-func (r review) describe(row []string, step analysis.IncidentStep, again bool) {
+// describe fills in the row of a step. again is set if the other client has done the same, and
+// released once one has ended its job.
+func (r review) describe(row []string, step analysis.IncidentStep, again, released bool) {
 	client := &row[map[string]int{"A": laneA, "B": laneB}[step.Client]]
 	switch class := r.Incident.Class; step.Action {
 	case analysis.ActionFault:
@@ -67,7 +68,10 @@ func (r review) describe(row []string, step analysis.IncidentStep, again bool) {
 		}
 	case analysis.ActionAcquire:
 		*client, row[laneRedis] = "gets the lock", "grants the lock to "+step.Client
-		if again && onRedis[class] {
+		if again {
+			*client = "gets the same order, and the lock"
+		}
+		if again && onRedis[class] && !released {
 			row[laneRedis] = text.Bold("does not have A's lock, and grants it to B")
 		}
 	case analysis.ActionRead:

@@ -61,9 +61,13 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		}
 	}
 	for want, change := range map[string]func(*analysis.Review){
-		"None in 5 trials each of a crash and a planned failover, which shows only that under 46 %": func(r *analysis.Review) {
+		"under 46 % of these events cause any": func(r *analysis.Review) { risks(r, 5) },
+		"Unknown: a planned failover caused none": func(r *analysis.Review) {
 			risks(r, 5)
+			r.Candidates[0].Risks[0].PerYear, r.Candidates[0].Risks[0].Harmful = 0, 1
 		},
+		"Do not rely on the recommendation":           func(r *analysis.Review) { r.Compared()[1].Risks[0].Harmful = 1 },
+		"in place of a fencing token":                 func(r *analysis.Review) { r.Candidates[0].Guard = "token" },
 		"Unknown: no trial of a crash was conclusive": func(r *analysis.Review) { risks(r, 0) },
 		"support no change":                           func(r *analysis.Review) { r.Recommended = "" },
 		"Nothing: none of":                            func(r *analysis.Review) { r.Recommended = r.Service.Path },

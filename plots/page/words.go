@@ -121,3 +121,12 @@ func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 func latency(l results.Latency) string {
 	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(text.Latency(l))
 }
+
+// changeTo describes what to add to today's service to get a candidate.
+func (r review) changeTo(c *analysis.Candidate) string {
+	change := text.List(additions(*c, *r.today), "and")
+	if c.Guard != r.today.Guard && guards[r.today.Guard] != "" {
+		change += ", in place of " + guards[r.today.Guard]
+	}
+	return change
+}

@@ -57,6 +57,9 @@ func (r *Review) Problem() string {
 			return fmt.Sprintf("%s has no conclusive trial of the fault %q", c.Path, untested[0].Title())
 		}
 		for _, risk := range c.Risks {
+			if risk.Harmful > 0 && c.Path == r.Recommended {
+				return fmt.Sprintf("%s passed every fault, but did harm under your traffic", c.Path)
+			}
 			if risk.Trials == 0 {
 				return fmt.Sprintf("%s has no conclusive trial of your traffic in the event %q", c.Path, risk.Class.Title())
 			}
@@ -78,7 +81,8 @@ type Candidate struct {
 	Path        string `json:"path"`
 	Guard       string `json:"guard"`
 	ProviderKey bool   `json:"provider_key"`
-	Waits       bool   `json:"waits"` // for a replica
+	Waits       bool   `json:"waits"`  // for a replica
+	Renews      bool   `json:"renews"` // its lease
 
 	Work    results.Work                `json:"work_per_job"`
 	Latency map[results.SpanName]Metric `json:"latency"`
@@ -129,11 +133,15 @@ func count(mean *float64) int { return int(math.Round(*cmp.Or(mean, new(float64)
 
 // Recommend returns the candidate with the fewest round trips and commits among those that
 // prevent the harms, or "" if none does. Latency does not decide, because its differences
-// between these are noise. Of equals the first wins, so list smaller changes first.
+// between these are noise. Of equals the first wins, so list smaller changes first. The
+// first candidate is today's, and is kept if it qualifies.
 func Recommend(candidates []Candidate, harms ...results.Event) string {
 	safe := slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool { return !c.Safety.Prevents(harms...) })
-	if len(safe) == 0 {
+	switch {
+	case len(safe) == 0:
 		return ""
+	case safe[0].Path == candidates[0].Path:
+		return safe[0].Path
 	}
 	return slices.MinFunc(safe, func(a, b Candidate) int {
 		return cmp.Compare(a.RoundTrips()+a.Commits(), b.RoundTrips()+b.Commits())

@@ -62,6 +62,7 @@ func TestRecommend(t *testing.T) {
 	}{
 		{all, results.Service{}, "cheap"},
 		{all, results.Service{DatabaseOnly: true}, "guard"},
+		{all[2:], results.Service{}, "costly"},
 		{all[:2], results.Service{}, ""},
 	} {
 		if got := Recommend(c.candidates, c.service.Harms()...); got != c.want {

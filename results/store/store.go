@@ -53,6 +53,12 @@ var (
 	}
 	Reviews = Kind[analysis.Review]{
 		file: "review.json", schema: analysis.ReviewSchema, noun: "a review",
+		finalize: func(dir string, r *analysis.Review) error {
+			if len(r.Candidates) == 0 {
+				return fmt.Errorf("the review in %s has no candidates", dir)
+			}
+			return nil
+		},
 		resumeState: func(r *analysis.Review) (*[]string, bool) { return &r.Arguments, r.Interrupted },
 	}
 	Drills = Kind[results.Drill]{

@@ -100,6 +100,8 @@ type Target struct {
 	Servers []string // of a lock service other than Redis
 	Prefix  string   // key prefix
 	TTL     time.Duration
+	// ForceTTL makes TTL override the configuration file.
+	ForceTTL bool
 }
 
 // environment returns the environment variables for an adapter. README.md lists
@@ -122,6 +124,9 @@ func (c Client) environment(target Target) ([]string, error) {
 		}
 	}
 	var all []string
+	if target.ForceTTL {
+		all = append(all, "LOCKCOST_FORCE_TTL=1")
+	}
 	for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
 		{"VIA", strings.Join(natMap, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},

@@ -166,6 +166,9 @@ func (f *reviewFlags) candidates() ([]workloads.Path, error) {
 		}
 		return paths, nil
 	}
+	if strings.ContainsAny(f.guard, ":,") {
+		return nil, fmt.Errorf("--guard %s: name one guard, without options", f.guard)
+	}
 	locks, err := parse("--lock", f.lock)
 	if err != nil {
 		return nil, err

@@ -147,7 +147,7 @@ func plannedFailovers() []Scenario {
 	}
 	coordinated := manual
 	coordinated.Variant = "coordinated"
-	coordinated.Summary = "SENTINEL FAILOVER COORDINATED under load: the primary hands over (Valkey 9)"
+	coordinated.Summary = "SENTINEL FAILOVER COORDINATED under load: the primary hands over (Valkey 9, down-after ≥ 5 s)"
 	coordinated.Class, coordinated.Core = "", false
 	coordinated.Requires = valkey9
 	// The hand-over closes the Sentinels' connections. With a down-after of a second or less they

@@ -189,7 +189,7 @@ func (c *cell) guaranteedTTL() time.Duration {
 func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.Workers = c.connections()
-	s.TTL, s.ClaimTTL = c.ttl(), c.claimTTL()
+	s.TTL, s.ClaimTTL, s.ForceTTL = c.ttl(), c.claimTTL(), c.scenario.Needs.TTL > 0
 	if c.service != nil {
 		s.LedgerRTT, s.LedgerPool = time.Duration(c.plan.Service.LedgerRTTNS), servicePool
 	}

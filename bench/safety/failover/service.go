@@ -3,6 +3,7 @@ package failover
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -46,7 +47,12 @@ func (t *trial) runService(ctx context.Context, steps step) error {
 	)(ctx, t); err != nil {
 		return err
 	}
-	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(serviceWarmup), steps))
+	warmup := serviceWarmup
+	if t.cell.path.Renews() { // an outage can end the lease of any holder, however old its lock
+		warmup = max(warmup, s.LongestHold())
+	}
+	warmup += rand.N(time.Second) // or the fault would always meet the same kind of order
+	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(warmup), steps))
 }
 
 // awaitBothClients lets the load run until both clients get locks again, and a second longer.

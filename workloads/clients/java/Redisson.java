@@ -1,4 +1,6 @@
 import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -37,7 +39,9 @@ final class Redisson implements Adapter.Library {
 			while (cause.getCause() != null) {
 				cause = cause.getCause();
 			}
-			System.err.println(env.get("LOCKCOST_CONFIG") + ": " + String.valueOf(cause.getMessage()).replaceAll("\\s+", " "));
+			// The indented lines quote the file, which may have a password.
+			String message = String.valueOf(cause.getMessage()).replaceAll("(?m)^    .*$", "");
+			System.err.println(env.get("LOCKCOST_CONFIG") + ": " + message.replaceAll("\\s+", " "));
 			System.exit(1);
 			return;
 		}
@@ -49,7 +53,7 @@ final class Redisson implements Adapter.Library {
 	private static Config config(Map<String, String> env) throws Exception {
 		String file = env.get("LOCKCOST_CONFIG");
 		var config = new Settings(file == null ? new Config() : Config.fromYAML(new File(file)));
-		if (file == null) {
+		if (file == null || env.containsKey("LOCKCOST_FORCE_TTL") || !Files.readString(Path.of(file)).contains("lockWatchdogTimeout")) {
 			config.setLockWatchdogTimeout(Long.parseLong(env.get("LOCKCOST_TTL_MS")));
 		}
 		config.setUsername(env.get("LOCKCOST_USERNAME")).setPassword(env.get("LOCKCOST_PASSWORD"));
@@ -78,8 +82,11 @@ final class Redisson implements Adapter.Library {
 		<T extends BaseConfig<T>> T use(boolean rightKind, Supplier<T> kind) {
 			BaseConfig<?> old = Stream.<BaseConfig<?>>of(getSingleServerConfig(), getSentinelServersConfig(), getClusterServersConfig(),
 				getReplicatedServersConfig(), getMasterSlaveServersConfig()).filter(Objects::nonNull).findFirst().orElse(null);
-			if (rightKind || old == null) {
+			if (old == null) {
 				return kind.get();
+			}
+			if (rightKind) {
+				return kind.get().setUsername(null).setPassword(null); // those of the team's own servers
 			}
 			setSingleServerConfig(null);
 			setSentinelServersConfig(null);

@@ -37,7 +37,7 @@ const held = new Map(); // by worker: the function that ends the routine that ho
 function acquire(id, worker, key, waitMS = 0) {
 	const start = process.hrtime.bigint();
 	let releasing;
-	const retryCount = Math.floor(waitMS / redlock.settings.retryDelay); // it has no timeout
+	const retryCount = Math.floor(waitMS / Math.max(1, redlock.settings.retryDelay)); // it has no timeout
 	redlock.using([key], ttl, { retryCount }, async (signal) => {
 		send(id, "granted", since(start), 0, ttl);
 		signal.onabort = () => send("-", "lost", key);

@@ -48,6 +48,8 @@ def connect():
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
     lock = config.get("lock", {"timeout": ttl})
+    if "LOCKCOST_FORCE_TTL" in env:
+        lock["timeout"] = ttl
     if "LOCKCOST_CLUSTER" in env:
         for name in "db", "host", "port", "url":
             options.pop(name, None)

@@ -97,7 +97,7 @@ func Trial(e *Evidence) results.Trial {
 	}
 	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
 		r.Times[results.Outage], r.OutageOpen = ns, open
-		r.NoGrants = r.NoGrants || !e.ShortHold && ns > int64(e.Hold)
+		r.NoGrants = r.NoGrants || !e.ShortHold && ns-r.Times[results.FirstWrite] > int64(e.Hold)/2
 	}
 	return r
 }
@@ -151,6 +151,9 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
+// maxRead is when a read is so late that the job is no longer that of the service.
+const maxRead = 500 * time.Millisecond
+
 // overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
 // ledger or the provider. A job that timed out may have been the duplicate.
 func overloaded(e *Evidence, ops []history.Op) string {
@@ -161,7 +164,8 @@ func overloaded(e *Evidence, ops []history.Op) string {
 		}
 		total++
 		op.Release = nil // the fault may well break that
-		if len(history.Errors([]history.Op{op})) > 0 {
+		late := e.Counted && op.Read.ReturnedNS-op.Read.InvokedNS > int64(maxRead)
+		if late || len(history.Errors([]history.Op{op})) > 0 {
 			failed++
 		}
 	}
