@@ -17,7 +17,7 @@ func TestFailoverFigures_Texts(t *testing.T) {
 		longNames.Scenarios[i].Options = map[string]string{"round-trips": "2", "a-name-that-does-not-fit-a-column": "x"}
 	}
 	for name, record := range map[string]*results.Failover{
-		"four-paths":     read("failover/matrix"),
+		"four-paths":     read("failover/quick"),
 		"other-services": read("failover/services"),
 		"long-names":     longNames,
 		"empty":          {},

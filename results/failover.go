@@ -180,8 +180,7 @@ type Trial struct {
 	Times          map[Timing]int64 `json:"times"` // nanoseconds
 	// OutageOpen means that the trial ended during the outage, so Outage is a lower bound.
 	OutageOpen bool `json:"outage_open,omitempty"`
-	// NoGrants means that the path granted nothing although the servers accepted writes, for most
-	// of the time that a job holds its lock.
+	// NoGrants means that the path granted nothing for longer than a job holds its lock.
 	NoGrants bool   `json:"no_grants,omitempty"`
 	History  string `json:"history,omitempty"` // see HistoryName
 

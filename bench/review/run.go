@@ -271,5 +271,6 @@ func (r *review) findHeadroom(ctx context.Context) error {
 }
 
 func (r *review) path(c *analysis.Candidate) workloads.Path {
-	return r.plan.Candidates[slices.IndexFunc(r.plan.Candidates, func(p workloads.Path) bool { return p.Label() == c.Path })]
+	i := slices.IndexFunc(r.plan.Candidates, func(p workloads.Path) bool { return p.Label() == c.Path })
+	return r.plan.Candidates[i]
 }

@@ -17,13 +17,15 @@ func (r review) alarms() (all []string) {
 		all = append(all, text.Bold("Without any fault: "+found+"."))
 	}
 	for _, c := range r.Compared() {
-		if c.Path == r.Recommended && slices.ContainsFunc(c.Risks, func(risk analysis.Risk) bool { return risk.Harmful > 0 }) {
+		if c.Path == r.Recommended && slices.ContainsFunc(c.Risks, harmed) {
 			all = append(all, text.Bold("Do not rely on the recommendation: under our own traffic, "+
 				r.victims()+" were "+r.twice()+" all the same."))
 		}
 	}
 	return all
 }
+
+func harmed(risk analysis.Risk) bool { return risk.Harmful > 0 }
 
 // service restates what the user has said about the service.
 func (r review) service() string {
@@ -107,7 +109,7 @@ func (r review) howMany() string {
 		return strings.Join(append([]string{count}, others...), "; ") + "."
 	case others == nil:
 		return "None from failovers, since we assume that there are none."
-	case !slices.ContainsFunc(r.today.Risks, func(risk analysis.Risk) bool { return risk.Trials == 0 || risk.Harmful > 0 }):
+	case !slices.ContainsFunc(r.today.Risks, func(risk analysis.Risk) bool { return risk.Trials == 0 || harmed(risk) }):
 		n := min(r.today.Risks[0].Trials, r.today.Risks[1].Trials)
 		return fmt.Sprintf("None in %s each of a crash and a planned failover, which shows only that under %s of these "+
 			"events cause any at the trials' %s orders a second.",
@@ -146,7 +148,8 @@ func (r review) whatItCosts() string {
 		return fmt.Sprintf("There is no change to measure; an order takes %s at P99 today%s.", p99(r.today), rate)
 	}
 	work := "No extra round trip or commit"
-	if trips, commits := r.after.RoundTrips()-r.today.RoundTrips(), r.after.Commits()-r.today.Commits(); trips != 0 || commits != 0 {
+	trips, commits := r.after.RoundTrips()-r.today.RoundTrips(), r.after.Commits()-r.today.Commits()
+	if trips != 0 || commits != 0 {
 		work = fmt.Sprintf("Round trips %+d, commits %+d", trips, commits)
 	}
 	return fmt.Sprintf("%s: an order takes %s at P99 today and %s after%s; the difference is %s.",

@@ -50,7 +50,8 @@ func TestPage_Browser(t *testing.T) {
 		width           int64
 		what, condition string
 	}{
-		{1280, "the answers and the chart fit the first screen", `document.querySelector(".bars").getBoundingClientRect().bottom <= innerHeight`},
+		{1280, "the answers and the chart fit the first screen",
+			`document.querySelector(".bars").getBoundingClientRect().bottom <= innerHeight`},
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
 		{1280, "the latency is drawn", `document.querySelectorAll(".cost svg text").length > 5`},
 		{400, "the page fits the width", `document.documentElement.scrollWidth <= document.documentElement.clientWidth`},

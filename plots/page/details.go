@@ -45,7 +45,8 @@ func (r review) change() text.Section {
 		s.Code = text.JoinNonEmpty("\n\n", s.Code, statements[r.after.Guard])
 	}
 	if r.after.Guard == "conditional" && r.today.Guard != "conditional" {
-		s.Notes = append(s.Notes, "The UPDATE relies on a single writable database, and on an order never going back to unpaid.")
+		s.Notes = append(s.Notes,
+			"The UPDATE relies on a single writable database, and on an order never going back to unpaid.")
 	}
 	return s
 }
@@ -97,7 +98,9 @@ func (r review) yearly() text.Section {
 		Lead: []string{fmt.Sprintf("Our own traffic ran through each kind of event, at %s orders a second, and the counts "+
 			"are scaled to our rate. The ranges go from the mildest trial to the worst. The events a year and the traffic "+
 			"at the top of this page are our assumptions.", units.Rate(r.TrialRatePerS))},
-		Rows: [][]string{{"event", "trials with harm", r.victims() + " " + r.twice() + " in each", "× events a year", "= a year"}},
+		Rows: [][]string{
+			{"event", "trials with harm", r.victims() + " " + r.twice() + " in each", "× events a year", "= a year"},
+		},
 	}
 	for _, risk := range r.today.Risks {
 		each, year := between(risk.Twice.Low, risk.Twice.High), analysis.Yearly(risk)
@@ -112,11 +115,12 @@ func (r review) yearly() text.Section {
 				units.Count(risk.Trials, "trial"), chance(analysis.MaxChance(risk.Trials)), name.many))
 		}
 		s.Rows = append(s.Rows, []string{
-			events[risk.Class].one, fmt.Sprintf("%d of %d", risk.Harmful, risk.Trials), each, fmt.Sprintf("%g", risk.PerYear), total,
+			events[risk.Class].one, fmt.Sprintf("%d of %d", risk.Harmful, risk.Trials), each,
+			fmt.Sprintf("%g", risk.PerYear), total,
 		})
 	}
-	s.Notes = append(s.Notes, "The figure leaves out every other fault in the table above, such as pauses longer than the TTL "+
-		"and clients that die, and any replication lag beyond the replica's RTT.")
+	s.Notes = append(s.Notes, "The figure leaves out every other fault in the table above, such as "+
+		"pauses longer than the TTL and clients that die, and any replication lag beyond the replica's RTT.")
 	return s
 }
 
@@ -124,7 +128,9 @@ func (r review) yearly() text.Section {
 func (r review) arithmetic() text.Section {
 	s := text.Section{
 		Lead: []string{"The trials had a larger share of the rare kinds of orders, so each kind is scaled by itself:"},
-		Rows: [][]string{{"event, kind of order", "mean count in a trial", "× our orders/s", "÷ the trial's orders/s", "= for each event"}},
+		Rows: [][]string{
+			{"event, kind of order", "mean count in a trial", "× our orders/s", "÷ the trial's orders/s", "= for each event"},
+		},
 	}
 	for _, risk := range r.today.Risks {
 		for _, stratum := range risk.Strata {
@@ -175,9 +181,9 @@ func (r review) cost() text.Section {
 		}
 	}
 	for i, risk := range r.today.Risks {
-		none := func() string { return "" }
-		add("Time without locks in a "+events[risk.Class].one, func(c *analysis.Candidate) string { return outage(c.Risks[i]) }, none)
-		add("Orders that fail in a "+events[risk.Class].one, func(c *analysis.Candidate) string { return failed(c.Risks[i]) }, none)
+		event, none := events[risk.Class].one, func() string { return "" }
+		add("Time without locks in a "+event, func(c *analysis.Candidate) string { return outage(c.Risks[i]) }, none)
+		add("Orders that fail in a "+event, func(c *analysis.Candidate) string { return failed(c.Risks[i]) }, none)
 	}
 	if r.Headroom != nil {
 		s.Notes = append(s.Notes, fmt.Sprintf("Headroom on the measuring machine, not on our servers: the highest "+
@@ -268,8 +274,8 @@ func (r review) method() text.Section {
 		fmt.Sprintf("A client %s if the lock is held. It reads the order, pays if that is unpaid, records the charge and "+
 			"releases the lock. The TTL is %s, unless the library's file sets another.", wait, setting(s.TTLNS)),
 		fmt.Sprintf("In a crash the primary is killed, and what it had in flight to its replicas is lost. Sentinel reacts "+
-			"after %s (down-after). A planned failover is SENTINEL FAILOVER. A repeated request goes to the other of two clients, "+
-			"and does not cancel the first.",
+			"after %s (down-after). A planned failover is SENTINEL FAILOVER. A repeated request goes to "+
+			"the other of two clients, and does not cancel the first.",
 			setting(s.DownAfterNS)),
 		"The table of faults comes from trials with their own timing, such as a short TTL and no waiting for a lock.",
 		"Orders start on a schedule, whether or not earlier ones have finished, so a stall shows in full. " +

@@ -120,7 +120,8 @@ func (r review) writeHTML(w io.Writer) error {
 		return err
 	}
 	details := r.details()
-	if details[slices.IndexFunc(details, func(s section) bool { return s.Style == "cost" })].Figure, err = r.percentiles(); err != nil {
+	cost := slices.IndexFunc(details, func(s section) bool { return s.Style == "cost" })
+	if details[cost].Figure, err = r.percentiles(); err != nil {
 		return err
 	}
 	return page.Execute(w, map[string]any{

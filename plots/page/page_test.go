@@ -43,7 +43,7 @@ func TestSave_Reference(t *testing.T) {
 		t.Errorf("the reference page is outdated; run: lockcost plot results/reference/review")
 	}
 	prose, _, _ := strings.Cut(got, "## How it was measured")
-	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|strat(um|a)|driver)\b`).FindString(prose); term != "" {
+	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|stratum|strata|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
 	readme := strings.Join(strings.Fields(read(t, "../..", "README.md")), " ")

@@ -36,7 +36,8 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		sections = append(sections, scenarios(f, labels)...)
 	}
 	if details {
-		sections = append(sections, Section{Title: "Notes", Notes: append(singleHostNote(f.Plan.Env), f.Environment.Notes...)})
+		notes := append(singleHostNote(f.Plan.Env), f.Environment.Notes...)
+		sections = append(sections, Section{Title: "Notes", Notes: notes})
 	}
 	return Write(w, sections)
 }

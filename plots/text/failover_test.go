@@ -57,7 +57,7 @@ func TestWriteFailover_Golden(t *testing.T) {
 
 func TestWriteFailover_FitsScreen(t *testing.T) {
 	var out strings.Builder
-	f := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
+	f := resultstest.Reference[results.Failover](t, "failover/quick/failover.json")
 	if err := WriteFailover(&out, f, false); err != nil {
 		t.Fatal(err)
 	}

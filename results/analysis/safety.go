@@ -11,7 +11,7 @@ import (
 // "not tested".
 type SafetyCell struct {
 	Harms    []results.Event `json:"harms,omitempty"`     // those of results.Harms that happened, the worst first
-	NoGrants bool            `json:"no_grants,omitempty"` // see results.Trial
+	NoGrants bool            `json:"no_grants,omitempty"` // in all trials of a scenario: see results.Trial
 	LostLock bool            `json:"lost_lock,omitempty"` // the servers lost a lock, or granted it twice
 	// Tested means that every core scenario of the class has a conclusive trial.
 	// Otherwise a harm may have been missed.
@@ -37,8 +37,13 @@ func CellOf(scenarios ...*results.Scenario) (c SafetyCell) {
 			c.Harms = append(c.Harms, harm)
 		}
 	}
-	c.NoGrants = happened(func(t results.Trial) bool { return t.NoGrants })
-	c.LostLock = happened(func(t results.Trial) bool { return t.Events[results.LostGrant]+t.Events[results.DoubleGrant] > 0 })
+	c.NoGrants = slices.ContainsFunc(scenarios, func(s *results.Scenario) bool { // not just one slow failover
+		trials := s.Conclusive()
+		return trials != nil && !slices.ContainsFunc(trials, func(t results.Trial) bool { return !t.NoGrants })
+	})
+	c.LostLock = happened(func(t results.Trial) bool {
+		return t.Events[results.LostGrant]+t.Events[results.DoubleGrant] > 0
+	})
 	return c
 }
 

@@ -31,7 +31,8 @@ type Process struct {
 // Start starts a provider with an empty log. The program must pass Worker to reexec.Main.
 func Start(ctx context.Context, o Options) (_ *Process, err error) {
 	p := &Process{}
-	if p.process, err = reexec.Start(ctx, reexec.Options{Worker: workerName, Config: o, CPUs: o.CPUs}, &p.Addr); err != nil {
+	p.process, err = reexec.Start(ctx, reexec.Options{Worker: workerName, Config: o, CPUs: o.CPUs}, &p.Addr)
+	if err != nil {
 		return nil, err
 	}
 	return p, nil

@@ -85,7 +85,8 @@ func TestPay_RepeatWhileInProgress(t *testing.T) {
 func TestPay_KeyOfAnotherOrder(t *testing.T) {
 	p, c := start(t, Options{})
 	mustPay(t, c, Request{Order: 1, IdempotencyKey: "k"})
-	if err := c.Pay(t.Context(), Request{Order: 2, IdempotencyKey: "k"}); err == nil || !strings.Contains(err.Error(), "422") {
+	err := c.Pay(t.Context(), Request{Order: 2, IdempotencyKey: "k"})
+	if err == nil || !strings.Contains(err.Error(), "422") {
 		t.Errorf("got %v, want status 422", err)
 	}
 	checkLog(t, p, map[int64]int64{1: 1})

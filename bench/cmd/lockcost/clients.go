@@ -28,7 +28,7 @@ func (f *clientFlags) flags(set *pflag.FlagSet) {
 	set.StringArrayVar(&f.custom, "client", nil, "also measure a custom lock client, as `NAME=COMMAND`; repeatable")
 	markSecret(set.Lookup("client"))
 	set.StringVar(&f.config, "client-config", "",
-		"configuration `file` of the lock library in --paths, such as redisson.yaml")
+		"configuration `file` of the lock library")
 }
 
 // paths parses --paths and appends the custom clients. all reports whether the list contains

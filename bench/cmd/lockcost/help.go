@@ -32,6 +32,10 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 // briefFlags lists the flags that most users of a command need, and that its --help shows. A
 // command that is not listed shows all.
 var briefFlags = map[string][]string{
+	"review": {
+		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "duplicates", "duplicate-gap",
+		"retries", "retry-delay", "replicas", "replica-rtt", "ledger-rtt", "crashes-per-year", "planned-failovers-per-year",
+	},
 	"run":      {"paths", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out"},
 	"sweep":    {"paths", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
 	"failover": {"paths", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},

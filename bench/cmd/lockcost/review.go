@@ -58,9 +58,9 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.DurationVar((*time.Duration)(ns), name, time.Duration(*ns), usage)
 	}
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringVar(&f.lock, "lock", "setnx", "`lock` that the service uses, such as redisson")
-		set.StringVar(&f.guard, "guard", "none", "`guard` that it has today: see lockcost list guards")
-		set.StringVar(&f.effect, "effect", "payment", "a job's `effect`: payment, or database if it only writes there")
+		set.StringVar(&f.lock, "lock", "setnx", "`lock` of the service, such as redisson")
+		set.StringVar(&f.guard, "guard", "none", "`guard` that it has today")
+		set.StringVar(&f.effect, "effect", "payment", "`kind` of effect: payment or database")
 		oneOf(set, "effect", "payment", "database")
 		set.Float64Var(&p.RatePerS, "rate", p.RatePerS, "orders per second")
 		duration(set, &p.HoldNS, "hold", "time that a payment takes")
@@ -68,13 +68,14 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		duration(set, &p.SlowHoldNS, "slow-hold", "time that a slow payment takes")
 		set.Var((*percentage)(&p.DuplicateRatio), "duplicates", "orders that are requested twice")
 		duration(set, &p.DuplicateGapNS, "duplicate-gap", "time between these two requests")
-		set.IntVar(&p.Retries, "retries", p.Retries, "further requests for an unfinished order")
-		duration(set, &p.RetryDelayNS, "retry-delay", "time until each of them, even if the job still runs")
+		set.IntVar(&p.Retries, "retries", p.Retries, "retries of an order, even while its job runs")
+		duration(set, &p.RetryDelayNS, "retry-delay", "time until each retry")
 		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of Redis replicas")
 		duration(set, &p.ReplicaRTTNS, "replica-rtt", "RTT between primary and replicas")
 		duration(set, &p.LedgerRTTNS, "ledger-rtt", "RTT between client and database")
 		set.Float64Var(&p.CrashesPerYear, "crashes-per-year", p.CrashesPerYear, "crashes of the primary")
-		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", p.PlannedFailoversPerYear, "SENTINEL FAILOVERs")
+		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", p.PlannedFailoversPerYear,
+			"planned failovers")
 		f.outFlag(set)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {

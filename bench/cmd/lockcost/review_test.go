@@ -47,7 +47,8 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 	}
-	if again, err := store.Failovers.Load(filepath.Join(dir, "matrix")); err != nil || !again.EndedAt.Equal(matrix.EndedAt) {
+	again, err := store.Failovers.Load(filepath.Join(dir, "matrix"))
+	if err != nil || !again.EndedAt.Equal(matrix.EndedAt) {
 		t.Errorf("the finished trials were run again (%v)", err)
 	}
 	r, err := store.Reviews.Load(dir)
@@ -58,7 +59,8 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 		t.Errorf("recommends %q, want %s", r.Recommended, want)
 	}
 	if r.Incident == nil || r.Service.RatePerS != 400 || !strings.Contains(stdout, "What does it cost?") {
-		t.Errorf("got the incident %v at %v/s, want one at 400/s, and four answers:\n%s", r.Incident, r.Service.RatePerS, stdout)
+		t.Errorf("got the incident %v at %v/s, want one at 400/s, and four answers:\n%s",
+			r.Incident, r.Service.RatePerS, stdout)
 	}
 	if _, err := os.Stat(filepath.Join(dir, page.HTMLFile)); err != nil {
 		t.Error(err)

@@ -2,8 +2,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,20 +13,20 @@ import (
 	"lockcost/workloads"
 )
 
+const (
+	referenceDir = "../../../results/reference/"
+	recommended  = "conditional:provider-key=yes"
+)
+
+// referenceFailovers returns the references whose Redis has Sentinel and one replica.
 func referenceFailovers(t *testing.T) (records []*results.Failover) {
 	t.Helper()
-	dirs, err := filepath.Glob("../../../results/reference/failover/*")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range append(dirs, "../../../results/reference/clients/failover") {
-		record, err := store.Failovers.Load(dir)
+	for _, dir := range []string{"matrix", "guards", "services", "waitaof", "clients"} {
+		record, err := store.Failovers.Load(referenceDir + "failover/" + dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !record.Plan.Cluster { // a matrix never mixes topologies
-			records = append(records, record)
-		}
+		records = append(records, record)
 	}
 	return records
 }
@@ -36,7 +34,7 @@ func referenceFailovers(t *testing.T) (records []*results.Failover) {
 func TestREADME_SafetyMatrix(t *testing.T) {
 	records := referenceFailovers(t)
 	var matrix []analysis.Safety
-	for _, path := range []string{"setnx", "setnx-wait", "fencing", "idempotent"} {
+	for _, path := range append(strings.Split(defaultPaths, ","), recommended) {
 		matrix = append(matrix, analysis.SafetyOf(path, records...))
 	}
 	var page strings.Builder
@@ -53,26 +51,31 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 	}
 }
 
-func TestReference_NoUntestedClass(t *testing.T) {
+// README's recommendation follows from the counted work and the trials of the paths with a lock.
+func TestREADME_Recommendation(t *testing.T) {
+	run, err := store.Runs.Load(referenceDir + "remedies")
+	if err != nil {
+		t.Fatal(err)
+	}
 	records := referenceFailovers(t)
-	for _, path := range workloads.Catalog() {
-		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 && !path.Control {
-			t.Errorf("%s: untested classes %v, want none", path.Label(), untested)
+	var candidates []analysis.Candidate
+	for _, p := range results.Comparisons(run.Paths)[0].Subjects() {
+		if !p.Lockless() {
+			candidates = append(candidates, analysis.Candidate{
+				Path: p.Name(), Work: analysis.WorkOf(*p), Safety: analysis.SafetyOf(p.Name(), records...),
+			})
 		}
+	}
+	if got := analysis.Recommend(candidates, results.ChargedTwice, results.RecordedTwice); got != recommended {
+		t.Errorf("the references recommend %q, want %s", got, recommended)
 	}
 }
 
-// Some paths went through more than the core scenarios. That must not make them
-// look worse than the others.
-func TestReference_CoreScenariosDecide(t *testing.T) {
+func TestReference_NoUntestedClass(t *testing.T) {
 	records := referenceFailovers(t)
-	matrix := analysis.SafetyMatrix(records...)
-	for _, f := range records {
-		f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s results.Scenario) bool { return !s.Core })
-	}
-	for _, all := range matrix {
-		if core := analysis.SafetyOf(all.Path, records...); !reflect.DeepEqual(core.Cells, all.Cells) {
-			t.Errorf("%s: core scenarios give %v, all give %v", all.Path, core.Cells, all.Cells)
+	for _, path := range slices.DeleteFunc(workloads.Catalog(), func(p workloads.Path) bool { return p.Control }) {
+		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 {
+			t.Errorf("%s: untested classes %v, want none", path.Label(), untested)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -71,8 +72,11 @@ func TestManual_Coordinated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer stack.Close()
-	if e, err := experiment.Describe(t.Context(), stack); err != nil || valkey9(e) != nil {
+	e, err := experiment.Describe(t.Context(), stack)
+	if err := errors.Join(err, stack.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if valkey9(e) != nil {
 		t.Skip("needs Valkey 9: make versions")
 	}
 	o, err := runCell(t, trialSpec{"manual:coordinated", "setnx"}.cell(t), common)

@@ -185,7 +185,8 @@ func (t *trial) seed(ctx context.Context, common *shared, first int64) (ledgers 
 	if err != nil {
 		return ledgers, err
 	}
-	if err := errors.Join(tables.Seed(ctx, first, int(t.cell.orders())), tables.Close(), replica.CatchUp(ctx)); err != nil {
+	err = errors.Join(tables.Seed(ctx, first, int(t.cell.orders())), tables.Close(), replica.CatchUp(ctx))
+	if err != nil {
 		return ledgers, err
 	}
 	t.tables, err = ledger.ShareTables(ctx, replica.DSN, tablesPrefix)

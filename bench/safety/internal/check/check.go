@@ -97,7 +97,7 @@ func Trial(e *Evidence) results.Trial {
 	}
 	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
 		r.Times[results.Outage], r.OutageOpen = ns, open
-		r.NoGrants = r.NoGrants || !e.ShortHold && ns-r.Times[results.FirstWrite] > int64(e.Hold)/2
+		r.NoGrants = r.NoGrants || !e.ShortHold && ns > int64(e.Hold)
 	}
 	return r
 }

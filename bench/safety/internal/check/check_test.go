@@ -101,7 +101,8 @@ func TestTrial_NoReplicaIsNotStuck(t *testing.T) {
 		{Order: 1, Retry: true, Acquire: history.Step{Result: history.Unreplicated}},
 		{Order: 2, Retry: true, Acquire: history.Step{Result: history.Held}},
 	}
-	if got := Trial(e); !got.NoGrants || got.Events[results.Stuck] != 0 || got.Liveness.Unpaid[results.BlockedByNoReplica] != 2 {
+	got := Trial(e)
+	if !got.NoGrants || got.Events[results.Stuck] != 0 || got.Liveness.Unpaid[results.BlockedByNoReplica] != 2 {
 		t.Errorf("got %+v with %+v, want no grants and two orders that wait for a replica", got, got.Liveness)
 	}
 }

@@ -160,7 +160,8 @@ func (o *observer) ledgerStep(held context.Context, do func() (result string, er
 
 // step records one operation. If it was canceled because the lock was lost, its result is
 // Lost. If it failed, or a transaction's outcome is unknown, the result is the error's kind.
-func (o *observer) step(held context.Context, kind func(error) string, do func() (string, error)) (*history.Step, error) {
+func (o *observer) step(held context.Context, kind func(error) string,
+	do func() (string, error)) (*history.Step, error) {
 	now := o.client.now()
 	if o.lost(held) {
 		return &history.Step{InvokedNS: now, ReturnedNS: now, Result: history.Lost, Skipped: true}, lock.ErrLost
