@@ -36,7 +36,7 @@ func (c FaultClass) Title() string {
 		ClassHolderCutOff:    "holder cut off",
 		ClassSlowHolder:      "slow holder",
 		ClassHolderDies:      "holder dies",
-		ClassReplyLost:       "provider's reply lost",
+		ClassReplyLost:       "payment reply lost",
 		ClassLedgerFailover:  "ledger fails over",
 	}[c]
 }

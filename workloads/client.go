@@ -71,6 +71,20 @@ func (p Path) WithConfig(file string) Path {
 	return p
 }
 
+// clientArguments returns the options that were given for the library itself.
+func (p Path) clientArguments() []string {
+	return slices.DeleteFunc(p.arguments(), func(argument string) bool {
+		return !slices.ContainsFunc(p.client.Options, func(o clients.Option) bool {
+			return strings.HasPrefix(argument, o.Name+"=")
+		})
+	})
+}
+
+// SharesClient reports whether both paths lock through one adapter of Settings.Clients.
+func (p Path) SharesClient(o Path) bool {
+	return p.client != nil && p.Name == o.Name && slices.Equal(p.clientArguments(), o.clientArguments())
+}
+
 // openClient starts the library's adapter, or reuses a running one.
 func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*clients.Adapter, error) {
 	if err := p.CheckCluster(); err != nil && stack.Redis.IsCluster() {
@@ -89,13 +103,9 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL, ForceTTL: s.ForceTTL,
 	}
-	arguments := slices.DeleteFunc(p.arguments(), func(argument string) bool {
-		return !slices.ContainsFunc(p.client.Options, func(o clients.Option) bool {
-			return strings.HasPrefix(argument, o.Name+"=")
-		})
-	})
+	arguments := p.clientArguments()
 	start := func() (*clients.Adapter, error) {
-		options := clients.Options{SameGroup: s.SameProcessGroup}
+		options := clients.Options{SameGroup: s.SameProcessGroup, ShortLived: s.Clients == nil}
 		if s.Clients != nil {
 			options.SampleKey = func() string { return s.Clients.ScratchKey(s.Prefix) }
 		}

@@ -42,8 +42,8 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 		return notes, nil
 	}
 	for _, network := range s.plan.Networks() { // a client that dials a proxy is another process
-		for _, path := range paths {
-			if path.Client() == nil {
+		for i, path := range paths {
+			if path.Client() == nil || slices.ContainsFunc(paths[:i], path.SharesClient) {
 				continue
 			}
 			watch(fmt.Sprintf("warming up %s for %v", path.Label(), length))
@@ -51,6 +51,10 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 				return nil, err
 			}
 		}
+	}
+	custom := func(path workloads.Path) bool { return path.Client() != nil && path.Client().Language == "" }
+	if s.plan.AcquireTimeout > 0 && slices.ContainsFunc(paths, custom) {
+		notes = append(notes, "A custom client waits for a held lock by lockcost's polling, not by its own.")
 	}
 	where := "on all CPUs"
 	if place := placement.Current(); place.Pinned {

@@ -193,6 +193,7 @@ func (p Plan) headroom(path workloads.Path) sweep.Plan {
 func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
+	f.Parallel = min(8*cpus(), 64) // two trials of a library for each CPU
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
@@ -217,8 +218,8 @@ func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
 	f.Rate, f.Parallel = 120, 2*cpus()
 	maxInFlight := 1000.0
-	if p.library() { // each job in progress has a thread
-		f.Rate, maxInFlight = 60, 200
+	if p.library() { // each job in progress has a thread, and a JVM that starts takes a CPU
+		f.Rate, f.Parallel, maxInFlight = 50, cpus(), 200
 	}
 	if path.Guard().HoldsTransaction { // or a connection
 		maxInFlight = 40

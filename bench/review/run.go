@@ -45,11 +45,11 @@ type stage struct {
 }
 
 var stages = []stage{
-	{"two faults for each candidate", 5, 30, (*review).screen},
-	{"all faults, today and with the remaining candidates", 35, 130, (*review).testSafety},
-	{"how much this machine sustains", 25, 45, (*review).findHeadroom},
+	{"two faults for each candidate", 5, 20, (*review).screen},
+	{"all faults, today and with the remaining candidates", 35, 150, (*review).testSafety},
+	{"how much this machine sustains", 25, 35, (*review).findHeadroom},
 	{"latency of each candidate", 65, 120, (*review).measureCost},
-	{"your traffic through crashes and planned failovers", 115, 170, (*review).countOrders},
+	{"your traffic through crashes and planned failovers", 115, 240, (*review).countOrders},
 }
 
 // Run runs a valid plan on servers that it starts. Each stage saves its measurements in a

@@ -62,7 +62,7 @@ type answer struct{ Question, Text string }
 func (r review) answers() []answer {
 	return []answer{
 		{"Can we lose a lock?", r.canLose()},
-		{fmt.Sprintf("How many %s are %s a year?", r.victims(), r.twice()), r.howMany()},
+		{fmt.Sprintf("How many %s a year are %s?", r.victims(), r.twice()), r.howMany()},
 		{"What do we change?", r.whatToChange()},
 		{"What does it cost?", r.whatItCosts()},
 	}
@@ -102,9 +102,13 @@ func (r review) howMany() string {
 	}
 	switch {
 	case harmful != nil:
-		count := fmt.Sprintf("About %s, from %s", between(r.Yearly.Low, r.Yearly.High), text.List(harmful, "and"))
-		if slow > 0 {
-			count += fmt.Sprintf(", and %.0f %% of them in slow orders", 100*slow/r.Yearly.Mean)
+		count := "About " + amount(r.Yearly.Mean)
+		if spread := between(r.Yearly.Low, r.Yearly.High); spread != amount(r.Yearly.Mean) {
+			count += " (the trials range from " + spread + ")"
+		}
+		count += " with " + text.List(harmful, "and") + " a year"
+		if 2*slow > r.Yearly.Mean {
+			count += ", mostly in slow payments that are retried"
 		}
 		return strings.Join(append([]string{count}, others...), "; ") + "."
 	case others == nil:
@@ -126,12 +130,9 @@ func (r review) whatToChange() string {
 	if r.after != nil {
 		best, change = r.after, "Keep the lock, and add "+r.changeTo(r.after)
 	}
-	result := fmt.Sprintf("%s: none of %d faults then left an order %s", change, len(r.classes()), r.twice())
-	if r.after == nil {
-		result = strings.Replace(result, " then", "", 1)
-	}
+	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s", change, len(r.classes()), r.twice())
 	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
-		result += ", but " + nouns(forgets, "or") + " can still lose the record of a finished order"
+		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}
 	return result + "."
 }
@@ -142,7 +143,7 @@ func (r review) whatItCosts() string {
 	}
 	rate := ""
 	if r.CostRatePerS != r.Service.RatePerS {
-		rate = fmt.Sprintf(", measured at %s orders a second", units.Rate(r.CostRatePerS))
+		rate = fmt.Sprintf(" (measured at %s orders a second)", units.Rate(r.CostRatePerS))
 	}
 	if r.after == nil {
 		return fmt.Sprintf("There is no change to measure; an order takes %s at P99 today%s.", p99(r.today), rate)
@@ -152,23 +153,23 @@ func (r review) whatItCosts() string {
 	if trips != 0 || commits != 0 {
 		work = fmt.Sprintf("Round trips %+d, commits %+d", trips, commits)
 	}
-	return fmt.Sprintf("%s: an order takes %s at P99 today and %s after%s; the difference is %s.",
-		work, p99(r.today), p99(r.after), rate, r.difference(r.after, results.SpanJob, results.P99))
+	return fmt.Sprintf("%s: an order takes %s at P99 today%s, and the change adds %s.",
+		work, p99(r.today), rate, r.difference(r.after, results.SpanJob, results.P99))
 }
 
-// difference formats how a candidate's percentile differs from today's in a typical round.
+// difference formats what a candidate adds to today's percentile in a typical round.
 func (r review) difference(c *analysis.Candidate, span results.SpanName, at results.Percentile) string {
 	cost := c.Latency[span].Cost[at]
 	low, high, ok := cost.Interval()
 	switch {
 	case cost.Rounds == 0 || c.Latency[span].Problem != "" || r.today.Latency[span].Problem != "":
-		return "inconclusive"
+		return "an unknown time"
 	case !ok:
 		return milliseconds(cost.DiffNS, "%+") + " ms, which may be noise"
 	case cost.Resolved():
 		return milliseconds(cost.DiffNS, "%+") + " ± " + milliseconds(*cost.MarginNS, "%") + " ms"
 	}
-	return "within the noise (" + milliseconds(max(-low, high), "%") + " ms)"
+	return "nothing measurable (noise: " + milliseconds(max(-low, high), "%") + " ms)"
 }
 
 // milliseconds formats a difference with two significant digits. verb is "%" or "%+".

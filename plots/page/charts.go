@@ -42,7 +42,7 @@ func (r review) chart() barChart {
 			case year.High == 0:
 				b.Label = "0"
 			default:
-				b.Label = between(year.Low, year.High)
+				b.Label = amount(year.Mean) + " (" + between(year.Low, year.High) + ")"
 				b.Slow = 100 * risk.PerYear * risk.Slow() / longest
 				b.Other = max(0, 100*year.Mean/longest-b.Slow)
 				b.Low, b.Range = 100*year.Low/longest, 100*(year.High-year.Low)/longest

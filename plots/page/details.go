@@ -158,8 +158,9 @@ func (r review) cost() text.Section {
 	s := text.Section{
 		Title: "What it costs",
 		Lead: []string{"Without faults or slow orders, and with a database that syncs each commit. " +
-			"A difference is that of a typical round of measurements, with its 95 % confidence interval."},
-		Rows: [][]string{[]string{"", "today", "after the change", "difference"}[:2*len(compared)]},
+			"A percentile includes every stall of the machine. What a change adds is from a typical round of measurements, " +
+			"with its 95 % confidence interval."},
+		Rows: [][]string{[]string{"", "today", "after the change", "the change adds"}[:2*len(compared)]},
 	}
 	add := func(name string, value func(*analysis.Candidate) string, difference func() string) {
 		row := []string{name, value(r.today)}
@@ -208,7 +209,7 @@ func outage(risk analysis.Risk) string {
 	case risk.Trials == 0:
 		return "not measured"
 	case risk.OutageOpen:
-		return "over " + units.Duration(risk.OutageNS) + ", and not over"
+		return "more than " + units.Duration(risk.OutageNS)
 	}
 	return units.Duration(risk.OutageNS)
 }
@@ -229,7 +230,7 @@ func (r review) candidates() text.Section {
 		Title: "The changes that were tried",
 		Lead: []string{"The recommended one has the fewest round trips and commits among those that passed every fault, " +
 			"and completed every order that was retried."},
-		Rows: [][]string{{"add", "result", "extra round trips, commits", "the whole order, P50"}},
+		Rows: [][]string{{"add", "result", "extra round trips, commits", "adds to an order at P50"}},
 	}
 	for i := range r.Candidates[1:] {
 		c := &r.Candidates[i+1]
@@ -263,15 +264,15 @@ func (r review) verdict(c *analysis.Candidate) string {
 
 func (r review) method() text.Section {
 	e, s := r.Environment, r.Service
-	wait := "tries once"
+	wait := "gives up"
 	if s.AcquireTimeoutNS > 0 {
-		wait = "waits up to " + setting(s.AcquireTimeoutNS) + " for it"
+		wait = "waits up to " + setting(s.AcquireTimeoutNS)
 	}
 	section := text.Section{Title: "How it was measured", Notes: []string{
-		fmt.Sprintf("On %s, by lockcost %s, on one machine with %s: %s. RTTs were injected; that to Redis was %s.",
-			r.StartedAt.Format("2006-01-02"), e.Lockcost, units.Count(e.CPUs, "CPU"),
+		fmt.Sprintf("On %s, by lockcost, on one machine with %s: %s. RTTs were injected; that to Redis was %s.",
+			r.StartedAt.Format("2006-01-02"), units.Count(e.CPUs, "CPU"),
 			strings.Join(results.Versions(e.Servers), ", "), setting(s.ClientRTTNS)),
-		fmt.Sprintf("A client %s if the lock is held. It reads the order, pays if that is unpaid, records the charge and "+
+		fmt.Sprintf("If a lock is held, a client %s. It reads the order, pays if that is unpaid, records the charge and "+
 			"releases the lock. The TTL is %s, unless the library's file sets another.", wait, setting(s.TTLNS)),
 		fmt.Sprintf("In a crash the primary is killed, and what it had in flight to its replicas is lost. Sentinel reacts "+
 			"after %s (down-after). A planned failover is SENTINEL FAILOVER. A repeated request goes to "+

@@ -46,7 +46,7 @@ func TestSave_Reference(t *testing.T) {
 	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|stratum|strata|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
-	readme := strings.Join(strings.Fields(read(t, "../..", "README.md")), " ")
+	readme := strings.Join(strings.Fields(strings.ReplaceAll(read(t, "../..", "README.md"), "\n>", "")), " ")
 	for _, a := range newReview(reference(t)).answers() {
 		if !strings.Contains(readme, a.Text) {
 			t.Errorf("README.md lacks the reference's answer: %s", a.Text)
@@ -70,15 +70,15 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"in place of a fencing token":                 func(r *analysis.Review) { r.Candidates[0].Guard = "token" },
 		"Unknown: no trial of a crash was conclusive": func(r *analysis.Review) { risks(r, 0) },
 		"support no change":                           func(r *analysis.Review) { r.Recommended = "" },
-		"Nothing: none of":                            func(r *analysis.Review) { r.Recommended = r.Service.Path },
-		"How many orders are recorded twice a year?":  func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"Nothing: in 10 kinds":                        func(r *analysis.Review) { r.Recommended = r.Service.Path },
+		"How many orders a year are recorded twice?":  func(r *analysis.Review) { r.Service.DatabaseOnly = true },
 		"measured at 62.5 orders a second":            func(r *analysis.Review) { r.CostRatePerS = 62.5 },
 		"Without any fault: WRONG DATA": func(r *analysis.Review) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
 		"## A failover drill on our own Redis": func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"the difference is inconclusive": func(r *analysis.Review) {
-			r.Incident, r.Headroom, r.Candidates[0].Latency = nil, nil, nil
+		"the change adds an unknown time": func(r *analysis.Review) {
+			r.Incident, r.Headroom, r.Compared()[1].Latency = nil, nil, nil
 		},
 	} {
 		r := reference(t)

@@ -61,5 +61,5 @@ func TestWriteFailover_FitsScreen(t *testing.T) {
 	if err := WriteFailover(&out, f, false); err != nil {
 		t.Fatal(err)
 	}
-	checkFitsScreen(t, out.String())
+	checkFitsScreen(t, out.String(), 36)
 }

@@ -57,8 +57,7 @@ func TestSummary_Golden(t *testing.T) {
 			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
 		},
 		"lower-rate": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.RatePerS = 500 }) },
-		"client-polling": func(r *results.Record) {
-			r.Plan.AcquireTimeoutNS = 1e9
+		"client": func(r *results.Record) {
 			r.Paths[1].Path = "redisson"
 			r.Paths[1].Options = map[string]string{"lease": "fixed", "lock": "fenced"}
 			for _, run := range r.Paths[1].Runs {
@@ -89,7 +88,7 @@ func TestSummary_Golden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			checkFitsScreen(t, summary.String())
+			checkFitsScreen(t, summary.String(), 30)
 			resultstest.Golden(t, name+".txt", summary.String())
 			if name == "synced" {
 				resultstest.Golden(t, name+".csv", table.String())
@@ -124,11 +123,11 @@ func TestSummary_CalmRunHasFiveLines(t *testing.T) {
 	resultstest.Golden(t, "calm.txt", summary.String())
 }
 
-func checkFitsScreen(t *testing.T, text string) {
+func checkFitsScreen(t *testing.T, text string, lines int) {
 	t.Helper()
 	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
-		if i >= 30 || utf8.RuneCountInString(line) > 100 {
-			t.Fatalf("line %d is outside 30 lines of 100 columns:\n%s", i+1, text)
+		if i >= lines || utf8.RuneCountInString(line) > 100 {
+			t.Fatalf("line %d is outside %d lines of 100 columns:\n%s", i+1, lines, text)
 		}
 	}
 }

@@ -234,19 +234,14 @@ func excludedRatio(r *results.Record) (highest float64) {
 }
 
 func contentionNote(r *results.Record, paths []*results.Path) string {
-	var held, polled, paid string
+	var held, paid string
 	if o := analysis.CountOutcomes(paths...); o.Held > 0 {
 		held = units.Percent(o.Ratio(o.Held)) + " of the acquires found the lock held and are in no percentile."
-	}
-	clients := slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return !p.IsClient() })
-	if r.Plan.AcquireTimeoutNS > 0 && len(clients) > 0 {
-		polled = fmt.Sprintf("For %s, waiting for a held lock is lockcost's polling, not the library's own.",
-			List(names(clients), "and"))
 	}
 	if r.Plan.Orders > 0 {
 		paid = "A hot order is charged once; later jobs only read it."
 	}
-	return JoinNonEmpty(" ", held, polled, paid)
+	return JoinNonEmpty(" ", held, paid)
 }
 
 func notRunNote(plan results.Plan) string {

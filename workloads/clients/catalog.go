@@ -149,6 +149,10 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 		return nil, err
 	}
 	o.Name, o.Command = c.Name, slices.Concat(c.Command, arguments)
+	if o.ShortLived && c.Language == "java" {
+		// The optimizing compiler would take more CPU than it saves, from the servers of other trials.
+		o.Command = slices.Insert(o.Command, 1, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+	}
 	if c.Language != "" {
 		if o.Dir, err = c.InstallDir(); err != nil {
 			return nil, err

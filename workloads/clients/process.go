@@ -42,6 +42,8 @@ type Options struct {
 	// plain write.
 	SampleKey   func() string
 	HangTimeout time.Duration // 0 for ten seconds
+	// ShortLived favors a fast start over the speed of a library that has warmed up.
+	ShortLived bool
 }
 
 // Adapter is a running adapter process. See README.md for the protocol.

@@ -42,8 +42,8 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
-  # only the safety matrix, without and with an idempotency key
-  lockcost failover --paths conditional,conditional:provider-key=yes --scenario core --untimed --quick
+  # only the safety matrix, with a guard and an idempotency key
+  lockcost failover --paths conditional:provider-key=yes --scenario core --untimed --quick
 
   # the outage after a crash, with your load and settings
   lockcost failover --scenario crash-steady --rate 200 --hold 40ms --replicas 2 --down-after 5s`,

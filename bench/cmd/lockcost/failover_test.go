@@ -90,7 +90,7 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 			continue
 		}
 		if n := history.Duplicates(header.Charges); n != trial.Events[results.RecordedTwice] {
-			t.Errorf("%s %s: %d duplicate charges in the record, %d by the history",
+			t.Errorf("%s %s: %d orders recorded twice in the record, %d by the history",
 				s.Label(), s.Path, trial.Events[results.RecordedTwice], n)
 		}
 		ops = history.WithoutRetries(ops)

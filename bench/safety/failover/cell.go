@@ -294,6 +294,9 @@ func (c *cell) spec() env.Spec {
 		if n.Network || c.rtt > 0 {
 			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
+		if c.service != nil { // its warm-up can take that long
+			spec.FailoverTimeout += proxiedFailoverTimeout + c.service.LongestHold()
+		}
 	case n.TTL > 0 && c.usesSessions():
 		spec.MinSession = c.ttl()
 	case n.FastElection:

@@ -48,7 +48,8 @@ func (t *trial) runService(ctx context.Context, steps step) error {
 		return err
 	}
 	warmup := serviceWarmup
-	if t.cell.path.Renews() { // an outage can end the lease of any holder, however old its lock
+	// An outage can end a lease that is renewed every third of its TTL, however old the lock is.
+	if t.cell.path.Renews() && t.cell.ttl()*2/3 < t.cell.downAfter+2*topology.SettleTimeout {
 		warmup = max(warmup, s.LongestHold())
 	}
 	warmup += rand.N(time.Second) // or the fault would always meet the same kind of order

@@ -141,7 +141,9 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 			continue
 		}
 		total++
-		if !op.Answered() {
+		late := e.Counted && op.Acquire.Result == history.Granted && op.Acquire.InvokedNS > e.FaultNS-int64(2*time.Second) &&
+			op.Acquire.ReturnedNS-op.Acquire.InvokedNS > int64(maxStep) && op.Pay != nil
+		if late || !op.Answered() {
 			failed++
 		}
 	}
@@ -151,8 +153,8 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// maxRead is when a read is so late that the job is no longer that of the service.
-const maxRead = 500 * time.Millisecond
+// maxStep is when an acquire or a read is so late that the job is no longer that of the service.
+const maxStep = 500 * time.Millisecond
 
 // overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
 // ledger or the provider. A job that timed out may have been the duplicate.
@@ -164,7 +166,7 @@ func overloaded(e *Evidence, ops []history.Op) string {
 		}
 		total++
 		op.Release = nil // the fault may well break that
-		late := e.Counted && op.Read.ReturnedNS-op.Read.InvokedNS > int64(maxRead)
+		late := e.Counted && op.Read.ReturnedNS-op.Read.InvokedNS > int64(maxStep)
 		if late || len(history.Errors([]history.Op{op})) > 0 {
 			failed++
 		}
