@@ -188,9 +188,13 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		if got := p.Events[results.ChargedTwice]; got != want[1] {
 			t.Errorf("%s: %d orders charged twice, want one for each of %d double grants", p.Path, got, want[1])
 		}
-		if p.OutageNS <= record.Plan.HoldNS || p.Events[results.OrphanedLock] == 0 {
-			t.Errorf("%s: got an outage of %d ns and %v; want one beyond the hold, and orphans", p.Path, p.OutageNS, p.Events)
+		if p.OutageNS <= record.Plan.HoldNS {
+			t.Errorf("%s: got an outage of %d ns, want one beyond the hold", p.Path, p.OutageNS)
 		}
+	}
+	// Only the few locks that are released between the cut and the crash are orphaned.
+	if !slices.ContainsFunc(record.Paths, func(p results.DrillPath) bool { return p.Events[results.OrphanedLock] > 0 }) {
+		t.Error("no path has an orphaned lock, want some")
 	}
 	checkNoKeys(t, promoted)
 }
