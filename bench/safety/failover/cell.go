@@ -111,8 +111,14 @@ func (c *cell) orders() int64 {
 }
 
 // connections returns the pool size of each client. Operations that wait for a dead server
-// fill the pool.
-func (c *cell) connections() int { return int(min(max(24, c.load.Rate), 128)) }
+// fill the pool. A service has a small one to Redis: closing a large one in a failover would delay
+// its requests by more than the gap between duplicates, and hide them.
+func (c *cell) connections() int {
+	if c.service != nil && c.path.Client() == nil {
+		return 16
+	}
+	return int(min(max(24, c.load.Rate), 128))
+}
 
 // holderSession is the shortest session TTL in any trial. Servers configured for shorter
 // ones have spurious elections.
