@@ -146,22 +146,6 @@ type Span struct {
 	// overlapped, if there were any. Both are set only for PooledSpans.
 	Histogram         string `json:"histogram,omitempty"`
 	AdjustedHistogram string `json:"adjusted_histogram,omitempty"`
-	// Stalls lists the longest server stalls, at most MaxStalls, for acquire and job.
-	Stalls []Stall `json:"stalls,omitempty"`
-}
-
-// Stall is the slowest of a burst of slow operations that overlapped in time.
-type Stall struct {
-	StartNS   int64 `json:"start_ns"`   // since Run.StartedAt
-	LatencyNS int64 `json:"latency_ns"` // without driver stalls
-}
-
-// MaxStalls limits Span.Stalls.
-const MaxStalls = 16
-
-// Overlaps reports whether both operations were in flight at the same time.
-func (s Stall) Overlaps(o Stall) bool {
-	return s.StartNS < o.StartNS+o.LatencyNS && o.StartNS < s.StartNS+s.LatencyNS
 }
 
 // Bounds describes how exact the percentiles of a span are.
@@ -201,10 +185,7 @@ type Median struct {
 // Excluded and Overflow are per path; the rest covers the whole schedule.
 type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
-	WorkersStarted   int     `json:"workers_started"`     // the driver starts a worker only when it needs one
-	WorkersBusyMax   int     `json:"workers_busy_max"`    // highest number of operations in flight
 	Queued           int64   `json:"queued"`              // operations that waited because all workers were busy
-	LateByDriver     int64   `json:"late_by_driver"`      // operations that started late for any other reason
 	Excluded         int64   `json:"excluded"`            // started in a burst after a driver stall
 	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
 	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // including overdue operations not yet started
@@ -216,14 +197,8 @@ type DriverStats struct {
 	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // total wait for ledger connections
 	Stalls           int64   `json:"driver_stalls"`
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
-	Polled           bool    `json:"polled"`         // the driver busy-polled
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // of the driver's CPUs, 0 to 1; without the time for polling
-	CPUNS            int64   `json:"cpu_ns"`         // the same as CPU time in the window
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
-	SchedP99NS       int64   `json:"sched_latency_p99_ns"`
-	GCCycles         int64   `json:"gc_cycles"`
-	GCPauseMaxNS     int64   `json:"gc_pause_max_ns"`
-	GCPauseTotalNS   int64   `json:"gc_pause_total_ns"`
 }
 
 // Count is the number of runs of all paths.

@@ -1,8 +1,11 @@
 package load
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"runtime"
+	"slices"
 	"time"
 
 	"lockcost/env/timer"
@@ -22,7 +25,8 @@ const (
 type collector struct {
 	driver    *driver
 	timer     timer.Timer
-	usage     usage // at the start of the window
+	began     time.Time     // when the window did; zero until then
+	cpu       time.Duration // the driver's CPU time by then
 	from      time.Duration
 	steps     int // samples handled since it last yielded the CPU
 	recorders []*recorder
@@ -44,11 +48,44 @@ func newCollector(d *driver) (*collector, error) {
 	return c, nil
 }
 
-// beginWindow is called when the warm-up is over.
-func (c *collector) beginWindow() {
-	c.driver.stalls.reset()
-	c.driver.inFlight.reset()
-	c.usage = c.driver.readUsage()
+// run drains the workers' samples after each second of the window and at
+// its end. When all workers are done, it drains the rest. It stops them early
+// if ctx ends or something breaks.
+func (c *collector) run(ctx context.Context) (err error) {
+	d := c.driver
+	finished := make(chan struct{})
+	go func() { d.wg.Wait(); close(finished) }()
+	at, end := d.plan.Warmup, d.plan.Warmup+d.plan.Duration
+	lastGC := d.clock.Now()
+	tick := time.NewTimer(at - d.clock.Now())
+	defer tick.Stop()
+	for done := ctx.Done(); ; {
+		select {
+		case <-finished:
+			return errors.Join(err, c.finalDrain())
+		case <-done:
+			done = nil
+			d.stop(nil)
+		case <-tick.C:
+			if at == d.plan.Warmup {
+				d.stalls.reset()
+				c.began, c.cpu = time.Now(), d.cpuTime()
+			} else if !d.deferDrain() {
+				if drainErr := c.drain(at); drainErr != nil && err == nil {
+					err = drainErr
+					d.stop(nil)
+				}
+			}
+			if at < end {
+				at = min(at+time.Second, end)
+				tick.Reset(at - d.clock.Now())
+			}
+			if now := d.clock.Now(); now-lastGC >= gcInterval {
+				lastGC = now
+				runtime.GC()
+			}
+		}
+	}
 }
 
 // end returns when the measured window ends: as planned, or when the run was
@@ -72,14 +109,14 @@ func (c *collector) drain(until time.Duration) (err error) {
 	c.from = until
 
 	d.mu.Lock()
-	workers := d.workers[:len(d.workers):len(d.workers)]
+	buffers := slices.Clip(d.buffers)
 	d.mu.Unlock()
-	for _, w := range workers {
-		w.drain()
+	for _, b := range buffers {
+		b.drain()
 	}
 	stalls := d.stalls.list() // after the drain, so that it includes every stall that a sample overlapped
-	for _, w := range workers {
-		for _, s := range w.drained {
+	for _, b := range buffers {
+		for _, s := range b.drained {
 			c.add(s, stalls)
 			c.step(1)
 		}
@@ -122,28 +159,6 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	c.recorders[s.job].add(s, lag, queueing, stalls)
 }
 
-// delays splits the time from the intended to the actual start into lag, caused by the
-// driver, and queueing, caused by the system. Driver stalls during the wait for a worker
-// count as lag.
-func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
-	delay := s.started - s.intended
-	if s.late != lateBySystem {
-		return delay, 0
-	}
-	lag = min(stallOverlap(stalls, s.intended, s.started), delay)
-	return lag, delay - lag
-}
-
-// stallOverlap returns how long the driver was stalled between from and to.
-func stallOverlap(stalls []driverStall, from, to time.Duration) (sum time.Duration) {
-	for _, p := range stalls {
-		if overlap := min(p.to, to) - max(p.from, from); overlap > 0 {
-			sum += overlap
-		}
-	}
-	return sum
-}
-
 // finalDrain drains the rest when all workers are done. It returns an error if the
 // sums do not cover every planned slot.
 func (c *collector) finalDrain() error {
@@ -161,13 +176,10 @@ func (c *collector) snapshotStats() {
 	d := c.driver
 	in := &c.stats
 	in.InFlightAtStart = d.carriedOver.Load()
-	in.Polled = d.poller != nil
 	in.Workers = d.plan.Workers
-	in.WorkersStarted = int(d.started.Load())
-	in.WorkersBusyMax = int(d.inFlight.peak.Load())
 	d.stalls.record(in)
-	if !c.usage.at.IsZero() {
-		d.readUsage().since(c.usage, in)
+	if !c.began.IsZero() { // GOMAXPROCS is the number of CPUs that the driver may use
+		in.CPUBusyRatio = float64(d.cpuTime()-c.cpu) / float64(max(time.Since(c.began), 1)) / float64(runtime.GOMAXPROCS(0))
 	}
 }
 

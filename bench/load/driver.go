@@ -3,10 +3,10 @@ package load
 import (
 	"cmp"
 	"context"
-	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"lockcost/env/timer"
@@ -33,7 +33,7 @@ type driver struct {
 	poller   *poller // nil if the driver sleeps
 	schedule schedule
 	started  atomic.Int64 // workers
-	inFlight inFlight
+	inFlight atomic.Int64 // operations; each keeps a worker busy
 	stalls   *stallTracker
 	backlog  backlog
 
@@ -41,8 +41,9 @@ type driver struct {
 	stoppedAt atomic.Int64 // since the start of the run; 0 until then
 
 	mu          sync.Mutex
-	workers     []*worker
-	failure     error // the first failure of the driver itself
+	timers      []timer.Timer // of the workers
+	buffers     []*buffer     // of the workers
+	failure     error         // the first failure of the driver itself
 	wg          sync.WaitGroup
 	carriedOver atomic.Int64 // warm-up operations that completed in the window
 }
@@ -72,11 +73,7 @@ func (d *driver) startPacing() (stop func(), err error) {
 		if d.plan.NoStallDetection {
 			return func() {}, nil
 		}
-		ticker, err := watchStalls(d.stalls, d.plan.NewTimer)
-		if err != nil {
-			return nil, err
-		}
-		return ticker.close, nil
+		return d.stalls.watch(d.plan.NewTimer)
 	}
 	if d.poller, err = newPoller(d.clock); err != nil {
 		return nil, err
@@ -91,66 +88,9 @@ func (d *driver) startPacing() (stop func(), err error) {
 	}, nil
 }
 
-// collect drains the workers' samples after each second of the window and at
-// its end. When all workers are done, it drains the rest. It stops them early
-// if ctx ends or something breaks.
-func (d *driver) collect(ctx context.Context, c *collector) (err error) {
-	finished := make(chan struct{})
-	go func() { d.wg.Wait(); close(finished) }()
-	at, end := d.plan.Warmup, d.plan.Warmup+d.plan.Duration
-	lastGC := d.clock.Now()
-	tick := time.NewTimer(at - d.clock.Now())
-	defer tick.Stop()
-	for done := ctx.Done(); ; {
-		select {
-		case <-finished:
-			return errors.Join(err, c.finalDrain())
-		case <-done:
-			done = nil
-			d.stop(nil)
-		case <-tick.C:
-			if at == d.plan.Warmup {
-				c.beginWindow()
-			} else if !d.deferDrain() {
-				if drainErr := c.drain(at); drainErr != nil && err == nil {
-					err = drainErr
-					d.stop(nil)
-				}
-			}
-			if at < end {
-				at = min(at+time.Second, end)
-				tick.Reset(at - d.clock.Now())
-			}
-			if now := d.clock.Now(); now-lastGC >= gcInterval {
-				lastGC = now
-				runtime.GC()
-			}
-		}
-	}
-}
-
 // deferDrain reports whether the samples can wait until the run is over. A drain would
 // disturb whichever job has its turn. The window must be shorter than drainMargin.
 func (d *driver) deferDrain() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
-
-// startWorker starts one more worker, unless all are started or the run is
-// being stopped.
-func (d *driver) startWorker() {
-	w, err := newWorker(d)
-	if err != nil {
-		d.stop(err)
-		return
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.stopped.Load() || d.exhausted() {
-		_ = w.timer.Close()
-		return
-	}
-	d.started.Add(1)
-	d.workers = append(d.workers, w)
-	d.wg.Go(w.run)
-}
 
 // exhausted reports whether the worker limit has been reached. From then on, a slot
 // claimed late straight after an operation is the system's fault: slots are claimed in
@@ -169,24 +109,18 @@ func (d *driver) stop(failure error) {
 	}
 	d.stoppedAt.Store(max(1, int64(d.clock.Now())))
 	d.stopped.Store(true)
-	for _, w := range d.workers {
-		w.timer.Stop()
+	for _, t := range d.timers {
+		t.Stop()
 	}
 }
 
-// inFlight counts the operations in flight. Each of them keeps a worker busy.
-type inFlight struct{ now, peak atomic.Int64 }
-
-// reset discards the peak of the warm-up.
-func (f *inFlight) reset() { f.peak.Store(f.now.Load()) }
-
-// begin counts one more operation, and returns how many are in flight.
-func (f *inFlight) begin() int64 {
-	n := f.now.Add(1)
-	for peak := f.peak.Load(); n > peak && !f.peak.CompareAndSwap(peak, n); {
-		peak = f.peak.Load()
+// cpuTime returns the driver's CPU time so far. Polling takes all that is left, so it does
+// not count.
+func (d *driver) cpuTime() time.Duration {
+	if d.poller != nil {
+		return d.poller.busyTime()
 	}
-	return n
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
-
-func (f *inFlight) end() { f.now.Add(-1) }

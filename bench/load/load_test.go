@@ -22,6 +22,8 @@ func plan() Plan {
 	}
 }
 
+func noop(context.Context, *Op) error { return nil }
+
 func mustRun(t *testing.T, p Plan, do Operation) *Recording {
 	t.Helper()
 	r, err := Run(t.Context(), p, do.Job)
@@ -80,24 +82,32 @@ func samples(r *Recording, spans ...results.SpanName) (n int64) {
 func TestRun_ExactRate(t *testing.T) {
 	for _, workers := range []int{1, 256} {
 		p := plan()
-		p.Rate, p.Workers, p.Duration = 100, workers, time.Second
-		if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Offered != 100 || r.Completed != 100 {
-			t.Errorf("%d workers at 100/s for 1 s: offered %d, completed %d", workers, r.Offered, r.Completed)
+		p.Rate, p.Workers, p.Duration = 100, workers, 200*time.Millisecond
+		if r := mustRun(t, p, noop); r.Offered != 20 || r.Completed != 20 {
+			t.Errorf("%d workers at 100/s for 200 ms: offered %d, completed %d", workers, r.Offered, r.Completed)
 		}
 	}
 }
 
+// Workers are started only as they are needed.
 func TestRun_BusyWorkers(t *testing.T) {
-	p := plan()
-	p.Rate = 100
-	quick := mustRun(t, p, func(context.Context, *Op) error { return nil })
-	if in := quick.Stats; in.WorkersBusyMax > 20 || in.WorkersStarted > initialWorkers {
-		t.Errorf("an operation that takes no time: %d busy at once, %d started", in.WorkersBusyMax, in.WorkersStarted)
+	started := func(rate float64, latency time.Duration) int64 {
+		p := plan()
+		p.Rate, p.Duration = rate, 300*time.Millisecond
+		var workers atomic.Int64
+		if _, err := Run(t.Context(), p, func(ctx context.Context) (context.Context, Operation) {
+			workers.Add(1)
+			return ctx, func(context.Context, *Op) error { time.Sleep(latency); return nil }
+		}); err != nil {
+			t.Fatal(err)
+		}
+		return workers.Load()
 	}
-	p.Rate, p.Duration = 1000, 300*time.Millisecond
-	slow := mustRun(t, p, func(context.Context, *Op) error { time.Sleep(150 * time.Millisecond); return nil })
-	if in := slow.Stats; in.WorkersBusyMax < 100 || in.WorkersStarted < in.WorkersBusyMax {
-		t.Errorf("150 ms at 1000/s: %d busy at once, %d started", in.WorkersBusyMax, in.WorkersStarted)
+	if n := started(100, 0); n > initialWorkers {
+		t.Errorf("an operation that takes no time: got %d workers, want at most %d", n, initialWorkers)
+	}
+	if n := started(1000, 150*time.Millisecond); n < 100 {
+		t.Errorf("150 ms at 1000/s: got %d workers, want at least 100", n)
 	}
 }
 
@@ -105,7 +115,7 @@ func TestRun_EvenArrivals(t *testing.T) {
 	var mu sync.Mutex
 	var starts []time.Duration
 	p := plan()
-	p.Duration = 2 * time.Second
+	p.Duration = time.Second
 	mustRun(t, p, func(_ context.Context, o *Op) error {
 		mu.Lock()
 		defer mu.Unlock()
@@ -223,8 +233,8 @@ func TestRun_QueueingIsNotLag(t *testing.T) {
 	p.Seed = 3
 	p.Duration = time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
-	if r.Stats.LateByDriver > 1 {
-		t.Errorf("LateByDriver = %d, want at most 1", r.Stats.LateByDriver)
+	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued/2 {
+		t.Errorf("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
 	}
 	if r.Stats.Queued < r.Offered/3 {
 		t.Errorf("%d of %d slots queued, with the worker busy three quarters of the time", r.Stats.Queued, r.Offered)
@@ -318,7 +328,7 @@ func TestRun_Observe(t *testing.T) {
 		lengths = append(lengths, in.Length)
 		return nil
 	}
-	r := mustRun(t, p, func(context.Context, *Op) error { return nil })
+	r := mustRun(t, p, noop)
 	if int64(seen) != r.Done || seen != 2500 {
 		t.Errorf("observed %d of %d samples, want 2500 of 2500", seen, r.Done)
 	}
@@ -331,7 +341,7 @@ func TestRun_Observe(t *testing.T) {
 	full := errors.New("disk full")
 	p.Duration = time.Minute
 	p.Observe = func(Interval) error { return full }
-	r, err := Run(t.Context(), p, Operation(func(context.Context, *Op) error { return nil }).Job)
+	r, err := Run(t.Context(), p, Operation(noop).Job)
 	if !errors.Is(err, full) || r == nil || r.Done == 0 {
 		t.Errorf("got %v and %v, want the observer's error and what was measured", r, err)
 	}

@@ -38,17 +38,12 @@ type poller struct {
 	stopped atomic.Bool
 	done    chan struct{}
 
-	mu      sync.Mutex
-	waiting waiters
-	times   pollTimes
-	last    time.Duration // end of the last iteration
-	stalls  *stallTracker
-}
-
-// pollTimes separates idle polling from real work.
-type pollTimes struct {
+	mu       sync.Mutex
+	waiting  waiters
 	shortest time.Duration // an iteration in which nothing else ran
 	busy     time.Duration // total of the iterations in which something ran
+	last     time.Duration // end of the last iteration
+	stalls   *stallTracker
 }
 
 // Spins reports whether the driver can busy-poll at the plan's rate. That takes a CPU that
@@ -77,22 +72,22 @@ func (p *poller) wake(now time.Duration) {
 	length := now - p.last
 	p.stalls.observe(p.last, now)
 	p.last = now
-	if p.times.shortest == 0 || length < p.times.shortest {
-		p.times.shortest = length
+	if p.shortest == 0 || length < p.shortest {
+		p.shortest = length
 	}
-	if length > 4*p.times.shortest {
-		p.times.busy += length
+	if length > 4*p.shortest {
+		p.busy += length
 	}
 	for len(p.waiting) > 0 && p.waiting[0].until <= now {
 		heap.Pop(&p.waiting).(*polledTimer).fire()
 	}
 }
 
-// busy returns the time spent outside of idle polling.
-func (p *poller) busy() time.Duration {
+// busyTime returns the time spent outside of idle polling.
+func (p *poller) busyTime() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.times.busy
+	return p.busy
 }
 
 // stop ends the polling. No worker may be waiting.

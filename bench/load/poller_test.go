@@ -23,14 +23,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func withoutPolling(t *testing.T, f func()) {
-	t.Setenv(PollEnv, "off")
-	f()
-	if err := os.Unsetenv(PollEnv); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // echo starts an echo server and returns n connections to it.
 func echo(t *testing.T, n int) []net.Conn {
 	t.Helper()
@@ -67,7 +59,7 @@ func TestPoller_ReducesLag(t *testing.T) {
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
 		p := plan()
-		p.Workers = len(conns)
+		p.Workers, p.Sleep = len(conns), !polled
 		r := mustRun(t, p, func(_ context.Context, o *Op) error {
 			conn := conns[o.Slot%int64(len(conns))]
 			var b [1]byte
@@ -78,8 +70,8 @@ func TestPoller_ReducesLag(t *testing.T) {
 			o.End(0)
 			return err
 		})
-		if r.Stats.Polled != polled || r.Done != r.Offered {
-			t.Fatalf("polled %v, want %v; %d of %d done", r.Stats.Polled, polled, r.Done, r.Offered)
+		if r.Done != r.Offered {
+			t.Fatalf("polled %v: %d of %d done", polled, r.Done, r.Offered)
 		}
 		return r
 	}
@@ -93,7 +85,7 @@ func TestPoller_ReducesLag(t *testing.T) {
 	}
 	for range 3 {
 		add(0, measure(true))
-		withoutPolling(t, func() { add(1, measure(false)) })
+		add(1, measure(false))
 	}
 	if polled, asleep := lag[0].Quantile(0.5), lag[1].Quantile(0.5); polled >= asleep {
 		t.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
@@ -144,11 +136,13 @@ func TestPoller_DetectsStall(t *testing.T) {
 	}
 }
 
-func TestPoller_DisabledAtHighRate(t *testing.T) {
+func TestSpins(t *testing.T) {
 	envtest.RequireDedicatedCPU(t)
-	p := plan()
-	p.Rate, p.Duration = 2*maxPollRate, 50*time.Millisecond
-	if r := mustRun(t, p, func(context.Context, *Op) error { return nil }); r.Stats.Polled {
-		t.Error("the driver polled above maxPollRate")
+	if low, high := Spins(plan()), Spins(Plan{Rate: 2 * maxPollRate}); !low || high {
+		t.Errorf("Spins = %v at 1000/s and %v above maxPollRate, want true and false", low, high)
+	}
+	t.Setenv(PollEnv, "off")
+	if Spins(plan()) {
+		t.Errorf("Spins = true with %s=off, want false", PollEnv)
 	}
 }

@@ -12,10 +12,9 @@ import (
 type recorder struct {
 	recording Recording
 	interval  Interval
-	warmup    time.Duration
 	spans     []span
 
-	queued, lateByDriver, excluded int64
+	queued, excluded int64
 }
 
 // Indexes into recorder.spans. The stages of the plan follow.
@@ -35,7 +34,6 @@ const (
 
 func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
-		warmup:    plan.Warmup,
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
 		interval: Interval{
 			Job: job, WindowStart: start,
@@ -118,9 +116,7 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		r.addTimedOut(s, latency)
 		r.addStages(s, queueing, stalls)
 	default:
-		stalled := stallOverlap(stalls, s.started, s.done)
-		r.spans[spanJob].add(latency, stalled)
-		r.spans[spanJob].trackStall(s.intended-r.warmup, latency, stalled)
+		r.spans[spanJob].add(latency, stallOverlap(stalls, s.started, s.done))
 		r.addStages(s, queueing, stalls)
 	}
 }
@@ -129,11 +125,8 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	all := &r.recording
 	in := &r.interval
 	all.Offered++
-	switch {
-	case queueing > 0:
+	if queueing > 0 {
 		r.queued++
-	case s.late != onTime:
-		r.lateByDriver++
 	}
 	if s.expired {
 		all.Expired++
@@ -178,12 +171,10 @@ func (r *recorder) addIntended(s sample) {
 func (r *recorder) addTimedOut(s sample, latency time.Duration) {
 	r.spans[spanFailed].add(latency, 0)
 	r.spans[spanJob].addTimeout(latency)
-	r.spans[spanJob].trackStall(s.intended-r.warmup, latency, 0)
 	if s.stages[0] != notReached {
 		return
 	}
 	r.spans[spanAcquire].addTimeout(latency)
-	r.spans[spanAcquire].trackStall(s.intended-r.warmup, latency, 0)
 	if len(r.spans) > spanStages {
 		r.spans[spanStages].addTimeout(s.done - s.started)
 	}
@@ -199,7 +190,6 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 		r.spans[spanStages+i].add(s.stages[i], stalled)
 		if i == 0 {
 			r.spans[spanAcquire].add(queueing+s.stages[i], stalled)
-			r.spans[spanAcquire].trackStall(s.intended-r.warmup, queueing+s.stages[i], stalled)
 		}
 	}
 }
@@ -217,7 +207,6 @@ func (r *recorder) finish(in results.DriverStats) *Recording {
 		}
 	}
 	in.Queued = r.queued
-	in.LateByDriver = r.lateByDriver
 	in.Excluded = r.excluded
 	out.Stats = in
 	return out

@@ -4,6 +4,8 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"gonum.org/v1/gonum/stat"
 )
 
 func slots(p Plan) (intended []time.Duration) {
@@ -63,18 +65,14 @@ func TestConstant_NoDriftOrOverflow(t *testing.T) {
 	}
 }
 
-// gaps returns the mean of the gaps in seconds and their coefficient of
-// variation.
+// gaps returns the mean of the gaps in seconds and their coefficient of variation.
 func gaps(intended []time.Duration) (mean, variation float64) {
-	var sum, squares float64
-	n := float64(len(intended) - 1)
-	for i := 1; i < len(intended); i++ {
-		gap := (intended[i] - intended[i-1]).Seconds()
-		sum += gap
-		squares += gap * gap
+	var all []float64
+	for i, at := range intended[1:] {
+		all = append(all, (at - intended[i]).Seconds())
 	}
-	mean = sum / n
-	return mean, math.Sqrt(squares/n-mean*mean) / mean
+	mean, deviation := stat.MeanStdDev(all, nil)
+	return mean, deviation / mean
 }
 
 func TestSchedule_GapDistribution(t *testing.T) {

@@ -1,7 +1,6 @@
 package load
 
 import (
-	"context"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -74,7 +73,7 @@ func TestShard_SynchronizedStart(t *testing.T) {
 			Rate: 200, Warmup: 200 * time.Millisecond, Duration: 200 * time.Millisecond, Workers: 4, Timeout: time.Second,
 			Start: start, Shard: Shard{Index: 1, Count: 2},
 		}
-		recording := mustRun(t, plan, func(context.Context, *Op) error { return nil })
+		recording := mustRun(t, plan, noop)
 		if off := recording.WindowStart.Sub(start.Add(plan.Warmup)).Abs(); off > time.Microsecond {
 			t.Errorf("the window start is off by %v", off)
 		}

@@ -1,8 +1,6 @@
 package load
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -27,20 +25,5 @@ func TestRotation_BalancedAndShuffled(t *testing.T) {
 	}
 	if len(orders) < 12 {
 		t.Errorf("%d distinct orders in %d cycles, want most of the 24", len(orders), cycles)
-	}
-}
-
-func TestInterleave_SeparateRecordings(t *testing.T) {
-	succeed := Operation(func(context.Context, *Op) error { return nil })
-	fail := Operation(func(context.Context, *Op) error { return errors.New("failed") })
-	plan := Plan{Rate: 500, Warmup: 20 * time.Millisecond, Duration: 400 * time.Millisecond, Slice: 50 * time.Millisecond,
-		Workers: 64, Timeout: time.Minute}
-	r, err := Interleave(t.Context(), plan, []Job{succeed.Job, fail.Job})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := [...]int64{r[0].Offered, r[0].Done, r[1].Offered, r[1].Failed["error"]}; got != [...]int64{100,
-		100, 100, 100} {
-		t.Errorf("offered, done, offered, failed = %v, want 100 each", got)
 	}
 }

@@ -2,7 +2,6 @@ package load
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"lockcost/results"
@@ -16,8 +15,6 @@ type span struct {
 	samples, adjusted []int64
 	all, allAdjusted  *hlog.Histogram
 	timedOut          time.Duration // the shortest latency of an operation that timed out; 0 if none did
-	fastest           time.Duration // of the operations passed to trackStall
-	stalls            []results.Stall
 }
 
 // add records a latency and how much of it the driver was stalled.
@@ -32,31 +29,8 @@ func (s *span) addTimeout(latency time.Duration) {
 	s.timedOut = min(latency, cmp.Or(s.timedOut, latency))
 }
 
-// minStall is by how much an operation must exceed twice the fastest one to be a
-// candidate for a stall. The analysis decides later which candidates are stalls.
-const minStall = 500 * time.Microsecond
-
-// trackStall keeps the slowest operation of each burst of slow ones, and of those the
-// results.MaxStalls slowest.
-func (s *span) trackStall(start, latency, stalled time.Duration) {
-	s.fastest = min(latency, cmp.Or(s.fastest, latency))
-	if latency-stalled < 2*s.fastest+minStall {
-		return
-	}
-	stall := results.Stall{StartNS: int64(start), LatencyNS: int64(latency - stalled)}
-	for _, other := range s.stalls {
-		if other.Overlaps(stall) && other.LatencyNS >= stall.LatencyNS {
-			return
-		}
-	}
-	s.stalls = append(slices.DeleteFunc(s.stalls, stall.Overlaps), stall)
-	slices.SortFunc(s.stalls, func(a, b results.Stall) int { return cmp.Compare(b.LatencyNS, a.LatencyNS) })
-	s.stalls = s.stalls[:min(len(s.stalls), results.MaxStalls)]
-}
-
 func (s *span) record() results.Span {
 	span := hlog.Record(s.name, s.all, s.allAdjusted)
 	span.TimedOutNS = int64(s.timedOut)
-	span.Stalls = s.stalls
 	return span
 }

@@ -75,35 +75,38 @@ func (p *stallTracker) record(in *results.DriverStats) {
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
 }
 
-// ticker detects stalls when the driver sleeps.
-type ticker struct {
-	timer timer.Timer
-	done  chan struct{}
-}
-
-func watchStalls(p *stallTracker, newTimer func(*timer.Clock) (timer.Timer, error)) (*ticker, error) {
+// watch detects stalls with a ticker, for a driver that sleeps.
+func (p *stallTracker) watch(newTimer func(*timer.Clock) (timer.Timer, error)) (stop func(), err error) {
 	t, err := newTimer(p.clock)
 	if err != nil {
 		return nil, err
 	}
-	w := &ticker{timer: timer.NeverEarly(t, p.clock), done: make(chan struct{})}
-	go func() {
-		defer close(w.done)
+	t = timer.NeverEarly(t, p.clock)
+	var ticker sync.WaitGroup
+	ticker.Go(func() {
 		for {
 			// Ticks come at random times between slots. If two timers fire
 			// together, the second delays the worker that the first woke.
 			tick := p.clock.Now() + stallTick/2 + rand.N(stallTick)
-			if w.timer.Wait(tick) != nil {
+			if t.Wait(tick) != nil {
 				return
 			}
 			p.observe(tick, p.clock.Now())
 		}
-	}()
-	return w, nil
+	})
+	return func() {
+		t.Stop()
+		ticker.Wait()
+		_ = t.Close()
+	}, nil
 }
 
-func (w *ticker) close() {
-	w.timer.Stop()
-	<-w.done
-	_ = w.timer.Close()
+// stallOverlap returns how long the driver was stalled between from and to.
+func stallOverlap(stalls []driverStall, from, to time.Duration) (sum time.Duration) {
+	for _, p := range stalls {
+		if overlap := min(p.to, to) - max(p.from, from); overlap > 0 {
+			sum += overlap
+		}
+	}
+	return sum
 }

@@ -1,11 +1,12 @@
 package load
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"io"
 	"os"
 	"os/exec"
-	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ func TestRun_DriverStall(t *testing.T) {
 	envtest.Long(t)
 	if os.Getenv("LOCKCOST_TEST_STOPPED") != "" {
 		baseline := driveSlowServer(t)
-		os.Stdout.WriteString("running\n")
+		os.Stdout.WriteString("\x00") // tells the parent to begin
 		stopped := driveSlowServer(t)
 		for _, q := range []float64{0.5, 0.99} {
 			a, b := baseline.Spans[results.SpanAcquire].Quantile(q), stopped.Spans[results.SpanAcquire].Quantile(q)
@@ -37,20 +38,21 @@ func TestRun_DriverStall(t *testing.T) {
 	}
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	child.Env = append(os.Environ(), "LOCKCOST_TEST_STOPPED=1")
-	out := &childOutput{start: make(chan struct{})}
-	child.Stdout = out
-	if err := child.Start(); err != nil {
+	pipe, err := child.StdoutPipe()
+	if err := cmp.Or(err, child.Start()); err != nil {
 		t.Fatal(err)
 	}
-	<-out.start
+	out := bufio.NewReader(pipe)
+	_, _ = out.ReadString('\x00') // a child that ends without it fails below
 	for range 2 {
 		time.Sleep(700 * time.Millisecond)
 		_ = child.Process.Signal(syscall.SIGSTOP)
 		time.Sleep(300 * time.Millisecond)
 		_ = child.Process.Signal(syscall.SIGCONT)
 	}
+	text, _ := io.ReadAll(out)
 	if err := child.Wait(); err != nil {
-		t.Errorf("%v\n%s", err, out.text.String())
+		t.Errorf("%v\n%s", err, text)
 	}
 }
 
@@ -67,19 +69,4 @@ func driveSlowServer(t *testing.T) *Recording {
 		o.End(0)
 		return nil
 	})
-}
-
-// childOutput collects a child's output and signals when it prints "running".
-type childOutput struct {
-	text  strings.Builder
-	start chan struct{}
-	once  sync.Once
-}
-
-func (l *childOutput) Write(p []byte) (int, error) {
-	l.text.Write(p)
-	if strings.Contains(l.text.String(), "running") {
-		l.once.Do(func() { close(l.start) })
-	}
-	return len(p), nil
 }

@@ -3,8 +3,6 @@ package load
 import (
 	"context"
 	"errors"
-	"sync"
-	"time"
 
 	"lockcost/env/timer"
 )
@@ -17,10 +15,7 @@ type worker struct {
 	jobs     []boundJob
 	op       Op
 	busy     bool // counted in driver.inFlight; stays set if the next slot is overdue
-
-	mu      sync.Mutex // protects the samples from the drain, once a second
-	samples []sample
-	drained []sample // what the last drain took; only the collector reads it
+	buffer   buffer
 }
 
 // boundJob is what a Job returned for one worker.
@@ -29,42 +24,30 @@ type boundJob struct {
 	operation Operation
 }
 
-// sample is the result of one slot, buffered until the next drain.
-type sample struct {
-	slot                    int64
-	job                     int
-	intended, started, done time.Duration // since the start of the run
-	late                    lateness
-	excluded                bool // see backlog
-	expired                 bool
-	outcome                 Outcome
-	kind                    string // of a refusal or failure
-	poolWait                time.Duration
-	stages, ends            [MaxStages]time.Duration
-}
-
-// lateness is the reason why a slot missed its intended start.
-type lateness uint8
-
-const (
-	onTime       lateness = iota // claimed in advance: only the timer can be late
-	lateByDriver                 // claimed late, although a worker was free
-	lateBySystem                 // claimed late, because all workers were busy
-)
-
-func newWorker(d *driver) (*worker, error) {
+// startWorker starts one more worker, unless all are started or the run is
+// being stopped.
+func startWorker(d *driver) {
 	t, err := d.plan.NewTimer(d.clock)
 	if err != nil {
-		return nil, err
+		d.stop(err)
+		return
 	}
-	w := &worker{driver: d, timer: timer.NeverEarly(t, d.clock)}
-	w.rotation = newRotation(d.plan, len(d.jobs))
+	w := &worker{driver: d, timer: timer.NeverEarly(t, d.clock), rotation: newRotation(d.plan, len(d.jobs))}
 	for _, job := range d.jobs {
 		ctx, operation := job(d.ctx)
 		w.jobs = append(w.jobs, boundJob{ctx, operation})
 	}
 	w.op = Op{clock: d.clock, timer: w.timer}
-	return w, nil
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.stopped.Load() || d.exhausted() {
+		_ = w.timer.Close()
+		return
+	}
+	d.started.Add(1)
+	d.timers, d.buffers = append(d.timers, w.timer), append(d.buffers, &w.buffer)
+	d.wg.Go(w.run)
 }
 
 // run executes operations until there are no more slots or the run is stopped.
@@ -91,7 +74,7 @@ func (w *worker) run() {
 			o.stages[i], o.ends[i] = notReached, 0
 		}
 		s.started = d.clock.Now()
-		s.excluded = s.late != lateBySystem && d.backlog.includes(s.started, s.started-s.intended)
+		s.excluded = !s.queued && d.backlog.includes(s.started, s.started-s.intended)
 		o.marked = s.started
 		err := job.operation(ctx, o)
 		s.done = d.clock.Now()
@@ -116,12 +99,9 @@ func (w *worker) claim() (s sample, ok bool) {
 	}
 	s.started = d.clock.Now()
 	if ok && s.started >= s.intended {
-		s.late = lateByDriver
-		if w.busy && d.exhausted() {
-			s.late = lateBySystem
-		}
+		s.queued = w.busy && d.exhausted()
 	} else if w.busy {
-		d.inFlight.end()
+		d.inFlight.Add(-1)
 		w.busy = false
 	}
 	if !ok || w.busy {
@@ -135,8 +115,8 @@ func (w *worker) claim() (s sample, ok bool) {
 	}
 	s.started = d.clock.Now()
 	w.busy = true
-	if free := d.started.Load() - d.inFlight.begin(); free < spareWorkers && !d.exhausted() {
-		d.startWorker()
+	if free := d.started.Load() - d.inFlight.Add(1); free < spareWorkers && !d.exhausted() {
+		startWorker(d)
 	}
 	return s, true
 }
@@ -150,14 +130,5 @@ func (w *worker) store(s sample) {
 		}
 		return
 	}
-	w.mu.Lock()
-	w.samples = append(w.samples, s)
-	w.mu.Unlock()
-}
-
-// drain moves the samples since the last call to drained.
-func (w *worker) drain() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.samples, w.drained = w.drained[:0], w.samples
+	w.buffer.add(s)
 }

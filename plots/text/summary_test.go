@@ -71,11 +71,7 @@ func TestSummary_Golden(t *testing.T) {
 				p.Runs[0].Errors = map[string]int64{"redis-oom": 375}
 				p.Runs[1].Driver.Excluded = 90
 				p.Runs[2] = resultstest.Run(2, slices.Repeat([]int64{300e6}, 500)...)
-				span := p.Runs[2].Spans[results.SpanAcquire]
-				span.Stalls = []results.Stall{{LatencyNS: 300e6}}
-				p.Runs[2].Spans[results.SpanAcquire] = span
-				span.Stalls = []results.Stall{{StartNS: 1e9, LatencyNS: 1e9}} // the ledger's
-				p.Runs[2].Spans[results.SpanJob] = span
+				p.Runs[3].Spans[results.SpanJob] = resultstest.Run(3, 1e9).Spans[results.SpanJob] // the ledger's
 			})
 			r.Paths = append(r.Paths, remote.Paths...)
 		},

@@ -22,7 +22,7 @@ func Warnings(r *results.Record) []string {
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
-		JoinNonEmpty(" ", stallNote(r, paths), stealNote(paths)), excludedNote(r),
+		JoinNonEmpty(" ", stallNote(r), stealNote(paths)), excludedNote(r),
 		contentionNote(r, paths),
 		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
@@ -145,15 +145,11 @@ func rttNote(paths []*results.Path) string {
 
 // stallNote reports the stalls of the acquire, and those of the job unless it only inherits
 // them.
-func stallNote(r *results.Record, paths []*results.Path) string {
-	var withControl []*results.Path
-	for i := range r.Paths {
-		withControl = append(withControl, &r.Paths[i])
-	}
+func stallNote(r *results.Record) string {
 	var notes []string
 	var reportedNS int64
 	for _, span := range results.Metrics {
-		s := analysis.FindStalls(withControl, span)
+		s := analysis.FindStalls(r.Paths, span)
 		if !s.Significant() || s.LongestNS < 2*reportedNS {
 			continue
 		}
@@ -162,22 +158,7 @@ func stallNote(r *results.Record, paths []*results.Path) string {
 		if r.Plan.AcquireTimeoutNS > 0 {
 			note += " or lock waits"
 		}
-		count, hit := fmt.Sprint(s.Count), "only "+List(s.Affected, "and")
-		if s.Truncated {
-			count = "at least " + count
-		}
-		unaffected := slices.DeleteFunc(names(paths), func(name string) bool { return slices.Contains(s.Affected, name) })
-		switch {
-		case len(unaffected) == 0:
-			hit = "all paths"
-		case len(unaffected) < len(s.Affected):
-			hit = "all but " + List(unaffected, "and")
-		}
-		if s.Count == 0 {
-			note += fmt.Sprintf(" in the %s: many short ones.", span)
-		} else {
-			note += fmt.Sprintf(" in the %s: %s, the longest %s, hitting %s.", span, count, units.Duration(s.LongestNS), hit)
-		}
+		note += fmt.Sprintf(" in the %s: the longest %s.", span, units.Duration(s.LongestNS))
 		if s.Worst != nil {
 			p99 := s.Worst.Summary[span][results.P99]
 			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {

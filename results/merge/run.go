@@ -18,7 +18,6 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		Failovers: runs[0].Failovers, Clock: clockSkew(runs),
 		CPUNS: runs[0].CPUNS, Work: runs[0].Work, // each driver has counted for all
 	}
-	sum.Driver.Polled = true
 	for i, run := range runs {
 		if run.StartedAt.Before(sum.StartedAt) {
 			sum.StartedAt = run.StartedAt
@@ -71,7 +70,6 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 		if span, ok := run.Spans[name]; ok {
 			sum.MinNS = min(sum.MinNS, span.MinNS)
 			sum.MaxNS = max(sum.MaxNS, span.MaxNS)
-			sum.Stalls = append(sum.Stalls, span.Stalls...)
 			total += float64(span.MeanNS) * float64(span.Count)
 			if t := span.TimedOutNS; t > 0 && (sum.TimedOutNS == 0 || t < sum.TimedOutNS) {
 				sum.TimedOutNS = t
@@ -86,10 +84,7 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 // mergeDriverStats adds another driver's counters and keeps the worse of each gauge.
 func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
-	in.WorkersStarted += o.WorkersStarted
-	in.WorkersBusyMax += o.WorkersBusyMax // an upper limit: not all drivers peak at the same moment
 	in.Queued += o.Queued
-	in.LateByDriver += o.LateByDriver
 	in.Excluded += o.Excluded
 	in.InFlightAtStart += o.InFlightAtStart
 	in.InFlightAtEnd += o.InFlightAtEnd
@@ -101,12 +96,6 @@ func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.LedgerPoolWaitNS += o.LedgerPoolWaitNS
 	in.Stalls += o.Stalls
 	in.StallMaxNS = max(in.StallMaxNS, o.StallMaxNS)
-	in.Polled = in.Polled && o.Polled
 	in.CPUBusyRatio = max(in.CPUBusyRatio, o.CPUBusyRatio)
-	in.CPUNS += o.CPUNS
 	in.Overflow += o.Overflow
-	in.SchedP99NS = max(in.SchedP99NS, o.SchedP99NS)
-	in.GCCycles += o.GCCycles
-	in.GCPauseMaxNS = max(in.GCPauseMaxNS, o.GCPauseMaxNS)
-	in.GCPauseTotalNS += o.GCPauseTotalNS
 }

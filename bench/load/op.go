@@ -1,0 +1,76 @@
+package load
+
+import (
+	"context"
+	"time"
+
+	"lockcost/env/timer"
+)
+
+// Outcome is how an operation ended.
+type Outcome uint8
+
+const (
+	Done     Outcome = iota // success
+	Refused                 // an expected rejection, such as a held lock
+	Failed                  // any other error
+	TimedOut                // deadline exceeded: the latency is a lower bound
+)
+
+// Operation does the work of one slot. Its context carries the deadline.
+type Operation func(ctx context.Context, o *Op) error
+
+// Job adapts a stateless operation to a Job.
+func (o Operation) Job(ctx context.Context) (context.Context, Operation) { return ctx, o }
+
+// Job is called once for each worker. It returns the worker's context and
+// operation, so that operations can reuse data without a lock.
+type Job func(ctx context.Context) (context.Context, Operation)
+
+// MaxStages is how many stages an operation can have.
+const MaxStages = 7
+
+// Op is one arrival. Workers reuse it, so an operation must not retain it.
+type Op struct {
+	Slot int64 // its number in the schedule, from 0, including the warm-up
+	// PoolWait is how long the operation waited for connections. The operation
+	// sets it.
+	PoolWait time.Duration
+
+	clock  *timer.Clock
+	timer  timer.Timer
+	marked time.Duration
+	stages [MaxStages]time.Duration // notReached for a stage that the operation did not reach
+	ends   [MaxStages]time.Duration // since the start of the run; 0 for a part of another stage
+}
+
+const notReached = time.Duration(-1)
+
+// End ends the stage with this index in Plan.Stages. A stage begins where the
+// one before it ended; the first begins with the operation.
+func (o *Op) End(stage int) {
+	now := o.clock.Now()
+	o.stages[stage], o.ends[stage] = now-o.marked, now
+	o.marked = now
+}
+
+// Record sets the duration of a nested stage without ending the current one.
+func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
+
+// Skip discards the time since the last call to End. The whole operation still includes it.
+func (o *Op) Skip() { o.marked = o.clock.Now() }
+
+// Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The
+// wait is Outside the stages. It returns early if the run is stopped.
+func (o *Op) Sleep(d time.Duration) {
+	if d > 0 {
+		o.Outside(func() { _ = o.timer.Wait(o.clock.Now() + d) })
+	}
+}
+
+// Outside calls f, whose time is part of the operation, but of no stage.
+func (o *Op) Outside(f func()) {
+	start := o.clock.Now()
+	f()
+	o.marked += o.clock.Now() - start
+}

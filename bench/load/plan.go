@@ -1,0 +1,98 @@
+package load
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"lockcost/env/timer"
+	"lockcost/results"
+)
+
+// Arrivals is the shape of the arrival process.
+type Arrivals string
+
+const (
+	Constant Arrivals = "constant" // evenly spaced
+	Poisson  Arrivals = "poisson"  // independent, exponentially distributed gaps
+)
+
+// Bounds of a plan.
+const (
+	MinRate    = 0.001     // arrivals per second
+	MaxRate    = 1_000_000 // arrivals per second
+	MaxWorkers = 65536
+)
+
+// Plan describes the arrival schedule and the concurrency limit.
+type Plan struct {
+	Rate     float64       // arrivals per second, MinRate to MaxRate
+	Arrivals Arrivals      // "" means Constant
+	Seed     uint64        // for Poisson arrivals and the order of slices
+	Warmup   time.Duration // before the measured window; its operations run, but are not recorded
+	Duration time.Duration // the measured window
+	Workers  int           // maximum operations in flight, 1 to MaxWorkers
+	Timeout  time.Duration // measured from the intended start time
+	// Slice is the minimum length of a job's turn in Interleave. With 0, each job has
+	// a single turn.
+	Slice time.Duration
+
+	// Shard selects this driver's arrivals if several share the schedule. Rate and Seed apply
+	// to the whole schedule.
+	Shard Shard
+	// Start is the wall-clock start of the schedule; zero means now. If it has passed, the
+	// schedule does not shift, and the first operations are late.
+	Start time.Time
+	// Hold is how long each operation holds its lock on purpose. It extends the
+	// operation's deadline, but not the time within which a slot must start.
+	Hold time.Duration
+	// Stages names the parts of an operation that Op.End marks, in order. The
+	// latency of the first is reported as results.SpanAcquire.
+	Stages []results.SpanName
+	// Classify maps an operation's error to an outcome and a kind. If it is nil, every error
+	// is a failure of kind "error".
+	Classify func(error) (Outcome, string)
+	// Observe gets each job's samples after each Interval, on one of the driver's goroutines. It
+	// may use the interval only during the call. An error ends the run. Observe
+	// may be nil.
+	Observe func(Interval) error
+
+	// Sleep makes the driver sleep whenever it has nothing to do. That is
+	// necessary if servers may run on its CPUs, because a driver that spins
+	// would starve them.
+	Sleep bool
+
+	// NoStallDetection turns off the millisecond ticker that detects driver stalls, for runs
+	// whose latencies do not matter.
+	NoStallDetection bool
+
+	// NewTimer overrides the timer that wakes a worker. Tests use it to inject an inaccurate
+	// one.
+	NewTimer func(*timer.Clock) (timer.Timer, error)
+}
+
+// shardRate is this driver's part of the rate.
+func (p Plan) shardRate() float64 { return p.Rate / float64(p.Shard.stride()) }
+
+// Check validates the plan. Its errors name fields by their command-line flags.
+func (p Plan) Check() error {
+	switch {
+	case math.IsNaN(p.Rate) || p.Rate < MinRate || p.Rate > MaxRate:
+		return fmt.Errorf("rate %v: must be from %v to %d arrivals per second", p.Rate, MinRate, MaxRate)
+	case p.Arrivals != "" && p.Arrivals != Constant && p.Arrivals != Poisson:
+		return fmt.Errorf("arrivals %q: must be constant or poisson", p.Arrivals)
+	case p.Workers < 1 || p.Workers > MaxWorkers:
+		return fmt.Errorf("workers %d: must be from 1 to %d", p.Workers, MaxWorkers)
+	case p.Warmup < 0:
+		return fmt.Errorf("warmup %v: must not be negative", p.Warmup)
+	case p.Duration <= 0:
+		return fmt.Errorf("duration %v: must be positive", p.Duration)
+	case p.Timeout <= 0:
+		return fmt.Errorf("op-timeout %v: must be positive", p.Timeout)
+	case p.Hold < 0:
+		return fmt.Errorf("hold %v: must not be negative", p.Hold)
+	case len(p.Stages) > MaxStages:
+		return fmt.Errorf("%d stages: at most %d", len(p.Stages), MaxStages)
+	}
+	return p.Shard.check()
+}

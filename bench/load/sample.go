@@ -1,0 +1,52 @@
+package load
+
+import (
+	"sync"
+	"time"
+)
+
+// sample is the result of one slot, buffered until the next drain.
+type sample struct {
+	slot                    int64
+	job                     int
+	intended, started, done time.Duration // since the start of the run
+	queued                  bool          // claimed late, because all workers were busy
+	excluded                bool          // see backlog
+	expired                 bool
+	outcome                 Outcome
+	kind                    string // of a refusal or failure
+	poolWait                time.Duration
+	stages, ends            [MaxStages]time.Duration
+}
+
+// delays splits the time from the intended to the actual start into lag, caused by the
+// driver, and queueing, caused by the system. Driver stalls during the wait for a worker
+// count as lag.
+func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
+	delay := s.started - s.intended
+	if !s.queued {
+		return delay, 0
+	}
+	lag = min(stallOverlap(stalls, s.intended, s.started), delay)
+	return lag, delay - lag
+}
+
+// buffer passes one worker's samples to the collector.
+type buffer struct {
+	mu      sync.Mutex // protects the samples from the drain, once a second
+	samples []sample
+	drained []sample // what the last drain took; only the collector reads it
+}
+
+func (b *buffer) add(s sample) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.samples = append(b.samples, s)
+}
+
+// drain moves the samples since the last call to drained.
+func (b *buffer) drain() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.samples, b.drained = b.drained[:0], b.samples
+}
