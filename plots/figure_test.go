@@ -27,34 +27,35 @@ func load(t *testing.T, name string) *results.Record {
 	return record
 }
 
-// editedRun loads the reference run and applies change to it.
-func editedRun(t *testing.T, change func(*results.Record)) []figure {
-	t.Helper()
-	record := load(t, "charge")
-	change(record)
-	if err := analysis.Summarize(record.Paths); err != nil {
-		t.Fatal(err)
-	}
-	return runFigures(record)
-}
-
 func runsOf(r *results.Record, path string) []results.Run {
 	return r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == path })].Runs
 }
 
-func sweepOf(t *testing.T, change func(*results.Capacity)) []figure {
-	t.Helper()
-	record := resultstest.Sweep()
-	analysis.SummarizeSweep(record)
-	change(record)
-	return newSweepPlotter(record).figures()
-}
-
 func TestFigures_LabelsAndLayout(t *testing.T) {
-	run := func(change func(*results.Record)) func(*testing.T) []figure {
-		return func(t *testing.T) []figure { return editedRun(t, change) }
+	type draw = func(*testing.T) []figure
+	run := func(change func(*results.Record)) draw {
+		return func(t *testing.T) []figure {
+			record := load(t, "charge")
+			change(record)
+			if err := analysis.Summarize(record.Paths); err != nil {
+				t.Fatal(err)
+			}
+			return runFigures(record)
+		}
 	}
-	for name, figures := range map[string]func(*testing.T) []figure{
+	sweep := func(change func(*results.Capacity)) draw {
+		record := resultstest.Sweep()
+		analysis.SummarizeSweep(record)
+		change(record)
+		return func(*testing.T) []figure { return sweepFigures(record) }
+	}
+	failover := func(dir string, change func(*results.Failover)) draw {
+		record := resultstest.Reference[results.Failover](t, "failover/"+dir+"/failover.json")
+		change(record)
+		analysis.SummarizeFailover(record)
+		return func(*testing.T) []figure { return failoverFigures(record) }
+	}
+	for name, figures := range map[string]draw{
 		"run": run(func(*results.Record) {}),
 		"run-every-path": func(t *testing.T) []figure {
 			return runFigures(load(t, "paths"))
@@ -86,15 +87,21 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 			r.Plan.Effect = results.EffectNone
 			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
 		}),
-		"sweep": func(t *testing.T) []figure { return sweepOf(t, func(*results.Capacity) {}) },
-		"sweep-inconclusive": func(t *testing.T) []figure {
-			return sweepOf(t, func(c *results.Capacity) {
-				c.Interrupted = true
-				c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
-				c.Limits[1].Confirmed = false
-			})
-		},
-		"sweep-empty": func(*testing.T) []figure { return newSweepPlotter(&results.Capacity{}).figures() },
+		"sweep": sweep(func(*results.Capacity) {}),
+		"sweep-inconclusive": sweep(func(c *results.Capacity) {
+			c.Interrupted = true
+			c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
+			c.Limits[1].Confirmed = false
+		}),
+		"sweep-empty":             sweep(func(c *results.Capacity) { *c = results.Capacity{} }),
+		"failover-four-paths":     failover("quick", func(*results.Failover) {}),
+		"failover-other-services": failover("services", func(*results.Failover) {}),
+		"failover-empty":          failover("quick", func(f *results.Failover) { *f = results.Failover{} }),
+		"failover-long-names": failover("matrix", func(f *results.Failover) {
+			for i := range f.Scenarios {
+				f.Scenarios[i].Options = map[string]string{"round-trips": "2", "a-name-that-does-not-fit-a-column": "x"}
+			}
+		}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -134,28 +141,23 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for _, record := range []any{load(t, "charge"), &results.Capacity{}, &results.Failover{}} {
-		_, err := Draw(record, filepath.Join(blocked, "figures"))
-		if err == nil || !strings.Contains(err.Error(), blocked) {
-			t.Errorf("%T: got %v, want an error naming %s", record, err, blocked)
-		}
+	_, err := Draw(&results.Capacity{}, filepath.Join(blocked, "figures"))
+	if err == nil || !strings.Contains(err.Error(), blocked) {
+		t.Errorf("got %v, want an error naming %s", err, blocked)
 	}
 }
 
-func TestPalette_DistinctStyles(t *testing.T) {
+func TestStylesOf_Distinct(t *testing.T) {
+	variant := map[string]string{"a": "b"}
+	paths := []results.Path{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
+	if s := stylesOf(paths); s["mine"] == s["yours"] || s["mine"] == s["mine:a=b"] || s["mine"].color != s["mine:a=b"].color {
+		t.Errorf("got %v, want different styles, and one color for the variants of a path", s)
+	}
 	seen := map[style]string{}
-	for name := range fixedStyles {
-		s := palette{}.next(name)
+	for name, s := range fixedStyles {
 		if other, taken := seen[s]; taken {
 			t.Errorf("%s and %s have the same style", name, other)
 		}
 		seen[s] = name
-	}
-	again := palette{}
-	if again.next("setnx-wait") == again.next("setnx-wait") || again.next("mine") == again.next("yours") {
-		t.Error("two variants of a path, or two unknown paths, have the same style")
-	}
-	if near, far := again.next("ours"), again.next("ours"); near.color != far.color || near == far {
-		t.Errorf("variants of an unknown path: got %v and %v, want one color with different dashes", near, far)
 	}
 }

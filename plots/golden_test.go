@@ -33,20 +33,18 @@ func mask(text string, sweep bool) string {
 }
 
 // checkFigures checks the layout of the figures, and compares their names and distinct texts
-// with a golden file. It returns the unmasked texts of each figure.
-func checkFigures(t *testing.T, name string, figures []figure) map[string][]string {
+// with a golden file.
+func checkFigures(t *testing.T, name string, figures []figure) {
 	t.Helper()
-	texts := map[string][]string{}
 	var got strings.Builder
 	for _, f := range figures {
 		svg, err := f.SVG()
 		if err != nil {
 			t.Fatal(err)
 		}
-		texts[f.name] = checkTexts(t, f.name, svg)
 		fmt.Fprintln(&got, f.name)
 		var seen []string
-		for _, text := range texts[f.name] {
+		for _, text := range checkTexts(t, f.name, svg) {
 			if text = mask(text, strings.HasPrefix(name, "sweep")); !slices.Contains(seen, text) {
 				seen = append(seen, text)
 				fmt.Fprintln(&got, "  "+text)
@@ -54,5 +52,4 @@ func checkFigures(t *testing.T, name string, figures []figure) map[string][]stri
 		}
 	}
 	resultstest.Golden(t, name+".txt", got.String())
-	return texts
 }

@@ -12,17 +12,30 @@ import (
 const kneeCaption = "Each dot is a rate that was tried; hollow if it missed the SLO (dotted line) or was not " +
 	"sustained. Vertical lines: the range of the limit."
 
-// knees draws the percentile of each SLO by rate, with a panel for each limit.
-func (s sweepPlotter) knees() (all []chart.Page) {
+// sweepFigures draws the percentile of each SLO by rate, with a panel for each limit.
+func sweepFigures(r *results.Capacity) []figure {
+	machine := r.Environment.Topology
+	if cpus := r.Environment.CPUs; cpus > 0 {
+		machine = text.JoinNonEmpty(" · ", machine, units.Count(cpus, "CPU"))
+	}
+	page := func(title, caption string, body chart.Panels) chart.Page {
+		return chart.Page{Title: title, Warning: interrupted(r.Interrupted), Caption: []string{machine, caption}, Body: body}
+	}
+	var paths []results.Path
+	for _, p := range r.Points {
+		paths = append(paths, p.Path)
+	}
+	styles := stylesOf(paths)
+	var all []chart.Page
 	const perPage = 8
-	for _, slo := range s.record.Search.SLOs {
-		limits := slices.DeleteFunc(slices.Clone(s.record.Limits), func(l results.Limit) bool { return l.SLO != slo })
+	for _, slo := range r.Search.SLOs {
+		limits := slices.DeleteFunc(slices.Clone(r.Limits), func(l results.Limit) bool { return l.SLO != slo })
 		slices.SortStableFunc(limits, func(a, b results.Limit) int { // a path's lock and job side by side
-			return slices.Index(s.record.Plan.Paths, a.Name()) - slices.Index(s.record.Plan.Paths, b.Name())
+			return slices.Index(r.Plan.Paths, a.Name()) - slices.Index(r.Plan.Paths, b.Name())
 		})
 		var panels []chart.Panel
 		for _, l := range limits {
-			panels = append(panels, s.kneePanel(l))
+			panels = append(panels, kneePanel(l, styles[l.Name()]))
 		}
 		ys := yValues(panels)
 		for i := range panels {
@@ -30,16 +43,19 @@ func (s sweepPlotter) knees() (all []chart.Page) {
 		}
 		var sloPages []chart.Page
 		for part := range slices.Chunk(panels, perPage) {
-			sloPages = append(sloPages, s.page("Highest sustained rate with "+slo.Title(), kneeCaption,
+			sloPages = append(sloPages, page("Highest sustained rate with "+slo.Title(), kneeCaption,
 				chart.Panels{Panels: part, Columns: min(2, len(part))}))
 		}
 		all = append(all, numbered(sloPages)...)
 	}
-	return all
+	if all == nil {
+		return pages("knee", page("Highest sustained rate", "Nothing was measured yet.", chart.Panels{}))
+	}
+	return pages("knee", all...)
 }
 
-func (s sweepPlotter) kneePanel(l results.Limit) chart.Panel {
-	steps := chart.Line{Stroke: s.styles[l.Name()].stroke(1.5), Dots: true}
+func kneePanel(l results.Limit, s style) chart.Panel {
+	steps := chart.Line{Stroke: s.stroke(1.5), Dots: true}
 	slo := chart.Line{Stroke: chart.Stroke(1.1, chart.Black, 1.5, 2)}
 	var rates []float64
 	for _, step := range l.Steps {

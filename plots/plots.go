@@ -5,11 +5,11 @@
 package plots
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 
-	"lockcost/plots/internal/chart"
 	"lockcost/results"
 	"lockcost/results/disk"
 )
@@ -26,80 +26,42 @@ type Figure struct {
 
 // Draw draws the figures of a summarized record, and saves them in out, which
 // it creates if necessary. After an error, it returns the figures that it has written.
-func Draw(record any, out string) ([]Figure, error) {
-	figures, err := figuresOf(record)
-	if err != nil {
-		return nil, err
-	}
-	return save(figures, out)
-}
-
-// figuresOf returns the figures of a record in reading order.
-func figuresOf(record any) ([]figure, error) {
+func Draw(record any, out string) (drawn []Figure, err error) {
+	var figures []figure
 	switch r := record.(type) {
 	case *results.Record:
-		return runFigures(r), nil
+		figures = runFigures(r)
 	case *results.Failover:
-		return failoverPlotter{r}.figures(), nil
+		figures = failoverFigures(r)
 	case *results.Capacity:
-		return newSweepPlotter(r).figures(), nil
+		figures = sweepFigures(r)
 	case *results.Drill:
-		return drillFigures(r), nil
+		figures = drillFigures(r)
+	default:
+		return nil, fmt.Errorf("a %T has no figures", record)
 	}
-	return nil, fmt.Errorf("a %T has no figures", record)
-}
-
-// figure is a page with its file name.
-type figure struct {
-	name string
-	chart.Page
-}
-
-// pages gives names to the pages of one figure: percentiles, percentiles-2.
-func pages(name string, all ...chart.Page) []figure {
-	figures := make([]figure, len(all))
-	for i, page := range all {
-		figures[i] = figure{name, page}
-		if i > 0 {
-			figures[i].name = fmt.Sprintf("%s-%d", name, i+1)
-		}
-	}
-	return figures
-}
-
-// numbered adds the page number to the titles, if there are several pages.
-func numbered(all []chart.Page) []chart.Page {
-	for i := range all {
-		if len(all) > 1 {
-			all[i].Title += fmt.Sprintf(" (%d of %d)", i+1, len(all))
-		}
-	}
-	return all
-}
-
-// save writes each figure as PNG and as SVG.
-func save(figures []figure, out string) ([]Figure, error) {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return nil, fmt.Errorf("create figure directory: %w", err)
 	}
-	var drawn []Figure
 	for _, f := range figures {
-		saved := Figure{Name: f.name, Title: f.Title, Notes: f.Notes}
-		for _, kind := range []struct {
-			extension string
-			draw      func() ([]byte, error)
-		}{{".png", f.PNG}, {".svg", f.SVG}} {
-			file := filepath.Join(out, f.name+kind.extension)
-			content, err := kind.draw()
-			if err != nil {
-				return drawn, fmt.Errorf("draw %s: %w", file, err)
-			}
-			if err := disk.WriteFile(file, content); err != nil {
-				return drawn, err
-			}
-			saved.Files = append(saved.Files, file)
+		png, svg := filepath.Join(out, f.name+".png"), filepath.Join(out, f.name+".svg")
+		if err := cmp.Or(save(png, f.PNG), save(svg, f.SVG)); err != nil {
+			return drawn, err
 		}
-		drawn = append(drawn, saved)
+		drawn = append(drawn, Figure{Name: f.name, Title: f.Title, Files: []string{png, svg}, Notes: f.Notes})
 	}
 	return drawn, nil
+}
+
+func save(file string, draw func() ([]byte, error)) error {
+	content, err := draw()
+	if err != nil {
+		return fmt.Errorf("draw %s: %w", file, err)
+	}
+	return disk.WriteFile(file, content)
+}
+
+// failoverFigures returns the figures that the record has data for, in reading order.
+func failoverFigures(r *results.Failover) []figure {
+	return append(pages("safety", safety(r)), pages("timeline", timelines(r)...)...)
 }

@@ -24,7 +24,8 @@ func runFigures(r *results.Record) []figure {
 
 // page returns a page with the text that all figures of a run share.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
-	page := chart.Page{Title: title, Warning: s.banner(), Caption: []string{text.Headline(s.record)}, Body: body}
+	banner := text.JoinNonEmpty(". ", text.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
+	page := chart.Page{Title: title, Warning: banner, Caption: []string{text.Headline(s.record)}, Body: body}
 	if excluded := text.Excluded(s.record); excluded != "" {
 		page.Notes = []string{excluded}
 	}
@@ -37,33 +38,12 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 // hasJob reports whether the run measured the whole job, not only the lock.
 func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// banner warns of wrong data and of partial results.
-func (s *runPlotter) banner() string {
-	banner := text.Anomalies(s.record.Anomalies)
-	if s.record.Interrupted {
-		banner = text.JoinNonEmpty(". ", banner, "INTERRUPTED: partial results")
-	}
-	return banner
-}
-
 // warning marks a metric of a path that cannot be trusted. The summary has the reason.
 func warning(p results.Path, metric results.SpanName) string {
 	if p.Control || analysis.Problem(p, metric) == "" {
 		return ""
 	}
 	return "INCONCLUSIVE"
-}
-
-// stylesOf assigns one style per path name, the same under all conditions.
-func stylesOf(paths []results.Path) map[string]style {
-	byName := map[string]style{}
-	known := palette{}
-	for _, p := range paths {
-		if _, ok := byName[p.Name()]; !ok {
-			byName[p.Name()] = known.next(p.Path)
-		}
-	}
-	return byName
 }
 
 // rowOf returns a row with the name of a path.
@@ -73,14 +53,6 @@ func rowOf(p results.Path) chart.Row {
 		row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
 	}
 	return row
-}
-
-// yValues returns the Y values of all panels, for a shared axis.
-func yValues(panels []chart.Panel) (all []float64) {
-	for _, panel := range panels {
-		all = append(all, chart.YValues(panel.Lines...)...)
-	}
-	return all
 }
 
 // optionsOf returns a path's options, in a fixed order.

@@ -19,10 +19,10 @@ var (
 )
 
 // safety draws the safety matrix.
-func (f failoverPlotter) safety() chart.Page {
-	matrix := analysis.SafetyMatrix(f.record)
+func safety(r *results.Failover) chart.Page {
+	matrix := analysis.SafetyMatrix(r)
 	if len(matrix) == 0 {
-		return f.page(text.SafetyTitle, "No trial has finished.", chart.Panels{})
+		return failoverPage(r, text.SafetyTitle, "No trial has finished.", chart.Panels{})
 	}
 	classes := text.SafetyClasses(matrix)
 	grid := chart.Grid{Columns: text.ClassTitles(classes)}
@@ -33,7 +33,7 @@ func (f failoverPlotter) safety() chart.Page {
 		}
 		grid.Rows = append(grid.Rows, row)
 	}
-	page := f.page(text.SafetyTitle, "The faults are scripted: a cell shows what can happen, not how often.", grid)
+	page := failoverPage(r, text.SafetyTitle, "The faults are scripted: a cell shows what can happen, not how often.", grid)
 	if legend := text.SafetyLegend(matrix); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}
 	}

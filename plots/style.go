@@ -2,11 +2,13 @@ package plots
 
 import (
 	"image/color"
+	"maps"
 
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/results"
 )
 
 // style distinguishes a path by color, and by dash pattern for grayscale print.
@@ -38,26 +40,21 @@ var fixedStyles = map[string]style{
 var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, chart.Green, chart.Orange,
 	chart.Vermillion, chart.Blue}
 
-// palette records the styles assigned to each path. Variants of a path share its color and
-// differ in their dash pattern.
-type palette map[string][]style
-
-func (l palette) next(path string) style {
-	s, known := fixedStyles[path]
-	if assigned := l[path]; len(assigned) > 0 {
-		s = assigned[0]
-	} else if !known {
-		spare := 0
-		for other := range l {
-			if _, known := fixedStyles[other]; !known {
-				spare++
-			}
+// stylesOf assigns one style per path name, the same under all conditions. Variants of a
+// path share its color and differ in their dash pattern.
+func stylesOf(paths []results.Path) map[string]style {
+	byName, next := map[string]style{}, maps.Clone(fixedStyles)
+	for _, p := range paths {
+		if _, done := byName[p.Name()]; done {
+			continue
 		}
-		s = style{fallbackColors[spare%len(fallbackColors)], spare}
+		s, known := next[p.Path]
+		if spare := len(next) - len(fixedStyles); !known {
+			s = style{fallbackColors[spare%len(fallbackColors)], spare % len(dashPatterns)}
+		}
+		byName[p.Name()], next[p.Path] = s, style{s.color, (s.dashes + 1) % len(dashPatterns)}
 	}
-	s.dashes = (s.dashes + len(l[path])) % len(dashPatterns)
-	l[path] = append(l[path], s)
-	return s
+	return byName
 }
 
 func (l style) stroke(width vg.Length) draw.LineStyle {

@@ -1,13 +1,8 @@
 package plots
 
 import (
-	"bytes"
 	"encoding/xml"
-	"errors"
-	"io"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -18,6 +13,28 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
+// element is an element of an SVG document.
+type element struct {
+	XMLName   xml.Name
+	Width     string    `xml:"width,attr"`
+	Height    string    `xml:"height,attr"`
+	X         vg.Length `xml:"x,attr"`
+	Y         vg.Length `xml:"y,attr"`
+	Style     string    `xml:"style,attr"`
+	Transform string    `xml:"transform,attr"`
+	Text      string    `xml:",chardata"`
+	Children  []element `xml:",any"`
+}
+
+func (e element) eachText(rotated bool, visit func(e element, rotated bool)) {
+	if e.XMLName.Local == "text" {
+		visit(e, rotated)
+	}
+	for _, child := range e.Children {
+		child.eachText(rotated || strings.Contains(e.Transform, "rotate"), visit)
+	}
+}
+
 // checkTexts checks that no text in an SVG overlaps another or leaves the page. It returns
 // the texts, with wrapped lines joined.
 func checkTexts(t *testing.T, name string, svg []byte) []string {
@@ -25,44 +42,20 @@ func checkTexts(t *testing.T, name string, svg []byte) []string {
 	if len(svg) > 300_000 {
 		t.Errorf("%s has %d bytes, want at most 300 kB", name, len(svg))
 	}
-	page := vg.Rectangle{}
-	var texts []string
-	var boxes []vg.Rectangle // of horizontal text
-	var horizontal []string
-	var rotated []bool // for each open <g> element
-	decoder := xml.NewDecoder(bytes.NewReader(svg))
-	for {
-		token, err := decoder.Token()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			t.Fatalf("%s is not well-formed: %v", name, err)
-		}
-		switch e := token.(type) {
-		case xml.StartElement:
-			switch e.Name.Local {
-			case "svg":
-				page.Max = vg.Point{X: number(t, e, "width"), Y: number(t, e, "height")}
-			case "g":
-				rotated = append(rotated, strings.Contains(attribute(e, "transform"), "rotate"))
-			case "text":
-				var s string
-				if err := decoder.DecodeElement(&s, &e); err != nil {
-					t.Fatal(err)
-				}
-				if slices.Contains(rotated, true) {
-					texts = append(texts, s)
-				} else {
-					horizontal, boxes = append(horizontal, s), append(boxes, boxOf(t, e, s))
-				}
-			}
-		case xml.EndElement:
-			if e.Name.Local == "g" {
-				rotated = rotated[:len(rotated)-1]
-			}
-		}
+	var root element
+	if err := xml.Unmarshal(svg, &root); err != nil {
+		t.Fatalf("%s is not well-formed: %v", name, err)
 	}
+	page := vg.Rectangle{Max: vg.Point{X: points(t, root.Width), Y: points(t, root.Height)}}
+	var texts, horizontal []string
+	var boxes []vg.Rectangle // of horizontal text
+	root.eachText(false, func(e element, rotated bool) {
+		if rotated {
+			texts = append(texts, e.Text)
+		} else {
+			horizontal, boxes = append(horizontal, e.Text), append(boxes, boxOf(t, e))
+		}
+	})
 	for i, a := range boxes {
 		if a.Min.X < 4 || a.Max.X > page.Max.X-4 || a.Min.Y < 0 || a.Max.Y > page.Max.Y {
 			t.Errorf("%s: %q is outside the page: %v", name, horizontal[i], a)
@@ -101,38 +94,25 @@ var badFormat = regexp.MustCompile(`NaN|Inf|%!`)
 var fontSize = regexp.MustCompile(`font-size:([0-9.]+)px`)
 
 // boxOf returns the bounding box of the glyphs, in points from the lower left corner.
-func boxOf(t *testing.T, e xml.StartElement, s string) vg.Rectangle {
+func boxOf(t *testing.T, e element) vg.Rectangle {
 	t.Helper()
-	size, err := strconv.ParseFloat(fontSize.FindStringSubmatch(attribute(e, "style"))[1], 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	style := text.Style{Font: font.Font{Typeface: "Liberation", Variant: "Sans", Size: vg.Length(size)},
+	size := points(t, fontSize.FindStringSubmatch(e.Style)[1])
+	style := text.Style{Font: font.Font{Typeface: "Liberation", Variant: "Sans", Size: size},
 		Handler: plot.DefaultTextHandler}
-	if strings.Contains(attribute(e, "style"), "font-weight:bold") {
+	if strings.Contains(e.Style, "font-weight:bold") {
 		style.Font.Weight = xfont.WeightBold
 	}
-	x, y := number(t, e, "x"), -number(t, e, "y")
 	return vg.Rectangle{
-		Min: vg.Point{X: x, Y: y - 0.2*vg.Length(size)},
-		Max: vg.Point{X: x + style.Width(s), Y: y + 0.72*vg.Length(size)},
+		Min: vg.Point{X: e.X, Y: -e.Y - 0.2*size},
+		Max: vg.Point{X: e.X + style.Width(e.Text), Y: -e.Y + 0.72*size},
 	}
 }
 
-func attribute(e xml.StartElement, name string) string {
-	for _, a := range e.Attr {
-		if a.Name.Local == name {
-			return a.Value
-		}
-	}
-	return ""
-}
-
-func number(t *testing.T, e xml.StartElement, name string) vg.Length {
+func points(t *testing.T, s string) vg.Length {
 	t.Helper()
-	v, err := strconv.ParseFloat(strings.TrimSuffix(attribute(e, name), "pt"), 64)
+	length, err := font.ParseLength(s)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return vg.Length(v)
+	return length
 }

@@ -2,33 +2,60 @@ package plots
 
 import (
 	"math"
+	"slices"
 
 	"gonum.org/v1/plot/vg/draw"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/units"
 )
 
 const timelineCaption = "Mean of all trials in 100 ms buckets. Gray: no grants. Times are medians. " +
 	"Held: another client had the lock."
 
-// timeline draws for each path how grants stop and start again.
-func (f failoverPlotter) timeline() (all []chart.Page) {
+// timelines draws for each path how grants stop and start again.
+func timelines(r *results.Failover) (all []chart.Page) {
 	const perPage = 5
-	chosen := f.eachPath(func(s results.Scenario) bool { return len(s.Timeline) > 0 && s.Trials > s.Inconclusive })
-	for _, part := range chunks(chosen, perPage) {
+	for _, part := range chunks(withTimelines(r), perPage) {
 		var panels []chart.Panel
 		for _, s := range part {
-			panels = append(panels, f.timelinePanel(s))
+			panels = append(panels, timelinePanel(s))
 		}
 		panels[len(panels)-1].X.Title = "seconds from the fault"
-		all = append(all, f.page("Locks granted around the fault", timelineCaption, chart.Panels{Panels: panels}))
+		all = append(all, failoverPage(r, "Locks granted around the fault", timelineCaption, chart.Panels{Panels: panels}))
 	}
 	return numbered(all)
 }
 
-func (f failoverPlotter) timelinePanel(s results.Scenario) chart.Panel {
+// withTimelines picks one scenario with a timeline per path. It prefers plain crash-steady, then any
+// timed scenario.
+func withTimelines(r *results.Failover) (chosen []results.Scenario) {
+	rank := func(s results.Scenario) int {
+		switch {
+		case s.ID() == analysis.SteadyScenario:
+			return 0
+		case s.Timed:
+			return 1
+		}
+		return 2
+	}
+	for _, row := range analysis.SafetyMatrix(r) {
+		var matches []results.Scenario
+		for _, s := range r.Scenarios {
+			if s.PathLabel() == row.Path && len(s.Timeline) > 0 && s.Trials > s.Inconclusive {
+				matches = append(matches, s)
+			}
+		}
+		if len(matches) > 0 {
+			chosen = append(chosen, slices.MinFunc(matches, func(a, b results.Scenario) int { return rank(a) - rank(b) }))
+		}
+	}
+	return chosen
+}
+
+func timelinePanel(s results.Scenario) chart.Panel {
 	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
 		Title: s.PathLabel(), Detail: s.Label(), MinHeight: 62,

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"math"
+	"slices"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -14,7 +15,7 @@ type Axis struct {
 	Title  string
 	lo, hi float64
 	scale  plot.Normalizer
-	ticks  plot.Ticker
+	ticks  ticker
 }
 
 // Linear returns an axis that contains zero and all values, ignoring NaN. label formats
@@ -29,31 +30,26 @@ func Linear(title string, label func(float64) string, values ...float64) Axis {
 	if lo < 0 {
 		lo -= pad
 	}
-	return Axis{title, lo, hi + pad, plot.LinearScale{}, linearTicks{label: label}}
+	return Axis{title, lo, hi + pad, plot.LinearScale{}, linearTicks(label)}
 }
 
 // Log returns a logarithmic axis that contains all values above zero. It draws the
 // others at its lower end.
 func Log(title string, label func(float64) string, values ...float64) Axis {
-	var above []float64
-	for _, v := range values {
-		if v > 0 {
-			above = append(above, v)
-		}
-	}
+	above := slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return !(v > 0) })
 	lo, hi := limits(above)
 	if len(above) == 0 {
 		lo, hi = 1, 10
 	}
 	pad := math.Max(1.3, math.Pow(hi/lo, 0.06))
-	return Axis{title, lo / pad, hi * pad, logScale{}, logTicks{label: label}}
+	return Axis{title, lo / pad, hi * pad, logScale{}, logTicks(label)}
 }
 
 // Percentiles returns an axis of quantiles from 0 to end, which must be below 1.
 // Each further nine has the same length: 90 %, 99 % and 99.9 % are equally far
 // apart.
 func Percentiles(end float64) Axis {
-	return Axis{"", 0, Quantile(Nines(end) + 0.05), ninesScale{}, ninesTicks{}}
+	return Axis{"", 0, Quantile(Nines(end) + 0.05), ninesScale{}, ninesTicks}
 }
 
 // limits returns the lowest and the highest value. It ignores NaN.
@@ -69,38 +65,25 @@ func limits(values []float64) (lo, hi float64) {
 
 // applyX configures the X axis of a plot of the given width.
 func (a Axis) applyX(axis *plot.Axis, length vg.Length) {
-	style := axis.Tick.Label
-	a.setMaxTicks(int(length / 40))
-	a.ticks = spacedTicks{Ticker: a.ticks, scale: a.scale, length: length, width: style.Width}
-	a.apply(axis)
+	ticks := a.ticks(a.lo, a.hi, int(length/40))
+	at := func(v float64) vg.Length { return vg.Length(a.scale.Normalize(a.lo, a.hi, v)) * length }
+	dropCrowded(ticks, at, axis.Tick.Label.Width, length)
+	a.apply(axis, ticks)
 }
 
 // applyY configures the Y axis of a plot of the given height.
 func (a Axis) applyY(axis *plot.Axis, length vg.Length) {
-	a.setMaxTicks(int(length / 20))
-	a.apply(axis)
+	a.apply(axis, a.ticks(a.lo, a.hi, int(length/20)))
 }
 
-func (a *Axis) setMaxTicks(maxTicks int) {
-	switch ticks := a.ticks.(type) {
-	case linearTicks:
-		a.ticks = linearTicks{ticks.label, maxTicks}
-	case logTicks:
-		a.ticks = logTicks{ticks.label, maxTicks}
-	}
-}
-
-func (a Axis) apply(axis *plot.Axis) {
+func (a Axis) apply(axis *plot.Axis, ticks plot.ConstantTicks) {
 	axis.Label.Text = a.Title
-	axis.Min = a.lo
-	axis.Max = a.hi
-	axis.Scale = a.scale
-	axis.Tick.Marker = a.ticks
+	axis.Min, axis.Max = a.lo, a.hi
+	axis.Scale, axis.Tick.Marker = a.scale, ticks
 }
 
-// newPlot returns a plot in the style of the figures. It has grid lines for the
-// horizontal axis and, if both is set, also for the vertical one.
-func newPlot(both bool) *plot.Plot {
+// newPlot returns a plot in the style of the figures, with the given grid lines.
+func newPlot(grid *plotter.Grid) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil
 	for _, axis := range []*plot.Axis{&p.X, &p.Y} {
@@ -109,15 +92,8 @@ func newPlot(both bool) *plot.Plot {
 		axis.Tick.LineStyle = Stroke(0.6, mutedColor)
 		axis.Tick.Length = 4
 		axis.Label.Padding = 3
-		label, tick := textStyle(9, mutedColor), textStyle(8.5, textColor)
-		label.XAlign, label.YAlign = axis.Label.TextStyle.XAlign, axis.Label.TextStyle.YAlign
-		tick.XAlign, tick.YAlign = axis.Tick.Label.XAlign, axis.Tick.Label.YAlign
-		axis.Label.TextStyle = label
-		axis.Tick.Label = tick
-	}
-	grid := &plotter.Grid{Vertical: Stroke(0.5, gridGray)}
-	if both {
-		grid.Horizontal = grid.Vertical
+		axis.Label.TextStyle.Font, axis.Label.TextStyle.Color = sans(9), mutedColor
+		axis.Tick.Label.Font, axis.Tick.Label.Color = sans(8.5), textColor
 	}
 	p.Add(grid)
 	return p

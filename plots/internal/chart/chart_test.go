@@ -43,22 +43,19 @@ func TestAxis_Monotonic(t *testing.T) {
 
 func TestTicks(t *testing.T) {
 	for name, c := range map[string]struct {
-		ticker plot.Ticker
+		ticker ticker
+		labels int
 		lo, hi float64
 		want   []string
 	}{
-		"latencies":   {logTicks{Duration, 12}, 9e3, 110e3, []string{"10 µs", "20 µs", "50 µs", "100 µs"}},
-		"wide":        {logTicks{Duration, 9}, 50e3, 2e9, []string{"100 µs", "1 ms", "10 ms", "100 ms", "1 s"}},
-		"narrow":      {logTicks{Number, 5}, 0.93, 1.12, []string{"0.95", "1", "1.05", "1.1"}},
-		"means":       {linearTicks{Duration, 6}, 0, 2.6e6, []string{"0", "500 µs", "1 ms", "1.5 ms", "2 ms", "2.5 ms"}},
-		"differences": {linearTicks{Duration, 5}, -1.2e6, 2.1e6, []string{"−1 ms", "0", "1 ms", "2 ms"}},
-		"percentiles": {ninesTicks{}, 0, 0.9999, []string{"P50", "P90", "P99", "P99.9", "P99.99"}},
-		"touching": {spacedTicks{
-			Ticker: plot.ConstantTicks{{Value: 0, Label: "first"}, {Value: 1, Label: "second"}, {Value: 10, Label: "third"}},
-			scale:  plot.LinearScale{}, length: 100, width: func(string) vg.Length { return 20 },
-		}, 0, 10, []string{"first", "third"}},
+		"latencies":   {logTicks(Duration), 12, 9e3, 110e3, []string{"10 µs", "20 µs", "50 µs", "100 µs"}},
+		"wide":        {logTicks(Duration), 9, 50e3, 2e9, []string{"100 µs", "1 ms", "10 ms", "100 ms", "1 s"}},
+		"narrow":      {logTicks(Number), 5, 0.93, 1.12, []string{"0.95", "1", "1.05", "1.1"}},
+		"means":       {linearTicks(Duration), 6, 0, 2.6e6, []string{"0", "500 µs", "1 ms", "1.5 ms", "2 ms", "2.5 ms"}},
+		"differences": {linearTicks(Duration), 5, -1.2e6, 2.1e6, []string{"−1 ms", "0", "1 ms", "2 ms"}},
+		"percentiles": {ninesTicks, 0, 0, 0.9999, []string{"P50", "P90", "P99", "P99.9", "P99.99"}},
 	} {
-		ticks := c.ticker.Ticks(c.lo, c.hi)
+		ticks := c.ticker(c.lo, c.hi, c.labels)
 		slices.SortFunc(ticks, func(a, b plot.Tick) int { return int(math.Copysign(1, a.Value-b.Value)) })
 		var got []string
 		for _, tick := range ticks {
@@ -69,6 +66,14 @@ func TestTicks(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestDropCrowded(t *testing.T) {
+	ticks := []plot.Tick{{Value: 0, Label: "a"}, {Value: 10, Label: "b"}, {Value: 30, Label: "c"}, {Value: 110, Label: "d"}}
+	dropCrowded(ticks, vg.Points, func(string) vg.Length { return 20 }, 100)
+	if got := ticks[0].Label + ticks[1].Label + ticks[2].Label + ticks[3].Label; got != "ac" {
+		t.Errorf("got labels %q, want a and c", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"image/color"
 
 	"gonum.org/v1/plot/vg"
@@ -45,17 +46,17 @@ func (g Grid) withHeader() []GridRow {
 }
 
 // layout wraps the texts of a row and returns its height.
-func (g Grid) layout(row GridRow) (name []paragraph, cells []paragraph, height vg.Length) {
-	name = []paragraph{wrap(bold(textStyle(gridFont+1, textColor)), row.Name, gridNames-gridGap)}
-	height = heightOf(name)
+func (g Grid) layout(row GridRow) (name block, cells []block, height vg.Length) {
+	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name)
+	height = name.height
 	for _, cell := range row.Cells {
 		style := aligned(textStyle(gridFont, textColor), draw.XCenter)
 		if cell.Bold {
 			style = bold(style)
 		}
-		p := wrap(style, cell.Text, g.columnWidth()-4*gridGap)
-		cells = append(cells, p)
-		height = max(height, heightOf([]paragraph{p}))
+		b := block{}.add(style, g.columnWidth()-4*gridGap, cell.Text)
+		cells = append(cells, b)
+		height = max(height, b.height)
 	}
 	return name, cells, height + 2*gridGap
 }
@@ -74,15 +75,11 @@ func (g Grid) draw(c draw.Canvas) {
 	for _, row := range g.withHeader() {
 		name, cells, height := g.layout(row)
 		middle := top - height/2
-		drawParagraphs(c, name, c.Min.X, middle+heightOf(name)/2)
+		name.draw(c, c.Min.X, middle+name.height/2)
 		for i, cell := range row.Cells {
 			left := c.Min.X + gridNames + vg.Length(i)*g.columnWidth()
-			if cell.Fill == nil {
-				cell.Fill = bandGray
-			}
-			box := vg.Rectangle{Min: vg.Point{X: left, Y: top - height}, Max: vg.Point{X: left + width, Y: top}}
-			fill(c, cell.Fill, box)
-			drawParagraphs(c, cells[i:i+1], left+width/2, middle+heightOf(cells[i:i+1])/2)
+			fill(c, cmp.Or[color.Color](cell.Fill, bandGray), box(left, top-height, left+width, top))
+			cells[i].draw(c, left+width/2, middle+cells[i].height/2)
 		}
 		top -= height + gridGap
 	}

@@ -74,15 +74,10 @@ func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, false)
 		}
 	}
-	if !l.Dots {
-		return
-	}
 	for _, point := range l.Points {
-		if math.IsNaN(point.Y) {
-			continue
+		if l.Dots && !math.IsNaN(point.Y) {
+			l.drawDot(c, vg.Point{X: x(point.X), Y: y(point.Y)}, point.Hollow)
 		}
-		at := vg.Point{X: x(point.X), Y: y(point.Y)}
-		l.drawDot(c, at, point.Hollow)
 	}
 }
 

@@ -38,39 +38,28 @@ type Body interface {
 	draw(c draw.Canvas)
 }
 
-func (p Page) header() []paragraph {
-	all := []paragraph{wrap(bold(textStyle(13.5, textColor)), p.Title, bodyWidth)}
+func (p Page) header() block {
+	b := block{}.add(bold(textStyle(13.5, textColor)), bodyWidth, p.Title)
 	if p.Warning != "" {
-		all = append(all, wrap(bold(textStyle(8.5, Vermillion)), p.Warning, bodyWidth))
+		b = b.add(bold(textStyle(8.5, Vermillion)), bodyWidth, p.Warning)
 	}
-	for _, s := range p.Caption {
-		all = append(all, wrap(textStyle(8.5, mutedColor), s, bodyWidth))
-	}
-	return all
+	return b.add(textStyle(8.5, mutedColor), bodyWidth, p.Caption...)
 }
 
-func (p Page) footer() (all []paragraph) {
-	for _, n := range p.Notes {
-		all = append(all, wrap(textStyle(8, mutedColor), n, bodyWidth))
-	}
-	return all
-}
+func (p Page) footer() block { return block{}.add(textStyle(8, mutedColor), bodyWidth, p.Notes...) }
 
 // height returns whole points, so that the height in pixels is a whole number too.
 func (p Page) height() vg.Length {
-	return vg.Length(int(2*pageMargin + heightOf(p.header()) + p.Body.height() + heightOf(p.footer()) + 2*pageGap + 0.999))
+	return vg.Length(int(2*pageMargin + p.header().height + p.Body.height() + p.footer().height + 2*pageGap + 0.999))
 }
 
 func (p Page) draw(c draw.Canvas) {
-	c.SetColor(color.White)
-	c.Fill(c.Rectangle.Path())
-	left := c.Min.X + pageMargin
-	top := drawParagraphs(c, p.header(), left, c.Max.Y-pageMargin) - pageGap
-	bottom := top - p.Body.height()
-	p.Body.draw(draw.Canvas{Canvas: c.Canvas, Rectangle: vg.Rectangle{
-		Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: left + bodyWidth, Y: top},
-	}})
-	drawParagraphs(c, p.footer(), left, bottom-pageGap)
+	fill(c, color.White, c.Rectangle)
+	p.header().draw(c, pageMargin, c.Max.Y-pageMargin)
+	top := c.Max.Y - pageMargin - p.header().height - pageGap
+	c.Rectangle = box(pageMargin, top-p.Body.height(), pageMargin+bodyWidth, top)
+	p.Body.draw(c)
+	p.footer().draw(c, pageMargin, c.Min.Y-pageGap)
 }
 
 // PNG returns the page as a PNG image.

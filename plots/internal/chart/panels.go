@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gonum.org/v1/plot"
+	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
@@ -56,19 +57,15 @@ func (p Panel) labeledLines() (named []Line) {
 
 // gap returns the height of a name with its detail.
 func (p Panel) gap() vg.Length {
-	for _, line := range p.labeledLines() {
-		if line.Detail != "" {
-			return nameGap + 10
-		}
+	if slices.ContainsFunc(p.labeledLines(), func(l Line) bool { return l.Detail != "" }) {
+		return nameGap + 10
 	}
 	return nameGap
 }
 
 func (p Panel) headerHeight() vg.Length {
-	for _, mark := range p.Marks {
-		if mark.Name != "" {
-			return panelHead + panelMarks
-		}
+	if slices.ContainsFunc(p.Marks, func(m Mark) bool { return m.Name != "" }) {
+		return panelHead + panelMarks
 	}
 	return panelHead
 }
@@ -127,10 +124,7 @@ func (p Panels) draw(c draw.Canvas) {
 		for i, panel := range row {
 			left := c.Min.X + vg.Length(i)*width
 			plotTop := top - panel.headerHeight()
-			panel.draw(c, vg.Rectangle{
-				Min: vg.Point{X: left + panelAxis, Y: plotTop - panel.plotHeight()},
-				Max: vg.Point{X: left + width - names, Y: plotTop},
-			})
+			panel.draw(c, box(left+panelAxis, plotTop-panel.plotHeight(), left+width-names, plotTop))
 		}
 		top -= rowHeight(row)
 	}
@@ -145,30 +139,23 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	drawText(c, title, area.Min.X, head, name)
 	drawText(c, detail, area.Min.X+title.Width(name)+7, head, p.Detail)
 
-	chart := newPlot(true)
+	chart := newPlot(&plotter.Grid{Vertical: gridLine, Horizontal: gridLine})
 	p.X.applyX(&chart.X, area.Size().X)
 	p.Y.applyY(&chart.Y, area.Size().Y)
-	// A plotter that reports its data range would change the axes, so use plotterFunc.
-	chart.Add(plotterFunc(p.drawShade))
-	for _, line := range p.Lines {
-		chart.Add(plotterFunc(line.draw))
-	}
+	chart.Add(p)
 	x, y := place(chart, c, area)
 	p.drawMarks(c, area, x)
 	p.drawLabels(c, area, x, y)
 }
 
-// plotterFunc is a function that implements plot.Plotter.
-type plotterFunc func(draw.Canvas, *plot.Plot)
-
-func (f plotterFunc) Plot(c draw.Canvas, p *plot.Plot) { f(c, p) }
-
-func (p Panel) drawShade(c draw.Canvas, chart *plot.Plot) {
-	if p.ShadeTo > 0 {
-		x, _ := chart.Transforms(&c)
-		fill(c, shadeGray, vg.Rectangle{
-			Min: vg.Point{X: max(x(0), c.Min.X), Y: c.Min.Y}, Max: vg.Point{X: min(x(p.ShadeTo), c.Max.X), Y: c.Max.Y},
-		})
+// Plot implements plot.Plotter. Gonum's own plotters report their data range, which would
+// change the axes.
+func (p Panel) Plot(c draw.Canvas, chart *plot.Plot) {
+	if x, _ := chart.Transforms(&c); p.ShadeTo > 0 {
+		fill(c, shadeGray, box(max(x(0), c.Min.X), c.Min.Y, min(x(p.ShadeTo), c.Max.X), c.Max.Y))
+	}
+	for _, line := range p.Lines {
+		line.draw(c, chart)
 	}
 }
 

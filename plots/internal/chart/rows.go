@@ -3,7 +3,9 @@ package chart
 import (
 	"cmp"
 	"image/color"
+	"slices"
 
+	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
@@ -44,7 +46,7 @@ type Part struct {
 
 // Sizes of the rows, in points.
 const (
-	maxRowNames  vg.Length = 142
+	maxRowName   vg.Length = 128
 	rowGap       vg.Length = 14 // between two columns
 	rowFoot      vg.Length = 18
 	rowMinHeight vg.Length = 18
@@ -52,103 +54,115 @@ const (
 	rowFont      vg.Length = 9
 )
 
+// headerHeight has room for the titles of the columns, and for a legend below them.
 func (r Rows) headerHeight() vg.Length {
-	lines := 1
-	for i, width := range r.widths(bodyWidth - r.namesWidth() + rowGap - 4) {
-		lines = max(lines, len(r.title(i, width-rowGap).lines)+min(len(r.Columns[i].Legend), 1))
+	if slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Legend != nil }) {
+		return 33
 	}
-	return 7 + vg.Length(lines)*13
+	return 20
 }
 
-func (r Rows) title(column int, width vg.Length) paragraph {
-	return wrap(bold(textStyle(rowFont, textColor)), r.Columns[column].Title, width)
-}
-
-// namesWidth returns the width of the first column, with the gap after it.
-func (r Rows) namesWidth() (width vg.Length) {
-	for _, row := range r.Rows {
-		for _, p := range r.name(row) {
-			for _, line := range p.lines {
-				width = max(width, p.style.Width(line))
-			}
-		}
-	}
-	return width + 14
-}
-
-// name returns the text at the start of a row.
-func (r Rows) name(row Row) []paragraph {
-	const width = maxRowNames - 14
-	all := []paragraph{wrap(bold(textStyle(rowNameFont, textColor)), row.Name, width)}
+// layout returns the text at the start of the row, and the heights of its heading and of the rest.
+func (row Row) layout() (name block, heading, height vg.Length) {
+	name = name.add(bold(textStyle(rowNameFont, textColor)), maxRowName, row.Name)
 	if row.Detail != "" {
-		all = append(all, wrap(textStyle(rowFont, mutedColor), row.Detail, width))
+		name = name.add(textStyle(rowFont, mutedColor), maxRowName, row.Detail)
 	}
-	return all
-}
-
-func (row Row) headingHeight() vg.Length {
-	if row.Heading == "" {
-		return 0
+	if row.Heading != "" {
+		heading = 24
 	}
-	return 24
-}
-
-func (r Rows) rowHeight(row Row) vg.Length {
-	return max(rowMinHeight, heightOf(r.name(row))+5)
+	return name, heading, max(rowMinHeight, name.height+5)
 }
 
 func (r Rows) height() vg.Length {
-	height := r.headerHeight() + rowFoot
+	total := r.headerHeight() + rowFoot
 	for _, row := range r.Rows {
-		height += row.headingHeight() + r.rowHeight(row)
+		_, heading, height := row.layout()
+		total += heading + height
 	}
-	return height
-}
-
-// widths returns the widths of the columns, including the gap after each.
-func (r Rows) widths(all vg.Length) []vg.Length {
-	var weights float64
-	for _, column := range r.Columns {
-		weights += cmp.Or(column.Weight, 1)
-	}
-	widths := make([]vg.Length, len(r.Columns))
-	for i, column := range r.Columns {
-		widths[i] = all * vg.Length(cmp.Or(column.Weight, 1)/weights)
-	}
-	return widths
+	return total
 }
 
 func (r Rows) draw(c draw.Canvas) {
-	rowNames := r.namesWidth()
+	left, weights := c.Min.X, 0.0
+	for _, row := range r.Rows {
+		name, _, _ := row.layout()
+		left = max(left, c.Min.X+name.width+rowGap)
+	}
+	for _, column := range r.Columns {
+		weights += cmp.Or(column.Weight, 1)
+	}
+	muted, headings := textStyle(rowFont, mutedColor), bold(textStyle(rowFont+0.5, mutedColor))
 	centers := make([]vg.Length, len(r.Rows))
 	bottom := c.Max.Y - r.headerHeight()
 	for i, row := range r.Rows {
-		bottom -= row.headingHeight()
-		top := bottom
-		bottom -= r.rowHeight(row)
-		centers[i] = (top + bottom) / 2
+		name, heading, height := row.layout()
+		top := bottom - heading
+		bottom, centers[i] = top-height, top-height/2
 		if i%2 == 0 {
-			fill(c, bandGray, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: bottom}, Max: vg.Point{X: c.Max.X, Y: top}})
+			fill(c, bandGray, box(c.Min.X, bottom, c.Max.X, top))
 		}
-		name := r.name(row)
-		drawParagraphs(c, name, c.Min.X+4, centers[i]+heightOf(name)/2)
-		style := textStyle(rowFont, mutedColor)
-		drawTextCentered(c, style, c.Min.X+rowNames, centers[i], truncate(style, row.Placeholder, c.Size().X-rowNames-4))
+		name.draw(c, c.Min.X+4, centers[i]+name.height/2)
+		drawTextCentered(c, muted, left, centers[i], truncate(muted, row.Placeholder, c.Max.X-left-4))
+		if heading > 0 {
+			defer func() { // last, to cover the grid
+				fill(c, color.White, box(c.Min.X, top, c.Max.X+1, top+heading+0.5))
+				drawText(c, headings, c.Min.X+4, top+6, truncate(headings, row.Heading, c.Size().X-4))
+			}()
+		}
 	}
-	left := c.Min.X + rowNames
-	for i, width := range r.widths(c.Max.X - left + rowGap - 4) {
-		area := vg.Rectangle{Min: vg.Point{X: left, Y: bottom},
-			Max: vg.Point{X: left + width - rowGap, Y: c.Max.Y - r.headerHeight()}}
+	all := c.Max.X - left + rowGap - 4
+	for i, column := range r.Columns {
+		right := left + all*vg.Length(cmp.Or(column.Weight, 1)/weights)
+		area := box(left, bottom, right-rowGap, c.Max.Y-r.headerHeight())
+		column.drawHeader(c, area)
 		r.drawBars(c, i, area, centers)
-		left += width
+		left = right
 	}
-	for i, row := range r.Rows { // last, to cover the grid
-		if row.Heading != "" {
-			top := centers[i] + r.rowHeight(row)/2
-			fill(c, color.White, vg.Rectangle{Min: vg.Point{X: c.Min.X, Y: top},
-				Max: vg.Point{X: c.Max.X + 1, Y: top + row.headingHeight() + 0.5}})
-			style := bold(textStyle(rowFont+0.5, mutedColor))
-			drawText(c, style, c.Min.X+4, top+6, truncate(style, row.Heading, c.Size().X-4))
+}
+
+// drawHeader writes the title at the top of c, and the legend just above the area.
+func (column Column) drawHeader(c draw.Canvas, area vg.Rectangle) {
+	left, style := area.Min.X, textStyle(rowFont, mutedColor)
+	drawText(c, bold(textStyle(rowFont, textColor)), left, c.Max.Y-3-rowFont, column.Title)
+	for _, part := range column.Legend {
+		part.draw(c, box(left, area.Max.Y+5, left+7, area.Max.Y+12))
+		drawText(c, style, left+10, area.Max.Y+5.5, part.Name)
+		left += style.Width(part.Name) + 20
+	}
+}
+
+// drawBars draws the axis of a column, and its bars, each with its text at the end.
+func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
+	style := textStyle(rowFont, textColor)
+	cells, totals := make([]Cell, len(r.Rows)), make([]float64, len(r.Rows))
+	right := area.Max.X
+	for i, row := range r.Rows {
+		if column < len(row.Cells) {
+			cells[i] = row.Cells[column]
 		}
+		for _, part := range cells[i].Parts {
+			totals[i] += part.Length
+		}
+		area.Max.X = min(area.Max.X, right-style.Width(cells[i].Text))
 	}
+	p := newPlot(&plotter.Grid{Vertical: gridLine})
+	p.HideY()
+	p.Y.Min, p.Y.Max = 0, 1
+	Linear("", Duration, totals...).applyX(&p.X, area.Size().X)
+	x, _ := place(p, c, area)
+	for i, cell := range cells {
+		from := 0.0
+		for _, part := range cell.Parts {
+			part.draw(c, box(x(from), centers[i]-0.6*rowFont, x(from+part.Length), centers[i]+0.6*rowFont))
+			from += part.Length
+		}
+		drawTextCentered(c, style, x(from)+4, centers[i], cell.Text)
+	}
+}
+
+func (p Part) draw(c draw.Canvas, r vg.Rectangle) {
+	fill(c, p.Fill, r)
+	c.SetLineStyle(Stroke(0.5, textColor))
+	c.Stroke(r.Path())
 }

@@ -16,19 +16,20 @@ type Titled struct {
 
 const stackGap vg.Length = 12
 
-func (t Titled) title() paragraph { return wrap(bold(textStyle(11, textColor)), t.Title, bodyWidth) }
+func (t Titled) title() block { return block{}.add(bold(textStyle(11, textColor)), bodyWidth, t.Title) }
 
 func (s Stack) height() vg.Length {
 	height := -stackGap
 	for _, t := range s {
-		height += t.title().height() + t.Body.height() + stackGap
+		height += t.title().height + t.Body.height() + stackGap
 	}
 	return max(height, 0)
 }
 
 func (s Stack) draw(c draw.Canvas) {
 	for _, t := range s {
-		c.Max.Y = drawParagraphs(c, []paragraph{t.title()}, c.Min.X, c.Max.Y)
+		t.title().draw(c, c.Min.X, c.Max.Y)
+		c.Max.Y -= t.title().height
 		c.Min.Y = c.Max.Y - t.Body.height()
 		t.Body.draw(c)
 		c.Max.Y = c.Min.Y - stackGap

@@ -44,11 +44,17 @@ func Stroke(width vg.Length, c color.Color, dashes ...vg.Length) draw.LineStyle 
 	return draw.LineStyle{Color: c, Width: width, Dashes: dashes}
 }
 
+var gridLine = Stroke(0.5, gridGray)
+
+func sans(size vg.Length) font.Font {
+	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}
+}
+
 // textStyle returns left-aligned sans-serif text, with its anchor on the baseline.
 func textStyle(size vg.Length, c color.Color) text.Style {
 	return text.Style{
 		Color:   c,
-		Font:    font.Font{Typeface: "Liberation", Variant: "Sans", Size: size},
+		Font:    sans(size),
 		XAlign:  draw.XLeft,
 		YAlign:  draw.YBottom,
 		Handler: plot.DefaultTextHandler,
@@ -64,4 +70,14 @@ func bold(s text.Style) text.Style {
 func aligned(s text.Style, x text.XAlignment) text.Style {
 	s.XAlign = x
 	return s
+}
+
+// box returns the rectangle with these edges.
+func box(left, bottom, right, top vg.Length) vg.Rectangle {
+	return vg.Rectangle{Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: right, Y: top}}
+}
+
+func fill(c draw.Canvas, clr color.Color, r vg.Rectangle) {
+	c.SetColor(clr)
+	c.Fill(r.Path())
 }

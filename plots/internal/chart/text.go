@@ -9,41 +9,41 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// paragraph is text that is already split into lines.
-type paragraph struct {
-	style text.Style
-	lines []string
+// textLine is one line of a block.
+type textLine struct {
+	style  text.Style
+	text   string
+	bottom vg.Length // below the top of the block
 }
 
-// height returns the height of the lines, with a little space below the last one.
-func (p paragraph) height() vg.Length {
-	return vg.Length(len(p.lines))*leading(p.style) + 1.5
+// block is paragraphs that are already split into lines.
+type block struct {
+	lines         []textLine
+	width, height vg.Length
 }
 
-// leading is the distance between two lines.
-func leading(s text.Style) vg.Length { return s.Font.Size * 1.25 }
-
-func heightOf(all []paragraph) (height vg.Length) {
-	for _, p := range all {
-		height += p.height()
-	}
-	return height
-}
-
-// drawParagraphs draws from the top left corner and returns the bottom Y coordinate.
-func drawParagraphs(c draw.Canvas, all []paragraph, left, top vg.Length) vg.Length {
-	for _, p := range all {
-		for i, line := range p.lines {
-			drawText(c, p.style, left, top-vg.Length(i+1)*leading(p.style)+0.25*p.style.Font.Size, line)
+// add returns the block with further paragraphs of at most the given width.
+func (b block) add(style text.Style, width vg.Length, paragraphs ...string) block {
+	for _, s := range paragraphs {
+		for _, line := range wrap(style, s, width) {
+			b.height += 1.25 * style.Font.Size
+			b.width = max(b.width, style.Width(line))
+			b.lines = append(b.lines, textLine{style, line, b.height})
 		}
-		top -= p.height()
+		b.height += 1.5
 	}
-	return top
+	return b
+}
+
+// draw draws the block from its top left corner.
+func (b block) draw(c draw.Canvas, left, top vg.Length) {
+	for _, line := range b.lines {
+		drawText(c, line.style, left, top-line.bottom+0.25*line.style.Font.Size, line.text)
+	}
 }
 
 // wrap breaks text into lines of at most width, splitting words that are too wide.
-func wrap(style text.Style, s string, width vg.Length) paragraph {
-	p := paragraph{style: style}
+func wrap(style text.Style, s string, width vg.Length) (lines []string) {
 	current := ""
 	for _, word := range words(s) {
 		if joined := strings.TrimSpace(current + " " + word); style.Width(joined) <= width {
@@ -51,19 +51,19 @@ func wrap(style text.Style, s string, width vg.Length) paragraph {
 			continue
 		}
 		if current != "" {
-			p.lines = append(p.lines, strings.TrimSuffix(current, " ·"))
+			lines = append(lines, strings.TrimSuffix(current, " ·"))
 		}
 		for style.Width(word) > width {
 			n := fitLen(style, word, width)
-			p.lines = append(p.lines, word[:n])
+			lines = append(lines, word[:n])
 			word = word[n:]
 		}
 		current = word
 	}
 	if current != "" {
-		p.lines = append(p.lines, current)
+		lines = append(lines, current)
 	}
-	return p
+	return lines
 }
 
 // words splits text at possible line breaks, keeping a number with its unit.
@@ -127,34 +127,18 @@ func spread(want []vg.Length, gap, lo, hi vg.Length) []vg.Length {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return int(1e3 * (want[a] - want[b])) })
 
-	// Neighbors that are too close form a group. The group is centered on the mean
-	// of the positions that its members want.
-	type group struct {
-		sum vg.Length // of the positions that each member wants for the first one
-		n   int
-	}
-	first := func(g group) vg.Length {
-		return max(lo, min(g.sum/vg.Length(g.n), hi-vg.Length(g.n-1)*gap))
-	}
-	var groups []group
-	for _, i := range order {
-		groups = append(groups, group{want[i], 1})
-		for len(groups) > 1 {
-			before, last := groups[len(groups)-2], groups[len(groups)-1]
-			if first(before)+vg.Length(before.n)*gap <= first(last) {
-				break
-			}
-			shift := vg.Length(before.n) * gap * vg.Length(last.n)
-			groups = append(groups[:len(groups)-2], group{before.sum + last.sum - shift, before.n + last.n})
-		}
-	}
+	// Neighbors that are too close form a group, centered on the mean of what its members want.
+	// This is isotonic regression by its max-min formula, after the gaps are taken out.
 	placed := make([]vg.Length, len(want))
-	rank := 0
-	for _, g := range groups {
-		for k := range g.n {
-			placed[order[rank]] = first(g) + vg.Length(k)*gap
-			rank++
+	shift := lo
+	for from, i := range order {
+		lowest, sum := hi-vg.Length(len(want)-1)*gap, vg.Length(0)
+		for n, j := range order[from:] {
+			sum += want[j] - vg.Length(from+n)*gap
+			lowest = min(lowest, sum/vg.Length(n+1))
 		}
+		shift = max(shift, lowest)
+		placed[i] = shift + vg.Length(from)*gap
 	}
 	return placed
 }

@@ -37,98 +37,77 @@ func Number(v float64) string {
 	return strings.Replace(s, "-", "−", 1)
 }
 
+// A ticker returns the ticks from lo to hi, in order of importance. About maxLabels have a label.
+type ticker func(lo, hi float64, maxLabels int) []plot.Tick
+
 // linearTicks marks multiples of 1, 2 or 5 times a power of ten. We do not use
 // Gonum's own ticks, because there are at most four, even on a long axis.
-type linearTicks struct {
-	label    func(float64) string
-	maxTicks int
-}
-
-func (t linearTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
-	minStep := (hi - lo) / float64(max(t.maxTicks, 3))
-	step := math.Pow10(int(math.Floor(math.Log10(minStep))))
-	for _, m := range []float64{1, 2, 5, 10} {
-		if m*step >= minStep {
-			step *= m
-			break
-		}
-	}
-	for i := math.Ceil(lo / step); i*step <= hi; i++ {
-		ticks = append(ticks, plot.Tick{Value: i * step, Label: t.label(i * step)})
-	}
-	return ticks
-}
-
-// logTicks labels 1, 2 and 5 in each decade, or fewer to stay within maxTicks.
-type logTicks struct {
-	label    func(float64) string
-	maxTicks int
-}
-
-func (t logTicks) Ticks(lo, hi float64) []plot.Tick {
-	if hi < 4*lo {
-		return linearTicks(t).Ticks(lo, hi)
-	}
-	named := []float64{1, 2, 5}
-	if decades := math.Log10(hi / lo); 2*decades > float64(t.maxTicks) {
-		named = []float64{1}
-	} else if 3*decades > float64(t.maxTicks) {
-		named = []float64{1, 3}
-	}
-	var ticks []plot.Tick
-	for e := math.Floor(math.Log10(lo)); e <= math.Log10(hi); e++ {
-		for m := 1.0; m < 10; m++ {
-			tick := plot.Tick{Value: m * math.Pow10(int(e))}
-			if tick.Value < lo || tick.Value > hi {
-				continue
+func linearTicks(label func(float64) string) ticker {
+	return func(lo, hi float64, maxLabels int) (ticks []plot.Tick) {
+		minStep := (hi - lo) / float64(max(maxLabels, 3))
+		step := math.Pow10(int(math.Floor(math.Log10(minStep))))
+		for _, m := range []float64{1, 2, 5, 10} {
+			if m*step >= minStep {
+				step *= m
+				break
 			}
-			if slices.Contains(named, m) {
-				tick.Label = t.label(tick.Value)
-			}
-			ticks = append(ticks, tick)
 		}
+		for i := math.Ceil(lo / step); i*step <= hi; i++ {
+			ticks = append(ticks, plot.Tick{Value: i * step, Label: label(i * step)})
+		}
+		return ticks
 	}
-	return ticks
 }
 
-// ninesTicks labels the common percentiles, in order of importance.
-type ninesTicks struct{}
+// logTicks labels 1, 2 and 5 in each decade, or fewer. Gonum's own label only the 1.
+func logTicks(label func(float64) string) ticker {
+	return func(lo, hi float64, maxLabels int) (ticks []plot.Tick) {
+		if hi < 4*lo {
+			return linearTicks(label)(lo, hi, maxLabels)
+		}
+		named := []float64{1, 2, 5}
+		if decades := math.Log10(hi / lo); 2*decades > float64(maxLabels) {
+			named = []float64{1}
+		} else if 3*decades > float64(maxLabels) {
+			named = []float64{1, 3}
+		}
+		for e := math.Floor(math.Log10(lo)); e <= math.Log10(hi); e++ {
+			for m := 1.0; m < 10; m++ {
+				tick := plot.Tick{Value: m * math.Pow10(int(e))}
+				if slices.Contains(named, m) {
+					tick.Label = label(tick.Value)
+				}
+				if tick.Value >= lo && tick.Value <= hi {
+					ticks = append(ticks, tick)
+				}
+			}
+		}
+		return ticks
+	}
+}
 
-func (ninesTicks) Ticks(lo, hi float64) (ticks []plot.Tick) {
+// ninesTicks labels the common percentiles.
+func ninesTicks(_, hi float64, _ int) (ticks []plot.Tick) {
 	for _, q := range []float64{0.99, 0.9, 0.999, 0.9999, 0.5, 0.99999, 0.999999} {
-		if q >= lo && q <= hi {
+		if q <= hi {
 			ticks = append(ticks, plot.Tick{Value: q, Label: "P" + Number(q*100)})
 		}
 	}
 	return ticks
 }
 
-// spacedTicks drops labels that would overflow the page or overlap an earlier one, so the
-// wrapped Ticker must return ticks in order of importance.
-type spacedTicks struct {
-	plot.Ticker
-	scale  plot.Normalizer
-	length vg.Length
-	width  func(label string) vg.Length
-}
-
-func (r spacedTicks) Ticks(lo, hi float64) []plot.Tick {
+// dropCrowded removes the labels that would overflow the page or overlap an earlier one, on a
+// horizontal axis of the given length.
+func dropCrowded(ticks []plot.Tick, at func(float64) vg.Length, width func(string) vg.Length, length vg.Length) {
 	const gap, margin = 6, 18 // between labels, and to the right of the axis
-	type extent struct{ from, to vg.Length }
-	var taken []extent
-	ticks := r.Ticker.Ticks(lo, hi)
-	for i, tick := range ticks {
-		if tick.IsMinor() {
-			continue
+	half := func(t plot.Tick) vg.Length { return (width(t.Label) + gap) / 2 }
+	for i, t := range ticks {
+		overlaps := func(o plot.Tick) bool {
+			distance := at(t.Value) - at(o.Value)
+			return !o.IsMinor() && max(distance, -distance) < half(t)+half(o)
 		}
-		middle := vg.Length(r.scale.Normalize(lo, hi, tick.Value)) * r.length
-		half := (r.width(tick.Label) + gap) / 2
-		if middle+half > r.length+margin ||
-			slices.ContainsFunc(taken, func(o extent) bool { return middle-half < o.to && o.from < middle+half }) {
+		if at(t.Value)+half(t) > length+margin || slices.ContainsFunc(ticks[:i], overlaps) {
 			ticks[i].Label = ""
-			continue
 		}
-		taken = append(taken, extent{middle - half, middle + half})
 	}
-	return ticks
 }
