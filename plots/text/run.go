@@ -29,9 +29,12 @@ func WriteDetails(w io.Writer, r *results.Record) error {
 const timeLayout = "2006-01-02 15:04 UTC"
 
 func runHeader(r *results.Record) Section {
-	plan := r.Plan
+	plan, job := r.Plan, "acquire and release only"
+	if plan.Effect == results.EffectCharge {
+		job = "charging an order under the lock"
+	}
 	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s",
-		r.StartedAt.UTC().Format(timeLayout), describeJob(plan),
+		r.StartedAt.UTC().Format(timeLayout), job,
 		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"),
 		contention(plan))}
 	if drivers := plan.Drivers(); drivers != "" {
@@ -42,13 +45,6 @@ func runHeader(r *results.Record) Section {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
 	return Section{Lead: lead}
-}
-
-func describeJob(plan results.Plan) string {
-	if plan.Effect == results.EffectCharge {
-		return "charging an order under the lock"
-	}
-	return "acquire and release only"
 }
 
 // contention explains why operations wait for each other's locks.
@@ -148,7 +144,6 @@ func notes(r *results.Record) (notes []string) {
 	notes = append(notes,
 		"A cost is the interquartile mean of the differences from the first path in the same round, "+
 			"not the difference of two percentiles.",
-		"Rare stalls decide the job's P99, so its difference is often not resolved.",
 		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }

@@ -71,7 +71,8 @@ func TestSummary_Golden(t *testing.T) {
 				p.Runs[0].Errors = map[string]int64{"redis-oom": 375}
 				p.Runs[1].Driver.Excluded = 90
 				p.Runs[2] = resultstest.Run(2, slices.Repeat([]int64{300e6}, 500)...)
-				p.Runs[3].Spans[results.SpanJob] = resultstest.Run(3, 1e9).Spans[results.SpanJob] // the ledger's
+				ledger := resultstest.Run(2, append(slices.Repeat([]int64{300e6}, 499), 1e9)...)
+				p.Runs[2].Spans[results.SpanJob] = ledger.Spans[results.SpanJob]
 			})
 			r.Paths = append(r.Paths, remote.Paths...)
 		},

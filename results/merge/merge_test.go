@@ -273,8 +273,8 @@ func TestOpen_InconsistentShards(t *testing.T) {
 		{[]string{unsharded}, "LAST is not sharded: see lockcost run --shard"},
 		{[]string{merged}, "LAST is already merged"},
 		{[]string{one, two, truncated}, "LAST/run.json is incomplete or corrupt: unexpected end of JSON input"},
-		{[]string{one, two, other}, `LAST/run.json was written by an older lockcost (schema "lockcost/run/v0"; ` +
-			`this one reads "` + results.Schema + `"): measure again with this version, or use the older lockcost`},
+		{[]string{one, two, other}, `LAST/run.json has the schema "lockcost/run/v0", and ` +
+			`this lockcost reads "` + results.Schema + `": measure again with this version, or use the lockcost that wrote it`},
 		{[]string{one, two, filepath.Join(t.TempDir(), "absent")}, "cannot read the directory LAST: it does not exist"},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.Seed = 7 })}, different + "seed: 0 and 7"},
 		{[]string{one, two, edited(3, func(r *results.Record) { r.Plan.TTLNS = 7 })}, different + "ttl_ns: 0 and 7"},

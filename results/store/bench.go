@@ -62,7 +62,6 @@ func writeBench(w io.Writer, r *results.Record) error {
 // benchLines returns the lines of all runs with this verdict.
 func benchLines(r *results.Record, verdict results.Verdict) []string {
 	var lines []string
-
 	for _, p := range controlsLast(r) {
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {

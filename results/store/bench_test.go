@@ -12,7 +12,6 @@ import (
 	"golang.org/x/perf/benchfmt"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 	"lockcost/results/resultstest"
 )
 
@@ -25,51 +24,27 @@ func benchText(t *testing.T, r *results.Record) string {
 	return out.String()
 }
 
-func TestWriteBench_Format(t *testing.T) {
+func TestWriteBench_Golden(t *testing.T) {
 	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 3000, Spans: map[results.SpanName]results.Span{
 		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000),
 		results.SpanLag: resultstest.SpanOf(50_000)}}
-	r := &results.Record{Plan: results.Plan{Effect: results.EffectCharge, RatePerS: 1_000_000},
-		Environment: results.Environment{OS: "linux", CPU: "a CPU"},
-		Paths: []results.Path{{Path: "setnx-wait", Options: map[string]string{"round-trips": "2"},
-			Conditions: results.Conditions{RatePerS: 1e6, Effect: results.EffectCharge,
-				Network: results.Network{ReplicaRTTNS: 1e6}}, Runs: []results.Run{run}}}}
-	resultstest.Golden(t, "bench-charge.txt", benchText(t, r))
-	r.Paths[0].Effect = results.EffectNone
-	resultstest.Golden(t, "bench-no-charge.txt", benchText(t, r))
-}
-
-func TestWriteBench_LocklessPath(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000,
-		Spans: map[results.SpanName]results.Span{results.SpanAcquire: resultstest.SpanOf(100),
-			results.SpanJob: resultstest.SpanOf(2_000_000)}}
-	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge},
-		Paths: []results.Path{{Path: "optimistic", Conditions: results.Conditions{Effect: results.EffectCharge},
-			Runs: []results.Run{run}}}})
-	resultstest.Golden(t, "bench-lockless.txt", text)
-}
-
-func TestWriteBench_ConfigLines(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 6000,
-		Spans: map[results.SpanName]results.Span{results.SpanJob: resultstest.SpanOf(2_000_000)}}
-	text := benchText(t, &results.Record{Plan: results.Plan{Effect: results.EffectCharge, Orders: 1, HoldNS: 5e6},
-		Paths: []results.Path{{Path: "setnx", Runs: []results.Run{run}}}})
-	resultstest.Golden(t, "bench-config.txt", text)
-}
-
-func TestWriteBench_MissingPercentiles(t *testing.T) {
-	h := hlog.NewHistogram()
-	for range 200 {
-		h.Record(1000)
+	path := func(name string, effect results.Effect, runs ...results.Run) results.Path {
+		return results.Path{Path: name, Conditions: results.Conditions{RatePerS: 1e6, Effect: effect}, Runs: runs}
 	}
-	span := h.Span()
-	r := &results.Record{Paths: []results.Path{{Path: "setnx", Runs: []results.Run{
-		{Verdict: results.Valid, Completed: 200, Granted: 200,
-			Spans: map[results.SpanName]results.Span{results.SpanAcquire: span}},
-		{Verdict: results.Valid},
-	}}, resultstest.FailingPath()}}
-	// 200 samples have a P50 and no P99. A run without operations has no line, but a failing path has.
-	resultstest.Golden(t, "bench-missing-percentiles.txt", benchText(t, r))
+	wait := path("setnx-wait", results.EffectCharge, run)
+	wait.Options, wait.ReplicaRTTNS = map[string]string{"round-trips": "2"}, 1e6
+	resultstest.Golden(t, "bench.txt", benchText(t, &results.Record{
+		Plan:        results.Plan{Orders: 1, HoldNS: 5e6},
+		Environment: results.Environment{OS: "linux", CPU: "a CPU"},
+		Paths: []results.Path{
+			wait,
+			path("fencing", results.EffectNone, run), // no BenchmarkCharge
+			path("optimistic", results.EffectCharge, run), // no BenchmarkAcquire
+			// 200 samples have a P50 and no P99. A run without operations has no line, but a failing path has.
+			path("setnx", results.EffectNone, resultstest.Run(0, slices.Repeat([]int64{1000}, 200)...), resultstest.Run(1)),
+			resultstest.FailingPath(),
+		},
+	}))
 }
 
 func TestWriteBench_Benchfmt(t *testing.T) {

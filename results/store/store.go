@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/gofrs/flock"
 
@@ -254,17 +253,11 @@ func checkSchema(content []byte, schema string) error {
 	if err := json.Unmarshal(content, &head); err != nil {
 		return fmt.Errorf("is incomplete or corrupt: %w", err)
 	}
-	var got, want int
-	kind := schema[:strings.LastIndex(schema, "v")+1]
-	_, _ = fmt.Sscanf(schema, kind+"%d", &want)
-	switch n, _ := fmt.Sscanf(head.Schema, kind+"%d", &got); {
-	case head.Schema == schema:
-		return nil
-	case n == 1 && got < want:
-		return fmt.Errorf("was written by an older lockcost (schema %q; this one reads %q): "+
-			"measure again with this version, or use the older lockcost", head.Schema, schema)
+	if head.Schema != schema {
+		return fmt.Errorf("has the schema %q, and this lockcost reads %q: "+
+			"measure again with this version, or use the lockcost that wrote it", head.Schema, schema)
 	}
-	return fmt.Errorf("has the schema %q, and this lockcost reads %q", head.Schema, schema)
+	return nil
 }
 
 // addUnfinished recovers from the interval logs the runs that were in progress when the

@@ -132,13 +132,11 @@ func TestCreate_InvalidDir(t *testing.T) {
 func TestLoad_Errors(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "run.json")
-	const reads = `, and this lockcost reads "lockcost/run/v5"`
+	const reads = `, and this lockcost reads "lockcost/run/v5": ` +
+		"measure again with this version, or use the lockcost that wrote it"
 	for content, want := range map[string]string{
-		`{"schema": "lockcost/run/v5", `: "is incomplete or corrupt: ",
-		`{"schema": "lockcost/run/v1"}`: `was written by an older lockcost (schema "lockcost/run/v1"; ` +
-			`this one reads "lockcost/run/v5"): measure again with this version, or use the older lockcost`,
-		`{"schema": "lockcost/run/v9"}`:             `has the schema "lockcost/run/v9"` + reads,
-		`{"schema": "lockcost/other/v22"}`:          `has the schema "lockcost/other/v22"` + reads,
+		`{"schema": "lockcost/run/v5", `:            "is incomplete or corrupt: ",
+		`{"schema": "lockcost/run/v1"}`:             `has the schema "lockcost/run/v1"` + reads,
 		`{"a": 1}`:                                  `has the schema ""` + reads,
 		`{"schema": "lockcost/run/v5", "paths": 3}`: "does not match its schema: ",
 	} {

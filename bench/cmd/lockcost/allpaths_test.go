@@ -17,16 +17,10 @@ func TestRun_AllPathsOnHotOrders(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, table, stderr := call(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--orders", "2",
+	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--orders", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--redlock-nodes", "3", "--out", dir, "--quiet")
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
-	}
-	record, err := store.Runs.Load(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := must(store.Runs.Load(dir))(t)
 	seen := map[string]bool{}
 	for _, p := range record.Paths {
 		seen[p.Path] = true
@@ -69,16 +63,9 @@ func TestRun_WaitAOF(t *testing.T) {
 			continue
 		}
 		dir := filepath.Join(t.TempDir(), "run")
-		status, _, stderr := call(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
+		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
-		if status != exitOK && status != exitInconclusive {
-			t.Errorf("%s: status %d, want 0 or 3: %s", v.Name, status, stderr)
-			continue
-		}
-		record, err := store.Runs.Load(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		record := must(store.Runs.Load(dir))(t)
 		for _, p := range record.Paths {
 			want := map[string]int{"setnx": 0, "waitaof": 2}
 			if disks, owned := want[p.Path]; owned && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {

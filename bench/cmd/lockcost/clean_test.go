@@ -153,10 +153,7 @@ func (d *deployment) signalRun(t *testing.T, paths string, signal syscall.Signal
 
 func (d *deployment) testComplete(t *testing.T, paths string) {
 	dir := filepath.Join(t.TempDir(), "run")
-	status, _, stderr := call(t, d.runArgs(paths, dir, 1)...)
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("run: got status %d, want 0 or 3: %s", status, stderr)
-	}
+	callDone(t, d.runArgs(paths, dir, 1)...)
 	d.checkContents(t, d.before)
 	if stats := d.redis[0].Info(t.Context(), "commandstats").Val(); strings.Contains(stats, "cmdstat_scan") {
 		t.Error("the run used SCAN")

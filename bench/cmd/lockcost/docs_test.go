@@ -16,10 +16,7 @@ func readDocs(t *testing.T) map[string]string {
 	for _, pattern := range []string{"README.md", "*/*.md", "*/*/README.md", "*/*/*/README.md"} {
 		files, _ := filepath.Glob("../../../" + pattern)
 		for _, file := range files {
-			data, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			data := must(os.ReadFile(file))(t)
 			docs[file] = string(data)
 		}
 	}
@@ -48,10 +45,7 @@ func TestDocs_Links(t *testing.T) {
 // anchors returns the IDs that GitHub gives the headings of a Markdown file.
 func anchors(t *testing.T, file string) (ids []string) {
 	t.Helper()
-	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := must(os.ReadFile(file))(t)
 	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(string(data), -1) {
 		id := regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(heading[1]), "")
 		ids = append(ids, strings.ReplaceAll(id, " ", "-"))

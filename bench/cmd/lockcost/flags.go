@@ -121,20 +121,6 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
-// allowSpaces lets a list of durations have spaces after its commas: "0, 1ms".
-func allowSpaces(flag *pflag.Flag) {
-	if flag.Value.Type() == "durationSlice" {
-		flag.Value = spacedList{flag.Value, flag.Value.(pflag.SliceValue)}
-	}
-}
-
-type spacedList struct {
-	pflag.Value
-	pflag.SliceValue
-}
-
-func (s spacedList) Set(list string) error { return s.Value.Set(strings.ReplaceAll(list, " ", "")) }
-
 // splitList splits a comma-separated list of names, ignoring spaces.
 func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
 

@@ -13,16 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/google/go-cmp/cmp"
-
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
-	"lockcost/env/process/processtest"
 	"lockcost/results/store"
 )
 
@@ -31,10 +29,7 @@ const manifests = "../../kubernetes/"
 // job reads the Job, which is the last document of a manifest.
 func job(t *testing.T, name string) batch.Job {
 	t.Helper()
-	text, err := os.ReadFile(manifests + name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := must(os.ReadFile(manifests + name))(t)
 	documents := bytes.Split(text, []byte("\n---\n"))
 	var found batch.Job
 	if err := yaml.Unmarshal(documents[len(documents)-1], &found); err != nil {
@@ -65,8 +60,8 @@ func arguments(j batch.Job, values ...string) []string {
 func TestManifests_RunAndMerge(t *testing.T) {
 	envtest.Long(t)
 	loadJob, mergeJob := job(t, "load.yaml"), job(t, "merge.yaml")
-	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
-	program, before := build(t), contents(t, stack)
+	d := deploy(t, env.Spec{})
+	program, stack := build(t), d.stack
 
 	// One driver's arrivals are 10 ms apart, longer than the hold time, so any contention
 	// comes from the other drivers.
@@ -99,19 +94,11 @@ func TestManifests_RunAndMerge(t *testing.T) {
 			break
 		}
 	}
-	if after := contents(t, stack); after != before {
-		t.Errorf("the servers hold %s\nwant as before: %s", after, before)
-	}
+	d.checkContents(t, d.before)
 
-	status, table, stderr := call(t, arguments(mergeJob, "/results", volume)...)
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("merge: got status %d, want 0 or 3: %s", status, stderr)
-	}
+	table, _ := callDone(t, arguments(mergeJob, "/results", volume)...)
 	merged := filepath.Join(volume, "load", "merged")
-	record, err := store.Runs.Load(merged)
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := must(store.Runs.Load(merged))(t)
 	for _, p := range record.Paths {
 		for _, r := range p.Runs {
 			if r.Offered != rate*seconds || r.Offered != r.Completed+r.Expired {
@@ -132,10 +119,7 @@ func TestManifests_RunAndMerge(t *testing.T) {
 	if record.Anomalies != nil {
 		t.Errorf("got anomalies %v, want none", record.Anomalies)
 	}
-	status, again, stderr := call(t, "plot", merged, "--out", filepath.Join(volume, "figures"))
-	if status != exitOK || again != table {
-		t.Errorf("plot: got status %d (%s) and\n%s\nwant status 0 and\n%s", status, stderr, again, table)
-	}
+	checkPlot(t, merged, table)
 }
 
 // missed reports whether a driver missed the start of a slice.
@@ -143,10 +127,7 @@ func missed(t *testing.T, load string) bool {
 	t.Helper()
 	dirs, _ := filepath.Glob(filepath.Join(load, "*"))
 	for _, dir := range dirs {
-		record, err := store.Runs.Load(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		record := must(store.Runs.Load(dir))(t)
 		for _, p := range record.Paths {
 			for _, r := range p.Runs {
 				if r.Offered == 0 {

@@ -33,9 +33,6 @@ func tuned(args []string) bool {
 	return err == nil && slices.Contains(tunedCommands, command.Name())
 }
 
-// version is set by release builds: -ldflags "-X main.version=1.2.3".
-var version string
-
 func main() {
 	reexec.Main(subprocesses()...)
 	if tuned(os.Args[1:]) {

@@ -54,10 +54,7 @@ func TestScripts_Postgres(t *testing.T) {
 }
 
 func runScripts(t *testing.T, dir string) {
-	reference, err := filepath.Abs("../../../results/reference")
-	if err != nil {
-		t.Fatal(err)
-	}
+	reference := must(filepath.Abs("../../../results/reference"))(t)
 	testscript.Run(t, testscript.Params{
 		Dir:           dir,
 		UpdateScripts: *resultstest.Update,

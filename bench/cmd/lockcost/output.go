@@ -7,6 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"lockcost/plots/text"
+	"lockcost/results"
 )
 
 // output holds the output flags that all subcommands share.
@@ -43,4 +46,16 @@ func (o *output) print(c *cobra.Command, result any, write func(io.Writer) error
 	encoder := json.NewEncoder(c.OutOrStdout())
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(result)
+}
+
+func detailsFlag(c *cobra.Command, details *bool) {
+	c.Flags().BoolVar(details, "details", false, "print every table and note after the summary")
+}
+
+func writeRun(w io.Writer, record *results.Record, details bool) error {
+	if err := text.WriteSummary(w, record); err != nil || !details {
+		return err
+	}
+	fmt.Fprintln(w)
+	return text.WriteDetails(w, record)
 }

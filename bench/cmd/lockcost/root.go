@@ -53,6 +53,9 @@ func oneLine(err error) string {
 	return strings.ReplaceAll(strings.Join(lines, "; "), ":; ", ": ")
 }
 
+// version is set by release builds: -ldflags "-X main.version=1.2.3".
+var version string
+
 func init() { cobra.EnableCommandSorting = false }
 
 func newRoot() *cobra.Command {
@@ -113,8 +116,5 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 		newEnv(),
 		newClean(),
 	)
-	for _, c := range root.Commands() {
-		c.Flags().VisitAll(allowSpaces)
-	}
 	return root
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -149,16 +150,13 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	return p.Check()
 }
 
-// prepare extends check with what only `lockcost run` has: the SLO gate.
-func (f *runFlags) prepare(c *cobra.Command) error {
-	if err := f.check(c); err != nil {
-		return err
-	}
-	return f.checkSLOs()
-}
-
 func (f *runFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Runs, f.prepare)
+	m, err := begin(c, &f.output, store.Runs, func(c *cobra.Command) error {
+		if err := f.check(c); err != nil {
+			return err
+		}
+		return checkSLOs(f.slos, f.plan)
+	})
 	if err != nil {
 		return err
 	}
@@ -176,7 +174,13 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		count:     (*results.Record).Count,
 		write:     func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
 		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },
-		gate:      f.enforceSLOs,
+		gate: func(c *cobra.Command, r *results.Record) error {
+			err := enforceSLOs(f.slos, r)
+			if err == nil && f.slos != nil {
+				f.log(c, "SLO met by all paths:", strings.Join(f.sloArgs, ", "))
+			}
+			return err
+		},
 		problems: func(r *results.Record) string {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
@@ -184,16 +188,4 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
 		},
 	})
-}
-
-func detailsFlag(c *cobra.Command, details *bool) {
-	c.Flags().BoolVar(details, "details", false, "print every table and note after the summary")
-}
-
-func writeRun(w io.Writer, record *results.Record, details bool) error {
-	if err := text.WriteSummary(w, record); err != nil || !details {
-		return err
-	}
-	fmt.Fprintln(w)
-	return text.WriteDetails(w, record)
 }

@@ -39,15 +39,9 @@ func TestRun_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, table, stderr := call(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
+	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
 		"--duration", "1s", "--warmup", "200ms", "--quiet")
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
-	}
-	record, err := store.Runs.Load(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := must(store.Runs.Load(dir))(t)
 	if len(record.Paths) != 5 || record.Interrupted {
 		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
 	}
@@ -137,13 +131,10 @@ func TestRun_JSON(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	status, stdout, stderr := call(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
+	stdout, stderr := callDone(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
 		"--ledger", "none",
 		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas",
 		"0", "--quiet")
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
-	}
 	var printed results.Record
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {
 		t.Fatal(err)
@@ -164,18 +155,9 @@ func TestRun_JSON(t *testing.T) {
 
 func TestRun_ExternalServersUnchanged(t *testing.T) {
 	t.Parallel()
-	stack := processtest.Start(t, env.Spec{Replicas: 1, Ledger: true})
-	before := contents(t, stack)
-	dir := filepath.Join(t.TempDir(), "run")
-	status, _, stderr := call(t, "run", "--out", dir, "--redis", stack.Redis.Primary,
-		"--replica-addrs", stack.Redis.Replicas[0], "--ledger", stack.Ledger,
-		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--quiet")
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
-	}
-	if after := contents(t, stack); after != before {
-		t.Errorf("the servers hold %s\nwant as before: %s", after, before)
-	}
+	d := deploy(t, env.Spec{})
+	d.flags = append(d.flags, "--replica-addrs", d.stack.Redis.Replicas[0])
+	d.testComplete(t, defaultPaths)
 }
 
 func TestRun_MissingReplica(t *testing.T) {
@@ -193,11 +175,7 @@ func TestRun_MissingReplica(t *testing.T) {
 func build(t *testing.T) string {
 	t.Helper()
 	needServers(t)
-	program, err := exec.LookPath("lockcost")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return program
+	return must(exec.LookPath("lockcost"))(t)
 }
 
 // start starts a run and returns once it has saved n rounds of any path.
@@ -253,30 +231,20 @@ func TestRun_Resume(t *testing.T) {
 	if status := c.ProcessState.ExitCode(); status != exitInterrupted {
 		t.Errorf("status %d, want 130: %s", status, stderr.String())
 	}
-	record, err := store.Runs.Load(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := must(store.Runs.Load(dir))(t)
 	if !record.Interrupted || savedRuns(dir) < 4 {
 		t.Errorf("got interrupted %v, %d runs saved; want true, at least 4", record.Interrupted, savedRuns(dir))
 	}
 	checkNoLeftovers(t, dir, temp)
 	runs, before := savedRuns(dir), record.Paths[0].Runs[0]
-	if status, _, stderr := call(t, "run", "--out", dir, "--rounds", "5"); status != exitUsage ||
-		!strings.Contains(stderr, "cannot resume: --rounds was 12, now 5") {
-		t.Errorf("with other flags: got status %d and %q, want status 2 and the change of --rounds", status, stderr)
-	}
+	wantUsageError(t, "cannot resume: --rounds was 12, now 5", "run", "--out", dir, "--rounds", "5")
 	failing := exec.Command(program, "run", "--out", dir, "--quiet")
 	failing.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
 	if out, _ := failing.CombinedOutput(); failing.ProcessState.ExitCode() != exitFailed || savedRuns(dir) != runs {
 		t.Errorf("without servers: %v, and %d of %d runs are saved: %s", failing.ProcessState, savedRuns(dir), runs, out)
 	}
-	if status, _, stderr := call(t, "run", "--out", dir, "--quiet"); status != exitOK && status != exitInconclusive {
-		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
-	}
-	if record, err = store.Runs.Load(dir); err != nil {
-		t.Fatal(err)
-	}
+	callDone(t, "run", "--out", dir, "--quiet")
+	record = must(store.Runs.Load(dir))(t)
 	for _, p := range record.Paths {
 		if len(p.Runs) < record.Plan.Rounds {
 			t.Errorf("resumed: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)

@@ -22,10 +22,7 @@ const (
 func referenceFailovers(t *testing.T) (records []*results.Failover) {
 	t.Helper()
 	for _, dir := range []string{"matrix", "guards", "services", "waitaof", "clients"} {
-		record, err := store.Failovers.Load(referenceDir + "failover/" + dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		record := must(store.Failovers.Load(referenceDir + "failover/" + dir))(t)
 		records = append(records, record)
 	}
 	return records
@@ -42,10 +39,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, want, _ := strings.Cut(page.String(), "\n\n") // without the heading
-	readme, err := os.ReadFile("../../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	readme := must(os.ReadFile("../../../README.md"))(t)
 	if !strings.Contains(string(readme), want) {
 		t.Errorf("README.md lacks the matrix of the reference trials:\n%s", want)
 	}
@@ -53,10 +47,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 
 // README's recommendation follows from the counted work and the trials of the paths with a lock.
 func TestREADME_Recommendation(t *testing.T) {
-	run, err := store.Runs.Load(referenceDir + "remedies")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := must(store.Runs.Load(referenceDir + "remedies"))(t)
 	records := referenceFailovers(t)
 	var candidates []analysis.Candidate
 	for _, p := range results.Comparisons(run.Paths)[0].Subjects() {

@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
-
+	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -25,14 +24,13 @@ func parseSLOs(args []string) (slos []results.SLO, err error) {
 }
 
 // checkSLOs rejects objectives that the planned run could never decide.
-func (f *runFlags) checkSLOs() error {
-	p := f.plan
+func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 	samples := int64(p.Rate * p.Duration.Seconds() * float64(p.Rounds))
-	for _, slo := range f.slos {
+	for _, slo := range slos {
 		// A run without a P99 is inconclusive, whatever the SLO.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
-			experiment.ErrorIf(f.shard != "", "--slo cannot be used with --shard: one driver sees only part of the load"),
+			experiment.ErrorIf(p.Shard.Count > 0, "--slo cannot be used with --shard: one driver sees only part of the load"),
 			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
 			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),
@@ -45,9 +43,9 @@ func (f *runFlags) checkSLOs() error {
 
 // enforceSLOs returns an error with status 4 if a path missed an SLO, or with status 3 if
 // that is unknown for any path.
-func (f *runFlags) enforceSLOs(c *cobra.Command, record *results.Record) error {
+func enforceSLOs(slos []results.SLO, record *results.Record) error {
 	var missed, unknown []error
-	for _, slo := range f.slos {
+	for _, slo := range slos {
 		details := map[analysis.SLOOutcome][]string{}
 		for _, check := range analysis.CheckSLO(record, slo) {
 			details[check.Outcome] = append(details[check.Outcome], check.Detail)
@@ -64,8 +62,6 @@ func (f *runFlags) enforceSLOs(c *cobra.Command, record *results.Record) error {
 		return &statusError{exitViolation, errors.Join(append(missed, unknown...)...)}
 	case unknown != nil:
 		return &statusError{exitInconclusive, errors.Join(unknown...)}
-	case f.slos != nil:
-		f.log(c, "SLO met by all paths:", strings.Join(f.sloArgs, ", "))
 	}
 	return nil
 }

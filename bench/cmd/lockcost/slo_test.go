@@ -8,10 +8,7 @@ import (
 )
 
 func TestEnforceSLOs_ExitStatus(t *testing.T) {
-	record, err := store.Runs.Load("../../../results/reference/charge")
-	if err != nil {
-		t.Fatal(err)
-	}
+	record := must(store.Runs.Load("../../../results/reference/charge"))(t)
 	skipped := []string{"path waitaof: needs fsync"}
 	for _, c := range []struct {
 		slos, skipped []string
@@ -22,13 +19,9 @@ func TestEnforceSLOs_ExitStatus(t *testing.T) {
 		{[]string{"p99=500ms"}, skipped, exitInconclusive},
 		{[]string{"p99=500ms", "p50=1us"}, skipped, exitViolation},
 	} {
-		f := runFlags{output: output{quiet: true}}
-		if f.slos, err = parseSLOs(c.slos); err != nil {
-			t.Fatal(err)
-		}
 		record.Plan.NotRun = c.skipped
 		got := exitOK
-		err := f.enforceSLOs(nil, record)
+		err := enforceSLOs(must(parseSLOs(c.slos))(t), record)
 		if status, ok := errors.AsType[*statusError](err); ok {
 			got = status.status
 		}

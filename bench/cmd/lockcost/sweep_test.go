@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,14 +29,8 @@ func TestSweep_SavedResults(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
-	status, table, stderr := call(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--quiet")...)
-	if status != exitOK && status != exitInconclusive {
-		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
-	}
-	record, err := store.Sweeps.Load(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	table, _ := callDone(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--quiet")...)
+	record := must(store.Sweeps.Load(dir))(t)
 	if record.Interrupted || len(record.Limits) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
 		t.Errorf("got %d limits, interrupted %v, SLOs %v; want 2, false, p50=500ms first",
 			len(record.Limits), record.Interrupted, record.Search.SLOs)
@@ -75,10 +70,7 @@ func TestSweep_Resume(t *testing.T) {
 			wantUsageError(t, "is locked by another lockcost", smallSweep(dir)...)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
-			before, err := store.Sweeps.Load(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			before := must(store.Sweeps.Load(dir))(t)
 			if signal == os.Interrupt {
 				if status := c.ProcessState.ExitCode(); status != exitInterrupted ||
 					!strings.Contains(stderr.String(), "resume with") {
@@ -90,26 +82,17 @@ func TestSweep_Resume(t *testing.T) {
 				t.Error("Interrupted = false, want true")
 			}
 			wantUsageError(t, "--repeat was 6, now 5", smallSweep(dir, "--paths", "setnx", "--repeat", "5")...)
-			status, _, errs := call(t, "sweep", "--out", dir, "--quiet")
-			if status != exitOK && status != exitInconclusive {
-				t.Fatalf("resuming: got status %d, want 0 or 3: %s", status, errs)
-			}
-			after, err := store.Sweeps.Load(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			callDone(t, "sweep", "--out", dir, "--quiet")
+			after := must(store.Sweeps.Load(dir))(t)
 			if after.Interrupted || !after.Limits[0].Confirmed {
 				t.Errorf("after resuming: got interrupted %v, %+v; want false and a confirmed limit",
 					after.Interrupted, after.Limits[0])
 			}
 			for _, p := range before.Points {
-				var same *results.Point
-				for i := range after.Points {
-					if after.Points[i].Conditions == p.Conditions {
-						same = &after.Points[i]
-					}
+				kept := func(q results.Point) bool {
+					return q.Conditions == p.Conditions && len(q.Runs) >= len(p.Runs) && q.Probes[0].StartedAt == p.Probes[0].StartedAt
 				}
-				if same == nil || len(same.Runs) < len(p.Runs) || same.Probes[0].StartedAt != p.Probes[0].StartedAt {
+				if !slices.ContainsFunc(after.Points, kept) {
 					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)
 				}
 			}

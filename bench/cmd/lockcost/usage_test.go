@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +20,16 @@ func call(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	status = run(t.Context(), args, &out, &errs)
 	return status, out.String(), errs.String()
+}
+
+// callDone runs a command that must finish. A short measurement may be inconclusive.
+func callDone(t *testing.T, args ...string) (stdout, stderr string) {
+	t.Helper()
+	status, stdout, stderr := call(t, args...)
+	if status != exitOK && status != exitInconclusive {
+		t.Fatalf("lockcost %q: got status %d, want 0 or 3: %s", args, status, stderr)
+	}
+	return stdout, stderr
 }
 
 // wantUsageError checks a usage error that depends on a live run. The others are in usage.golden.
@@ -105,19 +114,6 @@ func checkWidth(t *testing.T, command string) string {
 		}
 	}
 	return stdout
-}
-
-func TestDurationList_Spaces(t *testing.T) {
-	c, _, err := newRoot().Find([]string{"run"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.ParseFlags([]string{"--replica-rtt", "0, 1ms"}); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := storedArgs(c), []string{"--replica-rtt=0s", "--replica-rtt=1ms"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
 
 func TestInterruptedAtStart(t *testing.T) {

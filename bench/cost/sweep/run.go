@@ -49,7 +49,9 @@ func Sweep(
 		t.Driver = previous.Driver
 	}
 	s := &sweep{plan: plan, testbed: t, dir: dir, watch: watch, record: record}
-	err = s.run(ctx)
+	if err = s.save(); err == nil {
+		err = s.search(ctx)
+	}
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, s.save())
 }
@@ -69,13 +71,6 @@ type sweep struct {
 	dir     *store.Dir[results.Capacity]
 	watch   func(experiment.Progress)
 	record  *results.Capacity
-}
-
-func (s *sweep) run(ctx context.Context) error {
-	if err := s.save(); err != nil {
-		return err
-	}
-	return s.search(ctx)
 }
 
 func (s *sweep) save() error {

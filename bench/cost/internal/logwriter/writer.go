@@ -1,9 +1,9 @@
 // Package logwriter writes the interval logs of runs in progress.
 //
-// Encoding an interval's histograms takes milliseconds, which would delay operations on
-// the driver's CPU. A helper process does it instead, at idle priority on the servers'
-// CPUs. Requests are self-contained and idempotent: if the process dies, a new one
-// retries, and as a last resort the driver writes the log itself.
+// Encoding a second of one path takes about 5 ms and allocates 7 MB (hlog's BenchmarkWrite).
+// For five paths on the driver's one CPU that would move the P99, so a helper process does it,
+// at idle priority on the servers' CPUs. Requests are self-contained and idempotent: if the
+// process dies, the driver executes that request itself, and starts a new one for the next.
 //
 // The log of a short run needs no process. The driver writes it when the run has ended.
 package logwriter
@@ -61,19 +61,10 @@ func (w *Writer) do(req request) (end int64, err error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for range 2 {
-		if w.process == nil {
-			ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
-			err = w.start(ctx)
-			cancel()
-		}
-		if err != nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
-		err = w.process.Call(ctx, req, &end)
-		cancel()
-		if err == nil {
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+	defer cancel()
+	if w.process != nil || w.start(ctx) == nil {
+		if w.process.Call(ctx, req, &end) == nil {
 			return end, nil
 		}
 		_ = w.process.Close() // it has already failed

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func begin(t *testing.T, dir string) (*Writer, *Log) {
+func begin(t *testing.T, dir string) *Log {
 	t.Helper()
 	w, err := New(t.Context())
 	if err != nil {
@@ -35,7 +35,7 @@ func begin(t *testing.T, dir string) (*Writer, *Log) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return w, l
+	return l
 }
 
 // add logs an interval with ten operations.
@@ -89,7 +89,7 @@ func killChild(t *testing.T) {
 // an interval.
 func TestWriter_ProcessKilled(t *testing.T) {
 	dir := t.TempDir()
-	_, l := begin(t, dir)
+	l := begin(t, dir)
 	for second := range 100 {
 		if second%25 == 10 {
 			await(t, dir, int64(second)*10)
@@ -109,7 +109,7 @@ func TestWriter_ProcessKilled(t *testing.T) {
 
 func TestWriter_WriteError(t *testing.T) {
 	dir := t.TempDir()
-	_, l := begin(t, dir)
+	l := begin(t, dir)
 	if err := os.Mkdir(filepath.Join(dir, "setnx.hlog"), 0o755); err != nil {
 		t.Fatal(err)
 	}
