@@ -199,3 +199,7 @@ func words(text string) []string {
 	}
 	return words
 }
+
+func nonEmpty(texts []string) []string {
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}

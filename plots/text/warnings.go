@@ -28,10 +28,6 @@ func Warnings(r *results.Record) []string {
 	})
 }
 
-func nonEmpty(texts []string) []string {
-	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
-}
-
 func errorNote(paths []*results.Path) string {
 	all := analysis.CountOutcomes(paths...)
 	if all.Errors == 0 {

@@ -105,9 +105,13 @@ func (f *externalFlags) provider() (external.Provider, error) {
 	return p, p.Check()
 }
 
-// describe returns one line with the servers and where each address came from, without
-// passwords. The addresses must have been validated.
-func (f *externalFlags) describe() string {
+// announce prints the validated addresses to stderr, without passwords. If any came from a
+// variable or a file, it does so even when quiet: the user may have forgotten that setting.
+func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
+	f.set.VisitAll(func(flag *pflag.Flag) { quiet = quiet && annotation(flag, keyOrigin) == "" })
+	if quiet {
+		return
+	}
 	names := []string{"redis", "sentinel", "ledger", "redlock"}
 	for _, service := range workloads.Services() {
 		names = append(names, service.Name)
@@ -119,14 +123,5 @@ func (f *externalFlags) describe() string {
 			servers = append(servers, fmt.Sprintf("%s (%s)", value, origin(flag)))
 		}
 	}
-	return "Using " + strings.Join(servers, ", ")
-}
-
-// announce prints the servers to stderr. If any came from a variable or a file, it does
-// so even when quiet: the user may have forgotten that setting.
-func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
-	f.set.VisitAll(func(flag *pflag.Flag) { quiet = quiet && annotation(flag, keyOrigin) == "" })
-	if !quiet {
-		fmt.Fprintln(c.ErrOrStderr(), f.describe())
-	}
+	fmt.Fprintln(c.ErrOrStderr(), "Using", strings.Join(servers, ", "))
 }

@@ -44,19 +44,14 @@ var briefFlags = map[string][]string{
 	"clean":    {"redis", "sentinel", "ledger"},
 }
 
-// briefFlagHelp formats the named flags in one block.
-func briefFlagHelp(c *cobra.Command, names []string) string {
-	set := &pflag.FlagSet{}
-	for _, name := range append(names, "help-all") {
-		set.AddFlag(c.Flag(name))
-	}
-	return "\nFlags:\n" + set.FlagUsagesWrapped(helpWidth)
-}
-
 // flagHelp formats the flags of a command by group.
 func flagHelp(c *cobra.Command) string {
 	if names := briefFlags[c.Name()]; names != nil && !c.Flag("help-all").Changed {
-		return briefFlagHelp(c, names)
+		set := &pflag.FlagSet{}
+		for _, name := range append(names, "help-all") {
+			set.AddFlag(c.Flag(name))
+		}
+		return "\nFlags:\n" + set.FlagUsagesWrapped(helpWidth)
 	}
 	var headings []string
 	groups := map[string]*pflag.FlagSet{groupGeneral: {}}

@@ -102,12 +102,12 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 	next := strings.Replace(m.next, "lockcost ", m.command.Root().CommandPath()+" ", 1)
 	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, next)
 	err = errors.Join(err, printed, m.dir.Close())
-	if interrupted() && (a.resumable == nil || !a.resumable(record)) {
-		return &statusError{exitInterrupted, errors.Join(err, errors.New("interrupted"))}
-	}
 	if interrupted() {
-		again := resumeCommand(m.command, m.output.out)
-		return &statusError{exitInterrupted, errors.Join(err, fmt.Errorf("interrupted; resume with: %s", again))}
+		message := "interrupted"
+		if a.resumable != nil && a.resumable(record) {
+			message += "; resume with: " + resumeCommand(m.command, m.output.out)
+		}
+		return &statusError{exitInterrupted, errors.Join(err, errors.New(message))}
 	}
 	if err == nil && a.gate != nil {
 		err = a.gate(m.command, record)

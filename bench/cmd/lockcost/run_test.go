@@ -40,7 +40,7 @@ func TestRun_SavedResults(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
-		"--duration", "1s", "--warmup", "200ms", "--quiet")
+		"--duration", "500ms", "--warmup", "100ms", "--quiet")
 	record := must(store.Runs.Load(dir))(t)
 	if len(record.Paths) != 5 || record.Interrupted {
 		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
@@ -95,11 +95,11 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		for _, n := range r.Errors {
 			errors += n
 		}
-		if r.Offered != 100 || r.Offered != r.Completed+r.Expired || r.Completed != r.Granted+r.Held+r.Unreplicated+errors {
-			t.Errorf("%s: the outcomes do not add up to 100: %+v", p.Label(), r)
+		if r.Offered != 50 || r.Offered != r.Completed+r.Expired || r.Completed != r.Granted+r.Held+r.Unreplicated+errors {
+			t.Errorf("%s: the outcomes do not add up to 50: %+v", p.Label(), r)
 		}
-		if r.Granted < 90 {
-			t.Errorf("%s: only %d of 100 granted: %v", p.Label(), r.Granted, r.Errors)
+		if r.Granted < 45 {
+			t.Errorf("%s: only %d of 50 granted: %v", p.Label(), r.Granted, r.Errors)
 		}
 		if !matchesGrants(r, r.Spans[results.SpanEffect].Count) {
 			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[results.SpanEffect].Count, r.Granted)

@@ -37,8 +37,9 @@ func TestRunFlags_RelaxedDurability(t *testing.T) {
 	if len(plan.Skipped) != 1 || !strings.HasPrefix(plan.Skipped[0], "path waitaof: needs fsync") {
 		t.Errorf("not run: %q; want waitaof", plan.Skipped)
 	}
-	if _, err := planOf(t, "--paths", "setnx,waitaof", "--durability", "relaxed"); err == nil {
-		t.Error("--paths waitaof: got no error, want one")
+	_, err = planOf(t, "--paths", "setnx,waitaof", "--durability", "relaxed")
+	if err == nil || !strings.Contains(err.Error(), "relaxed") {
+		t.Errorf("--paths waitaof: got %v, want an error about the durability", err)
 	}
 }
 

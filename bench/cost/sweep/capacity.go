@@ -41,7 +41,6 @@ func DefaultPlan() Plan {
 func (p Plan) Check() error {
 	isControl := func(path workloads.Path) bool { return path.Control }
 	err := cmp.Or(
-		experiment.ErrorIf(len(p.SLOs) == 0, "--slo: give at least one, such as p99=5ms"),
 		experiment.ErrorIf(!(p.StartRate >= 1 && p.StartRate <= load.MaxRate),
 			"--start-rate %v: must be from 1 to %d per second", p.StartRate, load.MaxRate),
 		experiment.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
