@@ -150,7 +150,8 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 func TestStylesOf_Distinct(t *testing.T) {
 	variant := map[string]string{"a": "b"}
 	paths := []results.Path{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
-	if s := stylesOf(paths); s["mine"] == s["yours"] || s["mine"] == s["mine:a=b"] || s["mine"].color != s["mine:a=b"].color {
+	s := stylesOf(paths)
+	if s["mine"] == s["yours"] || s["mine"] == s["mine:a=b"] || s["mine"].color != s["mine:a=b"].color {
 		t.Errorf("got %v, want different styles, and one color for the variants of a path", s)
 	}
 	seen := map[style]string{}

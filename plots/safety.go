@@ -33,7 +33,8 @@ func safety(r *results.Failover) chart.Page {
 		}
 		grid.Rows = append(grid.Rows, row)
 	}
-	page := failoverPage(r, text.SafetyTitle, "The faults are scripted: a cell shows what can happen, not how often.", grid)
+	page := failoverPage(r, text.SafetyTitle,
+		"The faults are scripted: a cell shows what can happen, not how often.", grid)
 	if legend := text.SafetyLegend(matrix); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}
 	}

@@ -90,7 +90,8 @@ func TestSweep_Resume(t *testing.T) {
 			}
 			for _, p := range before.Points {
 				kept := func(q results.Point) bool {
-					return q.Conditions == p.Conditions && len(q.Runs) >= len(p.Runs) && q.Probes[0].StartedAt == p.Probes[0].StartedAt
+					return q.Conditions == p.Conditions && len(q.Runs) >= len(p.Runs) &&
+						q.Probes[0].StartedAt.Equal(p.Probes[0].StartedAt)
 				}
 				if !slices.ContainsFunc(after.Points, kept) {
 					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)

@@ -70,7 +70,9 @@ func TestTicks(t *testing.T) {
 }
 
 func TestDropCrowded(t *testing.T) {
-	ticks := []plot.Tick{{Value: 0, Label: "a"}, {Value: 10, Label: "b"}, {Value: 30, Label: "c"}, {Value: 110, Label: "d"}}
+	ticks := []plot.Tick{
+		{Value: 0, Label: "a"}, {Value: 10, Label: "b"}, {Value: 30, Label: "c"}, {Value: 110, Label: "d"},
+	}
 	dropCrowded(ticks, vg.Points, func(string) vg.Length { return 20 }, 100)
 	if got := ticks[0].Label + ticks[1].Label + ticks[2].Label + ticks[3].Label; got != "ac" {
 		t.Errorf("got labels %q, want a and c", got)
