@@ -2,8 +2,10 @@ package workloads
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
@@ -128,14 +130,6 @@ func servicePath(service *lock.Service) Path {
 	return p
 }
 
-// lockerDeps holds what a path needs to build its locker. Only the connections that the
-// path uses are set.
-type lockerDeps struct {
-	Path
-	Settings
-	connections
-}
-
 func noLock(lockerDeps) (lock.Locker, error) { return lock.Null{}, nil }
 
 func newSetNX(p lockerDeps) (lock.Locker, error) {
@@ -165,4 +159,48 @@ func DefaultControls() []Path {
 // All returns all paths except the controls and the libraries that need an adapter.
 func All() []Path {
 	return slices.DeleteFunc(Catalog(), func(p Path) bool { return p.Control || p.client != nil })
+}
+
+// Find parses a path spec such as "setnx", "setnx-wait:round-trips=2" or
+// "redisson:guard=conditional". Custom clients override built-in paths of the same name.
+func Find(spec string, custom ...clients.Client) (Path, error) {
+	name, rest, _ := strings.Cut(strings.TrimSpace(spec), ":")
+	var all []Path
+	for _, client := range custom {
+		all = append(all, clientPath(client))
+	}
+	all = append(all, Catalog()...)
+	i := slices.IndexFunc(all, func(p Path) bool { return p.Name == name })
+	if i < 0 {
+		names := make([]string, len(all))
+		for i, p := range all {
+			names[i] = p.Name
+		}
+		return Path{}, fmt.Errorf("unknown path %q: the paths are %s", name, strings.Join(names, ", "))
+	}
+	p := all[i]
+	if !p.named && !p.Control {
+		p.options = append(p.options, guardOption(), tokenOption())
+	}
+	if !p.Control {
+		p.options = append(p.options, providerKeyOption)
+	}
+	if rest != "" {
+		for setting := range strings.SplitSeq(rest, ":") {
+			if err := p.set(setting); err != nil {
+				return Path{}, err
+			}
+		}
+	}
+	switch {
+	case p.chosen["key"] == "marker":
+		p.Summary = p.lock
+		p.setGuard("marker")
+	case p.chosen["guard"] != "":
+		p.setGuard(p.chosen["guard"])
+	}
+	if p.SendsProviderKey() {
+		p.Summary += "; the payment has an idempotency key"
+	}
+	return p, p.checkTokens()
 }

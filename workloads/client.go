@@ -9,10 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"lockcost/env"
 	"lockcost/workloads/clients"
@@ -153,57 +150,6 @@ func warmUp(ctx context.Context, a *clients.Adapter, prefix string) {
 		wg.Wait()
 		elapsed = time.Since(start)
 	}
-}
-
-// Clients keeps adapters running across sessions, because a JVM is slow to warm up.
-type Clients struct {
-	mu      sync.Mutex
-	running map[string]*clients.Adapter
-	scratch atomic.Int64 // number of scratch keys
-}
-
-// ScratchKey returns a new key for an unmeasured operation. Namespace.Close removes it.
-func (c *Clients) ScratchKey(prefix string) string { return scratchKey(prefix, c.scratch.Add(1)-1) }
-
-// scratchKey includes the process ID, because several drivers may share a prefix.
-func scratchKey(prefix string, i int64) string {
-	return fmt.Sprintf("%stmp:%d:%d", prefix, os.Getpid(), i)
-}
-
-func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)) (*clients.Adapter, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if a := c.running[name]; a != nil {
-		return a, a.Err()
-	}
-	a, err := start()
-	if err != nil {
-		return nil, err
-	}
-	if c.running == nil {
-		c.running = map[string]*clients.Adapter{}
-	}
-	c.running[name] = a
-	return a, nil
-}
-
-// Close stops the adapters.
-func (c *Clients) Close() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var g errgroup.Group // a JVM takes seconds to shut down
-	for _, a := range c.running {
-		g.Go(a.Close)
-	}
-	return g.Wait()
-}
-
-// Err returns the error that made the path's adapter unusable, if any.
-func (s *Session) Err() error {
-	if s.adapter == nil {
-		return nil
-	}
-	return s.adapter.Err()
 }
 
 // CheckCluster returns a lock.ErrUnsupported if the path cannot run on Redis Cluster.

@@ -43,13 +43,6 @@ type Session struct {
 	ownsDB        bool
 }
 
-type connections struct {
-	redis        *redis.Client
-	redlockNodes redis.Quorum
-	services     map[*lock.Service]lock.Client
-	db           *ledger.DB
-}
-
 // Open opens the path on the stack. It establishes connections, loads scripts
 // and starts sessions, so that none of this is measured.
 func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session, error) {
@@ -137,44 +130,6 @@ func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...le
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil
-}
-
-// connect connects to the services. config is for Redis only.
-func (c *connections) connect(ctx context.Context, stack *env.Stack, services []*lock.Service, config redis.Config,
-	s Settings) (err error) {
-	c.services = map[*lock.Service]lock.Client{}
-	for _, service := range services {
-		switch service {
-		case Redis:
-			c.redis, err = redis.OpenWarm(ctx, config)
-		case RedlockNodes:
-			if len(stack.RedlockNodes) == 0 {
-				return errors.New("no Redlock nodes: set --redlock host:port,…")
-			}
-			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
-		default:
-			access := stack.Services[service.Name]
-			access.Addrs = dialAddrs(stack, access.Addrs)
-			var client lock.Client
-			if client, err = service.Open(ctx, access,
-				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
-				c.services[service] = client
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// dialAddrs maps server addresses to the addresses to dial, which may be proxies.
-func dialAddrs(stack *env.Stack, addrs []string) []string {
-	all := make([]string, len(addrs))
-	for i, addr := range addrs {
-		all[i] = stack.Redis.DialAddr(addr)
-	}
-	return all
 }
 
 // readMargin is added to the longest expected wait to get the socket read timeout.
@@ -270,33 +225,6 @@ func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, nam
 	return n, errors.Join(err, c.Close())
 }
 
-func (c connections) redisClients() []*redis.Client {
-	if c.redis == nil {
-		return c.redlockNodes
-	}
-	return append([]*redis.Client{c.redis}, c.redlockNodes...)
-}
-
-// pooled is a client with a pool of connections. Each operation uses one of
-// them, and waits if none is free.
-type pooled interface {
-	PoolSize() int
-	PoolWait() time.Duration
-}
-
-// pools returns the lock clients that have a pool.
-func (c connections) pools() (all []pooled) {
-	for _, client := range c.redisClients() {
-		all = append(all, client)
-	}
-	for _, client := range c.services {
-		if p, ok := client.(pooled); ok {
-			all = append(all, p)
-		}
-	}
-	return all
-}
-
 // PoolWaits returns the total time that operations have waited for a free
 // connection, to the lock service and to the ledger.
 func (s *Session) PoolWaits() (lock, ledger time.Duration) {
@@ -360,4 +288,12 @@ func (s *Session) Close() error {
 		errs = append(errs, s.db.Close())
 	}
 	return errors.Join(errs...)
+}
+
+// Err returns the error that made the path's adapter unusable, if any.
+func (s *Session) Err() error {
+	if s.adapter == nil {
+		return nil
+	}
+	return s.adapter.Err()
 }

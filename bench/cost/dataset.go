@@ -153,3 +153,6 @@ func (d *dataset) audit(ctx context.Context, done int64) (duplicated, missing in
 	}
 	return found.Duplicated, max(done-found.Orders, 0), nil
 }
+
+// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+const cleanupTimeout = 30 * time.Second

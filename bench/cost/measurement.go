@@ -151,10 +151,3 @@ func (m *measurement) annotate(runs []results.Run, failovers []string, steal flo
 		}
 	}
 }
-
-// warn adds a warning to the run, unless it is empty.
-func warn(run *results.Run, warning string) {
-	if warning != "" {
-		run.Warnings = append(run.Warnings, warning)
-	}
-}

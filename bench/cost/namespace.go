@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -78,9 +77,6 @@ func (n *namespace) locks(yield func(string) bool) {
 		}
 	}
 }
-
-// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
-const cleanupTimeout = 30 * time.Second
 
 // remove deletes the keys and tables, even if ctx is canceled.
 func (n *namespace) remove(ctx context.Context) error {

@@ -113,3 +113,10 @@ func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
 		DirectNS: int64(t.Direct), OverheadNS: int64(t.Overhead), Probes: t.Probes, Failed: t.Failed,
 	}
 }
+
+// warn adds a warning to the run, unless it is empty.
+func warn(run *results.Run, warning string) {
+	if warning != "" {
+		run.Warnings = append(run.Warnings, warning)
+	}
+}

@@ -177,3 +177,12 @@ func (p Plan) UnguardedNote() string {
 func (p Plan) callsProvider() bool {
 	return p.Ledger && slices.ContainsFunc(p.Paths, workloads.Path.SendsProviderKey)
 }
+
+// Shard is one driver's share of a distributed load. The drivers are separate processes
+// that do not communicate: each derives the same timetable from the same plan. The zero
+// Shard is the whole load.
+type Shard struct {
+	Number, Count int           // Number starts at 1
+	StartAt       time.Time     // when the first run's warm-up begins
+	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
+}

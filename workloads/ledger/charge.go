@@ -53,16 +53,6 @@ func (d *DB) commit(ctx context.Context, c charge) (Outcome, error) {
 	return 0, fmt.Errorf("charging order %d: %w", c.order, err)
 }
 
-// errDuplicate is returned by write if the order has been charged already.
-var errDuplicate = errors.New("the order has been charged already")
-
-// isRejection reports whether err is a guard's decision, which leaves the connection
-// usable.
-func isRejection(err error) bool {
-	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrClaimed) ||
-		errors.Is(err, ErrUnknownOrder)
-}
-
 // commitError means that a COMMIT was sent but not confirmed. All other errors
 // happen before the COMMIT, so nothing was charged.
 type commitError struct{ err error }

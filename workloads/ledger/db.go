@@ -6,7 +6,6 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -204,6 +203,3 @@ func (d *DB) Mint(ctx context.Context) (uint64, error) {
 	}
 	return uint64(token), nil
 }
-
-// newID returns a random ID that is unique across processes and fits a signed BIGINT.
-func newID() uint64 { return uint64(rand.Int64()) }

@@ -44,3 +44,13 @@ func IsTimeout(err error) bool {
 	return !errors.Is(err, ErrUnresolved) && (errors.Is(err, pool.ErrTimeout) ||
 		errors.Is(err, context.DeadlineExceeded) || database.Classify(err) == database.LockTimeout)
 }
+
+// errDuplicate is returned by write if the order has been charged already.
+var errDuplicate = errors.New("the order has been charged already")
+
+// isRejection reports whether err is a guard's decision, which leaves the connection
+// usable.
+func isRejection(err error) bool {
+	return errors.Is(err, errDuplicate) || errors.Is(err, ErrStale) || errors.Is(err, ErrClaimed) ||
+		errors.Is(err, ErrUnknownOrder)
+}

@@ -12,6 +12,7 @@ package ledger
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 )
 
@@ -90,3 +91,9 @@ func (Absent) Read(_ context.Context, order int64, _ uint64) (Order, error) {
 
 // Charge returns Charged.
 func (Absent) Charge(context.Context, Order, uint64) (Outcome, error) { return Charged, nil }
+
+// openTx is a transaction that Read has left open.
+type openTx struct {
+	conn *sql.Conn
+	stop func() bool // detaches it from the context; false if already aborted
+}

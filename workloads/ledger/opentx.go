@@ -28,12 +28,6 @@ func (d *DB) RowLock() Guard { return txGuard{guard{db: d, version: true}} }
 // Round trips: Read 3 (read, begin, insert), Charge 3.
 func (d *DB) Marker() Guard { return txGuard{guard{db: d, marker: true}} }
 
-// openTx is a transaction that Read has left open.
-type openTx struct {
-	conn *sql.Conn
-	stop func() bool // detaches it from the context; false if already aborted
-}
-
 func (g txGuard) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
 	if err := g.db.sem.Acquire(ctx); err != nil {

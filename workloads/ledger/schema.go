@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"strings"
 
@@ -78,3 +79,6 @@ func (n tableNames) create() []string {
 		) ENGINE=InnoDB`,
 	}
 }
+
+// newID returns a random ID that is unique across processes and fits a signed BIGINT.
+func newID() uint64 { return uint64(rand.Int64()) }

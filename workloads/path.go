@@ -8,10 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"lockcost/workloads/clients"
-	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 )
 
@@ -45,99 +43,6 @@ const (
 	KindReplicated Kind = "replicated"  // acknowledged by several servers
 	KindGuarded    Kind = "guarded"     // the ledger rejects the charge of a holder that has lost its lock
 )
-
-// option is a setting of one path. It is written name:option=value.
-type option struct {
-	name   string
-	values []string // allowed values, default first; nil for a positive integer
-	help   string
-}
-
-// LockSettings are the same for every lock of an experiment.
-type LockSettings struct {
-	TTL            time.Duration // of a lock, or of the session that holds it
-	OpTimeout      time.Duration
-	AcquireTimeout time.Duration // how long to retry a held lock; 0 for one attempt
-	WaitReplicas   int
-	WaitTimeout    time.Duration
-}
-
-// DefaultLockSettings waits as WAIT 1 100 does.
-func DefaultLockSettings() LockSettings {
-	return LockSettings{
-		TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
-	}
-}
-
-// Settings are common to all paths of a run.
-type Settings struct {
-	LockSettings
-	Prefix     string // key prefix
-	Workers    int    // maximum concurrent operations; sizes the pools
-	Drivers    int    // driver processes sharing the servers; 0 means 1
-	Ledger     bool
-	Tables     string        // prefix of the ledger's tables
-	LedgerPool int           // connections to the ledger; 0 for the default
-	ForceTTL   bool          // the TTL overrides that in a lock library's configuration file
-	LedgerRTT  time.Duration // added to each round trip, unless DB is set
-	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
-	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
-	// Nodes is how many servers to start for each service, by name; 0 means the
-	// service's default.
-	Nodes map[string]int
-	// Clients keeps lock clients running between sessions and measures them; nil
-	// starts one for each session.
-	Clients *Clients `json:"-"`
-	// DB is a pool to the ledger that several sessions share; nil opens one for each.
-	DB *ledger.DB `json:"-"`
-	// SameProcessGroup keeps adapters in this process's group, so that they receive its
-	// signals.
-	SameProcessGroup bool
-}
-
-// Find parses a path spec such as "setnx", "setnx-wait:round-trips=2" or
-// "redisson:guard=conditional". Custom clients override built-in paths of the same name.
-func Find(spec string, custom ...clients.Client) (Path, error) {
-	name, rest, _ := strings.Cut(strings.TrimSpace(spec), ":")
-	var all []Path
-	for _, client := range custom {
-		all = append(all, clientPath(client))
-	}
-	all = append(all, Catalog()...)
-	i := slices.IndexFunc(all, func(p Path) bool { return p.Name == name })
-	if i < 0 {
-		names := make([]string, len(all))
-		for i, p := range all {
-			names[i] = p.Name
-		}
-		return Path{}, fmt.Errorf("unknown path %q: the paths are %s", name, strings.Join(names, ", "))
-	}
-	p := all[i]
-	if !p.named && !p.Control {
-		p.options = append(p.options, guardOption(), tokenOption())
-	}
-	if !p.Control {
-		p.options = append(p.options, providerKeyOption)
-	}
-	if rest != "" {
-		for setting := range strings.SplitSeq(rest, ":") {
-			if err := p.set(setting); err != nil {
-				return Path{}, err
-			}
-		}
-	}
-	switch {
-	case p.chosen["key"] == "marker":
-		p.Summary = p.lock
-		p.setGuard("marker")
-	case p.chosen["guard"] != "":
-		p.setGuard(p.chosen["guard"])
-	}
-	if p.SendsProviderKey() {
-		p.Summary += "; the payment has an idempotency key"
-	}
-	return p, p.checkTokens()
-}
 
 func (p *Path) setGuard(name string) {
 	if p.guard = findGuard(name); p.Guarded() {
@@ -194,14 +99,6 @@ func (p *Path) set(setting string) error {
 	}
 	p.chosen[name] = value
 	return nil
-}
-
-// String describes the option for the help.
-func (o option) String() string {
-	if o.values == nil {
-		return o.name + "=N (" + o.help + ")"
-	}
-	return o.name + "=" + strings.Join(o.values, "|") + " (" + o.help + ")"
 }
 
 // OptionsHelp describes each of the path's options.
@@ -279,3 +176,11 @@ func (p Path) Synced() bool { return p.needsFsync }
 // Replicated reports whether the path waits for replicas, so that its cost depends on the
 // replica RTT.
 func (p Path) Replicated() bool { return p.waitsForReplicas }
+
+// lockerDeps holds what a path needs to build its locker. Only the connections that the
+// path uses are set.
+type lockerDeps struct {
+	Path
+	Settings
+	connections
+}

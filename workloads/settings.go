@@ -1,0 +1,49 @@
+package workloads
+
+import (
+	"time"
+
+	"lockcost/workloads/ledger"
+)
+
+// LockSettings are the same for every lock of an experiment.
+type LockSettings struct {
+	TTL            time.Duration // of a lock, or of the session that holds it
+	OpTimeout      time.Duration
+	AcquireTimeout time.Duration // how long to retry a held lock; 0 for one attempt
+	WaitReplicas   int
+	WaitTimeout    time.Duration
+}
+
+// DefaultLockSettings waits as WAIT 1 100 does.
+func DefaultLockSettings() LockSettings {
+	return LockSettings{
+		TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
+	}
+}
+
+// Settings are common to all paths of a run.
+type Settings struct {
+	LockSettings
+	Prefix     string // key prefix
+	Workers    int    // maximum concurrent operations; sizes the pools
+	Drivers    int    // driver processes sharing the servers; 0 means 1
+	Ledger     bool
+	Tables     string        // prefix of the ledger's tables
+	LedgerPool int           // connections to the ledger; 0 for the default
+	ForceTTL   bool          // the TTL overrides that in a lock library's configuration file
+	LedgerRTT  time.Duration // added to each round trip, unless DB is set
+	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
+	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
+	// Nodes is how many servers to start for each service, by name; 0 means the
+	// service's default.
+	Nodes map[string]int
+	// Clients keeps lock clients running between sessions and measures them; nil
+	// starts one for each session.
+	Clients *Clients `json:"-"`
+	// DB is a pool to the ledger that several sessions share; nil opens one for each.
+	DB *ledger.DB `json:"-"`
+	// SameProcessGroup keeps adapters in this process's group, so that they receive its
+	// signals.
+	SameProcessGroup bool
+}
