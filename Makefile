@@ -95,7 +95,7 @@ NEWEST  := forky,sid,resolute
 versions: ## newer Redis and Valkey, unpacked into the cache directory
 	@sh env/unpack.sh "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
 	@sh env/unpack.sh "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
-	@sh env/unpack.sh "$(SERVERS)/valkey-9" $(NEWEST) valkey-tools valkey-server || true
+	@sh env/unpack.sh "$(SERVERS)/valkey-9" $(NEWEST) valkey-tools valkey-server || [ -z "$$CI" ]
 
 image: ## an image with the servers, for --env container without a registry
 	@sh env/deps.sh debootstrap=debootstrap

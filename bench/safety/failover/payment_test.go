@@ -1,12 +1,9 @@
 package failover
 
 import (
-	"errors"
 	"testing"
 	"time"
 
-	"lockcost/bench/internal/experiment"
-	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
@@ -68,17 +65,6 @@ func TestManual_Coordinated(t *testing.T) {
 	t.Parallel()
 	server := process.Provider{RedisServer: processtest.NewestValkey().Program(t)}
 	common := newSharedWith(t, server)
-	stack, err := server.Start(t.Context(), env.Spec{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	e, err := experiment.Describe(t.Context(), stack)
-	if err := errors.Join(err, stack.Close()); err != nil {
-		t.Fatal(err)
-	}
-	if valkey9(e) != nil {
-		t.Skip("needs Valkey 9: make versions")
-	}
 	o, err := runCell(t, trialSpec{"manual:coordinated", "setnx"}.cell(t), common)
 	if err != nil {
 		t.Fatal(err)

@@ -32,7 +32,8 @@ func (v Version) Program(t testing.TB) string {
 	program := v.program
 	if v != Installed {
 		envtest.Long(t)
-		program = v.cachePath()
+		cache, _ := env.CacheDir()
+		program = filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
 	}
 	path, err := exec.LookPath(program)
 	if err != nil {
@@ -41,16 +42,5 @@ func (v Version) Program(t testing.TB) string {
 	return path
 }
 
-// NewestValkey returns Valkey 9, or Valkey 8 if the system's package mirror has no 9.
-func NewestValkey() Version {
-	v := Version{"valkey-9", "valkey-server"}
-	if _, err := exec.LookPath(v.cachePath()); err != nil {
-		v.Name = "valkey-8"
-	}
-	return v
-}
-
-func (v Version) cachePath() string {
-	cache, _ := env.CacheDir()
-	return filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
-}
+// NewestValkey returns Valkey 9, which make test-deps unpacks too.
+func NewestValkey() Version { return Version{"valkey-9", "valkey-server"} }
