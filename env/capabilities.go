@@ -49,64 +49,12 @@ const (
 // unrestricted Redis.
 type Unavailable map[Command]Reason
 
-// Supports reports whether the servers run an optional command.
-func (r Redis) Supports(c Command) bool { return r.Unavailable[c] == "" }
-
-// Client returns a client with Options that also works behind a proxy without HELLO.
-func (r Redis) Client(addr string) *redis.Client {
-	return r.Unavailable.Adapt(redis.NewClient(r.Options(addr)))
-}
-
 // Adapt removes HELLO from the client's handshake if the endpoint lacks it, and returns c.
 func (u Unavailable) Adapt(c *redis.Client) *redis.Client {
 	if u[CmdHello] != "" {
 		c.AddHook(skipHello{})
 	}
 	return c
-}
-
-// Probe finds the optional commands that r.Primary lacks. It touches no key. It fails if
-// the endpoint is unusable, for example unreachable or with another password.
-func Probe(ctx context.Context, r Redis) (Unavailable, error) {
-	call := func(args ...any) error {
-		c := r.Client(r.Primary)
-		defer c.Close()
-		return c.Do(ctx, args...).Err()
-	}
-	ping := func() error {
-		if err := call("ping"); !redis.IsPermissionError(err) {
-			return err
-		}
-		return nil
-	}
-	r.Unavailable = Unavailable{}
-	err := ping()
-	if IsDisconnect(err) {
-		r.Unavailable[CmdHello] = Disconnects
-		err = ping()
-	}
-	if err != nil {
-		return nil, err
-	}
-	for command, args := range probeCalls {
-		if !r.Supports(command) {
-			continue
-		}
-		refusal := call(args...)
-		if refusal == nil {
-			continue
-		}
-		if err := ping(); err != nil { // an outage, not a missing command
-			return nil, err
-		}
-		if r.Unavailable[command] = reasonFor(refusal); r.Supports(command) {
-			return nil, refusal
-		}
-	}
-	if len(r.Unavailable) == 0 {
-		return nil, nil
-	}
-	return r.Unavailable, nil
 }
 
 // reasonFor returns "" if err is not a refusal.

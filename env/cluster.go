@@ -1,6 +1,7 @@
 package env
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -12,10 +13,7 @@ import (
 // CheckClusterState returns an error unless a node reports cluster_state:ok.
 func CheckClusterState(ctx context.Context, c *redis.Client) error {
 	info, err := c.ClusterInfo(ctx).Result()
-	if state := ParseInfo(info)["cluster_state"]; err == nil && state != "ok" {
-		return fmt.Errorf("cluster_state is %q, want ok", state)
-	}
-	return err
+	return cmp.Or(err, CheckFields(ParseInfo(info), map[string]string{"cluster_state": "ok"}))
 }
 
 // MigrateSlot moves a hash slot between the primaries at two addresses, as redis-cli
@@ -50,25 +48,19 @@ func MigrateSlot(ctx context.Context, r Redis, slot int, from, to string, halfwa
 	if err != nil {
 		return err
 	}
-	if err := migrateKeys(ctx, source, to, keys[:len(keys)/2]); err != nil {
-		return err
-	}
-	halfway()
-	if err := migrateKeys(ctx, source, to, keys[len(keys)/2:]); err != nil {
-		return err
+	host, port, _ := net.SplitHostPort(to)
+	for i, half := range [][]string{keys[:len(keys)/2], keys[len(keys)/2:]} {
+		if i == 1 {
+			halfway()
+		}
+		for _, key := range half {
+			if err := source.Migrate(ctx, host, port, key, 0, adminTimeout).Err(); err != nil {
+				return err
+			}
+		}
 	}
 	if err := setSlot(target, "NODE", target); err != nil {
 		return err
 	}
 	return setSlot(source, "NODE", target)
-}
-
-func migrateKeys(ctx context.Context, source *redis.Client, to string, keys []string) error {
-	for _, key := range keys {
-		host, port, _ := net.SplitHostPort(to)
-		if err := source.Migrate(ctx, host, port, key, 0, adminTimeout).Err(); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -4,91 +4,10 @@
 package env
 
 import (
-	"cmp"
 	"context"
-	"crypto/tls"
+	"net"
+	"slices"
 	"time"
-)
-
-// Spec describes the servers to start. The zero value is a single Redis primary.
-type Spec struct {
-	NoRedis   bool     // no primary, and so neither replicas nor Sentinels
-	Topology  Topology // "" means TopologySentinel
-	Replicas  int      // per primary
-	Sentinels int      // 0 for none; ignored on a cluster
-	Ledger    bool     // a SQL server
-	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
-	// MySQL or MariaDB. The ledger is a separate server from those in Services.
-	LedgerService *Service
-	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
-	LedgerReplica bool
-	// RedlockNodes is the number of additional standalone Redis servers.
-	RedlockNodes int
-	Services     Services // lock services other than Redis
-	// Durability is what servers must write to disk before they answer.
-	Durability Durability
-	// RelaxedLedger makes a ledger with default durability sync its commits
-	// only once a second, because on some machines a sync stops every CPU for
-	// milliseconds.
-	RelaxedLedger bool
-	// MinSession is the shortest session that the lock services must allow,
-	// at least 400 ms. Their ticks and timeouts follow from it. 0 keeps their
-	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
-	MinSession time.Duration
-	// DownAfter is how long a primary must be silent before a Sentinel
-	// considers it down, or the cluster-node-timeout. 0 means 5 s.
-	DownAfter time.Duration
-	// FailoverTimeout is Sentinel's failover-timeout. When it expires, Sentinel also
-	// reconfigures replicas to bypass their proxies (+fix-slave-config), so 0 means 24 h with
-	// Delays, 10 min with Network, and 60 s otherwise.
-	FailoverTimeout time.Duration
-	// Delays enables Stack.Delayer.
-	Delays bool
-	// Network enables Stack.Network. It cannot be combined with Delays.
-	Network bool
-	// Pin lists the CPUs for all servers. Empty means unpinned.
-	Pin []int
-}
-
-// Topology is a way to deploy a replicated Redis.
-type Topology string
-
-// The topologies that lockcost can start.
-const (
-	TopologySentinel Topology = "sentinel" // one primary, monitored by Spec.Sentinels
-	TopologyCluster  Topology = "cluster"  // Redis Cluster with ClusterShards primaries
-)
-
-// ClusterShards is the size of the smallest cluster that can fail over.
-const ClusterShards = 3
-
-// Merge returns s with enough servers for both. Of the settings of o, it takes only the
-// Topology and DownAfter.
-func (s Spec) Merge(o Spec) Spec {
-	s.NoRedis = s.NoRedis && o.NoRedis
-	s.Topology = cmp.Or(s.Topology, o.Topology)
-	s.Replicas = max(s.Replicas, o.Replicas)
-	s.Sentinels = max(s.Sentinels, o.Sentinels)
-	s.Ledger = s.Ledger || o.Ledger
-	s.RedlockNodes = max(s.RedlockNodes, o.RedlockNodes)
-	s.Services = s.Services.merge(o.Services)
-	s.DownAfter = max(s.DownAfter, o.DownAfter)
-	return s
-}
-
-// Durability is what a server must write to disk before it answers a write.
-type Durability string
-
-// The levels. Without one, every server keeps its defaults: Redis has no
-// append-only file; etcd, ZooKeeper and the ledger sync each commit.
-const (
-	// Relaxed never waits for a disk: Redis without an append-only file, etcd
-	// and ZooKeeper without fsync, a ledger that syncs once a second.
-	Relaxed Durability = "relaxed"
-	// Strict always waits for the disk: Redis syncs an append-only file before
-	// each reply; etcd, ZooKeeper and the ledger sync each commit, and the
-	// ledger its binary log too if it has one.
-	Strict Durability = "strict"
 )
 
 // Stack is a running stack. Its addresses are host:port.
@@ -139,33 +58,6 @@ func (s *Stack) NodeAt(addr string) Node {
 	return Node{Name: addr, Addr: addr}
 }
 
-// Redis holds the addresses and credentials of a Redis deployment.
-type Redis struct {
-	Primary    string
-	Replicas   []string
-	Sentinels  []string
-	MasterName string // as the Sentinels call it
-	Username   string
-	Password   string
-	DB         int
-	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
-	TLS *tls.Config
-	// NATMap maps announced addresses to those to dial instead (proxies or NAT).
-	NATMap map[string]string
-	// SentinelUsername and SentinelPassword are for the Sentinels. Both are ""
-	// if the Sentinels need none.
-	SentinelUsername string
-	SentinelPassword string
-
-	// Unavailable lists the optional commands that an external primary lacks. The other Redis
-	// servers are assumed to lack them too.
-	Unavailable Unavailable
-
-	// Shards is the layout of a Redis Cluster when the stack started, and nil for other
-	// topologies. Primary and Replicas are then those of the first shard.
-	Shards []Shard
-}
-
 // Node is one server.
 type Node struct {
 	Name string // primary (primary-1 on a cluster), replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
@@ -211,4 +103,23 @@ type Provider interface {
 	// Sentinels agree, the ledger answers, and the lock services serve. If it
 	// fails, it removes everything it started.
 	Start(ctx context.Context, spec Spec) (*Stack, error)
+}
+
+// SharesDriverCPUs reports whether a server may use the driver's CPUs: it runs on this
+// machine and is not pinned.
+func (s *Stack) SharesDriverCPUs() bool {
+	return len(s.Pinned) == 0 && slices.ContainsFunc(s.Nodes, func(n Node) bool { return isLocal(n.Addr) })
+}
+
+// isLocal reports whether an address belongs to this machine.
+func isLocal(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	ips, _ := net.LookupIP(host)
+	local, _ := net.InterfaceAddrs()
+	return slices.ContainsFunc(ips, func(ip net.IP) bool {
+		return ip.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
+			n, ok := a.(*net.IPNet)
+			return ok && n.IP.Equal(ip)
+		})
+	})
 }

@@ -1,9 +1,14 @@
 package env
 
 import (
+	"context"
+	"fmt"
 	"net"
 	"regexp"
 	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // ParseInfo reads the fields of a reply to Redis's INFO.
@@ -15,6 +20,12 @@ func ParseInfo(text string) map[string]string {
 		}
 	}
 	return m
+}
+
+// ReadInfo returns the fields of the given sections of INFO, or of the default ones.
+func ReadInfo(ctx context.Context, c *redis.Client, sections ...string) (map[string]string, error) {
+	text, err := c.Info(ctx, sections...).Result()
+	return ParseInfo(text), err
 }
 
 // ParseSwitch reads a Sentinel's message on the channel +switch-master: the
@@ -40,4 +51,36 @@ func OnlineReplicas(info map[string]string) int {
 		}
 	}
 	return online
+}
+
+// CheckFields returns an error unless a reply has all the fields of want.
+func CheckFields(got, want map[string]string) error {
+	for name, value := range want {
+		if got[name] != value {
+			return fmt.Errorf("%s is %q, want %q", name, got[name], value)
+		}
+	}
+	return nil
+}
+
+// Poll calls check every 10 ms until it returns nil. If ctx ends first, the error wraps its
+// cause and the last error of check.
+func Poll(ctx context.Context, check func() error) error {
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	var last error
+	for {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		if last == nil || ctx.Err() == nil { // a canceled check says nothing about the server
+			last = err
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
+		case <-tick.C:
+		}
+	}
 }

@@ -6,13 +6,6 @@ import (
 	"lockcost/env"
 )
 
-func TestParseInfo(t *testing.T) {
-	got := env.ParseInfo("# Server\r\nredis_version:7.0.15\r\n\r\nslave0:ip=::1,port=1\r\n")
-	if len(got) != 2 || got["redis_version"] != "7.0.15" || got["slave0"] != "ip=::1,port=1" {
-		t.Errorf("got %q, want only redis_version 7.0.15 and slave0 ip=::1,port=1", got)
-	}
-}
-
 func TestOnlineReplicas(t *testing.T) {
 	for text, want := range map[string]int{
 		"role:master\r\nconnected_slaves:0\r\n":                                                         0,
@@ -25,5 +18,16 @@ func TestOnlineReplicas(t *testing.T) {
 		if got := env.OnlineReplicas(env.ParseInfo(text)); got != want {
 			t.Errorf("%d online, want %d, in:\n%s", got, want, text)
 		}
+	}
+}
+
+func TestParseInfo_CheckFields(t *testing.T) {
+	got := env.ParseInfo("# Server\r\nredis_version:7.0.15\r\n\r\nslave0:ip=::1,port=1\r\n")
+	err := env.CheckFields(got, map[string]string{"redis_version": "7.0.15", "slave0": "ip=::1,port=1"})
+	if err != nil || len(got) != 2 {
+		t.Errorf("got %q, want two fields: %v", got, err)
+	}
+	if env.CheckFields(got, map[string]string{"redis_version": "8"}) == nil {
+		t.Error("CheckFields accepts another value")
 	}
 }

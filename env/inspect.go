@@ -3,7 +3,9 @@ package env
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -38,41 +40,34 @@ var (
 func Inspect(ctx context.Context, s *Stack) ([]Server, error) {
 	var servers []Server
 	for _, n := range s.Nodes {
-		var v Server
-		var err error
+		v := Server{Name: n.Name, Address: n.Addr, Settings: map[string]string{}}
+		inspect := v.inspectService
 		switch n.Kind {
 		case KindRedis:
-			v, err = inspectRedis(ctx, s.Redis, n)
+			inspect = v.inspectRedis
 		case KindSentinel:
-			v, err = inspectSentinel(ctx, s.Redis, n.Addr)
+			inspect = v.inspectSentinel
 		case KindLedger:
-			v, err = inspectLedger(ctx, s.Ledger)
-		default:
-			v, err = inspectService(ctx, s, n)
+			inspect = v.inspectLedger
 		}
-		if err != nil {
+		if err := inspect(ctx, s, n); err != nil {
 			return nil, fmt.Errorf("inspecting %s at %s: %w", n.Name, n.Addr, err)
 		}
-		v.Name = n.Name
-		v.Address = n.Addr
 		servers = append(servers, v)
 	}
 	return servers, nil
 }
 
-func inspectRedis(ctx context.Context, r Redis, n Node) (Server, error) {
+func (v *Server) inspectRedis(ctx context.Context, s *Stack, n Node) (err error) {
+	r := s.Redis
 	c := r.Client(n.Addr)
 	defer c.Close()
-	v := Server{Kind: "Redis", Settings: map[string]string{}}
+	v.Kind = "Redis"
 	if r.Supports(CmdInfo) {
-		text, err := c.Info(ctx, "server").Result()
-		if err != nil {
-			return Server{}, err
-		}
-		v.Kind, v.Version = version(ParseInfo(text))
+		v.Kind, v.Version, err = readVersion(ctx, c)
 	}
-	if !r.Supports(CmdConfig) {
-		return v, nil
+	if err != nil || !r.Supports(CmdConfig) {
+		return err
 	}
 	settings := redisSettings
 	if r.IsCluster() && slices.Contains(r.Addrs(), n.Addr) {
@@ -82,51 +77,64 @@ func inspectRedis(ctx context.Context, r Redis, n Node) (Server, error) {
 		// Ask for one at a time: this works before Redis 7.0, and an ACL may
 		// allow only some.
 		values, err := c.ConfigGet(ctx, name).Result()
-		if err != nil {
-			if redis.HasErrorPrefix(err, "") {
-				continue // the server refuses it
-			}
-			return Server{}, err
+		if err != nil && !redis.HasErrorPrefix(err, "") { // not a refusal
+			return err
 		}
-		if value, ok := values[name]; ok {
-			v.Settings[name] = value
-		}
+		maps.Copy(v.Settings, values)
 	}
-	return v, nil
+	return nil
 }
 
-// version reads from INFO whether the server is Redis or Valkey, and its
+// readVersion reads from INFO whether the server is Redis or Valkey, and its
 // version. Valkey reports a redis_version too, for old clients.
-func version(info map[string]string) (kind, number string) {
+func readVersion(ctx context.Context, c *redis.Client) (kind, number string, err error) {
+	info, err := ReadInfo(ctx, c, "server")
 	if valkey := info["valkey_version"]; valkey != "" {
-		return "Valkey", valkey
+		return "Valkey", valkey, nil
 	}
-	return "Redis", info["redis_version"]
+	return "Redis", info["redis_version"], err
 }
 
-func inspectSentinel(ctx context.Context, r Redis, addr string) (Server, error) {
-	v := Server{Kind: "Sentinel", Settings: map[string]string{}}
-	plain := redis.NewClient(r.SentinelOptions(addr))
-	defer plain.Close()
-	text, err := plain.Info(ctx, "server").Result()
+func (v *Server) inspectSentinel(ctx context.Context, s *Stack, n Node) error {
+	c := redis.NewClient(s.Redis.SentinelOptions(n.Addr))
+	defer c.Close()
+	kind, number, err := readVersion(ctx, c)
 	if err != nil {
-		return Server{}, err
+		return err
 	}
-	kind, number := version(ParseInfo(text))
-	v.Version = number
+	v.Kind, v.Version = "Sentinel", number
 	if kind == "Valkey" {
 		v.Version = "Valkey " + number
 	}
-	c := redis.NewSentinelClient(r.SentinelOptions(addr))
-	defer c.Close()
-	m, err := c.Master(ctx, r.MasterName).Result()
-	if err != nil {
-		return Server{}, err
-	}
+	master := redis.NewMapStringStringCmd(ctx, "sentinel", "master", s.Redis.MasterName)
+	err = c.Process(ctx, master)
 	for _, name := range sentinelSettings {
-		if value, ok := m[name]; ok {
-			v.Settings[name] = value
-		}
+		v.Settings[name] = master.Val()[name]
 	}
-	return v, nil
+	return err
+}
+
+func (v *Server) inspectLedger(ctx context.Context, s *Stack, _ Node) error {
+	admin, settings, err := ledgerSettings(ctx, s.Ledger)
+	v.Kind, v.Version, v.Settings = admin.product, settings["version"], settings
+	if strings.Contains(v.Version, "MariaDB") {
+		v.Kind = "MariaDB"
+	}
+	delete(settings, "version")
+	return err
+}
+
+func (v *Server) inspectService(ctx context.Context, s *Stack, n Node) error {
+	version, settings, err := n.Service.Inspect(ctx, s, n)
+	v.Kind, v.Version = n.Service.Title, version
+	maps.Copy(v.Settings, settings)
+	maps.DeleteFunc(v.Settings, func(_, value string) bool { return value == "" })
+	switch {
+	case !s.Owned: // we know whether it syncs its log only if we started it
+	case s.Durability == Relaxed:
+		v.Settings["fsync"] = "no"
+	default:
+		v.Settings["fsync"] = "yes"
+	}
+	return err
 }

@@ -5,16 +5,15 @@ import (
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/workloads/lock/postgres"
 )
 
 // Servers that we start keep their defaults, above all their durability.
 func TestInspect(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1, Ledger: true})
-	servers, err := env.Inspect(t.Context(), s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	servers := envtest.Inspect(t, s)
 	want := map[string]map[string]string{
 		"primary": {"appendonly": "no", "repl-diskless-sync-delay": "0", "min-replicas-to-write": "0",
 			"maxmemory-policy": "noeviction"},
@@ -24,17 +23,9 @@ func TestInspect(t *testing.T) {
 		},
 		"ledger": {"innodb_flush_log_at_trx_commit": "1", "log_bin": "OFF"},
 	}
-	if len(servers) != len(want) {
-		t.Errorf("%d servers, want %d", len(servers), len(want))
-	}
-	for i, v := range servers {
-		if v.Version == "" || v.Name != s.Nodes[i].Name || v.Address != s.Nodes[i].Addr {
-			t.Errorf("server %d: got %+v, want %s at %s with a version", i, v, s.Nodes[i].Name, s.Nodes[i].Addr)
-		}
-		for name, value := range want[v.Name] {
-			if v.Settings[name] != value {
-				t.Errorf("%s: %s is %q, want %q", v.Name, name, v.Settings[name], value)
-			}
+	for _, v := range servers {
+		if err := env.CheckFields(v.Settings, want[v.Name]); err != nil {
+			t.Errorf("%s: %v", v.Name, err)
 		}
 	}
 	if save := servers[0].Settings["save"]; !strings.HasPrefix(save, "3600 1") {
@@ -45,14 +36,40 @@ func TestInspect(t *testing.T) {
 		ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
 		t.Errorf("got ledger %+v, want MariaDB with REPEATABLE-READ", ledger)
 	}
+	envtest.Kill(t, s, "primary")
+	if _, err := env.Inspect(t.Context(), s); err == nil || !strings.Contains(err.Error(), "primary at "+s.Redis.Primary) {
+		t.Errorf("got %v, want an error about the primary at %s", err, s.Redis.Primary)
+	}
 }
 
-func TestInspect_UnreachableNode(t *testing.T) {
-	s := processtest.Start(t, env.Spec{})
-	if err := s.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
+func TestSyncLedger(t *testing.T) {
+	envtest.Long(t)
+	for kind, service := range map[string]*env.Service{"MariaDB": nil, "PostgreSQL": postgres.Servers} {
+		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: service, RelaxedLedger: true})
+		for _, want := range []env.CommitMode{env.CommitNotSynced, env.CommitSynced, env.CommitNotSynced} {
+			wantLedger(t, s, kind, want)
+			if err := env.SyncLedger(t.Context(), s, want != env.CommitSynced); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
-	if _, err := env.Inspect(t.Context(), s); err == nil || !strings.Contains(err.Error(), "primary at "+s.Redis.Primary) {
-		t.Errorf("without its only server: got %v, want an error about the primary at %s", err, s.Redis.Primary)
+}
+
+func TestInspect_StrictPostgresLedger(t *testing.T) {
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{
+		NoRedis: true, Ledger: true, LedgerService: postgres.Servers, RelaxedLedger: true, Durability: env.Strict,
+	})
+	if got := wantLedger(t, s, "PostgreSQL", env.CommitSynced)["transaction_isolation"]; got != "read committed" {
+		t.Errorf("transaction_isolation = %q, want read committed", got)
 	}
+}
+
+func wantLedger(t *testing.T, s *env.Stack, kind string, mode env.CommitMode) (settings map[string]string) {
+	t.Helper()
+	v := envtest.Inspect(t, s)[0]
+	if v.Kind != kind || env.CommitModeOf(v.Settings) != mode {
+		t.Errorf("got %+v, want %s whose commits are %s", v, kind, mode)
+	}
+	return v.Settings
 }

@@ -3,21 +3,21 @@ package env
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"lockcost/env/database"
 )
 
-// ledgerAdmin holds each engine's administrative statements.
-var ledgerAdmin = map[database.Engine]struct {
+// adminSQL holds an engine's administrative statements.
+type adminSQL struct {
 	product string
 	// settings lists the version, and what affects a commit's cost and durability.
 	settings     string
 	sync, noSync string // turn the fsync on commit on and off, for new connections
-}{
+}
+
+var ledgerAdmin = map[database.Engine]adminSQL{
 	database.MySQL: {
 		product: "MySQL",
 		settings: `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version',
@@ -58,23 +58,34 @@ func OpenLedger(dsn string) (*Ledger, error) {
 	return &Ledger{db, address}, nil
 }
 
-func inspectLedger(ctx context.Context, dsn string) (Server, error) {
+// ExecLedger logs in to a ledger and executes the statements, if any.
+func ExecLedger(ctx context.Context, dsn string, statements ...string) error {
 	db, err := OpenLedger(dsn)
 	if err != nil {
-		return Server{}, err
+		return err
+	}
+	defer db.Close()
+	if err := db.PingContext(ctx); err != nil {
+		return err
+	}
+	for _, s := range statements {
+		if _, err := db.ExecContext(ctx, s); err != nil {
+			return fmt.Errorf("%.40s: %w", s, err) // the rest may contain a password
+		}
+	}
+	return nil
+}
+
+// ledgerSettings returns a ledger's settings, and the statements for its engine.
+func ledgerSettings(ctx context.Context, dsn string) (adminSQL, map[string]string, error) {
+	db, err := OpenLedger(dsn)
+	if err != nil {
+		return adminSQL{}, nil, err
 	}
 	defer db.Close()
 	admin := ledgerAdmin[db.Address.Engine]
 	settings, err := database.QueryMap(ctx, db.DB, admin.settings)
-	if err != nil {
-		return Server{}, err
-	}
-	v := Server{Kind: admin.product, Version: settings["version"], Settings: settings}
-	if strings.Contains(v.Version, "MariaDB") {
-		v.Kind = "MariaDB"
-	}
-	delete(settings, "version")
-	return v, nil
+	return admin, settings, err
 }
 
 // CommitMode describes whether a ledger fsyncs a commit before acknowledging it.
@@ -99,36 +110,3 @@ func CommitModeOf(settings map[string]string) CommitMode {
 	}
 	return CommitSynced
 }
-
-// SyncLedger turns the fsync on commit on or off, for connections that are opened
-// afterwards. It fails for a ledger that lockcost did not start.
-func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
-	if !s.Owned {
-		return errors.New("lockcost does not reconfigure an external ledger")
-	}
-	db, err := OpenLedger(s.Ledger)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	admin := ledgerAdmin[db.Address.Engine]
-	settings, err := database.QueryMap(ctx, db.DB, admin.settings)
-	if err != nil {
-		return err
-	}
-	statement, threads := admin.noSync, 1
-	if sync {
-		statement, threads = admin.sync, groupCommitThreads
-	}
-	if settings["thread_handling"] == "pool-of-threads" {
-		statement += fmt.Sprintf(", GLOBAL thread_pool_size=%d", threads)
-	}
-	if _, err := db.ExecContext(ctx, statement); err != nil {
-		return fmt.Errorf("%s: %w", statement, err)
-	}
-	return nil
-}
-
-// groupCommitThreads widens the thread pool of a MariaDB on one CPU, which runs one statement
-// at a time. Each commit would otherwise wait for the fsyncs of all before it.
-const groupCommitThreads = 32

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"net"
 	"strings"
 )
 
@@ -61,16 +60,13 @@ func (r *LedgerReplica) primaryPosition(ctx context.Context) (p binlogPosition, 
 
 // Follow starts the replication at the end of the primary's binary log, so both servers must
 // have the same data.
-func (r *LedgerReplica) Follow(ctx context.Context, primaryAddr, user, password string) error {
+func (r *LedgerReplica) Follow(ctx context.Context, host, port, user, password string) error {
 	p, err := r.primaryPosition(ctx)
 	if err != nil {
 		return err
 	}
-	host, port, err := net.SplitHostPort(primaryAddr)
-	if err != nil {
-		return err
-	}
-	return r.exec(ctx, fmt.Sprintf(p.follow, host, port, user, password, p.file, p.offset), "START REPLICA")
+	return ExecLedger(ctx, r.DSN, fmt.Sprintf(p.follow, host, port, user, password, p.file, p.offset),
+		"START REPLICA")
 }
 
 // CatchUp waits until the replica has applied everything that the primary has committed.
@@ -99,24 +95,10 @@ func (r *LedgerReplica) CatchUp(ctx context.Context) error {
 
 // Disconnect makes the replica lag: it receives no more transactions.
 func (r *LedgerReplica) Disconnect(ctx context.Context) error {
-	return r.exec(ctx, "STOP REPLICA IO_THREAD")
+	return ExecLedger(ctx, r.DSN, "STOP REPLICA IO_THREAD")
 }
 
 // Promote makes the replica a primary. Transactions that it has not applied are lost.
 func (r *LedgerReplica) Promote(ctx context.Context) error {
-	return r.exec(ctx, "STOP REPLICA", "RESET REPLICA ALL")
-}
-
-func (r *LedgerReplica) exec(ctx context.Context, statements ...string) error {
-	db, err := OpenLedger(r.DSN)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	for _, s := range statements {
-		if _, err := db.ExecContext(ctx, s); err != nil {
-			return fmt.Errorf("configuring the ledger's replica: %w", err)
-		}
-	}
-	return nil
+	return ExecLedger(ctx, r.DSN, "STOP REPLICA", "RESET REPLICA ALL")
 }

@@ -14,11 +14,8 @@ type MissingError struct {
 }
 
 func (e *MissingError) Error() string {
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Sprintf("%s is not installed: install it with your package manager (Debian's package is %s), "+
-			"or use --env container", e.Program, e.Package)
-	}
-	return fmt.Sprintf("%s is not installed: apt-get install %s", e.Program, e.Package)
+	return fmt.Sprintf("%s is not installed: install it (on Debian: apt-get install %s), or use --env container",
+		e.Program, e.Package)
 }
 
 // serverDirs are where distributions install servers. Often only root has

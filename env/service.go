@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -163,3 +164,30 @@ func (s Services) merge(o Services) Services {
 // ErrNoLeader is returned by Status if a server runs but knows no leader, because
 // there is no majority.
 var ErrNoLeader = errors.New("no leader")
+
+// CheckCount checks that a stack can have n servers of the service.
+func (s *Service) CheckCount(n int) error {
+	switch {
+	case n == 0 || n > 0 && n <= s.MaxNodes && n%2 == 1:
+		return nil
+	case n > 0 && n <= s.MaxNodes:
+		return fmt.Errorf("cannot start %d %s nodes: an even number adds no fault tolerance; use %d or %d",
+			n, s.Title, n-1, n+1)
+	}
+	return fmt.Errorf("cannot start %d %s nodes: want an odd number, at most %d", n, s.Title, s.MaxNodes)
+}
+
+// Durability is what a server must write to disk before it answers a write.
+type Durability string
+
+// The levels. Without one, every server keeps its defaults: Redis has no
+// append-only file; etcd, ZooKeeper and the ledger sync each commit.
+const (
+	// Relaxed never waits for a disk: Redis without an append-only file, etcd
+	// and ZooKeeper without fsync, a ledger that syncs once a second.
+	Relaxed Durability = "relaxed"
+	// Strict always waits for the disk: Redis syncs an append-only file before
+	// each reply; etcd, ZooKeeper and the ledger sync each commit, and the
+	// ledger its binary log too if it has one.
+	Strict Durability = "strict"
+)

@@ -102,32 +102,3 @@ func AnnouncedAddr(endpoint, sender string) string {
 	senderHost, _, _ := net.SplitHostPort(sender)
 	return net.JoinHostPort(cmp.Or(strings.Trim(endpoint[:i], "[]"), senderHost), endpoint[i+1:])
 }
-
-// IsCluster reports whether r is a Redis Cluster.
-func (r Redis) IsCluster() bool { return len(r.Shards) > 0 }
-
-// WithShards returns r as a cluster of shards, which must not be empty.
-func (r Redis) WithShards(shards []Shard) Redis {
-	r.Shards = shards
-	r.Primary = shards[0].Primary
-	r.Replicas = shards[0].Replicas
-	return r
-}
-
-// AllShards returns the shards of a cluster, a single primary as one shard that owns every
-// slot, or nil if the stack has no Redis.
-func (r Redis) AllShards() []Shard {
-	if r.IsCluster() || r.Primary == "" {
-		return r.Shards
-	}
-	return []Shard{{Primary: r.Primary, Replicas: r.Replicas, Slots: []SlotRange{{End: SlotCount - 1}}}}
-}
-
-// Addrs returns the address of every primary, each followed by those of its replicas.
-func (r Redis) Addrs() []string {
-	var addrs []string
-	for _, s := range r.AllShards() {
-		addrs = append(append(addrs, s.Primary), s.Replicas...)
-	}
-	return addrs
-}

@@ -65,10 +65,7 @@ func (u *runner) start(ctx context.Context, text string) (*assembly.Process, err
 		u.id = c.GetContainerID()
 	}
 	if _, err := cli.ContainerStart(ctx, u.id, client.ContainerStartOptions{}); err != nil {
-		switch {
-		case assembly.IsPortInUse(err.Error()):
-			return nil, fmt.Errorf("%w: %w", assembly.ErrPortInUse, err)
-		case u.configPath != "" && strings.Contains(err.Error(), `exec: "`+u.command[0]+`"`):
+		if u.configPath != "" && strings.Contains(err.Error(), `exec: "`+u.command[0]+`"`) {
 			return nil, fmt.Errorf("no %s in image %s", u.command[0], u.image)
 		}
 		return nil, fmt.Errorf("starting a container of %s: %w", u.image, err)

@@ -2,6 +2,8 @@
 package envtest
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -58,13 +60,11 @@ func Missing(t testing.TB, what any) {
 // Eventually polls ok until it returns nil, and fails the test after Timeout.
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()
-	var err error
-	for deadline := time.Now().Add(Timeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if err = ok(); err == nil {
-			return
-		}
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout) // cleanups call it too
+	defer cancel()
+	if err := env.Poll(ctx, ok); err != nil {
+		t.Fatalf("%s: %v", what, err)
 	}
-	t.Fatalf("%s: %v", what, err)
 }
 
 // Median returns the median time that f takes.
@@ -88,6 +88,17 @@ func Client(t testing.TB, s *env.Stack, addr string) *redis.Client {
 	c := redis.NewClient(s.Redis.Options(addr))
 	t.Cleanup(func() { _ = c.Close() })
 	return c
+}
+
+// Inspect returns the stack's servers, and checks that each node is there with a version.
+func Inspect(t testing.TB, s *env.Stack) []env.Server {
+	t.Helper()
+	servers, err := env.Inspect(t.Context(), s)
+	same := func(v env.Server, n env.Node) bool { return v.Name == n.Name && v.Address == n.Addr && v.Version != "" }
+	if err != nil || !slices.EqualFunc(servers, s.Nodes, same) {
+		t.Fatalf("Inspect() = %+v, %v; want %+v with their versions", servers, err, s.Nodes)
+	}
+	return servers
 }
 
 // Kill kills a node.
@@ -158,16 +169,11 @@ func AwaitReplicaOf(t *testing.T, s *env.Stack, replica, primary string) {
 
 // CheckReplicaOf checks that replica is connected directly to primary.
 func CheckReplicaOf(t *testing.T, s *env.Stack, replica, primary string) error {
-	text, err := Client(t, s, replica).Info(t.Context(), "replication").Result()
-	if err != nil {
-		return err
-	}
-	info := env.ParseInfo(text)
-	addr := net.JoinHostPort(info["master_host"], info["master_port"])
-	if info["role"] != "slave" || addr != primary || info["master_link_status"] != "up" {
-		return fmt.Errorf("role %s, master %s, master_link_status %s", info["role"], addr, info["master_link_status"])
-	}
-	return nil
+	info, err := env.ReadInfo(t.Context(), Client(t, s, replica), "replication")
+	host, port, _ := net.SplitHostPort(primary)
+	return cmp.Or(err, env.CheckFields(info, map[string]string{
+		"role": "slave", "master_host": host, "master_port": port, "master_link_status": "up",
+	}))
 }
 
 // Leader returns the name of a service's leader, or "" unless all members outside exclude

@@ -94,7 +94,9 @@ func (m *Meter) Read(ctx context.Context) Usage {
 					set(Commits, commits)
 				}
 			}
-			if used, ok := cpuTime(n); ok {
+			// The server is the first process of its container, so containers and processes
+			// are measured alike. PostgreSQL forks a child per connection.
+			if used, ok := cpuTime(n.PID, n.Service != nil); ok {
 				set(CPU, float64(used))
 			}
 		})

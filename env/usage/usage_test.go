@@ -49,17 +49,11 @@ func TestMeter_Counters(t *testing.T) {
 	if waits, known := used[Counter{"replica-1", Waits}]; known {
 		t.Errorf("a dead replica has %v WAITs, want an unknown number", waits)
 	}
-}
 
-// Without a PID, CPU time is known only if the server reports it.
-func TestMeter_ExternalServers(t *testing.T) {
-	envtest.Long(t)
-	s := processtest.Start(t, env.Spec{Ledger: true})
-	for i := range s.Nodes {
-		s.Nodes[i].PID = 0
+	// Without a PID, CPU time is known only if the server reports it.
+	for i := range m.nodes {
+		m.nodes[i].PID = 0
 	}
-	m := NewMeter(s)
-	defer m.Close()
 	u := m.Read(t.Context())
 	if _, ledger := u[Counter{"ledger", CPU}]; ledger || u[Counter{"primary", CPU}] <= 0 {
 		t.Errorf("got %v, want CPU time for the primary alone", u)
@@ -103,9 +97,9 @@ func TestMeter_PostgresLedger(t *testing.T) {
 	if err := db.QueryRowContext(t.Context(), "SELECT pg_backend_pid()").Scan(&pid); err != nil {
 		t.Fatal(err)
 	}
-	backend, err := env.CPUTime(pid)
-	if err != nil {
-		t.Fatal(err)
+	backend, ok := cpuTime(pid, false)
+	if !ok {
+		t.Fatalf("process %d has no CPU time", pid)
 	}
 	used := m.Read(t.Context()).Since(before)
 	if got := used[Counter{"ledger", Commits}]; got != 2 {

@@ -3,33 +3,10 @@ package assembly
 import (
 	"context"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"lockcost/env"
 )
-
-// addClusterRoutes adds routes between all pairs of nodes. A node can announce only one
-// address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
-// by their source IP.
-func (n *network) addClusterRoutes() {
-	nodes := n.builder.dataNodes()
-	for _, to := range nodes {
-		for bus, upstream := range map[bool]string{false: to.Addr, true: to.Peers[0]} {
-			n.addUpstream(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
-			for _, from := range nodes {
-				if from != to {
-					n.options.Sources[len(n.routes)] = n.builder.sourceIP(from)
-					n.addUpstream(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
-				}
-			}
-		}
-	}
-}
-
-func (d *deployment) sourceIP(srv *server) netip.Addr {
-	return netip.AddrFrom4([4]byte{127, 0, 2, byte(1 + slices.Index(d.dataNodes(), srv))})
-}
 
 func (b *builder) clusterConfig(srv *server) string {
 	config := b.redisConfig(srv) + fmt.Sprintf(
@@ -92,26 +69,6 @@ func (b *builder) startCluster(ctx context.Context) error {
 		}
 		return srv.do(ctx, "CONFIG", "REWRITE")
 	})
-}
-
-// slots returns a primary's equal share of the hash slots.
-func (d *deployment) slots(primary *server) env.SlotRange {
-	i := slices.Index(d.primaries, primary)
-	return env.SlotRange{Start: i * env.SlotCount / len(d.primaries), End: (i+1)*env.SlotCount/len(d.primaries) - 1}
-}
-
-// shards returns the initial layout.
-func (d *deployment) shards(addr func(*server) string) []env.Shard {
-	shards := make([]env.Shard, len(d.primaries))
-	for i, primary := range d.primaries {
-		shards[i] = env.Shard{Primary: addr(primary), Slots: []env.SlotRange{d.slots(primary)}}
-		for _, srv := range d.replicas {
-			if srv.primary == primary {
-				shards[i].Replicas = append(shards[i].Replicas, addr(srv))
-			}
-		}
-	}
-	return shards
 }
 
 // announce changes the addresses that the primaries announce. REPLICAOF is not allowed in

@@ -32,7 +32,8 @@ const setRTTTimeout = 30 * time.Second
 var _ env.Delayer = (*delayer)(nil)
 
 func (b *builder) delayer() *delayer {
-	d := &delayer{b.deployment, hop{router: b.newRouter("replicas")}, hop{router: b.newRouter("clients")}}
+	d := &delayer{deployment: b.deployment}
+	d.replication.router, d.clients.router = b.newRouter("replicas", b.spec.Pin), b.newRouter("clients", b.spec.Pin)
 	for _, srv := range b.primaries {
 		d.replication.add("", srv)
 	}
@@ -87,29 +88,19 @@ func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration
 	case client > 0 && len(d.clients.routes) == 0:
 		return errors.New("the stack has no lock servers")
 	}
-	if err := d.checkNoFailover(ctx); err != nil {
+	err := checkAll(d.primaries, func(srv *server) error { // fails after a failover
+		return srv.checkInfo(ctx, "replication", map[string]string{"role": "master"})
+	})
+	if err != nil {
 		return err
 	}
 	if err := d.replication.set(ctx, replica, jitter); err != nil {
 		return err
 	}
-	if err := d.clients.set(ctx, client, jitter); err != nil {
+	if err := d.clients.set(ctx, client, jitter); err != nil || len(d.replicas) == 0 {
 		return err
-	}
-	if len(d.replicas) == 0 {
-		return nil
 	}
 	return d.routeReplicas(ctx)
-}
-
-func (d *delayer) checkNoFailover(ctx context.Context) error {
-	return checkAll(d.primaries, func(srv *server) error {
-		info, err := srv.info(ctx, "replication")
-		if upstream := masterOf(info); upstream != "" {
-			return fmt.Errorf("became a replica of %s in a failover: start a new stack", upstream)
-		}
-		return err
-	})
 }
 
 // routeReplicas points each replica at its proxy or at its primary, and waits until all of
@@ -144,11 +135,8 @@ func (d *delayer) replicationAddr(srv *server) string {
 
 // checkReplica checks that a replica is connected to its primary at the right address.
 func (d *delayer) checkReplica(ctx context.Context, srv *server) error {
-	info, err := srv.checkUpstream(ctx, d.replicationAddr(srv.primary))
-	if s := info["master_link_status"]; err == nil && s != "up" {
-		return fmt.Errorf("master_link_status is %q, want up", s)
-	}
-	return err
+	return cmp.Or(srv.checkUpstream(ctx, d.replicationAddr(srv.primary)),
+		srv.checkInfo(ctx, "replication", map[string]string{"master_link_status": "up"}))
 }
 
 func (d *delayer) NATMap() map[string]string {

@@ -2,17 +2,6 @@ package assembly
 
 import "lockcost/env"
 
-// redisDurability returns the configuration directives for d.
-func redisDurability(d env.Durability) string {
-	switch d {
-	case env.Strict:
-		return "appendonly yes\nappendfsync always\n"
-	case env.Relaxed:
-		return "appendonly no\n"
-	}
-	return ""
-}
-
 // ledgerDurability returns the statements that set the ledger's durability. They do not
 // survive a restart.
 func ledgerDurability(spec env.Spec) []string {

@@ -28,18 +28,23 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledgerReplica != nil {
 		servers = append(servers, b.ledgerReplica)
 	}
-	// The settings are reapplied after every restart. The last one enables the commit counter
-	// that env/usage reads.
-	settings := append(ledgerDurability(b.spec), "SET GLOBAL innodb_monitor_enable='trx_rw_commits'")
+	// The settings are reapplied after every restart. The first enables the commit counter that
+	// env/usage reads.
+	settings := append([]string{"SET GLOBAL innodb_monitor_enable='trx_rw_commits'"}, ledgerDurability(b.spec)...)
 	for _, srv := range servers {
-		srv.ready = func(ctx context.Context) error { return ping(ctx, dsn(srv), settings...) }
+		srv.ready = func(ctx context.Context) error {
+			if err := env.ExecLedger(ctx, dsn(srv), settings...); !errors.Is(err, errUnknownVariable) {
+				return err
+			}
+			return nil // only the last setting can be unknown: see bufferedLog
+		}
 	}
 	err := b.launchAll(ctx, servers, func(*server) string { return initSQL(password) })
 	if err != nil || b.ledgerReplica == nil {
 		return err
 	}
 	b.replication = &env.LedgerReplica{DSN: dsn(b.ledgerReplica), Primary: b.ledgerDSN}
-	return b.replication.Follow(ctx, b.ledger.Addr, database, password)
+	return b.replication.Follow(ctx, loopbackIP, portOf(b.ledger.Addr), database, password)
 }
 
 func (b *builder) startPostgresLedger(ctx context.Context, password string) error {
@@ -49,8 +54,9 @@ func (b *builder) startPostgresLedger(ctx context.Context, password string) erro
 		settings.Durability = env.Relaxed
 	}
 	b.ledgerDSN = fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", service.User, password, b.ledger.Addr)
-	b.ledger.ready = func(ctx context.Context) error { return ping(ctx, b.ledgerDSN) }
-	return b.launch(ctx, b.ledger, service.Config(b.ledger.Instance, settings))
+	b.ledger.ready = func(ctx context.Context) error { return env.ExecLedger(ctx, b.ledgerDSN) }
+	config := func(srv *server) string { return service.Config(srv.Instance, settings) }
+	return b.launchAll(ctx, []*server{b.ledger}, config)
 }
 
 // initSQL creates the database and its user, who needs all privileges for fault injection.
@@ -64,25 +70,3 @@ GRANT ALL ON *.* TO '%[1]s'@'%%' WITH GRANT OPTION;
 
 // errUnknownVariable matches ER_UNKNOWN_SYSTEM_VARIABLE.
 var errUnknownVariable = &mysql.MySQLError{Number: 1193}
-
-// ping logs in to the ledger and executes the statements.
-func ping(ctx context.Context, dsn string, statements ...string) error {
-	db, err := env.OpenLedger(dsn)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	if err := db.PingContext(ctx); err != nil {
-		return err
-	}
-	for _, s := range statements {
-		_, err := db.ExecContext(ctx, s)
-		if s == bufferedLog && errors.Is(err, errUnknownVariable) {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-	}
-	return nil
-}

@@ -29,14 +29,8 @@ func logTail(log string) string {
 	return "; last lines of its log:\n  " + strings.Join(lines, "\n  ")
 }
 
-// bindFailures are lowercase fragments of EADDRINUSE messages.
-var bindFailures = []string{
-	"address already in use", "failed listening on port", // servers
-	"port is already allocated", "ports are not available", // container engines
-}
-
-// IsPortInUse reports whether a log or an error message says that a port is in use.
-func IsPortInUse(text string) bool {
-	text = strings.ToLower(text)
-	return slices.ContainsFunc(bindFailures, func(f string) bool { return strings.Contains(text, f) })
+// isPortInUse reports whether a log says that a port is in use.
+func isPortInUse(log string) bool {
+	log = strings.ToLower(log)
+	return strings.Contains(log, "address already in use") || strings.Contains(log, "failed listening on port")
 }

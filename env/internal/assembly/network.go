@@ -1,11 +1,9 @@
 package assembly
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"lockcost/env"
 	"lockcost/env/proxy"
@@ -30,7 +28,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 	if !b.spec.Network {
 		return nil
 	}
-	n := &network{b.newRouter("network faults"), b}
+	n := &network{b.newRouter("network faults", b.spec.Pin), b}
 	if b.cluster {
 		n.addClusterRoutes()
 	} else {
@@ -63,62 +61,8 @@ func (b *builder) startNetwork(ctx context.Context) error {
 	if len(n.routes) == 0 {
 		return errors.New("network faults need Redis or another lock service")
 	}
-	b.network = n
+	b.network = n.router
 	return n.start(ctx)
-}
-
-// lockServers returns all servers except Sentinels and the ledger.
-func (b *builder) lockServers() []*server {
-	all := slices.Concat(b.dataNodes(), b.redlockNodes)
-	for _, c := range b.ensembles {
-		all = append(all, c.servers...)
-	}
-	return all
-}
-
-// announcedAddr returns the address under which the Sentinels or the cluster know a server.
-func (b *builder) announcedAddr(srv *server) string {
-	switch {
-	case b.network == nil:
-		return srv.Addr
-	case b.cluster:
-		return b.network.Address(env.Peers, srv.Name)
-	}
-	return cmp.Or(b.network.Address(env.Sentinels, srv.Name), srv.Addr)
-}
-
-// upstreamAddr returns the address at which a replica should reach its primary.
-func (b *builder) upstreamAddr(replica *server) string {
-	if b.network == nil || b.cluster {
-		return b.announcedAddr(replica.primary)
-	}
-	return b.network.Address(replica.Name, replica.primary.Name)
-}
-
-// advertisePeer sets the address at which the other members reach a server's first peer
-// port: its proxy, if it has one.
-func (b *builder) advertisePeer(srv *server) {
-	srv.AdvertisedPeer = srv.Peers[0]
-	if b.network == nil {
-		return
-	}
-	bus := srv.kind == env.KindRedis
-	if target, ok := b.network.routes[env.Route{From: env.Peers, To: srv.Name, Bus: bus}]; ok {
-		srv.AdvertisedPeer = b.network.Addr(target)
-	}
-}
-
-// via returns a member's proxies to the other members.
-func (n *network) via(from *server, members []*server) map[string][]string {
-	all := map[string][]string{}
-	for _, to := range members {
-		for _, bus := range []bool{false, true} {
-			if target, ok := n.routes[env.Route{From: from.Name, To: to.Name, Bus: bus}]; ok {
-				all[to.Name] = append(all[to.Name], n.Addr(target))
-			}
-		}
-	}
-	return all
 }
 
 func (n *network) Set(ctx context.Context, route env.Route, s env.RouteState) error {
@@ -156,7 +100,24 @@ func (n *network) Check(ctx context.Context) error {
 		return err
 	}
 	return checkAll(n.builder.replicas, func(srv *server) error {
-		_, err := srv.checkUpstream(ctx, n.builder.upstreamAddr(srv))
-		return err
+		return srv.checkUpstream(ctx, n.builder.upstreamAddr(srv))
 	})
+}
+
+// addClusterRoutes adds routes between all pairs of nodes. A node can announce only one
+// address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
+// by their source IP.
+func (n *network) addClusterRoutes() {
+	nodes := n.builder.dataNodes()
+	for _, to := range nodes {
+		for bus, upstream := range map[bool]string{false: to.Addr, true: to.Peers[0]} {
+			n.addUpstream(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
+			for _, from := range nodes {
+				if from != to {
+					n.options.Sources[len(n.routes)] = n.builder.sourceIP(from)
+					n.addUpstream(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
+				}
+			}
+		}
+	}
 }

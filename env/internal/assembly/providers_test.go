@@ -77,15 +77,6 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 			t.Errorf("%s: %v, led by %q", service.Name, s.Services[service.Name].Addrs, envtest.Leader(t, s, service))
 		}
 	}
-	for _, n := range s.Nodes {
-		if n.PID == 0 {
-			continue
-		}
-		used, err := env.CPUTime(n.PID)
-		if (err != nil || used <= 0) && !errors.Is(err, errors.ErrUnsupported) {
-			t.Errorf("CPU time of %s: %v, %v", n.Name, used, err)
-		}
-	}
 }
 
 func testInspect(t *testing.T, s *env.Stack) {

@@ -4,58 +4,23 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"lockcost/env"
 )
 
-// deployment is the replicated Redis of a stack, with the roles that its servers start
-// in. It is empty with Spec.NoRedis.
-type deployment struct {
-	cluster   bool
-	primaries []*server // one, or one per shard
-	replicas  []*server
-	sentinels []*server
-}
-
-func (d *deployment) dataNodes() []*server { return slices.Concat(d.primaries, d.replicas) }
-
-func (d *deployment) replicasPerPrimary() int { return len(d.replicas) / len(d.primaries) }
-
-// awaitReplication waits until WAIT counts every replica of every primary.
-func (d *deployment) awaitReplication(ctx context.Context) error {
-	if len(d.replicas) == 0 {
-		return nil
-	}
-	return awaitAll(ctx, d.primaries, func(ctx context.Context, srv *server) error {
-		key := "lockcost:ready" + env.SlotTag(d.slots(srv).Start)
-		if err := srv.checkReplicaAcks(ctx, key, d.replicasPerPrimary()); err != nil {
-			return err
-		}
-		// After a reconnect the primary briefly counts the old connections too.
-		return srv.checkReplicasOnline(ctx, d.replicasPerPrimary())
-	})
-}
-
-// awaitSentinels waits until every Sentinel monitors the primary at addr and considers
-// all servers up.
-func (d *deployment) awaitSentinels(ctx context.Context, addr string) error {
-	return awaitAll(ctx, d.sentinels, func(ctx context.Context, srv *server) error {
-		return srv.checkSentinelView(ctx, addr, len(d.replicas), len(d.sentinels)-1)
-	})
-}
+const (
+	defaultDownAfter       = 5 * time.Second
+	defaultFailoverTimeout = time.Minute
+	// proxiedFailoverTimeout outlasts any run. Once the timeout expires, Sentinel reconfigures
+	// replicas to bypass their proxies.
+	proxiedFailoverTimeout = 24 * time.Hour
+)
 
 // startRedis starts the primary, its replicas and the Sentinels in that order, because a
 // refused first connection would only be retried after a second.
 func (b *builder) startRedis(ctx context.Context) error {
-	if b.spec.NoRedis {
-		return nil
-	}
-	if b.cluster {
-		return b.startCluster(ctx)
-	}
 	if err := b.launchAll(ctx, b.primaries, b.primaryConfig); err != nil {
 		return err
 	}
@@ -80,7 +45,11 @@ func (b *builder) startRedis(ctx context.Context) error {
 // redisConfig returns the directives that all Redis servers share. By default the first
 // full sync would be delayed by 5 s, during which WAIT does not count the replica.
 func (b *builder) redisConfig(srv *server) string {
-	return redisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n" + redisDurability(b.spec.Durability)
+	config := redisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n"
+	if b.spec.Durability == env.Strict {
+		config += "appendonly yes\nappendfsync always\n"
+	}
+	return config
 }
 
 func (b *builder) primaryConfig(srv *server) string {
@@ -108,15 +77,9 @@ func redisDirectives(srv env.Instance) string {
 func (b *builder) sentinelConfig(self *server) string {
 	id := func(srv *server) string { return fmt.Sprintf("%040s", portOf(srv.Addr)) }
 	downAfter := cmp.Or(b.spec.DownAfter, defaultDownAfter)
-	failover := b.spec.FailoverTimeout
-	switch {
-	case failover > 0:
-	case b.spec.Delays:
-		failover = delayedFailoverTimeout
-	case b.spec.Network:
-		failover = networkFailoverTimeout
-	default:
-		failover = defaultFailoverTimeout
+	failover := defaultFailoverTimeout
+	if b.spec.Delays || b.spec.Network {
+		failover = proxiedFailoverTimeout
 	}
 	var f strings.Builder
 	f.WriteString(redisDirectives(self.Instance))
@@ -126,7 +89,7 @@ func (b *builder) sentinelConfig(self *server) string {
 	set("myid", "%s", id(self))
 	set("monitor", "%s %s %d", masterName, hostSpacePort(b.announcedAddr(b.primaries[0])), len(b.sentinels)/2+1)
 	set("down-after-milliseconds", "%s %d", masterName, milliseconds(downAfter))
-	set("failover-timeout", "%s %d", masterName, milliseconds(failover))
+	set("failover-timeout", "%s %d", masterName, milliseconds(cmp.Or(b.spec.FailoverTimeout, failover)))
 	for _, srv := range b.replicas {
 		set("known-replica", "%s %s", masterName, hostSpacePort(srv.Addr))
 	}

@@ -22,10 +22,10 @@ type router struct {
 	routes  map[env.Route]int // index into options.Targets
 }
 
-func (b *builder) newRouter(name string) *router {
+func (s *stack) newRouter(name string, cpus []int) *router {
 	return &router{
-		stack: b.stack, name: name, routes: map[env.Route]int{},
-		options: proxy.Options{CPUs: b.spec.Pin, Sources: map[int]netip.Addr{}},
+		stack: s, name: name, routes: map[env.Route]int{},
+		options: proxy.Options{CPUs: cpus, Sources: map[int]netip.Addr{}},
 	}
 }
 
@@ -78,4 +78,17 @@ func (r *router) checkRunning() error {
 		return fmt.Errorf("the proxy for %s (PID %d) has exited", r.name, r.PID())
 	}
 	return nil
+}
+
+// via returns a member's proxies to the other members.
+func (r *router) via(from *server, members []*server) map[string][]string {
+	all := map[string][]string{}
+	for _, to := range members {
+		for _, bus := range []bool{false, true} {
+			if target, ok := r.routes[env.Route{From: from.Name, To: to.Name, Bus: bus}]; ok {
+				all[to.Name] = append(all[to.Name], r.Addr(target))
+			}
+		}
+	}
+	return all
 }

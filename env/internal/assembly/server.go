@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -9,6 +10,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/child"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -25,9 +28,9 @@ type server struct {
 	kind    env.Kind
 	service *env.Service // nil for Redis, Sentinels and a MySQL ledger
 	runner  Runner
-	config  string // passed to Runner.Start
-	ready   probe
-	primary *server // the initial primary of a Redis replica, or else nil
+	config  string                      // passed to Runner.Start
+	ready   func(context.Context) error // returns why the server is not ready
+	primary *server                     // the initial primary of a Redis replica, or else nil
 
 	mu   sync.Mutex
 	proc *Process // the latest; nil before the first start
@@ -83,12 +86,75 @@ func (srv *server) stop() error {
 	return srv.kill()
 }
 
-// exitErr describes an unexpected exit, with the tail of the log. It wraps ErrPortInUse if
-// that was the cause.
-func (srv *server) exitErr() error {
-	log := srv.runner.Log()
-	if IsPortInUse(log) {
-		return fmt.Errorf("%s on %s: %w%s", srv.Name, srv.Addr, ErrPortInUse, logTail(log))
+// await polls until ready returns nil. It fails if the server exits, or with the last
+// probe error if ctx is done.
+func (srv *server) await(ctx context.Context, ready func(context.Context) error) error {
+	// Cancel the probe on exit: it may be blocked on another program that bound the port.
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go srv.onExit(ctx, cancel)
+	err := env.Poll(ctx, func() error { return ready(ctx) })
+	switch cause := context.Cause(ctx); {
+	case err == nil:
+		return nil
+	case isExit(cause):
+		return cause
+	case errors.Is(cause, context.Canceled):
+		return fmt.Errorf("waiting for %s: %w", srv.Name, cause)
 	}
-	return fmt.Errorf("%s %s%s", srv.Name, srv.process().ExitReason(), logTail(log))
+	return fmt.Errorf("%s on %s: %w%s", srv.Name, srv.Addr, err, logTail(srv.runner.Log()))
+}
+
+// exitError means that a server exited while we waited for it or for another.
+type exitError struct{ error }
+
+func (e exitError) Unwrap() error { return e.error }
+
+func isExit(err error) bool { return errors.As(err, new(exitError)) }
+
+// onExit calls fail if the server exits before ctx is done. The error has the tail of the
+// log, and wraps ErrPortInUse if that was the cause.
+func (srv *server) onExit(ctx context.Context, fail func(error)) {
+	proc := srv.process()
+	select {
+	case <-ctx.Done():
+		return
+	case <-proc.Exited:
+	}
+	if log := srv.runner.Log(); isPortInUse(log) {
+		fail(exitError{fmt.Errorf("%s on %s: %w%s", srv.Name, srv.Addr, ErrPortInUse, logTail(log))})
+	} else {
+		fail(exitError{fmt.Errorf("%s %s%s", srv.Name, proc.ExitReason(), logTail(log))})
+	}
+}
+
+// awaitAll waits until check has succeeded on each of the servers.
+func awaitAll(ctx context.Context, servers []*server, check func(context.Context, *server) error) error {
+	return forEach(ctx, servers, func(ctx context.Context, srv *server) error {
+		return srv.await(ctx, func(ctx context.Context) error { return check(ctx, srv) })
+	})
+}
+
+// forEach calls fn for all servers concurrently. The first error cancels the rest.
+func forEach(ctx context.Context, servers []*server, fn func(context.Context, *server) error) error {
+	g, ctx := errgroup.WithContext(ctx)
+	for _, srv := range servers {
+		g.Go(func() error { return fn(ctx, srv) })
+	}
+	return g.Wait()
+}
+
+// checkAll checks all servers concurrently and joins the errors.
+func checkAll(servers []*server, check func(*server) error) error {
+	errs := make([]error, len(servers))
+	var wg sync.WaitGroup
+	for i, srv := range servers {
+		wg.Go(func() {
+			if err := check(srv); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", srv.Name, err)
+			}
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
 }

@@ -88,23 +88,14 @@ func (s *stack) Close() error {
 	return s.err
 }
 
-// Pause implements env.Faults.
-func (s *stack) Pause(node string) error {
-	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGSTOP) })
-}
+func (s *stack) Pause(node string) error     { return s.signal(node, syscall.SIGSTOP) }
+func (s *stack) Resume(node string) error    { return s.signal(node, syscall.SIGCONT) }
+func (s *stack) Terminate(node string) error { return s.signal(node, syscall.SIGTERM) }
+func (s *stack) Kill(node string) error      { return s.withRunning(node, (*server).kill) }
 
-// Resume implements env.Faults.
-func (s *stack) Resume(node string) error {
-	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGCONT) })
+func (s *stack) signal(node string, sig syscall.Signal) error {
+	return s.withRunning(node, func(srv *server) error { return srv.signal(sig) })
 }
-
-// Terminate implements env.Faults.
-func (s *stack) Terminate(node string) error {
-	return s.withRunning(node, func(srv *server) error { return srv.signal(syscall.SIGTERM) })
-}
-
-// Kill implements env.Faults.
-func (s *stack) Kill(node string) error { return s.withRunning(node, (*server).kill) }
 
 func (s *stack) withRunning(node string, fn func(*server) error) error {
 	srv, err := s.server(node)

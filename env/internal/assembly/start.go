@@ -4,26 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"lockcost/env"
 
 	"golang.org/x/sync/errgroup"
 )
 
-const (
-	// masterName is the Sentinels' name for the primary.
-	masterName = "mymaster"
-	// startAttempts limits retries after ErrPortInUse.
-	startAttempts = 5
-
-	defaultDownAfter       = 5 * time.Second
-	defaultFailoverTimeout = time.Minute
-	// delayedFailoverTimeout outlasts any run, and networkFailoverTimeout any failover trial.
-	// Once the timeout expires, Sentinel reconfigures replicas to bypass their proxies.
-	delayedFailoverTimeout = 24 * time.Hour
-	networkFailoverTimeout = 10 * time.Minute
-)
+// startAttempts limits retries after ErrPortInUse.
+const startAttempts = 5
 
 // Start starts the servers of spec, which must be valid, and waits until they are
 // ready or ctx is done. On failure it cleans up, and the error names the server that was
@@ -59,75 +47,74 @@ func start(ctx context.Context, spec env.Spec, parent string, newHost func(strin
 	if err := b.startNetwork(ctx); err != nil {
 		return nil, err
 	}
-	ctx, b.fail = context.WithCancelCause(ctx)
-	b.done = ctx.Done()
-	defer b.fail(nil)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	b.watch = func(srv *server) { srv.onExit(ctx, fail) }
 	g, gctx := errgroup.WithContext(ctx)
 	for _, c := range b.ensembles {
 		g.Go(func() error { return b.startService(gctx, c) })
 	}
-	g.Go(func() error { return b.startRedis(gctx) })
+	if b.cluster {
+		g.Go(func() error { return b.startCluster(gctx) })
+	} else if !spec.NoRedis {
+		g.Go(func() error { return b.startRedis(gctx) })
+	}
 	g.Go(func() error { return b.launchAll(gctx, b.redlockNodes, b.redisConfig) })
 	g.Go(func() error { return b.startLedger(gctx) })
 	if err := g.Wait(); err != nil {
+		if cause := context.Cause(ctx); isExit(cause) {
+			return nil, cause // not the error of a server whose start it canceled
+		}
 		return nil, err
 	}
 	return b.describe(), nil
 }
 
-// launch starts a server and waits until it is ready.
-func (b *builder) launch(ctx context.Context, srv *server, config string) error {
-	srv.config = config
-	if err := b.run(ctx, srv); err != nil {
-		return err
-	}
-	return srv.await(ctx, srv.ready)
-}
-
-// launchAll launches servers concurrently.
-func (b *builder) launchAll(ctx context.Context, servers []*server, config func(*server) string) error {
-	return forEach(ctx, servers, func(ctx context.Context, srv *server) error { return b.launch(ctx, srv, config(srv)) })
-}
-
-// run starts a server. If it exits before the stack is ready, startup is aborted.
-func (b *builder) run(ctx context.Context, srv *server) error {
-	if err := b.start(ctx, srv); err != nil {
-		if exited := (*exitError)(nil); errors.As(context.Cause(ctx), &exited) {
-			return exited // another server's exit canceled this start
+// startService starts the members of an ensemble concurrently, because none is ready
+// without a quorum.
+func (b *builder) startService(ctx context.Context, c *ensemble) error {
+	for _, srv := range c.servers {
+		if len(srv.Peers) > 0 {
+			b.advertisePeer(srv)
 		}
-		return err
-	}
-	go func() {
-		select {
-		case <-srv.process().Exited:
-			b.fail(&exitError{srv.exitErr()})
-		case <-b.done:
+		if c.PeerRoutes && b.network != nil {
+			srv.Via = b.network.via(srv, c.servers)
 		}
-	}()
-	return nil
+		c.Servers = append(c.Servers, srv.Instance)
+	}
+	return b.launchAll(ctx, c.servers, func(srv *server) string { return c.Config(srv.Instance, c.Ensemble) })
 }
 
-// exitError means that a server exited during startup.
-type exitError struct{ error }
+// describe returns the public view of the stack.
+func (b *builder) describe() *env.Stack {
+	d := &env.Stack{
+		Owned:         true,
+		Ledger:        b.ledgerDSN,
+		LedgerReplica: b.replication,
+		Faults:        b.stack,
+		Close:         b.stack.Close,
+		Redis:         b.redis(),
 
-func (e *exitError) Unwrap() error { return e.error }
-
-// builder starts the servers of one stack.
-type builder struct {
-	*stack
-	spec env.Spec
-	fail context.CancelCauseFunc // aborts startup
-	done <-chan struct{}         // closed after startup
-
-	allocErr error // the first error of allocate
-
-	deployment
-
-	ledger        *server // nil without one
-	ledgerDSN     string
-	ledgerReplica *server // nil without one
-	replication   *env.LedgerReplica
-	redlockNodes  []*server
-	ensembles     []*ensemble
-	network       *network // nil without one
+		RedlockNodes: addrs(b.redlockNodes),
+		Services:     map[string]env.Access{},
+		Durability:   b.spec.Durability,
+		MinSession:   b.spec.MinSession,
+	}
+	for _, c := range b.ensembles {
+		a := env.Access{Addrs: addrs(c.servers)}
+		if c.User != "" {
+			a.Username, a.Password = c.User, c.Secret
+		}
+		d.Services[c.Name] = a
+	}
+	for _, srv := range b.servers {
+		d.Nodes = append(d.Nodes, srv.node())
+	}
+	if b.spec.Delays {
+		d.Delayer = b.delayer()
+	}
+	if b.network != nil {
+		d.Network = &network{b.network, b}
+	}
+	return d
 }

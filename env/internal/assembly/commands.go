@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-const probeTimeout = 500 * time.Millisecond
+const (
+	probeTimeout = 500 * time.Millisecond
+	// masterName is the Sentinels' name for the primary.
+	masterName = "mymaster"
+)
 
 // withProbeTimeouts shortens the timeouts, because canceling a context does not interrupt
 // a go-redis read. A slow server is simply probed again.
@@ -24,30 +29,18 @@ func withProbeTimeouts(o *redis.Options) *redis.Options {
 
 // checkRedis checks that a Redis or Sentinel is ready and is not another Redis on the same port.
 func (srv *server) checkRedis(ctx context.Context) error {
-	if err := srv.checkListening(ctx); err != nil {
-		return err
-	}
-	info, err := srv.info(ctx, "server")
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", srv.Addr) // the Redis client would log each failure
 	if err != nil {
 		return err
 	}
-	if file := info["config_file"]; file != srv.File {
-		return fmt.Errorf("the server on %s has config_file %q, want %s", srv.Addr, file, srv.File)
+	_ = conn.Close()
+	if err := srv.checkInfo(ctx, "server", map[string]string{"config_file": srv.File}); err != nil {
+		return err
 	}
 	// A server that is still loading its dataset answers INFO but not PING.
 	c := srv.client()
 	defer c.Close()
 	return c.Ping(ctx).Err()
-}
-
-// checkListening checks that the port is open. The Redis client could do that too, but
-// it logs each failure.
-func (srv *server) checkListening(ctx context.Context) error {
-	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", srv.Addr)
-	if err != nil {
-		return err
-	}
-	return c.Close()
 }
 
 // checkReplicasOnline checks that the primary has n replicas online. Only then does
@@ -85,8 +78,12 @@ func (srv *server) checkReplicaAcks(ctx context.Context, key string, n int) erro
 func (srv *server) info(ctx context.Context, section string) (map[string]string, error) {
 	c := srv.client()
 	defer c.Close()
-	text, err := c.Info(ctx, section).Result()
-	return env.ParseInfo(text), err
+	return env.ReadInfo(ctx, c, section)
+}
+
+func (srv *server) checkInfo(ctx context.Context, section string, want map[string]string) error {
+	info, err := srv.info(ctx, section)
+	return cmp.Or(err, env.CheckFields(info, want))
 }
 
 func (srv *server) client() *redis.Client {
@@ -99,39 +96,57 @@ func (srv *server) checkSentinelView(ctx context.Context, primary string, replic
 	c := redis.NewSentinelClient(withProbeTimeouts(env.Redis{}.SentinelOptions(srv.Addr)))
 	defer c.Close()
 	m, err := c.Master(ctx, masterName).Result()
-	if err != nil {
-		return err
-	}
-	want := map[string]string{
+	err = cmp.Or(err, env.CheckFields(m, map[string]string{
 		"ip": loopbackIP, "port": portOf(primary), "flags": "master",
 		"num-slaves": strconv.Itoa(replicas), "num-other-sentinels": strconv.Itoa(others),
+	}))
+	if err != nil {
+		return err
 	}
-	for k, w := range want {
-		if m[k] != w {
-			return fmt.Errorf("%s of %s is %q, want %q", k, masterName, m[k], w)
+	for flags, list := range map[string]*redis.MapStringStringSliceCmd{
+		"slave": c.Replicas(ctx, masterName), "sentinel": c.Sentinels(ctx, masterName),
+	} {
+		err = cmp.Or(err, list.Err())
+		for _, m := range list.Val() {
+			if m["flags"] != flags { // with disconnected or s_down
+				return fmt.Errorf("flags of %s are %q, want %q", m["name"], m["flags"], flags)
+			}
 		}
 	}
-	rs, err := c.Replicas(ctx, masterName).Result()
-	if err != nil {
-		return err
-	}
-	if err := checkFlags(rs, "slave"); err != nil {
-		return err
-	}
-	ss, err := c.Sentinels(ctx, masterName).Result()
-	if err != nil {
-		return err
-	}
-	return checkFlags(ss, "sentinel")
+	return err
 }
 
-// checkFlags checks that all entries have exactly these flags, and no others such
-// as disconnected or s_down.
-func checkFlags(list []map[string]string, flags string) error {
-	for _, m := range list {
-		if m["flags"] != flags {
-			return fmt.Errorf("flags of %s are %q, want %q", m["name"], m["flags"], flags)
-		}
+// replicate points a replica at addr, also across restarts. It is idempotent.
+func (srv *server) replicate(ctx context.Context, addr string) error {
+	if srv.checkUpstream(ctx, addr) == nil {
+		return nil
+	}
+	if err := srv.do(ctx, "REPLICAOF", loopbackIP, portOf(addr)); err != nil {
+		return err
+	}
+	return srv.do(ctx, "CONFIG", "REWRITE")
+}
+
+// do sends one command and discards the reply.
+func (srv *server) do(ctx context.Context, args ...any) error {
+	c := redis.NewClient(env.Redis{}.Options(srv.Addr))
+	defer c.Close()
+	if err := c.Do(ctx, args...).Err(); err != nil {
+		return fmt.Errorf("%s on %s: %v: %w", srv.Name, srv.Addr, args, err)
+	}
+	return nil
+}
+
+// checkUpstream checks that a server is a replica that dials its primary at addr.
+func (srv *server) checkUpstream(ctx context.Context, addr string) error {
+	info, err := srv.info(ctx, "replication")
+	switch upstream := net.JoinHostPort(info["master_host"], info["master_port"]); {
+	case err != nil:
+		return err
+	case info["role"] != "slave":
+		return errors.New("no longer a replica")
+	case upstream != addr:
+		return fmt.Errorf("replicates from %s, want %s: proxy bypassed or stale", upstream, addr)
 	}
 	return nil
 }

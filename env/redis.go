@@ -1,0 +1,188 @@
+package env
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
+)
+
+// adminTimeout bounds each dial and each reply of the clients below.
+const adminTimeout = 3 * time.Second
+
+// Redis holds the addresses and credentials of a Redis deployment.
+type Redis struct {
+	Primary    string
+	Replicas   []string
+	Sentinels  []string
+	MasterName string // as the Sentinels call it
+	Username   string
+	Password   string
+	DB         int
+	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
+	TLS *tls.Config
+	// NATMap maps announced addresses to those to dial instead (proxies or NAT).
+	NATMap map[string]string
+	// SentinelUsername and SentinelPassword are for the Sentinels. Both are ""
+	// if the Sentinels need none.
+	SentinelUsername string
+	SentinelPassword string
+
+	// Unavailable lists the optional commands that an external primary lacks. The other Redis
+	// servers are assumed to lack them too.
+	Unavailable Unavailable
+
+	// Shards is the layout of a Redis Cluster when the stack started, and nil for other
+	// topologies. Primary and Replicas are then those of the first shard.
+	Shards []Shard
+}
+
+// Options returns client options for administering the Redis server at addr: one
+// connection, no retries, no handshake beyond AUTH. They are not suitable for
+// measurements.
+func (r Redis) Options(addr string) *redis.Options {
+	o := &redis.Options{
+		Addr:                     addr,
+		Username:                 r.Username,
+		Password:                 r.Password,
+		DB:                       r.DB,
+		TLSConfig:                r.TLS.Clone(),
+		Protocol:                 2,
+		MaxRetries:               -1,
+		DialerRetries:            1,
+		DialTimeout:              adminTimeout,
+		ReadTimeout:              adminTimeout,
+		WriteTimeout:             adminTimeout,
+		ContextTimeoutEnabled:    true,
+		PoolSize:                 1,
+		PipelinePoolSize:         -1,
+		DisableIdentity:          true,
+		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
+	}
+	if o.TLSConfig != nil {
+		o.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
+	}
+	return o
+}
+
+// SentinelOptions is Options for one of the stack's Sentinels.
+func (r Redis) SentinelOptions(addr string) *redis.Options {
+	return Redis{Username: r.SentinelUsername, Password: r.SentinelPassword, TLS: r.TLS}.Options(addr)
+}
+
+// DialAddr returns the address to dial for a server that announces itself as
+// addr.
+func (r Redis) DialAddr(addr string) string {
+	if mapped, ok := r.NATMap[addr]; ok {
+		return mapped
+	}
+	return addr
+}
+
+// Supports reports whether the servers run an optional command.
+func (r Redis) Supports(c Command) bool { return r.Unavailable[c] == "" }
+
+// Client returns a client with Options that also works behind a proxy without HELLO.
+func (r Redis) Client(addr string) *redis.Client {
+	return r.Unavailable.Adapt(redis.NewClient(r.Options(addr)))
+}
+
+// Probe finds the optional commands that r.Primary lacks. It touches no key. It fails if
+// the endpoint is unusable, for example unreachable or with another password.
+func Probe(ctx context.Context, r Redis) (Unavailable, error) {
+	call := func(args ...any) error {
+		c := r.Client(r.Primary)
+		defer c.Close()
+		return c.Do(ctx, args...).Err()
+	}
+	ping := func() error {
+		if err := call("ping"); !redis.IsPermissionError(err) {
+			return err
+		}
+		return nil
+	}
+	r.Unavailable = Unavailable{}
+	err := ping()
+	if IsDisconnect(err) {
+		r.Unavailable[CmdHello] = Disconnects
+		err = ping()
+	}
+	if err != nil {
+		return nil, err
+	}
+	for command, args := range probeCalls {
+		if !r.Supports(command) {
+			continue
+		}
+		refusal := call(args...)
+		if refusal == nil {
+			continue
+		}
+		if err := ping(); err != nil { // an outage, not a missing command
+			return nil, err
+		}
+		if r.Unavailable[command] = reasonFor(refusal); r.Supports(command) {
+			return nil, refusal
+		}
+	}
+	if len(r.Unavailable) == 0 {
+		return nil, nil
+	}
+	return r.Unavailable, nil
+}
+
+// IsCluster reports whether r is a Redis Cluster.
+func (r Redis) IsCluster() bool { return len(r.Shards) > 0 }
+
+// WithShards returns r as a cluster of shards, which must not be empty.
+func (r Redis) WithShards(shards []Shard) Redis {
+	r.Shards = shards
+	r.Primary = shards[0].Primary
+	r.Replicas = shards[0].Replicas
+	return r
+}
+
+// AllShards returns the shards of a cluster, a single primary as one shard that owns every
+// slot, or nil if the stack has no Redis.
+func (r Redis) AllShards() []Shard {
+	if r.IsCluster() || r.Primary == "" {
+		return r.Shards
+	}
+	return []Shard{{Primary: r.Primary, Replicas: r.Replicas, Slots: []SlotRange{{End: SlotCount - 1}}}}
+}
+
+// Addrs returns the address of every primary, each followed by those of its replicas.
+func (r Redis) Addrs() []string {
+	var addrs []string
+	for _, s := range r.AllShards() {
+		addrs = append(append(addrs, s.Primary), s.Replicas...)
+	}
+	return addrs
+}
+
+// clockSamples is the number of TIME commands. The one with the lowest RTT is used.
+const clockSamples = 20
+
+// ClockOffset returns how far the local clock is ahead of the primary's. The uncertainty
+// is half the RTT.
+func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duration, err error) {
+	client := r.Client(r.Primary)
+	defer client.Close()
+	for i := range clockSamples {
+		start := time.Now()
+		serverTime, err := client.Time(ctx).Result()
+		half := time.Since(start) / 2
+		if err != nil {
+			return 0, 0, fmt.Errorf("TIME on %s: %w", r.Primary, err)
+		}
+		if i == 0 || half < uncertainty {
+			offset = start.Add(half).Sub(serverTime)
+			uncertainty = half
+		}
+	}
+	return offset, uncertainty + time.Microsecond, nil // TIME counts microseconds
+}

@@ -1,0 +1,120 @@
+package env
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Spec describes the servers to start. The zero value is a single Redis primary.
+type Spec struct {
+	NoRedis   bool     // no primary, and so neither replicas nor Sentinels
+	Topology  Topology // "" means TopologySentinel
+	Replicas  int      // per primary
+	Sentinels int      // 0 for none; ignored on a cluster
+	Ledger    bool     // a SQL server
+	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
+	// MySQL or MariaDB. The ledger is a separate server from those in Services.
+	LedgerService *Service
+	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
+	LedgerReplica bool
+	// RedlockNodes is the number of additional standalone Redis servers.
+	RedlockNodes int
+	Services     Services // lock services other than Redis
+	// Durability is what servers must write to disk before they answer.
+	Durability Durability
+	// RelaxedLedger makes a ledger with default durability sync its commits
+	// only once a second, because on some machines a sync stops every CPU for
+	// milliseconds.
+	RelaxedLedger bool
+	// MinSession is the shortest session that the lock services must allow,
+	// at least 400 ms. Their ticks and timeouts follow from it. 0 keeps their
+	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
+	MinSession time.Duration
+	// DownAfter is how long a primary must be silent before a Sentinel
+	// considers it down, or the cluster-node-timeout. 0 means 5 s.
+	DownAfter time.Duration
+	// FailoverTimeout is Sentinel's failover-timeout. When it expires, Sentinel also
+	// reconfigures replicas to bypass their proxies (+fix-slave-config), so 0 means 24 h with
+	// Delays or Network, and 60 s otherwise.
+	FailoverTimeout time.Duration
+	// Delays enables Stack.Delayer.
+	Delays bool
+	// Network enables Stack.Network. It cannot be combined with Delays.
+	Network bool
+	// Pin lists the CPUs for all servers. Empty means unpinned.
+	Pin []int
+}
+
+// Topology is a way to deploy a replicated Redis.
+type Topology string
+
+// The topologies that lockcost can start.
+const (
+	TopologySentinel Topology = "sentinel" // one primary, monitored by Spec.Sentinels
+	TopologyCluster  Topology = "cluster"  // Redis Cluster with ClusterShards primaries
+)
+
+// ClusterShards is the size of the smallest cluster that can fail over.
+const ClusterShards = 3
+
+// Merge returns s with enough servers for both. Of the settings of o, it takes only the
+// Topology and DownAfter.
+func (s Spec) Merge(o Spec) Spec {
+	s.NoRedis = s.NoRedis && o.NoRedis
+	s.Topology = cmp.Or(s.Topology, o.Topology)
+	s.Replicas = max(s.Replicas, o.Replicas)
+	s.Sentinels = max(s.Sentinels, o.Sentinels)
+	s.Ledger = s.Ledger || o.Ledger
+	s.RedlockNodes = max(s.RedlockNodes, o.RedlockNodes)
+	s.Services = s.Services.merge(o.Services)
+	s.DownAfter = max(s.DownAfter, o.DownAfter)
+	return s
+}
+
+// Limits that keep a stack within one machine.
+const (
+	MaxReplicas     = 16
+	MaxSentinels    = 15
+	MaxRedlockNodes = 9
+)
+
+// minSession is the lowest Spec.MinSession that a busy machine can keep alive.
+const minSession = 400 * time.Millisecond
+
+// Check returns an error if no stack can satisfy s.
+func (s Spec) Check() error {
+	if s.Replicas < 0 || s.Replicas > MaxReplicas || s.Sentinels < 0 || s.Sentinels > MaxSentinels {
+		return fmt.Errorf("cannot start %d replicas and %d Sentinels: at most %d and %d",
+			s.Replicas, s.Sentinels, MaxReplicas, MaxSentinels)
+	}
+	if s.RedlockNodes < 0 || s.RedlockNodes > MaxRedlockNodes {
+		return fmt.Errorf("cannot start %d Redlock nodes: at most %d", s.RedlockNodes, MaxRedlockNodes)
+	}
+	for service, n := range s.Services {
+		if err := service.CheckCount(n); err != nil {
+			return err
+		}
+	}
+	switch t := s.Topology; t {
+	case "", TopologySentinel, TopologyCluster:
+	default:
+		return fmt.Errorf("unknown topology %q: want %s or %s", t, TopologySentinel, TopologyCluster)
+	}
+	switch d := s.Durability; d {
+	case "", Relaxed, Strict:
+	default:
+		return fmt.Errorf("unknown durability %q: want %s or %s", d, Relaxed, Strict)
+	}
+	if session := s.MinSession; session != 0 && session < minSession {
+		return fmt.Errorf("session timeout %v is too short: want at least %v", session, minSession)
+	}
+	if s.LedgerReplica && (!s.Ledger || s.LedgerService != nil) {
+		return errors.New("only a MySQL or MariaDB ledger can have a replica")
+	}
+	if s.Delays && s.Network {
+		return errors.New("added RTTs and network faults are mutually exclusive")
+	}
+	return nil
+}
