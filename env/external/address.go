@@ -101,7 +101,7 @@ func withPort(addr, defaultPort string) (string, error) {
 		host = strings.Trim(addr, "[]")
 	}
 	addr = net.JoinHostPort(host, cmp.Or(port, defaultPort))
-	if _, err := netip.ParseAddr(host); err != nil && strings.ContainsAny(host, ":, ") || checkHostPort(addr) != nil {
+	if _, err := netip.ParseAddr(host); err != nil && strings.ContainsAny(host, ":, ") || !isHostPort(addr) {
 		return "", errors.New("want one host:port, with a port from 1 to 65535")
 	}
 	return addr, nil
@@ -153,78 +153,9 @@ func (g *group) add(f addressFormat, s string) error {
 	return nil
 }
 
-// redis parses the addresses of all Redis servers and Sentinels. Either all of
-// them use TLS or none. The Sentinels have their own user and password.
-func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
-	if r.NATMap, err = p.natMap(); err != nil {
-		return r, nil, fmt.Errorf("--nat-map: %w", err)
-	}
-	data := group{tlsConfig: tlsConfig}
-	sentinels := data
-	if p.Redis != "" {
-		if err := data.add(redisFormat, p.Redis); err != nil {
-			return r, nil, fmt.Errorf("the primary's address: %w", err)
-		}
-		r.Primary = data.Addrs[0]
-	}
-	password := data.Password
-	if r.Replicas, err = data.addAll("replica", redisFormat, p.ReplicaAddrs); err != nil {
-		return r, nil, err
-	}
-	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
-	if r.Sentinels, err = sentinels.addAll("Sentinel", sentinelFormat, p.Sentinels); err != nil {
-		return r, nil, err
-	}
-	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
-	if redlockNodes, err = data.addAll("Redlock node", redisFormat, p.RedlockNodes); err != nil {
-		return r, nil, err
-	}
-	if p.Redis != "" && data.Password != password {
-		return r, nil, errors.New("all Redis servers share one password: put it in the primary's address")
-	}
-	if len(p.Sentinels) > 0 {
-		r.MasterName = cmp.Or(p.MasterName, DefaultMasterName)
-	}
-	r.Username, r.Password = data.Username, data.Password
-	r.DB = data.db
-	r.TLS = data.TLS
-	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
-	return r, redlockNodes, nil
-}
-
-// natMap parses the pairs of --nat-map. It returns nil if there are none.
-func (p Provider) natMap() (map[string]string, error) {
-	if len(p.NATMap) == 0 {
-		return nil, nil
-	}
-	natMap := make(map[string]string, len(p.NATMap))
-	for _, pair := range p.NATMap {
-		announced, dial, ok := strings.Cut(pair, "=")
-		if !ok {
-			return nil, fmt.Errorf("%q: want the address that a Sentinel announces and the one to dial, host:port=host:port",
-				pair)
-		}
-		for _, addr := range []string{announced, dial} {
-			if err := checkHostPort(addr); err != nil {
-				return nil, fmt.Errorf("%q: %w", pair, err)
-			}
-		}
-		if _, duplicate := natMap[announced]; duplicate {
-			return nil, fmt.Errorf("%q: %s is listed twice", pair, announced)
-		}
-		natMap[announced] = dial
-	}
-	return natMap, nil
-}
-
-// checkHostPort checks that addr has both a host and a port.
-func checkHostPort(addr string) error {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil || host == "" {
-		return fmt.Errorf("%q is not host:port", addr)
-	}
-	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return fmt.Errorf("%q has no port from 1 to 65535", addr)
-	}
-	return nil
+// isHostPort reports whether addr has both a host and a valid port.
+func isHostPort(addr string) bool {
+	host, port, _ := net.SplitHostPort(addr)
+	n, err := strconv.ParseUint(port, 10, 16)
+	return host != "" && err == nil && n > 0
 }

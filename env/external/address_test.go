@@ -6,13 +6,6 @@ import (
 	"testing"
 )
 
-func TestParse_PasswordWithoutColon(t *testing.T) {
-	_, err := redisFormat.parse("rediss://hunter2@host")
-	if err == nil || !strings.Contains(err.Error(), "rediss://:password@") || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("got %v, want the correct syntax and no password", err)
-	}
-}
-
 // An accepted address can be dialed, and its host:port parses to itself.
 func FuzzParseAddress(f *testing.F) {
 	for _, seed := range []string{
@@ -26,8 +19,8 @@ func FuzzParseAddress(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := checkHostPort(e.addr); err != nil || e.db < 0 {
-			t.Fatalf("parse(%q) = %+v: %v", s, e, err)
+		if !isHostPort(e.addr) || e.db < 0 {
+			t.Fatalf("parse(%q) = %+v, want host:port and a database", s, e)
 		}
 		if again, err := redisFormat.parse(e.addr); err != nil || again.addr != e.addr {
 			t.Errorf("parse(%q) = %q, %v; want it unchanged", e.addr, again.addr, err)

@@ -34,9 +34,6 @@ func discoverCluster(ctx context.Context, r env.Redis) ([]env.Shard, error) {
 // adds the nodes. Locks never go to a replica, so an unreachable one is only a warning.
 func addCluster(ctx context.Context, s *env.Stack, shards []env.Shard, required int) (err error) {
 	r := s.Redis
-	if len(r.Sentinels) > 0 {
-		return fmt.Errorf("%s is a Redis Cluster node, which does not use Sentinel: remove --sentinel", r.Primary)
-	}
 	var primaries, replicas, reachable []string
 	unassigned := env.SlotCount
 	for i := range shards {

@@ -16,25 +16,24 @@ func TestStart_Cluster(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1})
 	seed, last := s.Redis.Primary, s.Redis.Shards[2]
 	provider := external.Provider{Redis: seed}
-	start := func() *env.Stack { return envtest.StartWith(t, provider, env.Spec{}, processtest.SkipIfMissing) }
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if diff := cmp.Diff(s.Redis.Shards, start().Redis.Shards); diff != "" {
+	if diff := cmp.Diff(s.Redis.Shards, start(t, provider, env.Spec{}).Redis.Shards); diff != "" {
 		t.Errorf("shards (-want +got):\n%s", diff)
 	}
 	wantError(t, provider, env.Spec{Replicas: 2}, "needs 2")
 	wantError(t, external.Provider{Redis: "redis://" + seed + "/1"}, env.Spec{}, "cluster mode")
-	wantError(t, external.Provider{Redis: seed, Sentinels: []string{"h:1"}}, env.Spec{}, "remove --sentinel")
+	wantError(t, external.Provider{Redis: seed, Sentinels: []string{seed}}, env.Spec{}, "is not a Sentinel")
 	wantError(t, external.Provider{Redis: seed, RedlockNodes: []string{last.Primary}}, env.Spec{}, "standalone")
 	wantError(t, external.Provider{Redis: seed, NATMap: []string{last.Primary + "=127.0.0.1:1"}}, env.Spec{},
 		"127.0.0.1:1", "--nat-map "+last.Primary)
 
 	must(s.Faults.Kill(s.NodeAt(last.Replicas[0]).Name))
-	if found := start(); len(found.Nodes) != 5 {
+	if found := start(t, provider, env.Spec{}); len(found.Nodes) != 5 {
 		t.Errorf("got %d nodes with a replica down, want 5", len(found.Nodes))
 	}
 
@@ -42,7 +41,7 @@ func TestStart_Cluster(t *testing.T) {
 	must(admin.ACLSetUser(t.Context(), "default", "-cluster").Err())
 	wantError(t, provider, env.Spec{}, "+cluster|slots")
 	must(admin.ACLSetUser(t.Context(), "default", "+cluster", "-info").Err())
-	if !start().Redis.IsCluster() {
+	if !start(t, provider, env.Spec{}).Redis.IsCluster() {
 		t.Error("the cluster was not detected without INFO")
 	}
 

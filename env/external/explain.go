@@ -9,7 +9,6 @@ import (
 	"net"
 	"regexp"
 	"strings"
-	"syscall"
 	"time"
 
 	"lockcost/env"
@@ -29,6 +28,9 @@ var errorReplies = []struct{ contains, advice string }{
 	{"max number of clients", "has reached maxclients"},
 }
 
+// replyTimeout limits the wait for a server's first reply.
+const replyTimeout = 3 * time.Second
+
 // checkDial connects and completes the TLS handshake, if any. It bypasses go-redis, which
 // would log each failure.
 func checkDial(ctx context.Context, server string, o *redis.Options) error {
@@ -44,13 +46,18 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	}
 	s := tls.Client(c, o.TLSConfig)
 	err = s.HandshakeContext(ctx)
-	if isTimeout(err) || err != nil && env.IsDisconnect(err) {
+	if isTimeout(err) || env.IsDisconnect(err) || errors.As(err, new(tls.RecordHeaderError)) {
 		return fmt.Errorf("%s did not answer the TLS handshake: for plaintext, use redis://", server)
+	}
+	if err == nil { // in TLS 1.3 a server rejects a client certificate only after the handshake
+		_ = s.SetDeadline(time.Now().Add(replyTimeout))
+		_, _ = s.Write([]byte("PING\r\n")) // after a failure, the server's alert says more
+		_, err = s.Read(make([]byte, 1))
 	}
 	if err != nil {
 		return explainNetwork(server, err, o.TLSConfig)
 	}
-	return checkClientCert(server, s, o.TLSConfig)
+	return nil
 }
 
 // closeReason returns the message of a server that closes a connection before we
@@ -72,8 +79,10 @@ func closeReason(ctx context.Context, o *redis.Options, err error) error {
 	return err
 }
 
-// explain turns a go-redis error into one line of advice about the named server.
-func explain(server string, err error, tlsConfig *tls.Config) error {
+// explain turns an error of a client with these options into one line of advice about the
+// named server.
+func explain(ctx context.Context, server string, o *redis.Options, err error) error {
+	err = closeReason(ctx, o, err)
 	for _, r := range errorReplies {
 		if strings.Contains(err.Error(), r.contains) {
 			return fmt.Errorf("%s %s", server, r.advice)
@@ -82,11 +91,7 @@ func explain(server string, err error, tlsConfig *tls.Config) error {
 	if redis.IsPermissionError(err) {
 		return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, missingACLRule(err))
 	}
-	var reply redis.Error
-	if errors.As(err, &reply) && !errors.Is(err, redis.Nil) {
-		return fmt.Errorf("%s replied %q", server, firstLine(reply.Error()))
-	}
-	return explainNetwork(server, err, tlsConfig)
+	return explainNetwork(server, err, o.TLSConfig)
 }
 
 // unreachableError means that a server is down or cannot be reached.
@@ -96,30 +101,17 @@ func (e unreachableError) Unwrap() error { return e.error }
 
 // explainNetwork explains a connection error. tlsConfig is nil for plaintext.
 func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
-	var (
-		name  *net.DNSError
-		plain tls.RecordHeaderError
-		dial  *net.OpError
-	)
-	if tlsConfig != nil {
-		if err := explainTLS(server, err, tlsConfig); err != nil {
-			return err
-		}
+	if err := explainTLS(server, err); err != nil {
+		return err
 	}
-	switch {
+	switch dial, _ := errors.AsType[*net.OpError](err); {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("%s: %w", server, err)
-	case errors.As(err, &name):
-		return unreachableError{fmt.Errorf("%s: cannot resolve %s", server, name.Name)}
-	case errors.As(err, &plain):
-		return fmt.Errorf("%s does not speak TLS: use redis://", server)
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return unreachableError{fmt.Errorf("%s is unreachable (connection refused): check the address and that it is running",
-			server)}
 	case isTimeout(err):
 		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address and the firewall", server)}
-	case errors.As(err, &dial) && dial.Op == "dial":
-		return unreachableError{fmt.Errorf("%s is unreachable (%w)", server, dial.Err)}
+	case dial != nil && dial.Op == "dial":
+		return unreachableError{fmt.Errorf("%s is unreachable (%w): check the address and that it is running",
+			server, dial.Err)}
 	case env.IsDisconnect(err) && tlsConfig == nil:
 		return fmt.Errorf("%s closed the connection: if it requires TLS, use rediss://; if it is a proxy, check its backend",
 			server)
@@ -130,8 +122,8 @@ func explainNetwork(server string, err error, tlsConfig *tls.Config) error {
 }
 
 func isTimeout(err error) bool {
-	var timeout net.Error
-	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout()
+	timeout, ok := errors.AsType[net.Error](err)
+	return errors.Is(err, context.DeadlineExceeded) || ok && timeout.Timeout()
 }
 
 func firstLine(s string) string {

@@ -6,10 +6,12 @@
 package external
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
-	"slices"
+	"strings"
 
 	"lockcost/env"
 	"lockcost/env/database"
@@ -21,7 +23,8 @@ const DefaultMasterName = "mymaster"
 // Provider finds a stack at given addresses. An address is host:port, a URL
 // redis://user:password@host:port/db, or rediss:// for TLS.
 type Provider struct {
-	// Redis is the primary, or any node of a Redis Cluster. If it is "", the Sentinels are asked.
+	// Redis is the primary, or any node of a Redis Cluster. With Sentinels it supplies only
+	// the credentials, and may be "".
 	Redis string
 	// ReplicaAddrs lists replicas to inspect. They share the primary's credentials and TLS
 	// settings.
@@ -215,12 +218,7 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 	defer db.Close()
 	address := db.Address
 	if err := db.PingContext(ctx); err != nil {
-		if address.TLS != nil {
-			if err := explainTLS("ledger at "+address.Addr, err, address.TLS); err != nil {
-				return err
-			}
-		}
-		return address.Explain(err)
+		return cmp.Or(explainTLS("ledger at "+address.Addr, err), address.Explain(err))
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: address.Addr})
 	if address.TLS != nil {
@@ -229,42 +227,57 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 	return nil
 }
 
-// checkQuorum checks each server and returns the reachable ones. An unreachable minority
-// only adds warnings. Any other error is fatal.
-func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (up []string, err error) {
-	var down []error
-	for _, addr := range addrs {
-		err := check(addr)
-		_, isDown := err.(unreachableError) //nolint:errorlint // if wrapped, it refers to another server
-		switch {
-		case isDown:
-			down = append(down, err)
-		case err != nil:
-			return nil, err
-		default:
-			up = append(up, addr)
-		}
+// redis parses the addresses of all Redis servers and Sentinels. Either all of
+// them use TLS or none. The Sentinels have their own user and password.
+func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
+	if r.NATMap, err = p.natMap(); err != nil {
+		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
-	for _, err := range down {
-		if len(addrs) == 1 {
-			return nil, err
+	data := group{tlsConfig: tlsConfig}
+	sentinels := data
+	if p.Redis != "" {
+		if err := data.add(redisFormat, p.Redis); err != nil {
+			return r, nil, fmt.Errorf("the primary's address: %w", err)
 		}
-		if 2*len(up) <= len(addrs) {
-			return nil, fmt.Errorf("%w; no quorum: only %d of %d are reachable", err, len(up), len(addrs))
-		}
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%v. Continuing with the other %d of %d.", err, len(up), len(addrs)))
+		r.Primary = data.Addrs[0]
 	}
-	return up, nil
+	password := data.Password
+	if r.Replicas, err = data.addAll("replica", redisFormat, p.ReplicaAddrs); err != nil {
+		return r, nil, err
+	}
+	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
+	if r.Sentinels, err = sentinels.addAll("Sentinel", sentinelFormat, p.Sentinels); err != nil {
+		return r, nil, err
+	}
+	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
+	if redlockNodes, err = data.addAll("Redlock node", redisFormat, p.RedlockNodes); err != nil {
+		return r, nil, err
+	}
+	if p.Redis != "" && data.Password != password {
+		return r, nil, errors.New("all Redis servers share one password: put it in the primary's address")
+	}
+	if len(p.Sentinels) > 0 {
+		r.MasterName = cmp.Or(p.MasterName, DefaultMasterName)
+	}
+	r.Username, r.Password = data.Username, data.Password
+	r.DB = data.db
+	r.TLS = data.TLS
+	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
+	return r, redlockNodes, nil
 }
 
-// addNodes adds a node like n for each server that is up. Its number is its
-// position among all given addresses.
-func addNodes(s *env.Stack, name string, n env.Node, all, up []string) {
-	for i, a := range all {
-		if slices.Contains(up, a) {
-			n.Name = fmt.Sprintf("%s-%d", name, i+1)
-			n.Addr = a
-			s.Nodes = append(s.Nodes, n)
-		}
+// natMap parses the pairs of --nat-map. It returns nil if there are none.
+func (p Provider) natMap() (map[string]string, error) {
+	if len(p.NATMap) == 0 {
+		return nil, nil
 	}
+	natMap := make(map[string]string, len(p.NATMap))
+	for _, pair := range p.NATMap {
+		announced, dial, _ := strings.Cut(pair, "=")
+		if !isHostPort(announced) || !isHostPort(dial) || natMap[announced] != "" {
+			return nil, fmt.Errorf("%q: want each announced address once, and the one to dial: host:port=host:port", pair)
+		}
+		natMap[announced] = dial
+	}
+	return natMap, nil
 }

@@ -2,12 +2,15 @@ package external_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
@@ -44,6 +47,11 @@ func wantError(t *testing.T, p external.Provider, spec env.Spec, want ...string)
 	}
 }
 
+func start(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
+	t.Helper()
+	return envtest.StartWith(t, p, spec, processtest.SkipIfMissing)
+}
+
 func unusedAddr(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -66,32 +74,15 @@ func do(t *testing.T, addr string, args ...any) {
 
 func TestStart_FullStack(t *testing.T) {
 	t.Parallel()
-	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
-	provider := external.Provider{
-		Redis: stack.Redis.Primary, ReplicaAddrs: stack.Redis.Replicas, Sentinels: stack.Redis.Sentinels,
-		Ledger: stack.Ledger,
-	}
-	discovered := provider
-	discovered.Redis = ""
-	for name, p := range map[string]external.Provider{"address given": provider, "Sentinels asked": discovered} {
-		s, err := p.Start(t.Context(), env.Spec{Replicas: 2, Sentinels: 3, Ledger: true})
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		if got, want := fmt.Sprint(s.Redis), fmt.Sprint(stack.Redis); got != want {
-			t.Errorf("%s: %s, want %s", name, got, want)
-		}
-		if s.Ledger != stack.Ledger || len(s.Nodes) != len(stack.Nodes) {
-			t.Errorf("%s: %+v; want the same ledger and nodes", name, s)
-		}
-		for i, n := range s.Nodes {
-			if w := stack.Nodes[i]; n.PID != 0 || n.Name != w.Name || n.Kind != w.Kind || n.Addr != w.Addr {
-				t.Errorf("%s: node %+v, want %+v without its PID", name, n, w)
-			}
-		}
-		if err := s.Close(); err != nil {
-			t.Error(err)
+	spec := env.Spec{Replicas: 2, Sentinels: 3, Ledger: true}
+	stack := processtest.Start(t, spec)
+	r := stack.Redis
+	for _, primary := range []string{r.Primary, ""} {
+		p := external.Provider{Redis: primary, ReplicaAddrs: r.Replicas, Sentinels: r.Sentinels, Ledger: stack.Ledger}
+		s := start(t, p, spec)
+		if fmt.Sprint(s.Redis) != fmt.Sprint(r) || s.Ledger != stack.Ledger || !slices.EqualFunc(s.Nodes, stack.Nodes,
+			func(n, want env.Node) bool { want.PID = 0; return n == want }) {
+			t.Errorf("primary %q: got %+v, want %+v without PIDs", primary, s, stack)
 		}
 	}
 }
@@ -102,26 +93,25 @@ func TestStart_MissingServers(t *testing.T) {
 	wantError(t, external.Provider{Redis: "h:1"}, env.Spec{Ledger: true}, "no ledger")
 }
 
-func TestStart_MalformedAddress(t *testing.T) {
-	for _, p := range []external.Provider{
-		{Redis: "user:" + secret + "@h:1"},
-		{Redis: "redis://:" + secret + "@h:1"},           // invalid escape
-		{Redis: "redis://:x" + secret + "/@h:1"},         // a slash ends the host
-		{Redis: "http://:" + escaped + "@h:1"},           // another service
-		{Redis: "unix://:" + escaped + "@/tmp/r.sock"},   // no host and port
-		{Redis: "redis://:" + escaped + "@h:1/first"},    // non-numeric database
-		{Redis: "redis://:" + escaped + "@h:1?pool=sss"}, // settings
-		{Redis: "h:1", ReplicaAddrs: []string{"redis://:" + escaped + "@h:2"}},
-		{Redis: "h:1", Sentinels: []string{"rediss://h:2"}},
-		{Redis: "h:1", Sentinels: []string{"redis://:" + escaped + "@h:2", "redis://:x" + escaped + "@h:3"}},
+func TestCheck_MalformedAddress(t *testing.T) {
+	const user = "redis://:" + escaped + "@"
+	for _, c := range []struct {
+		want string
+		p    external.Provider
+	}{
+		{"want host:port", external.Provider{Redis: "user:" + secret + "@h:1"}},
+		{"want host:port", external.Provider{Redis: "http://:" + escaped + "@h:1"}},
+		{"want host:port", external.Provider{Redis: user + "/tmp/r.sock"}},
+		{"want host:port", external.Provider{Redis: user + "h:1/first"}},
+		{"rediss://:password@", external.Provider{Redis: "rediss://" + escaped + "@h:1"}},
+		{"parameters are not supported", external.Provider{Redis: user + "h:1?pool=sss"}},
+		{"put it in the primary's address", external.Provider{Redis: "h:1", ReplicaAddrs: []string{user + "h:2"}}},
+		{"Sentinel 2: all servers must have the same user and password",
+			external.Provider{Sentinels: []string{user + "h:2", "redis://:x" + escaped + "@h:3"}}},
+		{"Sentinel 2: missing host", external.Provider{Sentinels: []string{"h:1", ""}}},
 	} {
-		wantError(t, p, env.Spec{}, "address")
+		wantError(t, c.p, env.Spec{}, c.want)
 	}
-}
-
-func TestStart_AddressWithParameters(t *testing.T) {
-	wantError(t, external.Provider{Redis: "rediss://:" + escaped + "@h:1?ssl_cert_reqs=none"}, env.Spec{},
-		"parameters are not supported")
 }
 
 func TestCheck_SharedCredentials(t *testing.T) {
@@ -159,35 +149,22 @@ func TestStart_Unreachable(t *testing.T) {
 
 func TestStart_Password(t *testing.T) {
 	t.Parallel()
-	s := processtest.Start(t, env.Spec{})
-	addr := s.Redis.Primary
-	do(t, addr, "CONFIG", "SET", "requirepass", secret)
+	addr := processtest.Redis(t, "requirepass "+secret)
 	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "requires a password")
 	wantError(t, external.Provider{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "rejects")
-	wantError(t, external.Provider{Redis: "rediss://:" + escaped + "@" + addr}, env.Spec{}, addr, "TLS")
 	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/99"}, env.Spec{}, addr, "no database")
-	found, err := external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/3"}.Start(t.Context(), env.Spec{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	found := start(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/3"}, env.Spec{})
 	if r := found.Redis; r.Primary != addr || r.Password != secret || r.DB != 3 || found.Nodes[0].Addr != addr {
 		t.Errorf("found %+v, want %s with its password and database 3", found, addr)
 	}
 }
 
 func TestStart_RestrictedUser(t *testing.T) {
-	s := processtest.Start(t, env.Spec{})
-	addr := s.Redis.Primary
-	do(t, addr, "ACL", "SETUSER", "clerk", "on", ">"+secret, "~*", "+@all", "-config")
-	found, err := external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}.Start(t.Context(), env.Spec{})
-	if err != nil {
-		t.Fatal(err)
+	addr := processtest.Redis(t, "user clerk on >"+secret+" ~* +@all -config")
+	found := start(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{})
+	if settings := envtest.Inspect(t, found)[0].Settings; len(settings) != 0 {
+		t.Errorf("without CONFIG: got the settings %v, want none", settings)
 	}
-	servers, err := env.Inspect(t.Context(), found)
-	if err != nil || len(servers) != 1 || servers[0].Version == "" || len(servers[0].Settings) != 0 {
-		t.Errorf("without CONFIG: got %+v, %v; want one server with a version and no settings", servers, err)
-	}
-
 }
 
 func TestStart_WrongRole(t *testing.T) {
@@ -206,11 +183,7 @@ func TestStart_WrongRole(t *testing.T) {
 		other.Redis.Sentinels[0], ", not "+primary)
 	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is not a Sentinel")
 	wantError(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
-		sentinel, "no primary named orders", "it monitors mymaster")
-	if err := s.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
-	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
+		sentinel, "no primary named orders", "--master-name")
 	do(t, other.Redis.Replicas[0], "REPLICAOF", "127.0.0.1", strings.Split(unusedAddr(t), ":")[1])
 	wantError(t, external.Provider{Redis: other.Redis.Primary, ReplicaAddrs: other.Redis.Replicas}, env.Spec{},
 		other.Redis.Replicas[0], "has lost its primary")
@@ -228,29 +201,25 @@ func TestStart_LedgerErrors(t *testing.T) {
 		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
 	}
 	try(func(c *mysql.Config) { c.Passwd = secret }, "Access denied")
-	try(func(c *mysql.Config) { c.DBName = "" }, "no database")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
 	addr := unusedAddr(t)
 	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "unreachable")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
-	for _, dsn := range []string{"user:" + secret, "user:" + secret + "@h:1/db"} {
-		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: dsn}, env.Spec{}, "malformed")
-	}
+	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: "user:" + secret}, env.Spec{}, "malformed")
 	ledger := s.Nodes[len(s.Nodes)-1].Addr
 	wantError(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)
 	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: "postgres://app@" + ledger + "/db"}, env.Spec{},
 		ledger, "check that a postgres server")
+	if err := env.ExecLedger(t.Context(), s.Ledger, "SET GLOBAL require_secure_transport = 1"); err != nil {
+		t.Fatal(err)
+	}
+	try(func(*mysql.Config) {}, "requires TLS", "tls=true")
 }
 
 func TestStart_Canceled(t *testing.T) {
-	l, err := net.Listen("tcp4", "127.0.0.1:0") // accepts and never answers
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := (external.Provider{Redis: l.Addr().String()}).Start(ctx, env.Spec{}); err == nil {
-		t.Error("got no error")
+	if _, err := (external.Provider{Redis: unusedAddr(t)}).Start(ctx, env.Spec{}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

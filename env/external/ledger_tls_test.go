@@ -1,23 +1,19 @@
 package external_test
 
 import (
-	"context"
-	"database/sql"
+	"cmp"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/postgres"
-
-	"github.com/go-sql-driver/mysql"
 )
 
 // This uses a ledger with a certificate of a private CA, and each value of the
@@ -36,99 +32,43 @@ func TestLedger_TLS(t *testing.T) {
 	for _, c := range []struct{ setting, ca string }{
 		{"?tls=true", ca.File}, {"?tls=skip-verify", ""}, {"?tls=preferred", ""}, {"?charset=utf8mb4&tls=true", ca.File},
 	} {
-		s, err := provider(c.setting, c.ca).Start(t.Context(), env.Spec{Ledger: true})
-		if err != nil {
-			t.Errorf("%s: %v", c.setting, err)
-			continue
-		}
-		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 2 {
-			t.Errorf("%s: inspected %+v, %v; want 2 servers", c.setting, servers, err)
-		}
+		envtest.Inspect(t, start(t, provider(c.setting, c.ca), env.Spec{Ledger: true}))
 	}
 	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
-	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "not signed")
+	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "unknown authority")
 	wantError(t, provider("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
 
 	clientCert, clientKey := ca.Issue(t, certExpiry()) // for Redis; this ledger has no CA to verify it with
 	without := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key)
 	p := external.Provider{Redis: primary, Ledger: "u@tcp(" + without + ")/lockcost?tls=true"}
 	p.TLS = external.TLSFiles{CA: ca.File, Cert: clientCert, Key: clientKey}
-	if _, err := p.Start(t.Context(), env.Spec{Ledger: true}); err != nil {
-		t.Error(err)
-	}
+	start(t, p, env.Spec{Ledger: true})
 
 	plain := startLedger(t)
 	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
 		"does not support TLS")
 }
 
-// startLedger starts a MariaDB that needs no password, and creates a database.
+// startLedger starts a MariaDB that needs no password, with an empty database.
 func startLedger(t *testing.T, args ...string) (addr string) {
 	t.Helper()
-	program, err := exec.LookPath("mariadbd")
-	if err != nil {
-		processtest.SkipIfMissing(t, &env.MissingError{Program: "mariadbd", Package: "mariadb-server-core"})
-	}
-	dir := t.TempDir()
-	data := filepath.Join(dir, "data")
-	if err := os.Mkdir(data, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	addr = unusedAddr(t)
+	program, err := env.FindProgram("mariadbd", "mariadb-server-core")
+	processtest.SkipIfMissing(t, err)
+	dir, addr := t.TempDir(), unusedAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
-	cmd := exec.Command(program, append([]string{
+	cmd := exec.CommandContext(t.Context(), program, append([]string{
 		"--no-defaults", "--skip-grant-tables", "--bind-address=127.0.0.1", "--innodb-buffer-pool-size=16M",
-		"--datadir=" + data, "--port=" + port, "--socket=" + filepath.Join(dir, "s"), "--user=root",
-		"--log-error=" + filepath.Join(dir, "log"),
+		"--datadir=" + dir, "--port=" + port, "--socket=socket", "--user=root",
 	}, args...)...)
-	if err := cmd.Start(); err != nil {
+	cmd.Stderr = t.Output()
+	if err := cmp.Or(os.Mkdir(filepath.Join(dir, "lockcost"), 0o700), cmd.Start()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
+	t.Cleanup(func() { _ = cmd.Wait() })
+	envtest.Eventually(t, "the ledger answers", func() error {
+		return env.ExecLedger(t.Context(), "u@tcp("+addr+")/lockcost?tls=preferred")
 	})
-	createDatabase(t, &mysql.Config{
-		User: "u", Net: "tcp", Addr: addr, AllowNativePasswords: true, TLSConfig: "preferred",
-		Logger: &mysql.NopLogger{},
-	}, filepath.Join(dir, "log"))
 	return addr
-}
-
-func createDatabase(t *testing.T, c *mysql.Config, log string) {
-	t.Helper()
-	connector, err := mysql.NewConnector(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	db := sql.OpenDB(connector)
-	defer db.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for {
-		_, err := db.ExecContext(ctx, "CREATE DATABASE lockcost")
-		if err == nil {
-			return
-		}
-		if ctx.Err() != nil {
-			text, _ := os.ReadFile(log)
-			t.Fatalf("no ledger: %v\n%s", err, text)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-}
-
-func TestLedger_TLSRequired(t *testing.T) {
-	s := processtest.Start(t, env.Spec{Ledger: true})
-	db, err := sql.Open("mysql", s.Ledger)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.ExecContext(t.Context(), "SET GLOBAL require_secure_transport = 1"); err != nil {
-		t.Fatal(err)
-	}
-	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: s.Ledger}, env.Spec{}, "requires TLS", "tls=true")
 }
 
 func TestLedger_PostgresTLS(t *testing.T) {
@@ -163,9 +103,6 @@ func TestLedger_PostgresTLS(t *testing.T) {
 
 	trusting := p
 	trusting.TLS.CA = ca.File
-	envtest.Eventually(t, "a verified connection", func() error {
-		_, err := trusting.Start(t.Context(), env.Spec{Ledger: true})
-		return err
-	})
+	awaitStart(t, trusting, env.Spec{Ledger: true})
 	wantError(t, p, env.Spec{}, "unknown authority", "--tls-ca FILE")
 }

@@ -10,14 +10,6 @@ import (
 	"lockcost/env"
 )
 
-// identity is what the other servers must have in common with the primary. The IDs are empty
-// if INFO does not report them.
-type identity struct {
-	addr   string
-	runID  string // of the process
-	replID string // of its replication history, which its replicas share
-}
-
 // probe finds the optional commands that the primary lacks.
 func probe(ctx context.Context, r env.Redis) (env.Unavailable, error) {
 	server := "Redis at " + r.Primary
@@ -33,34 +25,33 @@ func probe(ctx context.Context, r env.Redis) (env.Unavailable, error) {
 		}
 	}
 	if err != nil {
-		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
+		return nil, explain(ctx, server, o, err)
 	}
 	return unavailable, nil
 }
 
 // checkPrimary checks that r.Primary is a primary and has at least this many replicas online.
-func checkPrimary(ctx context.Context, r env.Redis, online int) (identity, error) {
+// It returns its INFO, or nil if that is unavailable.
+func checkPrimary(ctx context.Context, r env.Redis, online int) (map[string]string, error) {
 	server := "Redis at " + r.Primary
 	info, err := serverInfo(ctx, r, server, r.Primary)
-	if err != nil || info["role"] == "" {
-		return identity{addr: r.Primary}, err
-	}
-	if info["role"] != "master" {
-		return identity{}, fmt.Errorf("%s is a replica of %s:%s; give the primary's address",
+	switch n := env.OnlineReplicas(info); {
+	case err != nil || info["role"] == "":
+		return nil, err
+	case info["role"] != "master":
+		return nil, fmt.Errorf("%s is a replica of %s:%s; give the primary's address",
 			server, info["master_host"], info["master_port"])
-	}
-	n := env.OnlineReplicas(info)
-	if n < online {
-		return identity{}, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
+	case n < online:
+		return nil, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
 			"or wait until those it has are synchronized", server, english.Plural(n, "replica", ""), online)
 	}
-	return identity{addr: r.Primary, runID: info["run_id"], replID: info["master_replid"]}, nil
+	return info, nil
 }
 
-// checkReplica checks that addr is a replica of primary and has its data. It
-// compares their replication history, because the replica may reach the primary
-// at another address than we do.
-func checkReplica(ctx context.Context, r env.Redis, addr string, primary identity) error {
+// checkReplica checks that addr is a replica of the primary with that INFO, and has its data.
+// It compares their replication history, because the replica may reach the primary at another
+// address than we do.
+func checkReplica(ctx context.Context, r env.Redis, addr string, primary map[string]string) error {
 	server := "replica at " + addr
 	info, err := serverInfo(ctx, r, server, addr)
 	if err != nil || info["role"] == "" {
@@ -69,12 +60,12 @@ func checkReplica(ctx context.Context, r env.Redis, addr string, primary identit
 	upstream := info["master_host"] + ":" + info["master_port"]
 	switch {
 	case info["role"] != "slave":
-		return fmt.Errorf("%s is a primary: give the address of a replica of %s", server, primary.addr)
+		return fmt.Errorf("%s is a primary: give the address of a replica of %s", server, r.Primary)
 	case info["master_link_status"] != "up":
 		return fmt.Errorf("%s has lost its primary %s (master_link_status is %s)",
 			server, upstream, info["master_link_status"])
-	case info["master_replid"] != primary.replID:
-		return fmt.Errorf("%s is a replica of %s, not of %s", server, upstream, primary.addr)
+	case info["master_replid"] != primary["master_replid"]:
+		return fmt.Errorf("%s is a replica of %s, not of %s", server, upstream, r.Primary)
 	}
 	return nil
 }
@@ -88,11 +79,10 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 	}
 	c := r.Client(addr)
 	defer c.Close()
-	text, err := c.Info(ctx).Result()
+	info, err := env.ReadInfo(ctx, c)
 	if err != nil {
-		return nil, explain(server, closeReason(ctx, o, err), r.TLS)
+		return nil, explain(ctx, server, o, err)
 	}
-	info := env.ParseInfo(text)
 	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // the latter in Valkey
 		return nil, fmt.Errorf("%s is a Sentinel: pass it with --sentinel", server)
 	}

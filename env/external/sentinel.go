@@ -1,8 +1,8 @@
 package external
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -12,78 +12,50 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// currentPrimary returns the address of the current primary. That is the given
-// one, unless it is down or has become a replica in a failover, and a Sentinel
-// announces another.
-func currentPrimary(ctx context.Context, r env.Redis) (string, error) {
-	if r.Primary == "" {
-		return discoverPrimary(ctx, r)
-	}
-	if len(r.Sentinels) == 0 {
-		return r.Primary, nil
-	}
-	server := "Redis at " + r.Primary
-	var configured map[string]string
-	if checkDial(ctx, server, r.Options(r.Primary)) == nil {
-		var err error
-		if configured, err = serverInfo(ctx, r, server, r.Primary); err != nil || configured["role"] == "master" {
-			return r.Primary, nil // checkPrimary reports any error
-		}
-	}
-	announced, err := discoverPrimary(ctx, r)
-	if err != nil {
-		return r.Primary, nil
-	}
-	if configured == nil {
-		return announced, nil
-	}
-	found, err := serverInfo(ctx, r, "Redis at "+announced, announced)
-	if err != nil || found["master_replid"] != configured["master_replid"] {
-		return r.Primary, nil // it is a replica in another group
-	}
-	return announced, nil
-}
-
-// discoverPrimary asks each Sentinel in turn for the primary, and returns
-// the address to dial. It fails with all their errors if none answers, and if
-// the first announced address cannot be reached.
-func discoverPrimary(ctx context.Context, r env.Redis) (string, error) {
-	var errs []error
+// currentPrimary returns the address to dial for the primary that the first Sentinel to answer
+// announces. r.Primary may be out of date after a failover, but must not be another Redis.
+func currentPrimary(ctx context.Context, r env.Redis) (_ string, failed error) {
 	for _, addr := range r.Sentinels {
 		m, err := sentinelMaster(ctx, r, addr)
-		if err == nil {
-			announced := net.JoinHostPort(m["ip"], m["port"])
-			target := r.DialAddr(announced)
-			if err := checkDial(ctx, "Redis at "+target, r.Options(target)); err != nil {
-				return "", explainAnnounced(err, r, addr, announced)
-			}
-			return target, nil
+		if err != nil {
+			failed = cmp.Or(failed, err)
+			continue
 		}
-		errs = append(errs, err)
+		announced := net.JoinHostPort(m["ip"], m["port"])
+		primary := r.DialAddr(announced)
+		if err := checkDial(ctx, "Redis at "+primary, r.Options(primary)); err != nil {
+			return "", fmt.Errorf("%w; Sentinel at %s announces %s: to dial another address, add --nat-map %[3]s=HOST:PORT",
+				err, addr, announced)
+		}
+		if r.Primary != "" && r.Primary != primary {
+			given, _ := serverInfo(ctx, r, "", r.Primary) // it may be down
+			found, _ := serverInfo(ctx, r, "", primary)
+			if given != nil && found != nil && given["master_replid"] != found["master_replid"] {
+				return "", fmt.Errorf("the Sentinel at %s monitors %s as %s, not %s", addr, primary, r.MasterName, r.Primary)
+			}
+		}
+		return primary, nil
 	}
-	return "", errors.Join(errs...)
+	return r.Primary, failed
 }
 
-// checkSentinel checks that a Sentinel monitors primary and considers it up. It
-// compares the process's run id, because the Sentinel may reach the primary at
-// another address than we do.
-func checkSentinel(ctx context.Context, r env.Redis, addr string, primary identity) error {
+// checkSentinel checks that a Sentinel monitors the primary with that INFO and considers it
+// up. It compares the process's run id, because the Sentinel may reach the primary at another
+// address than we do.
+func checkSentinel(ctx context.Context, r env.Redis, addr string, primary map[string]string) error {
 	m, err := sentinelMaster(ctx, r, addr)
 	if err != nil {
 		return err
 	}
 	server := "Sentinel at " + addr
-	if primary.runID != "" && m["runid"] != primary.runID {
+	if id := primary["run_id"]; id != "" && m["runid"] != id {
 		return fmt.Errorf("%s monitors %s as %s, not %s",
-			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, primary.addr)
+			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, r.Primary)
 	}
 	if m["flags"] != "master" {
 		return fmt.Errorf("%s reports %s as %q: wait until it is up again", server, r.MasterName, m["flags"])
 	}
-	if err := checkSentinelACL(ctx, r, addr); err != nil {
-		return err
-	}
-	return checkAnnounced(ctx, r, addr, net.JoinHostPort(m["ip"], m["port"]), primary)
+	return checkSentinelACL(ctx, r, addr)
 }
 
 // sentinelMaster returns the reply to SENTINEL MASTER.
@@ -100,59 +72,14 @@ func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]s
 	case err == nil:
 		return m, nil
 	case strings.Contains(err.Error(), "No such master"):
-		return nil, fmt.Errorf("%s monitors no primary named %s%s", server, r.MasterName, monitoredNames(ctx, c))
+		return nil, fmt.Errorf("%s monitors no primary named %s: set --master-name", server, r.MasterName)
 	case strings.Contains(err.Error(), "unknown command"):
 		return nil, fmt.Errorf("%s is not a Sentinel (the default Sentinel port is %s)", server, sentinelFormat.port)
 	}
-	return nil, explain(server, closeReason(ctx, o, err), r.TLS)
+	return nil, explain(ctx, server, o, err)
 }
 
-// monitoredNames returns an error suffix that lists the Sentinel's primaries, if any.
-func monitoredNames(ctx context.Context, c *redis.SentinelClient) string {
-	list, err := c.Masters(ctx).Result()
-	if err != nil {
-		return ""
-	}
-	var names []string
-	for _, m := range list {
-		if pairs, ok := m.([]any); ok && len(pairs) > 1 && pairs[0] == "name" {
-			names = append(names, fmt.Sprint(pairs[1]))
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return "; it monitors " + strings.Join(names, ", ")
-}
-
-// checkAnnounced checks that we can reach the primary at the address that a
-// Sentinel announces, because the lock client will dial that address.
-func checkAnnounced(ctx context.Context, r env.Redis, sentinel, announced string, primary identity) error {
-	dial := r.DialAddr(announced)
-	if dial == primary.addr {
-		return nil
-	}
-	info, err := serverInfo(ctx, r, "Redis at "+dial, dial)
-	if err == nil && primary.runID != "" && info["run_id"] != primary.runID {
-		err = fmt.Errorf("the Redis at %s is not the primary at %s", dial, primary.addr)
-	}
-	if err != nil {
-		return explainAnnounced(err, r, sentinel, announced)
-	}
-	return nil
-}
-
-// explainAnnounced adds to an error where the announced address came from.
-func explainAnnounced(err error, r env.Redis, sentinel, announced string) error {
-	if other, ok := r.NATMap[announced]; ok {
-		return fmt.Errorf("%w; Sentinel at %s announces it as %s, which --nat-map replaces by %s",
-			err, sentinel, announced, other)
-	}
-	return fmt.Errorf("%w; Sentinel at %s announces this address: to dial a different one, add --nat-map %s=HOST:PORT",
-		err, sentinel, announced)
-}
-
-// checkSentinelACL names the ACL rules that the Sentinel user lacks. Without them the lock
+// checkSentinelACL names an ACL rule that the Sentinel user lacks. Without it the lock
 // client would still work, but would notice a failover late.
 func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	c := redis.NewClient(r.SentinelOptions(addr))
@@ -160,23 +87,15 @@ func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	events := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done") // those that go-redis uses
 	defer events.Close()
 	_, subscribeErr := events.ReceiveTimeout(ctx, replyTimeout)
-	server := "Sentinel at " + addr
-	var rules []string
-	for _, err := range []error{
+	err := cmp.Or(
 		c.Do(ctx, "sentinel", "get-master-addr-by-name", r.MasterName).Err(),
 		c.Do(ctx, "sentinel", "sentinels", r.MasterName).Err(),
 		c.Info(ctx, "server").Err(),
 		c.Ping(ctx).Err(),
 		subscribeErr,
-	} {
-		if redis.IsPermissionError(err) {
-			rules = append(rules, missingACLRule(err))
-		} else if err != nil {
-			return explain(server, err, r.TLS)
-		}
+	)
+	if err != nil {
+		return explain(ctx, "Sentinel at "+addr, c.Options(), err)
 	}
-	if rules == nil {
-		return nil
-	}
-	return fmt.Errorf("%s denies a required command: try ACL SETUSER <user> %s", server, strings.Join(rules, " "))
+	return nil
 }

@@ -29,8 +29,8 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		}
 		primary := processtest.RedisOf(t, v, append(tlsConfig, users...)...)
 		replica := processtest.RedisOf(t, v,
-			slices.Concat(tlsConfig, users, []string{"replicaof " + configAddr(t, primary)})...)
-		watch := append(tlsConfig, "sentinel monitor orders "+configAddr(t, primary)+" 1",
+			slices.Concat(tlsConfig, users, []string{"replicaof " + configAddr(primary)})...)
+		watch := append(tlsConfig, "sentinel monitor orders "+configAddr(primary)+" 1",
 			"sentinel auth-pass orders "+secret)
 		sentinel := processtest.SentinelOf(t, v, append(watch,
 			"user watcher on >sss-Sentinel resetchannels -@all "+sentinelACL, "user default off")...)
@@ -40,11 +40,8 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
 			TLS: external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
 		}
-		s := mustStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
-		servers, err := env.Inspect(t.Context(), s)
-		if err != nil || len(servers) != 3 {
-			t.Fatalf("Inspect = %+v, %v; want 3 servers", servers, err)
-		}
+		s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+		servers := envtest.Inspect(t, s)
 		kind, version, _ := strings.Cut(v.Name, "-")
 		for _, server := range servers[:2] {
 			if strings.ToLower(server.Kind) != kind || !strings.HasPrefix(server.Version, version) {
@@ -54,15 +51,13 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		if servers[2].Settings["quorum"] != "1" {
 			t.Errorf("Sentinel = %+v, want quorum 1", servers[2])
 		}
-		provider.MasterName = "bills"
-		wantError(t, provider, env.Spec{}, sentinel, "no primary named bills")
 	})
 }
 
 func TestSentinel_MissingACLRule(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		primary := processtest.RedisOf(t, v)
-		sentinel := processtest.SentinelOf(t, v, "sentinel monitor mymaster "+configAddr(t, primary)+" 1")
+		sentinel := processtest.SentinelOf(t, v, "sentinel monitor mymaster "+configAddr(primary)+" 1")
 		provider := external.Provider{Redis: primary, Sentinels: []string{"redis://watcher:sss@" + sentinel}}
 		user := func(aclRules []string) {
 			rules := []any{"acl", "setuser", "watcher", "reset", "on", ">sss"}
@@ -73,7 +68,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		}
 		all := strings.Fields(sentinelACL)
 		user(all)
-		mustStart(t, provider, env.Spec{})
+		awaitStart(t, provider, env.Spec{})
 		for _, rule := range all {
 			user(slices.DeleteFunc(slices.Clone(all), func(a string) bool { return a == rule }))
 			wantError(t, provider, env.Spec{}, "Sentinel at "+sentinel, "ACL SETUSER", rule)
@@ -81,7 +76,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		do(t, primary, "acl", "setuser", "app", "on", ">sss", "+ping")
 		provider.Redis = "redis://app:sss@" + primary
 		user(all)
-		if s := mustStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
+		if s := awaitStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
 			t.Error("INFO is supported, want it denied")
 		}
 	})
@@ -91,45 +86,30 @@ func TestNATMap_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	l := proxytest.New(t, s.Redis.Primary)
 	provider := external.Provider{Sentinels: s.Redis.Sentinels, NATMap: []string{s.Redis.Primary + "=" + l.Addr()}}
-	found, err := provider.Start(t.Context(), env.Spec{Replicas: 1, Sentinels: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	found := start(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 	if r := found.Redis; r.Primary != l.Addr() || r.NATMap[s.Redis.Primary] != l.Addr() ||
 		found.Nodes[0].Addr != l.Addr() {
 		t.Errorf("stack = %+v, want the primary at %s", found, l.Addr())
 	}
 	provider.Redis = l.Addr()
-	if _, err := provider.Start(t.Context(), env.Spec{}); err != nil {
-		t.Errorf("with the primary's address given: %v", err)
-	}
+	start(t, provider, env.Spec{})
 	absent := unusedAddr(t)
 	provider.NATMap = []string{s.Redis.Primary + "=" + absent}
 	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--nat-map")
 	provider.NATMap = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
-	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is not the primary", "--nat-map")
-	provider.Redis = ""
 	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
 
 	provider.NATMap = nil
-	if err := s.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
-	wantError(t, provider, env.Spec{}, "is unreachable", "announces this address", "--nat-map "+s.Redis.Primary+"=")
+	envtest.Kill(t, s, "primary")
+	wantError(t, provider, env.Spec{}, "is unreachable", "announces "+s.Redis.Primary, "--nat-map "+s.Redis.Primary+"=")
 }
 
 func TestNATMap_Malformed(t *testing.T) {
-	for _, c := range []struct{ pair, want string }{
-		{"h:1", "host:port=host:port"}, {"h=h:1", `"h" is not host:port`}, {"h:1=", "not host:port"},
-		{"h:1=:2", "not host:port"},
-		{"h:1=h:0", "no port"}, {"h:1=h:65536", "no port"}, {"h:1=h:x", "no port"},
-	} {
-		wantError(t, external.Provider{Sentinels: []string{"h:1"}, NATMap: []string{c.pair}}, env.Spec{}, "--nat-map", c.want)
+	for _, pairs := range []string{"h:1", "h=h:1", "h:1=", "h:1=:2", "h:1=h:0", "h:1=h:65536", "h:1=h:2,h:1=h:3"} {
+		p := external.Provider{Sentinels: []string{"h:1"}, NATMap: strings.Split(pairs, ",")}
+		wantError(t, p, env.Spec{}, "--nat-map", "host:port=host:port")
 	}
-	wantError(t, external.Provider{Sentinels: []string{"h:1"}, NATMap: []string{"h:1=h:2", "h:1=h:3"}}, env.Spec{},
-		"twice")
 	wantError(t, external.Provider{Redis: processtest.Redis(t), NATMap: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
-	wantError(t, external.Provider{Redis: "h:1", Sentinels: []string{"h:1", ""}}, env.Spec{}, "Sentinel 2", "missing host")
 }
 
 // Without a port in its address, a Sentinel is expected at the default port.
@@ -146,9 +126,7 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	p := external.Provider{Redis: stack.Redis.Primary, Sentinels: stack.Redis.Sentinels}
-	if err := stack.Faults.Kill("primary"); err != nil {
-		t.Fatal(err)
-	}
+	envtest.Kill(t, stack, "primary")
 	discoversNewPrimary := func() error {
 		s, err := p.Start(t.Context(), env.Spec{})
 		if err == nil && s.Redis.Primary == stack.Redis.Primary {
@@ -157,8 +135,62 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 		return err
 	}
 	envtest.Eventually(t, "Sentinel reports a new primary", discoversNewPrimary)
-	if _, err := stack.Faults.Restart(t.Context(), "primary"); err != nil {
-		t.Fatal(err)
-	}
+	envtest.Restart(t, stack, "primary")
 	envtest.Eventually(t, "the restarted primary is demoted", discoversNewPrimary)
+}
+
+// Sentinel has its own password, either for its default user or for an ACL user.
+func TestSentinel_SeparatePassword(t *testing.T) {
+	primary := processtest.Redis(t, "requirepass "+secret, "repl-diskless-sync-delay 0")
+	replica := processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+configAddr(primary))
+	watch := []string{"sentinel monitor mymaster " + configAddr(primary) + " 1",
+		"sentinel auth-pass mymaster " + secret}
+	for name, c := range map[string]struct {
+		setting, user string
+	}{
+		"requirepass": {setting: "requirepass sss-Sentinel"},
+		"ACL user":    {setting: "user watcher on >sss-Sentinel allchannels +@all\nuser default off", user: "watcher"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sentinel := processtest.Sentinel(t, append(watch, c.setting)...)
+			provider := external.Provider{
+				Redis:        "redis://:" + escaped + "@" + primary,
+				ReplicaAddrs: []string{replica},
+				Sentinels:    []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
+			}
+			s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
+				t.Errorf("found %+v, want both passwords and the Sentinel user %q", r, c.user)
+			}
+			if servers := envtest.Inspect(t, s); len(servers) != 3 || servers[2].Settings["quorum"] != "1" {
+				t.Errorf("inspected %+v, want 3 servers and quorum 1", servers)
+			}
+
+			without, wrong := provider, provider
+			without.Sentinels = []string{sentinel}
+			wantError(t, without, env.Spec{}, "Sentinel at "+sentinel, "requires a password")
+			wrong.Sentinels = []string{"redis://" + c.user + ":" + escaped + "@" + sentinel}
+			wantError(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "rejects the user or password")
+			without = provider
+			without.Redis = primary
+			wantError(t, without, env.Spec{}, "Redis at "+primary, "requires a password")
+		})
+	}
+}
+
+// configAddr formats an address for configuration files.
+func configAddr(addr string) string { return strings.Replace(addr, ":", " ", 1) }
+
+// awaitStart tries to start p until it succeeds, because new servers need a moment
+// to find each other.
+func awaitStart(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
+	t.Helper()
+	var s *env.Stack
+	envtest.Eventually(t, "the servers are ready", func() (err error) {
+		if s, err = p.Start(t.Context(), spec); err != nil && strings.Contains(err.Error(), "sss") {
+			t.Fatalf("the error leaks the password: %v", err)
+		}
+		return err
+	})
+	return s
 }

@@ -47,9 +47,6 @@ func explainService(server string, service *env.Service, access env.Access, err 
 	switch {
 	case errors.Is(err, env.ErrNoLeader):
 		return fmt.Errorf("%s has no quorum: %w; check that a majority of its members are running", server, err)
-	case isTimeout(err):
-		return unreachableError{fmt.Errorf("%s is unreachable (timed out): check the address, the firewall and its quorum",
-			server)}
 	case env.IsDisconnect(err) && access.TLS != nil:
 		return fmt.Errorf("%s closed the connection: for plaintext, use %s://", server, service.Scheme)
 	case env.IsDisconnect(err) && service.TLSScheme != "":

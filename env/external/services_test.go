@@ -3,7 +3,6 @@ package external_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -27,22 +26,15 @@ func services(s *env.Stack) external.Provider {
 func TestServices_WithoutRedis(t *testing.T) {
 	spec := env.Spec{NoRedis: true, RedlockNodes: 3, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 3}}
 	stack := processtest.Start(t, spec)
-	s, err := services(stack).Start(t.Context(), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := start(t, services(stack), spec)
 	if s.Owned || s.Redis.Primary != "" || fmt.Sprint(s.RedlockNodes, s.Services) != fmt.Sprint(stack.RedlockNodes,
 		stack.Services) {
 		t.Errorf("got %+v; want only the given services, not owned", s)
 	}
-	servers, err := env.Inspect(t.Context(), s)
-	if err != nil || len(servers) != 9 {
-		t.Fatalf("got %d servers and error %v, want 9 and no error", len(servers), err)
+	if len(s.Nodes) != 9 {
+		t.Errorf("got %d nodes, want 9", len(s.Nodes))
 	}
-	for i, v := range servers {
-		if v.Version == "" || v.Name != stack.Nodes[i].Name {
-			t.Errorf("got %+v; want its name and a version", v)
-		}
+	for _, v := range envtest.Inspect(t, s) {
 		if fsync, known := v.Settings["fsync"]; known {
 			t.Errorf("%s: fsync = %s, want unknown for an external server", v.Name, fsync)
 		}
@@ -55,23 +47,18 @@ func TestServices_WithoutRedis(t *testing.T) {
 
 // withoutQuorum kills servers until there is no majority.
 func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spec) {
-	kill := func(nodes ...string) {
-		t.Helper()
-		for _, n := range nodes {
-			if err := s.Faults.Kill(n); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
 	for service, names := range map[*env.Service][]string{etcd.Servers: {"etcd-3", "etcd-2"},
 		zookeeper.Servers: {"zookeeper-3", "zookeeper-2"}} {
 		addrs := p.Services[service]
-		kill(names[0])
+		envtest.Kill(t, s, names[0])
 		envtest.Eventually(t, "a leader is elected", func() error {
-			return errors.Join(service.Health(t.Context(), env.Access{}, addrs[0]), checkLeader(t, service, addrs[:2]))
+			if envtest.Leader(t, s, service, names[0]) == "" {
+				return env.ErrNoLeader
+			}
+			return service.Health(t.Context(), env.Access{}, addrs[0])
 		})
 		wantWarning(t, p, spec, service.Title+" at "+addrs[2], "is unreachable")
-		kill(names[1])
+		envtest.Kill(t, s, names[1])
 		alone := external.Provider{Services: serviceAddrs{service: addrs[:1]}}
 		envtest.Eventually(t, "there is no leader", func() error {
 			if _, err := service.Status(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
@@ -83,40 +70,18 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		delete(p.Services, service)
 		delete(spec.Services, service)
 	}
-	kill("redlock-2")
+	envtest.Kill(t, s, "redlock-2")
 	wantWarning(t, p, spec, "Redlock node at "+p.RedlockNodes[1], "is unreachable", "other 2 of 3")
-	kill("redlock-1")
+	envtest.Kill(t, s, "redlock-1")
 	wantError(t, p, spec, "Redlock node at "+p.RedlockNodes[0], "is unreachable", "only 1 of 3")
-}
-
-// checkLeader checks that all the servers know a leader, and that it is one of them. For a
-// moment after their leader is killed, its followers still report that they follow it.
-func checkLeader(t *testing.T, service *env.Service, addrs []string) error {
-	elected := false
-	for _, addr := range addrs {
-		member, err := service.Status(t.Context(), env.Access{}, addr)
-		if err != nil {
-			return err
-		}
-		elected = elected || member.Leader
-	}
-	if !elected {
-		return env.ErrNoLeader
-	}
-	return nil
 }
 
 // wantWarning checks that p starts with one warning that has all the words, and
 // that its servers can be inspected.
 func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...string) {
 	t.Helper()
-	s, err := p.Start(t.Context(), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := env.Inspect(t.Context(), s); err != nil {
-		t.Error(err)
-	}
+	s := start(t, p, spec)
+	envtest.Inspect(t, s)
 	if len(s.Warnings) != 1 {
 		t.Fatalf("got warnings %q, want one", s.Warnings)
 	}
@@ -146,39 +111,24 @@ func TestServices_Mismatched(t *testing.T) {
 		env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
-	for name, c := range map[string]struct {
-		p    external.Provider
-		want []string
-	}{
-		"two clusters": {external.Provider{Services: serviceAddrs{etcd.Servers: slices.Concat(
-			a.Services["etcd"].Addrs, b.Services["etcd"].Addrs)}},
-			[]string{b.Services["etcd"].Addrs[0], "not in the same ensemble"}},
-		"two ensembles": {external.Provider{Services: serviceAddrs{zookeeper.Servers: slices.Concat(
-			a.Services["zookeeper"].Addrs, b.Services["zookeeper"].Addrs)}},
-			[]string{a.Services["zookeeper"].Addrs[0], "standalone"}},
-		"a replica": {external.Provider{RedlockNodes: a.Redis.Replicas},
-			[]string{a.Redis.Replicas[0], "is a replica"}},
-		"one server twice": {external.Provider{RedlockNodes: []string{a.RedlockNodes[0], a.RedlockNodes[0]}},
-			[]string{"the same server"}},
-		"the primary again": {external.Provider{Redis: a.Redis.Primary, RedlockNodes: []string{a.Redis.Primary}},
-			[]string{"the same server"}},
-		"a Redis as etcd": {external.Provider{Services: serviceAddrs{etcd.Servers: a.RedlockNodes[:1]}},
-			[]string{a.RedlockNodes[0]}},
-		"a Redis for ZooKeeper": {external.Provider{Services: serviceAddrs{zookeeper.Servers: a.RedlockNodes[:1]}},
-			[]string{a.RedlockNodes[0]}},
-		"etcd as a Redis": {external.Provider{RedlockNodes: a.Services["etcd"].Addrs},
-			[]string{a.Services["etcd"].Addrs[0]}},
-		"TLS with plain etcd": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"https://" +
-			a.Services["etcd"].Addrs[0]}}}, []string{"http://"}},
-		"user without auth": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://me:" + escaped +
-			"@" + a.Services["etcd"].Addrs[0]}}}, []string{a.Services["etcd"].Addrs[0], "has authentication disabled"}},
-		"unknown scheme": {external.Provider{Services: serviceAddrs{etcd.Servers: []string{"ftp://" +
-			a.Services["etcd"].Addrs[0]}}}, []string{"etcd 1", "http://"}},
-		"no host": {external.Provider{Services: serviceAddrs{zookeeper.Servers: []string{""}}},
-			[]string{"ZooKeeper 1", "host:port"}},
-	} {
-		t.Run(name, func(t *testing.T) { wantError(t, c.p, spec, c.want...) })
+	of := func(service *env.Service, addrs ...string) external.Provider {
+		return external.Provider{Services: serviceAddrs{service: addrs}}
 	}
+	etcdA, etcdB := a.Services["etcd"].Addrs[0], b.Services["etcd"].Addrs[0]
+	zooA, zooB := a.Services["zookeeper"].Addrs[0], b.Services["zookeeper"].Addrs[0]
+	node := a.RedlockNodes[0]
+	wantError(t, of(etcd.Servers, etcdA, etcdB), spec, etcdB, "not in the same ensemble")
+	wantError(t, of(etcd.Servers, node), spec, node)
+	wantError(t, of(etcd.Servers, "https://"+etcdA), spec, "http://")
+	wantError(t, of(etcd.Servers, "http://me:"+escaped+"@"+etcdA), spec, etcdA, "has authentication disabled")
+	wantError(t, of(etcd.Servers, "ftp://"+etcdA), spec, "etcd 1", "http://")
+	wantError(t, of(zookeeper.Servers, zooA, zooB), spec, zooA, "standalone")
+	wantError(t, of(zookeeper.Servers, node), spec, node)
+	wantError(t, of(zookeeper.Servers, ""), spec, "ZooKeeper 1", "host:port")
+	wantError(t, external.Provider{RedlockNodes: a.Redis.Replicas}, spec, a.Redis.Replicas[0], "is a replica")
+	wantError(t, external.Provider{RedlockNodes: []string{node, node}}, spec, "the same server")
+	wantError(t, external.Provider{Redis: node, RedlockNodes: []string{node}}, spec, "the same server")
+	wantError(t, external.Provider{RedlockNodes: []string{etcdA}}, spec, etcdA)
 	few := external.Provider{RedlockNodes: a.RedlockNodes}
 	wantError(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 Redlock nodes", "need 3")
 	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
@@ -201,17 +151,11 @@ func TestServices_EtcdAuth(t *testing.T) {
 		}
 	}
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}
-	s, err := external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:" + escaped + "@" +
-		addr}}}.Start(t.Context(), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := start(t, external.Provider{Services: serviceAddrs{etcd.Servers: {"http://root:" + escaped + "@" + addr}}}, spec)
 	if a := s.Services["etcd"]; a.Username != "root" || a.Password != secret || s.Nodes[0].Addr != addr {
 		t.Errorf("got %+v, %+v; want the credentials and address of the URL", a, s.Nodes)
 	}
-	if _, err := env.Inspect(t.Context(), s); err != nil {
-		t.Error(err)
-	}
+	envtest.Inspect(t, s)
 	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec,
 		addr, "rejected the username or password")
 	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr,

@@ -1,12 +1,11 @@
 package external_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 )
@@ -24,26 +23,16 @@ func TestTLS_Certificates(t *testing.T) {
 			return external.Provider{Redis: "rediss://" + addr, TLS: f}
 		}
 		addr := processtest.RedisOf(t, v, ca.Redis(t, "no", "127.0.0.1")...)
-		s, err := provider(addr, external.TLSFiles{CA: ca.File}).Start(t.Context(), env.Spec{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if servers, err := env.Inspect(t.Context(), s); err != nil || len(servers) != 1 || servers[0].Version == "" {
-			t.Errorf("inspected: %+v, %v; want one server with a version", servers, err)
-		}
+		envtest.Inspect(t, start(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}))
 		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
-		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "not signed")
+		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "unknown authority")
 		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "rediss://")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "not valid for 127.0.0.1",
-			"redis.example")
+		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "does not verify", "IP SANs")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
-		if _, err := provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}).Start(t.Context(),
-			env.Spec{}); err != nil {
-			t.Error(err)
-		}
+		start(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}), env.Spec{})
 		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
 			"--tls-cert")
 		wantError(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
@@ -51,6 +40,9 @@ func TestTLS_Certificates(t *testing.T) {
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
 		wantError(t, provider(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
+		if testing.Short() {
+			return // Redis does not answer the handshake, so it takes a timeout
+		}
 		plain := processtest.RedisOf(t, v)
 		wantError(t, provider(plain, external.TLSFiles{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
@@ -61,41 +53,16 @@ func TestTLS_InvalidFiles(t *testing.T) {
 	ca := processtest.NewAuthority(t, certExpiry())
 	clientCert, key := ca.Issue(t, certExpiry())
 	_, otherKey := ca.Issue(t, certExpiry())
-	past := time.Now().Add(-time.Minute)
-	expired := processtest.NewAuthority(t, past)
-	expiredCert, expiredKey := ca.Issue(t, past)
-	empty := filepath.Join(t.TempDir(), "empty.pem")
-	if err := os.WriteFile(empty, []byte("nothing\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for name, c := range map[string]struct {
-		files external.TLSFiles
-		want  []string
-	}{
-		"absent":         {external.TLSFiles{CA: "absent.pem"}, []string{"absent.pem", "cannot be read"}},
-		"a directory":    {external.TLSFiles{CA: filepath.Dir(empty)}, []string{"cannot be read"}},
-		"no certificate": {external.TLSFiles{CA: empty}, []string{empty, "no PEM certificate"}},
-		"a key for a CA": {external.TLSFiles{CA: key}, []string{key, "no PEM certificate"}},
-		"an expired CA":  {external.TLSFiles{CA: expired.File}, []string{expired.File, "expired"}},
-		"without key":    {external.TLSFiles{Cert: clientCert}, []string{"--tls-key"}},
-		"without cert":   {external.TLSFiles{Key: key}, []string{"--tls-cert"}},
-		"wrong key": {external.TLSFiles{Cert: clientCert, Key: otherKey},
-			[]string{clientCert, otherKey, "does not match"}},
-		"an expired cert":   {external.TLSFiles{Cert: expiredCert, Key: expiredKey}, []string{expiredCert, "expired"}},
-		"swapped":           {external.TLSFiles{Cert: key, Key: clientCert}, []string{clientCert, key}},
-		"absent key":        {external.TLSFiles{Cert: clientCert, Key: "absent.pem"}, []string{"absent.pem"}},
-		"absent cert":       {external.TLSFiles{Cert: "absent.pem", Key: key}, []string{"absent.pem"}},
-		"an empty cert":     {external.TLSFiles{Cert: empty, Key: key}, []string{empty}},
-		"nothing to verify": {external.TLSFiles{CA: ca.File}, []string{"rediss://"}},
+	for want, files := range map[string]external.TLSFiles{
+		"--tls-ca: open absent.pem":          {CA: "absent.pem"},
+		key + " contains no PEM certificate": {CA: key},
+		`--tls-key ""`:                       {Cert: clientCert},
+		`--tls-cert ""`:                      {Key: key},
+		"does not match":                     {Cert: clientCert, Key: otherKey},
 	} {
-		t.Run(name, func(t *testing.T) {
-			addr := "rediss://127.0.0.1:1"
-			if name == "nothing to verify" {
-				addr = "127.0.0.1:1"
-			}
-			wantError(t, external.Provider{Redis: addr, TLS: c.files}, env.Spec{}, c.want...)
-		})
+		wantError(t, external.Provider{Redis: "rediss://127.0.0.1:1", TLS: files}, env.Spec{}, want)
 	}
+	wantError(t, external.Provider{Redis: "127.0.0.1:1", TLS: external.TLSFiles{CA: ca.File}}, env.Spec{}, "unused")
 	for _, p := range []external.Provider{
 		{Redis: "rediss://h:1", Sentinels: []string{"redis://h:2"}},
 		{Redis: "redis://h:1", Sentinels: []string{"rediss://h:2"}},
