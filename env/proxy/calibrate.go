@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"sync"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/timer"
 
 	"golang.org/x/sync/errgroup"
@@ -25,6 +28,13 @@ const (
 	probeInterval = 200 * time.Microsecond
 	probeJitter   = 400 * time.Microsecond
 )
+
+// controller executes commands in the proxy process.
+type controller struct {
+	relay     *relay
+	targets   probeTargets
+	stopWatch func() env.RTT // stops the latest watch
+}
 
 // calibrate finds and applies the one-way delay that adds rtt to the median round trip to
 // the first target.
@@ -92,34 +102,50 @@ func (ctl *controller) measure(ctx context.Context, rtt time.Duration) (time.Dur
 	if rtt > 0 {
 		trips = max(min(trips, roundTime/rtt), 1)
 	}
-	var proxied, direct reservoir
+	var mu sync.Mutex
+	var proxied, direct []time.Duration
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range connections {
-		g.Go(func() error { return ctl.targets.alternate(ctx, int(trips), rtt*i/connections, &proxied, &direct) })
+		g.Go(func() error {
+			p, d := ctl.targets.probers()
+			err := alternate(ctx, int(trips), rtt*i/connections, p, d)
+			mu.Lock()
+			defer mu.Unlock()
+			proxied, direct = append(proxied, p.samples...), append(direct, d.samples...)
+			return err
+		})
 	}
 	err := g.Wait()
-	return proxied.quantiles().P50 - direct.quantiles().P50, err
+	return quantile(proxied, 0.5) - quantile(direct, 0.5), err
 }
 
-// alternate waits for offset, then takes n proxied and n direct samples in turn.
-func (t probeTargets) alternate(ctx context.Context, n int, offset time.Duration, proxied, direct *reservoir) error {
+// alternate waits for offset, then takes n samples with each prober in turn.
+func alternate(ctx context.Context, n int, offset time.Duration, probers ...*prober) error {
 	clock := timer.NewClock().Shift(offset)
 	pause, err := timer.New(clock)
 	if err != nil {
 		return err
 	}
 	defer pause.Close()
-	probers := [2]prober{{addr: t.proxied, probe: t.probe}, {addr: t.direct, probe: t.probe}}
-	samples := [2]*reservoir{proxied, direct}
-	for i := range 2 * n {
+	for _, p := range slices.Repeat(probers, n) {
 		if err := pause.Wait(max(clock.Now(), 0) + probeInterval + rand.N(probeJitter)); err != nil {
 			return err
 		}
-		rtt, err := probers[i%2].roundTrip(ctx)
+		rtt, err := p.roundTrip(ctx)
 		if err != nil {
 			return err
 		}
-		samples[i%2].add(rtt)
+		p.samples = append(p.samples, rtt)
 	}
 	return nil
 }
+
+// Calibration is the one-way delay that produces a requested RTT.
+type Calibration struct {
+	RTT      time.Duration // requested
+	OneWay   time.Duration
+	Overhead time.Duration // RTT added by the proxy with no delay
+	Measured time.Duration // median RTT added with OneWay
+}
+
+func (c Calibration) deviation() time.Duration { return (c.Measured - c.RTT).Abs() }

@@ -37,10 +37,6 @@ func (l *listener) forward(client int) {
 	}
 	l.relay.register(client, &c.endpoints[0])
 	l.conns[c] = struct{}{}
-	if setNoDelay(client) != nil {
-		c.close()
-		return
-	}
 	c.dial()
 }
 
@@ -54,15 +50,12 @@ func (c *conn) dial() {
 		return
 	}
 	fd, err := connect(c.listener.target)
-	if err == nil {
-		c.endpoints[1].fd = fd
-		c.relay.register(fd, &c.endpoints[1])
-		err = setNoDelay(fd)
-	}
 	if err != nil {
 		c.refused()
 		return
 	}
+	c.endpoints[1].fd = fd
+	c.relay.register(fd, &c.endpoints[1])
 	c.watch()
 }
 
@@ -101,7 +94,7 @@ func (c *conn) refused() {
 	}
 	c.connecting = false
 	server.in.discarding, server.out.eof = true, true
-	server.out.chunks.push(chunk{sendAt: c.relay.clock.Now(), eof: true})
+	server.out.chunks = append(server.out.chunks, chunk{sendAt: c.relay.clock.Now(), eof: true})
 	server.out.reschedule()
 }
 
@@ -139,7 +132,7 @@ func (c *conn) closeIfFinished() {
 		return
 	}
 	for i := range c.endpoints {
-		if s := &c.streams[i]; !c.endpoints[i].finished() || !s.held() && (!s.eof || s.chunks.length > 0) {
+		if s := &c.streams[i]; !c.endpoints[i].finished() || !s.held() && (!s.eof || len(s.chunks) > 0) {
 			return
 		}
 	}

@@ -6,3 +6,6 @@ type Relay = relay
 
 // NewRelay starts a relay.
 func NewRelay(targets ...string) (*Relay, error) { return newRelay(Options{Targets: targets}) }
+
+// Addrs returns what the clients of each target dial.
+func (r *relay) Addrs() []string { return r.addrs }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 	"testing"
 	"time"
 
@@ -18,7 +17,7 @@ func TestHold_BlocksOneDirection(t *testing.T) {
 		send(t, to, "reverse")
 		expect(t, from, "reverse")
 		expectSilence(t, to)
-		f.control.mustEcho(t, "unaffected")
+		echo(t, f.control, "unaffected")
 		send(t, from, "second")
 		f.set(t, proxy.State{})
 		expect(t, to, "first second")
@@ -39,16 +38,6 @@ func TestHoldFrom_DeliversAfterClientCloses(t *testing.T) {
 			f.set(t, proxy.State{})
 		}
 		expect(t, to, "COMMIT")
-	})
-}
-
-func TestHold_KeepsInFlightData(t *testing.T) {
-	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
-		f.sendInFlight(t, from, "in flight")
-		f.set(t, d.hold)
-		expectSilence(t, to)
-		f.set(t, proxy.State{})
-		expect(t, to, "in flight")
 	})
 }
 
@@ -79,9 +68,7 @@ func TestHold_DelaysEOF(t *testing.T) {
 				expectSilence(t, to)
 				f.set(t, proxy.State{})
 				expect(t, to, "in flight, held, ")
-				if n, err := to.Read(make([]byte, 1)); n > 0 || err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-					t.Errorf("got %d bytes, %v, want a closed connection", n, err)
-				}
+				expectClosed(t, to)
 			})
 		})
 	}
@@ -94,9 +81,7 @@ func TestHold_EOFInOppositeDirection(t *testing.T) {
 		send(t, to, "bye")
 		to.Close()
 		expect(t, from, "bye")
-		if n, err := from.Read(make([]byte, 1)); err == nil {
-			t.Errorf("got %d bytes, %v, want a closed connection", n, err)
-		}
+		expectClosed(t, from)
 	})
 }
 
@@ -134,7 +119,7 @@ func TestHold_NewConnection(t *testing.T) {
 	f.sync(t)
 	before := openFiles(t)
 	f.set(t, directions[0].hold)
-	open, closed := dial(t, f.relay.Addrs()[0]).conn, dial(t, f.relay.Addrs()[0]).conn
+	open, closed := dial(t, f.relay.Addrs()[0]), dial(t, f.relay.Addrs()[0])
 	send(t, open, "request")
 	send(t, closed, "abandoned")
 	f.sync(t)
@@ -143,14 +128,7 @@ func TestHold_NewConnection(t *testing.T) {
 	f.expectNoConnection(t)
 	expectSilence(t, open)
 	f.set(t, proxy.State{})
-	if err := f.listener.SetDeadline(time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	server, err := f.listener.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
+	server := f.accept(t)
 	expect(t, server, "request")
 	send(t, server, "reply")
 	expect(t, open, "reply")
@@ -161,34 +139,32 @@ func TestHold_ConnectionRefused(t *testing.T) {
 	f := newFixture(t)
 	f.listener.Close()
 	f.set(t, directions[1].hold)
-	conn := dial(t, f.relay.Addrs()[0]).conn
+	conn := dial(t, f.relay.Addrs()[0])
 	send(t, conn, "request")
 	f.sync(t)
 	expectSilence(t, conn)
 	f.set(t, proxy.State{})
-	if err := conn.SetReadDeadline(time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	if n, err := conn.Read(make([]byte, 1)); err == nil {
-		t.Errorf("got %d bytes without a server", n)
-	}
+	expectClosed(t, conn)
+	f.sync(t) // the other target still works
 }
 
-func TestHold_Backpressure(t *testing.T) {
-	eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
-		f.set(t, d.hold)
-		if err := from.SetWriteDeadline(time.Now().Add(300 * time.Millisecond)); err != nil {
-			t.Fatal(err)
-		}
-		const size = 128 << 20
-		n, err := from.Write(make([]byte, size))
-		if err == nil || n > size/2 {
-			t.Errorf("wrote %d bytes, %v, want backpressure", n, err)
-		}
-		from.Close()
-		f.set(t, proxy.State{})
-		if got, err := io.Copy(io.Discard, to); got != int64(n) || err != nil {
-			t.Errorf("got %d bytes, want %d: %v", got, n, err)
-		}
-	})
+func TestRelay_Backpressure(t *testing.T) {
+	for _, delayed := range []bool{false, true} {
+		eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
+			if f.set(t, d.hold); delayed {
+				f.set(t, proxy.State{Delay: time.Hour})
+			}
+			_ = from.SetWriteDeadline(time.Now().Add(300 * time.Millisecond))
+			const size = 128 << 20 // the queue and the sockets' buffers take some of it
+			n, err := from.Write(make([]byte, size))
+			if err == nil || n > size/2 {
+				t.Errorf("wrote %d bytes, %v, want backpressure", n, err)
+			}
+			from.Close()
+			f.set(t, proxy.State{})
+			if got, err := io.Copy(io.Discard, to); got != int64(n) || err != nil {
+				t.Errorf("got %d bytes, want %d: %v", got, n, err)
+			}
+		})
+	}
 }

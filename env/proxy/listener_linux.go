@@ -13,8 +13,7 @@ import (
 type listener struct {
 	relay  *relay
 	fd     int
-	name   string
-	target unix.Sockaddr
+	target netip.AddrPort
 	source netip.Addr // see Options.Sources
 	redial bool       // see Options.Redial
 	state  State
@@ -33,11 +32,12 @@ func (l *listener) accept() (bool, error) {
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EINTR), errors.Is(err, unix.ECONNABORTED):
 		return false, nil
 	case err != nil:
-		return false, fmt.Errorf("accepting a connection to %s: %w (is the limit on open files too low?)", l.name, err)
+		return false, fmt.Errorf("accepting a connection to %s: %w (is the limit on open files too low?)", l.target, err)
 	}
 	owner := l.owner(from)
 	if owner.state.Cut {
-		reset(client)
+		disableLinger(client)
+		_ = unix.Close(client)
 		return true, nil
 	}
 	owner.forward(client)
@@ -48,7 +48,7 @@ func (l *listener) accept() (bool, error) {
 func (l *listener) owner(client unix.Sockaddr) *listener {
 	if ip, ok := client.(*unix.SockaddrInet4); ok {
 		for _, other := range l.relay.listeners {
-			if other.name == l.name && other.source == netip.AddrFrom4(ip.Addr) {
+			if other.target == l.target && other.source == netip.AddrFrom4(ip.Addr) {
 				return other
 			}
 		}

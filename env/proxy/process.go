@@ -7,8 +7,9 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net/netip"
+	"runtime"
 	"time"
 
 	"lockcost/env"
@@ -16,32 +17,10 @@ import (
 	"lockcost/env/reexec"
 )
 
-// Options configure Start.
-type Options struct {
-	Targets []string // host:port; each gets a listener
-	CPUs    []int    // CPU affinity; empty means all CPUs
-	// Probe is sent to the first target to measure round trips. Calibrate and
-	// StartWatch need it.
-	Probe Probe
-	// Sources reserves targets, by index, for a client IP address. A connection from that
-	// address belongs to the reserved target, whichever listener with the same upstream
-	// accepts it. So clients that must dial the same address can have different States.
-	Sources map[int]netip.Addr
-	// Redial lists targets, by index, that are dialed for up to a second if they refuse. Their
-	// clients retry a refused connection, but not one that the proxy has accepted and closed.
-	Redial []int
-}
-
-// Probe is a cheap request. The server must answer each message with one short reply.
-type Probe struct {
-	Handshake []byte // sent once per connection; optional
-	Request   []byte
-}
-
 // Process is a running proxy. It has real-time priority if permitted, because server load
 // does not slow down a real network.
 type Process struct {
-	process    *reexec.Process
+	*reexec.Process
 	addrs      []string
 	calibrated map[time.Duration]Calibration
 }
@@ -49,12 +28,12 @@ type Process struct {
 // Start starts a proxy with no delay. The program must pass Worker to reexec.Main. Except
 // on Linux, Start returns errors.ErrUnsupported.
 func Start(ctx context.Context, o Options) (*Process, error) {
-	if err := Supported(); err != nil {
-		return nil, err
+	if runtime.GOOS != "linux" {
+		return nil, fmt.Errorf("network delay and fault injection require Linux: %w", errors.ErrUnsupported)
 	}
 	p := &Process{calibrated: make(map[time.Duration]Calibration)}
 	var err error
-	p.process, err = reexec.Start(ctx, reexec.Options{
+	p.Process, err = reexec.Start(ctx, reexec.Options{
 		Worker: workerName, Config: o, CPUs: o.CPUs, Policy: placement.Realtime,
 	}, &p.addrs)
 	if err != nil {
@@ -66,19 +45,10 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 // Addr returns the host:port that clients of the i-th target dial.
 func (p *Process) Addr(i int) string { return p.addrs[i] }
 
-// PID returns the proxy's process ID.
-func (p *Process) PID() int { return p.process.PID }
-
-// Done returns a channel that is closed when the process has exited.
-func (p *Process) Done() <-chan struct{} { return p.process.Done() }
-
-// Close stops the proxy and closes all its connections. It is idempotent.
-func (p *Process) Close() error { return p.process.Close() }
-
 // SetDelay delays all data that is read from now on by oneWay ± jitter/2 (uniform, clamped
 // at 0) in each direction. Order is preserved and throughput is not limited.
 func (p *Process) SetDelay(ctx context.Context, oneWay, jitter time.Duration) error {
-	return p.process.Call(ctx, command{Op: opDelay, OneWay: oneWay, Jitter: jitter}, nil)
+	return p.Call(ctx, command{Op: opDelay, OneWay: oneWay, Jitter: jitter}, nil)
 }
 
 const stateTimeout = 10 * time.Second
@@ -92,18 +62,8 @@ func (p *Process) SetState(ctx context.Context, target int, s State) error {
 	// Detach from ctx, because a canceled call kills the process.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateTimeout)
 	defer cancel()
-	return p.process.Call(ctx, command{Op: opState, Target: target, State: s}, nil)
+	return p.Call(ctx, command{Op: opState, Target: target, State: s}, nil)
 }
-
-// Calibration is the one-way delay that produces a requested RTT.
-type Calibration struct {
-	RTT      time.Duration // requested
-	OneWay   time.Duration
-	Overhead time.Duration // RTT added by the proxy with no delay
-	Measured time.Duration // median RTT added with OneWay
-}
-
-func (c Calibration) deviation() time.Duration { return (c.Measured - c.RTT).Abs() }
 
 // maxCachedDeviation keeps a noisy calibration out of the cache.
 const maxCachedDeviation = 50 * time.Microsecond
@@ -117,7 +77,7 @@ const maxCachedDeviation = 50 * time.Microsecond
 func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Calibration, error) {
 	c, known := p.calibrated[rtt]
 	if !known {
-		if err := p.process.Call(ctx, command{Op: opCalibrate, RTT: rtt}, &c); err != nil {
+		if err := p.Call(ctx, command{Op: opCalibrate, RTT: rtt}, &c); err != nil {
 			return c, err
 		}
 		if c.deviation() <= maxCachedDeviation {
@@ -134,12 +94,12 @@ func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Cal
 // StartWatch starts sampling the RTT to the first target: up to 40 times a second through
 // the proxy and 13 times directly. It discards a watch that is still running.
 func (p *Process) StartWatch(ctx context.Context) error {
-	return p.process.Call(ctx, command{Op: opWatch}, nil)
+	return p.Call(ctx, command{Op: opWatch}, nil)
 }
 
 // StopWatch returns what was measured since StartWatch. It leaves Requested and Overhead
 // 0: they are in the Calibration.
 func (p *Process) StopWatch(ctx context.Context) (rtt env.RTT, err error) {
-	err = p.process.Call(ctx, command{Op: opStop}, &rtt)
+	err = p.Call(ctx, command{Op: opStop}, &rtt)
 	return rtt, err
 }

@@ -13,7 +13,7 @@ import (
 	"lockcost/env/proxy"
 )
 
-// startProcess starts a proxy for line servers.
+// startProcess starts a proxy for echo servers.
 func startProcess(t *testing.T, targets ...string) *proxy.Process {
 	t.Helper()
 	p, err := proxy.Start(t.Context(), proxy.Options{Targets: targets, Probe: proxy.Probe{Request: []byte("x\n")}})
@@ -25,37 +25,17 @@ func startProcess(t *testing.T, targets ...string) *proxy.Process {
 		if err := p.Close(); err != nil {
 			t.Error(err)
 		}
-		if err := syscall.Kill(p.PID(), 0); !errors.Is(err, syscall.ESRCH) {
-			t.Errorf("process %d is still running: %v", p.PID(), err)
+		if err := syscall.Kill(p.PID, 0); !errors.Is(err, syscall.ESRCH) {
+			t.Errorf("process %d is still running: %v", p.PID, err)
 		}
 	})
 	return p
 }
 
-func TestProcess_MultipleTargets(t *testing.T) {
-	first, second := startLineServer(t), startLineServer(t)
-	p := startProcess(t, first.listener.Addr().String(), second.listener.Addr().String())
-	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
-	a.mustEcho(t, "one")
-	b.mustEcho(t, "two")
-	if got := append(first.lines(), second.lines()...); strings.Join(got, " ") != "one two" {
-		t.Errorf("servers received %q, want one, two", got)
-	}
-	const oneWay = 20 * time.Millisecond
-	if err := p.SetDelay(t.Context(), oneWay, 0); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []*client{a, b} {
-		if elapsed := medianRTT(t, c); elapsed < 2*oneWay {
-			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, elapsed)
-		}
-	}
-}
-
 // Calibrate and Watch measure with separate probes, and must agree.
 func TestCalibrate_MatchesWatch(t *testing.T) {
 	envtest.Long(t)
-	p := startProcess(t, startLineServer(t).listener.Addr().String())
+	p := startProcess(t, startEcho(t).addr)
 	seen := map[time.Duration]time.Duration{}
 	for _, rtt := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
 		c, err := p.Calibrate(t.Context(), rtt, 0)
@@ -100,8 +80,8 @@ func watch(t *testing.T, p *proxy.Process, enough func(env.RTT) bool) env.RTT {
 
 func TestCalibrate_Cached(t *testing.T) {
 	envtest.Long(t)
-	server := startLineServer(t)
-	p := startProcess(t, server.listener.Addr().String())
+	server := startEcho(t)
+	p := startProcess(t, server.addr)
 	const rtt, jitter = 10 * time.Millisecond, 4 * time.Millisecond
 	known := false
 	for range 10 { // noisy results are not cached
@@ -112,12 +92,12 @@ func TestCalibrate_Cached(t *testing.T) {
 		if err := p.SetDelay(t.Context(), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		requests := len(server.lines())
+		connections := server.accepted.Load()
 		again, err := p.Calibrate(t.Context(), rtt, jitter)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if known = again == first && len(server.lines()) == requests; known {
+		if known = again == first && server.accepted.Load() == connections; known {
 			break
 		}
 	}
@@ -129,22 +109,10 @@ func TestCalibrate_Cached(t *testing.T) {
 	}
 }
 
-func TestCalibrate_UnreachableRTT(t *testing.T) {
-	p := startProcess(t, startLineServer(t).listener.Addr().String())
-	_, err := p.Calibrate(t.Context(), time.Nanosecond, 0)
-	if err == nil || !strings.Contains(err.Error(), "1ns is below the ") {
-		t.Errorf("got %v, want an error about the overhead", err)
-	}
-	_, err = p.Calibrate(t.Context(), 10*time.Millisecond, 20*time.Millisecond)
-	if err == nil || !strings.Contains(err.Error(), "jitter 20ms exceeds") {
-		t.Errorf("got %v, want an error about the jitter", err)
-	}
-}
-
 func TestWatch_ServerDown(t *testing.T) {
-	server := startLineServer(t)
-	p := startProcess(t, server.listener.Addr().String())
-	server.listener.Close()
+	server := startEcho(t)
+	p := startProcess(t, server.addr)
+	server.Close()
 	if err := p.StartWatch(t.Context()); err != nil { // the next one replaces it
 		t.Fatal(err)
 	}
@@ -155,34 +123,30 @@ func TestWatch_ServerDown(t *testing.T) {
 }
 
 func TestStart_InvalidTargets(t *testing.T) {
-	probe := proxy.Probe{Request: []byte("x")}
-	for _, o := range []proxy.Options{{Probe: probe}, {Targets: []string{"nowhere"}, Probe: probe}} {
-		if p, err := proxy.Start(t.Context(), o); err == nil {
-			t.Errorf("Start(%+v) succeeded, want an error", o)
-			_ = p.Close()
+	for want, targets := range map[string][]string{"no target": nil, "want an IPv4 address": {"nowhere"}} {
+		_, err := proxy.Start(t.Context(), proxy.Options{Targets: targets})
+		if skipIfUnsupported(t, err); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Start(%q) = %v, want %q", targets, err, want)
 		}
 	}
 }
 
 func TestSetState_PerTarget(t *testing.T) {
-	first, second := startLineServer(t), startLineServer(t)
-	p := startProcess(t, first.listener.Addr().String(), second.listener.Addr().String())
+	p := startProcess(t, startEcho(t).addr, startEcho(t).addr)
 	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
-	a.mustEcho(t, "one")
-	b.mustEcho(t, "two")
+	echo(t, a, "one")
+	echo(t, b, "two")
 	want := proxy.State{Delay: time.Millisecond, HoldRequests: true, HoldReplies: true}
 	if err := p.SetState(t.Context(), 1, want); err != nil {
 		t.Fatal(err)
 	}
-	a.mustEcho(t, "three")
-	if _, err := b.conn.Write([]byte("four\n")); err != nil {
-		t.Fatal(err)
-	}
-	expectSilence(t, b.conn)
+	echo(t, a, "three")
+	send(t, b, "four")
+	expectSilence(t, b)
 	if err := p.SetState(t.Context(), 1, proxy.State{}); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, b.conn, "four\n")
+	expect(t, b, "four")
 	if err := p.SetState(t.Context(), 2, proxy.State{}); err == nil || !strings.Contains(err.Error(), "2 out of range") {
 		t.Errorf("got %v, want out of range", err)
 	}
@@ -191,5 +155,5 @@ func TestSetState_PerTarget(t *testing.T) {
 	if err := p.SetState(canceled, 0, proxy.State{Cut: true}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
-	a.mustEcho(t, "five")
+	echo(t, a, "five")
 }

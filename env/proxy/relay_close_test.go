@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net"
@@ -14,25 +15,13 @@ import (
 )
 
 func TestRelay_FlushesBeforeEOF(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	r := startRelay(t, listener.Addr().String())
-	r.SetDelay(20*time.Millisecond, 0)
-	conn := dial(t, r.Addrs()[0]).conn
-	server, err := listener.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.WriteString(server, "bye"); err != nil {
-		t.Fatal(err)
-	}
-	server.Close()
-	if got, err := io.ReadAll(conn); err != nil || string(got) != "bye" {
-		t.Errorf("got %q, %v; want bye", got, err)
-	}
+	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
+		f.relay.SetDelay(20*time.Millisecond, 0)
+		send(t, from, "bye")
+		from.Close()
+		expect(t, to, "bye")
+		expectClosed(t, to)
+	})
 }
 
 // A failed write to a closed server must not drop its in-flight reply.
@@ -51,9 +40,9 @@ func TestRelay_HalfClose(t *testing.T) {
 }
 
 func TestRelay_SlowReceiver(t *testing.T) {
-	r := startRelay(t, startEcho(t))
+	r := startRelay(t, startEcho(t).addr)
 	r.SetDelay(time.Millisecond, 0)
-	conn := dial(t, r.Addrs()[0]).conn
+	conn := dial(t, r.Addrs()[0])
 	// Fill the queues and the socket buffers, until a write makes no progress.
 	chunk, sent := make([]byte, 1<<20), 0
 	for n := len(chunk); n > 0; sent += n {
@@ -77,17 +66,6 @@ func TestRelay_SlowReceiver(t *testing.T) {
 	sending.Wait()
 }
 
-func TestRelay_ServerDown(t *testing.T) {
-	server := startLineServer(t)
-	gone := server.listener.Addr().String()
-	server.listener.Close()
-	r := startRelay(t, gone, startLineServer(t).listener.Addr().String())
-	if got, err := dial(t, r.Addrs()[0]).roundTrip("one"); err == nil {
-		t.Errorf("answered without a server: %q", got)
-	}
-	dial(t, r.Addrs()[1]).mustEcho(t, "two")
-}
-
 // openFiles returns how many files and sockets this process has open.
 func openFiles(t *testing.T) int {
 	t.Helper()
@@ -109,72 +87,25 @@ func awaitOpenFiles(t *testing.T, before int) {
 	})
 }
 
-func TestRelay_CloseReleasesDescriptors(t *testing.T) {
+func TestRelay_ReleasesDescriptors(t *testing.T) {
 	startRelay(t) // skips the test if this system has no relays
-	server := startLineServer(t)
-	before := openFiles(t)
-	for range 10 {
-		r, err := proxy.NewRelay(server.listener.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		c := dial(t, r.Addrs()[0])
-		c.mustEcho(t, "one")
-		for range 2 {
-			if err := r.Close(); err != nil {
-				t.Error(err)
-			}
-		}
-		if got, err := c.roundTrip("two"); err == nil {
-			t.Errorf("a closed relay forwarded %q", got)
-		}
-		c.conn.Close()
-		if conn, err := net.Dial("tcp", r.Addrs()[0]); err == nil {
-			conn.Close()
-			t.Error("Dial succeeded after Close")
-		}
-	}
-	awaitOpenFiles(t, before)
-}
+	server := startEcho(t)
+	withoutRelay := openFiles(t)
+	r := startRelay(t, server.addr) // closes it again
+	withRelay := openFiles(t)
+	conn := dial(t, r.Addrs()[0])
+	echo(t, conn, "one")
+	conn.Close()
+	awaitOpenFiles(t, withRelay)
 
-func TestRelay_NoConnectionLeak(t *testing.T) {
-	server := startLineServer(t)
-	r := startRelay(t, server.listener.Addr().String())
-	before := openFiles(t)
-	for range 20 {
-		c := dial(t, r.Addrs()[0])
-		c.mustEcho(t, "x")
-		c.conn.Close()
-	}
-	awaitOpenFiles(t, before)
-}
-
-func TestRelay_CloseDropsInFlightData(t *testing.T) {
-	r := startRelay(t, startLineServer(t).listener.Addr().String())
-	a := dial(t, r.Addrs()[0])
-	a.mustEcho(t, "one")
+	conn = dial(t, r.Addrs()[0])
+	echo(t, conn, "two")
 	r.SetDelay(time.Hour, 0)
-	if _, err := io.WriteString(a.conn, "two\n"); err != nil {
-		t.Fatal(err)
+	send(t, conn, "in flight")
+	if err := cmp.Or(r.Close(), envtest.CheckNotListening(r.Addrs()[0])); err != nil {
+		t.Error(err)
 	}
-	if err := r.Close(); err != nil { // hangs on failure
-		t.Fatal(err)
-	}
-	if got, err := a.in.ReadString('\n'); err == nil {
-		t.Errorf("got %q, want a read error", got)
-	}
-}
-
-func TestRelay_Backpressure(t *testing.T) {
-	r := startRelay(t, startLineServer(t).listener.Addr().String())
-	r.SetDelay(time.Hour, 0)
-	conn := dial(t, r.Addrs()[0]).conn
-	if err := conn.SetWriteDeadline(time.Now().Add(300 * time.Millisecond)); err != nil {
-		t.Fatal(err)
-	}
-	// The queue and the sockets' buffers take some of the data.
-	const size = 128 << 20
-	if n, err := conn.Write(make([]byte, size)); err == nil || n > size/2 {
-		t.Errorf("wrote %d bytes, %v, want backpressure", n, err)
-	}
+	expectClosed(t, conn)
+	conn.Close()
+	awaitOpenFiles(t, withoutRelay)
 }

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"errors"
 	"fmt"
+	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -15,27 +16,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Supported returns nil if this system supports a Process, otherwise
-// errors.ErrUnsupported.
-func Supported() error { return nil }
-
 var errClosed = errors.New("proxy is closed")
 
 // relay is the proxy's event loop. It is single-threaded to minimize the CPU that it takes
 // from the servers: two wake-ups, a read and a write per chunk.
 type relay struct {
-	addrs []string
+	addrs []string // what the clients of each target dial
 	delay atomic.Pointer[delay]
 
-	wakeMu  sync.Mutex
-	wakeFD  int         // eventfd that interrupts the poller; none after Close
-	tasks   chan func() // functions to run on the loop's thread
-	closing atomic.Bool
-	close   sync.Once
-	done    chan struct{} // closed when the loop has exited
-	err     error         // valid once done is closed
+	mu     sync.Mutex    // one task at a time
+	wakeFD int           // eventfd that announces a task; none after Close
+	tasks  chan func()   // functions to run on the loop's thread
+	done   chan struct{} // closed when the loop has exited
+	err    error         // valid once done is closed
 
 	// Owned by the event loop.
+	closing   bool
 	clock     *timer.Clock
 	poller    *poller
 	watchers  []watcher // by their file descriptor
@@ -83,10 +79,9 @@ func (r *relay) open(o Options) (err error) {
 		return err
 	}
 	for i, target := range o.Targets {
-		d := &listener{relay: r, name: target, source: o.Sources[i], conns: make(map[*conn]struct{})}
-		d.redial = slices.Contains(o.Redial, i)
-		if d.target, err = resolve(target); err != nil {
-			return fmt.Errorf("proxy to %q: %w", target, err)
+		d := &listener{relay: r, source: o.Sources[i], redial: slices.Contains(o.Redial, i), conns: map[*conn]struct{}{}}
+		if d.target, err = netip.ParseAddrPort(target); err != nil || !d.target.Addr().Is4() {
+			return fmt.Errorf("proxy to %q: want an IPv4 address and a port", target)
 		}
 		var addr string
 		if d.fd, addr, err = listen(); err != nil {
@@ -102,52 +97,34 @@ func (r *relay) open(o Options) (err error) {
 	return nil
 }
 
-// Addrs returns the host:port that clients of each target dial.
-func (r *relay) Addrs() []string { return r.addrs }
-
 // SetDelay is Process.SetDelay.
 func (r *relay) SetDelay(oneWay, jitter time.Duration) {
 	r.delay.Store(&delay{max(oneWay, 0), max(jitter, 0)})
 }
 
-// Done returns a channel that is closed when the relay stops forwarding: after
-// Close, or after an error.
-func (r *relay) Done() <-chan struct{} { return r.done }
-
 // Close closes all sockets, discards in-flight data and returns the loop's error, if any.
 // It is idempotent.
 func (r *relay) Close() error {
-	r.close.Do(func() {
-		r.closing.Store(true)
-		r.wakeUp()
-		<-r.done
-		r.wakeMu.Lock()
-		defer r.wakeMu.Unlock()
-		_ = unix.Close(r.wakeFD)
-		r.wakeFD = none
-	})
+	_ = r.do(func() { r.closing = true }) // fails if the loop has exited already
 	<-r.done
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_ = unix.Close(r.wakeFD)
+	r.wakeFD = none
 	return r.err
-}
-
-// wakeUp interrupts the poller.
-func (r *relay) wakeUp() {
-	r.wakeMu.Lock()
-	defer r.wakeMu.Unlock()
-	if r.wakeFD != none {
-		_, _ = unix.Write(r.wakeFD, []byte{7: 1})
-	}
 }
 
 // do runs a function on the loop's thread and returns when it is done.
 func (r *relay) do(task func()) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	done := make(chan struct{})
 	select {
 	case r.tasks <- func() { task(); close(done) }:
 	case <-r.done:
 		return errClosed
 	}
-	r.wakeUp()
+	_, _ = unix.Write(r.wakeFD, []byte{7: 1})
 	select {
 	case <-done:
 		return nil
@@ -156,35 +133,22 @@ func (r *relay) do(task func()) error {
 	}
 }
 
-// runTasks runs the functions queued by do.
-func (r *relay) runTasks() {
-	var count [8]byte
-	_, _ = read(r.wakeFD, count[:]) // drain the eventfd
-	for {
-		select {
-		case task := <-r.tasks:
-			task()
-		default:
-			return
-		}
-	}
-}
-
 func (r *relay) loop() error {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
 	// Without real-time priority, the kernel may wake a thread late by the
 	// timer slack (PR_SET_TIMERSLACK(2const)), so make that 1 ns.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	for {
+	for !r.closing {
 		events, err := r.poller.wait(r.forward())
-		if err != nil || r.closing.Load() {
+		if err != nil {
 			return err
 		}
 		at := r.clock.Now()
 		r.forward() // deadlines take precedence over new events
 		for _, e := range events {
 			if int(e.Fd) == r.wakeFD {
-				r.runTasks()
+				_, _ = read(r.wakeFD, r.buffer[:8]) // resets the eventfd
+				(<-r.tasks)()
 				continue
 			}
 			if int(e.Fd) >= len(r.watchers) || r.watchers[e.Fd] == nil {
@@ -195,6 +159,7 @@ func (r *relay) loop() error {
 			}
 		}
 	}
+	return nil
 }
 
 // forward sends the chunks whose delay has elapsed. It returns the time until the next

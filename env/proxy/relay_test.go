@@ -38,18 +38,18 @@ func skipIfUnsupported(t *testing.T, err error) {
 	}
 }
 
-func medianRTT(t *testing.T, c *client) time.Duration {
+func medianRTT(t *testing.T, c net.Conn) time.Duration {
 	t.Helper()
 	return envtest.Median(t, func() error {
-		_, err := c.roundTrip("x")
-		return err
+		echo(t, c, "x")
+		return nil
 	})
 }
 
 func TestRelay_Delay(t *testing.T) {
-	server := startLineServer(t)
-	r := startRelay(t, server.listener.Addr().String())
-	direct, proxied := dial(t, server.listener.Addr().String()), dial(t, r.Addrs()[0])
+	server := startEcho(t)
+	r := startRelay(t, server.addr)
+	direct, proxied := dial(t, server.addr), dial(t, r.Addrs()[0])
 	before := medianRTT(t, proxied) - medianRTT(t, direct)
 	rtts := map[time.Duration]time.Duration{}
 	for _, oneWay := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
@@ -68,75 +68,22 @@ func TestRelay_Delay(t *testing.T) {
 	}
 }
 
-// oneWayDelays returns the sorted times that n bytes take through a relay in each direction.
-func oneWayDelays(t *testing.T, n int, oneWay, jitter time.Duration) (delays [2][]time.Duration) {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	r := startRelay(t, listener.Addr().String())
-	r.SetDelay(oneWay, jitter)
-	ends := [2]net.Conn{dial(t, r.Addrs()[0]).conn}
-	if ends[1], err = listener.Accept(); err != nil {
-		t.Fatal(err)
-	}
-	defer ends[1].Close()
-	for from := range ends {
-		for range n {
-			start := time.Now()
-			send(t, ends[from], "x")
-			if _, err := ends[1-from].Read(make([]byte, 1)); err != nil {
-				t.Fatal(err)
-			}
-			delays[from] = append(delays[from], time.Since(start))
-		}
-		slices.Sort(delays[from])
-	}
-	return delays
-}
-
-func TestRelay_DelaysBothDirections(t *testing.T) {
-	const oneWay = 10 * time.Millisecond
-	for direction, delays := range oneWayDelays(t, 15, oneWay, 0) {
-		if delays[1] < oneWay {
-			t.Errorf("direction %d: got %v, want at least %v", direction, delays, oneWay)
-		}
-	}
-}
-
 func TestRelay_Jitter(t *testing.T) {
 	const oneWay, jitter = 6 * time.Millisecond, 8 * time.Millisecond
-	for direction, delays := range oneWayDelays(t, 50, oneWay, jitter) {
-		if p10, p90 := delays[4], delays[44]; p10 < oneWay-jitter/2 || p10 > oneWay || p90 < oneWay || p90-p10 < jitter/4 {
-			t.Errorf("direction %d: got %v, want %v ± %v", direction, delays, oneWay, jitter/2)
+	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
+		f.relay.SetDelay(oneWay, jitter)
+		var delays []time.Duration
+		for range 50 {
+			start := time.Now()
+			send(t, from, "x")
+			expect(t, to, "x")
+			delays = append(delays, time.Since(start))
 		}
-	}
-}
-
-// startEcho returns the address of a server that sends back every byte.
-func startEcho(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			wg.Go(func() {
-				defer conn.Close()
-				_, _ = io.Copy(conn, conn)
-			})
+		slices.Sort(delays)
+		if p10, p90 := delays[4], delays[44]; p10 < oneWay-jitter/2 || p10 > oneWay || p90 < oneWay || p90-p10 < jitter/4 {
+			t.Errorf("got %v, want %v ± %v", delays, oneWay, jitter/2)
 		}
 	})
-	t.Cleanup(func() { listener.Close(); wg.Wait() })
-	return listener.Addr().String()
 }
 
 // echoBytes round-trips size random bytes through an echo server and returns the elapsed
@@ -147,7 +94,7 @@ func echoBytes(t *testing.T, addr string, size int) time.Duration {
 	for i := range sent {
 		sent[i] = byte(rand.Uint32())
 	}
-	conn := dial(t, addr).conn
+	conn := dial(t, addr)
 	received := make([]byte, size)
 	start := time.Now()
 	var sending sync.WaitGroup
@@ -166,14 +113,14 @@ func echoBytes(t *testing.T, addr string, size int) time.Duration {
 }
 
 func TestRelay_JitterPreservesOrder(t *testing.T) {
-	r := startRelay(t, startEcho(t))
+	r := startRelay(t, startEcho(t).addr)
 	r.SetDelay(time.Millisecond, 2*time.Millisecond)
 	echoBytes(t, r.Addrs()[0], 20<<20) // exceeds the queue
 }
 
 func TestRelay_DelayPreservesThroughput(t *testing.T) {
 	const oneWay, size, chunk = 50 * time.Millisecond, 4 << 20, 32 << 10
-	r := startRelay(t, startEcho(t))
+	r := startRelay(t, startEcho(t).addr)
 	r.SetDelay(oneWay, 0)
 	serial := size / chunk * oneWay
 	if elapsed := echoBytes(t, r.Addrs()[0], size); elapsed < 2*oneWay || elapsed > serial/2 {

@@ -1,8 +1,9 @@
 package proxy
 
 import (
+	"cmp"
 	"fmt"
-	"net"
+	"net/netip"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -11,54 +12,38 @@ import (
 // synRetries limits the connect timeout to about 7 s.
 const synRetries = 2
 
+// socket returns a non-blocking TCP socket without Nagle's algorithm. Accepted connections
+// inherit that option.
+func socket() (int, error) {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err == nil {
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) // cannot fail on a new socket
+	}
+	return fd, err
+}
+
 // listen listens on a free loopback port.
 func listen() (fd int, addr string, err error) {
-	if fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0); err != nil {
+	if fd, err = socket(); err != nil {
 		return none, "", fmt.Errorf("socket: %w", err)
 	}
-	if err = unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err == nil {
-		err = unix.Listen(fd, unix.SOMAXCONN)
-	}
-	var at unix.Sockaddr
-	if err == nil {
-		at, err = unix.Getsockname(fd)
-	}
-	if err != nil {
+	err = cmp.Or(unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}), unix.Listen(fd, unix.SOMAXCONN))
+	at, nameErr := unix.Getsockname(fd)
+	if err := cmp.Or(err, nameErr); err != nil {
 		_ = unix.Close(fd)
 		return none, "", fmt.Errorf("listening on a loopback port: %w", err)
 	}
 	return fd, fmt.Sprintf("127.0.0.1:%d", at.(*unix.SockaddrInet4).Port), nil
 }
 
-// resolve turns a host:port into the address that connect needs.
-func resolve(target string) (unix.Sockaddr, error) {
-	addr, err := net.ResolveTCPAddr("tcp", target)
-	if err != nil {
-		return nil, err
-	}
-	if ip := addr.IP.To4(); ip != nil {
-		return &unix.SockaddrInet4{Port: addr.Port, Addr: [4]byte(ip)}, nil
-	}
-	if len(addr.IP) != net.IPv6len {
-		return &unix.SockaddrInet4{Port: addr.Port, Addr: [4]byte{127, 0, 0, 1}}, nil // no host means this machine
-	}
-	return &unix.SockaddrInet6{Port: addr.Port, Addr: [16]byte(addr.IP)}, nil
-}
-
 // connect begins a connection. When the socket becomes writable, the connection
 // is ready or has failed: see connected.
-func connect(to unix.Sockaddr) (fd int, err error) {
-	family := unix.AF_INET
-	if _, isIPv6 := to.(*unix.SockaddrInet6); isIPv6 {
-		family = unix.AF_INET6
-	}
-	fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
+func connect(to netip.AddrPort) (fd int, err error) {
+	if fd, err = socket(); err != nil {
 		return none, err
 	}
-	if err = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_SYNCNT, synRetries); err == nil {
-		err = unix.Connect(fd, to)
-	}
+	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_SYNCNT, synRetries)
+	err = unix.Connect(fd, &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
 	if err != nil && err != unix.EINPROGRESS {
 		_ = unix.Close(fd)
 		return none, err
@@ -79,9 +64,6 @@ func connected(fd int) (bool, error) {
 	return err == nil, nil
 }
 
-// setNoDelay disables Nagle's algorithm.
-func setNoDelay(fd int) error { return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) }
-
 // read and write never block, so Go's scheduler need not know about them.
 
 func read(fd int, buf []byte) (int, unix.Errno) {
@@ -97,12 +79,6 @@ func write(fd int, bytes []byte) (int, unix.Errno) {
 // disableLinger makes close send RST instead of FIN.
 func disableLinger(fd int) {
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
-}
-
-// reset closes a connection with a reset.
-func reset(fd int) {
-	disableLinger(fd)
-	_ = unix.Close(fd)
 }
 
 // hungUp reports whether the other side has closed a connection.

@@ -2,7 +2,6 @@ package proxy_test
 
 import (
 	"errors"
-	"io"
 	"net"
 	"os"
 	"syscall"
@@ -17,7 +16,7 @@ import (
 type fixture struct {
 	relay    *proxy.Relay
 	listener *net.TCPListener
-	control  *client
+	control  net.Conn
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -27,7 +26,7 @@ func newFixture(t *testing.T) *fixture {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { listener.Close() })
-	r := startRelay(t, listener.Addr().String(), startLineServer(t).listener.Addr().String())
+	r := startRelay(t, listener.Addr().String(), startEcho(t).addr)
 	return &fixture{r, listener, dial(t, r.Addrs()[1])}
 }
 
@@ -42,14 +41,18 @@ func (f *fixture) set(t *testing.T, s proxy.State) {
 func (f *fixture) sync(t *testing.T) {
 	t.Helper()
 	for range 2 {
-		f.control.mustEcho(t, "?")
+		echo(t, f.control, "?")
 	}
 }
 
 // connect opens a connection to the first target.
 func (f *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
 	t.Helper()
-	client = dial(t, f.relay.Addrs()[0]).conn.(*net.TCPConn)
+	return dial(t, f.relay.Addrs()[0]), f.accept(t)
+}
+
+func (f *fixture) accept(t *testing.T) *net.TCPConn {
+	t.Helper()
 	if err := f.listener.SetDeadline(time.Time{}); err != nil {
 		t.Fatal(err)
 	}
@@ -58,40 +61,7 @@ func (f *fixture) connect(t *testing.T) (client, server *net.TCPConn) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	return client, server
-}
-
-// silenceWindow is how long a test waits for data that must not arrive.
-const silenceWindow = 100 * time.Millisecond
-
-func send(t *testing.T, conn net.Conn, text string) {
-	t.Helper()
-	if _, err := io.WriteString(conn, text); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func expect(t *testing.T, conn net.Conn, text string) {
-	t.Helper()
-	got := make([]byte, len(text))
-	if err := conn.SetReadDeadline(time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	if n, err := io.ReadFull(conn, got); err != nil || string(got) != text {
-		t.Fatalf("got %q, %v, want %q", got[:n], err, text)
-	}
-}
-
-// expectSilence checks that neither data nor EOF arrives.
-func expectSilence(t *testing.T, conn net.Conn) {
-	t.Helper()
-	if err := conn.SetReadDeadline(time.Now().Add(silenceWindow)); err != nil {
-		t.Fatal(err)
-	}
-	got := make([]byte, 1)
-	if n, err := conn.Read(got); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("got %q, %v, want nothing", got[:n], err)
-	}
+	return server
 }
 
 // direction is a direction of a connection that can be held.

@@ -3,6 +3,7 @@ package proxy
 import (
 	"bytes"
 	"container/heap"
+	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,6 +19,24 @@ const (
 	chunkBytes = 32
 )
 
+type direction int
+
+const (
+	request direction = iota // from the client to the server
+	reply                    // from the server to the client
+)
+
+// delay is uniformly distributed in oneWay ± jitter/2, clamped at 0.
+type delay struct{ oneWay, jitter time.Duration }
+
+// sendAt returns when to forward a chunk that was read at the given time.
+func (d delay) sendAt(read time.Duration) time.Duration {
+	if d.jitter > 0 {
+		d.oneWay += rand.N(d.jitter+1) - d.jitter/2
+	}
+	return read + max(d.oneWay, 0)
+}
+
 // chunk is what one read returned.
 type chunk struct {
 	bytes  int           // bytes still to forward
@@ -31,8 +50,8 @@ type stream struct {
 	conn      *conn
 	direction direction
 	from, to  *endpoint
-	chunks    fifo[chunk]
-	bytes     fifo[byte]
+	chunks    []chunk
+	bytes     bytes.Buffer
 	heapIndex int // in relay.scheduled, or none
 
 	matched    bool // a chunk contained the state's HoldFrom
@@ -43,11 +62,16 @@ type stream struct {
 }
 
 // held reports whether a fault blocks this stream.
-func (s *stream) held() bool { return s.matched || s.conn.listener.state.holds(s.direction) }
+func (s *stream) held() bool {
+	if s.direction == request {
+		return s.matched || s.conn.listener.state.HoldRequests
+	}
+	return s.conn.listener.state.HoldReplies
+}
 
 // sendAt returns when to forward the head chunk.
 func (s *stream) sendAt() time.Duration {
-	return s.chunks.head().sendAt + s.conn.listener.state.Delay
+	return s.chunks[0].sendAt + s.conn.listener.state.Delay
 }
 
 // read queues new data. It arrived at the given time or shortly before.
@@ -66,35 +90,37 @@ func (s *stream) read(at time.Duration) {
 	c := chunk{sendAt: r.delay.Load().sendAt(at), eof: s.eof}
 	if !s.eof {
 		c.bytes = n
-		s.bytes.push(r.buffer[:n]...)
+		s.bytes.Write(r.buffer[:n])
 		if text := s.conn.listener.state.HoldFrom; text != "" && s.direction == request {
 			s.matched = s.matched || bytes.Contains(r.buffer[:n], []byte(text))
 		}
 	}
-	s.chunks.push(c)
+	s.chunks = append(s.chunks, c)
 	s.full = s.queuedBytes() > queueBytes
-	if s.chunks.length == 1 && s.sendAt() <= at && !s.matched {
+	if len(s.chunks) == 1 && s.sendAt() <= at && !s.matched {
 		s.forward()
 		return
 	}
 	s.reschedule()
 }
 
-func (s *stream) queuedBytes() int { return s.bytes.length + s.chunks.length*chunkBytes }
+func (s *stream) queuedBytes() int { return s.bytes.Len() + len(s.chunks)*chunkBytes }
 
 // forward passes on the next chunk, or as much of it as the socket accepts.
 func (s *stream) forward() {
-	c := s.chunks.head()
+	c := &s.chunks[0]
 	if c.eof {
 		s.conn.close()
 		return
 	}
-	n, errno := write(s.to.fd, s.bytes.front(c.bytes))
+	n, errno := write(s.to.fd, s.bytes.Bytes()[:c.bytes])
 	switch errno {
 	case 0:
-		s.bytes.drop(n)
-		if c.bytes -= n; c.bytes == 0 {
-			s.chunks.drop(1)
+		s.bytes.Next(n)
+		if c.bytes -= n; c.bytes == 0 && len(s.chunks) == 1 {
+			s.chunks = s.chunks[:0] // keep the array, so that light traffic makes no garbage
+		} else if c.bytes == 0 {
+			s.chunks = s.chunks[1:]
 		}
 		s.full = s.full && s.queuedBytes() > queueBytes/2
 	case unix.EINTR:
@@ -111,14 +137,14 @@ func (s *stream) forward() {
 func (s *stream) discard() {
 	s.discarding = true
 	s.full = false
-	s.chunks, s.bytes = fifo[chunk]{}, fifo[byte]{}
+	s.chunks, s.bytes = nil, bytes.Buffer{}
 	s.conn.closeIfFinished()
 }
 
 // reschedule updates the stream's heap position and poller events.
 func (s *stream) reschedule() {
 	r := s.conn.relay
-	waits := s.chunks.length > 0 && !s.blocked && !s.held() && !s.conn.closed
+	waits := len(s.chunks) > 0 && !s.blocked && !s.held() && !s.conn.closed
 	switch {
 	case waits && s.heapIndex == none:
 		heap.Push(&r.scheduled, s)

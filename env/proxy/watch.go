@@ -3,8 +3,10 @@ package proxy
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,12 +28,19 @@ type prober struct {
 	probe Probe
 	conn  net.Conn // dialed lazily
 	reply [4 << 10]byte
+
+	samples []time.Duration
+	failed  int64
 }
 
 // probeTargets are the two addresses of the probed server.
 type probeTargets struct {
 	proxied, direct string
 	probe           Probe
+}
+
+func (t probeTargets) probers() (proxied, direct *prober) {
+	return &prober{addr: t.proxied, probe: t.probe}, &prober{addr: t.direct, probe: t.probe}
 }
 
 // roundTrip times one request, whose reply must fit in one read. A new connection is
@@ -56,24 +65,17 @@ func (p *prober) roundTrip(ctx context.Context) (time.Duration, error) {
 	return p.send(p.probe.Request)
 }
 
-func (p *prober) send(payload []byte) (_ time.Duration, err error) {
-	defer func() {
-		if err != nil {
-			_ = p.conn.Close()
-			p.conn = nil
-			err = fmt.Errorf("probing %s: %w", p.addr, err)
-		}
-	}()
+func (p *prober) send(payload []byte) (time.Duration, error) {
+	_ = p.conn.SetDeadline(time.Now().Add(probeTimeout)) // fails only if the write will too
 	start := time.Now()
-	if err := p.conn.SetDeadline(start.Add(probeTimeout)); err != nil {
-		return 0, err
+	_, err := p.conn.Write(payload)
+	if err == nil {
+		_, err = p.conn.Read(p.reply[:])
 	}
-	start = time.Now()
-	if _, err := p.conn.Write(payload); err != nil {
-		return 0, err
-	}
-	if _, err := p.conn.Read(p.reply[:]); err != nil {
-		return 0, err
+	if err != nil {
+		_ = p.conn.Close()
+		p.conn = nil
+		return 0, fmt.Errorf("probing %s: %w", p.addr, err)
 	}
 	return time.Since(start), nil
 }
@@ -82,23 +84,23 @@ func (p *prober) send(payload []byte) (_ time.Duration, err error) {
 func watch(ctx context.Context, t probeTargets) (stop func() env.RTT) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	var proxied, direct reservoir
-	var failed [2]int64
-	wg.Go(func() { failed[0] = sample(ctx, &prober{addr: t.proxied, probe: t.probe}, &proxied, proxiedInterval) })
-	wg.Go(func() { failed[1] = sample(ctx, &prober{addr: t.direct, probe: t.probe}, &direct, directInterval) })
+	proxied, direct := t.probers()
+	wg.Go(func() { proxied.sample(ctx, proxiedInterval) })
+	wg.Go(func() { direct.sample(ctx, directInterval) })
 	return func() env.RTT {
 		cancel()
 		wg.Wait()
-		q, base := proxied.quantiles(), direct.quantiles().P50
+		base := quantile(direct.samples, 0.5)
+		added := func(q float64) time.Duration { return quantile(proxied.samples, q) - base }
 		return env.RTT{
-			P50: q.P50 - base, P90: q.P90 - base, P99: q.P99 - base,
-			Direct: base, Probes: q.Count, Failed: failed[0] + failed[1],
+			P50: added(0.5), P90: added(0.9), P99: added(0.99),
+			Direct: base, Probes: int64(len(proxied.samples)), Failed: proxied.failed + direct.failed,
 		}
 	}
 }
 
-func sample(ctx context.Context, p *prober, seen *reservoir, pause time.Duration) (failed int64) {
-	for {
+func (p *prober) sample(ctx context.Context, pause time.Duration) {
+	for ctx.Err() == nil {
 		d, err := p.roundTrip(ctx)
 		if err == nil {
 			// Discard the first probe: it wakes up idle CPUs, as real traffic would have.
@@ -106,16 +108,23 @@ func sample(ctx context.Context, p *prober, seen *reservoir, pause time.Duration
 		}
 		switch {
 		case ctx.Err() != nil:
-			return failed
 		case err != nil:
-			failed++
+			p.failed++
 		default:
-			seen.add(d)
+			p.samples = append(p.samples, d)
 		}
 		select {
 		case <-ctx.Done():
-			return failed
 		case <-time.After(pause/2 + rand.N(pause)):
 		}
 	}
+}
+
+// quantile returns the nearest-rank quantile of samples, or 0 if there are none.
+func quantile(samples []time.Duration, q float64) time.Duration {
+	if len(samples) == 0 {
+		return 0
+	}
+	slices.Sort(samples)
+	return samples[int(math.Ceil(q*float64(len(samples))))-1]
 }

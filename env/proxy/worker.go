@@ -49,25 +49,18 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 	if err != nil {
 		return err
 	}
-	ctl := &controller{relay: r, targets: probeTargets{proxied: r.Addrs()[0], direct: o.Targets[0], probe: o.Probe}}
+	ctl := &controller{relay: r, targets: probeTargets{proxied: r.addrs[0], direct: o.Targets[0], probe: o.Probe}}
 	ctl.stopWatch = func() env.RTT { return env.RTT{} }
 	served := make(chan error, 1)
 	go func() {
-		served <- reexec.Serve(c, r.Addrs(), func(o command) (any, error) { return ctl.handle(ctx, o) })
+		served <- reexec.Serve(c, r.addrs, func(o command) (any, error) { return ctl.handle(ctx, o) })
 	}()
 	select {
 	case err := <-served:
 		return errors.Join(err, r.Close())
-	case <-r.Done(): // it failed
+	case <-r.done: // it failed
 		return r.Close()
 	}
-}
-
-// controller executes commands in the proxy process.
-type controller struct {
-	relay     *relay
-	targets   probeTargets
-	stopWatch func() env.RTT // stops the latest watch
 }
 
 func (ctl *controller) handle(ctx context.Context, o command) (any, error) {

@@ -75,7 +75,7 @@ func (r *router) start(ctx context.Context) error {
 
 func (r *router) checkRunning() error {
 	if child.Wait(r.Done(), 0) {
-		return fmt.Errorf("the proxy for %s (PID %d) has exited", r.name, r.PID())
+		return fmt.Errorf("the proxy for %s (PID %d) has exited", r.name, r.PID)
 	}
 	return nil
 }

@@ -5,21 +5,14 @@ package proxytest
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"testing"
-	"time"
 )
-
-// dialTimeout limits how long a client waits for the connection to the server.
-const dialTimeout = 5 * time.Second
-
-// bufferBytes is the size of the largest chunk.
-const bufferBytes = 32 << 10
 
 // Proxy forwards connections to one server.
 type Proxy struct {
 	listener net.Listener
-	target   string
 	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup // the accept loop and the connections
@@ -37,9 +30,17 @@ func New(t testing.TB, target string) *Proxy {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Proxy{listener: listener, target: target}
+	p := &Proxy{listener: listener}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	p.wg.Go(p.accept)
+	p.wg.Go(func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return // Close was called; other errors are not worth a retry on loopback
+			}
+			p.wg.Go(func() { p.serve(client, target) })
+		}
+	})
 	t.Cleanup(p.Close)
 	return p
 }
@@ -55,48 +56,91 @@ func (p *Proxy) Close() {
 	p.wg.Wait()
 }
 
-func (p *Proxy) accept() {
-	for {
-		client, err := p.listener.Accept()
-		if err != nil {
-			return // Close was called; other errors are not worth a retry on loopback
-		}
-		p.wg.Go(func() { p.serve(client) })
-	}
-}
-
 // serve forwards one connection until either side closes it. Half-close is not propagated.
-func (p *Proxy) serve(client net.Conn) {
+func (p *Proxy) serve(client net.Conn, target string) {
+	ctx, cancel := context.WithCancel(p.ctx)
+	defer cancel()
 	defer client.Close()
-	server, err := net.DialTimeout("tcp", p.target, dialTimeout)
+	server, err := new(net.Dialer).DialContext(ctx, "tcp", target)
 	if err != nil {
 		return
 	}
 	defer server.Close()
-	ctx, cancel := context.WithCancel(p.ctx)
-	context.AfterFunc(ctx, func() { client.Close(); server.Close() })
-	var wg sync.WaitGroup
-	wg.Go(func() { defer cancel(); p.forward(request, client, server) })
-	wg.Go(func() { defer cancel(); p.forward(reply, server, client) })
-	wg.Wait()
+	p.wg.Go(func() { defer cancel(); p.forward(request, client, server) })
+	p.wg.Go(func() { defer cancel(); p.forward(reply, server, client) })
+	<-ctx.Done()
 }
 
 // forward copies chunks in one direction until a cut.
 func (p *Proxy) forward(d direction, from, to net.Conn) {
-	buffer := make([]byte, bufferBytes)
+	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
-		if n > 0 {
-			if fired := p.count(d); fired != nil {
-				close(fired) // before the client can observe the cut
-				return
-			}
-			if _, err := to.Write(buffer[:n]); err != nil {
-				return
-			}
+		if err != nil || p.fires(d) {
+			return
 		}
-		if err != nil {
+		if _, err := to.Write(buffer[:n]); err != nil {
 			return
 		}
 	}
+}
+
+type direction int
+
+const (
+	request direction = iota // from the client to the server
+	reply                    // from the server to the client
+)
+
+// cut is an armed fault.
+type cut struct {
+	direction direction
+	remaining int // chunks until the fault; the last one is lost
+	fired     chan struct{}
+}
+
+// CutReply drops the n-th reply from now, counted over all connections, and closes that
+// connection. The returned channel is closed when the cut fires. n below 1 counts as 1.
+//
+// A reply is one read from the server, so pipelined or coalesced replies count as one. The
+// cut stays armed until it fires or Heal is called.
+func (p *Proxy) CutReply(n int) <-chan struct{} { return p.arm(reply, n) }
+
+// CutRequest is like CutReply, but loses the n-th request before it reaches the
+// server. The command is never executed, and the client cannot tell the
+// difference.
+func (p *Proxy) CutRequest(n int) <-chan struct{} { return p.arm(request, n) }
+
+// Heal disarms all cuts. Their channels stay open.
+func (p *Proxy) Heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cuts = nil
+}
+
+func (p *Proxy) arm(d direction, n int) <-chan struct{} {
+	c := &cut{direction: d, remaining: max(n, 1), fired: make(chan struct{})}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cuts = append(p.cuts, c)
+	return c.fired
+}
+
+// fires advances the armed cuts of a direction by one chunk, and reports whether one of them
+// fires. At most one does.
+func (p *Proxy) fires(d direction) (fired bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cuts = slices.DeleteFunc(p.cuts, func(c *cut) bool {
+		if c.direction != d {
+			return false
+		}
+		if c.remaining--; c.remaining > 0 || fired {
+			return false
+		}
+		fired = true
+		close(c.fired) // before the client can observe the cut
+		return true
+	})
+	return fired
 }
