@@ -77,17 +77,16 @@ func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struc
 		started <- err
 		return
 	}
-	var r *reaper
 	if !diesWithParent {
-		var err error
-		if r, err = startReaper(cmd.Process.Pid, o.NewGroup); err != nil {
+		r, err := startReaper(cmd.Process.Pid, o.NewGroup)
+		if err != nil {
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
 			started <- err
 			return
 		}
+		defer r.stop()
 	}
 	started <- nil
 	_ = cmd.Wait()
-	r.stop()
 }

@@ -24,20 +24,17 @@ func startReaper(pid int, group bool) (*reaper, error) {
 	cmd := exec.Command("/bin/sh", "-c", `read -r nothing; kill -9 "$1"`, "sh", target)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	pipe, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
+	if err == nil {
+		err = cmd.Start()
 	}
-	if err := cmd.Start(); err != nil {
+	if err != nil {
 		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
 	}
 	return &reaper{cmd: cmd, pipe: pipe}, nil
 }
 
-// stop terminates the reaper without killing the child. It is a no-op on a nil reaper.
+// stop terminates the reaper without killing the child.
 func (r *reaper) stop() {
-	if r == nil {
-		return
-	}
 	_ = r.cmd.Process.Kill()
 	_ = r.cmd.Wait() // also closes the pipe, which is safe now
 }

@@ -2,17 +2,14 @@ package child
 
 import (
 	"os/exec"
+	"syscall"
 	"testing"
 )
 
-func TestReaper_KillsOnEOF(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		end  func(*reaper)
-		dies bool
-	}{
-		{"parent exited", func(r *reaper) { _ = r.pipe.Close() }, true},
-		{"stopped", (*reaper).stop, false},
+func TestReaper(t *testing.T) {
+	for want, end := range map[string]func(*reaper, *exec.Cmd){
+		"signal: killed":     func(r *reaper, _ *exec.Cmd) { _, _ = r.pipe.Close(), r.cmd.Wait() }, // the parent exited
+		"signal: terminated": func(r *reaper, c *exec.Cmd) { r.stop(); _ = c.Process.Signal(syscall.SIGTERM) },
 	} {
 		cmd := exec.Command("sleep", "1000")
 		exited, err := Start(cmd, Options{NewGroup: true})
@@ -23,16 +20,10 @@ func TestReaper_KillsOnEOF(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.end(r)
-		_ = r.cmd.Wait()
-		if !c.dies {
-			if err := cmd.Process.Kill(); err != nil {
-				t.Errorf("%s: the child was killed: %v", c.name, err)
-			}
-		}
+		end(r, cmd)
 		<-exited
-		if state := cmd.ProcessState.String(); state != "signal: killed" {
-			t.Errorf("%s: got %s, want signal: killed", c.name, state)
+		if got := cmd.ProcessState.String(); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -53,22 +53,19 @@ func ConfigureThread(cpus []int, policy Policy) error {
 	case policy == HighPriority && raisePriority() == nil:
 		return nil
 	case policy == Idle:
-		if err := setScheduler(unix.SCHED_IDLE, 0); err != nil {
-			return fmt.Errorf("sched_setattr to SCHED_IDLE: %w", err)
-		}
-		return nil
-	case !hasHighPriority() && !hasPolicy(unix.SCHED_RR) && !hasPolicy(unix.SCHED_IDLE):
-		return nil
+		return setScheduler(unix.SCHED_IDLE, 0)
 	}
-	if err := setScheduler(unix.SCHED_NORMAL, 0); err != nil {
-		return fmt.Errorf("sched_setattr to SCHED_NORMAL: %w", err)
+	attr, err := unix.SchedGetAttr(0, 0)
+	if hasHighPriority() || err == nil && (attr.Policy == unix.SCHED_RR || attr.Policy == unix.SCHED_IDLE) {
+		return setScheduler(unix.SCHED_NORMAL, 0)
 	}
 	return nil
 }
 
 // setScheduler sets the calling thread's scheduling policy (sched(7)).
 func setScheduler(policy, priority uint32) error {
-	return unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0)
+	attr := &unix.SchedAttr{Policy: policy, Priority: priority}
+	return os.NewSyscallError("sched_setattr", unix.SchedSetAttr(0, attr, 0))
 }
 
 // raisePriority gives the calling thread the lowest nice value.
@@ -80,12 +77,6 @@ const minNice = -20
 func hasHighPriority() bool {
 	attr, err := unix.SchedGetAttr(0, 0)
 	return err == nil && attr.Policy == unix.SCHED_NORMAL && attr.Nice == minNice
-}
-
-// hasPolicy reports whether the calling thread has the scheduling policy.
-func hasPolicy(policy uint32) bool {
-	attr, err := unix.SchedGetAttr(0, 0)
-	return err == nil && attr.Policy == policy
 }
 
 // execPinned re-executes this program on cpus, with envVar added to its environment. It

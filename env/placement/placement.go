@@ -65,15 +65,11 @@ func Environ() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, placementEnv+"=") })
 }
 
-// Split divides cpus: the driver gets a quarter, but at least one, and the
-// servers get the rest. If there is only one CPU, both use it.
-func Split(cpus []int) (driver, servers []int) {
-	cpus = slices.Sorted(slices.Values(cpus))
-	if len(cpus) < 2 {
-		return cpus, slices.Clone(cpus)
-	}
+// split divides at least two cpus: the driver gets a quarter, but at least one, and the
+// servers get the rest.
+func split(cpus []int) (driver, servers []int) {
 	n := max(1, len(cpus)/4)
-	return cpus[:n:n], cpus[n:]
+	return cpus[:n], cpus[n:]
 }
 
 // Enter pins this process to the driver's CPUs and raises its priority if permitted. It
@@ -83,14 +79,14 @@ func Split(cpus []int) (driver, servers []int) {
 // Call it first in main or TestMain. It returns nil in the re-executed process and when
 // pinning is disabled or impossible. After an error the process continues unpinned.
 func Enter() error {
-	if disabled() || os.Getenv(placementEnv) != "" {
+	if os.Getenv(PinEnv) == "off" || os.Getenv(placementEnv) != "" {
 		return nil
 	}
 	cpus, err := Allowed()
 	if err != nil || len(cpus) < 2 {
 		return nil // Current gives the reason
 	}
-	driver, servers := Split(cpus)
+	driver, servers := split(cpus)
 	if err := execPinned(driver, placementEnv+"="+Format(driver)+"/"+Format(servers)); err != nil {
 		return fmt.Errorf("pinning the driver to CPU %s: %w", Format(driver), err)
 	}
@@ -103,29 +99,25 @@ func Current() Placement {
 	if err != nil {
 		return Placement{Note: fmt.Sprintf("driver and servers are not pinned: %v", err)}
 	}
-	p := Placement{Driver: cpus, Servers: slices.Clone(cpus)}
-	driver, servers, placed := parsePlacement(os.Getenv(placementEnv))
-	switch {
-	case disabled():
-		p.Note = "driver and servers are not pinned: " + PinEnv + "=off"
-	case placed && slices.Equal(driver, cpus):
-		p = Placement{Pinned: true, Driver: driver, Servers: servers, HighPriority: hasHighPriority()}
+	p := Placement{Driver: cpus, Servers: slices.Clone(cpus), Note: "driver and servers are not pinned: "}
+	driver, rest, _ := strings.Cut(os.Getenv(placementEnv), "/")
+	switch servers, err := Parse(rest); {
+	case os.Getenv(PinEnv) == "off":
+		p.Note += PinEnv + "=off"
+	case err == nil && driver == Format(cpus):
+		p = Placement{Pinned: true, Driver: cpus, Servers: servers, HighPriority: hasHighPriority()}
 		if !p.HighPriority {
 			p.Note = "cannot raise the driver's priority without CAP_SYS_NICE: kernel threads may stall it"
 		}
-		return p
-	case placed:
-		p.Note = fmt.Sprintf("driver and servers are not pinned: the affinity changed from CPU %s to %s",
-			Format(driver), Format(cpus))
+	case driver != "":
+		p.Note += fmt.Sprintf("the affinity changed from CPU %s to %s", driver, Format(cpus))
 	case len(cpus) < 2:
-		p.Note = "driver and servers are not pinned: they share the only CPU"
+		p.Note += "they share the only CPU"
 	default:
-		p.Note = "driver and servers are not pinned: no affinity was set at startup"
+		p.Note += "no affinity was set at startup"
 	}
 	return p
 }
-
-func disabled() bool { return os.Getenv(PinEnv) == "off" }
 
 // Format formats a CPU list as taskset does: 0,2,3.
 func Format(cpus []int) string {
@@ -139,10 +131,7 @@ func Format(cpus []int) string {
 // Parse is the inverse of Format.
 func Parse(s string) ([]int, error) {
 	var cpus []int
-	if s == "" {
-		return nil, nil
-	}
-	for f := range strings.SplitSeq(s, ",") {
+	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' }) {
 		c, err := strconv.Atoi(f)
 		if err != nil {
 			return nil, err
@@ -150,11 +139,4 @@ func Parse(s string) ([]int, error) {
 		cpus = append(cpus, c)
 	}
 	return cpus, nil
-}
-
-func parsePlacement(s string) (driver, servers []int, ok bool) {
-	d, r, found := strings.Cut(s, "/")
-	driver, driverErr := Parse(d)
-	servers, serversErr := Parse(r)
-	return driver, servers, found && driverErr == nil && serversErr == nil
 }

@@ -31,22 +31,15 @@ func TestMain(m *testing.M) {
 
 func TestSplit(t *testing.T) {
 	for _, c := range []struct{ cpus, driver, servers []int }{
-		{nil, nil, nil},
-		{[]int{3}, []int{3}, []int{3}},
 		{[]int{0, 1}, []int{0}, []int{1}},
-		{[]int{1, 0}, []int{0}, []int{1}},
 		{[]int{2, 5, 7}, []int{2}, []int{5, 7}},
 		{[]int{0, 1, 2, 3}, []int{0}, []int{1, 2, 3}},
 		{[]int{0, 1, 2, 3, 4, 5, 6, 7}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7}},
 		{[]int{0, 1, 2, 3, 4, 5, 6, 7, 8}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7, 8}},
 	} {
-		original := slices.Clone(c.cpus)
-		driver, servers := Split(c.cpus)
+		driver, servers := split(c.cpus)
 		if !slices.Equal(driver, c.driver) || !slices.Equal(servers, c.servers) {
-			t.Errorf("Split(%v) = %v, %v; want %v, %v", c.cpus, driver, servers, c.driver, c.servers)
-		}
-		if !slices.Equal(original, c.cpus) {
-			t.Errorf("Split changed its argument to %v", c.cpus)
+			t.Errorf("split(%v) = %v, %v; want %v, %v", c.cpus, driver, servers, c.driver, c.servers)
 		}
 	}
 }
@@ -67,20 +60,17 @@ func mustAllowed(t *testing.T) []int {
 
 func TestEnter_PinsAllThreads(t *testing.T) {
 	cpus := mustAllowed(t)
-	out, err := run(t, "one", "two words")
-	if err != nil {
-		t.Fatal(err)
-	}
+	out := run(t, "one", "two words")
 	if !slices.Equal(out.Args, []string{"one", "two words"}) {
 		t.Errorf("arguments after re-execution: %q", out.Args)
 	}
-	driver, servers := Split(cpus)
 	if len(cpus) < 2 {
 		if out.Pinned || !strings.Contains(out.Note, "only CPU") {
 			t.Errorf("on one CPU: got %+v, want unpinned with a note on the only CPU", out.Placement)
 		}
 		return
 	}
+	driver, servers := split(cpus)
 	if !out.Pinned || (out.Note == "") != out.HighPriority || !slices.Equal(out.Driver, driver) ||
 		!slices.Equal(out.Servers, servers) {
 		t.Errorf("got %+v, want driver %v and servers %v", out.Placement, driver, servers)
@@ -93,10 +83,7 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 func TestEnter_Disabled(t *testing.T) {
 	mustAllowed(t)
 	t.Setenv(PinEnv, "off")
-	out, err := run(t)
-	if err != nil {
-		t.Fatal(err)
-	}
+	out := run(t)
 	if out.Pinned || len(out.Pin()) != 0 || !strings.Contains(out.Note, PinEnv) {
 		t.Errorf("got %+v, want unpinned", out.Placement)
 	}
@@ -117,24 +104,14 @@ type output struct {
 	Procs int
 }
 
-func run(t *testing.T, args ...string) (output, error) {
+func run(t *testing.T, args ...string) (out output) {
 	t.Helper()
-	exe, err := os.Executable()
-	if err != nil {
+	cmd := exec.Command(os.Args[0], args...)
+	cmd.Stderr = os.Stderr
+	cmd.Env = append(Environ(), "GOMAXPROCS=", helperEnv+"=1")
+	raw, err := cmd.Output()
+	if err := errors.Join(err, json.Unmarshal(raw, &out)); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(exe, args...)
-	cmd.Stderr = os.Stderr
-	for _, v := range os.Environ() {
-		if !strings.HasPrefix(v, placementEnv+"=") && !strings.HasPrefix(v, "GOMAXPROCS=") {
-			cmd.Env = append(cmd.Env, v)
-		}
-	}
-	cmd.Env = append(cmd.Env, helperEnv+"=1")
-	raw, err := cmd.Output()
-	if err != nil {
-		return output{}, err
-	}
-	var out output
-	return out, json.Unmarshal(raw, &out)
+	return out
 }

@@ -37,75 +37,44 @@ func Prioritize(first, others []int) PriorityMode {
 	switch {
 	case len(first) == 0:
 		return ""
-	case setAll(first, serverRealtime):
-		// Unrelated programs may run on these CPUs too, so put the other
-		// servers before those.
-		_ = setAll(others, serverRaised)
+	case eachThread(first, schedule(unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: serverPriority, Flags: notForks})):
+		// Unrelated programs may run on these CPUs too, so put the other servers before those.
+		// The threads that a ledger starts later, one for each connection, inherit the value.
+		eachThread(others, func(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raisedNice) })
 		return PriorityRealtime
-	case setAll(first, serverNice):
+	case eachThread(first, schedule(unix.SchedAttr{Nice: minNice, Flags: notForks})):
 		return PriorityNice
 	}
-	_ = setAll(first, serverShortSlice)
-	if len(others) > 0 && setAll(others, serverLowered) {
+	// The rest needs no privileges. With SCHED_BATCH, a ledger thread that wakes up does not
+	// preempt Redis. SCHED_IDLE would let any other program starve it.
+	eachThread(first, schedule(unix.SchedAttr{Runtime: uint64(shortSlice), Flags: notForks}))
+	if len(others) > 0 && eachThread(others, schedule(unix.SchedAttr{Policy: unix.SCHED_BATCH, Nice: loweredNice})) {
 		return PriorityOthersLowered
 	}
 	return ""
 }
 
-func setAll(pids []int, set func(thread int) error) bool {
+// notForks keeps the priority from a child that Redis forks for a snapshot.
+const notForks = unix.SCHED_FLAG_RESET_ON_FORK
+
+func schedule(attr unix.SchedAttr) func(thread int) error {
+	return func(thread int) error { return unix.SchedSetAttr(thread, &attr, 0) }
+}
+
+// eachThread calls set for each thread of the processes, and reports whether all calls
+// succeeded. It ignores threads that end meanwhile.
+func eachThread(pids []int, set func(thread int) error) bool {
 	for _, pid := range pids {
-		if eachThread(pid, set) != nil {
+		threads, err := os.ReadDir(filepath.Join("/proc", strconv.Itoa(pid), "task"))
+		if err != nil {
 			return false
+		}
+		for _, t := range threads {
+			id, _ := strconv.Atoi(t.Name())
+			if err := set(id); err != nil && !errors.Is(err, unix.ESRCH) {
+				return false
+			}
 		}
 	}
 	return true
-}
-
-func serverRealtime(thread int) error {
-	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: serverPriority})
-}
-
-func serverNice(thread int) error {
-	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Nice: minNice})
-}
-
-func serverShortSlice(thread int) error {
-	return setServer(thread, unix.SchedAttr{Policy: unix.SCHED_NORMAL, Runtime: uint64(shortSlice)})
-}
-
-// serverRaised also applies to threads that a ledger starts later, one for each
-// connection, because they inherit the nice value.
-func serverRaised(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raisedNice) }
-
-// serverLowered needs no privileges. With SCHED_BATCH, a ledger thread that wakes up does not
-// preempt Redis. SCHED_IDLE would let any other program starve it.
-func serverLowered(thread int) error {
-	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_BATCH, Nice: loweredNice}
-	return unix.SchedSetAttr(thread, &attr, 0)
-}
-
-// setServer sets a thread's scheduling. A child that Redis forks for a snapshot
-// does not inherit the priority.
-func setServer(thread int, attr unix.SchedAttr) error {
-	attr.Size, attr.Flags = unix.SizeofSchedAttr, unix.SCHED_FLAG_RESET_ON_FORK
-	return unix.SchedSetAttr(thread, &attr, 0)
-}
-
-// eachThread calls set with the id of each thread of a process. It ignores
-// threads that end meanwhile.
-func eachThread(pid int, set func(thread int) error) error {
-	threads, err := os.ReadDir(filepath.Join("/proc", strconv.Itoa(pid), "task"))
-	if err != nil {
-		return err
-	}
-	for _, t := range threads {
-		id, err := strconv.Atoi(t.Name())
-		if err != nil {
-			return err
-		}
-		if err := set(id); err != nil && !errors.Is(err, unix.ESRCH) {
-			return err
-		}
-	}
-	return nil
 }

@@ -2,10 +2,13 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"syscall"
 
 	"lockcost/env"
@@ -23,7 +26,7 @@ type host struct {
 func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
 	inst.Dir = filepath.Join(h.stackDir, inst.Name)
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
-	u := &runner{inst: *inst, pin: h.pin, command: assembly.Command(*inst, kind, service)}
+	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
 	switch {
 	case kind == env.KindLedger:
 		u.program = h.programs.ledger
@@ -40,7 +43,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 		return u, nil
 	}
 	var err error
-	if u.credential, err = unprivileged(h.stackDir); err != nil {
+	if u.credential, err = unprivileged(); err != nil {
 		return nil, fmt.Errorf("dropping privileges: %w", err)
 	}
 	if u.credential == nil {
@@ -60,10 +63,11 @@ type runner struct {
 	writeConfig bool                // write the configuration to a file instead of passing it to a script
 	credential  *syscall.Credential // nil for the current user
 	pin         []int
+	log         string // beside the server's directory, because some servers need an empty one
 }
 
 func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error) {
-	log, err := os.OpenFile(u.log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(u.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -91,17 +95,28 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	}, nil
 }
 
-// log returns the path of the server's log. It is beside the server's directory,
-// because some servers need an empty directory.
-func (u *runner) log() string { return u.inst.Dir + ".log" }
-
 // tailBytes is how much of a log is searched: Java writes long stack traces.
 const tailBytes = 64 << 10
 
 func (u *runner) Log() string {
-	raw, err := os.ReadFile(u.log())
-	if err != nil {
-		return ""
-	}
+	raw, _ := os.ReadFile(u.log)
 	return string(raw[max(0, len(raw)-tailBytes):])
+}
+
+// unprivileged returns the user for a server that refuses to run as root; nil
+// if we are not root.
+func unprivileged() (*syscall.Credential, error) {
+	if os.Geteuid() != 0 {
+		return nil, nil
+	}
+	u, err := user.Lookup("nobody")
+	if err != nil {
+		return nil, err
+	}
+	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
+	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
+	if err := errors.Join(errUID, errGID); err != nil {
+		return nil, fmt.Errorf("user nobody: %w", err)
+	}
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
 }

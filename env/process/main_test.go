@@ -23,13 +23,8 @@ import (
 )
 
 // With driverDir set, the test binary starts a stack with added RTTs in that directory,
-// prints it, and waits to be killed. driverNetwork selects a Network instead, and
-// driverServices adds other lock services.
-const (
-	driverDir      = "PROCESS_TEST_DRIVER_IN"
-	driverNetwork  = "PROCESS_TEST_DRIVER_NETWORK"
-	driverServices = "PROCESS_TEST_DRIVER_SERVICES"
-)
+// prints it, and waits to be killed.
+const driverDir = "PROCESS_TEST_DRIVER_IN"
 
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Worker())
@@ -56,18 +51,13 @@ type driverState struct {
 func drive(dir string) error {
 	ctx := context.Background()
 	spec := fullSpec
-	spec.Network = os.Getenv(driverNetwork) != ""
-	spec.Delays = !spec.Network
-	if os.Getenv(driverServices) != "" {
-		spec = env.Spec{Replicas: 1, RedlockNodes: 1, Services: env.Services{etcd.Servers: 3, zookeeper.Servers: 1},
-			Ledger: true, Delays: true}
+	spec.Delays = true
+	if os.Args[1] == "services" {
+		spec.Services = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}
 	}
 	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
 	if err != nil {
 		return err
-	}
-	if spec.Network {
-		return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Network.Redis(env.Clients[0]).NATMap})
 	}
 	if err := s.Delayer.Set(ctx, 5*time.Millisecond, 5*time.Millisecond, 0); err != nil {
 		return err

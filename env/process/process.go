@@ -11,12 +11,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/internal/assembly"
 	"lockcost/env/placement"
+
+	"github.com/shirou/gopsutil/v4/disk"
 )
 
 // readyTimeout bounds startup, including retries.
@@ -46,10 +50,11 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, err
 	}
-	dir, err := p.prunedRoot()
+	dir, err := filepath.Abs(cmp.Or(p.Dir, diskTempDir()))
 	if err != nil {
 		return nil, err
 	}
+	assembly.Prune(dir, func(string) error { return nil })
 	pin := spec.Pin
 	if _, err := placement.Allowed(); errors.Is(err, errors.ErrUnsupported) {
 		pin = nil
@@ -67,11 +72,27 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return stack, nil
 }
 
-// prunedRoot returns the parent of the stacks' directories, after removing orphaned ones.
-func (p Provider) prunedRoot() (string, error) {
-	dir, err := filepath.Abs(cmp.Or(p.Dir, diskTempDir()))
-	if err == nil {
-		assembly.Prune(dir, func(string) error { return nil })
+// diskTempDir returns the system's temporary directory. If that is in memory, where a
+// durable commit costs nothing, and the user has not chosen it, it returns /var/tmp.
+func diskTempDir() string {
+	tmp, err := disk.Usage(os.TempDir())
+	inMemory := err == nil && (tmp.Fstype == "tmpfs" || tmp.Fstype == "ramfs")
+	if _, err := os.Stat("/var/tmp"); err == nil && inMemory && os.Getenv("TMPDIR") == "" {
+		return "/var/tmp"
 	}
-	return dir, err
+	return os.TempDir()
+}
+
+// minFreeBytes is roughly what a stack needs for data and logs.
+const minFreeBytes = 256 << 20
+
+// withDiskHint annotates a startup error if dir may be its cause, because the servers' own
+// messages are obscure. Under root, some of them run as nobody.
+func withDiskHint(startErr error, dir string) error {
+	usage, err := disk.Usage(dir)
+	if err != nil || usage.Free < minFreeBytes || errors.Is(startErr, fs.ErrPermission) {
+		return fmt.Errorf("%w; servers keep their data in %s: set TMPDIR to a directory that has %d MB free "+
+			"and that every user can enter", startErr, dir, minFreeBytes>>20)
+	}
+	return startErr
 }

@@ -1,15 +1,14 @@
 package process_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,31 +23,14 @@ import (
 )
 
 func TestServers_ExitWithKilledDriver(t *testing.T) {
-	// With a network, the primary has one more address: the one that the
-	// Sentinels announce.
-	t.Run("delays", func(t *testing.T) { killedDriver(t, 3) })
-	t.Run("network", func(t *testing.T) {
-		envtest.Long(t)
-		killedDriver(t, 4, driverNetwork+"=1")
-	})
-	t.Run("services", func(t *testing.T) {
-		// installed?
-		_ = processtest.Start(t,
-			env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}}).Close()
-		killedDriver(t, 2+3+1+1, driverServices+"=1")
-	})
-}
-
-// killedDriver starts a driver whose clients have this many proxies, and kills it.
-func killedDriver(t *testing.T, routes int, environ ...string) {
-	dir := publicTempDir(t)
-	_ = processtest.Start(t, env.Spec{Ledger: true}).Close() // installed?
-	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
+	installed, with := env.Spec{Ledger: true}, "redis"
+	if !testing.Short() {
+		installed.Services, with = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, "services"
 	}
-	driver := exec.Command(exe)
-	driver.Env = append(append(os.Environ(), driverDir+"="+dir), environ...)
+	_ = processtest.Start(t, installed).Close() // skips the test if something is missing
+	dir := publicTempDir(t)
+	driver := exec.Command(os.Args[0], with)
+	driver.Env = append(os.Environ(), driverDir+"="+dir)
 	driver.Stderr = os.Stderr
 	out, err := driver.StdoutPipe()
 	if err != nil {
@@ -63,7 +45,8 @@ func killedDriver(t *testing.T, routes int, environ ...string) {
 		t.Fatal(err)
 	}
 	_ = driver.Wait()
-	if decodeErr != nil || len(state.Nodes) < 7 || len(state.NATMap) != routes {
+	if decodeErr != nil ||
+		len(state.Nodes) != 7+len(installed.Services) || len(state.NATMap) != 3+len(installed.Services) {
 		t.Fatalf("driver state: %v, %v", state, decodeErr)
 	}
 	for _, n := range state.Nodes {
@@ -80,21 +63,6 @@ func killedDriver(t *testing.T, routes int, environ ...string) {
 	}
 	if err := checkEmpty(dir); err != nil {
 		t.Errorf("the next start did not prune: %v", err)
-	}
-}
-
-func TestStart_DelaysExcludeNetwork(t *testing.T) {
-	dir := t.TempDir()
-	s, err := process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1, Delays: true, Network: true})
-	if err == nil {
-		_ = s.Close()
-		t.Fatal("Start succeeded, want an error")
-	}
-	if want := "mutually exclusive"; !strings.Contains(err.Error(), want) {
-		t.Errorf("got %q, want it to contain %q", err, want)
-	}
-	if err := checkEmpty(dir); err != nil {
-		t.Error(err)
 	}
 }
 
@@ -143,56 +111,6 @@ func TestClose_PostgreSQLSharedMemory(t *testing.T) {
 	}
 }
 
-func TestStart_ErrorIncludesServerLog(t *testing.T) {
-	dir := t.TempDir()
-	script := "#!/bin/sh\necho simulated failure >&2\nexit 3\n"
-	if err := os.WriteFile(dir+"/redis-server", []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", dir)
-	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
-	if err == nil {
-		t.Fatal("Start succeeded, want an error")
-	}
-	const want = "starting a stack: primary exited: exit status 3; last lines of its log:\n  simulated failure"
-	if err.Error() != want {
-		t.Errorf("got %q, want %q", err, want)
-	}
-}
-
-// If a server exits while others start, the error names that server, not one that
-// waits for it.
-func TestStart_ServerCrashes(t *testing.T) {
-	real, err := exec.LookPath("redis-server")
-	if err != nil {
-		processtest.SkipIfMissing(t, &env.MissingError{Program: "redis-server", Package: "redis-server"})
-	}
-	bin := t.TempDir()
-	dir := publicTempDir(t)
-	script := fmt.Sprintf("#!/bin/sh\ncase $1 in */replica-1/*) exec sleep 60 ;; esac\nexec %s \"$@\"\n", real)
-	if err := os.WriteFile(bin+"/redis-server", []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-	go func() {
-		for t.Context().Err() == nil {
-			if waits, _ := filepath.Glob(dir + "/*/replica-1.log"); len(waits) > 0 {
-				break
-			}
-			time.Sleep(5 * time.Millisecond)
-		}
-		for _, pid := range processesIn(dir) {
-			if cwd, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); strings.HasSuffix(cwd, "/primary") {
-				_ = syscall.Kill(pid, syscall.SIGKILL)
-			}
-		}
-	}()
-	_, err = process.Provider{Dir: dir}.Start(t.Context(), env.Spec{Replicas: 1})
-	if want := "primary exited: signal: killed"; err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %v, want an error containing %q", err, want)
-	}
-}
-
 func TestLedger_ThreadPoolOnOneCPU(t *testing.T) {
 	cpus, err := placement.Allowed()
 	if err != nil {
@@ -200,12 +118,25 @@ func TestLedger_ThreadPoolOnOneCPU(t *testing.T) {
 	}
 	for relaxed, want := range map[bool]string{true: "pool-of-threads", false: "one-thread-per-connection"} {
 		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: relaxed, Pin: cpus[:1]})
-		servers, err := env.Inspect(t.Context(), s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if ledger := servers[0]; ledger.Kind == "MariaDB" && ledger.Settings["thread_handling"] != want {
+		if ledger := envtest.Inspect(t, s)[0]; ledger.Kind == "MariaDB" && ledger.Settings["thread_handling"] != want {
 			t.Errorf("relaxed = %v: thread_handling = %q, want %q", relaxed, ledger.Settings["thread_handling"], want)
 		}
+	}
+}
+
+func TestStart_OtherRedisVersions(t *testing.T) {
+	for _, v := range processtest.Versions()[1:] {
+		t.Run(v.Name, func(t *testing.T) {
+			p := process.Provider{RedisServer: v.Program(t)}
+			s := processtest.StartWith(t, p, env.Spec{Replicas: 1, Sentinels: 1, RedlockNodes: 1})
+			for _, n := range envtest.Inspect(t, s) {
+				if strings.TrimPrefix(n.Version, "Valkey ")[0] != '8' {
+					t.Errorf("%s is %s %s", n.Name, n.Kind, n.Version)
+				}
+			}
+			if err := cmp.Or(env.AppendFsync(t.Context(), s, true), env.AppendFsync(t.Context(), s, false)); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }

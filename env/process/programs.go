@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -48,17 +49,13 @@ func findPrograms(spec env.Spec, redis string) (p programs, err error) {
 
 // findRedis returns the program to run as redis-server.
 func findRedis(override string) (string, error) {
-	from := "the requested redis-server"
-	if override == "" {
-		override = os.Getenv(redisVariable)
-		from = redisVariable
-	}
+	override = cmp.Or(override, os.Getenv(redisVariable))
 	if override == "" {
 		return env.FindProgram("redis-server", "redis-server")
 	}
 	path, err := exec.LookPath(override)
 	if err != nil {
-		return "", fmt.Errorf("%s, %s, cannot be run: %w", from, override, err)
+		return "", fmt.Errorf("--redis-server or $%s: %w", redisVariable, err)
 	}
 	return filepath.Abs(path)
 }

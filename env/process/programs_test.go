@@ -7,19 +7,7 @@ import (
 	"testing"
 
 	"lockcost/env"
-	"lockcost/env/envtest"
 )
-
-// requirePrograms is processtest.Need, which this package cannot import.
-func requirePrograms(t *testing.T, spec env.Spec) {
-	t.Helper()
-	if len(spec.Services) > 0 {
-		envtest.Long(t)
-	}
-	if _, err := findPrograms(spec, ""); err != nil {
-		envtest.Missing(t, err)
-	}
-}
 
 func TestFindPrograms_RedisOverride(t *testing.T) {
 	fromFlag, fromEnv := filepath.Join(t.TempDir(), "valkey-server"), filepath.Join(t.TempDir(), "redis-server")

@@ -24,7 +24,7 @@ const workerEnv = "LOCKCOST_WORKER"
 
 // Worker is an entry point that runs in its own process.
 type Worker struct {
-	Name string
+	name string
 	run  func(ctx context.Context, c *Child) error
 }
 
@@ -56,7 +56,7 @@ func Main(workers ...Worker) {
 	}
 	_ = os.Unsetenv(workerEnv) // the worker's own children are not workers
 	for _, w := range workers {
-		if w.Name == name {
+		if w.name == name {
 			os.Exit(w.main())
 		}
 	}

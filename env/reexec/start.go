@@ -2,6 +2,7 @@ package reexec
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -91,16 +92,12 @@ func (p *Process) Call(ctx context.Context, request, reply any) error {
 func (p *Process) exchange(ctx context.Context, value, reply any) error {
 	p.callMu.Lock()
 	defer p.callMu.Unlock()
-	done := make(chan error, 1)
-	go func() { done <- p.roundTrip(value, reply) }()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		p.kill()
-		<-done //nolint:errcheck // it only reports the kill
+	stop := context.AfterFunc(ctx, p.kill)
+	err := p.roundTrip(value, reply)
+	if !stop() {
 		return context.Cause(ctx)
 	}
+	return err
 }
 
 func (p *Process) roundTrip(value, reply any) error {
@@ -126,10 +123,7 @@ func (p *Process) exitError(err error) error {
 	if !child.Wait(p.done, time.Second) {
 		return err
 	}
-	detail := strings.TrimSpace(p.stderr.String())
-	if detail == "" {
-		detail = p.cmd.ProcessState.String()
-	}
+	detail := cmp.Or(strings.TrimSpace(p.stderr.String()), p.cmd.ProcessState.String())
 	return fmt.Errorf("process %d exited: %s", p.PID, detail)
 }
 

@@ -30,9 +30,7 @@ func StartWith(t testing.TB, p process.Provider, spec env.Spec) *env.Stack {
 // set, the test fails instead. It ignores all other errors.
 func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
-	var missing *env.MissingError
-	if !errors.As(err, &missing) {
-		return
+	if errors.As(err, new(*env.MissingError)) {
+		envtest.Missing(t, err)
 	}
-	envtest.Missing(t, err)
 }

@@ -73,8 +73,6 @@ func findProxy(t testing.TB, program string) string {
 	t.Helper()
 	envtest.Long(t)
 	path, err := env.FindProgram(program, program)
-	if err != nil {
-		envtest.Missing(t, err)
-	}
+	SkipIfMissing(t, err)
 	return path
 }
