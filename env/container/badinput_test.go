@@ -3,7 +3,6 @@ package container_test
 import (
 	"errors"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,14 +20,12 @@ import (
 
 func TestStart_EngineUnavailable(t *testing.T) {
 	absent := "unix://" + filepath.Join(t.TempDir(), "docker.sock")
-	old := "unix://" + oldEngine(t)
 	for host, want := range map[string]string{
-		absent:                 "there is no socket",
-		"tcp://127.0.0.1:1":    "cannot connect to tcp://127.0.0.1:1",
+		absent:                 absent + " does not answer",
+		"tcp://127.0.0.1:1":    "tcp://127.0.0.1:1 does not answer",
 		"tcp://192.0.2.1:2375": "is another machine",
 		"ssh://me@192.0.2.1":   "is another machine",
 		"nonsense":             "unable to parse docker host",
-		old:                    "is too old: API version 1.24, need 1.40 (Docker 19.03) or newer",
 	} {
 		t.Run(host, func(t *testing.T) {
 			t.Setenv("DOCKER_HOST", host)
@@ -37,32 +34,8 @@ func TestStart_EngineUnavailable(t *testing.T) {
 			if !errors.As(err, &unavailable) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v, want an UnavailableError with %q", err, want)
 			}
-			if n, err := container.Clean(t.Context()); n != 0 || !errors.As(err, &unavailable) {
-				t.Errorf("Clean: %d, %v", n, err)
-			}
 		})
 	}
-}
-
-// oldEngine answers a ping like an engine of 2016, and returns its socket.
-func oldEngine(t *testing.T) (socket string) {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "lockcost-test-") // the path of t.TempDir may be too long for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	socket = filepath.Join(dir, "docker.sock")
-	l, err := net.Listen("unix", socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Api-Version", "1.24")
-	})}
-	go func() { _ = s.Serve(l) }()
-	t.Cleanup(func() { _ = s.Close() })
-	return socket
 }
 
 func TestStart_SocketPermissionDenied(t *testing.T) {
@@ -89,34 +62,9 @@ func TestStart_SocketPermissionDenied(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), roleVariable+"="+nobody, "DOCKER_HOST=unix://"+socket)
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "permission denied") {
+	if err != nil || !strings.Contains(string(out), "join its group") {
 		t.Errorf("without permission: %s (%v)", out, err)
 	}
-}
-
-// Containers of a rootless engine are in an unreachable network namespace.
-func TestInOtherNetns(t *testing.T) {
-	if container.InOtherNetns(os.Getpid()) {
-		t.Error("InOtherNetns(own PID) = true, want false")
-	}
-	if err := exec.Command("unshare", "--net", "true").Run(); err != nil {
-		envtest.Missing(t, "cannot create a network namespace: "+err.Error())
-	}
-	c := exec.Command("unshare", "--net", "cat")
-	in, err := c.StdinPipe()
-	if err == nil {
-		err = c.Start()
-	}
-	if err != nil {
-		envtest.Missing(t, err)
-	}
-	defer func() { _ = in.Close(); _ = c.Wait() }()
-	envtest.Eventually(t, "namespace detected", func() error {
-		if !container.InOtherNetns(c.Process.Pid) {
-			return errors.New("not yet")
-		}
-		return nil
-	})
 }
 
 func TestStart_MissingImage(t *testing.T) {

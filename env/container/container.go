@@ -19,7 +19,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
+	"slices"
 	"time"
 
 	"lockcost/env"
@@ -68,26 +68,25 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, err
 	}
-	var remote atomic.Bool // as in Docker Desktop, or with a rootless engine
 	timeout := cmp.Or(p.timeout, readyTimeout)
 	errTimeout := fmt.Errorf("not ready after %v", timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
 	s, err := assembly.Start(ctx, spec, dir, func(stackDir string) assembly.Host {
-		h := &host{cli: cli, tc: tc, stackDir: stackDir, image: p.image, pin: spec.Pin, remote: &remote}
+		h := &host{cli: cli, tc: tc, stackDir: stackDir, image: p.image, pin: spec.Pin}
 		h.ctx, h.cancel = context.WithCancel(context.Background())
 		return h
 	})
-	if errors.Is(err, errTimeout) && remote.Load() {
-		return nil, fmt.Errorf("%w\nThis machine may not reach Docker's containers: enable host networking in Docker "+
-			"Desktop's settings, or use an engine that is not rootless", err)
+	if errors.Is(err, errTimeout) {
+		return nil, fmt.Errorf("%w\nIf the server is running, this machine cannot reach it: enable host networking in "+
+			"Docker Desktop's settings, or use an engine that is not rootless", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	s.Provider = "container"
 	s.Notes = append(s.Notes, p.note(ctx, cli, spec))
-	if !remote.Load() { // CPU numbers inside a VM are meaningless here
+	if slices.ContainsFunc(s.Nodes, func(n env.Node) bool { return n.PID != 0 }) { // not in a VM, with CPUs of its own
 		s.Pinned = spec.Pin
 	}
 	return s, nil

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
-	"github.com/moby/moby/client/pkg/versions"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/log"
 )
@@ -22,8 +21,8 @@ import (
 const (
 	// pingTimeout limits the wait for an engine's first answer.
 	pingTimeout = 5 * time.Second
-	// minDockerVersion is the first Docker version that supports client.MinAPIVersion.
-	minDockerVersion = "Docker 19.03"
+	// callTimeout limits one call to the engine.
+	callTimeout = 30 * time.Second
 )
 
 // UnavailableError means that there is no Docker engine for stacks.
@@ -70,8 +69,7 @@ func sockets() []string {
 	return append(list, filepath.Join("/run/user", strconv.Itoa(os.Getuid()), "docker.sock"))
 }
 
-// connect checks that the engine at host answers, runs on this machine and is
-// new enough.
+// connect checks that the engine at host answers and runs on this machine.
 func connect(ctx context.Context, host string) (*client.Client, error) {
 	if err := checkLocal(host); err != nil {
 		return nil, err
@@ -82,20 +80,18 @@ func connect(ctx context.Context, host string) (*client.Client, error) {
 	}
 	pingCtx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	ping, err := cli.Ping(pingCtx, client.PingOptions{})
-	switch v := ping.APIVersion; {
-	case ctx.Err() != nil:
-		err = fmt.Errorf("looking for a Docker engine: %w", context.Cause(ctx))
-	case err != nil:
-		err = unreachable(host, err)
-	case v != "" && versions.LessThan(v, client.MinAPIVersion):
-		err = &UnavailableError{Reason: fmt.Sprintf("%s is too old: API version %s, need %s (%s) or newer",
-			host, v, client.MinAPIVersion, minDockerVersion)}
-	default:
+	if _, err = cli.Ping(pingCtx, client.PingOptions{}); err == nil {
 		return cli, nil
 	}
 	_ = cli.Close()
-	return nil, err
+	if ctx.Err() != nil {
+		return nil, fmt.Errorf("looking for a Docker engine: %w", context.Cause(ctx))
+	}
+	advice := "start Docker, or set DOCKER_HOST"
+	if strings.Contains(err.Error(), "permission denied") { // the client does not wrap the system's error here
+		advice = "run as root or join its group (usermod -aG docker NAME, then log in again)"
+	}
+	return nil, &UnavailableError{Reason: fmt.Sprintf("%s does not answer (%v): %s", host, err, advice)}
 }
 
 // withCallTimeout adds the timeout for one call to the engine.
@@ -118,34 +114,12 @@ func checkLocal(host string) error {
 	if err != nil {
 		return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST: %v", err)}
 	}
-	if u.Scheme == "unix" || u.Scheme == "npipe" {
-		return nil
-	}
-	name, _, err := net.SplitHostPort(u.Host)
-	if err != nil {
-		name = u.Host
-	}
-	if ip := net.ParseIP(name); name == "localhost" || (ip != nil && ip.IsLoopback()) {
+	name := u.Hostname()
+	if u.Scheme == "unix" || name == "localhost" || net.ParseIP(name).IsLoopback() {
 		return nil
 	}
 	return &UnavailableError{Reason: fmt.Sprintf(
 		"DOCKER_HOST=%s is another machine, and the servers must be on this one: unset it, or run lockcost there", host)}
-}
-
-func unreachable(host string, err error) error {
-	reason := fmt.Sprintf("%s does not answer (%v): is it running, and is DOCKER_HOST right?", host, err)
-	switch path, unix := strings.CutPrefix(host, "unix://"); {
-	case strings.Contains(err.Error(), "permission denied"): // the client does not wrap the system's error here
-		reason = fmt.Sprintf("%s: permission denied: run as root or join its group (usermod -aG docker NAME, "+
-			"then log in again)", host)
-	case unix && errors.Is(err, fs.ErrNotExist):
-		reason = fmt.Sprintf("there is no socket %s: start Docker, or set DOCKER_HOST", path)
-	case client.IsErrConnectionFailed(err):
-		reason = fmt.Sprintf("cannot connect to %s: start Docker, or set DOCKER_HOST", host)
-	case errors.Is(err, context.DeadlineExceeded):
-		reason = fmt.Sprintf("%s has not answered for %v", host, pingTimeout)
-	}
-	return &UnavailableError{Reason: reason}
 }
 
 // nopLogger stops testcontainers from printing. We report progress ourselves.

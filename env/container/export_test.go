@@ -5,11 +5,8 @@ import (
 	"time"
 )
 
-// These are tested without an engine.
-var (
-	StateDir     = stateDir
-	InOtherNetns = inOtherNetns
-)
+// StateDir is tested without an engine.
+var StateDir = stateDir
 
 // Clean does what each start does first: it removes the stacks of killed drivers.
 // It returns their number.

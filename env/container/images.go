@@ -57,29 +57,22 @@ func (p Provider) image(k env.Kind, service *env.Service) string {
 
 // images returns the images that spec needs, without duplicates.
 func (p Provider) images(spec env.Spec) (list []string) {
-	add := func(image string) {
-		if !slices.Contains(list, image) {
-			list = append(list, image)
-		}
-	}
 	if !spec.NoRedis || spec.RedlockNodes > 0 {
-		add(p.image(env.KindRedis, nil))
+		list = append(list, p.image(env.KindRedis, nil))
 	}
 	if spec.Ledger {
-		add(p.image(env.KindLedger, spec.LedgerService))
+		list = append(list, p.image(env.KindLedger, spec.LedgerService))
 	}
 	for _, service := range spec.Services.Enabled() {
-		add(p.image("", service))
+		list = append(list, p.image("", service))
 	}
-	return list
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // note describes the engine and the images in one sentence.
 func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) string {
-	version := ""
-	if v, err := cli.ServerVersion(ctx, client.ServerVersionOptions{}); err == nil {
-		version = " " + v.Version
-	}
+	engine, _ := cli.ServerVersion(ctx, client.ServerVersionOptions{})
 	var from []string
 	for _, image := range p.images(spec) {
 		if found, err := inspect(ctx, cli, image); err == nil {
@@ -87,8 +80,8 @@ func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) s
 		}
 		from = append(from, image)
 	}
-	return fmt.Sprintf("The servers run in containers of Docker%s, on the host's network, from %s.",
-		version, strings.Join(from, " and "))
+	return fmt.Sprintf("The servers run in containers of Docker %s, on the host's network, from %s.",
+		engine.Version, strings.Join(from, " and "))
 }
 
 // ensure pulls an image if it is missing, and checks that the engine's machine
@@ -101,9 +94,6 @@ func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) 
 			return err
 		}
 		found, err = inspect(ctx, cli, image)
-	}
-	if err != nil && strings.Contains(err.Error(), "invalid reference") {
-		return fmt.Errorf("invalid image name %q", image)
 	}
 	if err != nil {
 		return fmt.Errorf("image %s: %w", image, err)

@@ -29,19 +29,15 @@ var reaperOnce sync.Once
 func configureReaper(ctx context.Context, cli *client.Client) {
 	reaperOnce.Do(func() {
 		log.SetDefault(nopLogger)
-		if os.Getenv(reaperDisabled) != "true" && !hasReaper(ctx, cli) { // no other value disables it
+		if os.Getenv(reaperDisabled) == "true" { // no other value disables it
+			return
+		}
+		//nolint:staticcheck // only this constant has the name of the image that testcontainers will use
+		image := testcontainers.ReaperDefaultImage
+		ctx, cancel := context.WithTimeout(ctx, reaperPullTimeout)
+		defer cancel()
+		if _, err := cli.ImageInspect(ctx, image); err != nil && download(ctx, cli, image, "") != nil {
 			_ = os.Setenv(reaperDisabled, "true")
 		}
 	})
-}
-
-func hasReaper(ctx context.Context, cli *client.Client) bool {
-	//nolint:staticcheck // only this constant has the name of the image that testcontainers will use
-	image := testcontainers.ReaperDefaultImage
-	ctx, cancel := context.WithTimeout(ctx, reaperPullTimeout)
-	defer cancel()
-	if _, err := cli.ImageInspect(ctx, image); err == nil {
-		return true
-	}
-	return download(ctx, cli, image, "") == nil
 }

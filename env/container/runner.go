@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -85,7 +87,10 @@ func (u *runner) start(ctx context.Context, text string) (*assembly.Process, err
 		ExitReason: func() string { return u.exitReason(status) },
 	}
 	if state := found.Container.State; state != nil && state.Running {
-		proc.PID = u.host.localPID(state.Pid, u.id)
+		// If the engine runs in a VM, the PID is that of no process here, or of another.
+		if groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", state.Pid)); bytes.Contains(groups, []byte(u.id)) {
+			proc.PID = state.Pid
+		}
 	}
 	return proc, nil
 }
@@ -187,4 +192,37 @@ func (u *runner) Log() string {
 	var log bytes.Buffer
 	_, _ = stdcopy.StdCopy(&log, &log, r) // keep what has arrived
 	return log.String()
+}
+
+// asNobody chowns a directory to nobody and drops privileges.
+const asNobody = `mkdir -p "$0" && chown nobody "$0" && exec setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"`
+
+// Prepare implements assembly.Host. The paths are inside the container.
+func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
+	u := &runner{host: h, name: filepath.Base(h.stackDir) + "-" + inst.Name, image: h.image(kind, service),
+		volume: volume(kind, service)}
+	inst.Dir = u.volume + "/" + u.name
+	inst.File = inst.Dir + "/server.conf"
+	if service != nil && service.Script == "" { // no script runs there that could write the file
+		inst.File = "/etc/lockcost/" + u.name + ".conf" // not every engine copies files into a volume before the start
+		u.configPath = inst.File
+	}
+	u.command = assembly.Command(*inst, kind, service)
+	if service != nil && service.Unprivileged {
+		u.command = append([]string{"/bin/sh", "-c", asNobody, inst.Dir}, u.command...)
+	}
+	return u, nil
+}
+
+// volume returns the directory of the server's data. If the official image
+// declares a volume, we use the same directory; otherwise Docker would create a
+// second volume.
+func volume(k env.Kind, service *env.Service) string {
+	switch {
+	case service != nil:
+		return service.Volume
+	case k == env.KindLedger:
+		return "/var/lib/mysql"
+	}
+	return "/data"
 }

@@ -8,11 +8,7 @@ import (
 	"crypto/tls"
 	"database/sql"
 	"errors"
-	"fmt"
 	"net"
-	"net/url"
-	"regexp"
-	"strings"
 	"time"
 )
 
@@ -60,50 +56,12 @@ type Options struct {
 
 const dialTimeout = 5 * time.Second
 
+// The drivers' parse errors are dropped, because they can quote the password.
 var (
-	urlScheme = regexp.MustCompile(`^[A-Za-z0-9+]+://`)
-
-	// The drivers' parse errors are dropped, because they can quote the password.
 	errMalformed = errors.New("malformed address: want " + Format)
 	errEscaping  = errors.New("percent-encode the password: %2F for /, %3F for ?, %23 for #, %40 for @, %25 for %")
 	errParameter = errors.New("invalid port or parameter in the address")
 )
-
-// Parse accepts postgres:// and mysql:// URLs, and the MySQL driver's own format,
-// user:password@tcp(host:port)/database.
-func Parse(dsn string) (Address, error) {
-	parse := parseMySQL
-	if urlScheme.MatchString(dsn) {
-		parse = parseURL
-	}
-	a, err := parse(dsn)
-	if err == nil && a.Database == "" {
-		return Address{}, errors.New("no database in the address: want " + Format)
-	}
-	return a, err
-}
-
-func parseURL(dsn string) (Address, error) {
-	// An unescaped delimiter would turn parts of the password into the host or database.
-	_, rest, _ := strings.Cut(dsn, "://")
-	if at := strings.LastIndex(rest, "@"); at >= 0 && strings.ContainsAny(rest[:at], "/?#") {
-		return Address{}, errEscaping
-	}
-	u, err := url.Parse(dsn)
-	if _, ok := errors.AsType[url.EscapeError](err); ok {
-		return Address{}, errEscaping
-	}
-	if err != nil {
-		return Address{}, errMalformed
-	}
-	switch u.Scheme {
-	case "postgres", "postgresql":
-		return parsePostgres(u)
-	case "mysql", "mariadb":
-		return parseMySQLURL(u)
-	}
-	return Address{}, fmt.Errorf("unsupported scheme %s://: want %s", u.Scheme, Format)
-}
 
 // QueryMap runs a query whose rows are pairs of a name and a value.
 func QueryMap(ctx context.Context, db *sql.DB, query string) (map[string]string, error) {

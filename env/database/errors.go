@@ -114,3 +114,47 @@ type explained struct {
 
 func (e explained) Error() string { return e.message }
 func (e explained) Unwrap() error { return e.err }
+
+var mysqlErrors = map[uint16]Class{
+	1020: Deadlock,           // ER_CHECKREAD, with innodb_snapshot_isolation
+	1040: TooManyConnections, // ER_CON_COUNT_ERROR
+	1044: Denied,             // ER_DBACCESS_DENIED_ERROR
+	1045: LoginFailed,        // ER_ACCESS_DENIED_ERROR
+	1049: MissingDatabase,    // ER_BAD_DB_ERROR
+	1050: TableExists,        // ER_TABLE_EXISTS_ERROR
+	1053: ConnectionLost,     // ER_SERVER_SHUTDOWN
+	1062: DuplicateKey,       // ER_DUP_ENTRY
+	1130: LoginFailed,        // ER_HOST_NOT_PRIVILEGED
+	1142: Denied,             // ER_TABLEACCESS_DENIED_ERROR
+	1146: MissingTable,       // ER_NO_SUCH_TABLE
+	1203: TooManyConnections, // ER_TOO_MANY_USER_CONNECTIONS
+	1205: LockTimeout,        // ER_LOCK_WAIT_TIMEOUT
+	1213: Deadlock,           // ER_LOCK_DEADLOCK
+	1226: TooManyConnections, // ER_USER_LIMIT_REACHED
+	1290: ReadOnly,           // ER_OPTION_PREVENTS_STATEMENT
+	1927: ConnectionLost,     // ER_CONNECTION_KILLED
+	3159: LoginFailed,        // ER_SECURE_TRANSPORT_REQUIRED
+	3169: ConnectionLost,     // ER_SESSION_WAS_KILLED
+}
+
+// postgresErrors is keyed by SQLSTATE.
+var postgresErrors = map[string]Class{
+	"23505": DuplicateKey,       // unique_violation
+	"25006": ReadOnly,           // read_only_sql_transaction
+	"25P03": ConnectionLost,     // idle_in_transaction_session_timeout
+	"28000": LoginFailed,        // invalid_authorization_specification
+	"28P01": LoginFailed,        // invalid_password
+	"3D000": MissingDatabase,    // invalid_catalog_name
+	"40001": Deadlock,           // serialization_failure
+	"40P01": Deadlock,           // deadlock_detected
+	"42501": Denied,             // insufficient_privilege
+	"42710": TableExists,        // duplicate_object: the table's row type
+	"42P01": MissingTable,       // undefined_table
+	"42P07": TableExists,        // duplicate_table
+	"53300": TooManyConnections, // too_many_connections
+	"55P03": LockTimeout,        // lock_not_available
+	"57P01": ConnectionLost,     // admin_shutdown
+	"57P02": ConnectionLost,     // crash_shutdown
+	"57P03": ConnectionLost,     // cannot_connect_now
+	"57P05": ConnectionLost,     // idle_session_timeout
+}

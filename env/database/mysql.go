@@ -111,25 +111,3 @@ func (m mysqlConnector) WithCA(file string) (string, error) {
 	c.TLSConfig = "ca:" + file // a DSN can only name an entry in the driver's registry
 	return c.FormatDSN(), mysql.RegisterTLSConfig(c.TLSConfig, &tls.Config{RootCAs: roots})
 }
-
-var mysqlErrors = map[uint16]Class{
-	1020: Deadlock,           // ER_CHECKREAD, with innodb_snapshot_isolation
-	1040: TooManyConnections, // ER_CON_COUNT_ERROR
-	1044: Denied,             // ER_DBACCESS_DENIED_ERROR
-	1045: LoginFailed,        // ER_ACCESS_DENIED_ERROR
-	1049: MissingDatabase,    // ER_BAD_DB_ERROR
-	1050: TableExists,        // ER_TABLE_EXISTS_ERROR
-	1053: ConnectionLost,     // ER_SERVER_SHUTDOWN
-	1062: DuplicateKey,       // ER_DUP_ENTRY
-	1130: LoginFailed,        // ER_HOST_NOT_PRIVILEGED
-	1142: Denied,             // ER_TABLEACCESS_DENIED_ERROR
-	1146: MissingTable,       // ER_NO_SUCH_TABLE
-	1203: TooManyConnections, // ER_TOO_MANY_USER_CONNECTIONS
-	1205: LockTimeout,        // ER_LOCK_WAIT_TIMEOUT
-	1213: Deadlock,           // ER_LOCK_DEADLOCK
-	1226: TooManyConnections, // ER_USER_LIMIT_REACHED
-	1290: ReadOnly,           // ER_OPTION_PREVENTS_STATEMENT
-	1927: ConnectionLost,     // ER_CONNECTION_KILLED
-	3159: LoginFailed,        // ER_SECURE_TRANSPORT_REQUIRED
-	3169: ConnectionLost,     // ER_SESSION_WAS_KILLED
-}

@@ -108,25 +108,3 @@ func (queryTimeout) TraceQueryEnd(ctx context.Context, _ *pgx.Conn, _ pgx.TraceQ
 		cancel()
 	}
 }
-
-// postgresErrors is keyed by SQLSTATE.
-var postgresErrors = map[string]Class{
-	"23505": DuplicateKey,       // unique_violation
-	"25006": ReadOnly,           // read_only_sql_transaction
-	"25P03": ConnectionLost,     // idle_in_transaction_session_timeout
-	"28000": LoginFailed,        // invalid_authorization_specification
-	"28P01": LoginFailed,        // invalid_password
-	"3D000": MissingDatabase,    // invalid_catalog_name
-	"40001": Deadlock,           // serialization_failure
-	"40P01": Deadlock,           // deadlock_detected
-	"42501": Denied,             // insufficient_privilege
-	"42710": TableExists,        // duplicate_object: the table's row type
-	"42P01": MissingTable,       // undefined_table
-	"42P07": TableExists,        // duplicate_table
-	"53300": TooManyConnections, // too_many_connections
-	"55P03": LockTimeout,        // lock_not_available
-	"57P01": ConnectionLost,     // admin_shutdown
-	"57P02": ConnectionLost,     // crash_shutdown
-	"57P03": ConnectionLost,     // cannot_connect_now
-	"57P05": ConnectionLost,     // idle_session_timeout
-}

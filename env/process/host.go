@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 
 // host runs the servers of one stack as child processes.
 type host struct {
-	programs programs
+	redis    string // Provider.RedisServer
 	stackDir string // the stack's
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
@@ -27,14 +28,20 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	inst.Dir = filepath.Join(h.stackDir, inst.Name)
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
 	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
+	var err error
 	switch {
+	case service != nil:
+		u.program, err = service.Program()
 	case kind == env.KindLedger:
-		u.program = h.programs.ledger
-	case service == nil:
-		u.program = h.programs.redis
-	case service.Script == "":
-		u.command[0] = h.programs.services[service]
-		u.writeConfig = true
+		u.program, err = env.FindProgram("mariadbd", "mariadb-server-core")
+	default:
+		u.program, err = findRedis(h.redis)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if service != nil && service.Script == "" {
+		u.command[0], u.writeConfig = u.program, true
 	}
 	if err := os.Mkdir(inst.Dir, 0o700); err != nil {
 		return nil, err
@@ -42,7 +49,6 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	if kind != env.KindLedger && (service == nil || !service.Unprivileged) {
 		return u, nil
 	}
-	var err error
 	if u.credential, err = unprivileged(); err != nil {
 		return nil, fmt.Errorf("dropping privileges: %w", err)
 	}
@@ -59,7 +65,7 @@ func (host) Close() error { return nil }
 type runner struct {
 	inst        env.Instance
 	command     []string
-	program     string              // for the command's script; "" if that needs none
+	program     string              // for the command's script
 	writeConfig bool                // write the configuration to a file instead of passing it to a script
 	credential  *syscall.Credential // nil for the current user
 	pin         []int
@@ -119,4 +125,20 @@ func unprivileged() (*syscall.Credential, error) {
 		return nil, fmt.Errorf("user nobody: %w", err)
 	}
 	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
+}
+
+// redisVariable names the program to run instead of redis-server.
+const redisVariable = "LOCKCOST_REDIS_SERVER"
+
+// findRedis returns the program to run as redis-server.
+func findRedis(override string) (string, error) {
+	override = cmp.Or(override, os.Getenv(redisVariable))
+	if override == "" {
+		return env.FindProgram("redis-server", "redis-server")
+	}
+	path, err := exec.LookPath(override)
+	if err != nil {
+		return "", fmt.Errorf("--redis-server or $%s: %w", redisVariable, err)
+	}
+	return filepath.Abs(path)
 }

@@ -46,10 +46,6 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err := spec.Check(); err != nil {
 		return nil, err
 	}
-	programs, err := findPrograms(spec, p.RedisServer)
-	if err != nil {
-		return nil, err
-	}
 	dir, err := filepath.Abs(cmp.Or(p.Dir, diskTempDir()))
 	if err != nil {
 		return nil, err
@@ -62,7 +58,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready after %v", readyTimeout))
 	defer cancel()
 	stack, err := assembly.Start(ctx, spec, dir, func(stackDir string) assembly.Host {
-		return host{programs, stackDir, pin}
+		return host{p.RedisServer, stackDir, pin}
 	})
 	if err != nil {
 		return nil, withDiskHint(err, dir)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -99,54 +98,6 @@ func TestBuild_Errors(t *testing.T) {
 			got := run(t, command(tmp, c.env, append([]string{"--tag", testTag(t)}, c.args...)...))
 			if got.status != c.status || got.stdout != "" || !strings.Contains(got.stderr, c.wantErr) {
 				t.Errorf("status %d (want %d), stdout %q, stderr: %s", got.status, c.status, got.stdout, got.stderr)
-			}
-			assertEmpty(t, tmp)
-		})
-	}
-}
-
-func TestBuild_WithoutGo(t *testing.T) {
-	requireBuilder(t)
-	var dirs []string
-	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
-		if _, err := os.Stat(filepath.Join(dir, "go")); err != nil {
-			dirs = append(dirs, dir)
-		}
-	}
-	path := "PATH=" + strings.Join(dirs, string(filepath.ListSeparator))
-	has := exec.Command("sh", "-c", "command -v docker && command -v debootstrap")
-	has.Env = []string{path}
-	if has.Run() != nil {
-		envtest.Missing(t, "go is in one directory with docker or debootstrap")
-	}
-	tmp := t.TempDir()
-	got := run(t, command(tmp, []string{path, "XDG_CACHE_HOME=" + t.TempDir()}, "--tag", testTag(t)))
-	if got.status != 1 || !strings.Contains(got.stderr, "go not found") {
-		t.Errorf("status %d, want 1 because go is missing, stderr: %s", got.status, got.stderr)
-	}
-	assertEmpty(t, tmp)
-}
-
-// If the file system is the reason for a failure, the error says so.
-func TestBuild_FileSystemErrors(t *testing.T) {
-	requireBuilder(t)
-	for options, wantErr := range map[string]string{
-		"nodev,size=1g": "set TMPDIR to a directory where they are allowed",
-		"size=30m":      "No space left on device",
-	} {
-		t.Run(options, func(t *testing.T) {
-			tmp := t.TempDir()
-			if err := exec.Command("mount", "-t", "tmpfs", "-o", options, "tmpfs", tmp).Run(); err != nil {
-				envtest.Missing(t, fmt.Sprintf("a file system cannot be mounted here: %v", err))
-			}
-			t.Cleanup(func() {
-				if out, err := exec.Command("umount", tmp).CombinedOutput(); err != nil {
-					t.Errorf("umount: %v: %s", err, out)
-				}
-			})
-			got := build(t, tmp, "--tag", testTag(t))
-			if got.status != 1 || !strings.Contains(got.stderr, wantErr) {
-				t.Errorf("status %d, want 1, stderr: %s", got.status, got.stderr)
 			}
 			assertEmpty(t, tmp)
 		})

@@ -3,20 +3,18 @@
 package image_test
 
 import (
+	"cmp"
 	"context"
-	"database/sql"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
-	"github.com/redis/go-redis/v9"
-
+	"lockcost/env"
 	"lockcost/env/envtest"
+
+	"github.com/redis/go-redis/v9"
 )
 
 const (
@@ -63,16 +61,10 @@ func (p *project) awaitSentinels(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 		envtest.Eventually(t, "Sentinels agree", func() error {
 			m, err := c.Master(t.Context(), masterName).Result()
-			if err != nil {
-				return err
-			}
-			if m["flags"] != "master" || m["num-slaves"] != "1" || m["num-other-sentinels"] != "2" || m["quorum"] != "2" {
-				return fmt.Errorf("Sentinel at port %d: %v", port, m)
-			}
-			if m["ip"] != "127.0.0.1" || m["port"] != strconv.Itoa(p.primary) {
-				return fmt.Errorf("Sentinel at port %d announces %s:%s", port, m["ip"], m["port"])
-			}
-			return c.CkQuorum(t.Context(), masterName).Err()
+			return cmp.Or(err, env.CheckFields(m, map[string]string{
+				"flags": "master", "num-slaves": "1", "num-other-sentinels": "2", "quorum": "2",
+				"ip": "127.0.0.1", "port": strconv.Itoa(p.primary),
+			}), c.CkQuorum(t.Context(), masterName).Err())
 		})
 	}
 }
@@ -80,23 +72,10 @@ func (p *project) awaitSentinels(t *testing.T) {
 // awaitLedger waits until the ledger lets lockcost create a table.
 func (p *project) awaitLedger(t *testing.T) {
 	t.Helper()
-	c, err := mysql.ParseDSN(fmt.Sprintf("lockcost:lockcost@tcp(%s)/lockcost?timeout=3s&readTimeout=10s",
-		loopback(p.ledger)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.Logger = &mysql.NopLogger{} // it would log each early attempt
-	connector, err := mysql.NewConnector(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	db := sql.OpenDB(connector)
-	defer db.Close()
-	envtest.Eventually(t, "ledger login", db.Ping)
-	for _, query := range []string{"CREATE TABLE probe (id INT PRIMARY KEY)", "DROP TABLE probe"} {
-		if _, err := db.ExecContext(t.Context(), query); err != nil {
-			t.Errorf("%s: %v", query, err)
-		}
+	dsn := "mysql://lockcost:lockcost@" + loopback(p.ledger) + "/lockcost?readTimeout=10s"
+	envtest.Eventually(t, "ledger login", func() error { return env.ExecLedger(t.Context(), dsn) })
+	if err := env.ExecLedger(t.Context(), dsn, "CREATE TABLE probe (id INT PRIMARY KEY)", "DROP TABLE probe"); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -125,16 +104,12 @@ func awaitReplication(t *testing.T, c *redis.Client, key string) {
 
 // hasRole checks a server's role. A replica must also be connected to its primary.
 func hasRole(ctx context.Context, c *redis.Client, role string) error {
-	info, err := c.Info(ctx, "replication").Result()
-	switch {
-	case err != nil:
-		return err
-	case !strings.Contains(info, "role:"+role):
-		return errors.New(info)
-	case role == "slave" && !strings.Contains(info, "master_link_status:up"):
-		return errors.New(info)
+	want := map[string]string{"role": role}
+	if role == "slave" {
+		want["master_link_status"] = "up"
 	}
-	return nil
+	info, err := env.ReadInfo(ctx, c, "replication")
+	return cmp.Or(err, env.CheckFields(info, want))
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

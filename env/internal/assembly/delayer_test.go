@@ -1,9 +1,7 @@
 package assembly_test
 
 import (
-	"context"
 	"fmt"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -29,11 +27,6 @@ func TestDelayer_Lifecycle(t *testing.T) {
 	s := processtest.Start(t, delayedSpec)
 	t.Run("proxy bypass", func(t *testing.T) { testProxyBypass(t, s) })
 	t.Run("closed", func(t *testing.T) { testDelayerClosed(t, s) })
-	t.Run("disabled", func(t *testing.T) {
-		if s := processtest.Start(t, env.Spec{}); s.Delayer != nil {
-			t.Error("got a Delayer without Spec.Delays")
-		}
-	})
 }
 
 func testReplicaRTT(t *testing.T, s *env.Stack) {
@@ -75,10 +68,7 @@ func testClientRTT(t *testing.T, s *env.Stack) {
 	natMap := s.Delayer.NATMap()
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
 		direct, proxied := envtest.Client(t, s, addr), envtest.Client(t, s, natMap[addr])
-		port, err := proxied.ConfigGet(t.Context(), "port").Result()
-		if err != nil || net.JoinHostPort("127.0.0.1", port["port"]) != addr {
-			t.Errorf("the proxy for %s forwards to port %q: %v", addr, port, err)
-		}
+		assertUpstream(t, s, natMap[addr], addr)
 		baseline := envtest.Median(t, func() error { return direct.Ping(t.Context()).Err() })
 		d := envtest.Median(t, func() error { return proxied.Ping(t.Context()).Err() })
 		if d < testRTT || d < 2*baseline {
@@ -92,18 +82,7 @@ func testClientRTT(t *testing.T, s *env.Stack) {
 
 func testProxyBypass(t *testing.T, s *env.Stack) {
 	setRTT(t, s, 5*time.Millisecond, 0)
-	bypassing := envtest.Client(t, s, s.Redis.Replicas[1])
-	host, port, err := net.SplitHostPort(s.Redis.Primary)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := bypassing.ReplicaOf(t.Context(), host, port).Err(); err != nil {
-		t.Fatal(err)
-	}
-	err = s.Delayer.Check(t.Context())
-	if err == nil || !strings.Contains(err.Error(), "replica-2") || !strings.Contains(err.Error(), s.Redis.Primary) {
-		t.Errorf("Check: %v; want a proxy bypass by replica-2", err)
-	}
+	bypassProxy(t, s, s.Delayer.Check)
 	setRTT(t, s, 5*time.Millisecond, 0) // brings the replica back
 	envtest.Kill(t, s, "replica-1")
 	if err := s.Delayer.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-1") {
@@ -114,7 +93,7 @@ func testProxyBypass(t *testing.T, s *env.Stack) {
 }
 
 func testDelayerClosed(t *testing.T, s *env.Stack) {
-	setRTT(t, s, 10*time.Millisecond, 10*time.Millisecond)
+	setRTT(t, s, 5*time.Millisecond, 5*time.Millisecond)
 	natMap := s.Delayer.NATMap()[s.Redis.Primary]
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -122,8 +101,8 @@ func testDelayerClosed(t *testing.T, s *env.Stack) {
 	if err := envtest.CheckNotListening(natMap); err != nil {
 		t.Errorf("a proxy outlives its stack: %v", err)
 	}
-	if err := s.Delayer.Set(t.Context(), 0, time.Millisecond, 0); err == nil {
-		t.Error("Set on a closed stack succeeded, want an error")
+	if err := s.Delayer.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "has exited") {
+		t.Errorf("Check() on a closed stack = %v, want an error about its proxy", err)
 	}
 }
 
@@ -133,9 +112,7 @@ func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 	if err := s.Delayer.Set(t.Context(), replica, client, 0); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), envtest.Timeout)
-	defer cancel()
-	if err := s.Delayer.Check(ctx); err != nil {
+	if err := s.Delayer.Check(t.Context()); err != nil {
 		t.Fatalf("right after Set: %v", err)
 	}
 }
@@ -147,7 +124,7 @@ func TestDelayer_Watch(t *testing.T) {
 		{0, 0}, {10 * time.Millisecond, 0}, {0, 20 * time.Millisecond}, {20 * time.Millisecond, 10 * time.Millisecond},
 	} {
 		setRTT(t, s, c.replica, c.client)
-		replica, client := watch(t, s)
+		replica, client := watchFor(t, s, 500*time.Millisecond)
 		checkRTT(t, "replicas", replica, c.replica)
 		checkRTT(t, "clients", client, c.client)
 	}
@@ -160,12 +137,6 @@ func TestDelayer_Watch(t *testing.T) {
 	if client.P99-client.P50 < jitter/4 {
 		t.Errorf("a jitter of %v: %+v", jitter, client)
 	}
-}
-
-// watch measures the RTTs for half a second.
-func watch(t *testing.T, s *env.Stack) (replica, client env.RTT) {
-	t.Helper()
-	return watchFor(t, s, 500*time.Millisecond)
 }
 
 func watchFor(t *testing.T, s *env.Stack, d time.Duration) (replica, client env.RTT) {

@@ -55,8 +55,7 @@ func setAndWait(t *testing.T, s *env.Stack, key string, timeout time.Duration) (
 // server closes its connections when a Sentinel changes its role.
 func replicationInfo(t *testing.T, s *env.Stack, addr string) (map[string]string, error) {
 	t.Helper()
-	text, err := envtest.Client(t, s, addr).Info(t.Context(), "replication").Result()
-	return env.ParseInfo(text), err
+	return env.ReadInfo(t.Context(), envtest.Client(t, s, addr), "replication")
 }
 
 // awaitFailover waits until every Sentinel announces a replica as the primary. It

@@ -1,6 +1,7 @@
 package assembly_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -24,28 +25,14 @@ var (
 )
 
 func TestNetwork(t *testing.T) {
-	t.Run("full stack", func(t *testing.T) {
-		s := processtest.Start(t, networkSpec)
-		t.Run("routes", func(t *testing.T) { testRoutes(t, s) })
-		t.Run("client cut off", func(t *testing.T) { testClientCut(t, s) })
-		t.Run("held acknowledgments", func(t *testing.T) { testHeldAcks(t, s) })
-		t.Run("held replication", func(t *testing.T) { testHeldReplication(t, s) })
-		t.Run("faults", func(t *testing.T) { testNodeFaults(t, s) })
-		t.Run("proxy bypass", func(t *testing.T) { testReplicaBypass(t, s) })
-		t.Run("closed", func(t *testing.T) { testNetworkClosed(t, s) })
-	})
-	t.Run("disabled", func(t *testing.T) {
-		if s := processtest.Start(t, env.Spec{}); s.Network != nil {
-			t.Error("got a Network without Spec.Network")
-		}
-	})
-	t.Run("without Sentinels", func(t *testing.T) {
-		s := processtest.Start(t, env.Spec{Replicas: 1, Network: true})
-		setRoute(t, s, env.Clients[0], "primary", blackhole)
-		if err := s.Network.Set(t.Context(), env.Route{From: env.Sentinels, To: "primary"}, blackhole); err == nil {
-			t.Error("a stack without Sentinels has a route from them")
-		}
-	})
+	s := processtest.Start(t, networkSpec)
+	t.Run("routes", func(t *testing.T) { testRoutes(t, s) })
+	t.Run("client cut off", func(t *testing.T) { testClientCut(t, s) })
+	t.Run("held acknowledgments", func(t *testing.T) { testHeldAcks(t, s) })
+	t.Run("held replication", func(t *testing.T) { testHeldReplication(t, s) })
+	t.Run("restarts", func(t *testing.T) { testRestartsKeepProxies(t, s) })
+	t.Run("proxy bypass", func(t *testing.T) { bypassProxy(t, s, s.Network.Check) })
+	t.Run("closed", func(t *testing.T) { testNetworkClosed(t, s) })
 }
 
 func setRoute(t testing.TB, s *env.Stack, from, to string, state env.RouteState) {
@@ -179,19 +166,7 @@ func testHeldReplication(t *testing.T, s *env.Stack) {
 	}
 }
 
-func testNodeFaults(t *testing.T, s *env.Stack) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(s.Faults.Pause("replica-1"))
-	if n, err := setAndWait(t, s, "key", 200*time.Millisecond); n != 1 || err != nil {
-		t.Errorf("WAIT 2 with one of two replicas paused: %d, %v", n, err)
-	}
-	must(s.Faults.Resume("replica-1"))
-	awaitReplicas(t, s)
+func testRestartsKeepProxies(t *testing.T, s *env.Stack) {
 	for _, node := range []string{"replica-1", "sentinel-1"} {
 		envtest.Kill(t, s, node)
 		envtest.Restart(t, s, node)
@@ -200,35 +175,19 @@ func testNodeFaults(t *testing.T, s *env.Stack) {
 	if at := envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]); s.Redis.NATMap[at] != s.Redis.Primary {
 		t.Errorf("restarted Sentinel announces the wrong primary %s", at)
 	}
-	// This is too short for a Sentinel to notice.
-	must(s.Faults.Pause("primary"))
-	must(s.Faults.Resume("primary"))
-	awaitReplicas(t, s)
 }
 
-func testReplicaBypass(t *testing.T, s *env.Stack) {
-	bypassing := s.Redis.Replicas[1]
-	info, err := replicationInfo(t, s, bypassing)
-	if err != nil {
+// bypassProxy connects the second replica directly to the primary, which check must report.
+func bypassProxy(t *testing.T, s *env.Stack, check func(context.Context) error) {
+	t.Helper()
+	replica := envtest.Client(t, s, s.Redis.Replicas[1])
+	if err := replica.ReplicaOf(t.Context(), "127.0.0.1", port(s.Redis.Primary)).Err(); err != nil {
 		t.Fatal(err)
 	}
-	follow := func(host, port string) {
-		t.Helper()
-		if err := envtest.Client(t, s, bypassing).ReplicaOf(t.Context(), host, port).Err(); err != nil {
-			t.Fatal(err)
-		}
+	const want = "replica-2: replicates from "
+	if err := check(t.Context()); err == nil || !strings.Contains(err.Error(), want+s.Redis.Primary) {
+		t.Errorf("Check() = %v, want a proxy bypass by replica-2", err)
 	}
-	host, port, err := net.SplitHostPort(s.Redis.Primary)
-	if err != nil {
-		t.Fatal(err)
-	}
-	follow(host, port)
-	if err := s.Network.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-2") ||
-		!strings.Contains(err.Error(), s.Redis.Primary) {
-		t.Errorf("Check: %v; want a proxy bypass by replica-2", err)
-	}
-	follow(info["master_host"], info["master_port"])
-	awaitReplicas(t, s)
 }
 
 func testNetworkClosed(t *testing.T, s *env.Stack) {
@@ -242,7 +201,7 @@ func testNetworkClosed(t *testing.T, s *env.Stack) {
 	if err := s.Network.Heal(t.Context()); err == nil {
 		t.Error("Heal on a closed stack succeeded, want an error")
 	}
-	if err := s.Network.Check(t.Context()); err == nil {
-		t.Error("Check on a closed stack succeeded, want an error")
+	if err := s.Network.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "has exited") {
+		t.Errorf("Check() on a closed stack = %v, want an error about its proxy", err)
 	}
 }

@@ -1,19 +1,17 @@
 package assembly_test
 
 import (
-	"database/sql"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
 	"lockcost/env/placement"
-
-	_ "github.com/go-sql-driver/mysql" // ledger driver
 )
 
 func TestProvider_FullStack(t *testing.T) { forEachProvider(t, testFullStack) }
@@ -61,12 +59,7 @@ func testReady(t *testing.T, s *env.Stack, services env.Services) {
 	if envtest.HasKey(t, s, s.Redis.Primary, "own") {
 		t.Error("the primary has a Redlock node's key")
 	}
-	db, err := sql.Open("mysql", s.Ledger)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB"); err != nil {
+	if err := env.ExecLedger(t.Context(), s.Ledger, "CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB"); err != nil {
 		t.Errorf("the ledger's user: %v", err)
 	}
 	if err := checkServices(t, s); err != nil {
@@ -101,25 +94,16 @@ func testInspect(t *testing.T, s *env.Stack) {
 // want are the servers' names without their numbers.
 func expectSettings(t *testing.T, s *env.Stack, want map[string]map[string]string) []env.Server {
 	t.Helper()
-	servers, err := env.Inspect(t.Context(), s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(servers) != len(s.Nodes) {
-		t.Fatalf("got %d servers, want %d", len(servers), len(s.Nodes))
-	}
+	servers := envtest.Inspect(t, s)
 	seen := map[string]bool{}
-	for i, v := range servers {
+	for _, v := range servers {
 		name, _, _ := strings.Cut(v.Name, "-")
 		seen[name] = true
-		if v.Name != s.Nodes[i].Name || strings.Trim(strings.TrimPrefix(v.Version, "Valkey ")[:1], "0123456789") != "" ||
-			len(v.Settings) == 0 {
-			t.Errorf("%s: %+v; want its name, a version and settings", s.Nodes[i].Name, v)
+		if !unicode.IsDigit(rune(strings.TrimPrefix(v.Version, "Valkey ")[0])) || len(v.Settings) == 0 {
+			t.Errorf("got %+v, want a version number and settings", v)
 		}
-		for setting, value := range want[name] {
-			if v.Settings[setting] != value {
-				t.Errorf("%s: %s is %q, want %q", v.Name, setting, v.Settings[setting], value)
-			}
+		if err := env.CheckFields(v.Settings, want[name]); err != nil {
+			t.Errorf("%s: %v", v.Name, err)
 		}
 	}
 	for name := range want {
@@ -133,15 +117,10 @@ func expectSettings(t *testing.T, s *env.Stack, want map[string]map[string]strin
 func testLedgerAccounts(t *testing.T, s *env.Stack) {
 	_, addr, _ := strings.Cut(s.Ledger, "@")
 	for _, user := range []string{"root", "lockcost", "nobody", "mariadb.sys"} {
-		db, err := sql.Open("mysql", user+"@"+addr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := db.Ping(); err == nil || !strings.Contains(err.Error(), "denied") &&
-			!strings.Contains(err.Error(), "locked") {
+		err := env.ExecLedger(t.Context(), user+"@"+addr)
+		if err == nil || !strings.Contains(err.Error(), "denied") && !strings.Contains(err.Error(), "locked") {
 			t.Errorf("%s without a password: %v", user, err)
 		}
-		_ = db.Close()
 	}
 }
 

@@ -5,11 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"lockcost/env"
 )
 
-func TestFindPrograms_RedisOverride(t *testing.T) {
+func TestFindRedis_Override(t *testing.T) {
 	fromFlag, fromEnv := filepath.Join(t.TempDir(), "valkey-server"), filepath.Join(t.TempDir(), "redis-server")
 	for _, path := range []string{fromFlag, fromEnv} {
 		if err := os.WriteFile(path, nil, 0o755); err != nil {
@@ -18,12 +16,12 @@ func TestFindPrograms_RedisOverride(t *testing.T) {
 	}
 	t.Setenv(redisVariable, fromEnv)
 	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
-		if p, err := findPrograms(env.Spec{}, override); p.redis != want {
-			t.Errorf("override %q: got %q, %v; want %q", override, p.redis, err, want)
+		if got, err := findRedis(override); got != want {
+			t.Errorf("override %q: got %q, %v; want %q", override, got, err, want)
 		}
 	}
 	for _, missing := range []string{"/no/redis-server", t.TempDir()} {
-		if _, err := findPrograms(env.Spec{}, missing); err == nil || !strings.Contains(err.Error(), missing) {
+		if _, err := findRedis(missing); err == nil || !strings.Contains(err.Error(), missing) {
 			t.Errorf("override %s: got %v, want an error that names it", missing, err)
 		}
 	}

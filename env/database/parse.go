@@ -1,0 +1,47 @@
+package database
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+var urlScheme = regexp.MustCompile(`^[A-Za-z0-9+]+://`)
+
+// Parse accepts postgres:// and mysql:// URLs, and the MySQL driver's own format,
+// user:password@tcp(host:port)/database.
+func Parse(dsn string) (Address, error) {
+	parse := parseMySQL
+	if urlScheme.MatchString(dsn) {
+		parse = parseURL
+	}
+	a, err := parse(dsn)
+	if err == nil && a.Database == "" {
+		return Address{}, errors.New("no database in the address: want " + Format)
+	}
+	return a, err
+}
+
+func parseURL(dsn string) (Address, error) {
+	// An unescaped delimiter would turn parts of the password into the host or database.
+	_, rest, _ := strings.Cut(dsn, "://")
+	if at := strings.LastIndex(rest, "@"); at >= 0 && strings.ContainsAny(rest[:at], "/?#") {
+		return Address{}, errEscaping
+	}
+	u, err := url.Parse(dsn)
+	if _, ok := errors.AsType[url.EscapeError](err); ok {
+		return Address{}, errEscaping
+	}
+	if err != nil {
+		return Address{}, errMalformed
+	}
+	switch u.Scheme {
+	case "postgres", "postgresql":
+		return parsePostgres(u)
+	case "mysql", "mariadb":
+		return parseMySQLURL(u)
+	}
+	return Address{}, fmt.Errorf("unsupported scheme %s://: want %s", u.Scheme, Format)
+}
