@@ -1,11 +1,15 @@
 package process
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"syscall"
 
 	"lockcost/env"
@@ -15,7 +19,7 @@ import (
 
 // host runs the servers of one stack as child processes.
 type host struct {
-	programs programs
+	redis    string // Provider.RedisServer
 	stackDir string // the stack's
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
@@ -23,15 +27,21 @@ type host struct {
 func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
 	inst.Dir = filepath.Join(h.stackDir, inst.Name)
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
-	u := &runner{inst: *inst, pin: h.pin, command: assembly.Command(*inst, kind, service)}
+	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
+	var err error
 	switch {
+	case service != nil:
+		u.program, err = service.Program()
 	case kind == env.KindLedger:
-		u.program = h.programs.ledger
-	case service == nil:
-		u.program = h.programs.redis
-	case service.Script == "":
-		u.command[0] = h.programs.services[service]
-		u.writeConfig = true
+		u.program, err = env.FindProgram("mariadbd", "mariadb-server-core")
+	default:
+		u.program, err = findRedis(h.redis)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if service != nil && service.Script == "" {
+		u.command[0], u.writeConfig = u.program, true
 	}
 	if err := os.Mkdir(inst.Dir, 0o700); err != nil {
 		return nil, err
@@ -39,8 +49,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	if kind != env.KindLedger && (service == nil || !service.Unprivileged) {
 		return u, nil
 	}
-	var err error
-	if u.credential, err = unprivileged(h.stackDir); err != nil {
+	if u.credential, err = unprivileged(); err != nil {
 		return nil, fmt.Errorf("dropping privileges: %w", err)
 	}
 	if u.credential == nil {
@@ -56,14 +65,15 @@ func (host) Close() error { return nil }
 type runner struct {
 	inst        env.Instance
 	command     []string
-	program     string              // for the command's script; "" if that needs none
+	program     string              // for the command's script
 	writeConfig bool                // write the configuration to a file instead of passing it to a script
 	credential  *syscall.Credential // nil for the current user
 	pin         []int
+	log         string // beside the server's directory, because some servers need an empty one
 }
 
 func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error) {
-	log, err := os.OpenFile(u.log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(u.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -91,17 +101,44 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	}, nil
 }
 
-// log returns the path of the server's log. It is beside the server's directory,
-// because some servers need an empty directory.
-func (u *runner) log() string { return u.inst.Dir + ".log" }
-
 // tailBytes is how much of a log is searched: Java writes long stack traces.
 const tailBytes = 64 << 10
 
 func (u *runner) Log() string {
-	raw, err := os.ReadFile(u.log())
-	if err != nil {
-		return ""
-	}
+	raw, _ := os.ReadFile(u.log)
 	return string(raw[max(0, len(raw)-tailBytes):])
+}
+
+// unprivileged returns the user for a server that refuses to run as root; nil
+// if we are not root.
+func unprivileged() (*syscall.Credential, error) {
+	if os.Geteuid() != 0 {
+		return nil, nil
+	}
+	u, err := user.Lookup("nobody")
+	if err != nil {
+		return nil, err
+	}
+	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
+	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
+	if err := errors.Join(errUID, errGID); err != nil {
+		return nil, fmt.Errorf("user nobody: %w", err)
+	}
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
+}
+
+// redisVariable names the program to run instead of redis-server.
+const redisVariable = "LOCKCOST_REDIS_SERVER"
+
+// findRedis returns the program to run as redis-server.
+func findRedis(override string) (string, error) {
+	override = cmp.Or(override, os.Getenv(redisVariable))
+	if override == "" {
+		return env.FindProgram("redis-server", "redis-server")
+	}
+	path, err := exec.LookPath(override)
+	if err != nil {
+		return "", fmt.Errorf("--redis-server or $%s: %w", redisVariable, err)
+	}
+	return filepath.Abs(path)
 }
