@@ -9,6 +9,9 @@ import (
 	"lockcost/workloads/pool"
 )
 
+// ErrMint means that the lock was released again because no token could be issued.
+var ErrMint = errors.New("no fencing token for the lock")
+
 // Class is a category of errors. Besides the constants, a service may use its own error
 // codes, such as Redis's "readonly". The values appear in stored results.
 type Class string

@@ -25,6 +25,9 @@ func TestClassOf_AndKind(t *testing.T) {
 		{context.DeadlineExceeded, Timeout, "timeout"},
 		{HeldUntil(timeout), "held", "held"},
 		{&Error{Service: "etcd", Class: Canceled, Err: context.Canceled}, Canceled, "canceled"},
+		{context.Canceled, Canceled, "canceled"},
+		{fmt.Errorf("locking: %w", errors.Join(ErrUnreplicated, context.DeadlineExceeded)), "unreplicated", "unreplicated"},
+		{fmt.Errorf("unlocking: %w", ErrLost), "lost", "lost"},
 		{errors.New("timeout"), Other, "other"},
 	} {
 		if class, kind := ClassOf(c.err), Kind(c.err); class != c.class || kind != c.kind {

@@ -12,9 +12,6 @@ type Minter interface {
 	Mint(ctx context.Context) (uint64, error)
 }
 
-// ErrMint means that the lock was released again because no token could be issued.
-var ErrMint = errors.New("no fencing token for the lock")
-
 type mintingLocker struct {
 	locker Locker
 	minter Minter

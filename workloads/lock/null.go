@@ -9,15 +9,17 @@ import (
 // loop.
 type Null struct{}
 
-var _ Locker = Null{}
-
 // TryLock always grants.
 func (Null) TryLock(context.Context, string, time.Duration) (Lease, error) {
 	return nullLease{}, nil
 }
 
-type nullLease struct{}
+// BareLease can be embedded in a Lease that has no token and is not monitored.
+type BareLease struct{}
 
-func (nullLease) Token() uint64                { return 0 }
-func (nullLease) Alive() context.Context       { return nil }
+func (BareLease) Token() uint64          { return 0 }
+func (BareLease) Alive() context.Context { return nil }
+
+type nullLease struct{ BareLease }
+
 func (nullLease) Unlock(context.Context) error { return nil }

@@ -2,6 +2,7 @@ package lock
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"lockcost/env"
@@ -70,4 +71,17 @@ type Observer interface {
 	// escaped.
 	Locks(ctx context.Context) ([]string, error)
 	Close()
+}
+
+// Probe takes the lock key and releases it. It is no error if another client is probing at
+// the same time.
+func Probe(ctx context.Context, locker Locker, key string) error {
+	lease, err := locker.TryLock(ctx, key, time.Second)
+	if errors.Is(err, ErrHeld) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return lease.Unlock(ctx)
 }

@@ -6,13 +6,9 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"strings"
-	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -29,13 +25,9 @@ import (
 // connection to each member.
 type Client struct {
 	*session.Client
-	etcd    *clientv3.Client
-	name    string // the members, for messages
-	user    string
-	prefix  string
-	ttl     int64           // seconds
-	closing context.Context // ends the library's goroutines
-	cancel  context.CancelFunc
+	etcd   *clientv3.Client
+	name   string // the members, for messages
+	prefix string
 }
 
 // Keepalive pings detect an unresponsive member. The interval is gRPC's minimum.
@@ -55,24 +47,17 @@ var reconnectBackoff = backoff.Config{BaseDelay: 20 * time.Millisecond, Multipli
 // The lease's TTL is rounded up to whole seconds, and etcd enforces a minimum of 1.5 election
 // timeouts. 0 means session.DefaultTTL.
 func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
-	c := &Client{
-		name: strings.Join(access.Addrs, ", "), user: access.Username, prefix: o.Prefix,
-		ttl: int64((cmp.Or(o.TTL, session.DefaultTTL) + time.Second - 1) / time.Second),
-	}
-	c.closing, c.cancel = context.WithCancel(context.Background())
+	c := &Client{name: strings.Join(access.Addrs, ", "), prefix: o.Prefix}
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()
-	err := c.connect(ctx, access)
-	var first session.Session
-	if err == nil {
-		first, err = c.openSession(ctx)
+	var err error
+	if c.etcd, err = connect(ctx, access); err != nil {
+		return nil, fmt.Errorf("cannot use etcd at %s: %w", c.name, classify(err))
 	}
+	first, err := openSession(ctx, c.etcd, o)
 	if err != nil {
-		c.cancel()
-		if c.etcd != nil {
-			c.etcd.Close()
-		}
-		return nil, fmt.Errorf("cannot use etcd at %s: %w%s", c.name, err, unreachable(access.Addrs))
+		c.etcd.Close()
+		return nil, fmt.Errorf("cannot use etcd at %s: %w", c.name, err)
 	}
 	c.Client = session.New(first, session.Service{
 		Name: "etcd at " + c.name,
@@ -80,38 +65,16 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 			// Time out early, so that a retry can avoid a paused member.
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			return c.openSession(ctx)
+			return openSession(ctx, c.etcd, o)
 		},
-		Undo: c.undo, Batch: undoBatch,
 		MayHaveWritten: mayHaveWritten, Classify: classify, SessionGone: leaseGone,
 	})
 	return c, nil
 }
 
-// unreachable describes the endpoints that cannot be dialed, because the library only
-// reports a timeout.
-func unreachable(endpoints []string) string {
-	reasons := make([]string, len(endpoints))
-	var wg sync.WaitGroup
-	for i, endpoint := range endpoints {
-		wg.Go(func() {
-			conn, err := net.DialTimeout("tcp", endpoint, probeTimeout)
-			if err != nil {
-				reasons[i] = "; " + err.Error()
-				return
-			}
-			conn.Close()
-		})
-	}
-	wg.Wait()
-	return strings.Join(reasons, "")
-}
-
-const probeTimeout = 500 * time.Millisecond
-
 // connect creates the library's client. It connects only to authenticate. The scheme
 // of each endpoint tells the library whether to use TLS.
-func (c *Client) connect(ctx context.Context, access env.Access) error {
+func connect(ctx context.Context, access env.Access) (*clientv3.Client, error) {
 	scheme := "http://"
 	if access.TLS != nil {
 		scheme = "https://"
@@ -120,54 +83,70 @@ func (c *Client) connect(ctx context.Context, access env.Access) error {
 	for i, endpoint := range access.Addrs {
 		endpoints[i] = scheme + endpoint
 	}
-	var err error
-	done := make(chan struct{})
-	go func() { // clientv3.New takes no deadline for authentication
-		defer close(done)
-		c.etcd, err = clientv3.New(clientv3.Config{
-			Endpoints:            endpoints,
-			Username:             access.Username,
-			Password:             access.Password,
-			TLS:                  access.TLS,
-			DialTimeout:          session.DialTimeout,
-			DialKeepAliveTime:    pingInterval,
-			DialKeepAliveTimeout: pingTimeout,
-			PermitWithoutStream:  true,
-			Context:              c.closing,
-			Logger:               zap.NewNop(),
-			DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: reconnectBackoff, MinConnectTimeout: session.DialTimeout,
-			})},
-		})
-	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
-		c.cancel() // aborts authentication
-		<-done
-	}
-	if err != nil {
-		return classify(err)
-	}
-	return nil
+	lifetime, abort := context.WithCancel(context.Background())
+	defer context.AfterFunc(ctx, abort)() // clientv3.New takes no deadline for authentication
+	return clientv3.New(clientv3.Config{
+		Endpoints:            endpoints,
+		Username:             access.Username,
+		Password:             access.Password,
+		TLS:                  access.TLS,
+		DialTimeout:          session.DialTimeout,
+		DialKeepAliveTime:    pingInterval,
+		DialKeepAliveTimeout: pingTimeout,
+		PermitWithoutStream:  true,
+		Context:              lifetime,
+		Logger:               zap.NewNop(),
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: reconnectBackoff, MinConnectTimeout: session.DialTimeout,
+		})},
+	})
 }
 
 // Close revokes the lease, which releases all locks, and closes the connections. If etcd
 // does not respond within session.ResolveTimeout, the lease is left to expire.
 func (c *Client) Close() error {
+	defer c.etcd.Close() // it returns context.Canceled even if all went well
 	last, alive := c.Stop()
-	defer c.cancel()
-	var revokeErr error
-	if alive {
-		ctx, cancel := context.WithTimeout(context.Background(), session.ResolveTimeout)
-		defer cancel()
-		if _, err := c.etcd.Revoke(ctx, last.(*lease).id); err != nil && !leaseGone(err) {
-			revokeErr = fmt.Errorf("revoking the lease on etcd at %s (it will expire): %w", c.name, classify(err))
-		}
+	if !alive {
+		return nil
 	}
-	// The library returns context.Canceled from a normal Close.
-	if err := c.etcd.Close(); err != nil && !errors.Is(err, context.Canceled) {
-		return errors.Join(revokeErr, fmt.Errorf("closing connections to etcd at %s: %w", c.name, err))
+	ctx, cancel := context.WithTimeout(context.Background(), session.ResolveTimeout)
+	defer cancel()
+	if _, err := c.etcd.Revoke(ctx, last.(*lease).id); err != nil && !leaseGone(err) {
+		return fmt.Errorf("revoking the lease on etcd at %s (it will expire): %w", c.name, classify(err))
 	}
-	return revokeErr
+	return nil
+}
+
+// Minter returns a minter that costs one quorum write per token. Its key persists until
+// RemoveAll.
+func (c *Client) Minter() lock.Minter { return c }
+
+// Mint returns the revision of a write to the counter. A lost reply leaves a gap in the sequence.
+func (c *Client) Mint(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
+	defer cancel()
+	counter := c.prefix + "/counter" // no escaped key begins with a slash
+	reply, err := c.etcd.Put(ctx, counter, "")
+	if err != nil {
+		return 0, fmt.Errorf("writing %s on etcd at %s: %w", counter, c.name, classify(err))
+	}
+	return uint64(reply.Header.Revision), nil
+}
+
+// Check verifies the quorum and the permissions by taking a lock.
+func (c *Client) Check(ctx context.Context) error {
+	err := lock.Probe(ctx, c, "/check")
+	if lock.ClassOf(err) == lock.NoPerm {
+		return fmt.Errorf("%w; try etcdctl role grant-permission ROLE readwrite --prefix %s", err, c.prefix)
+	}
+	return err
+}
+
+// RemoveAll deletes every key below the prefix, including locks that are held.
+func (c *Client) RemoveAll(ctx context.Context) error {
+	if _, err := c.etcd.Delete(ctx, c.prefix, clientv3.WithPrefix()); err != nil {
+		return fmt.Errorf("removing keys %s* from etcd at %s: %w", c.prefix, c.name, classify(err))
+	}
+	return nil
 }

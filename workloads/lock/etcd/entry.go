@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"net/url"
 	"strconv"
 
@@ -26,13 +25,9 @@ type entry struct {
 // lock's keys are below another's.
 func (s *lease) Entry(key string, number uint64) session.Entry {
 	id := strconv.FormatInt(int64(s.id), 16) + "-" + strconv.FormatUint(number, 36)
-	dir := s.client.prefix + url.PathEscape(key) + "/"
-	return &entry{lease: s, dir: dir, name: dir + id, tombstone: s.client.tombstones() + id}
+	dir := s.prefix + url.PathEscape(key) + "/"
+	return &entry{lease: s, dir: dir, name: dir + id, tombstone: s.prefix + "/abandoned/" + id}
 }
-
-// tombstones and counter cannot collide with an escaped key.
-func (c *Client) tombstones() string { return c.prefix + "/abandoned/" }
-func (c *Client) counter() string    { return c.prefix + "/counter" }
 
 // Token returns the key's create revision.
 func (e *entry) Token() uint64 { return uint64(e.revision) }
@@ -43,7 +38,7 @@ func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err erro
 	if ifEmpty {
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(e.dir), "=", 0).WithPrefix())
 	}
-	reply, err := e.client.etcd.Txn(ctx).If(conditions...).
+	reply, err := e.etcd.Txn(ctx).If(conditions...).
 		Then(clientv3.OpPut(e.name, "", clientv3.WithLease(e.id)), clientv3.OpGet(e.dir, clientv3.WithFirstCreate()...)).
 		Else(clientv3.OpGet(e.name)).
 		Commit()
@@ -69,7 +64,7 @@ func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err erro
 // Predecessor takes one round trip.
 func (e *entry) Predecessor(ctx context.Context) (string, error) {
 	earlier := append(clientv3.WithLastCreate(), clientv3.WithMaxCreateRev(e.revision-1))
-	reply, err := e.client.etcd.Txn(ctx).Then(clientv3.OpGet(e.name), clientv3.OpGet(e.dir, earlier...)).Commit()
+	reply, err := e.etcd.Txn(ctx).Then(clientv3.OpGet(e.name), clientv3.OpGet(e.dir, earlier...)).Commit()
 	if err != nil {
 		return "", err
 	}
@@ -88,7 +83,7 @@ func (e *entry) Predecessor(ctx context.Context) (string, error) {
 func (e *entry) Watch(ctx context.Context, name string) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
-	for reply := range e.client.etcd.Watch(ctx, name, clientv3.WithRev(e.readRevision+1), clientv3.WithFilterPut()) {
+	for reply := range e.etcd.Watch(ctx, name, clientv3.WithRev(e.readRevision+1), clientv3.WithFilterPut()) {
 		if len(reply.Events) > 0 || reply.Err() != nil {
 			return
 		}
@@ -97,7 +92,7 @@ func (e *entry) Watch(ctx context.Context, name string) {
 
 // Dequeue takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
-	reply, err := e.client.etcd.Txn(ctx).
+	reply, err := e.etcd.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(e.name), "=", e.revision)).
 		Then(clientv3.OpDelete(e.name)).
 		Commit()
@@ -107,35 +102,12 @@ func (e *entry) Dequeue(ctx context.Context) error {
 	return err
 }
 
-// undoBatch is how many entries are undone in one transaction. etcd allows 128
-// operations.
-const undoBatch = 60
-
-// undo deletes the keys of attempts and writes tombstones. Without a tombstone,
-// a delayed request could create the key again, for example in a member that
-// was stopped and continues later. Nobody would release that lock while the
-// session lives. The tombstones disappear with the session.
-func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
-	ctx, cancel := context.WithTimeout(ctx, session.ResolveTimeout)
-	defer cancel()
-	var ops []clientv3.Op
-	for _, item := range entries {
-		e := item.(*entry)
-		ops = append(ops, clientv3.OpDelete(e.name), clientv3.OpPut(e.tombstone, "", clientv3.WithLease(e.id)))
-	}
-	_, err := c.etcd.Txn(ctx).Then(ops...).Commit()
-	errs := make([]error, len(entries))
-	for i, item := range entries {
-		errs[i] = err
-		if !leaseGone(err) || item.Expired() {
-			continue
-		}
-		// If one of the leases is gone, the whole transaction fails, so try
-		// each entry alone.
-		if _, errs[i] = c.etcd.Txn(ctx).Then(ops[2*i], ops[2*i+1]).Commit(); leaseGone(errs[i]) {
-			item.Expire(errors.New("etcd lease not found"))
-			errs[i] = nil
-		}
-	}
-	return errs
+// Undo deletes the key and writes a tombstone. Without it, a delayed request could create
+// the key again, for example in a member that was stopped and continues later. Nobody would
+// release that lock while the session lives. The tombstone disappears with the session.
+func (e *entry) Undo(ctx context.Context) error {
+	_, err := e.etcd.Txn(ctx).
+		Then(clientv3.OpDelete(e.name), clientv3.OpPut(e.tombstone, "", clientv3.WithLease(e.id))).
+		Commit()
+	return err
 }

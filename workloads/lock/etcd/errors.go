@@ -24,10 +24,10 @@ func classify(err error) error { return &lock.Error{Service: "etcd", Class: clas
 // classOf returns the class of an error of the library. A timeout on the server
 // arrives as Unavailable.
 func classOf(err error) lock.Class {
-	switch {
-	case errors.Is(err, context.Canceled):
+	switch code := codeOf(err); {
+	case errors.Is(err, context.Canceled), code == codes.Canceled:
 		return lock.Canceled
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded), code == codes.DeadlineExceeded:
 		return lock.Timeout
 	case leaseGone(err):
 		return lock.SessionLost
@@ -39,23 +39,12 @@ func classOf(err error) lock.Class {
 		return noLeader
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return noSpace
-	case errors.Is(err, rpctypes.ErrPermissionDenied):
+	case code == codes.PermissionDenied:
 		return lock.NoPerm
-	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty),
-		errors.Is(err, rpctypes.ErrInvalidAuthToken):
+	case code == codes.Unauthenticated, errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):
 		return lock.NoAuth
-	}
-	switch codeOf(err) {
-	case codes.Canceled:
-		return lock.Canceled
-	case codes.DeadlineExceeded:
-		return lock.Timeout
-	case codes.Unavailable:
+	case code == codes.Unavailable:
 		return lock.Unavailable
-	case codes.PermissionDenied:
-		return lock.NoPerm
-	case codes.Unauthenticated:
-		return lock.NoAuth
 	}
 	return lock.ErrorReply
 }

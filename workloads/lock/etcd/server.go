@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -18,13 +18,15 @@ import (
 	"lockcost/env"
 )
 
+const release = "v3.7.3" // as in env/etcd/go.mod
+
 // Servers describes the members of an etcd cluster.
 var Servers = &env.Service{
 	Name: "etcd", Title: "etcd", Port: "2379", MaxNodes: 7,
 	Scheme: "http", TLSScheme: "https",
 	PeerPorts: 1, PeerProxy: true,
 	Program: program, Arguments: []string{"--config-file"},
-	Image: "quay.io/coreos/etcd:v3.7.3", Volume: "/var/lib/etcd", // the version in env/etcd/go.mod
+	Image: "quay.io/coreos/etcd:" + release, Volume: "/var/lib/etcd",
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
 	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect,
 	Hints: map[string]string{
@@ -39,23 +41,12 @@ var Servers = &env.Service{
 	},
 }
 
-// program returns an installed etcd, or else the latest one that make deps has
-// built.
+// program returns an installed etcd, or else the one that make deps has built.
 func program() (string, error) {
 	path, err := env.FindProgram("etcd", "etcd-server")
-	if err == nil {
-		return path, nil
-	}
-	cache, ok := env.CacheDir()
-	if !ok {
-		return "", err
-	}
-	var last time.Time
-	built, _ := filepath.Glob(filepath.Join(cache, "lockcost", "bin", "etcd-v*"))
-	for _, b := range built {
-		i, statErr := os.Stat(b)
-		if statErr == nil && i.Mode()&0o111 != 0 && i.ModTime().After(last) {
-			path, last, err = b, i.ModTime(), nil
+	if cache, ok := env.CacheDir(); ok && err != nil {
+		if built, notBuilt := exec.LookPath(filepath.Join(cache, "lockcost", "bin", "etcd-"+release)); notBuilt == nil {
+			return built, nil
 		}
 	}
 	return path, err
@@ -198,25 +189,12 @@ func Call(ctx context.Context, access env.Access, addr, path string, request, re
 }
 
 func exchange(ctx context.Context, access env.Access, addr, path, token string, request, reply any) error {
-	text, err := get(ctx, access, addr, path, token, request)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(text, reply); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return nil
-}
-
-func get(ctx context.Context, access env.Access, addr, path, token string, request any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
 	method, body, scheme := http.MethodGet, []byte(nil), "http://"
 	if request != nil {
 		method = http.MethodPost
 		var err error
 		if body, err = json.Marshal(request); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if access.TLS != nil {
@@ -224,7 +202,7 @@ func get(ctx context.Context, access env.Access, addr, path, token string, reque
 	}
 	req, err := http.NewRequestWithContext(ctx, method, scheme+addr+path, bytes.NewReader(body))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if token != "" {
 		req.Header.Set("Authorization", token)
@@ -232,15 +210,18 @@ func get(ctx context.Context, access env.Access, addr, path, token string, reque
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: access.TLS.Clone(), DisableKeepAlives: true}}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxReplyBytes))
 	if err == nil && resp.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(string(text)))
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	if err == nil {
+		err = json.Unmarshal(text, reply)
 	}
-	return text, nil
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -22,26 +23,27 @@ const minBackoff = 20 * time.Millisecond
 // a single stream, and takes 13 s to notice that this member is paused.
 type lease struct {
 	*session.Lifetime
-	client *Client
+	etcd   *clientv3.Client
+	prefix string
 	id     clientv3.LeaseID
 }
 
 // openSession gets a lease in one round trip.
-func (c *Client) openSession(ctx context.Context) (session.Session, error) {
+func openSession(ctx context.Context, etcd *clientv3.Client, o lock.Options) (session.Session, error) {
 	sentAt := time.Now()
-	granted, err := c.etcd.Grant(ctx, c.ttl)
+	granted, err := etcd.Grant(ctx, int64((cmp.Or(o.TTL, session.DefaultTTL)+time.Second-1)/time.Second))
 	if err != nil {
 		return nil, classify(err)
 	}
 	ttl := time.Duration(granted.TTL) * time.Second // may be more than we asked for
-	s := &lease{Lifetime: session.NewLifetime(sentAt, ttl), client: c, id: granted.ID}
-	go c.keepAlive(s, ttl)
+	s := &lease{Lifetime: session.NewLifetime(sentAt, ttl), etcd: etcd, prefix: o.Prefix, id: granted.ID}
+	go s.keepAlive(ttl)
 	return s, nil
 }
 
 // keepAlive renews the lease until the session expires.
-func (c *Client) keepAlive(s *lease, ttl time.Duration) {
-	defer c.revoke(s, ttl)
+func (s *lease) keepAlive(ttl time.Duration) {
+	defer s.revoke(ttl)
 	ticker := time.NewTicker(ttl / 3)
 	defer ticker.Stop()
 	for {
@@ -50,7 +52,7 @@ func (c *Client) keepAlive(s *lease, ttl time.Duration) {
 			return
 		case <-ticker.C:
 		}
-		for !c.renew(s, ttl) && !s.Expired() {
+		for !s.renew(ttl) && !s.Expired() {
 			session.Sleep(s.Alive(), minBackoff)
 		}
 	}
@@ -58,15 +60,15 @@ func (c *Client) keepAlive(s *lease, ttl time.Duration) {
 
 // revoke retries revoking an expired session's lease for one TTL. If only the local clock
 // expired the session, etcd may still hold its orphaned locks.
-func (c *Client) revoke(s *lease, ttl time.Duration) {
+func (s *lease) revoke(ttl time.Duration) {
 	if errors.Is(context.Cause(s.Alive()), lock.ErrClosed) {
 		return // Close revokes the lease
 	}
-	ctx, cancel := context.WithTimeout(c.closing, ttl)
+	ctx, cancel := context.WithTimeout(s.etcd.Ctx(), ttl)
 	defer cancel()
 	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, time.Second) {
 		reqCtx, cancel := context.WithTimeout(ctx, time.Second)
-		_, err := c.etcd.Revoke(reqCtx, s.id)
+		_, err := s.etcd.Revoke(reqCtx, s.id)
 		cancel()
 		if err == nil || leaseGone(err) {
 			return
@@ -77,11 +79,11 @@ func (c *Client) revoke(s *lease, ttl time.Duration) {
 
 // renew reports whether the leader renewed the lease. Its short timeout leaves time to
 // retry on another member.
-func (c *Client) renew(s *lease, ttl time.Duration) bool {
+func (s *lease) renew(ttl time.Duration) bool {
 	ctx, cancel := context.WithTimeout(s.Alive(), ttl/6)
 	defer cancel()
 	sentAt := time.Now()
-	_, err := c.etcd.KeepAliveOnce(ctx, s.id)
+	_, err := s.etcd.KeepAliveOnce(ctx, s.id)
 	switch {
 	case err == nil:
 		s.Renew(sentAt)

@@ -4,10 +4,8 @@ package postgres
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -82,23 +80,6 @@ func Open(ctx context.Context, access env.Access, workers int) (*Client, error) 
 	return c, nil
 }
 
-// dsn contains everything that the driver would otherwise look up in files and
-// in variables such as PGHOST.
-func dsn(addr string) string {
-	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
-}
-
-func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
-	c.User, c.Password = access.Username, access.Password
-	if access.TLS != nil {
-		c.TLSConfig = access.TLS.Clone()
-		if c.TLSConfig.ServerName == "" {
-			c.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
-		}
-		c.TLSConfig.MinVersion = tls.VersionTLS12
-	}
-}
-
 func (c *Client) open(ctx context.Context) (release func(), err error) {
 	conn, err := c.pool.Acquire(ctx)
 	if err != nil {
@@ -150,7 +131,7 @@ func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Co
 	conn, err := c.pool.Acquire(ctx)
 	if err == nil {
 		if err = query(conn); err == nil {
-			return &lease{c, conn, key}, nil
+			return &lease{client: c, conn: conn, key: key}, nil
 		}
 		if !errors.Is(err, lock.ErrHeld) {
 			_ = conn.Conn().Close(ctx) // an advisory lock survives a failed statement
@@ -166,17 +147,12 @@ func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Co
 
 // lease is a lock with the connection that it belongs to.
 type lease struct {
+	lock.BareLease // nobody reads from the connection while the lock is held
+
 	client *Client
 	conn   *pgxpool.Conn
 	key    string
 }
-
-// Token is 0: PostgreSQL has no tokens.
-func (l *lease) Token() uint64 { return 0 }
-
-// Alive returns nil, because nobody reads from the connection while the lock is
-// held.
-func (l *lease) Alive() context.Context { return nil }
 
 // Unlock makes one round trip. It returns ErrLost if the server has closed the
 // connection, because the lock ended with it.
@@ -226,17 +202,11 @@ func (c *Client) Minter() lock.Minter { return nil }
 
 // Check takes a lock and releases it.
 func (c *Client) Check(ctx context.Context) error {
-	lease, err := c.TryLock(ctx, "lockcost check "+c.name, resolveTimeout)
+	err := lock.Probe(ctx, c, "lockcost check "+c.name)
 	if pgErr := (*pgconn.PgError)(nil); errors.As(err, &pgErr) && pgErr.Code == undefinedObject {
 		return fmt.Errorf("PostgreSQL at %s has no idle_session_timeout: version 14 or later is required: %w", c.name, err)
 	}
-	if errors.Is(err, lock.ErrHeld) { // another client is checking at the same time
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return lease.Unlock(ctx)
+	return err
 }
 
 // RemoveAll does nothing, because locks end with their connections.

@@ -70,6 +70,22 @@ func config(v env.Instance, c env.Ensemble) string {
 	}, "\n") + "\n"
 }
 
+// dsn contains everything that the driver would otherwise look up in files and
+// in variables such as PGHOST.
+func dsn(addr string) string {
+	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
+}
+
+func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
+	c.User, c.Password = access.Username, access.Password
+	if access.TLS != nil {
+		c.TLSConfig = access.TLS.Clone()
+		if c.TLSConfig.ServerName == "" {
+			c.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
+		}
+	}
+}
+
 // queryRow reads one row over a new connection.
 func queryRow(ctx context.Context, access env.Access, addr, query string, dest ...any) error {
 	config, err := pgx.ParseConfig(dsn(addr))

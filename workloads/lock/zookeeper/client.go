@@ -17,52 +17,73 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"lockcost/env"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/internal/session"
 )
-
-// Config configures a Client.
-type Config struct {
-	Servers []string // host:port, resolved on every dial
-	Root    string   // parent of all znodes
-	// SessionTimeout is the requested timeout. By default, servers clamp it to between 2 and
-	// 20 ticks. 0 means session.DefaultTTL.
-	SessionTimeout time.Duration
-}
 
 // Client has one session with a ZooKeeper ensemble, over one connection to one
 // of its servers. It opens another session when this one ends.
 type Client struct {
 	*session.Client
-	config Config // with its defaults filled in
-	name   string // the servers, for messages
-	seed   string // random; the first part of each attempt's GUID
+	servers []string // host:port, resolved on every dial
+	name    string   // the servers, for messages
+	root    string
+	timeout time.Duration
 }
 
-var _ lock.Client = (*Client)(nil)
+// root returns the parent znode for a key prefix.
+func root(prefix string) string { return "/" + strings.TrimSuffix(prefix, ":") }
 
-var openACL = zk.WorldACL(zk.PermAll)
-
-// Open opens a session. It takes at most session.DialTimeout.
-func Open(ctx context.Context, config Config) (*Client, error) {
-	switch {
-	case len(config.Servers) == 0:
+// Open opens a session within session.DialTimeout. By default, servers clamp its TTL to between
+// 2 and 20 ticks. 0 means session.DefaultTTL.
+func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
+	if len(access.Addrs) == 0 {
 		return nil, errors.New("ZooKeeper client: no servers")
-	case !strings.HasPrefix(config.Root, "/") || strings.HasSuffix(config.Root, "/"):
-		return nil, fmt.Errorf("ZooKeeper client: invalid root %q, want a path such as /lockcost", config.Root)
 	}
-	config.SessionTimeout = cmp.Or(config.SessionTimeout, session.DefaultTTL)
-	c := &Client{config: config, name: strings.Join(config.Servers, ", "), seed: rand.Text()[:24]}
+	c := &Client{
+		servers: access.Addrs, name: strings.Join(access.Addrs, ", "), root: root(o.Prefix),
+		timeout: cmp.Or(o.TTL, session.DefaultTTL),
+	}
 	first, err := c.openSession(ctx)
 	if err != nil {
 		return nil, err
 	}
 	c.Client = session.New(first, session.Service{
-		Name: "ZooKeeper at " + c.name, Open: c.openSession, Undo: c.undo, Batch: undoBatch,
+		Name: "ZooKeeper at " + c.name, Open: c.openSession,
 		MayHaveWritten: mayHaveWritten, Classify: classify,
 		SessionGone: func(err error) bool { return errors.Is(err, zk.ErrSessionExpired) },
 	})
 	return c, nil
+}
+
+// openSession opens a session. It takes at most session.DialTimeout.
+func (c *Client) openSession(ctx context.Context) (session.Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
+	defer cancel()
+	s := &connection{
+		// Until the session exists, nothing can expire.
+		Lifetime:  session.NewLifetime(time.Now(), session.DialTimeout+c.timeout),
+		root:      c.root,
+		seed:      rand.Text()[:24],
+		closed:    make(chan struct{}),
+		connected: make(chan struct{}),
+	}
+	servers := newHostProvider(s, c.servers, c.timeout)
+	conn, _, err := zk.Connect(c.servers, c.timeout,
+		zk.WithLogger(nopLogger{}), zk.WithLogInfo(false),
+		zk.WithHostProvider(servers), zk.WithDialer(servers.dial), zk.WithEventCallback(s.handleEvent))
+	if err != nil {
+		return nil, fmt.Errorf("ZooKeeper at %s: %w", c.name, err)
+	}
+	s.conn = conn
+	go s.closeOnExpiry()
+	if err := s.awaitConnected(ctx); err != nil {
+		s.Expire(lock.ErrClosed)
+		return nil, fmt.Errorf("cannot use ZooKeeper at %s: %w", c.name, classify(err))
+	}
+	go s.keepAlive(c.timeout / 6)
+	return s, nil
 }
 
 // Close ends the session with all its locks, and closes the connection. It

@@ -30,13 +30,9 @@ const (
 	maxDialBackoff = 500 * time.Millisecond
 )
 
-func newHostProvider(s *connection, config Config) *hostProvider {
+func newHostProvider(s *connection, servers []string, timeout time.Duration) *hostProvider {
 	return &hostProvider{
-		session: s,
-		servers: config.Servers,
-		timeout: config.SessionTimeout,
-		next:    rand.N(len(config.Servers)),
-		backoff: minDialBackoff,
+		session: s, servers: servers, timeout: timeout, next: rand.N(len(servers)), backoff: minDialBackoff,
 	}
 }
 

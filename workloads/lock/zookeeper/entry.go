@@ -35,8 +35,8 @@ func (s *connection) Entry(key string, number uint64) session.Entry {
 	if name == "." || name == ".." { // not allowed in ZooKeeper's paths
 		name = "%2E" + name[1:]
 	}
-	guid := s.client.seed + strconv.FormatUint(number, 36)
-	return &entry{connection: s, dir: s.client.config.Root + "/" + name, prefix: "_c_" + guid + lockInfix}
+	guid := s.seed + strconv.FormatUint(number, 36)
+	return &entry{connection: s, dir: s.root + "/" + name, prefix: "_c_" + guid + lockInfix}
 }
 
 // Token returns the znode's czxid.
@@ -129,37 +129,19 @@ func (e *entry) Watch(ctx context.Context, name string) {
 
 // Dequeue takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
-	_, err := await(ctx, e.connection, func() (struct{}, error) {
-		return struct{}{}, e.conn.Delete(e.dir+"/"+e.node, -1)
-	})
+	err := e.delete(ctx, e.dir+"/"+e.node)
 	if errors.Is(err, zk.ErrNoNode) {
 		return session.ErrEntryGone
 	}
 	return err
 }
 
-// undoBatch is how many entries are undone at the same time.
-const undoBatch = 32
-
-// undo deletes the entries' znodes concurrently, within session.ResolveTimeout.
-func (c *Client) undo(ctx context.Context, entries []session.Entry) []error {
-	ctx, cancel := context.WithTimeout(ctx, session.ResolveTimeout)
-	defer cancel()
-	errs := make([]error, len(entries))
-	var wg sync.WaitGroup
-	for i, item := range entries {
-		wg.Go(func() { errs[i] = item.(*entry).undo(ctx) })
-	}
-	wg.Wait()
-	return errs
-}
-
-// undo deletes our node. If the reply to its creation was lost, undo first
+// Undo deletes our node. If the reply to its creation was lost, Undo first
 // waits until the library reports the end of the request. After that it can no
 // longer be executed, because the servers refuse requests from a connection
 // that the session has left. So the node either exists, and we find it by its
 // GUID, or it never will.
-func (e *entry) undo(ctx context.Context) error {
+func (e *entry) Undo(ctx context.Context) error {
 	if e.created != nil {
 		select {
 		case o := <-e.created:
@@ -213,14 +195,6 @@ func (s *connection) create(ctx context.Context, name string, flags int32) error
 		}
 	}
 	return ignore(err, zk.ErrNodeExists)
-}
-
-// ignore returns nil if err matches target, and err otherwise.
-func ignore(err, target error) error {
-	if errors.Is(err, target) {
-		return nil
-	}
-	return err
 }
 
 // nodeBefore returns the node in children that is just before own; "" if own is

@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/go-zookeeper/zk"
 
@@ -56,4 +57,23 @@ func isServerError(err error) bool {
 func mayHaveWritten(err error) bool {
 	var unsent *notConnectedError
 	return !isServerError(err) && !errors.Is(err, zk.ErrNoServer) && !errors.As(err, &unsent)
+}
+
+// notConnectedError means that the request was never sent.
+type notConnectedError struct{ cause, dialErr error }
+
+func (e *notConnectedError) Error() string {
+	if e.dialErr == nil {
+		return "no connection: " + e.cause.Error()
+	}
+	return fmt.Sprintf("no connection: %v (%v)", e.cause, e.dialErr)
+}
+func (e *notConnectedError) Unwrap() error { return e.cause }
+
+// ignore returns nil if err matches target, and err otherwise.
+func ignore(err, target error) error {
+	if errors.Is(err, target) {
+		return nil
+	}
+	return err
 }

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -43,10 +44,7 @@ func program() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	home := os.Getenv("ZOOKEEPER_HOME")
-	if home == "" {
-		home = "/opt/zookeeper"
-	}
+	home := cmp.Or(os.Getenv("ZOOKEEPER_HOME"), "/opt/zookeeper")
 	for _, pattern := range []string{"/usr/share/java/zookeeper.jar", filepath.Join(home, "lib", "zookeeper-[0-9]*.jar")} {
 		if found, _ := filepath.Glob(pattern); len(found) > 0 {
 			return java, nil
@@ -130,7 +128,7 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	if _, err := memberStatus(ctx, env.Access{}, v.Addr); err != nil {
 		return err
 	}
-	conf, err := settings(ctx, v.Addr)
+	conf, err := FourLetterWord(ctx, v.Addr, "conf")
 	if err != nil {
 		return err
 	}
@@ -147,7 +145,7 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 
 // memberStatus returns a server's role. The epoch is the high half of the leader's zxid.
 func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member, err error) {
-	fields, err := status(ctx, addr)
+	fields, err := FourLetterWord(ctx, addr, "srvr")
 	if err != nil {
 		return m, err
 	}
@@ -167,7 +165,7 @@ func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member,
 }
 
 func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, known map[string]string, err error) {
-	fields, err := status(ctx, n.Addr)
+	fields, err := FourLetterWord(ctx, n.Addr, "srvr")
 	if err != nil {
 		return "", nil, err
 	}
@@ -177,7 +175,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 	if version == "" {
 		return "", nil, errors.New("srvr reports no version: " + fields[""])
 	}
-	conf, err := settings(ctx, n.Addr)
+	conf, err := FourLetterWord(ctx, n.Addr, "conf")
 	if errors.Is(err, errNotWhitelisted) {
 		return version, nil, nil
 	}
@@ -188,33 +186,6 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 	return version, known, err
 }
 
-// status returns the fields of a server's reply to srvr.
-func status(ctx context.Context, addr string) (map[string]string, error) {
-	text, err := FourLetterWord(ctx, addr, "srvr")
-	return parse(text, ": "), err
-}
-
-// settings returns the settings of the server at addr.
-func settings(ctx context.Context, addr string) (map[string]string, error) {
-	text, err := FourLetterWord(ctx, addr, "conf")
-	return parse(text, "="), err
-}
-
-// parse reads a reply of names and values. The first line without a value is
-// stored under "".
-func parse(text, separator string) map[string]string {
-	fields := map[string]string{}
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		if key, value, ok := strings.Cut(line, separator); ok {
-			fields[key] = value
-		} else if fields[""] == "" {
-			fields[""] = line
-		}
-	}
-	return fields
-}
-
 var errNotWhitelisted = errors.New("not in the server's 4lw.commands.whitelist")
 
 const (
@@ -222,28 +193,41 @@ const (
 	maxReplyBytes  = 8 << 20 // maximum size of a reply
 )
 
-// FourLetterWord sends a command such as srvr and returns the reply. The command must be
-// in the server's 4lw.commands.whitelist. It times out after 3 s.
+// FourLetterWord sends srvr or conf, which must be in the server's 4lw.commands.whitelist, and
+// returns the reply's values by name. The first line without a value is stored under "". It
+// times out after 3 s.
 //
 // Source: ZooKeeper's administrator's guide, "The Four Letter Words".
-func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
+func FourLetterWord(ctx context.Context, addr, word string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })()
 	if _, err := io.WriteString(c, word); err != nil {
-		return "", fmt.Errorf("%s: %w", word, err)
+		return nil, fmt.Errorf("%s: %w", word, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(c, maxReplyBytes))
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", word, err)
+		return nil, fmt.Errorf("%s: %w", word, err)
 	}
 	if strings.Contains(string(text), "not in the whitelist") {
-		return "", fmt.Errorf("%s: %w", word, errNotWhitelisted)
+		return nil, fmt.Errorf("%s: %w", word, errNotWhitelisted)
 	}
-	return string(text), nil
+	separator, fields := ": ", map[string]string{}
+	if word == "conf" {
+		separator = "="
+	}
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSpace(line)
+		if key, value, ok := strings.Cut(line, separator); ok {
+			fields[key] = value
+		} else if fields[""] == "" {
+			fields[""] = line
+		}
+	}
+	return fields, nil
 }

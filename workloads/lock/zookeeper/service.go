@@ -3,7 +3,6 @@ package zookeeper
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -19,17 +18,12 @@ var Service = &lock.Service{
 	Path: "zookeeper", Summary: "an ephemeral sequential znode, as in Curator's InterProcessMutex",
 	Sessions: true, Tokens: true,
 	FailoverSession: time.Second, // 500 ms ticks detect a failed leader after 2.5 s instead of 10
-	Open: func(ctx context.Context, at env.Access, o lock.Options) (lock.Client, error) {
-		return Open(ctx, Config{Servers: at.Addrs, Root: root(o.Prefix), SessionTimeout: o.TTL})
-	},
-	Write: write,
+	Open:            Open,
+	Write:           write,
 	Observe: func(_ env.Access, addr, prefix string) (lock.Observer, error) {
 		return &observer{conn: connect(addr), root: root(prefix)}, nil
 	},
 }
-
-// root returns the parent znode for a key prefix.
-func root(prefix string) string { return "/" + strings.TrimSuffix(prefix, ":") }
 
 // observerSession is the session timeout for clients that only observe or test
 // a server.

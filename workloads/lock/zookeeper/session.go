@@ -3,15 +3,15 @@ package zookeeper
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
-	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/internal/session"
 )
+
+var openACL = zk.WorldACL(zk.PermAll)
 
 // connection is one session with the library's connection for it.
 //
@@ -20,41 +20,14 @@ import (
 // local clock, and the zk.Conn is then closed so that no request runs in a later session.
 type connection struct {
 	*session.Lifetime
-	client *Client
+	root   string // parent of all znodes
+	seed   string // random; the first part of each attempt's GUID
 	conn   *zk.Conn
 	closed chan struct{} // closed when conn is
 
 	mu        sync.Mutex    // protects the fields below
 	connected chan struct{} // closed while there is a connection
 	dialErr   error         // why there is no connection
-}
-
-// openSession opens a session. It takes at most session.DialTimeout.
-func (c *Client) openSession(ctx context.Context) (session.Session, error) {
-	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
-	defer cancel()
-	s := &connection{
-		// Until the session exists, nothing can expire.
-		Lifetime:  session.NewLifetime(time.Now(), session.DialTimeout+c.config.SessionTimeout),
-		client:    c,
-		closed:    make(chan struct{}),
-		connected: make(chan struct{}),
-	}
-	servers := newHostProvider(s, c.config)
-	conn, _, err := zk.Connect(c.config.Servers, c.config.SessionTimeout,
-		zk.WithLogger(nopLogger{}), zk.WithLogInfo(false),
-		zk.WithHostProvider(servers), zk.WithDialer(servers.dial), zk.WithEventCallback(s.handleEvent))
-	if err != nil {
-		return nil, fmt.Errorf("ZooKeeper at %s: %w", c.name, err)
-	}
-	s.conn = conn
-	go s.closeOnExpiry()
-	if err := s.awaitConnected(ctx); err != nil {
-		s.Expire(lock.ErrClosed)
-		return nil, fmt.Errorf("cannot use ZooKeeper at %s: %w", c.name, classify(err))
-	}
-	go s.keepAlive(c.config.SessionTimeout / 6)
-	return s, nil
 }
 
 // nopLogger discards the library's log, which only repeats its errors.
@@ -112,17 +85,6 @@ func (s *connection) awaitConnected(ctx context.Context) error {
 		return &notConnectedError{cause: context.Cause(ctx), dialErr: s.dialErr}
 	}
 }
-
-// notConnectedError means that the request was never sent.
-type notConnectedError struct{ cause, dialErr error }
-
-func (e *notConnectedError) Error() string {
-	if e.dialErr == nil {
-		return "no connection: " + e.cause.Error()
-	}
-	return fmt.Sprintf("no connection: %v (%v)", e.cause, e.dialErr)
-}
-func (e *notConnectedError) Unwrap() error { return e.cause }
 
 func (s *connection) setDialError(err error) {
 	s.mu.Lock()
@@ -202,4 +164,9 @@ func (s *connection) children(ctx context.Context, path string) ([]string, error
 		children, _, err := s.conn.Children(path)
 		return children, err
 	})
+}
+
+func (s *connection) delete(ctx context.Context, path string) error {
+	_, err := await(ctx, s, func() (struct{}, error) { return struct{}{}, s.conn.Delete(path, -1) })
+	return err
 }

@@ -2,7 +2,6 @@ package session_test
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"net/http"
 	"strconv"
@@ -20,8 +19,8 @@ import (
 // concurrency.Mutex grants the same lock to two callers of one session; this package must
 // not.
 func TestEtcd_ExclusionWithinSession(t *testing.T) {
-	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
-	session := must(concurrency.NewSession(rawEtcd(t, s.servers, "", "")))(t)
+	s := startEtcd(t, env.Spec{Services: env.Services{etcd.Servers: 1}})
+	session := must(concurrency.NewSession(rawEtcd(t, s.servers)))(t)
 	for range 2 {
 		if err := concurrency.NewMutex(session, prefix+"mutex").TryLock(testContext(t)); err != nil {
 			t.Fatalf("concurrency.Mutex now excludes within a session and could replace ours: %v", err)
@@ -29,17 +28,13 @@ func TestEtcd_ExclusionWithinSession(t *testing.T) {
 	}
 	locker := s.open(t, longSession)
 	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
-	if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-		t.Errorf("second lock on one session: %v, want ErrHeld", err)
-	}
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	wantRefused(t, locker, t.Name(), "held")
+	noError(t, lease.Unlock(testContext(t)))
 }
 
 // Acquire and release take one transaction each.
 func TestEtcd_RequestCount(t *testing.T) {
-	s := startEtcd(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
+	s := startEtcd(t, env.Spec{})
 	locker := s.open(t, longSession)
 	count := func() (txns, others int) {
 		for _, at := range s.servers {
@@ -55,12 +50,7 @@ func TestEtcd_RequestCount(t *testing.T) {
 		do   func() error
 	}{
 		{"TryLock", 1, func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }},
-		{"contended TryLock", 1, func() error {
-			if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-				return err
-			}
-			return nil
-		}},
+		{"contended TryLock", 1, func() error { wantRefused(t, locker, t.Name(), "held"); return nil }},
 		{"Unlock", 1, func() error { return lease.Unlock(testContext(t)) }},
 		{"Lock", 1, func() (err error) { lease, err = locker.Lock(testContext(t), t.Name(), 0); return err }},
 	} {
@@ -99,67 +89,34 @@ func etcdRequests(t *testing.T, addr string) (txns, others int) {
 
 // Errors name the missing permission.
 func TestEtcd_Permissions(t *testing.T) {
-	s := startEtcd(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}, Durability: env.Relaxed})
-	raw := rawEtcd(t, s.servers, "", "")
+	s := startEtcd(t, env.Spec{Services: env.Services{etcd.Servers: 1}})
+	raw := rawEtcd(t, s.servers)
 	ctx := testContext(t)
-	for _, do := range []func() error{
-		func() error { _, err := raw.UserAdd(ctx, "root", "r00t"); return err },
-		func() error { _, err := raw.UserGrantRole(ctx, "root", "root"); return err },
-		func() error { return addEtcdUser(ctx, raw, "reader", clientv3.PermissionType(clientv3.PermRead)) },
-		func() error { return addEtcdUser(ctx, raw, "locker", clientv3.PermissionType(clientv3.PermReadWrite)) },
-		func() error { return addEtcdUser(ctx, raw, "nobody", -1) },
-		func() error { _, err := raw.AuthEnable(ctx); return err },
-	} {
-		if err := do(); err != nil {
-			t.Fatal(err)
-		}
+	must(raw.UserAdd(ctx, "root", "r00t"))(t)
+	must(raw.UserGrantRole(ctx, "root", "root"))(t)
+	for _, name := range []string{"reader", "locker", "nobody"} {
+		must(raw.UserAdd(ctx, name, "secret"))(t)
+		must(raw.RoleAdd(ctx, name))(t)
+		must(raw.UserGrantRole(ctx, name, name))(t)
 	}
-	options := lock.Options{Prefix: prefix}
-	for user, c := range map[string]struct{ kind, want string }{
-		"reader": {"etcd-noperm", "may not write"},
-		"nobody": {"etcd-noperm", "may not read"},
-		"locker": {},
+	end := clientv3.GetPrefixRangeEnd(prefix)
+	must(raw.RoleGrantPermission(ctx, "reader", prefix, end, clientv3.PermissionType(clientv3.PermRead)))(t)
+	must(raw.RoleGrantPermission(ctx, "locker", prefix, end, clientv3.PermissionType(clientv3.PermReadWrite)))(t)
+	must(raw.AuthEnable(ctx))(t)
+	for _, c := range []struct{ user, password, kind, want string }{
+		{"locker", "secret", "", ""},
+		{"reader", "secret", "etcd-noperm", "readwrite --prefix " + prefix},
+		{"nobody", "secret", "etcd-noperm", "readwrite --prefix " + prefix},
+		{"locker", "wrong", "etcd-noauth", s.servers[0]},
+		{"", "", "etcd-noauth", s.servers[0]},
 	} {
-		client, err := etcd.Open(ctx, env.Access{Addrs: s.servers, Username: user, Password: "secret"}, options)
-		if err != nil {
-			t.Errorf("%s: %v", user, err)
-			continue
+		access := env.Access{Addrs: s.servers, Username: c.user, Password: c.password}
+		client, err := etcd.Open(ctx, access, lock.Options{Prefix: prefix})
+		if err == nil {
+			err = errors.Join(client.Check(ctx), client.Close())
 		}
-		err = client.Check(ctx)
 		if lock.Kind(err) != c.kind || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v (%s), want %q (%s)", user, err, lock.Kind(err), c.want, c.kind)
-		}
-		if user == "reader" {
-			if _, err := client.TryLock(ctx, "key", 0); lock.Kind(err) != "etcd-noperm" {
-				t.Errorf("lock by %s: got %v (%s), want etcd-noperm", user, err, lock.Kind(err))
-			}
-		}
-		if err := client.Close(); err != nil {
-			t.Errorf("%s: %v", user, err)
+			t.Errorf("%q: got %v (%s), want %q (%s)", c.user, err, lock.Kind(err), c.want, c.kind)
 		}
 	}
-	_, err := etcd.Open(ctx, env.Access{Addrs: s.servers, Username: "locker", Password: "wrong"}, options)
-	if lock.Kind(err) != "etcd-noauth" || !strings.Contains(err.Error(), s.servers[0]) {
-		t.Errorf("wrong password: got %v (%s), want etcd-noauth that names %s", err, lock.Kind(err), s.servers[0])
-	}
-	if client, err := etcd.Open(ctx, env.Access{Addrs: s.servers}, options); err == nil {
-		if err = client.Check(ctx); err == nil || lock.Kind(err) != "etcd-noauth" {
-			t.Errorf("without a user: got %v (%s), want etcd-noauth", err, lock.Kind(err))
-		}
-		client.Close()
-	} else if lock.Kind(err) != "etcd-noauth" {
-		t.Errorf("without a user: got %v (%s), want etcd-noauth", err, lock.Kind(err))
-	}
-}
-
-// addEtcdUser adds a user with a permission on the test prefix; a negative one means none.
-func addEtcdUser(ctx context.Context, raw *clientv3.Client, name string, permission clientv3.PermissionType) error {
-	_, err := raw.UserAdd(ctx, name, "secret")
-	_, err2 := raw.RoleAdd(ctx, name)
-	_, err3 := raw.UserGrantRole(ctx, name, name)
-	if permission >= 0 {
-		_, err4 := raw.RoleGrantPermission(ctx, name, prefix, clientv3.GetPrefixRangeEnd(prefix), permission)
-		err = errors.Join(err, err4)
-	}
-	return errors.Join(err, err2, err3)
 }

@@ -2,7 +2,6 @@ package session_test
 
 import (
 	"context"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -44,13 +43,9 @@ func testLeaderFailure(t *testing.T, s *fixture, dialLeader bool, fail, repair f
 	s.awaitQueueLen(t, t.Name(), 2)
 	awaitLock(t, other, t.Name()+"/before") // lets the reply to the waiter's write arrive
 
-	if err := fail(leader); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, fail(leader))
 	defer func() {
-		if err := repair(leader); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, repair(leader))
 		s.awaitLeader(t)
 		s.awaitQueueLen(t, t.Name(), 0)
 	}()
@@ -61,83 +56,42 @@ func testLeaderFailure(t *testing.T, s *fixture, dialLeader bool, fail, repair f
 		t.Fatalf("Lock returned %v before the holder released the lock", g.err)
 	default:
 	}
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Fatalf("Unlock after the election: %v", err)
-	}
-	if g := awaitGrant(t, waiting); g.err != nil {
-		t.Errorf("the waiter got %v, want the lock", g.err)
-	} else if err := g.lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
+	noError(t, awaitGrant(t, waiting).Unlock(testContext(t)))
 }
 
 // Without a quorum, attempts fail promptly, holders expire by their local clock, and no
 // session can be opened. The client recovers when the quorum returns.
 func testQuorumLoss(t *testing.T, s *fixture) {
 	client := s.open(t, shortSession)
-	locker := client
-	lease := awaitLock(t, locker, t.Name())
+	lease := awaitLock(t, client, t.Name())
 	for _, node := range s.nodes()[:2] {
-		if err := s.Faults.Pause(node); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Pause(node))
 	}
-	start := time.Now()
-	select {
-	case <-lease.Alive().Done():
-		t.Logf("the holder was notified after %v: %v", time.Since(start), context.Cause(lease.Alive()))
-	case <-time.After(testTimeout):
-		t.Error("the holder was not notified")
-	}
+	awaitLoss(t, lease)
 	for range 3 {
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-		_, err := locker.TryLock(ctx, t.Name()+"/another", 0)
+		_, err := client.TryLock(ctx, t.Name()+"/another", 0)
 		cancel()
 		kind := lock.Kind(err)
-		if err == nil || kind != "session-lost" && !strings.HasPrefix(kind, s.node+"-") ||
+		if err == nil || kind != "session-lost" && !strings.HasPrefix(kind, s.service.Name+"-") ||
 			!strings.Contains(err.Error(), s.servers[0]) {
 			t.Errorf("got %v (%s), want a failure that names %s", err, kind, s.servers[0])
 		}
-		t.Log(kind, err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	if err := client.Check(ctx); err == nil {
 		t.Error("Check succeeded without a quorum")
-	} else {
-		t.Log(err)
 	}
 	if other, err := s.connect(ctx, s.servers, longSession); err == nil {
 		t.Error("a session was opened without a majority")
 		other.Close()
-	} else {
-		t.Log(err)
 	}
 	cancel()
 	for _, node := range s.nodes()[:2] {
-		if err := s.Faults.Resume(node); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Faults.Resume(node))
 	}
-	again := awaitLock(t, locker, t.Name())
-	if err := again.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	again := awaitLock(t, client, t.Name())
+	noError(t, again.Unlock(testContext(t)))
 	s.awaitQueueLen(t, t.Name()+"/another", 0)
-}
-
-// silentServer accepts connections and never answers.
-func silentServer(t *testing.T) (addr string) {
-	t.Helper()
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	t.Cleanup(func() { listener.Close() })
-	go func() {
-		for {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			t.Cleanup(func() { conn.Close() })
-		}
-	}()
-	return listener.Addr().String()
 }

@@ -1,6 +1,3 @@
-// Package session implements the queue-based lock that etcd and ZooKeeper share. Each
-// attempt adds an entry to the lock's queue, the oldest entry holds the lock, and entries
-// expire with the client's session.
 package session
 
 import (

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"math"
 	"testing"
 	"time"
 
@@ -42,43 +43,37 @@ func TestLifetime_LocalExpiry(t *testing.T) {
 	}
 }
 
-// stubEntry implements only what the undoer calls.
-type stubEntry struct {
+// failingEntry cannot be undone for a number of tries.
+type failingEntry struct {
 	unused
-	n       int
-	expired bool
+	life            *Lifetime
+	failures, tries int
 }
 
 type unused = Entry
 
-func (i stubEntry) Expired() bool { return i.expired }
+func (e *failingEntry) Alive() context.Context { return e.life.Alive() }
+func (e *failingEntry) Expired() bool          { return e.life.Expired() }
 
-// A failing entry is retried and does not block the others.
-func TestUndoer_Retries(t *testing.T) {
-	tries := map[int]int{}
-	s := startUndoer(t.Context(), 4, func(_ context.Context, entries []Entry) []error {
-		errs := make([]error, len(entries))
-		for i, item := range entries {
-			n := item.(stubEntry).n
-			tries[n]++
-			if n == 0 && tries[0] < 3 {
-				errs[i] = errors.New("not yet")
-			}
-		}
-		return errs
-	})
-	var undone []<-chan struct{}
-	for n := range 20 {
-		undone = append(undone, s.add(stubEntry{n: n, expired: n == 7}))
+func (e *failingEntry) Undo(context.Context) error {
+	if e.tries++; e.tries <= e.failures {
+		return errors.New("not yet")
 	}
-	for n, done := range undone {
-		select {
-		case <-done:
-		case <-time.After(30 * time.Second):
-			t.Fatalf("entry %d was not rolled back", n)
-		}
-	}
-	if tries[0] != 3 || tries[7] != 0 || tries[19] != 1 {
-		t.Errorf("tries %v, want 3 for entry 0, none for the expired entry, 1 for the rest", tries)
+	return nil
+}
+
+// An entry is retried until it is gone or its session ends, and does not block the others.
+func TestUndo_Retries(t *testing.T) {
+	c := &Client{Service: Service{SessionGone: func(error) bool { return false }}, undoing: make(chan struct{}, 1)}
+	life := NewLifetime(time.Now(), time.Hour)
+	stuck, slow, late := &failingEntry{life: life, failures: math.MaxInt}, &failingEntry{life: life, failures: 2},
+		&failingEntry{life: life}
+	stuckGone := c.startUndo(stuck)
+	<-c.startUndo(slow)
+	life.Expire(lock.ErrClosed)
+	<-stuckGone
+	<-c.startUndo(late)
+	if slow.tries != 3 || late.tries != 0 {
+		t.Errorf("got %d tries, and %d after the session; want 3 and 0", slow.tries, late.tries)
 	}
 }

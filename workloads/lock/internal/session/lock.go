@@ -10,58 +10,13 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Session is one session with a service.
-type Session interface {
-	Alive() context.Context // ends with the session
-	Expired() bool
-	AttemptError() error // see Lifetime.AttemptError
-	Expire(reason error)
-	// Entry prepares a new entry in a lock's queue. It sends nothing. number is
-	// different for each entry of this client.
-	Entry(key string, number uint64) Entry
-}
-
-// Entry is an attempt's entry in a lock's queue. It disappears with its
-// session.
-type Entry interface {
-	Session
-	// Enqueue creates the entry. first reports that it is known to hold the lock; otherwise
-	// call Predecessor. With ifEmpty, Enqueue may return ErrHeld instead of joining a
-	// non-empty queue.
-	Enqueue(ctx context.Context, ifEmpty bool) (first bool, err error)
-	// Predecessor returns the preceding entry, "" if this one is first, or ErrEntryGone.
-	Predecessor(ctx context.Context) (string, error)
-	// Watch blocks until the given entry is deleted. It may return spuriously.
-	Watch(ctx context.Context, before string)
-	// Dequeue deletes the entry or returns ErrEntryGone.
-	Dequeue(ctx context.Context) error
-	// Token returns the fencing token. It is valid once the entry is first.
-	Token() uint64
-}
-
-// ErrEntryGone means that the entry was deleted or expired with its session.
-var ErrEntryGone error = &lock.Error{Class: lock.SessionLost, Err: errors.New("queue entry expired or was deleted")}
-
-const (
-	DefaultTTL = 10 * time.Second // session TTL
-	// DialTimeout limits the opening of a session, and each request whose
-	// context does not end earlier.
-	DialTimeout = 5 * time.Second
-	// ResolveTimeout limits the rollback of a request whose reply was lost. It applies even after the
-	// request's context is done.
-	ResolveTimeout = time.Second
-)
+var errSessionGone = errors.New("session expired on the server")
 
 // Service is a lock service with sessions.
 type Service struct {
 	Name string // with its servers, for messages: etcd at 10.0.0.5:2379
 	// Open opens another session.
 	Open func(ctx context.Context) (Session, error)
-	// Undo deletes entries, at most Batch at once. It also makes sure that a
-	// delayed request cannot create them later. It returns an error for each
-	// entry; those with an error are tried again.
-	Undo  func(ctx context.Context, entries []Entry) []error
-	Batch int
 	// MayHaveWritten reports whether a failed request may have been executed, or
 	// may still be executed later.
 	MayHaveWritten func(err error) bool
@@ -77,8 +32,7 @@ type Client struct {
 	Service
 	entries atomic.Uint64
 	manager *manager
-	undoer  *undoer
-	closing context.Context
+	undoing chan struct{} // a semaphore
 	close   context.CancelFunc
 }
 
@@ -86,11 +40,10 @@ var _ lock.Queuer = (*Client)(nil)
 
 // New returns a client whose first session is already open.
 func New(first Session, s Service) *Client {
-	c := &Client{Service: s}
-	c.closing, c.close = context.WithCancel(context.Background())
-	c.manager = startManager(c.closing, first, s.Open)
-	c.undoer = startUndoer(c.closing, s.Batch, s.Undo)
-	return c
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Client{
+		Service: s, manager: startManager(ctx, first, s.Open), undoing: make(chan struct{}, maxUndos), close: cancel,
+	}
 }
 
 // Session returns the current session. If it is being replaced, Session waits
@@ -107,21 +60,10 @@ func (c *Client) SessionsLost() int64 { return c.manager.lost.Load() }
 func (c *Client) Stop() (last Session, alive bool) {
 	c.close()
 	<-c.manager.done // so that it opens no other session
-	<-c.undoer.done
 	last, _, _ = c.manager.state()
 	alive = !last.Expired()
 	last.Expire(lock.ErrClosed)
 	return last, alive
-}
-
-// RequestContext limits ctx to the timeout of one request.
-func (c *Client) RequestContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, DialTimeout)
-}
-
-// cleanupContext returns a short-lived context that survives the cancellation of ctx.
-func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.WithoutCancel(ctx), ResolveTimeout)
 }
 
 // TryLock makes one attempt. It ignores the ttl, because the lock ends with the
@@ -152,7 +94,7 @@ func (c *Client) enqueue(ctx context.Context, key string, ifEmpty bool) (Entry, 
 		return nil, c.wrapError(key, err)
 	}
 	e := s.Entry(key, c.entries.Add(1))
-	reqCtx, cancel := c.RequestContext(ctx)
+	reqCtx, cancel := context.WithTimeout(ctx, DialTimeout)
 	defer cancel()
 	first, err := e.Enqueue(reqCtx, ifEmpty)
 	switch {
@@ -173,7 +115,7 @@ func (c *Client) enqueue(ctx context.Context, key string, ifEmpty bool) (Entry, 
 		return e, nil
 	}
 	if err := e.Dequeue(reqCtx); err != nil && !errors.Is(err, ErrEntryGone) {
-		c.undoer.add(e)
+		c.startUndo(e)
 	}
 	return nil, lock.ErrHeld
 }
@@ -185,7 +127,7 @@ const retryInterval = 100 * time.Millisecond
 // has left the queue.
 func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 	for {
-		reqCtx, cancel := c.RequestContext(ctx)
+		reqCtx, cancel := context.WithTimeout(ctx, DialTimeout)
 		before, err := e.Predecessor(reqCtx)
 		cancel()
 		switch {
@@ -227,7 +169,7 @@ func (c *Client) acquire(ctx context.Context, key string, ifEmpty bool) (lock.Le
 // report.
 func (c *Client) abandon(ctx context.Context, key string, e Entry, cause error, mayExist bool) error {
 	if c.SessionGone(cause) {
-		e.Expire(errors.New("session expired on the server"))
+		e.Expire(errSessionGone)
 	}
 	if e.Expired() {
 		return c.wrapError(key, e.AttemptError())
@@ -249,11 +191,50 @@ func (c *Client) undo(ctx context.Context, e Entry) bool {
 	ctx, cancel := context.WithTimeout(ctx, ResolveTimeout)
 	defer cancel()
 	select {
-	case <-c.undoer.add(e):
+	case <-c.startUndo(e):
 		return true
 	case <-ctx.Done():
 		return false
 	}
+}
+
+const (
+	maxUndos       = 64 // at once; an outage leaves thousands of entries
+	minUndoBackoff = 5 * time.Millisecond
+	maxUndoBackoff = 250 * time.Millisecond
+)
+
+// startUndo retries e.Undo in the background. The channel is closed when that has succeeded
+// or the session has ended.
+func (c *Client) startUndo(e Entry) <-chan struct{} {
+	gone := make(chan struct{})
+	go func() {
+		defer close(gone)
+		for backoff := minUndoBackoff; !c.tryUndo(e, backoff); {
+			backoff = min(2*backoff, maxUndoBackoff)
+		}
+	}()
+	return gone
+}
+
+// tryUndo reports whether the entry is gone. It keeps its slot during the backoff, which
+// limits the rate of requests to a failing service, and then lets other entries go first.
+func (c *Client) tryUndo(e Entry, backoff time.Duration) bool {
+	c.undoing <- struct{}{}
+	defer func() { <-c.undoing }()
+	if e.Expired() {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(e.Alive(), ResolveTimeout)
+	defer cancel()
+	err := e.Undo(ctx)
+	if c.SessionGone(err) {
+		e.Expire(errSessionGone)
+	}
+	if err != nil {
+		Sleep(e.Alive(), backoff)
+	}
+	return err == nil
 }
 
 func (c *Client) wrapError(key string, err error) error {
@@ -275,32 +256,22 @@ func (l *lease) Unlock(ctx context.Context) error {
 	if l.Expired() {
 		return lock.ErrLost
 	}
-	newContext := c.RequestContext
+	parent, timeout := ctx, DialTimeout
 	if lock.Expired(ctx) {
-		newContext = c.cleanupContext
+		parent, timeout = context.WithoutCancel(ctx), ResolveTimeout
 	}
-	reqCtx, cancel := newContext(ctx)
-	err := l.Dequeue(reqCtx)
-	cancel()
-	undoCtx, cancel := c.cleanupContext(ctx)
+	reqCtx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
+	err := l.Dequeue(reqCtx)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, ErrEntryGone), c.SessionGone(err):
 		return lock.ErrLost
-	case c.undo(undoCtx, l.Entry) && !l.Expired():
+	case c.undo(context.WithoutCancel(ctx), l.Entry) && !l.Expired():
 		return nil
 	case l.Expired():
 		return lock.ErrLost
 	}
 	return fmt.Errorf("unlocking %s on %s (retrying in the background): %w", l.key, c.Name, c.Classify(err))
-}
-
-// Sleep waits for d or until ctx is done.
-func Sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -37,46 +37,26 @@ func testLockUnlock(t *testing.T, s *fixture) {
 	var last uint64
 	for range 5 {
 		lease := must(locker.TryLock(testContext(t), key, 0))(t)
-		if lease.Token() <= last {
-			t.Errorf("token = %d, want above %d", lease.Token(), last)
-		}
+		wantLaterToken(t, lease.Token(), last)
 		last = lease.Token()
-		for who, l := range map[string]lock.Locker{"our own session": locker, "another session": other} {
-			if _, err := l.TryLock(testContext(t), key, 0); err != lock.ErrHeld {
-				t.Errorf("second lock by %s: %v, want ErrHeld", who, err)
-			}
-		}
-		if n := s.queueLen(t, key); n != 1 {
-			t.Errorf("queue length after rejected attempts = %d, want 1", n)
-		}
+		wantRefused(t, locker, key, "held")
+		wantRefused(t, other, key, "held")
+		s.wantQueueLen(t, key, 1)
 		if lease.Alive() == nil || lease.Alive().Err() != nil {
 			t.Error("the lease is not alive")
 		}
-		if err := lease.Unlock(testContext(t)); err != nil {
-			t.Errorf("unlock: %v", err)
-		}
-		if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
-			t.Errorf("second unlock: %v, want ErrLost", err)
-		}
-		if n := s.queueLen(t, key); n != 0 {
-			t.Errorf("queue length after Unlock = %d, want 0", n)
-		}
+		noError(t, lease.Unlock(testContext(t)))
+		wantKind(t, lease.Unlock(testContext(t)), "lost")
+		s.wantQueueLen(t, key, 0)
 	}
-	if _, err := locker.TryLock(testContext(t), "", 0); err == nil {
-		t.Error("an empty key was locked")
-	}
+	wantRefused(t, locker, "", "other")
 }
 
 // Keys may contain any character and never nest.
 func testKeyEscaping(t *testing.T, s *fixture) {
 	locker := s.open(t, longSession)
 	for _, key := range []string{"a", "a/b", "a/b/", "/a", "a%2Fb", ".", "..", "%counter", "/counter", "ü \x00\n"} {
-		lease, err := locker.TryLock(testContext(t), key, 0)
-		if err != nil {
-			t.Errorf("%q: %v", key, err)
-			continue
-		}
-		defer func() { _ = lease.Unlock(context.Background()) }()
+		must(locker.TryLock(testContext(t), key, 0))(t)
 	}
 }
 
@@ -116,9 +96,7 @@ func testMutualExclusion(t *testing.T, s *fixture) {
 	if grants != 2*callers*iterations {
 		t.Errorf("%d grants, want %d", grants, 2*callers*iterations)
 	}
-	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("queue length = %d, want 0", n)
-	}
+	s.wantQueueLen(t, t.Name(), 0)
 }
 
 // acquire calls Lock, after up to three calls to TryLock if try is set.
@@ -150,27 +128,14 @@ func testFIFO(t *testing.T, s *fixture) {
 	two := s.open(t, longSession)
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	for i, next := range s.addWaiters(t, []lock.Queuer{one, two}, t.Name(), 6) {
-		if _, err := two.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-			t.Errorf("TryLock with waiters: %v, want ErrHeld", err)
-		}
+		wantRefused(t, two, t.Name(), "held")
 		token := lease.Token()
-		if err := lease.Unlock(testContext(t)); err != nil {
-			t.Fatal(err)
-		}
-		g := awaitGrant(t, next)
-		if g.err != nil {
-			t.Fatalf("waiter %d: %v", i, g.err)
-		}
-		if lease = g.lease; lease.Token() <= token {
-			t.Errorf("token = %d, want above %d", lease.Token(), token)
-		}
-		if n := s.queueLen(t, t.Name()); n != 6-i {
-			t.Errorf("queue length = %d, want the holder and %d waiters", n, 5-i)
-		}
+		noError(t, lease.Unlock(testContext(t)))
+		lease = awaitGrant(t, next)
+		wantLaterToken(t, lease.Token(), token)
+		s.wantQueueLen(t, t.Name(), 6-i)
 	}
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
 }
 
 // A canceled waiter leaves the queue, and its successor still waits for the holder.
@@ -184,7 +149,7 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 	next := lockAsync(testContext(t), two, t.Name())
 	s.awaitQueueLen(t, t.Name(), 3)
 	leave()
-	g := awaitGrant(t, canceled)
+	g := awaitResult(t, canceled)
 	if !errors.Is(g.err, lock.ErrHeld) || !errors.Is(g.err, context.Canceled) || lock.Kind(g.err) != "held" {
 		t.Errorf("the canceled waiter got %v, want ErrHeld and %v", g.err, context.Canceled)
 	}
@@ -194,23 +159,13 @@ func testCanceledWaiter(t *testing.T, s *fixture) {
 		t.Fatalf("the successor got %v while the lock was held", g)
 	case <-time.After(50 * time.Millisecond):
 	}
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
-	if g := awaitGrant(t, next); g.err != nil {
-		t.Error(g.err)
-	} else if err := g.lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
+	noError(t, awaitGrant(t, next).Unlock(testContext(t)))
 	retrying := lock.Retry(one, time.Second)
 	lease = must(two.TryLock(testContext(t), t.Name(), 0))(t)
-	if _, err := retrying.TryLock(testContext(t), t.Name(), 0); !errors.Is(err, lock.ErrHeld) {
-		t.Errorf("after retrying for 1s: %v, want ErrHeld", err)
-	}
+	wantRefused(t, retrying, t.Name(), "held")
 	s.awaitQueueLen(t, t.Name(), 1)
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
 }
 
 func testAlreadyCanceled(t *testing.T, s *fixture) {
@@ -223,9 +178,7 @@ func testAlreadyCanceled(t *testing.T, s *fixture) {
 	if _, err := locker.Lock(ctx, t.Name(), 0); !errors.Is(err, context.Canceled) {
 		t.Errorf("Lock = %v, want context.Canceled", err)
 	}
-	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("queue length = %d, want 0", n)
-	}
+	s.wantQueueLen(t, t.Name(), 0)
 }
 
 // Cancellation at any point of an attempt leaves no orphaned entry.
@@ -248,17 +201,11 @@ func testCanceledMidAttempt(t *testing.T, s *fixture) {
 }
 
 func testMinter(t *testing.T, s *fixture) {
-	var minters []lock.Minter
-	for range 2 {
-		client := s.open(t, longSession)
-		minters = append(minters, client.Minter())
-	}
+	minters := []lock.Minter{s.open(t, longSession).Minter(), s.open(t, longSession).Minter()}
 	var last uint64
 	for i := range 10 {
 		token := must(minters[i%2].Mint(testContext(t)))(t)
-		if token <= last {
-			t.Errorf("token = %d, want above %d", token, last)
-		}
+		wantLaterToken(t, token, last)
 		last = token
 	}
 	seen := make(chan uint64, 100)
@@ -285,48 +232,26 @@ func testMinter(t *testing.T, s *fixture) {
 
 func testCheckAndRemoveAll(t *testing.T, s *fixture) {
 	client := s.open(t, longSession)
-	locker := client
-	if err := client.Check(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, client.Check(testContext(t)))
 	var leases []lock.Lease
 	for _, key := range []string{t.Name() + "/1", t.Name() + "/2"} {
-		leases = append(leases, must(locker.TryLock(testContext(t), key, 0))(t))
+		leases = append(leases, must(client.TryLock(testContext(t), key, 0))(t))
 	}
 	must(client.Minter().Mint(testContext(t)))(t)
-	if err := client.RemoveAll(testContext(t)); err != nil {
-		t.Fatal(err)
+	noError(t, client.RemoveAll(testContext(t)))
+	for _, lease := range leases {
+		wantKind(t, lease.Unlock(testContext(t)), "lost")
 	}
-	for i, lease := range leases {
-		if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
-			t.Errorf("unlock of lock %d that was removed: %v, want ErrLost", i, err)
-		}
-	}
-	if err := client.RemoveAll(testContext(t)); err != nil {
-		t.Errorf("second RemoveAll: %v", err)
-	}
-	if err := client.Check(testContext(t)); err != nil { // recreates the root
-		t.Error(err)
-	}
+	noError(t, client.RemoveAll(testContext(t)))
+	noError(t, client.Check(testContext(t))) // recreates the root
 }
 
 func testClose(t *testing.T, s *fixture) {
 	client := s.open(t, longSession)
-	locker := client
-	lease := must(locker.TryLock(testContext(t), t.Name(), 0))(t)
-	if err := client.Close(); err != nil {
-		t.Error(err)
-	}
-	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("queue length after Close = %d, want 0", n)
-	}
-	if lease.Alive().Err() == nil || !errors.Is(context.Cause(lease.Alive()), lock.ErrLost) {
-		t.Errorf("the lease ended with %v, want ErrLost", context.Cause(lease.Alive()))
-	}
-	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
-		t.Errorf("unlock: %v, want ErrLost", err)
-	}
-	if _, err := locker.TryLock(testContext(t), t.Name(), 0); err == nil {
-		t.Error("TryLock succeeded after Close")
-	}
+	lease := must(client.TryLock(testContext(t), t.Name(), 0))(t)
+	noError(t, client.Close())
+	s.wantQueueLen(t, t.Name(), 0)
+	wantKind(t, context.Cause(lease.Alive()), "lost")
+	wantKind(t, lease.Unlock(testContext(t)), "lost")
+	wantRefused(t, client, t.Name(), "closed")
 }

@@ -2,7 +2,7 @@ package session_test
 
 import (
 	"context"
-	"errors"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -33,39 +33,20 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 	locker := s.open(t, longSession)
 	proxied := s.openProxied(t, shortSession)
 	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
-	held, done := lock.Hold(t.Context(), lease)
-	defer done()
 	heal := s.partition(t)
-	start := time.Now()
-	g := awaitGrant(t, lockAsync(testContext(t), locker, t.Name()))
-	t.Logf("granted again %v after the partition", time.Since(start))
-	if g.err != nil {
-		t.Fatal(g.err)
-	}
-	if held.Err() == nil || !errors.Is(context.Cause(held), lock.ErrLost) {
-		t.Errorf("granted again while the old lease's cause is %v, want ErrLost", context.Cause(held))
-	}
-	if g.lease.Token() <= lease.Token() {
-		t.Errorf("got token %d, want more than %d", g.lease.Token(), lease.Token())
-	}
+	next := awaitGrant(t, lockAsync(testContext(t), locker, t.Name()))
+	wantKind(t, context.Cause(lease.Alive()), "lost")
+	wantLaterToken(t, next.Token(), lease.Token())
 	heal()
-	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
-		t.Errorf("unlock: %v, want ErrLost", err)
-	}
+	wantKind(t, lease.Unlock(testContext(t)), "lost")
 	again := awaitLock(t, proxied, t.Name()+"/another") // in a new session
 	if again.Alive().Err() != nil {
 		t.Error("the new session has ended")
 	}
-	if _, err := proxied.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-		t.Errorf("the other's lock: %v, want ErrHeld", err)
-	}
-	if n := s.queueLen(t, t.Name()); n != 1 {
-		t.Errorf("queue length = %d, want 1", n)
-	}
-	for _, lease := range []lock.Lease{again, g.lease} {
-		if err := lease.Unlock(testContext(t)); err != nil {
-			t.Error(err)
-		}
+	wantRefused(t, proxied, t.Name(), "held")
+	s.wantQueueLen(t, t.Name(), 1)
+	for _, lease := range []lock.Lease{again, next} {
+		noError(t, lease.Unlock(testContext(t)))
 	}
 }
 
@@ -74,9 +55,7 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 func awaitReplies(t *testing.T, locker lock.Locker) {
 	t.Helper()
 	lease := must(locker.TryLock(testContext(t), t.Name()+"/barrier", 0))(t)
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
 }
 
 // A waiter whose session expires is not granted the lock.
@@ -89,21 +68,12 @@ func testExpiryWhileWaiting(t *testing.T, s *fixture) {
 	awaitReplies(t, proxied)
 	heal := s.partition(t)
 	s.awaitQueueLen(t, t.Name(), 1)
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
 	heal()
-	g := awaitGrant(t, waiting)
-	if g.err == nil || lock.Kind(g.err) != "session-lost" || errors.Is(g.err, lock.ErrLost) {
-		t.Errorf("got %v (%s), want session-lost", g.err, lock.Kind(g.err))
-	}
+	wantKind(t, awaitResult(t, waiting).err, "session-lost")
 	again := awaitLock(t, proxied, t.Name())
-	if err := again.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
-	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("queue length = %d, want 0", n)
-	}
+	noError(t, again.Unlock(testContext(t)))
+	s.wantQueueLen(t, t.Name(), 0)
 }
 
 // Locks and queue positions survive a partition shorter than the session TTL.
@@ -118,24 +88,17 @@ func testShortPartition(t *testing.T, s *fixture) {
 	heal := s.partition(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := proxied.TryLock(ctx, t.Name()+"/3", 0); err == nil || lock.Kind(err) != s.node+"-timeout" {
+	if _, err := proxied.TryLock(ctx, t.Name()+"/3", 0); err == nil || lock.Kind(err) != s.service.Name+"-timeout" {
 		t.Errorf("partitioned: %v (%s), want a timeout", err, lock.Kind(err))
 	}
-	if err := other.Unlock(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, other.Unlock(testContext(t)))
 	heal()
-	g := awaitGrant(t, waiting)
-	if g.err != nil {
-		t.Fatal(g.err)
-	}
+	next := awaitGrant(t, waiting)
 	if mine.Alive().Err() != nil {
 		t.Errorf("the lease ended with %v, want it alive", context.Cause(mine.Alive()))
 	}
-	for _, lease := range []lock.Lease{mine, g.lease} {
-		if err := lease.Unlock(testContext(t)); err != nil {
-			t.Error(err)
-		}
+	for _, lease := range []lock.Lease{mine, next} {
+		noError(t, lease.Unlock(testContext(t)))
 	}
 	s.awaitQueueLen(t, t.Name()+"/3", 0)
 }
@@ -144,9 +107,7 @@ func testShortPartition(t *testing.T, s *fixture) {
 func testDelayedRequests(t *testing.T, s *fixture) {
 	proxied := s.openProxied(t, longSession)
 	warm := must(proxied.TryLock(testContext(t), t.Name()+"/warm", 0))(t)
-	if err := warm.Unlock(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, warm.Unlock(testContext(t)))
 	heal := s.partition(t)
 	for range 5 {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -160,54 +121,43 @@ func testDelayedRequests(t *testing.T, s *fixture) {
 	must(proxied.TryLock(testContext(t), t.Name()+"/after", 0))(t)
 	s.awaitQueueLen(t, t.Name(), 0)
 	lease := must(proxied.TryLock(testContext(t), t.Name(), 0))(t)
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	noError(t, lease.Unlock(testContext(t)))
 }
 
 // Losing any reply leaves no orphaned entry in a live session.
 func testLostReplies(t *testing.T, s *fixture) {
 	l := proxytest.New(t, s.servers[0])
 	locker := s.openAt(t, []string{l.Addr()}, longSession)
-	var granted, lost int
 	for i := range 12 {
 		l.CutReply(1 + i%3)
 		lease, err := locker.TryLock(testContext(t), t.Name(), 0)
 		if err == nil {
-			granted++
 			if lease.Token() == 0 {
 				t.Error("no token")
 			}
 			err = lease.Unlock(testContext(t))
 		}
 		if err != nil {
-			lost++
-			if kind := lock.Kind(err); !strings.HasPrefix(kind, s.node+"-") {
-				t.Errorf("%v (%s), want a failure of %s", err, kind, s.node)
+			if kind := lock.Kind(err); !strings.HasPrefix(kind, s.service.Name+"-") {
+				t.Errorf("%v (%s), want a failure of %s", err, kind, s.service.Name)
 			}
 		}
 		l.Heal()
 		s.awaitQueueLen(t, t.Name(), 0)
 	}
-	t.Logf("%d granted, %d lost", granted, lost)
 }
 
+// Open gives up at the deadline, and names the server.
 func testUnreachable(t *testing.T, s *fixture) {
-	for name, addr := range map[string]string{"closed": "127.0.0.1:1", "silent": silentServer(t)} {
+	silent := must(net.Listen("tcp", "127.0.0.1:0"))(t) // the kernel accepts connections, and nobody answers
+	defer silent.Close()
+	for _, addr := range []string{"127.0.0.1:1", silent.Addr().String()} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		start := time.Now()
-		client, err := s.connect(ctx, []string{addr}, longSession)
+		_, err := s.connect(ctx, []string{addr}, longSession)
 		cancel()
-		if err == nil {
-			client.Close()
-			t.Fatal("Open succeeded, want an error")
+		if elapsed := time.Since(start); err == nil || !strings.Contains(err.Error(), addr) || elapsed > testTimeout {
+			t.Errorf("got %v after %v, want an error that names %s within %v", err, elapsed, addr, testTimeout)
 		}
-		if !strings.Contains(err.Error(), addr) {
-			t.Errorf("%s: %v does not name %s", name, err, addr)
-		}
-		if elapsed := time.Since(start); elapsed > testTimeout {
-			t.Errorf("%s took %v, want at most %v", name, elapsed, testTimeout)
-		}
-		t.Logf("%s: after %v: %v (%s)", name, time.Since(start), err, lock.Kind(err))
 	}
 }

@@ -3,7 +3,7 @@ package session_test
 import (
 	"cmp"
 	"context"
-	"errors"
+	"net/url"
 	"slices"
 	"testing"
 	"time"
@@ -31,10 +31,10 @@ func TestLock_RevokedByServer(t *testing.T) {
 // leaseRevoker returns a function that revokes the lease of the nth queue entry; 0 is the
 // holder.
 func (s *fixture) leaseRevoker(t *testing.T) func(t *testing.T, key string, nth int) {
-	raw := rawEtcd(t, s.servers, "", "")
+	raw := rawEtcd(t, s.servers)
 	return func(t *testing.T, key string, nth int) {
 		t.Helper()
-		entries := must(raw.Get(testContext(t), prefix+escaped(key)+"/", clientv3.WithPrefix(),
+		entries := must(raw.Get(testContext(t), prefix+url.PathEscape(key)+"/", clientv3.WithPrefix(),
 			clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)))(t)
 		must(raw.Revoke(testContext(t), clientv3.LeaseID(entries.Kvs[nth].Lease)))(t)
 	}
@@ -46,7 +46,7 @@ func (s *fixture) nodeDeleter(t *testing.T) func(t *testing.T, key string, nth i
 	raw := rawZooKeeper(t, s.servers)
 	return func(t *testing.T, key string, nth int) {
 		t.Helper()
-		dir := root + "/" + escaped(key)
+		dir := root + "/" + url.PathEscape(key)
 		must(raw.Sync("/"))(t)
 		entries, _, err := raw.Children(dir)
 		if err != nil {
@@ -54,9 +54,7 @@ func (s *fixture) nodeDeleter(t *testing.T) func(t *testing.T, key string, nth i
 		}
 		number := func(name string) string { return name[len(name)-10:] } // of a sequential node
 		slices.SortFunc(entries, func(a, b string) int { return cmp.Compare(number(a), number(b)) })
-		if err := raw.Delete(dir+"/"+entries[nth], -1); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, raw.Delete(dir+"/"+entries[nth], -1))
 	}
 }
 
@@ -71,16 +69,9 @@ func testRevokedWhileWaiting(t *testing.T, s *fixture, revoke func(t *testing.T,
 	if lease.Alive().Err() != nil {
 		t.Errorf("the holder's lease ended with %v", context.Cause(lease.Alive()))
 	}
-	if err := lease.Unlock(testContext(t)); err != nil {
-		t.Error(err)
-	}
-	g := awaitGrant(t, waiting[0])
-	if g.err == nil || lock.Kind(g.err) != "session-lost" || errors.Is(g.err, lock.ErrLost) {
-		t.Errorf("got %v (%s), want session-lost", g.err, lock.Kind(g.err))
-	}
-	if n := s.queueLen(t, t.Name()); n != 0 {
-		t.Errorf("queue length = %d, want 0", n)
-	}
+	noError(t, lease.Unlock(testContext(t)))
+	wantKind(t, awaitResult(t, waiting[0]).err, "session-lost")
+	s.wantQueueLen(t, t.Name(), 0)
 	s.awaitRecovery(t, two, t.Name())
 }
 
@@ -92,34 +83,14 @@ func testRevokedWhileHolding(t *testing.T, s *fixture, revoke func(t *testing.T,
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	waiting := s.addWaiters(t, []lock.Queuer{two}, t.Name(), 1)
 	revoke(t, t.Name(), 0)
-	g := awaitGrant(t, waiting[0])
-	if g.err != nil {
-		t.Fatal(g.err)
-	}
-	if g.lease.Token() <= lease.Token() {
-		t.Errorf("got token %d, want more than %d", g.lease.Token(), lease.Token())
-	}
+	next := awaitGrant(t, waiting[0])
+	wantLaterToken(t, next.Token(), lease.Token())
 	if s.service == etcd.Service {
-		held, done := lock.Hold(t.Context(), lease)
-		defer done()
-		select {
-		case <-held.Done():
-		case <-time.After(testTimeout):
-			t.Error("the holder was not notified")
-		}
-		if cause := context.Cause(held); !errors.Is(cause, lock.ErrLost) {
-			t.Errorf("the holder's lease ended with %v, want ErrLost", cause)
-		}
+		awaitLoss(t, lease)
 	}
-	if err := lease.Unlock(testContext(t)); !errors.Is(err, lock.ErrLost) {
-		t.Errorf("unlock: %v, want ErrLost", err)
-	}
-	if n := s.queueLen(t, t.Name()); n != 1 {
-		t.Errorf("queue length = %d, want 1", n)
-	}
-	if err := g.lease.Unlock(testContext(t)); err != nil {
-		t.Errorf("unlock by the new holder: %v", err)
-	}
+	wantKind(t, lease.Unlock(testContext(t)), "lost")
+	s.wantQueueLen(t, t.Name(), 1)
+	noError(t, next.Unlock(testContext(t)))
 	s.awaitRecovery(t, one, t.Name())
 }
 
@@ -129,15 +100,11 @@ func (s *fixture) awaitRecovery(t *testing.T, locker lock.Locker, key string) {
 	t.Helper()
 	envtest.Eventually(t, "the client locks again", func() error {
 		lease, err := locker.TryLock(testContext(t), key, 0)
-		if err != nil {
-			if kind := lock.Kind(err); kind != "session-lost" {
-				t.Fatalf("%v (%s), want session-lost", err, kind)
-			}
-			return err
+		if err == nil {
+			noError(t, lease.Unlock(testContext(t)))
+		} else {
+			wantKind(t, err, "session-lost")
 		}
-		if err := lease.Unlock(testContext(t)); err != nil {
-			t.Error(err)
-		}
-		return nil
+		return err
 	})
 }

@@ -3,7 +3,10 @@ package session_test
 import (
 	"context"
 	"fmt"
+	"io"
+	"log"
 	"net/url"
+	"os"
 	"testing"
 	"time"
 
@@ -14,10 +17,17 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy"
+	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 )
+
+func TestMain(m *testing.M) {
+	reexec.Main(proxy.Worker())
+	os.Exit(m.Run())
+}
 
 // The key prefix of these tests, and the equivalent znode.
 const (
@@ -39,6 +49,34 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantKind(t *testing.T, err error, want string) {
+	t.Helper()
+	if kind := lock.Kind(err); kind != want {
+		t.Errorf("got %v, of kind %q; want kind %q", err, kind, want)
+	}
+}
+
+// wantRefused checks that TryLock fails with the given kind of error.
+func wantRefused(t *testing.T, locker lock.Locker, key, kind string) {
+	t.Helper()
+	_, err := locker.TryLock(testContext(t), key, 0)
+	wantKind(t, err, kind)
+}
+
+func wantLaterToken(t *testing.T, token, earlier uint64) {
+	t.Helper()
+	if token <= earlier {
+		t.Errorf("got token %d, want more than %d", token, earlier)
+	}
+}
+
 type client interface {
 	lock.Client
 	lock.Queuer
@@ -48,7 +86,6 @@ type client interface {
 type fixture struct {
 	*env.Stack
 	service *lock.Service
-	node    string // the service's name
 	servers []string
 	// queueLen counts a lock's holder and waiters.
 	queueLen func(t *testing.T, key string) int
@@ -62,24 +99,19 @@ const (
 
 // forEachService runs test against a three-node ensemble of each service.
 func forEachService(t *testing.T, spec env.Spec, test func(t *testing.T, s *fixture)) {
-	spec.NoRedis = true
-	spec.Durability = env.Relaxed
 	for name, start := range map[string]func(*testing.T, env.Spec) *fixture{"etcd": startEtcd,
 		"zookeeper": startZooKeeper} {
 		t.Run(name, func(t *testing.T) { test(t, start(t, spec)) })
 	}
 }
 
-func escaped(key string) string { return url.PathEscape(key) }
-
 func startEtcd(t *testing.T, spec env.Spec) *fixture {
 	s := startService(t, spec, etcd.Service)
-	raw := rawEtcd(t, s.servers, "", "")
+	raw := rawEtcd(t, s.servers)
 	s.queueLen = func(t *testing.T, key string) int {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-		defer cancel()
-		return int(must(raw.Get(ctx, prefix+escaped(key)+"/", clientv3.WithPrefix(), clientv3.WithCountOnly()))(t).Count)
+		dir := prefix + url.PathEscape(key) + "/"
+		return int(must(raw.Get(testContext(t), dir, clientv3.WithPrefix(), clientv3.WithCountOnly()))(t).Count)
 	}
 	return s
 }
@@ -88,11 +120,12 @@ func startEtcd(t *testing.T, spec env.Spec) *fixture {
 func startService(t *testing.T, spec env.Spec, service *lock.Service) *fixture {
 	t.Helper()
 	envtest.Long(t)
+	spec.NoRedis, spec.Durability = true, env.Relaxed
 	if spec.Services == nil {
 		spec.Services = env.Services{service.Service: 3}
 	}
 	stack := processtest.Start(t, spec)
-	return &fixture{Stack: stack, service: service, node: service.Name, servers: stack.Services[service.Name].Addrs}
+	return &fixture{Stack: stack, service: service, servers: stack.Services[service.Name].Addrs}
 }
 
 func (s *fixture) connect(ctx context.Context, servers []string, session time.Duration) (client, error) {
@@ -115,10 +148,10 @@ func (s *fixture) awaitLeader(t *testing.T) (leader string) {
 	return leader
 }
 
-func rawEtcd(t *testing.T, endpoints []string, user, password string) *clientv3.Client {
+func rawEtcd(t *testing.T, endpoints []string) *clientv3.Client {
 	t.Helper()
 	raw := must(clientv3.New(clientv3.Config{
-		Endpoints: endpoints, Username: user, Password: password, Logger: zap.NewNop(), DialTimeout: testTimeout,
+		Endpoints: endpoints, Logger: zap.NewNop(), DialTimeout: testTimeout,
 	}))(t)
 	t.Cleanup(func() { raw.Close() })
 	return raw
@@ -129,30 +162,24 @@ func startZooKeeper(t *testing.T, spec env.Spec) *fixture {
 	raw := rawZooKeeper(t, s.servers)
 	s.queueLen = func(t *testing.T, key string) int {
 		t.Helper()
-		for deadline := time.Now().Add(testTimeout); ; {
-			_, err := raw.Sync("/")
-			children, _, got := raw.Children(root + "/" + escaped(key))
-			if got == zk.ErrNoNode {
-				return 0
+		var children []string
+		envtest.Eventually(t, "reading the queue", func() (err error) {
+			if _, err = raw.Sync("/"); err == nil {
+				children, _, err = raw.Children(root + "/" + url.PathEscape(key))
 			}
-			if err == nil && got == nil {
-				return len(children)
+			if err == zk.ErrNoNode {
+				return nil
 			}
-			if time.Now().After(deadline) {
-				t.Fatalf("Sync: %v, Children: %v; want both to succeed within %v", err, got, testTimeout)
-			}
-		}
+			return err
+		})
+		return len(children)
 	}
 	return s
 }
 
-type nopLogger struct{}
-
-func (nopLogger) Printf(string, ...any) {}
-
 func rawZooKeeper(t *testing.T, servers []string) *zk.Conn {
 	t.Helper()
-	conn, _, err := zk.Connect(servers, longSession, zk.WithLogger(nopLogger{}))
+	conn, _, err := zk.Connect(servers, longSession, zk.WithLogger(log.New(io.Discard, "", 0)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,16 +230,9 @@ func (s *fixture) partition(t *testing.T) (heal func()) {
 	t.Helper()
 	for _, node := range s.nodes() {
 		route := env.Route{From: env.Clients[0], To: node}
-		if err := s.Network.Set(t.Context(), route, env.RouteState{HoldRequests: true, HoldReplies: true}); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Network.Set(t.Context(), route, env.RouteState{HoldRequests: true, HoldReplies: true}))
 	}
-	return func() {
-		t.Helper()
-		if err := s.Network.Heal(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	return func() { noError(t, s.Network.Heal(t.Context())) }
 }
 
 func testContext(t *testing.T) context.Context {
@@ -237,8 +257,8 @@ type grant struct {
 	err   error
 }
 
-// awaitGrant waits for the result of lockAsync.
-func awaitGrant(t *testing.T, granted <-chan grant) grant {
+// awaitResult waits for the result of lockAsync.
+func awaitResult(t *testing.T, granted <-chan grant) grant {
 	t.Helper()
 	select {
 	case g := <-granted:
@@ -246,6 +266,31 @@ func awaitGrant(t *testing.T, granted <-chan grant) grant {
 	case <-time.After(testTimeout):
 		t.Fatal("Lock does not return")
 		return grant{}
+	}
+}
+
+// awaitGrant is like awaitResult, and requires a lease.
+func awaitGrant(t *testing.T, granted <-chan grant) lock.Lease {
+	t.Helper()
+	g := awaitResult(t, granted)
+	noError(t, g.err)
+	return g.lease
+}
+
+// awaitLoss waits until the holder learns that its lease is lost.
+func awaitLoss(t *testing.T, lease lock.Lease) {
+	t.Helper()
+	select {
+	case <-lease.Alive().Done():
+	case <-time.After(testTimeout):
+	}
+	wantKind(t, context.Cause(lease.Alive()), "lost")
+}
+
+func (s *fixture) wantQueueLen(t *testing.T, key string, want int) {
+	t.Helper()
+	if got := s.queueLen(t, key); got != want {
+		t.Errorf("queue length = %d, want %d", got, want)
 	}
 }
 

@@ -14,21 +14,13 @@ import (
 
 // Acquire takes three requests, or five for a new key. Release takes one.
 func TestZooKeeper_RequestCount(t *testing.T) {
-	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
+	s := startZooKeeper(t, env.Spec{})
 	client := s.open(t, longSession)
-	locker := client
-	if err := client.Check(testContext(t)); err != nil { // creates the root
-		t.Fatal(err)
-	}
+	noError(t, client.Check(testContext(t))) // creates the root
 	var lease lock.Lease
-	take := func() (err error) { lease, err = locker.TryLock(testContext(t), t.Name(), 0); return err }
+	take := func() (err error) { lease, err = client.TryLock(testContext(t), t.Name(), 0); return err }
 	release := func() error { return lease.Unlock(testContext(t)) }
-	refused := func() error {
-		if _, err := locker.TryLock(testContext(t), t.Name(), 0); err != lock.ErrHeld {
-			t.Errorf("got %v, want ErrHeld", err)
-		}
-		return nil
-	}
+	refused := func() error { wantRefused(t, client, t.Name(), "held"); return nil }
 	for _, c := range []struct {
 		name string
 		want int
@@ -57,33 +49,21 @@ func TestZooKeeper_RequestCount(t *testing.T) {
 func (s *fixture) received(t *testing.T) (n int) {
 	t.Helper()
 	for _, at := range s.servers {
-		for line := range strings.Lines(must(zookeeper.FourLetterWord(testContext(t), at, "srvr"))(t)) {
-			if value, ok := strings.CutPrefix(line, "Received: "); ok {
-				n += must(strconv.Atoi(strings.TrimSpace(value)))(t)
-			}
-		}
+		n += must(strconv.Atoi(must(zookeeper.FourLetterWord(testContext(t), at, "srvr"))(t)["Received"]))(t)
 	}
 	return n
 }
 
 // The error names the znode that is not writable.
 func TestZooKeeper_Permissions(t *testing.T) {
-	s := startZooKeeper(t, env.Spec{NoRedis: true, Durability: env.Relaxed})
+	s := startZooKeeper(t, env.Spec{})
 	raw := rawZooKeeper(t, s.servers)
-	if err := raw.AddAuth("digest", []byte("owner:secret")); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, raw.AddAuth("digest", []byte("owner:secret")))
 	must(raw.Create("/owned", nil, zk.FlagPersistent, zk.AuthACL(zk.PermAll)))(t)
-	client := must(zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: "/owned/locks",
-		SessionTimeout: longSession}))(t)
+	client := must(zookeeper.Open(testContext(t), env.Access{Addrs: s.servers}, lock.Options{Prefix: "owned/locks:"}))(t)
 	defer client.Close()
 	if err := client.Check(testContext(t)); lock.Kind(err) != "zookeeper-noperm" ||
 		!strings.Contains(err.Error(), "/owned/locks") {
 		t.Errorf("%v (%s), want zookeeper-noperm", err, lock.Kind(err))
-	}
-	for _, root := range []string{"/", "locks", "/locks/"} {
-		if _, err := zookeeper.Open(testContext(t), zookeeper.Config{Servers: s.servers, Root: root}); err == nil {
-			t.Errorf("root %q was accepted", root)
-		}
 	}
 }
