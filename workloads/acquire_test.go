@@ -24,7 +24,7 @@ func TestPath_Acquire(t *testing.T) {
 	specs := []string{
 		"null", "ping", "setnx", "setnx:form=script", "watchdog", "watchdog:notify=yes",
 		"setnx-wait", "setnx-wait:round-trips=2",
-		"redlock", "redlock:fail-fast=yes",
+		"redlock",
 	}
 	if !testing.Short() {
 		specs = append(specs, "etcd", "zookeeper", "postgres-advisory")

@@ -98,20 +98,15 @@ func locks() []Path {
 			options: []option{poolOption},
 			service: Redis, waitsForReplicas: true, needsFsync: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
-				return redis.NewWaitAOF(p.redis, redis.WaitAOFOptions{Local: 1, Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})
+				return redis.NewWaitAOF(p.redis, redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})
 			},
 		},
 		{
 			Name: "redlock", Kind: KindReplicated,
 			Summary: "a lock on a quorum of independent Redis servers (redsync)",
-			options: []option{
-				{name: "fail-fast", values: []string{"no", "yes"}, help: "return as soon as a quorum has replied"},
-				poolOption,
-			},
+			options: []option{poolOption},
 			service: RedlockNodes,
-			locker: func(p lockerDeps) (lock.Locker, error) {
-				return redis.NewRedlock(p.redlockNodes, redis.RedlockOptions{FailFast: p.value("fail-fast") == "yes"})
-			},
+			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewRedlock(p.redlockNodes) },
 		},
 	}
 }

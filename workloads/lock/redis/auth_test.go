@@ -1,12 +1,14 @@
 package redis_test
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"net"
+	"os"
 	"testing"
 	"time"
 
 	"lockcost/env/process/processtest"
-	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -40,15 +42,12 @@ func TestOpen_SentinelAuth(t *testing.T) {
 
 			client := open(t, right)
 			noError(t, client.Fill(t.Context()))
-			if err := redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true,
-				Prefix: prefix}); err != nil {
-				t.Error(err)
-			}
-			lease := must(redis.NewFencing(client, prefix).TryLock(t.Context(), prefix+"passwords", time.Minute))(t)
-			if err := lease.Unlock(t.Context()); err != nil {
-				t.Error(err)
-			}
+			noError(t, redis.Check(t.Context(), client, redis.Requirements{Path: "fencing", Tokens: true, Prefix: prefix}))
+			wantLock(t, redis.NewFencing(client, prefix), prefix, "")
 
+			direct := right
+			direct.Primary, direct.Sentinels, direct.Password = primary, nil, "wrong"
+			wantAuthError(t, direct, "cannot use redis at "+primary+": WRONGPASS ...")
 			cannotUse := "cannot use redis at primary of mymaster, from Sentinels " + sentinel + ": "
 			wrong := right
 			wrong.Password = "of-sentinel"
@@ -65,14 +64,22 @@ func TestOpen_SentinelAuth(t *testing.T) {
 // wantAuthError checks that Open fails to authenticate, with a message as for wantError.
 func wantAuthError(t *testing.T, config redis.Config, want string) {
 	t.Helper()
-	client, err := redis.Open(t.Context(), config)
-	if err == nil {
-		client.Close()
-		t.Error("Open succeeded, want an error")
-		return
-	}
-	if kind := lock.Kind(err); kind != "redis-noauth" {
-		t.Errorf("got %v (%s), want redis-noauth", err, kind)
-	}
+	_, err := redis.Open(t.Context(), config)
+	wantKind(t, err, "redis-noauth")
 	wantError(t, err, "%s", want)
+}
+
+func TestOpen_TLS(t *testing.T) {
+	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
+	addr := processtest.Redis(t, ca.Redis(t, "no", "127.0.0.1")...)
+	roots := x509.NewCertPool()
+	config := redis.Config{Primary: addr, PoolSize: 2, TLS: &tls.Config{RootCAs: roots}}
+	_, err := redis.Open(t.Context(), config)
+	wantKind(t, err, "redis-connection")
+	wantError(t, err, "...unknown authority...")
+
+	roots.AppendCertsFromPEM(must(os.ReadFile(ca.File))(t))
+	client := open(t, config)
+	noError(t, client.Fill(t.Context()))
+	wantLock(t, redis.NewSetNX(client), prefix, "")
 }

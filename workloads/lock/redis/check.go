@@ -54,11 +54,6 @@ func (n *node) check(ctx context.Context, needs Requirements, key string, cluste
 	if fields["cluster_enabled"] == "1" && !clustered {
 		return fmt.Errorf("%s is a Redis Cluster node, but was given as a standalone server", n.name)
 	}
-	if fields["role"] == "slave" {
-		return fmt.Errorf("%s is a replica of %s:%s, and locks are taken on the primary; give that address, "+
-			"or the Sentinels'",
-			n.name, fields["master_host"], fields["master_port"])
-	}
 	if needs.WaitAOF {
 		if err := n.checkAOF(needs, fields); err != nil {
 			return err

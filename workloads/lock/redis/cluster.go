@@ -145,7 +145,7 @@ func (c *cluster) readShards(ctx context.Context) ([]env.Shard, error) {
 	addrs = slices.Compact(addrs)
 	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
 
-	ctx, cancel := context.WithTimeout(ctx, c.config.DialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.config.dialTimeout)
 	defer cancel()
 	replies := make(chan []env.Shard, len(addrs))
 	errs := make(chan error, len(addrs))

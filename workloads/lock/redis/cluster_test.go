@@ -29,8 +29,7 @@ type testCluster struct {
 func startCluster(t *testing.T, v processtest.Version, nodeTimeout time.Duration) *testCluster {
 	t.Helper()
 	spec := env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: nodeTimeout}
-	stack := must(process.Provider{RedisServer: v.Program(t)}.Start(t.Context(), spec))(t)
-	t.Cleanup(func() { noError(t, stack.Close()) })
+	stack := processtest.StartWith(t, process.Provider{RedisServer: v.Program(t)}, spec)
 	return &testCluster{Stack: stack, shards: stack.Redis.Shards}
 }
 
@@ -55,18 +54,6 @@ func (c *testCluster) migrate(t *testing.T, key string, from, to int, halfway fu
 	t.Helper()
 	noError(t, env.MigrateSlot(t.Context(), c.Redis, env.KeySlot(key), c.shards[from].Primary, c.shards[to].Primary,
 		halfway))
-}
-
-// wantLock takes and releases a lock, and checks the kind of error; "" means a grant.
-func wantLock(t *testing.T, locker lock.Locker, key, want string) {
-	t.Helper()
-	lease, err := locker.TryLock(t.Context(), key, time.Minute)
-	if got := lock.Kind(err); got != want {
-		t.Errorf("TryLock(%s) = %v, kind %q; want kind %q", key, err, got, want)
-	}
-	if err == nil {
-		noError(t, lease.Unlock(t.Context()))
-	}
 }
 
 func TestCluster(t *testing.T) {
@@ -288,53 +275,33 @@ func TestCluster_Failover(t *testing.T) {
 	}
 }
 
-// acquireMedians returns the median latency of setnx on a single primary and on a cluster.
-// The two alternate, so that noise affects both alike. next reports whether to continue.
-func acquireMedians(tb testing.TB, next func() bool) (single, cluster time.Duration) {
+// The two topologies alternate, so that noise affects both alike.
+func TestCluster_Overhead(t *testing.T) {
+	envtest.Long(t)
 	var lockers []lock.Locker
 	for _, config := range []redis.Config{
-		{Primary: processtest.Start(tb, env.Spec{Replicas: 1}).Redis.Primary, PoolSize: 1},
-		{Cluster: processtest.Start(tb, env.Spec{Topology: env.TopologyCluster, Replicas: 1}).Redis.Addrs(), PoolSize: 1},
+		{Primary: startWithReplica(t).Redis.Primary, PoolSize: 1},
+		{Cluster: startCluster(t, processtest.Installed, 0).Redis.Addrs(), PoolSize: 1},
 	} {
-		client := must(redis.OpenWarm(tb.Context(), config))(tb)
+		client := must(redis.OpenWarm(t.Context(), config))(t)
 		defer client.Close()
 		lockers = append(lockers, redis.NewSetNX(client))
 	}
+	const samples = 3000
 	var latencies [2][]time.Duration
-	for n := 0; next(); n++ {
+	for n := range samples {
 		key := fmt.Sprint(prefix, n)
 		for i, locker := range lockers {
 			start := time.Now()
-			lease, err := locker.TryLock(tb.Context(), key, time.Minute)
+			lease, err := locker.TryLock(t.Context(), key, time.Minute)
 			latencies[i] = append(latencies[i], time.Since(start))
-			noError(tb, err)
-			noError(tb, lease.Unlock(tb.Context()))
+			noError(t, err)
+			noError(t, lease.Unlock(t.Context()))
 		}
 	}
-	median := func(d []time.Duration) time.Duration {
-		slices.Sort(d)
-		return d[len(d)/2]
-	}
-	return median(latencies[0]), median(latencies[1])
-}
-
-// BenchmarkClusterOverhead compares the acquire P50 of setnx on both topologies, in a closed
-// loop with one caller.
-func BenchmarkClusterOverhead(b *testing.B) {
-	single, cluster := acquireMedians(b, b.Loop)
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(float64(single), "single-p50-ns")
-	b.ReportMetric(float64(cluster), "cluster-p50-ns")
-	b.ReportMetric(float64(cluster)/float64(single), "cluster/single")
-}
-
-func TestCluster_Overhead(t *testing.T) {
-	envtest.Long(t)
-	remaining := 3000
-	single, cluster := acquireMedians(t, func() bool {
-		remaining--
-		return remaining >= 0
-	})
+	slices.Sort(latencies[0])
+	slices.Sort(latencies[1])
+	single, cluster := latencies[0][samples/2], latencies[1][samples/2]
 	if ratio := float64(cluster) / float64(single); ratio > 1.3 {
 		t.Errorf("acquire P50 is %v on a cluster and %v on one primary: ratio %.2f, want at most 1.3", cluster, single, ratio)
 	}

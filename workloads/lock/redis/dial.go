@@ -1,90 +1,10 @@
 package redis
 
 import (
-	"cmp"
 	"context"
 	"net"
-	"sync/atomic"
 	"time"
-
-	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 )
-
-func newNode(config Config, name string) *node {
-	client := config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
-	client.AddHook(config.roundTrips)
-	return &node{
-		Client:      client,
-		unavailable: config.Unavailable,
-		name:        name,
-		user:        cmp.Or(config.Username, "default"),
-	}
-}
-
-// roundTripCounter is a redis.Hook that counts commands and pipelines.
-type roundTripCounter struct{ atomic.Int64 }
-
-func (*roundTripCounter) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-func (n *roundTripCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		n.Add(1)
-		return next(ctx, cmd)
-	}
-}
-
-func (n *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return func(ctx context.Context, cmds []redis.Cmder) error {
-		n.Add(1)
-		return next(ctx, cmds)
-	}
-}
-
-// clientOptions returns the go-redis options for config.
-//
-//   - MaxRetries -1: a retried SET NX would find the key that its first attempt
-//     wrote, and report our own lock as held by another.
-//   - ContextTimeoutEnabled: otherwise go-redis ignores a context's
-//     deadline.
-//   - PipelinePoolSize -1: pipelines use the same open connections as single
-//     commands, not a second pool of 10.
-//   - No identity and no maintenance notifications: servers before 7.2 answer
-//     them with errors on each new connection.
-//   - RESP2: with RESP3 go-redis looks for push messages around each
-//     command, and there are none.
-func clientOptions(config Config) *redis.UniversalOptions {
-	options := &redis.UniversalOptions{
-		Addrs:                 []string{config.Primary},
-		Username:              config.Username,
-		Password:              config.Password,
-		SentinelUsername:      config.SentinelUsername,
-		SentinelPassword:      config.SentinelPassword,
-		DB:                    config.DB,
-		TLSConfig:             config.TLS,
-		Protocol:              2,
-		MaxRetries:            -1,
-		ContextTimeoutEnabled: true,
-		PoolSize:              config.PoolSize,
-		PipelinePoolSize:      -1,
-		ReadBufferSize:        bufferBytes,
-		WriteBufferSize:       bufferBytes,
-		ReadTimeout:           config.ReadTimeout,
-		WriteTimeout:          config.ReadTimeout,
-		DialTimeout:           config.DialTimeout,
-		DialerRetries:         1,
-		ConnMaxIdleTime:       -1,
-		DisableIdentity:       true,
-		MaintNotificationsConfig: &maintnotifications.Config{
-			Mode: maintnotifications.ModeDisabled,
-		},
-	}
-	if len(config.Sentinels) > 0 {
-		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
-	}
-	options.Dialer = deferDialErrors(dialMapped(redis.NewDialer(options.Simple()), config.NATMap))
-	return options
-}
 
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 

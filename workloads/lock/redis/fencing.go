@@ -43,11 +43,5 @@ func NewFencing(client *Client, prefix string) *Locker {
 // A failover to a replica that had not acknowledged loses both, and the token is issued
 // again.
 func NewFencingWait(client *Client, prefix string, options WaitOptions) (*Locker, error) {
-	wait, err := options.wait("fencing with WAIT", client)
-	if err != nil {
-		return nil, err
-	}
-	l := NewFencing(client, prefix)
-	l.wait = wait
-	return l, nil
+	return NewFencing(client, prefix).withWait("fencing with WAIT", options)
 }

@@ -2,61 +2,12 @@ package redis_test
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"lockcost/env"
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/redis"
 )
-
-func TestHold_CanceledOnLoss(t *testing.T) {
-	s := start(t, env.Spec{})
-	watchdog := redis.NewWatchdog(s.open(t, redis.Config{}), redis.WatchdogOptions{Notify: true})
-	defer watchdog.Close()
-	key := prefix + t.Name()
-	lease := must(watchdog.TryLock(t.Context(), key, shortLease))(t)
-	ctx, done := lock.Hold(t.Context(), lease)
-	defer done()
-	noError(t, s.raw.Set(t.Context(), key, "another", 0).Err())
-	select {
-	case <-ctx.Done():
-	case <-time.After(testTimeout):
-		t.Fatalf("not ended within %v", testTimeout)
-	}
-	if cause := context.Cause(ctx); !errors.Is(cause, lock.ErrLost) {
-		t.Errorf("ended with %v, want ErrLost", cause)
-	}
-}
-
-func TestHold_CanceledWithParent(t *testing.T) {
-	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{})
-	reason := errors.New("the operation is over")
-	forEachWatchdog(t, client, func(t *testing.T, watchdog *redis.Watchdog, notify bool, key string) {
-		lease := must(watchdog.TryLock(t.Context(), key, time.Hour))(t)
-		parent, end := context.WithCancelCause(t.Context())
-		ctx, done := lock.Hold(parent, lease)
-		defer done()
-		end(reason)
-		<-ctx.Done()
-		if cause := context.Cause(ctx); cause != reason {
-			t.Errorf("ended with %v, want %v", cause, reason)
-		}
-		if err := lease.Unlock(t.Context()); err != nil {
-			t.Error(err)
-		}
-	})
-	// Guards roll back an open transaction when the context ends, whatever the lease.
-	lease := must(redis.NewSetNX(client).TryLock(t.Context(), prefix+t.Name(), time.Hour))(t)
-	ctx, done := lock.Hold(t.Context(), lease)
-	done()
-	if ctx.Err() == nil {
-		t.Error("done did not end the context of an unmonitored lease")
-	}
-}
 
 // queue implements Queuer by polling.
 type queue struct {

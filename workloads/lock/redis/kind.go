@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/workloads/lock"
+	"lockcost/workloads/pool"
 )
 
 // rejections are the error codes that Redis returns before it writes anything, so no
@@ -82,4 +83,16 @@ func replyCode(err error) string {
 func slotMoved(err error) bool {
 	code := replyCode(err)
 	return code == "MOVED" || code == "ASK" || code == "TRYAGAIN"
+}
+
+// indeterminate reports whether the request may have reached the server although no reply
+// arrived.
+func indeterminate(err error) bool {
+	var unsent *dialError
+	for _, local := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {
+		if errors.Is(err, local) {
+			return false
+		}
+	}
+	return replyCode(err) == "" && !errors.As(err, &unsent)
 }

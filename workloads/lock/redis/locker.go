@@ -10,7 +10,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/workloads/lock"
-	"lockcost/workloads/pool"
 )
 
 // Locker implements the locks that are a single key with a TTL and a unique owner value.
@@ -62,7 +61,10 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 		return nil, lock.ErrHeld
 	}
 	if err == nil && l.counter != "" {
-		granted.token, err = l.token(written)
+		token, _ := written.Val().(int64)
+		if granted.token = uint64(token); token < 1 { // modified by another client
+			err = fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", l.counter, token)
+		}
 	}
 	if err == nil {
 		return granted, nil
@@ -72,24 +74,11 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 			err = lock.WithCleanupError(err, fmt.Errorf("rollback failed, %s may remain until it expires: %w", key, rollbackErr))
 		}
 	}
-	return nil, c.lockError(key, err)
-}
-
-func (c *Client) lockError(key string, err error) error {
 	name := c.name
 	if errors.Is(err, lock.ErrUnreplicated) {
 		name = c.NodeFor(key) // the shard whose replicas lag
 	}
-	return classify(fmt.Errorf("locking %s on %s: %w", key, name, err))
-}
-
-// token returns the token in the script's reply.
-func (l *Locker) token(written *redis.Cmd) (uint64, error) {
-	token, _ := written.Val().(int64)
-	if token < 1 { // modified by another client
-		return 0, fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", l.counter, token)
-	}
-	return uint64(token), nil
+	return nil, classify(fmt.Errorf("locking %s on %s: %w", key, name, err))
 }
 
 // mayBeWritten reports whether the lock may exist after the command returned err.
@@ -101,6 +90,7 @@ func (l *Locker) mayBeWritten(err error) bool {
 }
 
 type lease struct {
+	lock.BareLease
 	client     *Client
 	key, owner string
 	token      uint64
@@ -108,9 +98,6 @@ type lease struct {
 
 // Token returns the fencing token; 0 if the locker has none.
 func (l *lease) Token() uint64 { return l.token }
-
-// Alive returns nil: the lease is not monitored.
-func (l *lease) Alive() context.Context { return nil }
 
 // Unlock deletes the key if it still has our owner value, in one round trip.
 //
@@ -179,18 +166,6 @@ func (c *Client) rollback(ctx context.Context, key, owner string) error {
 // cleanupContext returns a context that outlives ctx and expires after the ResolveTimeout.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.resolveTimeout)
-}
-
-// indeterminate reports whether the request may have reached the server although no reply
-// arrived.
-func indeterminate(err error) bool {
-	var unsent *dialError
-	for _, local := range []error{pool.ErrTimeout, redis.ErrPoolTimeout, redis.ErrClosed} {
-		if errors.Is(err, local) {
-			return false
-		}
-	}
-	return replyCode(err) == "" && !errors.As(err, &unsent)
 }
 
 // milliseconds converts a TTL for PX. It rounds up, because a lock must not end

@@ -20,7 +20,7 @@ type Quorum []*Client
 // down.
 func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
 	config.Sentinels, config.Cluster = nil, nil
-	config.DialTimeout = redlockDialTimeout
+	config.dialTimeout = redlockDialTimeout
 	for _, addr := range addrs {
 		config.Primary = addr
 		client, err := New(config)

@@ -19,14 +19,6 @@ import (
 // default).
 const redlockTimeoutFactor = 0.05
 
-// RedlockOptions configures a Redlock.
-type RedlockOptions struct {
-	// FailFast returns as soon as a quorum has granted or denied the lock, instead of waiting
-	// for all nodes. A slow node may then write the lock after its release and keep it until
-	// it expires.
-	FailFast bool
-}
-
 // Redlock takes a lock on a majority of independent Redis servers
 // (https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/).
 // It uses redsync, which sends SET NX PX to all of them at the same time, once.
@@ -37,7 +29,6 @@ type RedlockOptions struct {
 type Redlock struct {
 	clients []*Client
 	nodes   *redsync.Redsync
-	options RedlockOptions
 }
 
 var _ lock.Locker = (*Redlock)(nil)
@@ -51,26 +42,15 @@ var errValidityExpired error = &lock.Error{Service: "redlock", Class: "too-late"
 // NewRedlock returns a locker that uses the connections of clients, one for
 // each node. There must be an odd number of nodes, at least 3. An even number
 // survives no more failures than one node less, and a single node is setnx.
-func NewRedlock(clients []*Client, options RedlockOptions) (*Redlock, error) {
-	switch n := len(clients); {
-	case n == 1:
-		return nil, errors.New("redlock on 1 node is setnx: give 3 nodes or more, or use setnx")
-	case n < 3:
-		return nil, fmt.Errorf("redlock on %d nodes: a quorum needs 3 or more", n)
-	case n%2 == 0:
-		return nil, fmt.Errorf("redlock on %d nodes: an even number tolerates no more failures than %d; use an odd number",
-			n, n-1)
+func NewRedlock(clients []*Client) (*Redlock, error) {
+	if n := len(clients); n < 3 || n%2 == 0 {
+		return nil, fmt.Errorf("redlock needs an odd number of nodes, at least 3, and has %d", n)
 	}
 	pools := make([]redsyncredis.Pool, len(clients))
-	seen := make(map[string]bool)
 	for i, c := range clients {
-		if seen[c.name] {
-			return nil, fmt.Errorf("redlock: node %s is given twice, and would count twice", c.name)
-		}
-		seen[c.name] = true
 		pools[i] = redlockNode{client: c, pool: goredis.NewPool(c.router.route("").Client)}
 	}
-	return &Redlock{clients: clients, nodes: redsync.New(pools...), options: options}, nil
+	return &Redlock{clients: clients, nodes: redsync.New(pools...)}, nil
 }
 
 // TryLock makes one round trip to every node. If it fails, it makes another to
@@ -93,14 +73,14 @@ func (l *Redlock) TryLock(ctx context.Context, key string, ttl time.Duration) (l
 	mutex := l.nodes.NewMutex(key,
 		redsync.WithExpiry(ttl),
 		redsync.WithTimeoutFactor(redlockTimeoutFactor),
-		redsync.WithFailFast(l.options.FailFast),
 		redsync.WithValue(owner),
 		redsync.WithGenValueFunc(func() (string, error) { return owner, nil }),
 	)
 	if err := mutex.TryLockContext(ctx); err != nil {
 		return nil, l.acquireError(ctx, mutex, l.count(err))
 	}
-	return &redlockLease{redlock: l, mutex: mutex, timeout: l.unlockTimeout(ttl)}, nil
+	timeout := max(time.Duration(redlockTimeoutFactor*float64(ttl)), l.clients[0].resolveTimeout)
+	return &redlockLease{redlock: l, mutex: mutex, timeout: timeout}, nil
 }
 
 // contextError returns the error for a ctx that is done or past its deadline.
@@ -143,14 +123,9 @@ func (l *Redlock) unlock(ctx context.Context, mutex *redsync.Mutex) tally {
 
 func (l *Redlock) quorum() int { return len(l.clients)/2 + 1 }
 
-// unlockTimeout is the per-node acquire timeout, but at least the ResolveTimeout.
-func (l *Redlock) unlockTimeout(ttl time.Duration) time.Duration {
-	return max(time.Duration(redlockTimeoutFactor*float64(ttl)), l.clients[0].resolveTimeout)
-}
-
 // tally counts the nodes' replies to one request.
 type tally struct {
-	ok     int           // succeeded, or were not waited for
+	ok     int           // succeeded
 	taken  int           // locked by another client
 	absent int           // have no lock
 	failed map[int]error // by node index
@@ -203,18 +178,11 @@ func (l *Redlock) noQuorum(t tally) error {
 
 // redlockLease is a lock on a majority of nodes.
 type redlockLease struct {
+	lock.BareLease
 	redlock *Redlock
 	mutex   *redsync.Mutex
-	timeout time.Duration
+	timeout time.Duration // of Unlock
 }
-
-var _ lock.Lease = (*redlockLease)(nil)
-
-// Token returns 0: Redlock has no fencing tokens.
-func (l *redlockLease) Token() uint64 { return 0 }
-
-// Alive returns nil: the lease is not monitored.
-func (l *redlockLease) Alive() context.Context { return nil }
 
 // Unlock makes one round trip to every node. It succeeds if a majority had the
 // lock and has deleted it. It returns ErrLost if a majority no longer had it.

@@ -2,8 +2,8 @@ package redis_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,25 +22,22 @@ import (
 // redlockNodes is a set of standalone Redis servers.
 type redlockNodes struct {
 	*env.Stack
-	raw     []*goredis.Client
-	clients []*redis.Client
+	raw    []*goredis.Client
+	locker *redis.Redlock
 }
 
 func startRedlockNodes(t *testing.T, n int, config redis.Config) *redlockNodes {
 	t.Helper()
 	s := &redlockNodes{Stack: processtest.Start(t, env.Spec{NoRedis: true, RedlockNodes: n})}
+	var clients []*redis.Client
 	for _, addr := range s.RedlockNodes {
 		config.Primary, config.PoolSize = addr, 4
 		client := open(t, config)
 		noError(t, client.LoadScripts(t.Context()))
-		s.raw, s.clients = append(s.raw, rawClient(t, addr)), append(s.clients, client)
+		s.raw, clients = append(s.raw, rawClient(t, addr)), append(clients, client)
 	}
+	s.locker = must(redis.NewRedlock(clients))(t)
 	return s
-}
-
-func (s *redlockNodes) redlock(t *testing.T, options redis.RedlockOptions) *redis.Redlock {
-	t.Helper()
-	return must(redis.NewRedlock(s.clients, options))(t)
 }
 
 // inject applies fault to the given nodes, numbered from 1.
@@ -70,11 +67,11 @@ func (s *redlockNodes) nodesWithKey(t *testing.T, key string, numbers ...int) (h
 	return has
 }
 
-// awaitReleased waits until none of the nodes has key. With FailFast, Unlock returns
-// before the slowest has replied.
-func (s *redlockNodes) awaitReleased(t *testing.T, key string, numbers ...int) {
+func (s *redlockNodes) wantReleased(t *testing.T, key string, numbers ...int) {
 	t.Helper()
-	eventually(t, "no node has the lock", func() bool { return s.nodesWithKey(t, key, numbers...) == nil })
+	if has := s.nodesWithKey(t, key, numbers...); has != nil {
+		t.Errorf("nodes %v have the lock, want none", has)
+	}
 }
 
 // setForeignLock writes another client's lock on the given nodes.
@@ -85,61 +82,36 @@ func (s *redlockNodes) setForeignLock(t *testing.T, key string, numbers ...int) 
 	}
 }
 
-func forEachRedlock(t *testing.T, s *redlockNodes, test func(t *testing.T, locker *redis.Redlock, key string)) {
-	for _, failFast := range []bool{false, true} {
-		t.Run(fmt.Sprintf("fail-fast=%v", failFast), func(t *testing.T) {
-			test(t, s.redlock(t, redis.RedlockOptions{FailFast: failFast}), prefix+t.Name())
-		})
-	}
-}
-
 // wantNoQuorum checks that err is an ErrNoQuorum that lists the unreachable nodes.
 func (s *redlockNodes) wantNoQuorum(t *testing.T, err error, unreachable ...int) {
 	t.Helper()
-	if !errors.Is(err, redis.ErrNoQuorum) || errors.Is(err, lock.ErrHeld) || lock.Kind(err) != "redlock-no-quorum" {
-		t.Errorf("got %v (%s), want ErrNoQuorum", err, lock.Kind(err))
-		return
-	}
-	_, names, _ := strings.Cut(err.Error(), "no reply from ")
-	names, _, _ = strings.Cut(names, ": ")
-	var want []string
+	var names []string
 	for _, n := range unreachable {
-		want = append(want, s.RedlockNodes[n-1])
+		names = append(names, s.RedlockNodes[n-1])
 	}
-	if all := strings.Join(want, ", "); !strings.HasPrefix(all, names) || names == "" {
-		t.Errorf("%v names %q, want %q", err, names, all)
-	}
+	wantKind(t, err, "redlock-no-quorum")
+	wantError(t, err, "...no reply from %s: ...", strings.Join(names, ", "))
 }
 
 func TestRedlock(t *testing.T) {
-	s := startRedlockNodes(t, 5, redis.Config{})
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		eventually(t, "all nodes have the lock", func() bool { return len(s.nodesWithKey(t, key, 1, 2, 3, 4, 5)) == 5 })
-		for _, raw := range s.raw {
-			if ttl := must(raw.PTTL(t.Context(), key).Result())(t); ttl <= 0 || ttl > 30*time.Second {
-				t.Errorf("TTL of %v, want up to 30s", ttl)
-			}
+	s, key := startRedlockNodes(t, 5, redis.Config{}), prefix
+	lease := must(s.locker.TryLock(t.Context(), key, 30*time.Second))(t)
+	for _, raw := range s.raw {
+		if ttl := must(raw.PTTL(t.Context(), key).Result())(t); ttl <= 0 || ttl > 30*time.Second {
+			t.Errorf("TTL of %v, want up to 30s", ttl)
 		}
-		if lease.Token() != 0 || lease.Alive() != nil {
-			t.Errorf("token %d, alive %v; want 0, nil", lease.Token(), lease.Alive())
-		}
-		// Another key, because with FailFast a refused attempt's last SET may arrive after the release.
-		s.setForeignLock(t, key+":foreign", 1, 2, 3, 4, 5)
-		if _, err := locker.TryLock(t.Context(), key+":foreign", 30*time.Second); !errors.Is(err, lock.ErrHeld) {
-			t.Errorf("lock of another client: %v, want ErrHeld", err)
-		}
-		if _, err := s.redlock(t, redis.RedlockOptions{}).TryLock(t.Context(), key, 30*time.Second); err != lock.ErrHeld {
-			t.Errorf("second lock: %v, want ErrHeld", err)
-		}
-		if err := lease.Unlock(t.Context()); err != nil {
-			t.Errorf("unlock: %v", err)
-		}
-		s.awaitReleased(t, key, 1, 2, 3, 4, 5)
-		if err := lease.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
-			t.Errorf("second unlock: %v, want ErrLost", err)
-		}
-	})
+	}
+	if lease.Token() != 0 || lease.Alive() != nil {
+		t.Errorf("token %d, alive %v; want 0, nil", lease.Token(), lease.Alive())
+	}
+	wantLock(t, s.locker, key, "held")
+	noError(t, lease.Unlock(t.Context()))
+	s.wantReleased(t, key, 1, 2, 3, 4, 5)
+	wantKind(t, lease.Unlock(t.Context()), "lost")
+
+	next := must(s.locker.TryLock(t.Context(), key, 30*time.Second))(t)
+	wantKind(t, lease.Unlock(t.Context()), "lost")
+	noError(t, next.Unlock(t.Context())) // it would be lost if the former holder had deleted it
 	for i, raw := range s.raw {
 		info := env.ParseInfo(must(raw.Info(t.Context(), "everything").Result())(t))
 		if info["total_error_replies"] != "0" || info["cmdstat_pexpire"] != "" {
@@ -150,170 +122,85 @@ func TestRedlock(t *testing.T) {
 }
 
 func TestRedlock_InvalidInput(t *testing.T) {
-	s := startRedlockNodes(t, 4, redis.Config{})
-	for _, c := range []struct {
-		clients []*redis.Client
-		want    string
-	}{
-		{nil, "redlock on 0 nodes: a quorum needs 3 or more"},
-		{s.clients[:1], "redlock on 1 node is setnx: give 3 nodes or more, or use setnx"},
-		{s.clients[:2], "redlock on 2 nodes: a quorum needs 3 or more"},
-		{s.clients, "redlock on 4 nodes: an even number tolerates no more failures than 3; use an odd number"},
-		{[]*redis.Client{s.clients[0], s.clients[1], s.clients[0]},
-			"redlock: node " + s.RedlockNodes[0] + " is given twice, and would count twice"},
-	} {
-		_, err := redis.NewRedlock(c.clients, redis.RedlockOptions{})
-		wantError(t, err, "%s", c.want)
+	for _, n := range []int{0, 1, 2, 4} {
+		_, err := redis.NewRedlock(make([]*redis.Client, n))
+		wantError(t, err, "redlock needs an odd number of nodes, at least 3, and has %d", n)
 	}
-	locker := must(redis.NewRedlock(s.clients[:3], redis.RedlockOptions{}))(t)
-	_, err := locker.TryLock(t.Context(), prefix+t.Name(), time.Millisecond-1)
+	s := startRedlockNodes(t, 3, redis.Config{})
+	_, err := s.locker.TryLock(t.Context(), prefix, time.Millisecond-1)
 	wantError(t, err, "...TTL of 999.999µs is below...")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := locker.TryLock(ctx, prefix+t.Name(), time.Second); lock.Kind(err) != "canceled" {
-		t.Errorf("got %v (%s), want canceled", err, lock.Kind(err))
-	}
-	if has := s.nodesWithKey(t, prefix+t.Name(), 1, 2, 3); has != nil {
-		t.Errorf("nodes %v have a lock that was refused", has)
-	}
+	_, err = s.locker.TryLock(ctx, prefix, time.Second)
+	wantKind(t, err, "canceled")
+	s.wantReleased(t, prefix, 1, 2, 3)
 }
 
-func TestRedlock_MinorityDown(t *testing.T) {
-	s := startRedlockNodes(t, 5, redis.Config{})
-	s.inject(t, s.Faults.Kill, 2, 5)
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if _, err := locker.TryLock(t.Context(), key, 30*time.Second); !errors.Is(err, lock.ErrHeld) {
-			t.Errorf("second lock: %v, want ErrHeld", err)
-		}
-		if err := lease.Unlock(t.Context()); err != nil {
-			t.Errorf("unlock: %v", err)
-		}
-		s.awaitReleased(t, key, 1, 3, 4)
-	})
-}
+// A minority may be down. A missing quorum is never reported as ErrHeld.
+func TestRedlock_NodesDown(t *testing.T) {
+	s, key := startRedlockNodes(t, 5, redis.Config{}), prefix
+	lease := must(s.locker.TryLock(t.Context(), prefix+"held", 30*time.Second))(t)
+	s.inject(t, s.Faults.Kill, 1, 3)
+	wantExclusive(t, s.locker, key)
+	s.wantReleased(t, key, 2, 4, 5)
 
-// A missing quorum is never reported as ErrHeld.
-func TestRedlock_NoQuorum(t *testing.T) {
-	s := startRedlockNodes(t, 5, redis.Config{})
-	held := s.redlock(t, redis.RedlockOptions{})
-	lease := must(held.TryLock(t.Context(), prefix+"held", 30*time.Second))(t)
-	s.inject(t, s.Faults.Kill, 1, 3, 4)
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		s.wantNoQuorum(t, err, 1, 3, 4)
-		s.awaitReleased(t, key, 2, 5)
-		s.setForeignLock(t, key, 2, 5)
-		_, err = locker.TryLock(t.Context(), key, 30*time.Second)
-		s.wantNoQuorum(t, err, 1, 3, 4)
-	})
+	s.inject(t, s.Faults.Kill, 4)
+	_, err := s.locker.TryLock(t.Context(), key, 30*time.Second)
+	s.wantNoQuorum(t, err, 1, 3, 4)
+	s.wantReleased(t, key, 2, 5)
+	s.setForeignLock(t, key, 2, 5)
+	_, err = s.locker.TryLock(t.Context(), key, 30*time.Second)
+	s.wantNoQuorum(t, err, 1, 3, 4)
 	s.wantNoQuorum(t, lease.Unlock(t.Context()), 1, 3, 4)
-	s.awaitReleased(t, prefix+"held", 2, 5)
+	s.wantReleased(t, prefix+"held", 2, 5)
 }
 
-// Paused nodes time out after 5 % of the TTL.
-func TestRedlock_NodeTimeout(t *testing.T) {
+func TestRedlock_NodesPaused(t *testing.T) {
 	t.Parallel()
 	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
-	s.inject(t, s.Faults.Pause, 2, 4, 5)
-	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 2, 4, 5) })
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		_, err := locker.TryLock(t.Context(), key, 4*time.Second)
-		s.wantNoQuorum(t, err, 2, 4, 5)
-		s.awaitReleased(t, key, 1, 3)
-	})
-}
-
-// The deadline expires while paused nodes are awaited. redsync then does not release the
-// nodes that granted the lock.
-func TestRedlock_RollbackAfterDeadline(t *testing.T) {
-	t.Parallel()
-	s := startRedlockNodes(t, 5, redis.Config{ResolveTimeout: 200 * time.Millisecond})
-	s.inject(t, s.Faults.Pause, 2, 4, 5)
-	const deadline = 500 * time.Millisecond // the running nodes must reply within it
-	resumed := false
-	resume := func() {
-		if !resumed {
-			resumed = true
-			s.inject(t, s.Faults.Resume, 2, 4, 5)
-		}
-	}
-	t.Cleanup(resume)
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		ctx, cancel := context.WithTimeout(t.Context(), deadline)
+	// If the deadline expires while paused nodes are awaited, redsync does not release the others.
+	lockUntilDeadline := func(key string) error {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond) // running nodes must reply within it
 		defer cancel()
-		_, err := locker.TryLock(ctx, key, time.Hour)
-		s.wantNoQuorum(t, err, 2, 4, 5)
-		s.awaitReleased(t, key, 1, 3)
-	})
-	// With only a minority paused, the error is a timeout.
-	resume()
-	s.inject(t, s.Faults.Pause, 1)
-	t.Cleanup(func() { s.inject(t, s.Faults.Resume, 1) })
-	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
-	s.setForeignLock(t, key, 2, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), deadline)
-	defer cancel()
-	_, err := locker.TryLock(ctx, key, time.Hour)
-	if kind := lock.Kind(err); kind != "redis-timeout" || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v (%s), want redis-timeout", err, kind)
+		_, err := s.locker.TryLock(ctx, key, time.Hour)
+		return err
 	}
-	s.awaitReleased(t, key, 4, 5)
-	if has := s.nodesWithKey(t, key, 2, 3); len(has) != 2 {
-		t.Errorf("the foreign lock is on nodes %v, want 2 and 3", has)
+	s.inject(t, s.Faults.Pause, 2)
+	s.setForeignLock(t, "minority", 4, 5)
+	wantKind(t, lockUntilDeadline("minority"), "redis-timeout")
+	if has := s.nodesWithKey(t, "minority", 1, 3, 4, 5); !slices.Equal(has, []int{4, 5}) {
+		t.Errorf("nodes %v have a lock, want only the foreign one on 4 and 5", has)
 	}
-}
 
-func TestRedlock_UnlockAfterExpiry(t *testing.T) {
-	s := startRedlockNodes(t, 3, redis.Config{})
-	forEachRedlock(t, s, func(t *testing.T, locker *redis.Redlock, key string) {
-		first := must(locker.TryLock(t.Context(), key, 10*time.Second))(t)
-		for _, raw := range s.raw { // simulate expiry
-			noError(t, raw.PExpire(t.Context(), key, time.Millisecond).Err())
-		}
-		s.awaitReleased(t, key, 1, 2, 3)
-		second := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if err := first.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) || lock.Kind(err) != "lost" {
-			t.Errorf("unlock of the expired lock: %v, want ErrLost", err)
-		}
-		if has := s.nodesWithKey(t, key, 1, 2, 3); len(has) < 2 {
-			t.Errorf("the second lock is on nodes %v, want a quorum", has)
-		}
-		if err := second.Unlock(t.Context()); err != nil {
-			t.Errorf("unlock by the other: %v", err)
-		}
-	})
+	s.inject(t, s.Faults.Pause, 4, 5)
+	defer s.inject(t, s.Faults.Resume, 2, 4, 5)
+	s.wantNoQuorum(t, lockUntilDeadline("majority"), 2, 4, 5)
+	s.wantReleased(t, "majority", 1, 3)
+	_, err := s.locker.TryLock(t.Context(), "no deadline", 4*time.Second) // nodes time out after 5 % of the TTL
+	s.wantNoQuorum(t, err, 2, 4, 5)
+	s.wantReleased(t, "no deadline", 1, 3)
 }
 
 // Redlock's known weakness: a node that restarts empty grants the lock again, so two
 // clients each have a quorum.
 func TestRedlock_DoubleGrantAfterEmptyRestart(t *testing.T) {
 	s := startRedlockNodes(t, 5, redis.Config{})
-	locker, key := s.redlock(t, redis.RedlockOptions{}), prefix+t.Name()
+	locker, key := s.locker, prefix+t.Name()
 	s.inject(t, s.Faults.Kill, 4, 5)
 	first := must(locker.TryLock(t.Context(), key, time.Hour))(t)
 	s.restart(t, 4, 5)
-	if _, err := locker.TryLock(t.Context(), key, time.Hour); !errors.Is(err, lock.ErrHeld) {
-		t.Fatalf("before the restart: %v, want ErrHeld", err)
-	}
+	wantLock(t, locker, key, "held")
 	s.inject(t, s.Faults.Kill, 3)
 	s.restart(t, 3)
-	second, err := locker.TryLock(t.Context(), key, time.Hour)
-	if err != nil {
-		t.Fatalf("after the restart: %v, want a grant", err)
-	}
-	if err := first.Unlock(t.Context()); !errors.Is(err, lock.ErrLost) {
-		t.Errorf("the first holder's unlock: %v, want ErrLost", err)
-	}
-	if err := second.Unlock(t.Context()); err != nil {
-		t.Errorf("the second holder's unlock: %v", err)
-	}
+	second := must(locker.TryLock(t.Context(), key, time.Hour))(t)
+	wantKind(t, first.Unlock(t.Context()), "lost")
+	noError(t, second.Unlock(t.Context()))
 }
 
 // Mutual exclusion holds under contention, and partial grants are rolled back.
 func TestRedlock_Contention(t *testing.T) {
 	s := startRedlockNodes(t, 3, redis.Config{})
-	locker, key := lock.Retry(s.redlock(t, redis.RedlockOptions{}), testTimeout), prefix+t.Name()
+	locker, key := lock.Retry(s.locker, testTimeout), prefix+t.Name()
 	var wg sync.WaitGroup
 	var holders atomic.Int64
 	for range 8 {
@@ -335,5 +222,5 @@ func TestRedlock_Contention(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	s.awaitReleased(t, key, 1, 2, 3)
+	s.wantReleased(t, key, 1, 2, 3)
 }

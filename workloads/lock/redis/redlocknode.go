@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"time"
 
 	"github.com/go-redsync/redsync/v4"
 	redsyncredis "github.com/go-redsync/redsync/v4/redis"
@@ -45,38 +44,26 @@ type redlockNode struct {
 // Get reserves a connection.
 //
 // Nodes are contacted concurrently and a pool.Trace is not safe for that, so only
-// Client.PoolWait records the wait. Requests honor ctx's deadline but not its
-// cancellation: with FailFast, redsync cancels ctx once it has a quorum, which would abort
-// releases in flight.
+// Client.PoolWait records the wait.
 func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
-	deadline, ok := ctx.Deadline()
-	if !ok {
-		deadline = time.Now().Add(n.client.readTimeout)
-	}
-	nodeCtx, cancel := context.WithDeadline(pool.WithTrace(context.WithoutCancel(ctx), new(pool.Trace)), deadline)
-	if err := n.client.enter(nodeCtx); err != nil {
-		cancel()
+	if err := n.client.enter(pool.WithTrace(ctx, new(pool.Trace))); err != nil {
 		return nil, err
 	}
-	conn, err := n.pool.Get(nodeCtx)
+	conn, err := n.pool.Get(ctx)
 	if err != nil {
-		cancel()
 		n.client.leave()
 		return nil, err
 	}
-	return redlockConn{Conn: conn, client: n.client, cancel: cancel}, nil
+	return redlockConn{Conn: conn, client: n.client}, nil
 }
 
 // redlockConn frees its connection when it is closed.
 type redlockConn struct {
 	redsyncredis.Conn
 	client *Client
-	cancel context.CancelFunc
 }
 
 func (c redlockConn) Close() error {
-	err := c.Conn.Close()
-	c.client.leave()
-	c.cancel()
-	return err
+	defer c.client.leave()
+	return c.Conn.Close()
 }

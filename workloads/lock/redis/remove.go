@@ -11,12 +11,9 @@ import (
 	"lockcost/env"
 )
 
-// Batch sizes for Remove. A single command would block the server, and one round trip per
-// command would be slow at a high RTT.
-const (
-	keysPerCommand   = 500
-	keysPerRoundTrip = 10_000
-)
+// keysPerRoundTrip is the length of Remove's pipelines. One round trip for each key would be
+// slow at a high RTT.
+const keysPerRoundTrip = 10_000
 
 // Remove deletes the given keys, whatever their values, and returns how many
 // existed. It does not scan other keys, so it is fast even on a server with
@@ -48,34 +45,24 @@ func (c *Client) Remove(ctx context.Context, keys []string) (int64, error) {
 
 // unlink deletes keys from n in one round trip, plus one for each key that is redirected.
 func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted int64, err error) {
-	bySlot := map[string][]string{}
-	for _, key := range keys {
-		tag := c.router.tag(key)
-		bySlot[tag] = append(bySlot[tag], key)
-	}
-	pipe := n.Pipeline()
-	sent := map[*redis.IntCmd][]string{}
-	for _, keys := range bySlot {
-		for chunk := range slices.Chunk(keys, keysPerCommand) {
-			sent[pipe.Unlink(ctx, chunk...)] = chunk
+	cmds, err := n.Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, key := range keys { // the keys of one command would have to share a slot
+			pipe.Do(ctx, "unlink", key)
 		}
-	}
-	if _, err := pipe.Exec(ctx); err != nil && !slotMoved(err) {
+		return nil
+	})
+	if err != nil && !slotMoved(err) {
 		return 0, err
 	}
-	for cmd, keys := range sent {
-		deleted += cmd.Val()
-		if cmd.Err() == nil {
-			continue
-		}
-		for _, key := range keys { // those of a migrating slot may be on either node
-			cmd, err := c.do(ctx, key, nil, "unlink", key)
-			if err != nil {
+	for i, sent := range cmds {
+		cmd := sent.(*redis.Cmd)
+		if cmd.Err() != nil { // its slot has moved or is migrating
+			if cmd, err = c.do(ctx, keys[i], nil, "unlink", keys[i]); err != nil {
 				return deleted, err
 			}
-			count, _ := cmd.Int64()
-			deleted += count
 		}
+		count, _ := cmd.Int64()
+		deleted += count
 	}
 	return deleted, nil
 }
@@ -96,7 +83,7 @@ func (c *Client) Exists(ctx context.Context, key string) (bool, error) {
 // duplicates. It walks the whole keyspace, so measurements must not use it.
 func (c *Client) Scan(ctx context.Context, pattern string) (keys []string, err error) {
 	err = c.forEachPrimary(ctx, func(n *node, _ string) error {
-		it := n.Scan(ctx, 0, pattern, keysPerCommand).Iterator()
+		it := n.Scan(ctx, 0, pattern, 500).Iterator()
 		for it.Next(ctx) {
 			keys = append(keys, it.Val())
 		}

@@ -31,6 +31,9 @@ func TestRemove(t *testing.T) {
 	if n := must(client.Remove(ctx, keys))(t); n != int64(held)+1 {
 		t.Errorf("removed %d keys, want %d locks and the counter", n, held)
 	}
+	if calls := s.calls(t, "scan") + s.calls(t, "keys"); calls > 0 {
+		t.Errorf("Remove scanned the keyspace %d times", calls)
+	}
 	if left := must(s.raw.Keys(ctx, "*").Result())(t); len(left) != 1 || left[0] != others {
 		t.Errorf("left keys %q, want only %q", left, others)
 	}
@@ -38,19 +41,6 @@ func TestRemove(t *testing.T) {
 		if n := must(client.Remove(ctx, none))(t); n != 0 {
 			t.Errorf("removed %d of %d missing keys, want 0", n, len(none))
 		}
-	}
-}
-
-func TestRemove_DoesNotScan(t *testing.T) {
-	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{})
-	noError(t, s.raw.ConfigResetStat(t.Context()).Err())
-	must(client.Remove(t.Context(), []string{"a", "b"}))(t)
-	if calls := s.infoField(t, "cmdstat_unlink"); calls == "" {
-		t.Error("no UNLINK")
-	}
-	if calls := s.infoField(t, "cmdstat_scan") + s.infoField(t, "cmdstat_keys"); calls != "" {
-		t.Errorf("Remove scanned the keyspace: %s", calls)
 	}
 }
 

@@ -2,7 +2,7 @@ package redis_test
 
 import (
 	"context"
-	"errors"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -12,99 +12,51 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-func TestTryLock_RollbackOnLostReply(t *testing.T) {
+// Requests and replies are lost.
+func TestLockers_LossyNetwork(t *testing.T) {
 	t.Parallel()
 	s := startWithReplica(t)
 	client := s.open(t, redis.Config{PoolSize: 1})
-	for name, numbers := range map[string][]int{
-		"once": {1},
-		// Reply 2 is the handshake of the new connection.
-		"rollback reply too": {1, 3},
+	loseReplies := func(numbers ...int) lockerTest {
+		return func(t *testing.T, locker lock.Locker, key string) {
+			_, err := s.lockDroppingReplies(t, locker, key, numbers...)
+			s.wantGone(t, key, err, "redis-connection")
+		}
+	}
+	for name, test := range map[string]lockerTest{
+		"reply":                     loseReplies(1),
+		"reply to the rollback too": loseReplies(1, 3), // 2 is the handshake of the new connection
+		"request":                   s.testLostRequest,
+		"refusal":                   s.testLostRefusal,
+		"unlock":                    s.testUnlockRetries,
 	} {
-		t.Run(name, func(t *testing.T) {
-			forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-				_, err := s.lockDroppingReplies(t, locker, key, numbers...)
-				s.wantConnectionError(t, err, key)
-			})
-		})
+		t.Run(name, func(t *testing.T) { forEachLocker(t, client, test) })
 	}
+	// WAIT's reply comes by itself in either form, since the server sends what it has before it
+	// blocks the connection.
+	t.Run("reply to WAIT", func(t *testing.T) { forEach(t, waitLockers(t, client, waitTimeout), loseReplies(2)) })
 }
 
-// wantConnectionError checks for a connection error that left no lock.
-func (s *server) wantConnectionError(t *testing.T, err error, key string) {
-	t.Helper()
-	if kind := lock.Kind(err); kind != "redis-connection" {
-		t.Errorf("got %v (%s), want redis-connection", err, kind)
-	}
-	if s.exists(t, key) {
-		t.Error("key still exists")
-	}
+func (s *server) testLostRequest(t *testing.T, locker lock.Locker, key string) {
+	fired := s.proxy.CutRequest(1)
+	s.failsWith("redis-connection")(t, locker, key)
+	<-fired
 }
 
-// The request was lost, so the lock was never written.
-func TestTryLock_LostRequest(t *testing.T) {
-	t.Parallel()
-	s := startWithReplica(t)
-	client := s.open(t, redis.Config{})
-	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		fired := s.proxy.CutRequest(1)
-		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
-		<-fired
-		s.wantConnectionError(t, err, key)
-	})
+// The reply that would have meant ErrHeld is lost. The rollback spares the holder's lock.
+func (s *server) testLostRefusal(t *testing.T, locker lock.Locker, key string) {
+	lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
+	_, err := s.lockDroppingReplies(t, locker, key, 1)
+	wantKind(t, err, "redis-connection")
+	noError(t, lease.Unlock(t.Context()))
 }
 
-// The reply that would have meant ErrHeld is lost.
-func TestTryLock_RollbackPreservesOtherOwner(t *testing.T) {
-	t.Parallel()
-	s := startWithReplica(t)
-	client := s.open(t, redis.Config{})
-	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
+func (s *server) testUnlockRetries(t *testing.T, locker lock.Locker, key string) {
+	for _, cut := range []func(int) <-chan struct{}{s.proxy.CutReply, s.proxy.CutRequest} {
 		lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-		if _, err := s.lockDroppingReplies(t, locker, key, 1); lock.Kind(err) != "redis-connection" {
-			t.Errorf("got %v, want redis-connection", err)
-		}
-		if err := lease.Unlock(t.Context()); err != nil {
-			t.Errorf("holder's Unlock = %v, want nil", err)
-		}
-	})
-}
-
-func TestUnlock_Retries(t *testing.T) {
-	t.Parallel()
-	s := startWithReplica(t)
-	client := s.open(t, redis.Config{})
-	for lost, cut := range map[string]func(int) <-chan struct{}{"reply": s.proxy.CutReply, "request": s.proxy.CutRequest} {
-		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-			lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-			fired := cut(1)
-			err := lease.Unlock(t.Context())
-			<-fired
-			if err != nil {
-				t.Errorf("Unlock with a lost %s = %v, want nil", lost, err)
-			}
-			if s.exists(t, key) {
-				t.Errorf("key still exists after an unlock whose %s was lost", lost)
-			}
-		})
-	}
-}
-
-func TestUnlock_CanceledContext(t *testing.T) {
-	s := start(t, env.Spec{})
-	locker := redis.NewSetNX(s.open(t, redis.Config{}))
-	ctx, cancel := context.WithCancel(t.Context())
-	key := prefix + t.Name()
-	lease := must(locker.TryLock(ctx, key, 30*time.Second))(t)
-	cancel()
-	if err := lease.Unlock(ctx); err != nil {
-		t.Errorf("unlock: %v", err)
-	}
-	if s.exists(t, key) {
-		t.Error("key still exists")
-	}
-	if err := lease.Unlock(ctx); !errors.Is(err, lock.ErrLost) {
-		t.Errorf("second unlock: %v, want ErrLost", err)
+		fired := cut(1)
+		s.wantGone(t, key, lease.Unlock(t.Context()), "")
+		<-fired
 	}
 }
 
@@ -120,12 +72,7 @@ func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 		for err == nil { // its reply came in time after all
 			err = s.lockWhilePaused(t, locker, key)
 		}
-		if kind := lock.Kind(err); kind != "redis-timeout" {
-			t.Errorf("got %v (%s), want redis-timeout", err, kind)
-		}
-		if s.exists(t, key) {
-			t.Error("key still exists")
-		}
+		s.wantGone(t, key, err, "redis-timeout")
 	})
 }
 
@@ -166,22 +113,12 @@ func TestTryLock_RollbackReplyLost(t *testing.T) {
 		}
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
 		s.proxy.Heal()
-		if kind := lock.Kind(err); kind != "redis-connection" {
-			t.Errorf("got %v (%s), want redis-connection", err, kind)
-		}
-		if err != nil && !strings.Contains(err.Error(), "rollback failed") {
-			t.Errorf("got %v, want a failed rollback", err)
-		}
-		if s.exists(t, key) {
-			t.Error("key still exists")
-		}
+		s.wantGone(t, key, err, "redis-connection")
+		wantError(t, err, "...rollback failed...")
 	}
-	for _, variant := range variants {
-		if variant.replicas == 0 {
-			t.Run(variant.name, func(t *testing.T) { test(t, must(variant.newLocker(client))(t), prefix+t.Name()) })
-		}
-	}
-	forEachWait(t, client, test)
+	all := lockers(t, client)
+	maps.Copy(all, waitLockers(t, client, 20*time.Millisecond))
+	forEach(t, all, test)
 }
 
 func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
@@ -191,9 +128,7 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	s.proxy.Close()
 	wantDialError := func(t *testing.T, err error) {
 		t.Helper()
-		if kind := lock.Kind(err); kind != "redis-connection" {
-			t.Errorf("got %v (%s), want redis-connection", err, kind)
-		}
+		wantKind(t, err, "redis-connection")
 		if err != nil && (!strings.Contains(err.Error(), "cannot connect to "+s.proxy.Addr()) ||
 			strings.Contains(err.Error(), "; then ")) {
 			t.Errorf("got %v, want a dial error without a rollback", err)
@@ -209,18 +144,37 @@ func TestTryLock_NoRollbackAfterDialError(t *testing.T) {
 	wantDialError(t, lease.Unlock(t.Context()))
 }
 
-func TestTryLock_CanceledContext(t *testing.T) {
+// A failed handshake means that nothing was sent, so the result is neither a grant nor
+// ErrHeld.
+func TestTryLock_HandshakeError(t *testing.T) {
 	t.Parallel()
-	s := startWithReplica(t)
-	client := s.open(t, redis.Config{})
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
+	s := start(t, env.Spec{})
+	must(s.openAs(t, "~* +@all"))(t)
+	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4,
+		ResolveTimeout: 100 * time.Millisecond})
+	noError(t, s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err())
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-		if _, err := locker.TryLock(ctx, key, time.Second); !errors.Is(err, context.Canceled) {
-			t.Errorf("got %v, want %v", err, context.Canceled)
-		}
+		noError(t, s.raw.Do(t.Context(), "client", "kill", "user", "app").Err())
+		// The first attempts may still find a connection that was killed.
+		eventually(t, "an attempt needs a new connection", func() bool {
+			lease, err := locker.TryLock(t.Context(), key, 30*time.Second)
+			if lease != nil || lock.Kind(err) == "held" {
+				t.Fatalf("got %v, %v without a connection; want no lease, and not held", lease, err)
+			}
+			return lock.Kind(err) == "redis-noauth"
+		})
 		if s.exists(t, key) {
 			t.Error("key still exists")
 		}
 	})
+}
+
+func TestKind_Timeout(t *testing.T) {
+	s := start(t, env.Spec{})
+	client := s.open(t, redis.Config{ReadTimeout: 500 * time.Millisecond, ResolveTimeout: 50 * time.Millisecond})
+	locker := redis.NewSetNX(client)
+	noError(t, s.Faults.Pause("primary"))
+	_, err := locker.TryLock(t.Context(), prefix+"slow", time.Second)
+	wantKind(t, err, "redis-timeout")
+	noError(t, s.Faults.Resume("primary"))
 }

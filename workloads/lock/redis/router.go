@@ -2,9 +2,7 @@ package redis
 
 import (
 	"context"
-	"errors"
-
-	"lockcost/env"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -25,15 +23,6 @@ type router interface {
 	close() error
 }
 
-// node is a connection pool to one server.
-type node struct {
-	*redis.Client
-	name string // for error messages
-	user string // the ACL user, for error messages
-
-	unavailable env.Unavailable
-}
-
 // single routes every key to one primary, at a fixed address or behind Sentinel.
 type single struct{ primary *node }
 
@@ -47,25 +36,12 @@ func (s single) redirect(string, *node, error) (target, bool) {
 	return target{}, false
 }
 
-// maxRedirects ends the loop between nodes that disagree about a slot's owner.
-const maxRedirects = 5
-
-// do sends a command to the primary that owns key, following redirections. If wait is not
-// nil, it follows each attempt on the same connection. The error is the command's, or else
-// that of wait.
-func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...any) (*redis.Cmd, error) {
-	to := target{node: c.router.route(key)}
-	for redirects := 0; ; redirects++ {
-		cmd := redis.NewCmd(ctx, args...)
-		err := to.send(ctx, cmd, wait)
-		if cmd.Err() == nil || errors.Is(cmd.Err(), redis.Nil) || redirects == maxRedirects {
-			return cmd, err
-		}
-		var ok bool
-		if to, ok = c.router.redirect(key, to.node, cmd.Err()); !ok {
-			return cmd, err
-		}
-	}
+// waitCommand is WAIT or WAITAOF: it blocks until the last write on its connection is
+// acknowledged.
+type waitCommand struct {
+	args     []any
+	separate bool                  // sent in a second round trip, and only if the lock was written
+	check    func(reply any) error // returns nil or ErrUnreplicated
 }
 
 // target is the destination of one attempt.
@@ -86,7 +62,11 @@ func (t target) send(ctx context.Context, cmd *redis.Cmd, wait *waitCommand) err
 		if err := t.roundTrip(ctx, conn, cmd, nil); err != nil {
 			return err
 		}
-		traceWait(ctx, func() { _ = conn.Process(ctx, acks) })
+		start := time.Now()
+		_ = conn.Process(ctx, acks)
+		if trace, ok := ctx.Value(traceKey{}).(*Trace); ok {
+			trace.Wait = time.Since(start)
+		}
 	} else if err := t.roundTrip(ctx, t.node, cmd, acks); err != nil {
 		return err
 	}
@@ -120,4 +100,19 @@ func (t target) roundTrip(ctx context.Context, p processor, cmd, next *redis.Cmd
 		cmd.SetErr(err) // go-redis does not copy a handshake error to the commands
 	}
 	return cmd.Err()
+}
+
+// Trace records how one operation spent its time in the lock. Like a pool.Trace
+// it is passed in a context, and is reset before each operation.
+type Trace struct {
+	// Wait is the time from sending WAIT to its reply. It is 0 if WAIT was not
+	// sent separately, as in a pipeline.
+	Wait time.Duration
+}
+
+type traceKey struct{}
+
+// WithTrace returns a context whose lockers record into t.
+func WithTrace(ctx context.Context, t *Trace) context.Context {
+	return context.WithValue(ctx, traceKey{}, t)
 }

@@ -2,10 +2,7 @@ package redis
 
 import (
 	"context"
-	"fmt"
 	"slices"
-
-	"lockcost/env"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -24,22 +21,4 @@ func (c *Client) eval(ctx context.Context, key string, wait *waitCommand, s scri
 		return c.do(ctx, key, wait, slices.Concat([]any{"eval", s.source}, args)...)
 	}
 	return cmd, err
-}
-
-// LoadScripts caches the lockers' scripts on every primary, so that none is sent in full
-// during a measurement.
-func (c *Client) LoadScripts(ctx context.Context) error {
-	return c.forEachPrimary(ctx, func(n *node, _ string) error {
-		if n.unavailable[env.CmdScript] != "" {
-			return nil // the first call, during the warm-up, falls back to EVAL
-		}
-		pipe := n.Pipeline()
-		for _, s := range []script{releaseScript, setnxScript, fencingScript, extendScript, redsyncRelease} {
-			pipe.ScriptLoad(ctx, s.source)
-		}
-		if _, err := pipe.Exec(ctx); err != nil {
-			return fmt.Errorf("loading scripts into %s: %w", n.name, n.explainACL(err, "SCRIPT LOAD"))
-		}
-		return nil
-	})
 }

@@ -3,6 +3,10 @@ package redis_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,10 +16,18 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy"
 	"lockcost/env/proxy/proxytest"
+	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
+
+// The stack's proxies run in a re-executed child process.
+func TestMain(m *testing.M) {
+	reexec.Main(proxy.Worker())
+	os.Exit(m.Run())
+}
 
 const prefix = "lockcost:test:"
 
@@ -32,9 +44,7 @@ type server struct {
 func start(t *testing.T, spec env.Spec) *server {
 	t.Helper()
 	stack := processtest.Start(t, spec)
-	l := proxytest.New(t, stack.Redis.Primary)
-	raw := rawClient(t, stack.Redis.Primary)
-	return &server{Stack: stack, raw: raw, proxy: l}
+	return &server{Stack: stack, raw: rawClient(t, stack.Redis.Primary), proxy: proxytest.New(t, stack.Redis.Primary)}
 }
 
 // startWithReplica starts a primary and a replica that is online.
@@ -66,65 +76,53 @@ func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 
 func open(t *testing.T, config redis.Config) *redis.Client {
 	t.Helper()
-	client, err := redis.Open(t.Context(), config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := client.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	client := must(redis.Open(t.Context(), config))(t)
+	t.Cleanup(func() { noError(t, client.Close()) })
 	return client
 }
 
 // waitTimeout is generous so that WAIT succeeds on a busy machine.
 const waitTimeout = 4 * time.Second
 
-// variants lists every locker that uses a single Client.
-var variants = []struct {
-	name      string
-	replicas  int
-	tokens    bool
-	newLocker func(*redis.Client) (lock.Locker, error)
-}{
-	{name: "setnx", newLocker: func(c *redis.Client) (lock.Locker, error) { return redis.NewSetNX(c), nil }},
-	{name: "setnx form=script", newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewSetNXScript(c), nil
-	}},
-	{name: "setnx-wait", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 1})
-	}},
-	{name: "setnx-wait round-trips=2", replicas: 1, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewSetNXWait(c, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 2})
-	}},
-	{name: "watchdog", newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewWatchdog(c, redis.WatchdogOptions{}), nil
-	}},
-	{name: "watchdog notify", newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewWatchdog(c, redis.WatchdogOptions{Notify: true}), nil
-	}},
-	{name: "fencing-wait", replicas: 1, tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewFencingWait(c, prefix, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout})
-	}},
-	{name: "fencing-wait round-trips=2", replicas: 1, tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewFencingWait(c, prefix, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout, RoundTrips: 2})
-	}},
-	{name: "fencing", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return redis.NewFencing(c, prefix), nil
-	}},
-	{name: "fencing external minter", tokens: true, newLocker: func(c *redis.Client) (lock.Locker, error) {
-		return lock.WithMinter(redis.NewSetNX(c), new(counter)), nil
-	}},
+// lockers returns every locker that uses a single Client, by name.
+func lockers(t *testing.T, c *redis.Client) map[string]lock.Locker {
+	all := waitLockers(t, c, waitTimeout)
+	all["setnx"] = redis.NewSetNX(c)
+	all["script"] = redis.NewSetNXScript(c)
+	all["watchdog"] = redis.NewWatchdog(c, redis.WatchdogOptions{})
+	all["watchdog-notify"] = redis.NewWatchdog(c, redis.WatchdogOptions{Notify: true})
+	all["fencing"] = redis.NewFencing(c, prefix)
+	all["minter"] = lock.WithMinter(redis.NewSetNX(c), new(counter))
+	return all
 }
 
-// forEachLocker runs test with each locker, on a key of its own.
-func forEachLocker(t *testing.T, client *redis.Client, test func(t *testing.T, locker lock.Locker, key string)) {
-	for _, variant := range variants {
-		t.Run(variant.name, func(t *testing.T) {
-			test(t, must(variant.newLocker(client))(t), prefix+t.Name())
-		})
+// waitLockers returns the lockers that use WAIT, pipelined and not.
+func waitLockers(t *testing.T, c *redis.Client, timeout time.Duration) map[string]lock.Locker {
+	all := map[string]lock.Locker{}
+	for _, roundTrips := range []int{1, 2} {
+		options := redis.WaitOptions{Replicas: 1, Timeout: timeout, RoundTrips: roundTrips}
+		all[fmt.Sprint("setnx-wait-", roundTrips)] = must(redis.NewSetNXWait(c, options))(t)
+		all[fmt.Sprint("fencing-wait-", roundTrips)] = must(redis.NewFencingWait(c, prefix, options))(t)
 	}
+	return all
+}
+
+// A lockerTest tests one locker, on a key of its own that ends with the locker's name.
+type lockerTest func(t *testing.T, locker lock.Locker, key string)
+
+func forEach(t *testing.T, lockers map[string]lock.Locker, test lockerTest) {
+	for name, locker := range lockers {
+		t.Run(name, func(t *testing.T) { test(t, locker, prefix+t.Name()) })
+	}
+}
+
+func forEachLocker(t *testing.T, client *redis.Client, test lockerTest) {
+	forEach(t, lockers(t, client), test)
+}
+
+// forEachWait runs test with every locker that uses WAIT, with a short timeout.
+func forEachWait(t *testing.T, client *redis.Client, test lockerTest) {
+	forEach(t, waitLockers(t, client, 20*time.Millisecond), test)
 }
 
 // counter mints 1, 2, 3 and so on.
@@ -191,5 +189,57 @@ func noError(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+func wantKind(t *testing.T, err error, want string) {
+	t.Helper()
+	if kind := lock.Kind(err); kind != want {
+		t.Errorf("got %v, of kind %q; want kind %q", err, kind, want)
+	}
+}
+
+// wantLock takes and releases a lock, and checks the kind of error; "" means a grant.
+func wantLock(t *testing.T, locker lock.Locker, key, want string) {
+	t.Helper()
+	lease, err := locker.TryLock(t.Context(), key, time.Minute)
+	if wantKind(t, err, want); err == nil {
+		noError(t, lease.Unlock(t.Context()))
+	}
+}
+
+// wantExclusive takes a lock, checks that it is not granted again, and releases it.
+func wantExclusive(t *testing.T, locker lock.Locker, key string) {
+	t.Helper()
+	lease := must(locker.TryLock(t.Context(), key, time.Minute))(t)
+	wantLock(t, locker, key, "held")
+	noError(t, lease.Unlock(t.Context()))
+}
+
+// wantGone checks the kind of err, and that the operation has left no lock.
+func (s *server) wantGone(t *testing.T, key string, err error, kind string) {
+	t.Helper()
+	if wantKind(t, err, kind); s.exists(t, key) {
+		t.Errorf("%s exists, want no lock", key)
+	}
+}
+
+// failsWith returns a test that TryLock fails with the given kind and leaves no lock.
+func (s *server) failsWith(kind string) lockerTest {
+	return func(t *testing.T, locker lock.Locker, key string) {
+		t.Helper()
+		_, err := locker.TryLock(t.Context(), key, time.Minute)
+		s.wantGone(t, key, err, kind)
+	}
+}
+
+// wantError checks that err has exactly the formatted message. "..." stands for any text
+// within the line: the wording of Redis and go-redis differs between versions.
+func wantError(t *testing.T, err error, format string, args ...any) {
+	t.Helper()
+	want := fmt.Sprintf(format, args...)
+	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\.\.\.`, ".*") + "$")
+	if err == nil || !pattern.MatchString(err.Error()) {
+		t.Errorf("error:\ngot  %v\nwant %s", err, want)
 	}
 }

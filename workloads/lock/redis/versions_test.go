@@ -1,16 +1,13 @@
 package redis_test
 
 import (
-	"errors"
 	"net"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"lockcost/env"
 	"lockcost/env/process/processtest"
-	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -25,10 +22,15 @@ func startPair(t *testing.T, v processtest.Version, settings ...string) *server 
 	replica := processtest.RedisOf(t, v, append(settings, "replicaof "+host+" "+port)...)
 	s := &server{Stack: &env.Stack{Redis: env.Redis{Primary: primary, Replicas: []string{replica}}},
 		raw: rawClient(t, primary)}
+	s.awaitReplica(t)
+	return s
+}
+
+func (s *server) awaitReplica(t *testing.T) {
+	t.Helper()
 	eventually(t, "the replica is online", func() bool {
 		return env.OnlineReplicas(env.ParseInfo(must(s.raw.Info(t.Context()).Result())(t))) == 1
 	})
-	return s
 }
 
 // openAs connects as a user with exactly the given ACL rules.
@@ -65,22 +67,9 @@ func TestLockers_MinimalACL(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		s := startPair(t, v)
 		client := must(s.openAs(t, "~lockcost:* "+minimalACL))(t)
-		if err := prepareAndCheck(t, client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true,
-			Prefix: prefix}); err != nil {
-			t.Fatal(err)
-		}
-		forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
-			lease := must(locker.TryLock(t.Context(), key, 30*time.Second))(t)
-			if _, err := locker.TryLock(t.Context(), key, time.Second); !errors.Is(err, lock.ErrHeld) {
-				t.Errorf("second lock: %v, want ErrHeld", err)
-			}
-			if err := lease.Unlock(t.Context()); err != nil {
-				t.Error(err)
-			}
-		})
-		if _, err := redis.NewPing(client).TryLock(t.Context(), prefix, time.Second); err != nil {
-			t.Error(err)
-		}
+		noError(t, prepareAndCheck(t, client, redis.Requirements{Path: "all", Replicas: 1, Tokens: true, Prefix: prefix}))
+		forEachLocker(t, client, wantExclusive)
+		wantLock(t, redis.NewPing(client), prefix, "")
 		if n := must(client.Remove(t.Context(), client.CounterKeys(prefix)))(t); n != 1 {
 			t.Errorf("removed %d keys, want the counter", n)
 		}
@@ -94,7 +83,6 @@ func TestLockers_MinimalACL(t *testing.T) {
 func TestCheck_MissingPermission(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		s := startPair(t, v)
-		all := strings.Fields(minimalACL)
 		for _, c := range []struct {
 			needs    redis.Requirements
 			unneeded string
@@ -104,9 +92,8 @@ func TestCheck_MissingPermission(t *testing.T) {
 			{redis.Requirements{Path: "fencing", Tokens: true}, "+wait"},
 		} {
 			c.needs.Prefix = prefix
-			for _, permission := range all {
-				without := strings.Join(remove(all, permission), " ")
-				client, err := s.openAs(t, "~lockcost:* "+without)
+			for _, permission := range strings.Fields(minimalACL) {
+				client, err := s.openAs(t, "~lockcost:* "+minimalACL+" -"+permission[1:])
 				if err == nil {
 					err = prepareAndCheck(t, client, c.needs)
 				}
@@ -130,16 +117,8 @@ func TestCheck_MissingPermission(t *testing.T) {
 		client = must(s.openAs(t, "~other:* "+minimalACL))(t)
 		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}),
 			"user app may not use keys %s* on %s; try ACL SETUSER app ~lockcost:*", prefix, s.Redis.Primary)
-		for _, key := range must(s.raw.Keys(t.Context(), "*").Result())(t) {
-			if ttl := must(s.raw.PTTL(t.Context(), key).Result())(t); ttl == -1 { // none
-				t.Errorf("%s has no TTL", key)
-			}
-		}
+		s.wantOnlyVolatileKeys(t, "without permissions")
 	})
-}
-
-func remove(all []string, one string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(a string) bool { return a == one })
 }
 
 func TestCheck_UnusableServer(t *testing.T) {

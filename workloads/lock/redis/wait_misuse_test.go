@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"net"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +33,7 @@ func TestWait_FalseAcknowledgments(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	forEachWait(t, client, s.wantUnreplicated)
+	forEachWait(t, client, s.failsWith("unreplicated"))
 
 	fresh := waitOnFreshConnection(t, s.Redis.Primary)
 	used := s.raw.Conn() // go-redis has sent HELLO on it
@@ -60,10 +59,10 @@ func TestWait_FalseAcknowledgments(t *testing.T) {
 	if fresh != "1" {
 		t.Errorf("on a fresh connection: %s, want 1", fresh)
 	}
-	if want := versionAtLeast(t, version, 7, 2); (onUsed == 1) != want {
+	if want := s.since72(t); (onUsed == 1) != want {
 		t.Errorf("on a used connection: %d, want 0 up to 7.0, and 1 from 7.2", onUsed)
 	}
-	if !versionAtLeast(t, version, 7, 2) && scriptErr == nil {
+	if !s.since72(t) && scriptErr == nil {
 		t.Errorf("in a script: %v, want an error", inScript)
 	}
 }
@@ -86,11 +85,7 @@ func (s *server) pauseSyncedReplica(t *testing.T) {
 		noError(t, s.Faults.Resume("replica-1"))
 		return false
 	})
-	t.Cleanup(func() {
-		if err := s.Faults.Resume("replica-1"); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(func() { noError(t, s.Faults.Resume("replica-1")) })
 }
 
 // waitOnFreshConnection returns the reply to WAIT as a connection's first command.
@@ -105,11 +100,12 @@ func waitOnFreshConnection(t *testing.T, addr string) string {
 	return strings.Trim(reply, ":\r\n")
 }
 
-func versionAtLeast(t *testing.T, version string, major, minor int) bool {
+// since72 reports whether the server is Redis 7.2 or later, or compatible with it.
+func (s *server) since72(t *testing.T) bool {
 	t.Helper()
-	parts := strings.Split(version, ".")
-	a, b := must(strconv.Atoi(parts[0]))(t), must(strconv.Atoi(parts[1]))(t)
-	return a > major || a == major && b >= minor
+	var major, minor int
+	must(fmt.Sscanf(s.infoField(t, "redis_version"), "%d.%d", &major, &minor))(t)
+	return major > 7 || major == 7 && minor >= 2
 }
 
 // WAIT has no key, so go-redis's ClusterClient sends it to any shard, and that shard's replica

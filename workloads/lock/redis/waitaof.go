@@ -1,22 +1,13 @@
 package redis
 
 import (
-	"errors"
 	"fmt"
-	"time"
 
 	"lockcost/workloads/lock"
 )
 
-// WaitAOFOptions holds the arguments of WAITAOF. The zero value is invalid.
-type WaitAOFOptions struct {
-	Local    int           // 1 to wait for the primary's fsync, otherwise 0
-	Replicas int           // number of replicas that must fsync
-	Timeout  time.Duration // at least 1 ms
-}
-
-// NewWaitAOF returns a locker that pipelines SET and WAITAOF on one connection. WAITAOF
-// counts the servers that have fsynced the connection's last write to their append-only
+// NewWaitAOF returns a locker that sends SET and WAITAOF on one connection. It grants the
+// lock once the primary and o.Replicas replicas have fsynced it to their append-only
 // files. It requires Redis 7.2 or later and appendonly yes, which Check verifies on the
 // primary (https://redis.io/docs/latest/commands/waitaof/).
 //
@@ -40,29 +31,22 @@ type WaitAOFOptions struct {
 // As with WAIT, the server waits even if another holder has the lock, the
 // client's ReadTimeout must be longer than the timeout, and a failover to a
 // replica that had not acknowledged loses the lock.
-func NewWaitAOF(client *Client, o WaitAOFOptions) (*Locker, error) {
-	switch {
-	case o.Local != 0 && o.Local != 1:
-		return nil, fmt.Errorf("waitaof: local is %d, must be 0 or 1", o.Local)
-	case o.Replicas < 0:
-		return nil, fmt.Errorf("waitaof: replicas is %d, must not be negative", o.Replicas)
-	case o.Local == 0 && o.Replicas == 0:
-		return nil, errors.New("waitaof: local and replicas must not both be 0")
-	}
-	if err := checkTimeout("waitaof", "WAITAOF", client, o.Timeout); err != nil {
-		return nil, err
+func NewWaitAOF(client *Client, o WaitOptions) (*Locker, error) {
+	if err := o.validate(client); err != nil {
+		return nil, fmt.Errorf("waitaof: %w", err)
 	}
 	return &Locker{client: client, wait: &waitCommand{
-		args: []any{"waitaof", o.Local, o.Replicas, o.Timeout.Milliseconds()},
+		args:     []any{"waitaof", 1, o.Replicas, o.Timeout.Milliseconds()},
+		separate: o.RoundTrips == 2,
 		check: func(reply any) error {
 			var synced [2]int64 // the primary, and the replicas
 			list, _ := reply.([]any)
 			for i := range min(len(list), len(synced)) {
 				synced[i], _ = list[i].(int64)
 			}
-			if synced[0] < int64(o.Local) || synced[1] < int64(o.Replicas) {
-				return fmt.Errorf("%w: on disk at %d of %d primaries and %d of %d replicas within %v",
-					lock.ErrUnreplicated, synced[0], o.Local, synced[1], o.Replicas, o.Timeout)
+			if synced[0] < 1 || synced[1] < int64(o.Replicas) {
+				return fmt.Errorf("%w: on disk at %d of 1 primaries and %d of %d replicas within %v",
+					lock.ErrUnreplicated, synced[0], synced[1], o.Replicas, o.Timeout)
 			}
 			return nil
 		},

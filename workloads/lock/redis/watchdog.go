@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -49,21 +50,9 @@ type Watchdog struct {
 	notify bool
 	alive  context.Context // canceled by Close
 	cancel context.CancelCauseFunc
-
-	mu       sync.Mutex // protects the fields below, and those of all leases
-	renewals Renewals
-	wg       sync.WaitGroup // renewals
 }
 
 var _ lock.Locker = (*Watchdog)(nil)
-
-// Renewals holds a Watchdog's cumulative counters.
-type Renewals struct {
-	Count  int64         // renewed
-	Lost   int64         // found the lock deleted or owned by another client
-	Failed int64         // timed out or got an error reply
-	Time   time.Duration // total latency of successful renewals
-}
 
 // NewWatchdog returns a locker that uses client's connections. Close it before
 // you close the client.
@@ -73,27 +62,16 @@ func NewWatchdog(client *Client, options WatchdogOptions) *Watchdog {
 	return w
 }
 
-// Renewals returns a snapshot of the counters.
-func (w *Watchdog) Renewals() Renewals {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.renewals
-}
-
-// Close stops all renewals and waits for running ones. Locks that are still
-// held will expire, so their Alive ends.
+// Close stops all renewals. Locks that are still held will expire, so their Alive ends.
 func (w *Watchdog) Close() error {
-	w.mu.Lock()
 	w.cancel(fmt.Errorf("%w: its watchdog was closed", lock.ErrLost))
-	w.mu.Unlock()
-	w.wg.Wait()
 	return nil
 }
 
 // TryLock makes one round trip. Each renewal takes another.
 func (w *Watchdog) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	if w.alive.Err() != nil {
-		return nil, w.locker.client.lockError(key, lock.ErrClosed)
+		return nil, fmt.Errorf("locking %s: %w", key, lock.ErrClosed)
 	}
 	start := time.Now() // the server's TTL starts later
 	granted, err := w.locker.TryLock(ctx, key, ttl)
@@ -104,13 +82,12 @@ func (w *Watchdog) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	if w.notify {
 		l.alive, l.cancel = context.WithCancelCause(w.alive)
 	}
-	if !l.startRenewals(start) {
-		return nil, errors.Join(w.locker.client.lockError(key, lock.ErrClosed), l.lease.Unlock(ctx))
-	}
+	l.next = time.AfterFunc(math.MaxInt64, l.renew) // it must not fire before it is assigned
+	l.renewedAt(start)
 	return l, nil
 }
 
-// watchedLease is a lease that is renewed.
+// watchedLease is a lease that is renewed. A timer avoids one goroutine per held lock.
 type watchedLease struct {
 	*lease
 	watchdog *Watchdog
@@ -119,21 +96,14 @@ type watchedLease struct {
 	cancel   context.CancelCauseFunc
 
 	next     *time.Timer // the next renewal
-	expires  time.Time   // local clock; one TTL after the last successful renewal was sent
-	released bool
+	expires  time.Time   // by the local clock; only renewals use it, one at a time
+	released atomic.Bool
 }
 
-// startRenewals schedules the first renewal. It returns false if the watchdog is closed.
-func (l *watchedLease) startRenewals(start time.Time) bool {
-	l.watchdog.mu.Lock()
-	defer l.watchdog.mu.Unlock()
-	if l.watchdog.alive.Err() != nil {
-		return false
-	}
+// renewedAt schedules the next renewal, after a successful request that was sent at start.
+func (l *watchedLease) renewedAt(start time.Time) {
 	l.expires = start.Add(l.ttl)
-	// A timer avoids one goroutine per held lock.
-	l.next = time.AfterFunc(time.Until(start.Add(l.ttl/renewalsPerLease)), l.renew)
-	return true
+	l.next.Reset(time.Until(start.Add(l.ttl / renewalsPerLease)))
 }
 
 // Alive ends with a cause that is ErrLost, or else after Unlock. It is nil
@@ -143,10 +113,8 @@ func (l *watchedLease) Alive() context.Context { return l.alive }
 // Unlock stops the renewals and releases the lock. A renewal in flight is harmless, because
 // it checks the owner.
 func (l *watchedLease) Unlock(ctx context.Context) error {
-	l.watchdog.mu.Lock()
-	l.released = true
+	l.released.Store(true)
 	l.next.Stop()
-	l.watchdog.mu.Unlock()
 	err := l.lease.Unlock(ctx)
 	l.cancel(err)
 	return err
@@ -154,62 +122,38 @@ func (l *watchedLease) Unlock(ctx context.Context) error {
 
 // renew extends the lease and schedules the next renewal. It never reacquires a lost lock.
 func (l *watchedLease) renew() {
-	w, c := l.watchdog, l.client
-	w.mu.Lock()
-	if w.alive.Err() != nil || l.released {
-		w.mu.Unlock()
+	w := l.watchdog
+	if w.alive.Err() != nil || l.released.Load() {
 		return
 	}
-	w.wg.Add(1)
-	defer w.wg.Done()
-	deadline := l.expires
-	w.mu.Unlock()
-
-	start := time.Now()
+	start, deadline := time.Now(), l.expires
 	if earliest := start.Add(l.ttl / renewalsPerLease); !w.notify && deadline.Before(earliest) {
 		deadline = earliest // the server may still have the lock, and no holder awaits a notification
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
-	found, elapsed, err := c.extend(ctx, l.lease, l.ttl)
-
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if found {
-		w.renewals.Count++
-		w.renewals.Time += elapsed
-	}
-	switch {
-	case l.released: // Unlock may have deleted the key
+	switch found, err := l.extend(ctx); {
+	case l.released.Load(): // Unlock may have deleted the key
 	case found:
-		l.expires = start.Add(l.ttl)
-		l.next.Reset(time.Until(start.Add(l.ttl / renewalsPerLease)))
+		l.renewedAt(start)
 	case err == nil:
-		w.renewals.Lost++
 		l.cancel(lock.ErrLost)
+	case errors.Is(err, redis.ErrClosed) || !time.Now().Before(l.expires):
+		l.cancel(fmt.Errorf("%w: lease expired after renewal failed: %w", lock.ErrLost, err))
 	default:
-		w.renewals.Failed++
-		if errors.Is(err, redis.ErrClosed) || !time.Now().Before(l.expires) {
-			l.cancel(fmt.Errorf("%w: lease expired after renewal failed: %w", lock.ErrLost, err))
-			return
-		}
 		backoff := max(l.ttl/renewalsPerLease/retriesPerRenewal, time.Millisecond)
 		l.next.Reset(min(backoff, time.Until(l.expires))) // notify the holder no later than the expiry
 	}
 }
 
 // extend renews the lease in one round trip and reports whether it was still held.
-func (c *Client) extend(ctx context.Context, l *lease,
-	ttl time.Duration) (found bool, elapsed time.Duration, err error) {
-	ttlMS, err := milliseconds(ttl)
-	if err != nil {
-		return false, 0, err
-	}
+func (l *watchedLease) extend(ctx context.Context) (found bool, err error) {
+	c := l.client
 	if err := c.enter(ctx); err != nil {
-		return false, 0, err
+		return false, err
 	}
 	defer c.leave()
-	start := time.Now()
+	ttlMS, _ := milliseconds(l.ttl) // TryLock has checked it
 	cmd, err := c.eval(ctx, l.key, nil, extendScript, 1, l.key, l.owner, ttlMS)
-	return cmd.Val() == int64(1), time.Since(start), err
+	return cmd.Val() == int64(1), err
 }

@@ -1,0 +1,148 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"lockcost/env"
+)
+
+// defaults for Config.
+const (
+	defaultPoolSize       = 64
+	defaultReadTimeout    = 5 * time.Second
+	defaultDialTimeout    = 5 * time.Second
+	defaultResolveTimeout = time.Second
+)
+
+// bufferBytes is the size of each connection's two buffers. With go-redis's
+// default of 32 KiB, 4096 connections would need 256 MB. No reply here is that
+// long.
+const bufferBytes = 4 << 10
+
+// Config holds a Client's addresses, credentials and limits.
+type Config struct {
+	// Primary is the host:port of the primary. With Sentinels it is ignored:
+	// each new connection asks them for the primary.
+	Primary    string
+	Sentinels  []string // host:port
+	MasterName string   // the Sentinels' name for the primary
+	// Cluster lists one or more nodes of a Redis Cluster, from which the others are
+	// discovered. It takes the place of Primary and Sentinels.
+	Cluster []string
+	// NATMap maps addresses of Redis servers to the addresses to dial instead.
+	// Everything else uses the original addresses.
+	NATMap map[string]string
+	// Unavailable lists the optional commands that the client must not send.
+	Unavailable env.Unavailable
+
+	Username, Password                 string // for the data nodes
+	SentinelUsername, SentinelPassword string // for the Sentinels
+	DB                                 int
+	TLS                                *tls.Config // for all connections; nil disables TLS
+
+	// PoolSize limits concurrent operations, and is the number of connections to each
+	// primary; 0 means defaultPoolSize. Further callers wait, which the pool.Trace in their
+	// context records.
+	PoolSize int
+	// ReadTimeout limits the wait for a reply if the context does not end
+	// earlier; 0 means defaultReadTimeout. It must be longer than WAIT's
+	// timeout.
+	ReadTimeout time.Duration
+	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
+	// defaultResolveTimeout. The rollback runs even if the operation's context is done.
+	ResolveTimeout time.Duration
+
+	dialTimeout time.Duration     // 0 means defaultDialTimeout
+	roundTrips  *roundTripCounter // set by New
+}
+
+// node is a connection pool to one server.
+type node struct {
+	*redis.Client
+	name string // for error messages
+	user string // the ACL user, for error messages
+
+	unavailable env.Unavailable
+}
+
+func newNode(config Config, name string) *node {
+	client := config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
+	client.AddHook(config.roundTrips)
+	return &node{
+		Client:      client,
+		unavailable: config.Unavailable,
+		name:        name,
+		user:        cmp.Or(config.Username, "default"),
+	}
+}
+
+// roundTripCounter is a redis.Hook that counts commands and pipelines.
+type roundTripCounter struct{ atomic.Int64 }
+
+func (*roundTripCounter) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (n *roundTripCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		n.Add(1)
+		return next(ctx, cmd)
+	}
+}
+
+func (n *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		n.Add(1)
+		return next(ctx, cmds)
+	}
+}
+
+// clientOptions returns the go-redis options for config.
+//
+//   - MaxRetries -1: a retried SET NX would find the key that its first attempt
+//     wrote, and report our own lock as held by another.
+//   - ContextTimeoutEnabled: otherwise go-redis ignores a context's
+//     deadline.
+//   - PipelinePoolSize -1: pipelines use the same open connections as single
+//     commands, not a second pool of 10.
+//   - No identity and no maintenance notifications: servers before 7.2 answer
+//     them with errors on each new connection.
+//   - RESP2: with RESP3 go-redis looks for push messages around each
+//     command, and there are none.
+func clientOptions(config Config) *redis.UniversalOptions {
+	options := &redis.UniversalOptions{
+		Addrs:                 []string{config.Primary},
+		Username:              config.Username,
+		Password:              config.Password,
+		SentinelUsername:      config.SentinelUsername,
+		SentinelPassword:      config.SentinelPassword,
+		DB:                    config.DB,
+		TLSConfig:             config.TLS,
+		Protocol:              2,
+		MaxRetries:            -1,
+		ContextTimeoutEnabled: true,
+		PoolSize:              config.PoolSize,
+		PipelinePoolSize:      -1,
+		ReadBufferSize:        bufferBytes,
+		WriteBufferSize:       bufferBytes,
+		ReadTimeout:           config.ReadTimeout,
+		WriteTimeout:          config.ReadTimeout,
+		DialTimeout:           config.dialTimeout,
+		DialerRetries:         1,
+		ConnMaxIdleTime:       -1,
+		DisableIdentity:       true,
+		MaintNotificationsConfig: &maintnotifications.Config{
+			Mode: maintnotifications.ModeDisabled,
+		},
+	}
+	if len(config.Sentinels) > 0 {
+		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
+	}
+	options.Dialer = deferDialErrors(dialMapped(redis.NewDialer(options.Simple()), config.NATMap))
+	return options
+}

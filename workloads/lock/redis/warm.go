@@ -1,0 +1,79 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"lockcost/env"
+	"lockcost/workloads/pool"
+)
+
+// OpenWarm is like Open, but also loads the lockers' scripts and opens all connections, so
+// that none of this is measured.
+func OpenWarm(ctx context.Context, config Config) (*Client, error) {
+	c, err := New(config)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.warmUp(ctx); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+func (c *Client) warmUp(ctx context.Context) error {
+	if err := c.connect(ctx); err != nil {
+		return err
+	}
+	if err := c.LoadScripts(ctx); err != nil {
+		return err
+	}
+	return c.Fill(ctx)
+}
+
+// LoadScripts caches the lockers' scripts on every primary, so that none is sent in full
+// during a measurement.
+func (c *Client) LoadScripts(ctx context.Context) error {
+	return c.forEachPrimary(ctx, func(n *node, _ string) error {
+		if n.unavailable[env.CmdScript] != "" {
+			return nil // the first call, during the warm-up, falls back to EVAL
+		}
+		pipe := n.Pipeline()
+		for _, s := range []script{releaseScript, setnxScript, fencingScript, extendScript, redsyncRelease} {
+			pipe.ScriptLoad(ctx, s.source)
+		}
+		if _, err := pipe.Exec(ctx); err != nil {
+			return fmt.Errorf("loading scripts into %s: %w", n.name, n.explainACL(err, "SCRIPT LOAD"))
+		}
+		return nil
+	})
+}
+
+// Fill opens every connection to every primary, so that none is opened during a measurement.
+func (c *Client) Fill(ctx context.Context) error {
+	for n := range c.router.tags() {
+		if err := c.fill(ctx, n); err != nil {
+			return classify(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), n.name, err))
+		}
+	}
+	return nil
+}
+
+func (c *Client) fill(ctx context.Context, n *node) error {
+	return pool.Fill(ctx, c.PoolSize(), func(ctx context.Context) (func(), error) {
+		if err := c.enter(ctx); err != nil {
+			return nil, err
+		}
+		conn := n.Conn()
+		put := func() {
+			_ = conn.Close() // returns it to go-redis's pool
+			c.leave()
+		}
+		if err := ping(ctx, conn); err != nil {
+			put()
+			return nil, err
+		}
+		return put, nil
+	})
+}
