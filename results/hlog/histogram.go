@@ -18,6 +18,30 @@ const (
 	histogramDigits    = 3
 )
 
+// Samples are the samples of an interval. They need a few kilobytes, where a
+// Histogram needs 270, but it takes longer to add a sample.
+type Samples struct {
+	packed *hdrhistogram.PackedHistogram
+	maxNS  int64 // exact
+}
+
+// SamplesOf records latencies in nanoseconds, dropping those out of range.
+func SamplesOf(ns ...int64) *Samples {
+	s := &Samples{packed: hdrhistogram.NewPacked(histogramLowestNS, histogramHighestNS, histogramDigits)}
+	for _, v := range ns {
+		if s.packed.RecordValue(v) == nil {
+			s.maxNS = max(s.maxNS, v)
+		}
+	}
+	return s
+}
+
+// Merge adds the samples of o.
+func (s *Samples) Merge(o *Samples) {
+	s.packed.Merge(o.packed)
+	s.maxNS = max(s.maxNS, o.maxNS)
+}
+
 // Histogram is a distribution of nanoseconds from 0 to one hour, with three
 // significant digits. It also has the exact minimum, maximum and sum, because an
 // HDR histogram only knows the edge of the bucket.
@@ -36,28 +60,24 @@ type Histogram struct {
 // NewHistogram returns an empty histogram.
 func NewHistogram() *Histogram { return &Histogram{} }
 
-func newHDR() *hdrhistogram.Histogram {
-	return hdrhistogram.New(histogramLowestNS, histogramHighestNS, histogramDigits)
+// include prepares h for samples between lowest and highest, which add up to sum.
+func (h *Histogram) include(lowest, highest int64, sum float64) {
+	if h.hdr == nil {
+		h.hdr = hdrhistogram.New(histogramLowestNS, histogramHighestNS, histogramDigits)
+		h.min = lowest
+	}
+	h.min, h.max = min(h.min, lowest), max(h.max, highest)
+	h.sum += sum
 }
 
 // Record adds one sample of ns nanoseconds.
 func (h *Histogram) Record(ns int64) {
-	if ns < 0 {
+	if ns < 0 || ns > histogramHighestNS {
 		h.overflow++
 		return
 	}
-	if h.hdr == nil {
-		h.hdr = newHDR()
-	}
-	if err := h.hdr.RecordValue(ns); err != nil {
-		h.overflow++
-		return
-	}
-	if h.Count() == 1 {
-		h.min, h.max = ns, ns
-	}
-	h.min, h.max = min(h.min, ns), max(h.max, ns)
-	h.sum += float64(ns)
+	h.include(ns, ns, float64(ns))
+	_ = h.hdr.RecordValue(ns) // it is in range
 }
 
 // Merge adds all samples of o, which may be nil. To get a percentile of several
@@ -67,35 +87,19 @@ func (h *Histogram) Merge(o *Histogram) {
 		return
 	}
 	h.overflow += o.overflow
-	if o.Count() == 0 {
-		return
+	if o.Count() > 0 {
+		h.include(o.min, o.max, o.sum)
+		h.overflow += h.hdr.Merge(o.hdr) // Merge returns the number of samples that did not fit
 	}
-	if h.hdr == nil {
-		h.hdr = newHDR()
-	}
-	if h.Count() == 0 {
-		h.min, h.max = o.min, o.max
-	}
-	h.overflow += h.hdr.Merge(o.hdr) // Merge returns the number of samples that did not fit
-	h.min, h.max = min(h.min, o.min), max(h.max, o.max)
-	h.sum += o.sum
 }
 
 // Add adds the samples of an interval. Their minimum and sum are only as exact as
 // the buckets.
 func (h *Histogram) Add(s *Samples) {
-	if s.packed.TotalCount() == 0 {
-		return
+	if n := s.packed.TotalCount(); n > 0 {
+		h.include(s.packed.Min(), s.maxNS, s.packed.Mean()*float64(n))
+		h.overflow += s.packed.MergeInto(h.hdr)
 	}
-	if h.hdr == nil {
-		h.hdr = newHDR()
-	}
-	if h.Count() == 0 {
-		h.min = s.packed.Min()
-	}
-	h.overflow += s.packed.MergeInto(h.hdr)
-	h.min, h.max = min(h.min, s.packed.Min()), max(h.max, s.maxNS)
-	h.sum += s.packed.Mean() * float64(s.packed.TotalCount())
 }
 
 // Count is the number of samples inside the range.

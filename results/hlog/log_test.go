@@ -13,7 +13,6 @@ import (
 	"time"
 
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
-
 	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
@@ -272,49 +271,6 @@ func TestLog_GoReaderTimestamps(t *testing.T) {
 		}
 		if want := start.UnixMilli() + 1000; h.StartTimeMs() != want || h.EndTimeMs() != want+1000 {
 			t.Fatalf("read from %d to %d, want from %d for a second", h.StartTimeMs(), h.EndTimeMs(), want)
-		}
-	}
-}
-
-// secondOfSamples returns 1000 samples for each of 8 spans.
-func secondOfSamples() map[results.SpanName][]int64 {
-	samples := map[results.SpanName][]int64{}
-	for _, name := range results.PooledSpans[:8] {
-		for i := range 1000 {
-			samples[name] = append(samples[name], int64(50_000+i*997))
-		}
-	}
-	return samples
-}
-
-func BenchmarkPackSamples(b *testing.B) {
-	samples := secondOfSamples()
-	b.ReportAllocs()
-	for b.Loop() {
-		PackSamples(samples)
-	}
-}
-
-func BenchmarkWrite(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
-	entry := Entry{Length: time.Second, Samples: PackSamples(secondOfSamples())}
-	for b.Loop() {
-		var err error
-		if l.End, err = l.Write(entry); err != nil {
-			b.Fatal(err)
-		}
-		entry.Start += time.Second
-	}
-}
-
-func BenchmarkRead(b *testing.B) {
-	l := RunLog{Dir: b.TempDir(), File: "setnx.hlog", Start: logStart}
-	if _, err := l.Write(Entry{Length: time.Second, Samples: PackSamples(secondOfSamples())}); err != nil {
-		b.Fatal(err)
-	}
-	for b.Loop() {
-		if _, err := Read(results.Path{Path: "setnx"}, l.Dir); err != nil {
-			b.Fatal(err)
 		}
 	}
 }

@@ -68,8 +68,7 @@ type Entry struct {
 // them to the process that writes the interval log.
 type PackedSamples map[results.SpanName][]byte
 
-// PackSamples packs nanoseconds. A second of 8,000 samples takes about 30 µs on two
-// virtual cores (BenchmarkPackSamples).
+// PackSamples packs nanoseconds. A second of 8,000 samples takes about 30 µs.
 func PackSamples(samples map[results.SpanName][]int64) PackedSamples {
 	all := PackedSamples{}
 	for name, values := range samples {

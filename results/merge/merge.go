@@ -2,12 +2,8 @@
 package merge
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -48,7 +44,6 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		}
 		merged.Paths = append(merged.Paths, path)
 	}
-	merged.Environment.Notes = append(merged.Environment.Notes, clockNote(merged))
 	if err := analysis.Summarize(merged.Paths); err != nil {
 		return nil, err
 	}
@@ -97,41 +92,16 @@ func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Pa
 	return path, nil
 }
 
-// environment returns the environment of the first driver, with notes about the
-// others.
+// environment returns the environment of the first driver, with the notes of all.
 func (s Shards) environment() results.Environment {
 	e := s[0].Environment
 	e.Notes = nil
-	machines := map[string]int{}
 	for _, r := range s {
-		machines[fmt.Sprintf("%s with %d CPUs", cmp.Or(r.Environment.CPU, "unknown CPU"), r.Environment.CPUs)]++
 		for _, note := range r.Environment.Notes {
 			if !slices.Contains(e.Notes, note) {
 				e.Notes = append(e.Notes, note)
 			}
 		}
 	}
-	var texts []string
-	for _, machine := range slices.Sorted(maps.Keys(machines)) {
-		texts = append(texts, fmt.Sprintf("%d × %s", machines[machine], machine))
-	}
-	e.Notes = append(e.Notes, "Driver machines: "+strings.Join(texts, ", ")+".")
 	return e
-}
-
-// clockNote describes the worst clock skew.
-func clockNote(r *results.Record) string {
-	var worst *results.Clock
-	for _, p := range r.Paths {
-		for _, run := range p.Runs {
-			if run.Clock != nil && (worst == nil || run.Clock.OffsetNS > worst.OffsetNS) {
-				worst = run.Clock
-			}
-		}
-	}
-	if worst == nil {
-		return "Clock skew between the drivers is unknown."
-	}
-	return fmt.Sprintf("The clocks of the %d drivers were at most %s, by Redis TIME before each run.",
-		r.Plan.Shards, worst.String())
 }

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (s Shards) checkConsistent() error {
 		var differences []string
 		for _, key := range slices.Sorted(maps.Keys(first)) {
 			if a, b := first[key], other[key]; a != b {
-				differences = append(differences, fmt.Sprintf("%s: %s and %s", key, truncate(a), truncate(b)))
+				differences = append(differences, fmt.Sprintf("%s: %.60s and %.60s", key, cmp.Or(a, "none"), cmp.Or(b, "none")))
 			}
 		}
 		if differences != nil {
@@ -139,16 +140,4 @@ func sharedSettings(r *results.Record) (map[string]string, error) {
 		common[server.Name] = server.Address
 	}
 	return common, nil
-}
-
-// truncate shortens a value for an error message.
-func truncate(text string) string {
-	const maxLen = 60
-	if text == "" {
-		return "none"
-	}
-	if runes := []rune(text); len(runes) > maxLen {
-		return string(runes[:maxLen]) + "…"
-	}
-	return text
 }

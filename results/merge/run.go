@@ -79,7 +79,6 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 		}
 	}
 	sum.MeanNS = int64(math.Round(total / float64(sum.Count)))
-
 	return sum
 }
 

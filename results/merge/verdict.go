@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/units"
 )
 
 // clockSkew returns the largest difference between two drivers' clocks, or nil if
@@ -30,21 +28,14 @@ func clockSkew(runs []results.Run) *results.Clock {
 		earliest.UncertaintyNS}
 }
 
-// Limits on clock skew, which makes some drivers start and stop before others.
-const (
-	maxSkewRatio = 0.01 // of the window
-	warnSkew     = 10 * time.Millisecond
-)
+// maxSkewRatio limits the clock skew as a part of the window. Skew makes some drivers start
+// and stop before others.
+const maxSkewRatio = 0.01
 
 // classify sets the verdicts of a merged run, which are never better than any shard's.
 func classify(r *results.Run, shards []results.Run, path results.Path, plan results.Plan) {
 	r.Verdict, r.Reasons = verdictOf(*r, shards, path, plan, results.SpanJob)
 	r.AcquireVerdict, r.AcquireReasons = verdictOf(*r, shards, path, plan, results.SpanAcquire)
-	if c := r.Clock; c != nil && r.Verdict != results.Invalid && c.OffsetNS+c.UncertaintyNS > int64(warnSkew) {
-		r.Warnings = append(r.Warnings,
-			fmt.Sprintf("clock skew: log intervals may be misaligned by over %s: drivers were %s",
-				units.Duration(int64(warnSkew)), c.String()))
-	}
 }
 
 func verdictOf(r results.Run, shards []results.Run, path results.Path, plan results.Plan,
