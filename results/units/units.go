@@ -27,20 +27,15 @@ func Duration(ns int64) string {
 	return fmt.Sprintf("%d ns", ns)
 }
 
-// threeDigits formats x with at most three significant digits and at most three
-// decimals.
+// threeDigits formats x, which rounds to at least 1.00, with three significant digits.
 func threeDigits(x float64) string {
 	switch size := math.Abs(x); {
 	case size >= 99.95:
 		return fmt.Sprintf("%.0f", x)
 	case size >= 9.995:
 		return fmt.Sprintf("%.1f", x)
-	case size >= 0.9995:
-		return fmt.Sprintf("%.2f", x)
-	case size < 0.0005:
-		return "0"
 	}
-	return fmt.Sprintf("%.3f", x)
+	return fmt.Sprintf("%.2f", x)
 }
 
 // Signed is like Duration, with an explicit sign.

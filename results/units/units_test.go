@@ -21,18 +21,10 @@ func TestFormat_Rounding(t *testing.T) {
 		PlusMinus(-20, 1210):      "+0.0 ± 1.3 µs", PlusMinus(12e6, 1e6): "+12.0 ± 1.0 ms",
 		Percent(0.9996): "99.96 %", Percent(0.99999): "100 %", Percent(0.5): "50.0 %", Percent(0.0123): "1.23 %",
 		Rate(172.0 / 3): "57.33", Rate(99.999): "100", Rate(0.1 + 0.2): "0.3",
+		Rate(62.5): "62.5", Rate(1411.2): "1,411", Rate(1e6): "1,000,000",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestRate(t *testing.T) {
-	for rate, want := range map[float64]string{10: "10", 62.5: "62.5", 250: "250", 1411.2: "1,411", 64000: "64,000",
-		1e6: "1,000,000"} {
-		if got := Rate(rate); got != want {
-			t.Errorf("%v: %s, want %s", rate, got, want)
 		}
 	}
 }
