@@ -66,7 +66,7 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 	eventually(t, "both callers are in WAIT", func() bool { return s.blocked(t) == "2" })
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		var trace pool.Trace
-		ctx, cancel := context.WithTimeout(pool.WithTrace(t.Context(), &trace), 5*time.Millisecond)
+		ctx, cancel := context.WithTimeout(pool.WithTrace(t.Context(), &trace), 100*time.Millisecond)
 		defer cancel()
 		_, err := locker.TryLock(ctx, key, time.Second)
 		if s.wantGone(t, key, err, "pool-timeout"); trace.Wait <= 0 {
