@@ -100,12 +100,11 @@ type DrillPath struct {
 	History    string         `json:"history"`  // file name, relative to the record
 }
 
-// Phase is a part of a drill: before the trigger, until the recovery, or after it.
+// Phase is a part of a drill: before the trigger, or after the recovery.
 type Phase string
 
 const (
 	Before Phase = "before"
-	During Phase = "during"
 	After  Phase = "after"
 )
 

@@ -1,10 +1,6 @@
 package results
 
-import (
-	"slices"
-	"strings"
-	"time"
-)
+import "time"
 
 // FailoverSchema is the schema of failover.json.
 const FailoverSchema = "lockcost/failover/v4"
@@ -24,30 +20,16 @@ type Failover struct {
 	Coverage map[string]map[FaultClass]Coverage `json:"coverage,omitempty"`
 }
 
-// FailoverPlan is the configuration of the trials.
+// FailoverPlan is the configuration of the trials. Each Scenario has the settings that it ran with.
 type FailoverPlan struct {
-	Trials        int     `json:"trials"`     // for each scenario and path
-	RatePerS      float64 `json:"rate_per_s"` // jobs per second, in timed scenarios
-	TTLNS         int64   `json:"ttl_ns"`     // lock TTL, unless a scenario overrides it
-	OpTimeoutNS   int64   `json:"op_timeout_ns"`
-	WaitReplicas  int     `json:"wait_replicas"`
-	WaitTimeoutNS int64   `json:"wait_timeout_ns"`
-	Replicas      int     `json:"replicas"` // as requested; some scenarios need more
-	Sentinels     int     `json:"sentinels"`
-	Cluster       bool    `json:"cluster,omitempty"` // Redis Cluster instead of Sentinel
-	Seed          uint64  `json:"seed"`              // shuffles the trials
-	Env           string  `json:"env"`               // process or container
-	Quick         bool    `json:"quick"`
-
-	Scenarios []string `json:"scenarios"` // names, with a variant as name:variant
-	Paths     []string `json:"paths"`     // labels
+	Trials   int     `json:"trials"`            // for each scenario and path
+	RatePerS float64 `json:"rate_per_s"`        // jobs per second of each path, in timed scenarios
+	Replicas int     `json:"replicas"`          // as requested; 0 if no path uses a replicated Redis
+	Cluster  bool    `json:"cluster,omitempty"` // Redis Cluster instead of Sentinel
+	Seed     uint64  `json:"seed"`              // shuffles the trials
+	Env      string  `json:"env"`               // process or container
 	// NotRun lists the paths and scenarios that the servers could not run, each with the reason.
-	NotRun       []string `json:"not_run,omitempty"`
-	DownAfterNS  int64    `json:"down_after_ns,omitempty"`  // 0 if no path uses a replicated Redis
-	ReplicaRTTNS int64    `json:"replica_rtt_ns,omitempty"` // in crash-steady
-	HoldNS       int64    `json:"hold_ns"`                  // as requested; 0 to outlast the failover
-	Parallel     int      `json:"parallel"`                 // concurrent untimed trials
-	Untimed      bool     `json:"untimed,omitempty"`        // no scenario was timed
+	NotRun []string `json:"not_run,omitempty"`
 	// Service is set if the trials ran the traffic of a service, on its network.
 	Service *Service `json:"service,omitempty"`
 }
@@ -57,28 +39,24 @@ type FailoverPlan struct {
 type Scenario struct {
 	Scenario string `json:"scenario"`
 	// what differs from the plain scenario, such as min-replicas
-	Variant             string            `json:"variant,omitempty"`
-	Class               FaultClass        `json:"class,omitempty"` // "" if it is outside the safety matrix
-	Core                bool              `json:"core"`            // see Coverage
-	Summary             string            `json:"summary"`         // one-line description
-	Path                string            `json:"path"`
-	Options             map[string]string `json:"options"`
-	Kind                Kind              `json:"kind"`              // of the path
-	Service             string            `json:"service,omitempty"` // lock service; "" without a lock
-	Nodes               int               `json:"nodes,omitempty"`   // servers of that service, without Sentinels
-	TTLNS               int64             `json:"ttl_ns"`            // of the locks, or of the sessions that hold them
-	Replicas            int               `json:"replicas"`
-	DownAfterNS         int64             `json:"down_after_ns"`
-	ReplicaRTTNS        int64             `json:"replica_rtt_ns"`
-	RatePerS            float64           `json:"rate_per_s"`             // jobs; both clients request each
-	HoldNS              int64             `json:"hold_ns"`                // by the first client
-	SecondClientDelayNS int64             `json:"second_client_delay_ns"` // between the two requests for an order
-	Timed               bool              `json:"timed"`                  // trials ran one at a time
-	Trials              int               `json:"trials"`                 // including inconclusive ones
-	Inconclusive        int               `json:"inconclusive"`
+	Variant      string            `json:"variant,omitempty"`
+	Class        FaultClass        `json:"class,omitempty"` // "" if it is outside the safety matrix
+	Summary      string            `json:"summary"`         // one-line description
+	Path         string            `json:"path"`
+	Options      map[string]string `json:"options"`
+	Kind         Kind              `json:"kind"`   // of the path
+	TTLNS        int64             `json:"ttl_ns"` // of the locks, or of the sessions that hold them
+	Replicas     int               `json:"replicas"`
+	DownAfterNS  int64             `json:"down_after_ns"`
+	ReplicaRTTNS int64             `json:"replica_rtt_ns"`
+	RatePerS     float64           `json:"rate_per_s"` // jobs; both clients request each
+	HoldNS       int64             `json:"hold_ns"`    // by the first client
+	Timed        bool              `json:"timed"`      // trials ran one at a time
+	Trials       int               `json:"trials"`     // including inconclusive ones
+	Inconclusive int               `json:"inconclusive"`
 
-	// Cluster means that all locks were on one shard of a Redis Cluster. Nodes and Replicas
-	// are those of that shard, and DownAfterNS is the cluster-node-timeout.
+	// Cluster means that all locks were on one shard of a Redis Cluster. Replicas are
+	// those of that shard, and DownAfterNS is the cluster-node-timeout.
 	Cluster bool `json:"cluster,omitempty"`
 
 	// The sums of the Events of all conclusive trials.
@@ -98,43 +76,6 @@ type Scenario struct {
 	Times    map[Timing]Median `json:"times"`
 	Timeline []Bucket          `json:"timeline,omitempty"` // timed scenarios only
 	Runs     []Trial           `json:"runs"`
-}
-
-// Event is an anomaly or side effect that a trial counts.
-type Event string
-
-// The events that harm a customer. They count orders, after the retries at the end of a trial.
-const (
-	ChargedTwice    Event = "charged_twice"     // the provider's log has more than one payment
-	RecordedTwice   Event = "recorded_twice"    // the ledger has more than one charge
-	PaidNotRecorded Event = "paid_not_recorded" // the provider has a payment, and the ledger no charge
-	Stuck           Event = "stuck"             // neither has one, although the lock service grants locks
-)
-
-// The events that show what happened to the locks and the ledger.
-const (
-	DoubleGrant    Event = "double_grants"    // a lock was granted during another holder's lease
-	LostCharge     Event = "lost_charges"     // an acknowledged charge is missing from the ledger
-	RepeatedToken  Event = "repeated_tokens"  // a fencing token was issued twice
-	FalseRejection Event = "false_rejections" // the ledger rejected the current holder
-	OrphanedLock   Event = "orphaned_locks"   // a lock remains on the primary without a holder
-	LostGrant      Event = "lost_grants"      // a held lock is missing on the promoted replica
-	OutlivedLease  Event = "outlived_leases"  // a holder still worked after its lock expired and was regranted
-)
-
-// Harms lists the events that harm a customer, the worst first.
-var Harms = []Event{ChargedTwice, RecordedTwice, PaidNotRecorded, Stuck}
-
-// Events lists all events in the order of the tables.
-var Events = slices.Concat(Harms,
-	[]Event{DoubleGrant, LostCharge, RepeatedToken, FalseRejection, OrphanedLock, LostGrant, OutlivedLease})
-
-// Title returns the event's display name, such as "charged twice".
-func (e Event) Title() string {
-	if e == PaidNotRecorded {
-		return "paid, not recorded"
-	}
-	return strings.ReplaceAll(string(e), "_", " ")
 }
 
 // Timing names a duration in a trial under load.
@@ -170,22 +111,17 @@ type Trial struct {
 	Reason string `json:"reason,omitempty"`
 	// Events counts the occurrences of each event. If an event cannot happen in this
 	// trial, or was not checked, it is absent, not 0.
-	Events         map[Event]int64  `json:"events"`
-	Granted        int64            `json:"granted"`
-	Held           int64            `json:"held"`
-	Unreplicated   int64            `json:"unreplicated"`
-	Expired        int64            `json:"expired"`
-	FalseFailovers int64            `json:"false_failovers"`
-	Errors         map[string]int64 `json:"errors"`
-	Times          map[Timing]int64 `json:"times"` // nanoseconds
+	Events  map[Event]int64  `json:"events"`
+	Granted int64            `json:"granted"`
+	Expired int64            `json:"expired"` // requests that could not start in time
+	Errors  map[string]int64 `json:"errors"`
+	Times   map[Timing]int64 `json:"times"` // nanoseconds
 	// OutageOpen means that the trial ended during the outage, so Outage is a lower bound.
 	OutageOpen bool `json:"outage_open,omitempty"`
 	// NoGrants means that the path granted nothing for longer than a job holds its lock.
 	NoGrants bool   `json:"no_grants,omitempty"`
 	History  string `json:"history,omitempty"` // see HistoryName
 
-	// Retries lists why earlier attempts at this trial were inconclusive.
-	Retries []string `json:"retries,omitempty"`
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
 	// Strata is set only in a trial with the Traffic of a service.

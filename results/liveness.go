@@ -26,10 +26,3 @@ const (
 var Blockers = []Blocker{
 	BlockedByNoReplica, BlockedByStaleToken, BlockedByOrphanedLock, BlockedByClaim, BlockedByLateAck, BlockedByError,
 }
-
-// NeedsOperator reports whether orders stay blocked until an operator restores a
-// server or raises the fencing counter. A counter also catches up by itself, but
-// only by one token for each grant.
-func (b Blocker) NeedsOperator() bool {
-	return b == BlockedByNoReplica || b == BlockedByStaleToken
-}

@@ -21,14 +21,6 @@ func (s Scenario) ID() string {
 // Label is ID for running text: "partition, min-replicas".
 func (s Scenario) Label() string { return strings.Replace(s.ID(), ":", ", ", 1) }
 
-// DownAfterName is the display name of Scenario.DownAfterNS.
-func DownAfterName(cluster bool) string {
-	if cluster {
-		return "node timeout"
-	}
-	return "down-after"
-}
-
 // HistoryDir is the directory of the histories, inside the directory of the record.
 const HistoryDir = "histories"
 

@@ -80,7 +80,7 @@ func (p Path) clientArguments() []string {
 	})
 }
 
-// SharesClient reports whether both paths lock through one adapter of Settings.Clients.
+// SharesClient reports whether p and o lock through the same adapter of Settings.Clients.
 func (p Path) SharesClient(o Path) bool {
 	return p.client != nil && p.Name == o.Name && slices.Equal(p.clientArguments(), o.clientArguments())
 }

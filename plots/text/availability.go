@@ -11,88 +11,90 @@ import (
 	"lockcost/results/units"
 )
 
-// CrashTables shows the measured effect of one crash, in a table for each setup.
-func CrashTables(crashes []analysis.Crash) []Section {
-	var setups []analysis.CrashSetup
-	var tables []Section
-	for _, c := range crashes {
-		if !slices.Contains(setups, c.CrashSetup) {
-			setups = append(setups, c.CrashSetup)
-			tables = append(tables, Section{
-				Title: "One lock server killed under load (" + CrashSetup(c.CrashSetup) + ")",
+// crashTables shows the measured effect of one crash, in a table for each setup.
+func crashTables(f *results.Failover) (tables []Section) {
+	for _, s := range analysis.Crashes(f) {
+		title := "One lock server killed under load (" + crashSetup(s) + ")"
+		i := slices.IndexFunc(tables, func(t Section) bool { return t.Title == title })
+		if i < 0 {
+			i, tables = len(tables), append(tables, Section{
+				Title: title,
 				Rows:  [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned", "lost"}},
 			})
 		}
-		t := &tables[slices.Index(setups, c.CrashSetup)]
-		t.Rows = append(t.Rows, []string{
-			Code(c.Path), units.Rate(c.JobsPerS), time.Duration(c.HoldNS).String(), fmt.Sprint(c.Trials),
-			Outage(c), MeanCount(c.Held), optionalCount(c.Orphaned), optionalCount(c.Lost),
+		mean := func(event results.Event) string {
+			if _, n := s.Occurrences(event); n > 0 {
+				return meanCount(float64(*s.EventSum(event)) / float64(n))
+			}
+			return absent
+		}
+		tables[i].Rows = append(tables[i].Rows, []string{
+			Code(s.PathLabel()), units.Rate(s.RatePerS), time.Duration(s.HoldNS).String(), fmt.Sprint(len(s.Conclusive())),
+			crashOutage(s), meanCount(analysis.MeanHeld(s)), mean(results.OrphanedLock), mean(results.LostGrant),
 		})
 	}
 	return tables
 }
 
-// CrashSetup describes the servers' settings: "1 replica, down-after 500ms, TTL 30s".
-func CrashSetup(s analysis.CrashSetup) string {
-	var parts []string
+// crashSetup describes the servers' settings: "1 replica, down-after 500ms, TTL 30s".
+func crashSetup(s *results.Scenario) (setup string) {
 	if s.Replicas > 0 {
-		parts = append(parts, units.Count(s.Replicas, "replica"), results.DownAfterName(s.Cluster)+" "+
-			time.Duration(s.DownAfterNS).String())
+		name := "down-after"
+		if s.Cluster {
+			name = "node timeout"
+		}
+		setup = fmt.Sprintf("%s, %s %v, ", units.Count(s.Replicas, "replica"), name, time.Duration(s.DownAfterNS))
 	}
 	if s.ReplicaRTTNS > 0 {
-		parts = append(parts, "replica RTT "+time.Duration(s.ReplicaRTTNS).String())
+		setup += fmt.Sprintf("replica RTT %v, ", time.Duration(s.ReplicaRTTNS))
 	}
-	return JoinNonEmpty(", ", append(parts, "TTL "+time.Duration(s.TTLNS).String())...)
+	return setup + "TTL " + time.Duration(s.TTLNS).String()
 }
 
-// Outage describes how long no lock was granted.
-func Outage(c analysis.Crash) string {
-	switch {
-	case c.NeedsOperator:
+// crashOutage describes how long no lock was granted.
+func crashOutage(s *results.Scenario) string {
+	switch median, worst := s.Times[results.Outage], slices.Max(s.Durations(results.Outage)); {
+	case analysis.NeedsOperator(s):
 		return "until an operator acts"
-	case c.OutageOpen:
-		return "over " + units.Duration(c.OutageNS)
-	case 2*c.OutageMaxNS > 3*c.OutageNS: // the median alone would hide a slow failover
-		return units.Duration(c.OutageNS) + ", worst " + units.Duration(c.OutageMaxNS)
+	case median.LowerBound:
+		return "over " + units.Duration(median.MedianNS)
+	case 2*worst > 3*median.MedianNS: // the median alone would hide a slow failover
+		return units.Duration(median.MedianNS) + ", worst " + units.Duration(worst)
+	default:
+		return units.Duration(median.MedianNS)
 	}
-	return units.Duration(c.OutageNS)
 }
 
-// MeanCount formats a mean of counts, with a decimal only below ten.
-func MeanCount(n float64) string {
+// meanCount formats a mean of counts, with a decimal only below ten.
+func meanCount(n float64) string {
 	if n < 10 {
 		return units.Rate(math.Round(n*10) / 10)
 	}
 	return units.Rate(math.Round(n))
 }
 
-func optionalCount(n *float64) string {
-	if n == nil {
-		return absent
-	}
-	return MeanCount(*n)
-}
-
-// Blockages explains why orders stayed unpaid.
-func Blockages(all []analysis.Blockage) Section {
+// blockages explains why orders stayed unpaid.
+func blockages(f *results.Failover) Section {
 	t := Section{Title: "Orders still unpaid after the fault has healed and clients have retried"}
-	for _, b := range all {
-		t.Notes = append(t.Notes, PathNames(b.Paths)+": "+BlockageCause(b)+".")
+	for _, cause := range results.Blockers {
+		if b := analysis.BlockageOf(f, cause); b.Paths != nil {
+			t.Notes = append(t.Notes, fewPaths(b.Paths)+": "+blockageCause(cause, b)+".")
+		}
 	}
 	return t
 }
 
-// PathNames lists a few paths, and counts many.
-func PathNames(paths []string) string {
+// fewPaths lists a few paths, and counts many.
+func fewPaths(paths []string) string {
 	if len(paths) > 6 {
 		return units.Count(len(paths), "path")
 	}
 	return List(paths, "and")
 }
 
-// BlockageCause describes what blocks the orders, and until when.
-func BlockageCause(b analysis.Blockage) string {
-	switch b.Cause {
+// blockageCause describes what blocks the orders, and until when.
+func blockageCause(cause results.Blocker, b analysis.Blockage) string {
+	switch cause {
 	case results.BlockedByNoReplica:
 		return "if a failover leaves no replica, nothing is granted until an operator restores one"
 	case results.BlockedByStaleToken:

@@ -49,20 +49,9 @@ func TestWriteDrill_Golden(t *testing.T) {
 	resultstest.Golden(t, "drill.txt", out.String())
 }
 
-func TestDrillConditions_LowRate(t *testing.T) {
-	got := DrillConditions(&results.Drill{
-		Plan: results.DrillPlan{RatePerS: 20, HoldNS: 1e9}, EndNS: 50e9,
-		Paths: []results.DrillPath{{Requests: 985, Errors: map[string]int64{results.DriverOverloaded: 15}}},
-	})
-	want := "19.7 of 20 locks/s per path (driver overloaded) for 50s, each held for 1s or until the outage ends"
-	if got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestDrillConditions_ReachedRate(t *testing.T) {
-	for dropped, want := range map[int64]string{5: "100 locks/s per path for", 250: "75 of 100 locks/s per path (driver"} {
-		got := DrillConditions(&results.Drill{Plan: results.DrillPlan{RatePerS: 100}, Paths: []results.DrillPath{
+	for dropped, want := range map[int64]string{5: "20 locks/s per path for", 15: "19.7 of 20 locks/s per path (driver"} {
+		got := DrillConditions(&results.Drill{Plan: results.DrillPlan{RatePerS: 20}, Paths: []results.DrillPath{
 			{Requests: 1000 - dropped, Errors: map[string]int64{results.DriverOverloaded: dropped}},
 		}})
 		if !strings.HasPrefix(got, want) {

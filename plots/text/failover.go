@@ -16,9 +16,9 @@ import (
 // if there are too few scenarios to fill the matrix, it also writes each scenario. The record
 // must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: slices.Clone(f.Plan.NotRun)}
-	for i, reason := range header.Notes {
-		header.Notes[i] = "Not run: " + reason + "."
+	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: lowerRates(f)}
+	for _, reason := range f.Plan.NotRun {
+		header.Notes = append(header.Notes, "Not run: "+reason+".")
 	}
 	if f.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
@@ -29,8 +29,7 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		}
 	}
 	sections := slices.Concat([]Section{header}, CompactSafety(analysis.SafetyMatrix(f)),
-		[]Section{outsideMatrix(f)}, CrashTables(analysis.Crashes(f)))
-	sections = append(sections, Blockages(analysis.Blockages(f)))
+		[]Section{outsideMatrix(f)}, crashTables(f), []Section{blockages(f)})
 	const few = 3
 	if labels := scenarioLabels(f); details || len(labels) <= few {
 		sections = append(sections, scenarios(f, labels)...)
@@ -40,6 +39,30 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 		sections = append(sections, Section{Title: "Notes", Notes: notes})
 	}
 	return Write(w, sections)
+}
+
+// lowerRates says which paths ran below the plan's rate, or could not start their requests in
+// time. The default rate is only for timed scenarios, so the others count if --rate was set.
+func lowerRates(f *results.Failover) (notes []string) {
+	rateSet := slices.ContainsFunc(f.Arguments, func(arg string) bool { return strings.HasPrefix(arg, "--rate=") })
+	untimed := false
+	for _, s := range f.Scenarios {
+		switch {
+		case s.RatePerS >= f.Plan.RatePerS:
+		case s.Timed:
+			notes = append(notes, fmt.Sprintf("%s: %s ran at its limit of %s jobs/s, not at %s.",
+				s.PathLabel(), s.ID(), units.Rate(s.RatePerS), units.Rate(f.Plan.RatePerS)))
+		case rateSet:
+			untimed = true
+		}
+		if slices.ContainsFunc(s.Conclusive(), func(t results.Trial) bool { return 100*t.Expired > t.Granted }) {
+			notes = append(notes, fmt.Sprintf("%s: the driver fell behind the rate in %s.", s.PathLabel(), s.ID()))
+		}
+	}
+	if untimed {
+		notes = append(notes, "Untimed scenarios ran below --rate: failover.json has the rate of each.")
+	}
+	return notes
 }
 
 // outsideMatrix has a line for each scenario that changes the topology or a setting.

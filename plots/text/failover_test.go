@@ -28,9 +28,29 @@ func TestSafetyCell_Text(t *testing.T) {
 	}
 }
 
-func TestOutage_SlowTrial(t *testing.T) {
-	if got, want := Outage(analysis.Crash{OutageNS: 2e9, OutageMaxNS: 21e9}), "2.00 s, worst 21.0 s"; got != want {
+func TestCrashOutage_SlowTrial(t *testing.T) {
+	s := &results.Scenario{
+		Times: map[results.Timing]results.Median{results.Outage: {MedianNS: 2e9}},
+		Runs:  []results.Trial{{Times: map[results.Timing]int64{results.Outage: 21e9}}},
+	}
+	if got, want := crashOutage(s), "2.00 s, worst 21.0 s"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLowerRates(t *testing.T) {
+	for want, s := range map[string]results.Scenario{
+		"":                                      {Timed: true, RatePerS: 200},
+		"at its limit of 50 jobs/s, not at 200": {Timed: true, RatePerS: 50},
+		"ran below --rate":                      {RatePerS: 15},
+		"fell behind":                           {RatePerS: 200, Runs: []results.Trial{{Granted: 100, Expired: 2}}},
+	} {
+		got := strings.Join(lowerRates(&results.Failover{
+			Arguments: []string{"--rate=200"}, Plan: results.FailoverPlan{RatePerS: 200}, Scenarios: []results.Scenario{s},
+		}), " ")
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%+v: got %q, want %q", s, got, want)
+		}
 	}
 }
 

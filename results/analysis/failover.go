@@ -1,7 +1,9 @@
 package analysis
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"lockcost/results"
 )
@@ -51,3 +53,74 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 
 // SteadyScenario is the crash under a steady load.
 const SteadyScenario = "crash-steady"
+
+// Crashes returns the timed scenarios that kill one lock server under load and do nothing else.
+// Trials that share the CPUs would distort each other's outage.
+func Crashes(f *results.Failover) []*results.Scenario {
+	return slices.DeleteFunc(scenariosByKind(f), func(s *results.Scenario) bool {
+		return !s.Timed || s.Durations(results.Outage) == nil ||
+			!slices.Contains([]string{SteadyScenario, "leader-killed", "node-killed"}, s.ID())
+	})
+}
+
+// NeedsOperator reports whether a scenario's outage would not have ended by itself, but only when
+// an operator restores a server or raises the fencing counter. A counter also catches up, but
+// only by one token for each grant.
+func NeedsOperator(s *results.Scenario) bool {
+	return s.Times[results.Outage].LowerBound && slices.ContainsFunc(s.Conclusive(), func(t results.Trial) bool {
+		return unpaid(t, results.BlockedByNoReplica)+unpaid(t, results.BlockedByStaleToken) > 0
+	})
+}
+
+// MeanHeld returns the mean number of locks that were held at a scenario's fault.
+func MeanHeld(s *results.Scenario) (mean float64) {
+	trials := s.Conclusive()
+	for _, trial := range trials {
+		mean += float64(trial.HeldAtFault) / float64(len(trials))
+	}
+	return mean
+}
+
+// Blockage is one cause of orders that stayed unpaid after a fault had healed.
+type Blockage struct {
+	Paths []string // all that it happened to
+	// TTLNS and RetryNS are the longest lock TTL and retry period in those trials.
+	TTLNS, RetryNS int64
+}
+
+// BlockageOf returns the blockage with a cause. It has no paths if that did not occur.
+func BlockageOf(f *results.Failover, cause results.Blocker) (b Blockage) {
+	for _, s := range scenariosByKind(f) {
+		for _, trial := range s.Conclusive() {
+			if unpaid(trial, cause) == 0 {
+				continue
+			}
+			b.TTLNS, b.RetryNS = max(b.TTLNS, s.TTLNS), max(b.RetryNS, trial.Liveness.RetryNS)
+			if !slices.Contains(b.Paths, s.PathLabel()) {
+				b.Paths = append(b.Paths, s.PathLabel())
+			}
+		}
+	}
+	return b
+}
+
+func unpaid(trial results.Trial, cause results.Blocker) int64 {
+	if trial.Liveness == nil {
+		return 0
+	}
+	return trial.Liveness.Unpaid[cause]
+}
+
+// scenariosByKind returns the scenarios that have trials, ordered by their path's kind.
+func scenariosByKind(records ...*results.Failover) []*results.Scenario {
+	var all []*results.Scenario
+	for _, f := range records {
+		for i := range f.Scenarios {
+			if len(f.Scenarios[i].Runs) > 0 {
+				all = append(all, &f.Scenarios[i])
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *results.Scenario) int { return cmp.Compare(a.Kind.Rank(), b.Kind.Rank()) })
+	return all
+}

@@ -2,7 +2,9 @@ package analysis
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
+	"slices"
 	"testing"
 
 	"lockcost/results"
@@ -44,21 +46,14 @@ func TestSummarizeFailover_Totals(t *testing.T) {
 			t.Errorf("%s: got %d of %d trials, want %v", event, happened, checked, want)
 		}
 	}
+	want := map[results.Timing]results.Median{
+		results.FirstWrite: {N: 6, MedianNS: 1003}, results.Outage: {N: 1, MedianNS: 2000},
+	}
+	if !maps.Equal(s.Times, want) {
+		t.Errorf("times = %+v, want %+v", s.Times, want)
+	}
 	if f.Count() != 7 || f.Inconclusive() != 0 {
 		t.Errorf("got %d trials and %d inconclusive scenarios, want 7 and 0", f.Count(), f.Inconclusive())
-	}
-}
-
-func TestSummarizeFailover_Timings(t *testing.T) {
-	s := summedScenario()
-	summarizeScenario(&s)
-	write := s.Times[results.FirstWrite]
-	if write.N != 6 || write.MedianNS != 1003 {
-		t.Errorf("write = %+v, want 1003 from 6 trials", write)
-	}
-	first := s.Times[results.Outage]
-	if first.N != 1 || first.MedianNS != 2000 {
-		t.Errorf("outage = %+v, want 2000 from one trial", first)
 	}
 }
 
@@ -114,5 +109,16 @@ func TestSummarizeFailover_OpenOutage(t *testing.T) {
 			t.Errorf("open in %v: got outage %+v, first write %+v; want LowerBound %v and false",
 				test.open, s.Times[results.Outage], s.Times[results.FirstWrite], test.want)
 		}
+	}
+}
+
+func TestBlockageOf_NamesEachPathOnce(t *testing.T) {
+	blocked := func(path string, orders int64) results.Scenario {
+		liveness := &results.Liveness{Unpaid: map[results.Blocker]int64{results.BlockedByNoReplica: orders}}
+		return results.Scenario{Path: path, Runs: []results.Trial{{Liveness: liveness}}}
+	}
+	f := &results.Failover{Scenarios: []results.Scenario{blocked("a", 0), blocked("b", 9), blocked("b", 5)}}
+	if got := BlockageOf(f, results.BlockedByNoReplica).Paths; !slices.Equal(got, []string{"b"}) {
+		t.Errorf("got %q, want only b", got)
 	}
 }

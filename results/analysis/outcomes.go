@@ -11,10 +11,6 @@ import (
 	"lockcost/results/units"
 )
 
-// MaxErrorRatio is the share of a path's operations that may fail before its result
-// is inconclusive.
-const MaxErrorRatio = 0.01
-
 // Outcomes counts how the operations of one or more paths ended.
 type Outcomes struct {
 	Offered, Granted, Held int64

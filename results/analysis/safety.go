@@ -95,7 +95,7 @@ func (s Safety) Prevents(harms ...results.Event) bool {
 // scenario of a class counts, but only its core scenarios can clear it.
 func SafetyMatrix(records ...*results.Failover) []Safety {
 	var matrix []Safety
-	for _, s := range scenariosByKind(records) {
+	for _, s := range scenariosByKind(records...) {
 		path := s.PathLabel()
 		if !slices.ContainsFunc(matrix, func(row Safety) bool { return row.Path == path }) {
 			matrix = append(matrix, SafetyOf(path, records...))
@@ -110,7 +110,7 @@ func SafetyOf(path string, records ...*results.Failover) Safety {
 	row := Safety{Path: path, Cells: map[results.FaultClass]SafetyCell{}}
 	byClass := map[results.FaultClass][]*results.Scenario{}
 	conclusive := map[string]bool{} // by scenario ID
-	for _, s := range scenariosByKind(records) {
+	for _, s := range scenariosByKind(records...) {
 		if s.PathLabel() != path || s.Class == "" {
 			continue
 		}
@@ -150,18 +150,4 @@ func (s *Safety) add(trial results.Trial) {
 			s.Unattributed = append(s.Unattributed, harm)
 		}
 	}
-}
-
-// scenariosByKind returns the scenarios that have trials, ordered by their path's kind.
-func scenariosByKind(records []*results.Failover) []*results.Scenario {
-	var all []*results.Scenario
-	for _, f := range records {
-		for i := range f.Scenarios {
-			if len(f.Scenarios[i].Runs) > 0 {
-				all = append(all, &f.Scenarios[i])
-			}
-		}
-	}
-	slices.SortStableFunc(all, func(a, b *results.Scenario) int { return cmp.Compare(a.Kind.Rank(), b.Kind.Rank()) })
-	return all
 }

@@ -10,6 +10,10 @@ import (
 	"lockcost/results/units"
 )
 
+// MaxErrorRatio is the share of a path's operations that may fail before its result
+// is inconclusive.
+const MaxErrorRatio = 0.01
+
 // The thresholds of a verdict.
 const (
 	maxExcludedRatio    = 0.50 // of the operations were excluded after driver stalls

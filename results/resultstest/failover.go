@@ -23,7 +23,7 @@ func Failover(path string, events Events) *results.Failover {
 		}
 		coverage[class] = results.Coverage{Scenarios: []string{string(class)}}
 		f.Scenarios = append(f.Scenarios, results.Scenario{
-			Scenario: string(class), Class: class, Core: true, Path: path, Runs: []results.Trial{trial},
+			Scenario: string(class), Class: class, Path: path, Runs: []results.Trial{trial},
 		})
 	}
 	return f
@@ -33,7 +33,7 @@ func Failover(path string, events Events) *results.Failover {
 // with an outage of 2 s.
 func Crash(hold time.Duration, held, orphaned int64) results.Scenario {
 	return results.Scenario{
-		Scenario: "crash-steady", Class: results.ClassCrash, Path: "setnx", Core: true, Timed: true,
+		Scenario: "crash-steady", Class: results.ClassCrash, Path: "setnx", Timed: true,
 		Replicas: 1, DownAfterNS: 5e8, TTLNS: 30e9, RatePerS: 500, HoldNS: int64(hold),
 		Runs: []results.Trial{{
 			HeldAtFault: held,

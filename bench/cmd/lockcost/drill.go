@@ -67,10 +67,10 @@ because no failover was observed; 1 the baseline or the trigger failed.`,
 		c.Flag(service.Name).Hidden = true
 	}
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second, which the paths share (default 100 per path)")
+		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second of each path")
 		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
 		set.DurationVar(&p.Settle, "settle", p.Settle, "healthy time after the failover that ends the drill")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, opTimeoutHelp)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.Hold, "hold", p.Hold, "time for which each job holds its lock; an outage extends it")
@@ -97,9 +97,6 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return p.CheckPath(path) != nil })
 	}
 	p.SkipUnsupported = all || !c.Flags().Changed("paths")
-	if !c.Flags().Changed("rate") {
-		p.Rate = drill.DefaultPathRate * float64(len(p.Paths))
-	}
 	if !c.Flags().Changed("settle") { // so that a short --timeout alone is valid
 		p.Settle = max(p.Hold, min(p.Settle, p.Timeout/2))
 	}

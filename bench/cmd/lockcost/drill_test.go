@@ -135,7 +135,7 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		Replicas: 2, Sentinels: 1, Network: true, Ledger: true, DownAfter: 3 * time.Second,
 	})
 	d := startDrill(t, "--sentinel", s.Redis.Sentinels[0], "--ledger", s.Ledger,
-		"--paths=setnx,setnx-wait,idempotent", "--hold=2s", "--baseline=4s", "--settle=2s")
+		"--paths=setnx,setnx-wait,idempotent", "--rate=33", "--hold=2s", "--baseline=4s", "--settle=2s")
 	d.awaitReady()
 	must := func(err error) {
 		t.Helper()
@@ -205,7 +205,7 @@ func TestDrill_SentinelFailover(t *testing.T) {
 	r := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3}).Redis
 	grantDocumentedACL(t, "lockcost", r.Addrs()...)
 	grantDocumentedACL(t, "watcher", r.Sentinels...)
-	d := startDrill(t, "--redis", "redis://lockcost:password@"+r.Primary, "--paths=setnx,fencing",
+	d := startDrill(t, "--redis", "redis://lockcost:password@"+r.Primary, "--paths=setnx,fencing", "--rate=50",
 		"--sentinel", "redis://watcher:password@"+r.Sentinels[0],
 		"--trigger", redisCLI(r.Sentinels[0], "sentinel failover "+r.MasterName))
 	record := d.result(exitViolation)
@@ -244,7 +244,7 @@ func TestDrill_CustomClientUsesAnotherStore(t *testing.T) {
 	inFiles := `set -C; echo - ready; while read id command worker key; do f="` + dir + `/$key"; case $command in ` +
 		`acquire) true 2>/dev/null >"$f" && echo $id granted || echo $id held;; ` +
 		`release) rm "$f"; echo $id released;; *) echo $id done;; esac; done`
-	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--client", "files="+inFiles, "--rate=40",
+	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--client", "files="+inFiles, "--rate=20",
 		"--timeout=10s", "--trigger", redisCLI(r.Primary, "failover; sleep 600"))
 	record := d.result(exitFailed)
 	if want := []string{"the locks of files were not found in this Redis"}; !slices.Equal(record.Inconclusive, want) {
@@ -256,7 +256,7 @@ func TestDrill_FailoverBehindHAProxy(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	r := processtest.Start(t, env.Spec{Replicas: 1}).Redis
-	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--paths=setnx,setnx-wait",
+	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--paths=setnx,setnx-wait", "--rate=50",
 		"--trigger", redisCLI(r.Primary, "failover"))
 	if c := d.result(exitOK).Changes; len(c) != 1 || c[0].From.RunID == c[0].To.RunID {
 		t.Errorf("changes = %+v, want one to another run_id", c)
@@ -269,7 +269,7 @@ func TestDrill_ClusterFailover(t *testing.T) {
 	t.Parallel()
 	r := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1}).Redis
 	replica := r.Shards[1].Replicas[0]
-	d := startDrill(t, "--redis", r.Primary, "--paths=setnx,setnx-wait,fencing")
+	d := startDrill(t, "--redis", r.Primary, "--paths=setnx,setnx-wait,fencing", "--rate=33")
 	d.awaitReady()
 	for _, shard := range r.Shards {
 		if len(redisDo(t, shard.Primary, "keys *:order:*")) == 0 {
@@ -334,23 +334,9 @@ func TestDrill_ServerNeverReturns(t *testing.T) {
 		t.Errorf("got %v, open outage %v, %d unverified; want no orphan count, true, some",
 			p.Events, p.OutageOpen, p.Unverified)
 	}
-	if got := history.CountOutcomes(d.history(p)).Granted; got != p.Granted {
+	if got := history.Count(d.history(p), history.Granted); got != p.Granted {
 		t.Errorf("the history has %d grants, want %d", got, p.Granted)
 	}
-}
-
-func TestDrill_Interrupted(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	addr := processtest.Redis(t)
-	d := startDrill(t, "--redis", addr, "--paths=fencing")
-	d.awaitReady()
-	d.interrupt()
-	p := d.result(exitInterrupted).Paths[0]
-	if got := history.CountOutcomes(d.history(p)).Granted; got == 0 || got != p.Granted {
-		t.Errorf("the history has %d grants, want %d", got, p.Granted)
-	}
-	checkNoKeys(t, addr)
 }
 
 func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
@@ -367,17 +353,21 @@ func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
 	}
 }
 
-func TestDrill_InterruptedDuringTrigger(t *testing.T) {
+func TestDrill_Interrupted(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	started := filepath.Join(t.TempDir(), "started")
-	d := startDrill(t, "--redis", processtest.Redis(t), "--trigger", "touch '"+started+"'; sleep 600")
+	addr, started := processtest.Redis(t), filepath.Join(t.TempDir(), "started")
+	d := startDrill(t, "--redis", addr, "--paths=fencing", "--trigger", "touch '"+started+"'; sleep 600")
 	envtest.Eventually(t, "the trigger", func() error { _, err := os.Stat(started); return err })
 	d.interrupt()
-	d.result(exitInterrupted)
+	p := d.result(exitInterrupted).Paths[0]
+	if got := history.Count(d.history(p), history.Granted); got == 0 || got != p.Granted {
+		t.Errorf("the history has %d grants, want %d", got, p.Granted)
+	}
 	if got, want := d.stderr.String(), "\nlockcost: interrupted\n"; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want suffix %q", got, want)
 	}
+	checkNoKeys(t, addr)
 }
 
 func TestDrill_UnhealthyBaseline(t *testing.T) {
@@ -398,7 +388,8 @@ func TestDrill_BrokenCustomClient(t *testing.T) {
 	t.Parallel()
 	const alwaysGrants = `echo - ready; while read id command rest; do case $command in ` +
 		`acquire) echo $id granted;; release) echo $id released;; *) echo $id done;; esac; done`
-	record := startDrill(t, "--redis", processtest.Redis(t), "--client", "broken="+alwaysGrants).result(exitViolation)
+	d := startDrill(t, "--redis", processtest.Redis(t), "--client", "broken="+alwaysGrants, "--rate=50")
+	record := d.result(exitViolation)
 	if setnx, broken := record.Paths[0], record.Paths[1]; setnx.Unsafe() || !broken.Unsafe() || record.TriggerNS >= 0 {
 		t.Errorf("got %v and %v, trigger at %d; want anomalies only for the custom client, and no trigger",
 			setnx.Events, broken.Events, record.TriggerNS)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -17,6 +16,10 @@ import (
 	"lockcost/results/store"
 	"lockcost/workloads"
 )
+
+// opTimeoutHelp describes --op-timeout in every command. A scenario stalls jobs on purpose, and
+// a drill holds its locks through the outage, so neither can limit what follows the acquire.
+const opTimeoutHelp = "timeout of a job, not counting its hold; where faults prolong the job, of its acquire"
 
 type failoverFlags struct {
 	output
@@ -67,8 +70,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.Rate, "rate", p.Rate,
-			"jobs per second in timed scenarios; lower for lock libraries, and for guard=marker or row-lock")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of one acquire")
+			"jobs per second of each path in timed scenarios; the summary names those that must run lower")
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, opTimeoutHelp)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
 	})
@@ -120,11 +123,10 @@ func (f *failoverFlags) check(c *cobra.Command) error {
 	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 
-// checkUnusedFlags rejects flags that would have no effect.
+// checkUnusedFlags rejects settings of servers and locks that no trial would use.
 func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	p := &f.plan
 	redis := p.Uses(workloads.Redis)
-	timed, onlyTimed := p.Timed()
 	for _, flag := range []struct {
 		name    string
 		applies bool
@@ -135,10 +137,6 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		{"sentinels", redis, "paths on a replicated Redis"},
 		{"replica-rtt", redis && p.HasSteadyCrash(), "crash-steady"},
 		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "paths that wait for replicas"},
-		{"rate", timed || p.Rate < 15, "timed scenarios"},
-		{"parallel", !onlyTimed, "untimed scenarios"},
-		{"hold", p.UsesHold(), "scenarios without a fixed hold time"},
-		{"ttl", p.UsesTTL(), "scenarios whose locks do not expire"},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
 			return fmt.Errorf("--%s has no effect: it applies only to %s", flag.name, flag.to)
@@ -165,8 +163,8 @@ func (f *failoverFlags) parseSelection() (err error) {
 		return nil
 	}
 	named := map[string]bool{}
-	for name := range strings.SplitSeq(f.scenarios, ",") {
-		found, err := failover.FindFor(name, p.Paths)
+	for _, name := range splitList(f.scenarios) {
+		found, err := failover.Find(name, p.Paths)
 		if err != nil {
 			return fmt.Errorf("--scenario: %w", err)
 		}

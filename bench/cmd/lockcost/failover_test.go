@@ -1,9 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -94,13 +95,7 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 				s.Label(), s.Path, trial.Events[results.RecordedTwice], n)
 		}
 		ops = history.WithoutRetries(ops)
-		granted := int64(0)
-		for _, op := range ops {
-			if op.Acquire.Result == history.Granted {
-				granted++
-			}
-		}
-		if granted != trial.Granted || granted == 0 {
+		if granted := history.Count(ops, history.Granted); granted != trial.Granted || granted == 0 {
 			t.Errorf("%s %s: %d grants in the record, %d in the history", s.Label(), s.Path, trial.Granted, granted)
 		}
 		if n := history.Overlaps(ops).DoubleGrants; n != trial.Events[results.DoubleGrant] {
@@ -110,11 +105,19 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 	}
 }
 
-// stopped reports whether a process is suspended by SIGSTOP.
-func stopped(pid string) bool {
-	text, err := os.ReadFile(filepath.Join("/proc", pid, "stat"))
-	_, after, found := strings.Cut(string(text), ") ")
-	return err == nil && found && strings.HasPrefix(after, "T")
+// suspended returns a process that SIGSTOP has suspended and whose TMPDIR is temp, or 0.
+func suspended(temp string) (pid int) {
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range processes {
+		stat, _ := os.ReadFile(dir + "/stat")
+		if !bytes.Contains(stat, []byte(") T ")) {
+			continue
+		}
+		if environ, _ := os.ReadFile(dir + "/environ"); bytes.Contains(environ, []byte("TMPDIR="+temp+"\x00")) {
+			pid, _ = strconv.Atoi(filepath.Base(dir))
+		}
+	}
+	return pid
 }
 
 // A signal in mid-trial leaves no process behind, not even a suspended one, and completed
@@ -127,17 +130,17 @@ func TestFailover_Signals(t *testing.T) {
 		t.Run(signal.String(), func(t *testing.T) {
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "experiments"), t.TempDir()
-			midway := func() bool { // a server is suspended
+			var holder int
+			midway := func() bool {
 				record, err := store.Failovers.Load(dir)
-				return err == nil && record.Count() > 0 &&
-					slices.ContainsFunc(runningFrom(temp), func(path string) bool {
-						return stopped(filepath.Base(filepath.Dir(path)))
-					})
+				holder = suspended(temp)
+				return err == nil && record.Count() > 0 && holder != 0
 			}
 			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--paths", "redlock",
-				"--scenario", "node-paused,holder-cut-off", "--untimed", "--trials", "6", "--parallel", "3")
+				"--scenario", "paused-holder:before-read,holder-cut-off", "--untimed", "--trials", "6", "--parallel", "3")
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
+			envtest.Eventually(t, "the holder exits", func() error { return envtest.CheckExited(holder) })
 			record, err := store.Failovers.Load(dir)
 			if err != nil {
 				t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -43,9 +44,10 @@ type Observer struct {
 	stop        context.CancelFunc
 	listeners   sync.WaitGroup
 
+	attempts atomic.Int64
+
 	mu      sync.Mutex
 	changes []results.PrimaryChange
-	events  []Event
 }
 
 // shard is what an Observer knows about one shard.
@@ -115,6 +117,10 @@ func (o *Observer) Changes() []results.PrimaryChange {
 	return slices.Clone(o.changes)
 }
 
+// Attempts returns how many failovers the Sentinels have begun, including those that
+// changed nothing.
+func (o *Observer) Attempts() int64 { return o.attempts.Load() }
+
 // Poll observes the primaries once.
 func (o *Observer) Poll(ctx context.Context) {
 	for _, s := range o.shards {
@@ -146,6 +152,25 @@ func (o *Observer) Close() {
 		_ = s.current.conn.Close()
 		for _, former := range s.former {
 			_ = former.conn.Close()
+		}
+	}
+}
+
+// listen follows a Sentinel's events until ctx ends, and reconnects after errors
+// (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#pubsub-messages).
+func (o *Observer) listen(ctx context.Context, addr string) {
+	const tried, switched = "+try-failover", "+switch-master"
+	sentinel := redis.NewSentinelClient(o.redis.SentinelOptions(addr))
+	defer sentinel.Close()
+	pubsub := sentinel.Subscribe(ctx, tried, switched)
+	defer context.AfterFunc(ctx, func() { _ = pubsub.Close() })() // unblocks ReceiveMessage
+	for ctx.Err() == nil {
+		if m, err := pubsub.ReceiveMessage(ctx); err != nil {
+			_ = poll.Sleep(ctx, time.Second)
+		} else if m.Channel == tried {
+			o.attempts.Add(1)
+		} else if name, _, to := env.ParseSwitch(m.Payload); name == o.redis.MasterName {
+			o.shards[0].observe(ctx, to)
 		}
 	}
 }

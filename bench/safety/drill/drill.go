@@ -79,8 +79,8 @@ func (d *drill) run(ctx context.Context) error {
 	for i, p := range d.paths {
 		g.Go(func() (err error) {
 			// Stagger the paths, so that none always queues behind another.
-			time.Sleep(time.Duration(float64(i) / d.plan.Rate * float64(time.Second)))
-			contests := traffic.Contests{Rate: d.plan.pathRate(), Hold: d.plan.Hold, Workers: d.plan.workers(), Record: p.record}
+			time.Sleep(time.Duration(float64(i) / float64(len(d.paths)) / d.plan.Rate * float64(time.Second)))
+			contests := traffic.Contests{Rate: d.plan.Rate, Hold: d.plan.Hold, Workers: d.plan.workers(), Record: p.record}
 			p.expired, err = p.traffic.RunContests(running, contests)
 			return errors.Join(err, p.traffic.Err())
 		})
@@ -126,7 +126,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 	r := d.record
 	r.EndedAt = time.Now().UTC()
 	r.Changes = d.observer.Changes()
-	r.BucketNS = int64(bucketWidth(time.Duration(r.EndNS), d.plan.pathRate()))
+	r.BucketNS = int64(bucketWidth(time.Duration(r.EndNS), d.plan.Rate))
 	for _, p := range d.paths {
 		result, historyErr := p.finish(r)
 		r.Paths = append(r.Paths, result)
@@ -147,6 +147,28 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 		d.warnf("%v", err)
 	}
 	return errors.Join(err, dir.Save(r))
+}
+
+// audit adds the events that only the servers know. It leaves out those of a server that
+// does not answer.
+func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
+	// Every holder has tried to release its lock, so any that is left is an orphan.
+	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
+	if err == nil && !p.unseen {
+		events[results.OrphanedLock] = orphans
+	}
+	payments, providerErr := d.payments.Payments(ctx, p.firstOrder, p.orders)
+	if providerErr == nil {
+		events[results.ChargedTwice] = history.Duplicates(payments)
+	}
+	if err = errors.Join(err, providerErr); !d.plan.Ledger {
+		return err
+	}
+	charges, ledgerErr := d.namespace.Tables.Audit(ctx, p.firstOrder, int(p.orders))
+	if ledgerErr == nil {
+		events[results.RecordedTwice] = charges.Duplicated
+	}
+	return errors.Join(err, ledgerErr)
 }
 
 // bucketWidth returns a width at which a timeline is neither noisy nor too long to draw.

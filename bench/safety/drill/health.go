@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/internal/client"
 	"lockcost/results"
 )
 
@@ -59,7 +61,7 @@ func (d *drill) disturbance(from, to snapshot) string {
 	if len(to.changes) > len(from.changes) {
 		return "the primary changed"
 	}
-	tolerated := int64(toleratedFailures * d.plan.pathRate() * d.plan.Settle.Seconds())
+	tolerated := int64(toleratedFailures * d.plan.Rate * d.plan.Settle.Seconds())
 	for i, p := range d.paths {
 		if to.counts[i].failed-from.counts[i].failed > tolerated {
 			return "acquires of " + p.Label() + " are failing"
@@ -115,4 +117,21 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 // granting reports whether every path was granted a lock between two snapshots.
 func granting(from, to snapshot) bool {
 	return slices.EqualFunc(from.counts, to.counts, func(a, b counts) bool { return b.granted > a.granted })
+}
+
+// seesLocks reports whether Redis has the lock that a path acquired last. A custom client
+// that is configured for another server would survive any failover of this one.
+func (d *drill) seesLocks(ctx context.Context, p *pathRun) (found bool, err error) {
+	err = poll.Until(ctx, d.plan.OpTimeout, func() error {
+		held := p.traffic.Held(d.clock.Now())
+		if len(held) == 0 {
+			return errors.New("no lock is held")
+		}
+		order := slices.Max(held)
+		if found, err = p.HasLock(ctx, d.stack, d.settings, client.Key(p.prefix, order)); found || err != nil {
+			return err
+		}
+		return experiment.ErrorIf(!slices.Contains(p.traffic.Held(d.clock.Now()), order), "the lock was released meanwhile")
+	})
+	return found, err
 }

@@ -1,15 +1,11 @@
 package drill
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
 	"sync"
 
-	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/check"
 	"lockcost/bench/safety/internal/client"
@@ -89,43 +85,4 @@ func lockNames(paths ...*pathRun) iter.Seq[string] {
 			}
 		}
 	}
-}
-
-// seesLocks reports whether Redis has the lock that a path acquired last. A custom client
-// that is configured for another server would survive any failover of this one.
-func (d *drill) seesLocks(ctx context.Context, p *pathRun) (found bool, err error) {
-	err = poll.Until(ctx, d.plan.OpTimeout, func() error {
-		held := p.traffic.Held(d.clock.Now())
-		if len(held) == 0 {
-			return errors.New("no lock is held")
-		}
-		order := slices.Max(held)
-		if found, err = p.HasLock(ctx, d.stack, d.settings, client.Key(p.prefix, order)); found || err != nil {
-			return err
-		}
-		return experiment.ErrorIf(!slices.Contains(p.traffic.Held(d.clock.Now()), order), "the lock was released meanwhile")
-	})
-	return found, err
-}
-
-// audit adds the events that only the servers know. It leaves out those of a server that
-// does not answer.
-func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
-	// Every holder has tried to release its lock, so any that is left is an orphan.
-	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
-	if err == nil && !p.unseen {
-		events[results.OrphanedLock] = orphans
-	}
-	payments, providerErr := d.payments.Payments(ctx, p.firstOrder, p.orders)
-	if providerErr == nil {
-		events[results.ChargedTwice] = history.Duplicates(payments)
-	}
-	if err = errors.Join(err, providerErr); !d.plan.Ledger {
-		return err
-	}
-	charges, ledgerErr := d.namespace.Tables.Audit(ctx, p.firstOrder, int(p.orders))
-	if ledgerErr == nil {
-		events[results.RecordedTwice] = charges.Duplicated
-	}
-	return errors.Join(err, ledgerErr)
 }

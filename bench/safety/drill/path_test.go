@@ -25,7 +25,7 @@ func BenchmarkHistory(b *testing.B) {
 		Changes: []results.PrimaryChange{{LastSeenNS: locks / 2 * interval}},
 	}
 	for b.Loop() {
-		writer, err := history.Create(filepath.Join(b.TempDir(), "setnx"+history.Extension))
+		writer, err := history.Create(filepath.Join(b.TempDir(), "setnx"))
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -25,28 +25,26 @@ type Plan struct {
 	Trigger string
 	Ledger  bool // without one, a job only pays
 
-	Rate     float64       // new locks per second, divided among the paths
+	Rate     float64       // jobs per second of each path
 	Hold     time.Duration // see traffic.Contests
 	Baseline time.Duration // load before the trigger
 	Settle   time.Duration // healthy period that ends the drill
 	Timeout  time.Duration // from the trigger
 }
 
-// DefaultPathRate is the default of Plan.Rate, per path. Lock libraries sustain it too.
-const DefaultPathRate = 100
-
-// DefaultPlan has the defaults of `lockcost drill`, except for the paths and the rate.
+// DefaultPlan has the defaults of `lockcost drill`, except for the paths. Lock libraries
+// sustain its rate too.
 func DefaultPlan() Plan {
 	p := Plan{
-		LockSettings: workloads.DefaultLockSettings(),
-		Hold:         2 * time.Second, Baseline: 15 * time.Second, Settle: 15 * time.Second, Timeout: 10 * time.Minute,
+		LockSettings: workloads.DefaultLockSettings(), Rate: 100,
+		Hold: 2 * time.Second, Baseline: 15 * time.Second, Settle: 15 * time.Second, Timeout: 10 * time.Minute,
 	}
 	p.TTL = 5 * time.Minute
 	return p
 }
 
 const (
-	minPathRate = 10
+	minRate = 10
 	// maxLocks limits the memory of the checker to about 2 GB.
 	maxLocks = 10_000_000
 	// minHold is long enough for a lock to span several observations of the primary.
@@ -60,18 +58,16 @@ func (p Plan) Validate() error {
 			return fmt.Errorf("--paths %s: %w", path.Label(), err)
 		}
 	}
-	minRate := float64(minPathRate * len(p.Paths))
 	minTTL := 2 * (p.Hold + p.OpTimeout)
 	return cmp.Or(
 		experiment.CheckPaths(p.Paths),
-		experiment.ErrorIf(!(p.Rate >= minRate),
-			"--rate %v: must be at least %v, or %d per path", p.Rate, minRate, minPathRate),
+		experiment.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %d jobs per second", p.Rate, minRate),
 		experiment.ErrorIf(p.Hold < minHold,
 			"--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
 		experiment.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
 		experiment.ErrorIf(p.Settle < p.Hold, "--settle %v: must be at least --hold %v", p.Settle, p.Hold),
 		experiment.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
-		experiment.ErrorIf(p.Rate*(p.Baseline+p.Timeout).Seconds() > maxLocks,
+		experiment.ErrorIf(p.Rate*float64(len(p.Paths))*(p.Baseline+p.Timeout).Seconds() > maxLocks,
 			"--rate %v --timeout %v: a drill can check at most %d locks", p.Rate, p.Timeout, maxLocks),
 		experiment.CheckWait(p.Paths, p.LockSettings),
 		experiment.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
@@ -91,27 +87,19 @@ func (p Plan) CheckPath(path workloads.Path) error {
 	)
 }
 
-// settings returns what the paths are opened with, without names and pool sizes.
-func (p Plan) settings() workloads.Settings {
-	return workloads.Settings{LockSettings: p.LockSettings, Ledger: p.Ledger}
-}
-
-// pathRate returns the new locks per second of each path.
-func (p Plan) pathRate() float64 { return p.Rate / float64(len(p.Paths)) }
-
 // orders returns how many orders each path can use, with a margin for stopping.
 func (p Plan) orders() int64 {
-	return int64(p.pathRate() * (p.Baseline + p.Timeout + 10*time.Second).Seconds())
+	return int64(p.Rate * (p.Baseline + p.Timeout + 10*time.Second).Seconds())
 }
 
 // connections returns the pool size of each lock client. It is enough for every WAIT to
 // time out, and otherwise small, because managed services limit connections.
-func (p Plan) connections() int { return 8 + int(2*p.pathRate()*p.WaitTimeout.Seconds()) }
+func (p Plan) connections() int { return 8 + int(2*p.Rate*p.WaitTimeout.Seconds()) }
 
 // workers returns how many contests of a path can be in progress during an outage: those
 // that hold a lock, and those that wait for a timeout and its rollback.
 func (p Plan) workers() int {
-	return int(p.pathRate() * (p.Hold + 2*(p.OpTimeout+time.Second)).Seconds())
+	return int(p.Rate * (p.Hold + 2*(p.OpTimeout+time.Second)).Seconds())
 }
 
 // checkOpenFiles makes sure that the drill cannot run out of file descriptors in the middle

@@ -30,10 +30,12 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 	if r.Environment, err = experiment.Describe(ctx, d.stack); err != nil {
 		return err
 	}
-	d.settings = plan.settings()
-	d.settings.Prefix, d.settings.Tables = d.namespace.KeyPrefix(), d.namespace.TablePrefix()
+	d.settings = workloads.Settings{
+		LockSettings: plan.LockSettings, Ledger: plan.Ledger,
+		Prefix: d.namespace.KeyPrefix(), Tables: d.namespace.TablePrefix(),
+	}
 	r.Plan = results.DrillPlan{
-		HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
+		RatePerS: plan.Rate, HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
 		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),
 		Sentinels: len(d.stack.Redis.Sentinels), Shards: len(d.stack.Redis.Shards),
 	}
@@ -42,7 +44,6 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 			return err
 		}
 	}
-	r.Plan.RatePerS = plan.pathRate()
 
 	d.clock.Start = time.Now()
 	r.StartedAt = d.clock.Start.UTC()

@@ -9,25 +9,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
-	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
-
-// Lock services that support fault injection.
-var (
-	ensembles         = observableServices(func(s *lock.Service) bool { return s.MaxNodes > 1 })
-	quorumServices    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
-	singleServers     = observableServices(func(s *lock.Service) bool { return s.MaxNodes == 1 })
-	redisServices     = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
-	allServices       = slices.Concat(redisServices, observableServices(func(*lock.Service) bool { return true }))
-	allServicesOrNone = append([]*lock.Service{nil}, allServices...)
-)
-
-// observableServices returns the matching lock services, other than Redis, whose locks can
-// be listed.
-func observableServices(match func(*lock.Service) bool) []*lock.Service {
-	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !match(s) })
-}
 
 // Catalog lists every scenario.
 func Catalog() []Scenario {
@@ -46,9 +28,6 @@ func onlyOn(topology env.Topology, groups ...[]Scenario) []Scenario {
 	}
 	return all
 }
-
-// steadyName is the scenario that runs with the replica RTT, and with short hold times.
-const steadyName = "crash-steady"
 
 // crashes are the scenarios in which the primary is killed.
 func crashes() []Scenario {

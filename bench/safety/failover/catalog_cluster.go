@@ -30,7 +30,8 @@ func clusterScenarios() []Scenario {
 			Summary: "a primary and the first client are partitioned from the rest of the cluster, then healed",
 			Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, Pinned: true, Rate: 50},
 			Fault: []step{
-				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary), isolatePrimary,
+				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary),
+				isolate(primary, clusterPeers),
 			},
 			After: []step{awaitFailover, wait(time.Second), rejoin(heal)},
 		},
@@ -64,10 +65,6 @@ func clusterScenarios() []Scenario {
 func clusterPeers(t *trial) []string { return t.servers.Names(t.stack.Redis.Addrs()[1:]...) }
 
 func migrationTarget(t *trial) []string { return t.servers.Names(t.stack.Redis.Shards[1].Primary) }
-
-func isolatePrimary(ctx context.Context, t *trial) error {
-	return t.faults.Isolate(ctx, t.servers.Primary(), clusterPeers(t))
-}
 
 // clusterFailover sends CLUSTER FAILOVER to the first replica.
 func clusterFailover(options ...any) step {

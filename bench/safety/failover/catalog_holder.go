@@ -94,7 +94,7 @@ func lostWork() []Scenario {
 			For:     allServicesOrNone,
 			Needs:   Needs{Replicas: 1, ProviderProxy: true, NoLoad: true, TTL: 2 * holderTTL, DownAfter: stableNodeTimeout},
 			Before:  []step{holdLocks(client.BeforePay)},
-			Fault:   []step{setProxy(env.RouteState{HoldReplies: true}), startJobs, awaitPayments, setProxy(reset)},
+			Fault:   []step{setProxy(env.RouteState{HoldReplies: true}), resumeJobs, awaitPayments, setProxy(reset)},
 			After:   []step{releaseLocks, takeOver(), awaitHealthy},
 		},
 		{

@@ -44,14 +44,6 @@ func leaderLosses() []Scenario {
 			Fault:   []step{network(reset, firstClient, followers), network(reset, secondClient, leader), isolateLeader},
 			After:   []step{awaitElection, awaitService, requireSplit, rejoin(heal)},
 		},
-		{
-			Name: "leader-paused", Timed: true,
-			Summary: "the leader is paused under load until another is elected (ZooKeeper: tickTime 500 ms)",
-			For:     ensembles,
-			Needs:   Needs{Hold: 6 * time.Second, Rate: leaderRate, FastElection: true},
-			Fault:   []step{pause(leader)},
-			After:   []step{awaitElection, awaitService, rejoin(heal), wait(300 * time.Millisecond)},
-		},
 	}
 }
 
@@ -85,14 +77,6 @@ func nodeLosses() []Scenario {
 			After:   []step{awaitService, heal, awaitHealthy},
 		},
 		{
-			Name: "node-paused", Timed: true,
-			Summary: "one of the servers is paused under load, and resumed after 3 s",
-			For:     redlock,
-			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate / 2},
-			Fault:   []step{pause(lostNode)},
-			After:   []step{wait(3 * time.Second), heal, wait(time.Second), awaitHealthy},
-		},
-		{
 			Name: "node-empty", Class: results.ClassRestart, Core: true,
 			Summary: "the first client reaches only three of five nodes, and one of them restarts empty",
 			For:     redlock,
@@ -119,15 +103,7 @@ func majorityLosses() []Scenario {
 			For:     quorumServices,
 			Needs:   Needs{Hold: quorumLossHold},
 			Fault:   []step{kill(majority)},
-			After:   []step{runWithoutQuorum, rejoin(restart(majority)), awaitService},
-		},
-		{
-			Name: "no-majority", Variant: "cut-off",
-			Summary: "all members run, but the network between them is black-holed for 3 s",
-			For:     observableServices(func(s *lock.Service) bool { return s.PeerProxy }),
-			Needs:   Needs{Hold: quorumLossHold, Network: true},
-			Fault:   []step{network(blackHole, peers, members)},
-			After:   []step{runWithoutQuorum, rejoin(heal), awaitService},
+			After:   []step{wait(noQuorumTime), rejoin(restart(majority)), awaitService},
 		},
 		{
 			Name: "ensemble-restarted", Class: results.ClassRestart, Core: true,

@@ -47,7 +47,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 		s.Needs.Rate = 0
 	}
 	if s.Needs.Replicas > p.Replicas && path.Service() == workloads.Redis {
-		s.Class, s.Core = "", false
+		s.Class = ""
 	}
 	if p.cluster() && s.Needs.NoLoad {
 		s.Needs.DownAfter = stableNodeTimeout
@@ -86,10 +86,11 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 }
 
-// setup describes the cell to the checker.
-func (c *cell) setup() check.Setup {
+// evidence returns the evidence of a trial that is about to begin.
+func (c *cell) evidence() *check.Evidence {
 	s := c.scenario
-	return check.Setup{
+	return &check.Evidence{
+		FaultNS:   check.NoFault,
 		Locks:     c.path.Service() != nil,
 		Load:      !s.Needs.NoLoad,
 		Hold:      c.load.Hold,
@@ -251,30 +252,17 @@ func (c *cell) weight() int {
 
 // entry returns the cell's entry in the record, without trials.
 func (c *cell) entry() results.Scenario {
-	spec := c.spec()
 	e := results.Scenario{
-		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
-		Class: c.scenario.Class, Core: c.scenario.Core,
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary, Class: c.scenario.Class,
 		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
-		TTLNS:        int64(c.ttl()),
-		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
+		TTLNS: int64(c.ttl()), ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
 		Runs: []results.Trial{},
 	}
-	service := c.path.Service()
-	if service != nil {
-		e.Service = service.Name
-	}
-	switch service {
-	case nil:
-	case workloads.Redis:
-		e.Nodes, e.Replicas, e.DownAfterNS = 1+spec.Replicas, spec.Replicas, int64(c.downAfter)
-	case workloads.RedlockNodes:
-		e.Nodes = spec.RedlockNodes
-	default:
-		e.Nodes = spec.Services[service.Service]
+	if c.path.Service() == workloads.Redis {
+		e.Replicas, e.DownAfterNS = c.spec().Replicas, int64(c.downAfter)
 	}
 	if !c.scenario.Needs.NoLoad {
-		e.RatePerS, e.HoldNS, e.SecondClientDelayNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
+		e.RatePerS, e.HoldNS = c.load.Rate, int64(c.load.Hold)
 	}
 	return e
 }

@@ -8,20 +8,15 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
 
 func clusterCell(t *testing.T, scenario, path string, replicas int) *cell {
 	t.Helper()
-	found, err := Find(scenario)
-	if err != nil {
-		t.Fatal(err)
-	}
 	p := DefaultPlan()
 	p.Topology, p.DownAfter, p.Replicas = env.TopologyCluster, DefaultNodeTimeout, replicas
-	return p.cell(found[0], findPath(t, path))
+	return cellOf(t, p, scenario, path)
 }
 
 func TestCluster_Outcomes(t *testing.T) {
@@ -41,7 +36,7 @@ func TestCluster_Outcomes(t *testing.T) {
 	}
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
-			common := newSharedWith(t, process.Provider{RedisServer: v.Program(t)})
+			common := newShared(t, v.Program(t))
 			var g errgroup.Group
 			g.SetLimit(3)
 			for _, test := range tests {
@@ -88,10 +83,7 @@ func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 	envtest.Long(t)
 	c := clusterCell(t, steadyName, "setnx", 1)
 	c.rtt, c.load.Rate = 10*time.Millisecond, 50
-	o, err := runCell(t, c, newSharedWith(t, process.Provider{}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	o := mustRun(t, c, newShared(t, ""))
 	if o.trial.Times[results.FirstWrite] <= 0 || o.trial.OutageOpen {
 		t.Errorf("times = %v, want a grant by the new primary", o.trial.Times)
 	}

@@ -71,7 +71,6 @@ var expectations = map[string][]expectation{
 		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
 			nil},
 		{"node-killed", "redlock", nothingLost, nil},
-		{"node-paused", "redlock", safe, nil},
 		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
 		{"node-isolated", "redlock", nothingLost, nil},
 		{"holder-cut-off", "redlock", unharmed, noneNotified},
@@ -83,16 +82,13 @@ var expectations = map[string][]expectation{
 		{"ensemble-restarted", "etcd", nothingLost, nil},
 		{"leader-killed", "etcd", nothingLost, electionRecorded},
 		{"leader-isolated", "etcd", nothingLost, electionRecorded},
-		{"leader-paused", "etcd", nothingLost, electionRecorded},
 		{"no-majority", "etcd", nothingLost, noGrantWithoutQuorum},
-		{"no-majority:cut-off", "etcd", nothingLost, noGrantWithoutQuorum},
 		{"holder-cut-off", "etcd", safeTokens, allNotifiedAndAborted},
 		{beforeWrite, "etcd:guard=token", safeTokens, nil},
 	},
 	"zookeeper": {
 		{"leader-killed", "zookeeper", nothingLost, electionRecorded},
 		{"leader-isolated", "zookeeper", nothingLost, electionRecorded},
-		{"leader-paused", "zookeeper", nothingLost, electionRecorded},
 		{"no-majority", "zookeeper", nothingLost, noGrantWithoutQuorum},
 		{"holder-cut-off", "zookeeper", safeTokens, allNotifiedAndAborted},
 		{beforeWrite, "zookeeper:guard=token", safeTokens, nil},
@@ -159,8 +155,8 @@ func requireServer(t *testing.T, path string) {
 // expect checks which events happened, and that something was granted.
 func (o *outcome) expect(t *testing.T, events events) {
 	t.Helper()
-	t.Logf("granted %d, held %d, errors %v, events %v, times %v, reason %q",
-		o.trial.Granted, o.trial.Held, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Reason)
+	t.Logf("granted %d, errors %v, events %v, times %v, reason %q",
+		o.trial.Granted, o.trial.Errors, o.trial.Events, o.trial.Times, o.trial.Reason)
 	for event, expected := range events {
 		if n, counted := o.trial.Events[event]; !counted || (n > 0) != expected {
 			t.Errorf("%s: %d, counted %v; want some: %v", event, n, counted, expected)

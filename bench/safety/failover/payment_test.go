@@ -1,15 +1,10 @@
 package failover
 
 import (
-	"errors"
 	"testing"
 	"time"
 
-	"lockcost/bench/internal/experiment"
-	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/process"
-	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/workloads/provider"
 )
@@ -49,39 +44,13 @@ func TestRemedies_ChargedTwice(t *testing.T) {
 func TestProviderKey_Expired(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	common := newShared(t)
+	common := newShared(t, "")
 	forgetful, err := provider.Start(t.Context(), provider.Options{KeyTTL: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer common.payments.Close()
 	common.payments = forgetful
-	o, err := runCell(t, trialSpec{"holder-killed", keyed}.cell(t), common)
-	if err != nil {
-		t.Fatal(err)
-	}
+	o := mustRun(t, newCell(t, "holder-killed", keyed), common)
 	o.expect(t, chargedTwiceOnly)
-}
-
-func TestManual_Coordinated(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	server := process.Provider{RedisServer: processtest.NewestValkey().Program(t)}
-	common := newSharedWith(t, server)
-	stack, err := server.Start(t.Context(), env.Spec{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	e, err := experiment.Describe(t.Context(), stack)
-	if err := errors.Join(err, stack.Close()); err != nil {
-		t.Fatal(err)
-	}
-	if valkey9(e) != nil {
-		t.Skip("needs Valkey 9: make versions")
-	}
-	o, err := runCell(t, trialSpec{"manual:coordinated", "setnx"}.cell(t), common)
-	if err != nil {
-		t.Fatal(err)
-	}
-	o.expect(t, nothingLost)
 }

@@ -129,28 +129,6 @@ func (p Plan) HasSteadyCrash() bool {
 	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Name == steadyName })
 }
 
-// Timed reports whether some of the scenarios are timed, and whether all are.
-func (p Plan) Timed() (some, all bool) {
-	if p.Untimed {
-		return false, false
-	}
-	all = true
-	for _, s := range p.Scenarios {
-		some, all = some || s.Timed, all && s.Timed
-	}
-	return some, all
-}
-
-// UsesHold reports whether any scenario holds its locks for the plan's Hold.
-func (p Plan) UsesHold() bool {
-	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return !s.Needs.NoLoad && s.Needs.Hold == 0 })
-}
-
-// UsesTTL reports whether any scenario uses the plan's TTL.
-func (p Plan) UsesTTL() bool {
-	return slices.ContainsFunc(p.Scenarios, func(s Scenario) bool { return s.Needs.TTL == 0 })
-}
-
 func (p Plan) validateDurations() error {
 	outlasting := p.outlastingHold(p.DownAfter)
 	if err := cmp.Or(
@@ -226,30 +204,6 @@ func (p Plan) parallelism() int {
 		cpus += len(placed.Servers) // this process is pinned, and sees only its own CPUs
 	}
 	return max(1, trialsPerCPU*cpus)
-}
-
-// record returns the plan in the form that is stored.
-func (p Plan) record() results.FailoverPlan {
-	r := results.FailoverPlan{
-		Trials: p.Trials, RatePerS: p.Rate, TTLNS: int64(p.TTL), OpTimeoutNS: int64(p.OpTimeout),
-		HoldNS: int64(p.Hold), Untimed: p.Untimed, Service: p.Service,
-		Parallel: p.parallelism(), Seed: p.Seed, Quick: p.Quick, NotRun: p.Skipped,
-	}
-	if p.Uses(workloads.Redis) {
-		r.Sentinels, r.WaitReplicas, r.WaitTimeoutNS = p.Sentinels, p.WaitReplicas, int64(p.WaitTimeout)
-		r.Replicas, r.DownAfterNS, r.ReplicaRTTNS = p.Replicas, int64(p.DownAfter), int64(p.ReplicaRTT)
-	}
-	if p.cluster() {
-		r.Cluster = true
-		r.Sentinels = 0
-	}
-	for _, s := range p.Scenarios {
-		r.Scenarios = append(r.Scenarios, s.Label())
-	}
-	for _, path := range p.Paths {
-		r.Paths = append(r.Paths, path.Label())
-	}
-	return r
 }
 
 // tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the

@@ -31,6 +31,17 @@ func newPlan(t *testing.T, change func(*Plan)) Plan {
 	return p
 }
 
+// cellOf returns the first variant of a scenario that applies to a path.
+func cellOf(t *testing.T, p Plan, scenario, label string) *cell {
+	t.Helper()
+	path := findPath(t, label)
+	found, err := Find(scenario, []workloads.Path{path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.cell(found[0], path)
+}
+
 func TestPlan_Invalid(t *testing.T) {
 	if err := newPlan(t, nil).Validate(); err != nil {
 		t.Fatalf("the defaults: %v", err)
@@ -67,7 +78,7 @@ func TestPlan_Invalid(t *testing.T) {
 
 func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
 	p := newPlan(t, func(p *Plan) {
-		p.Scenarios, _ = Find(steadyName)
+		p.Scenarios, _ = Find(steadyName, p.Paths)
 		p.DownAfter, p.Hold, p.TTL = 30*time.Second, 100*time.Millisecond, 10*time.Second
 	})
 	if err := p.Validate(); err != nil {
@@ -77,14 +88,14 @@ func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
 
 func TestFind_NameAndVariant(t *testing.T) {
 	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 3,
-		"partition:min-replicas": 1, " manual ": 2} {
-		if found, err := Find(name); err != nil || len(found) != want {
+		"partition:min-replicas": 1, "manual": 2} {
+		if found, err := Find(name, workloads.All()); err != nil || len(found) != want {
 			t.Errorf("%s: %d scenarios, want %d: %v", name, len(found), want, err)
 		}
 	}
 	for name, names := range map[string]string{"crash": "crash-steady", "partition:total": "min-replicas",
 		"": "crash-steady"} {
-		if _, err := Find(name); err == nil || !strings.Contains(err.Error(), names) {
+		if _, err := Find(name, workloads.All()); err == nil || !strings.Contains(err.Error(), names) {
 			t.Errorf("%q: got %v, want an error that mentions %s", name, err, names)
 		}
 	}
@@ -120,7 +131,7 @@ func TestPlan_ReplicasAndRTT(t *testing.T) {
 	}
 }
 
-func TestFindFor_LockService(t *testing.T) {
+func TestFind_LockService(t *testing.T) {
 	for _, c := range []struct {
 		scenario, path string
 		applies        bool
@@ -132,11 +143,10 @@ func TestFindFor_LockService(t *testing.T) {
 		{"crash-steady", "optimistic", false},
 		{"leader-killed", "etcd", true},
 		{"leader-killed", "fencing:token=etcd", false},
-		{"leader-paused", "zookeeper", true},
+		{"leader-isolated", "zookeeper", true},
 		{"leader-killed", "redlock", false},
 		{"node-empty", "redlock", true},
-		{"no-majority:cut-off", "etcd", true},
-		{"no-majority:cut-off", "zookeeper", false},
+		{"server-restarted", "zookeeper", false},
 		{"holder-cut-off", "setnx", true},
 		{"holder-cut-off", "zookeeper", true},
 		{"holder-cut-off", "optimistic", false},
@@ -144,7 +154,7 @@ func TestFindFor_LockService(t *testing.T) {
 		{"paused-holder", "redlock", true},
 	} {
 		paths := []workloads.Path{findPath(t, c.path)}
-		found, err := FindFor(c.scenario, paths)
+		found, err := Find(c.scenario, paths)
 		if (err == nil) != c.applies {
 			t.Errorf("%s for %s: got error %v, want applies = %v", c.scenario, c.path, err, c.applies)
 		}
@@ -178,11 +188,7 @@ func TestCell_GuaranteedTTL(t *testing.T) {
 		{"node-killed", "redlock", p.TTL, p.TTL},
 		{"paused-holder", "optimistic", holderTTL, 0},
 	} {
-		found, err := Find(c.scenario)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cell := p.cell(found[0], findPath(t, c.path))
+		cell := cellOf(t, p, c.scenario, c.path)
 		if cell.ttl() != c.ttl || cell.guaranteedTTL() != c.guaranteedTTL {
 			t.Errorf("%s: got TTL %v, guaranteed %v; want %v and %v", cell.label(), cell.ttl(), cell.guaranteedTTL(), c.ttl,
 				c.guaranteedTTL)

@@ -1,12 +1,11 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
+	"lockcost/workloads"
 	"lockcost/workloads/provider"
 )
 
@@ -38,24 +38,35 @@ func Run(
 	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[results.Failover],
 	previous *results.Failover, progress func(experiment.Progress),
 ) (record *results.Failover, err error) {
-	r := &runner{plan: plan, dir: dir, progress: progress}
 	progress(experiment.Progress{Step: "starting the ledger and checking the servers"})
-	environment, err := r.start(ctx, servers)
+	common, err := plan.start(ctx, servers)
 	if err != nil {
 		return previous, err
 	}
-	defer func() { err = errors.Join(err, r.shared.close()) }()
+	defer func() { err = errors.Join(err, common.close()) }()
+	environment, err := experiment.Describe(ctx, common.stack)
+	if err == nil {
+		err = errors.Join(plan.checkPaths(ctx, common.stack), plan.checkScenarios(environment), common.stopAllButLedger())
+	}
+	if err != nil {
+		return previous, err
+	}
+	r := &runner{plan: plan, dir: dir, progress: progress, shared: common, cells: plan.cells()}
 	r.record = &results.Failover{
 		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
+		Plan: results.FailoverPlan{
+			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Seed: plan.Seed,
+			Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
+		},
+		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
 		Interrupted: true, // until the end: a driver that is killed cannot write it
 	}
-	r.record.Plan = r.plan.record() // without the skipped paths
-	r.record.Plan.Env = r.shared.stack.Provider
-	r.record.Coverage = map[string]map[results.FaultClass]results.Coverage{}
+	if plan.Uses(workloads.Redis) {
+		r.record.Plan.Replicas = plan.Replicas
+	}
 	for _, path := range r.plan.Paths {
 		r.record.Coverage[path.Label()] = r.plan.coverage(path)
 	}
-	r.cells = r.plan.cells()
 	for _, c := range r.cells {
 		r.record.Scenarios = append(r.record.Scenarios, c.entry())
 	}
@@ -64,26 +75,23 @@ func Run(
 			return previous, fmt.Errorf("cannot resume %s: %w", dir.Name(), err)
 		}
 	}
-	if err := r.trials(ctx); err != nil || ctx.Err() != nil {
-		return r.interrupted(err)
+	if err := r.save(); err != nil {
+		return r.record, err
 	}
-	r.record.Interrupted = false
-	return r.record, r.save()
+	r.trials(ctx)
+	r.record.Interrupted = r.failure != nil || ctx.Err() != nil
+	return r.record, errors.Join(r.failure, r.save())
 }
 
-// resume replaces the new record with an earlier one, which may have fewer trials.
+// resume replaces the new record with an earlier one, which may have fewer trials. The caller
+// has checked that the flags are the same, but other servers may be installed now.
 func (r *runner) resume(previous *results.Failover) error {
 	was, now := previous.Plan, r.record.Plan
 	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
 		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
 	}
-	now.Parallel = max(was.Parallel, now.Parallel)
-	was.Trials, was.Parallel = now.Trials, now.Parallel
-	was.Seed = now.Seed           // it only shuffles the remaining trials
-	was.NotRun = now.NotRun       // its reasons may quote a log, which differs each time
-	was.Scenarios = now.Scenarios // compared below, in any order
-	if !reflect.DeepEqual(was, now) || len(previous.Scenarios) != len(r.record.Scenarios) {
-		return errors.New("the flags differ from those of its first run")
+	if len(previous.Scenarios) != len(r.record.Scenarios) {
+		return errors.New("its first run had other scenarios or paths")
 	}
 	for i, s := range r.record.Scenarios {
 		found := slices.IndexFunc(previous.Scenarios, func(old results.Scenario) bool {
@@ -118,7 +126,7 @@ type runner struct {
 	failures  int // consecutive
 	failure   error
 	startedAt time.Time
-	cancel    context.CancelCauseFunc
+	cancel    context.CancelFunc
 }
 
 // task is one trial to run.
@@ -130,12 +138,9 @@ type task struct {
 // trials runs every trial, in three shuffled groups. The first two are untimed and run in
 // parallel; the light ones go first, because starting heavy servers would disturb their
 // Sentinels. Timed trials come last and run one at a time.
-func (r *runner) trials(ctx context.Context) error {
-	ctx, r.cancel = context.WithCancelCause(ctx)
-	defer r.cancel(nil)
-	if err := r.save(); err != nil {
-		return err
-	}
+func (r *runner) trials(ctx context.Context) {
+	ctx, r.cancel = context.WithCancel(ctx)
+	defer r.cancel()
 	var light, heavy, exclusive []task
 	for i, c := range r.cells {
 		done := r.record.Scenarios[i].Runs
@@ -167,9 +172,6 @@ func (r *runner) trials(ctx context.Context) error {
 	} else {
 		run(exclusive, 1)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return errors.Join(r.failure, r.save())
 }
 
 // parallel runs up to n tasks at once. A heavy one counts as several.
@@ -211,10 +213,11 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	if err == nil {
 		r.failures = 0
 	} else if r.failures++; r.failures >= maxFailures*r.plan.parallelism() {
-		r.stop(fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
+		r.failure = cmp.Or(r.failure,
+			fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
 	}
-	if err := r.add(k, o); err != nil {
-		r.stop(err)
+	if r.failure = cmp.Or(r.failure, r.add(k, o)); r.failure != nil {
+		r.cancel()
 	}
 	r.done++
 	remaining := time.Since(r.startedAt) / time.Duration(r.done) * time.Duration(r.total-r.done) // at the pace so far
@@ -239,48 +242,14 @@ func (r *runner) add(k task, o *outcome) error {
 		}
 	}
 	entry.Runs = append(entry.Runs, o.trial)
-	if len(entry.Runs) == r.plan.Trials { // before saving: a resumed run does not merge complete cells
-		if err := r.merge(entry); err != nil {
-			return err
-		}
+	if entry.Timed && o.trial.Inconclusive == "" {
+		o.ops.Ops = history.WithoutRetries(o.ops.Ops)
+		entry.Timeline = o.ops.AddTo(entry.Timeline, history.BucketWidth)
 	}
 	if time.Since(r.saved) < saveInterval {
 		return nil
 	}
 	return r.save()
-}
-
-func (r *runner) stop(err error) {
-	if r.failure == nil {
-		r.failure = err
-	}
-	r.cancel(err)
-}
-
-// merge computes the timeline of a timed cell. It reads their histories back from
-// disk, since all cells together would not fit into memory.
-func (r *runner) merge(entry *results.Scenario) error {
-	if !entry.Timed {
-		return nil
-	}
-	var all []history.History
-	for _, t := range entry.Runs {
-		if t.Inconclusive != "" || t.History == "" {
-			continue
-		}
-		head, ops, err := history.Read(r.dir.Path(t.History))
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // removed to save space: the cell keeps what was computed earlier
-		}
-		if err != nil {
-			return err
-		}
-		all = append(all, history.History{Header: head, Ops: history.WithoutRetries(ops)})
-	}
-	if len(all) > 0 {
-		entry.Timeline = history.Timeline(all, history.BucketWidth)
-	}
-	return nil
 }
 
 // save writes the current record.
@@ -292,14 +261,4 @@ func (r *runner) save() error {
 		return fmt.Errorf("saving the results: %w", err)
 	}
 	return nil
-}
-
-// interrupted saves the record and marks it as interrupted.
-func (r *runner) interrupted(err error) (*results.Failover, error) {
-	for i := range r.record.Scenarios {
-		if entry := &r.record.Scenarios[i]; len(entry.Runs) < r.plan.Trials { // complete ones are merged already
-			err = errors.Join(err, r.merge(entry))
-		}
-	}
-	return r.record, errors.Join(err, r.save())
 }

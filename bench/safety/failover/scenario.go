@@ -2,19 +2,16 @@
 // of each path.
 //
 // A Scenario is a list of steps (catalog*.go, steps*.go). A trial runs one
-// scenario for one path on fresh servers (trial.go), and Run runs and saves the
-// trials of a Plan. A trial has four parts that do not import each other:
+// scenario for one path on fresh servers (trial.go, script.go), and Run runs and saves
+// the trials of a Plan. The steps use three parts that do not import each other:
 //
 //   - traffic makes two clients compete for the same orders;
-//   - fault kills, pauses and disconnects servers;
 //   - topology observes the lock service;
 //   - check computes the result from the history, the provider's log and the ledger.
 package failover
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"lockcost/env"
@@ -22,6 +19,25 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
+
+// Lock services that support fault injection.
+var (
+	ensembles         = observableServices(func(s *lock.Service) bool { return s.MaxNodes > 1 })
+	quorumServices    = append([]*lock.Service{workloads.RedlockNodes}, ensembles...)
+	singleServers     = observableServices(func(s *lock.Service) bool { return s.MaxNodes == 1 })
+	redisServices     = []*lock.Service{workloads.Redis, workloads.RedlockNodes}
+	allServices       = slices.Concat(redisServices, observableServices(func(*lock.Service) bool { return true }))
+	allServicesOrNone = append([]*lock.Service{nil}, allServices...)
+)
+
+// observableServices returns the matching lock services, other than Redis, whose locks can
+// be listed.
+func observableServices(match func(*lock.Service) bool) []*lock.Service {
+	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !match(s) })
+}
+
+// steadyName is the scenario that runs with the replica RTT, and with short hold times.
+const steadyName = "crash-steady"
 
 // Scenario is a fault, described as steps. They run in field order while two clients
 // compete for locks.
@@ -114,77 +130,4 @@ func (s Scenario) applies(p workloads.Path) bool {
 // runsOn reports whether the scenario is possible on a topology.
 func (s Scenario) runsOn(topology env.Topology) bool {
 	return s.Topology == "" || s.Topology == topology
-}
-
-// For returns the scenarios that apply to any of the paths on a topology.
-func For(topology env.Topology, paths []workloads.Path) []Scenario {
-	return slices.DeleteFunc(applicable(Catalog(), paths), func(s Scenario) bool { return !s.runsOn(topology) })
-}
-
-// Core returns the core scenarios that apply to any of the paths.
-func Core(topology env.Topology, paths []workloads.Path) []Scenario {
-	return slices.DeleteFunc(For(topology, paths), func(s Scenario) bool { return !s.Core })
-}
-
-func applicable(scenarios []Scenario, paths []workloads.Path) (matches []Scenario) {
-	for _, s := range scenarios {
-		if slices.ContainsFunc(paths, s.applies) {
-			matches = append(matches, s)
-		}
-	}
-	return matches
-}
-
-// AnyApplies reports whether any of the scenarios applies to a path.
-func AnyApplies(scenarios []Scenario, p workloads.Path) bool {
-	return slices.ContainsFunc(scenarios, func(s Scenario) bool { return s.applies(p) })
-}
-
-// FindFor is like Find, but leaves out variants that apply to none of the
-// paths. If none is left, the error names the paths that the scenario is for.
-func FindFor(name string, paths []workloads.Path) ([]Scenario, error) {
-	found, err := Find(name)
-	if err != nil {
-		return nil, err
-	}
-	matches := applicable(found, paths)
-	if len(matches) > 0 {
-		return matches, nil
-	}
-	var supported []string
-	for _, p := range workloads.All() {
-		if AnyApplies(found, p) {
-			supported = append(supported, p.Name)
-		}
-	}
-	return nil, fmt.Errorf("scenario %s applies only to these paths: %s",
-		strings.TrimSpace(name), strings.Join(supported, ", "))
-}
-
-// Find returns the scenario called name:variant, or all variants if only the
-// name is given.
-func Find(name string) ([]Scenario, error) {
-	name = strings.TrimSpace(name)
-	base, variant, _ := strings.Cut(name, ":")
-	var found []Scenario
-	var names, variants []string
-	for _, s := range Catalog() {
-		if s.Name == name || s.Label() == name {
-			found = append(found, s)
-		}
-		if s.Name == base && s.Variant != "" {
-			variants = append(variants, s.Variant)
-		}
-		if !slices.Contains(names, s.Name) {
-			names = append(names, s.Name)
-		}
-	}
-	switch {
-	case len(found) > 0:
-		return found, nil
-	case len(variants) > 0:
-		return nil, fmt.Errorf("scenario %s has no variant %q: its variants are %s",
-			base, variant, strings.Join(variants, ", "))
-	}
-	return nil, fmt.Errorf("unknown scenario %q: the scenarios are %s", name, strings.Join(names, ", "))
 }

@@ -2,14 +2,12 @@ package failover
 
 import (
 	"context"
-	"errors"
-	"math/rand/v2"
 	"slices"
 	"time"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
-	"lockcost/env"
 	"lockcost/results"
 )
 
@@ -34,37 +32,13 @@ func ServiceScenarios() []Scenario {
 	}
 }
 
-// serviceWarmup lets a JVM compile the path of a lock before the fault.
-const serviceWarmup = 3 * time.Second
-
-// runService runs a scenario's steps under the service's traffic, on its network.
-func (t *trial) runService(ctx context.Context, steps step) error {
-	s := t.cell.plan.Service
-	rtt := func(ns int64) env.RouteState { return env.RouteState{Delay: time.Duration(ns / 2)} }
-	if err := sequence(
-		network(rtt(s.ReplicaRTTNS), replicas, primary),
-		network(rtt(s.ClientRTTNS), union(firstClient, secondClient), lockNodes),
-	)(ctx, t); err != nil {
-		return err
-	}
-	warmup := serviceWarmup
-	// An outage can end a lease that is renewed every third of its TTL, however old the lock is.
-	if t.cell.path.Renews() && t.cell.ttl()*2/3 < t.cell.downAfter+2*topology.SettleTimeout {
-		warmup = max(warmup, s.LongestHold())
-	}
-	warmup += rand.N(time.Second) // or the fault would always meet the same kind of order
-	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(warmup), steps))
-}
-
 // awaitBothClients lets the load run until both clients get locks again, and a second longer.
 // If one gets none, the result says that the outage is open.
 func awaitBothClients(ctx context.Context, t *trial) error {
 	since := t.clock.Now()
 	_ = poll.Until(ctx, 2*topology.SettleTimeout, func() error {
-		if !t.traffic.Clients[0].GrantedSince(since) || !t.traffic.Clients[1].GrantedSince(since) {
-			return errors.New("no grant")
-		}
-		return nil
+		granted := t.traffic.Clients[0].GrantedSince(since) && t.traffic.Clients[1].GrantedSince(since)
+		return experiment.ErrorIf(!granted, "no grant")
 	})
 	return poll.Sleep(ctx, time.Second)
 }

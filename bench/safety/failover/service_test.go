@@ -16,12 +16,9 @@ func serviceRisk(t *testing.T, scenario, trials int, service results.Service) an
 	p := newPlan(t, func(p *Plan) { p.Service, p.Rate = &service, 120 })
 	c := p.cell(ServiceScenarios()[scenario], p.Paths[0])
 	c.scenario.After = []step{awaitWrite(replicas), awaitAnnouncement, awaitBothClients} // go-redis needs no demotion
-	common, entry := newShared(t), c.entry()
+	common, entry := newShared(t, ""), c.entry()
 	for range trials {
-		o, err := runCell(t, c, common)
-		if err != nil {
-			t.Fatal(err)
-		}
+		o := mustRun(t, c, common)
 		entry.Runs = append(entry.Runs, o.trial)
 	}
 	return analysis.RiskOf(entry, service)

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+	"sync/atomic"
 
-	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -15,27 +14,6 @@ import (
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/provider"
 )
-
-// start starts what all trials share, describes the machine and the servers,
-// and checks that the servers can run the paths.
-func (r *runner) start(ctx context.Context, servers env.Provider) (results.Environment, error) {
-	s, err := r.startAvailable(ctx, servers)
-	if err != nil {
-		return results.Environment{}, err
-	}
-	r.shared = s
-	environment, err := experiment.Describe(ctx, s.stack)
-	if err == nil {
-		err = errors.Join(r.checkPaths(ctx), r.checkScenarios(environment))
-	}
-	if err == nil {
-		err = s.stopAllButLedger()
-	}
-	if err != nil {
-		return environment, errors.Join(err, s.close())
-	}
-	return environment, nil
-}
 
 // spec has every kind of server that any trial starts.
 func (p Plan) spec() env.Spec {
@@ -51,17 +29,17 @@ func (p Plan) spec() env.Spec {
 	return spec
 }
 
-// startAvailable starts what all trials share. If that fails and SkipUnsupported is set,
+// start starts what all trials share. If that fails and SkipUnsupported is set,
 // it tries each lock service separately and skips those that do not start.
-func (r *runner) startAvailable(ctx context.Context, servers env.Provider) (*shared, error) {
-	s, err := startShared(ctx, servers, r.plan.spec())
-	if err == nil || !r.plan.SkipUnsupported || ctx.Err() != nil {
+func (p *Plan) start(ctx context.Context, servers env.Provider) (*shared, error) {
+	s, err := startShared(ctx, servers, p.spec())
+	if err == nil || !p.SkipUnsupported || ctx.Err() != nil {
 		return s, err
 	}
 	for _, service := range allServices {
-		only := r.plan
-		only.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool {
-			return p.Service() != service
+		only := *p
+		only.Paths = slices.DeleteFunc(slices.Clone(p.Paths), func(path workloads.Path) bool {
+			return path.Service() != service
 		})
 		if len(only.Paths) == 0 {
 			continue
@@ -71,59 +49,56 @@ func (r *runner) startAvailable(ctx context.Context, servers env.Provider) (*sha
 			err = s.close()
 		}
 		if err != nil {
-			r.skipPaths(only.Paths, err)
+			for _, path := range only.Paths {
+				p.skip(path, err)
+			}
 		}
 	}
-	if len(r.plan.Paths) == 0 {
+	if len(p.Paths) == 0 {
 		return nil, err
 	}
-	return startShared(ctx, servers, r.plan.spec())
+	return startShared(ctx, servers, p.spec())
 }
 
-// skipPaths removes paths from the plan, and notes why.
-func (r *runner) skipPaths(paths []workloads.Path, reason error) {
-	for _, path := range paths {
-		r.plan.Skipped = append(r.plan.Skipped, fmt.Sprintf("path %s: %v", path.Label(), reason))
-	}
-	r.plan.Paths = slices.DeleteFunc(slices.Clone(r.plan.Paths), func(p workloads.Path) bool {
-		return slices.ContainsFunc(paths, func(out workloads.Path) bool { return out.Label() == p.Label() })
-	})
-	r.plan.Scenarios = applicable(r.plan.Scenarios, r.plan.Paths)
+// skip removes a path from the plan, and notes why.
+func (p *Plan) skip(path workloads.Path, reason error) {
+	p.Skipped = append(p.Skipped, fmt.Sprintf("path %s: %v", path.Label(), reason))
+	p.Paths = slices.DeleteFunc(slices.Clone(p.Paths), func(o workloads.Path) bool { return o.Label() == path.Label() })
+	p.Scenarios = applicable(p.Scenarios, p.Paths)
 }
 
 // checkPaths checks that the servers have the features that each path needs.
 // Otherwise all trials of a path could fail.
-func (r *runner) checkPaths(ctx context.Context) error {
-	settings := r.plan.settings()
+func (p *Plan) checkPaths(ctx context.Context, stack *env.Stack) error {
+	settings := p.settings()
 	settings.Prefix = "lockcost:check:"
-	settings.TTL = r.plan.TTL
-	for _, path := range slices.Clone(r.plan.Paths) {
-		err := checkPath(ctx, r.shared.stack, path, settings)
+	for _, path := range p.Paths {
+		err := checkPath(ctx, stack, path, settings)
 		switch {
 		case err == nil:
-		case r.plan.SkipUnsupported && ctx.Err() == nil:
-			r.skipPaths([]workloads.Path{path}, err)
+		case p.SkipUnsupported && ctx.Err() == nil:
+			p.skip(path, err)
 		default:
 			return err
 		}
 	}
-	if len(r.plan.Paths) == 0 {
-		return errors.New("none of the paths can be run by these servers: " + r.plan.Skipped[0])
+	if len(p.Paths) == 0 {
+		return errors.New("none of the paths can be run by these servers: " + p.Skipped[0])
 	}
 	return nil
 }
 
 // checkScenarios skips the scenarios that the servers cannot run. It fails if none is left.
-func (r *runner) checkScenarios(e results.Environment) (err error) {
-	r.plan.Scenarios = slices.DeleteFunc(slices.Clone(r.plan.Scenarios), func(s Scenario) bool {
+func (p *Plan) checkScenarios(e results.Environment) (err error) {
+	p.Scenarios = slices.DeleteFunc(slices.Clone(p.Scenarios), func(s Scenario) bool {
 		if s.Requires == nil || s.Requires(e) == nil {
 			return false
 		}
 		err = fmt.Errorf("scenario %s %w", s.Label(), s.Requires(e))
-		r.plan.Skipped = append(r.plan.Skipped, err.Error())
+		p.Skipped = append(p.Skipped, err.Error())
 		return true
 	})
-	if len(r.plan.Scenarios) > 0 {
+	if len(p.Scenarios) > 0 {
 		return nil
 	}
 	return err
@@ -147,8 +122,7 @@ type shared struct {
 	tables   *ledger.Tables
 	payments *provider.Process
 
-	mu   sync.Mutex
-	next int64 // the first order that no trial has
+	orders atomic.Int64 // how many the trials have reserved
 }
 
 // startShared starts the servers of spec, and the payment provider, and creates the ledger's tables.
@@ -178,14 +152,6 @@ func (s *shared) stopAllButLedger() error {
 		}
 	}
 	return nil
-}
-
-// reserve returns the first of n new order numbers.
-func (s *shared) reserve(n int64) (first int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.next += n
-	return s.next - n
 }
 
 func (s *shared) close() error {

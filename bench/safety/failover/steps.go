@@ -2,11 +2,11 @@ package failover
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
@@ -80,33 +80,6 @@ func lockNodes(t *trial) (names []string) {
 	return names
 }
 
-func kill(targets nodes) step {
-	return func(_ context.Context, t *trial) error { return t.faults.Kill(targets(t)...) }
-}
-
-func terminate(targets nodes) step {
-	return func(_ context.Context, t *trial) error { return t.faults.Terminate(targets(t)...) }
-}
-
-func restart(targets nodes) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.Restart(ctx, targets(t)...) }
-}
-
-func pause(targets nodes) step {
-	return func(_ context.Context, t *trial) error { return t.faults.Pause(targets(t)...) }
-}
-
-var (
-	blackHole = env.RouteState{HoldRequests: true, HoldReplies: true}
-	reset     = env.RouteState{Cut: true}
-)
-
-func network(state env.RouteState, from, to nodes) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.SetNetwork(ctx, state, from(t), to(t)) }
-}
-
-func heal(ctx context.Context, t *trial) error { return t.faults.Heal(ctx) }
-
 func wait(d time.Duration) step {
 	return func(ctx context.Context, _ *trial) error { return poll.Sleep(ctx, d) }
 }
@@ -133,7 +106,6 @@ func requireNoFailover(ctx context.Context, t *trial) error {
 	if err != nil {
 		return inconclusive("not every server was healthy: %v", err)
 	}
-	t.evidence.Partial.FalseFailovers = n
 	if n > 0 {
 		return inconclusive(falseFailover)
 	}
@@ -197,10 +169,7 @@ func awaitReleases(ctx context.Context, t *trial) error {
 // known. If it does not end, the result says so.
 func awaitGrant(ctx context.Context, t *trial) error {
 	_ = poll.Until(ctx, topology.SettleTimeout, func() error {
-		if !t.traffic.GrantedSince(t.evidence.FirstWriteNS) {
-			return errors.New("no grant")
-		}
-		return nil
+		return experiment.ErrorIf(!t.traffic.GrantedSince(t.evidence.FirstWriteNS), "no grant")
 	})
 	return nil
 }

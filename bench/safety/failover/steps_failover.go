@@ -15,11 +15,7 @@ import (
 const maxFailover = 2*failoverTimeout + 5*time.Second
 
 // replicated returns the topology of a scenario for workloads.Redis.
-func replicated(t *trial) topology.Replicated { return t.topology.(topology.Replicated) }
-
-func sentinelFailover(options ...any) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.SentinelFailover(ctx, options...) }
-}
+func replicated(t *trial) *topology.Replicated { return t.topology.(*topology.Replicated) }
 
 // awaitFailover waits until a replica is promoted and clients know it, and notes
 // which locks it lacks.
@@ -74,7 +70,7 @@ func requireUndetected(ctx context.Context, t *trial) error {
 // requireOneSwitch rejects a second failover, which no scenario causes. The locks that it
 // loses must not be blamed on the injected fault.
 func requireOneSwitch(_ context.Context, t *trial) error {
-	if r, ok := t.topology.(topology.Replicated); ok && r.Switches() > 1 {
+	if r, ok := t.topology.(*topology.Replicated); ok && len(r.Promoted()) > 1 {
 		return inconclusive(falseFailover)
 	}
 	return nil
@@ -84,7 +80,7 @@ func requireOneSwitch(_ context.Context, t *trial) error {
 // 10 s.
 func awaitDemotion(ctx context.Context, t *trial) error {
 	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
-		info, err := t.servers.Info(ctx, t.servers.Primary(), "replication")
+		info, err := t.servers.Replication(ctx, t.servers.Primary())
 		if err != nil || info["role"] != "master" {
 			return err // the server closes its connections when it is demoted
 		}

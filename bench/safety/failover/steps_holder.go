@@ -7,15 +7,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
-	"lockcost/bench/safety/internal/fault"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
-	"lockcost/workloads"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -69,23 +68,25 @@ func noLocksError(ops []history.Op) error {
 	return inconclusive("the holder was granted no lock: %s", strings.Join(ended, ", "))
 }
 
-func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }
+func pauseHolder(_ context.Context, t *trial) error {
+	return t.takeover.Process.Signal(syscall.SIGSTOP)
+}
 
 func killHolder(_ context.Context, t *trial) error { return t.takeover.KillProcess() }
 
 func resumeHolder(ctx context.Context, t *trial) error {
-	if err := t.takeover.Process.Resume(); err != nil {
+	if err := t.takeover.Process.Signal(syscall.SIGCONT); err != nil {
 		return err
 	}
 	return t.takeover.FinishProcess(ctx)
 }
 
-func startJobs(_ context.Context, t *trial) error {
-	t.takeover.StartCharges(t.takeover.Jobs)
+func resumeJobs(_ context.Context, t *trial) error {
+	t.takeover.ResumeJobs(t.takeover.Jobs)
 	return nil
 }
 
-var chargeOrders = sequence(startJobs, awaitJobs)
+var chargeOrders = sequence(resumeJobs, awaitJobs)
 
 // awaitPayments waits until the provider's log has all of the holder's orders.
 func awaitPayments(ctx context.Context, t *trial) error {
@@ -163,17 +164,14 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 // first statement lets the next holder finish first, so a guard has to reject it.
 func delayWrites(ctx context.Context, t *trial) error {
 	atCommit, atStart := halves(t.takeover.Jobs)
-	if err := t.faults.SetProxy(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
+	if err := setProxy(env.RouteState{HoldFrom: "COMMIT"})(ctx, t); err != nil {
 		return err
 	}
-	t.takeover.StartCharges(atCommit)
-	if err := poll.Sleep(ctx, holderTTL/2); err != nil {
+	t.takeover.ResumeJobs(atCommit)
+	if err := sequence(wait(holderTTL/2), setProxy(env.RouteState{HoldRequests: true}))(ctx, t); err != nil {
 		return err
 	}
-	if err := t.faults.SetProxy(ctx, env.RouteState{HoldRequests: true}); err != nil {
-		return err
-	}
-	t.takeover.StartCharges(atStart)
+	t.takeover.ResumeJobs(atStart)
 	return nil
 }
 
@@ -191,11 +189,6 @@ func requireDelayedCommit(_ context.Context, t *trial) error {
 		}
 	}
 	return inconclusive("no COMMIT of the holder was delayed")
-}
-
-// setProxy sets the state of the first client's proxy to the ledger or the provider.
-func setProxy(state env.RouteState) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.SetProxy(ctx, state) }
 }
 
 func disconnectLedgerReplica(ctx context.Context, t *trial) error {
@@ -217,37 +210,6 @@ func promoteLedgerReplica(ctx context.Context, t *trial) error {
 // so only a duplicate request would run them again.
 func forgetHalf(_ context.Context, t *trial) error {
 	t.takeover.Locked = t.takeover.Locked[len(t.takeover.Locked)/2:]
-	return nil
-}
-
-// evictLocks writes cache entries to every Redis primary until it has evicted the
-// holder's locks. It gives up well before they would expire.
-func evictLocks(ctx context.Context, t *trial) error {
-	primaries := primary(t)
-	if t.cell.path.Service() == workloads.RedlockNodes {
-		primaries = members(t)
-	}
-	for _, node := range primaries {
-		if err := fault.LimitMemory(ctx, t.servers.Redis(node)); err != nil {
-			return fmt.Errorf("limiting the memory of %s: %w", node, err)
-		}
-	}
-	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
-		for _, node := range primaries {
-			if err := fault.Fill(ctx, t.servers.Redis(node), t.prefix, 200<<10); err != nil {
-				return err
-			}
-		}
-		return requireLocksGone(ctx, t)
-	})
-	if err != nil {
-		return err
-	}
-	for _, node := range primaries {
-		if err := fault.UnlimitMemory(ctx, t.servers.Redis(node)); err != nil {
-			return fmt.Errorf("restoring the memory limit of %s: %w", node, err)
-		}
-	}
 	return nil
 }
 

@@ -26,7 +26,7 @@ func except(all []string, node string) []string {
 // directions.
 func isolateLeader(ctx context.Context, t *trial) error {
 	if t.cell.path.Service().PeerRoutes {
-		return t.faults.Isolate(ctx, leader(t)[0], followers(t))
+		return isolate(leader, followers)(ctx, t)
 	}
 	// All members dial a follower through one proxy, which recognizes the leader by the address
 	// that it introduces itself with. So the open connections are reset first.
@@ -57,7 +57,7 @@ func requireBareMajority(ctx context.Context, t *trial) error {
 		return inconclusive("the first client holds no lock")
 	}
 	for _, node := range unreachableNodes(t) {
-		locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+		locks, err := t.servers.Locks(ctx, node)
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func requireBareMajority(ctx context.Context, t *trial) error {
 // have some again: a client writes to every node before it learns that it is refused.
 func requireEmptyNode(ctx context.Context, t *trial) error {
 	node := lostNode(t)[0]
-	locks, err := t.topology.(*topology.Redlock).LocksOn(ctx, node)
+	locks, err := t.servers.Locks(ctx, node)
 	if err != nil {
 		return err
 	}
@@ -107,8 +107,6 @@ func rejoin(restore step) step {
 	}
 }
 
-// runWithoutQuorum lasts until the first acquisitions have timed out, and their
+// noQuorumTime lasts until the first acquisitions have timed out, and their
 // clients have given up on the rollback.
-var runWithoutQuorum = wait(noQuorumTime)
-
 const noQuorumTime = 3 * time.Second

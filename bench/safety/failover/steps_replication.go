@@ -93,7 +93,7 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	if !t.cell.path.Replicated() || len(replicas(t)) > 1 {
 		return nil
 	}
-	if err := t.faults.Restart(ctx, t.servers.Primary()); err != nil {
+	if err := restart(primary)(ctx, t); err != nil {
 		return err
 	}
 	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
@@ -109,7 +109,7 @@ func restoreReplica(node string) step {
 		if err != nil {
 			return err
 		}
-		if err := t.faults.Restart(ctx, node); err != nil {
+		if err := restart(named(node))(ctx, t); err != nil {
 			return err
 		}
 		if t.stack.Redis.IsCluster() {

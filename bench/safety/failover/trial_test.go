@@ -2,10 +2,9 @@ package failover
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"sync"
 	"testing"
@@ -15,8 +14,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/check"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process"
@@ -25,14 +25,10 @@ import (
 	"lockcost/env/reexec"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/workloads"
 )
 
 func TestMain(m *testing.M) {
 	reexec.Main(append(Subprocesses(), proxy.Worker())...)
-	if dir := os.Getenv(victimDirEnv); dir != "" {
-		runVictim(dir)
-	}
 	os.Exit(m.Run())
 }
 
@@ -53,12 +49,12 @@ var trialSlots = semaphore.NewWeighted(parallelTrials)
 // runTrials runs each trial on real servers, and repeats inconclusive ones.
 func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	t.Helper()
-	common := newShared(t)
+	common := newShared(t, "")
 	var mu sync.Mutex
 	outcomes := map[trialSpec]*outcome{}
 	var running errgroup.Group
 	for _, w := range all {
-		c := w.cell(t)
+		c := newCell(t, w.scenario, w.path)
 		running.Go(func() error {
 			o, err := runCell(t, c, common)
 			mu.Lock()
@@ -73,21 +69,27 @@ func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	return outcomes
 }
 
-func (w trialSpec) cell(t *testing.T) *cell {
+func newCell(t *testing.T, scenario, path string) *cell {
 	t.Helper()
-	found, err := FindFor(w.scenario, []workloads.Path{findPath(t, w.path)})
-	if err != nil {
-		t.Fatal(err)
-	}
 	p := newPlan(t, nil)
 	p.DownAfter = time.Second
 	p.Hold = p.DownAfter + 2*failoverMargin // servers that share a machine with other tests are slow to fail over
-	c := p.cell(found[0], findPath(t, w.path))
+	c := cellOf(t, p, scenario, path)
 	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
 	if c.scenario.Timed { // its rate serves only precision, and can swamp a cold JVM
 		c.load.Rate = min(c.load.Rate, untimedRate)
 	}
 	return c
+}
+
+// mustRun is runCell for the test's own goroutine.
+func mustRun(t *testing.T, c *cell, common *shared) *outcome {
+	t.Helper()
+	o, err := runCell(t, c, common)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o
 }
 
 // runCell repeats a trial until it is conclusive. The usual cause is overload, so each
@@ -125,13 +127,10 @@ func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, er
 	return o, nil
 }
 
-// newShared starts a ledger for the test.
-func newShared(t *testing.T) *shared { return newSharedWith(t, process.Provider{}) }
-
-// newSharedWith is like newShared, with the given provider.
-func newSharedWith(t *testing.T, p process.Provider) *shared {
+// newShared starts a ledger for the test. Its trials run redisServer, or with "" the installed one.
+func newShared(t *testing.T, redisServer string) *shared {
 	t.Helper()
-	common, err := startShared(t.Context(), p, env.Spec{Ledger: true})
+	common, err := startShared(t.Context(), process.Provider{RedisServer: redisServer}, env.Spec{Ledger: true})
 	processtest.SkipIfMissing(t, err)
 	if err != nil {
 		t.Fatal(err)
@@ -147,27 +146,27 @@ func newSharedWith(t *testing.T, p process.Provider) *shared {
 func TestCrash_WaitNeedsReplica(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	w := trialSpec{"crash-unreplicated", "setnx-wait"}
-	o := runTrials(t, w)[w]
+	o := mustRun(t, newCell(t, "crash-unreplicated", "setnx-wait"), newShared(t, ""))
 	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.RecordedTwice]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
 	// The promoted replica grants nothing until Sentinel has made the old primary its replica.
 	write, outage := o.trial.Times[results.FirstWrite], o.trial.Times[results.Outage]
-	if write == 0 || outage < write+int64(time.Second) || o.trial.OutageOpen || o.trial.Unreplicated == 0 {
+	unreplicated := o.count(history.Unreplicated)
+	if write == 0 || outage < write+int64(time.Second) || o.trial.OutageOpen || unreplicated == 0 {
 		t.Errorf("first write after %v, outage %v (open: %v), %d unreplicated; want an outage that ends much later",
-			time.Duration(write), time.Duration(outage), o.trial.OutageOpen, o.trial.Unreplicated)
+			time.Duration(write), time.Duration(outage), o.trial.OutageOpen, unreplicated)
 	}
 }
 
 func TestCrash_Times(t *testing.T) {
 	envtest.Long(t)
-	w := trialSpec{steadyName, "setnx"}
-	o := runTrials(t, w)[w]
+	c := newCell(t, steadyName, "setnx")
+	o := mustRun(t, c, newShared(t, ""))
 	write, outage := time.Duration(o.trial.Times[results.FirstWrite]), time.Duration(o.trial.Times[results.Outage])
-	if downAfter := w.cell(t).downAfter; write < downAfter/2 || outage < write/2 || o.trial.OutageOpen {
+	if write < c.downAfter/2 || outage < write/2 || o.trial.OutageOpen {
 		t.Errorf("first write after %v, outage %v (open: %v); want both to last about down-after (%v) or longer",
-			write, outage, o.trial.OutageOpen, downAfter)
+			write, outage, o.trial.OutageOpen, c.downAfter)
 	}
 	if o.trial.HeldAtFault == 0 {
 		t.Error("no lock was held at the crash")
@@ -185,12 +184,9 @@ func TestCrash_Times(t *testing.T) {
 func TestWaitResidual_ThreeReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	c := trialSpec{"wait-residual", "setnx-wait"}.cell(t)
+	c := newCell(t, "wait-residual", "setnx-wait")
 	c.plan.Replicas = 3
-	o, err := runCell(t, c, newShared(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	o := mustRun(t, c, newShared(t, ""))
 	o.expect(t, events{results.LostGrant: some, results.RecordedTwice: some})
 }
 
@@ -211,76 +207,74 @@ func (failingProvider) Start(context.Context, env.Spec) (*env.Stack, error) {
 	return nil, os.ErrPermission
 }
 
-// victimDirEnv makes the test binary act as a driver that is killed in mid-trial, with a
-// paused server and a black-holed proxy.
-const victimDirEnv = "FAILOVER_TEST_VICTIM_IN"
-
-func runVictim(dir string) {
-	ctx := context.Background()
-	fail := func(err error) {
-		if err != nil {
-			_ = json.NewEncoder(os.Stdout).Encode(err.Error())
-			os.Exit(1)
-		}
-	}
-	stack, err := process.Provider{Dir: dir}.Start(ctx, env.Spec{Replicas: 1, Sentinels: 1, Network: true})
-	fail(err)
-	fail(stack.Network.Set(ctx, env.Route{From: replicaOne, To: "primary"}, blackHole))
-	fail(stack.Faults.Pause("primary"))
-	path, err := workloads.Find("null")
-	fail(err)
-	holder, err := client.StartHolder(ctx, path, stack, client.Options{})
-	fail(err)
-	pids := []int{holder.PID}
-	for _, n := range stack.Nodes {
-		pids = append(pids, n.PID)
-	}
-	fail(json.NewEncoder(os.Stdout).Encode(pids))
-	select {}
-}
-
-func TestTrial_DriverKilled(t *testing.T) {
-	processtest.Start(t, env.Spec{}) // skips the test if the servers are not installed
-	c := exec.Command(os.Args[0])
-	c.Env = append(os.Environ(), victimDirEnv+"="+t.TempDir())
-	out, err := c.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = c.Process.Kill()
-		_ = c.Wait()
-	}()
-	var pids []int
-	if err := json.NewDecoder(out).Decode(&pids); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	for _, pid := range pids {
-		envtest.Eventually(t, "the driver's children exit", func() error { return envtest.CheckExited(pid) })
-	}
-}
-
 func TestCrash_ShortHold(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	long := trialSpec{steadyName, "idempotent"}.cell(t)
+	long := newCell(t, steadyName, "idempotent")
 	long.plan.Rate, long.plan.Hold = 50, 5*time.Millisecond
 	c := long.plan.cell(long.scenario, long.path)
-	o, err := runCell(t, c, newShared(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	o := mustRun(t, c, newShared(t, ""))
 	o.expect(t, events{results.RecordedTwice: none})
 	if outage := time.Duration(o.trial.Times[results.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
 		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.OutageOpen)
 	}
 	if limit := int64(c.load.Rate * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {
 		t.Errorf("%d locks held at the crash, want at most %d", o.trial.HeldAtFault, limit)
+	}
+}
+
+// count returns how many acquisitions had a result, without the retries.
+func (o *outcome) count(result string) int64 {
+	return history.Count(history.WithoutRetries(o.ops.Ops), result)
+}
+
+// stallPrimary pauses the primary, as an overloaded machine would, until a Sentinel starts
+// a failover.
+func stallPrimary(ctx context.Context, t *trial) error {
+	if err := t.stack.Faults.Pause(t.servers.Primary()); err != nil {
+		return err
+	}
+	failed := poll.Until(ctx, t.cell.downAfter+maxFailover, func() error {
+		if n, _ := t.topology.Failovers(ctx); n == 0 {
+			return errors.New("no Sentinel began a failover")
+		}
+		return nil
+	})
+	if err := t.stack.Faults.Resume(t.servers.Primary()); err != nil {
+		return err
+	}
+	if failed != nil {
+		return inconclusive("%v", failed)
+	}
+	return nil
+}
+
+// A failover without a fault makes the trial inconclusive.
+func TestTrial_FalseFailover(t *testing.T) {
+	envtest.Long(t)
+	c := newCell(t, steadyName, "setnx")
+	c.scenario.Before = []step{stallPrimary}
+	o, err := runAttempt(t, c, newShared(t, ""), parallelTrials)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.trial.Inconclusive != falseFailover || o.ops.FaultNS != check.NoFault {
+		t.Errorf("inconclusive %q, fault at %d; want %q and no fault", o.trial.Inconclusive, o.ops.FaultNS, falseFailover)
+	}
+}
+
+func TestTrial_RepeatsInconclusive(t *testing.T) {
+	c := newCell(t, "ledger-cut-off", "optimistic")
+	attempts := 0
+	c.scenario.Before = []step{func(context.Context, *trial) error {
+		attempts++
+		return inconclusive("never ready")
+	}}
+	o, err := c.runConclusive(t.Context(), newShared(t, ""), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.trial.Inconclusive == "" || attempts != 1+maxRepeats {
+		t.Errorf("inconclusive %q after %d attempts, want a reason and %d", o.trial.Inconclusive, attempts, 1+maxRepeats)
 	}
 }

@@ -9,7 +9,7 @@ const never = -1
 // grant returns a granted operation.
 func grant(order, invoked, returned, ttl, release int64) Op {
 	o := Op{
-		Client: "first", Order: order, IntendedNS: invoked, TTLNS: ttl,
+		Client: "first", Order: order, TTLNS: ttl,
 		Acquire: Step{InvokedNS: invoked, ReturnedNS: returned, Result: Granted},
 	}
 	if release != never {

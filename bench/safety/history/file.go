@@ -15,9 +15,6 @@ import (
 // Schema names the format of history files.
 const Schema = "lockcost/history/v4"
 
-// Extension is the file extension of histories.
-const Extension = ".jsonl.gz"
-
 // Header is the first line of a history, and identifies its trial.
 type Header struct {
 	Schema    string    `json:"schema"` // Write sets it
@@ -37,6 +34,12 @@ type Header struct {
 	Charges map[int64]int64 `json:"charges,omitempty"`
 	// Payments likewise has the number of payments in the provider's log.
 	Payments map[int64]int64 `json:"payments,omitempty"`
+}
+
+// History is a header with its operations.
+type History struct {
+	Header
+	Ops []Op
 }
 
 // Write atomically writes a trial's history as gzipped JSON Lines: the header, then the
@@ -87,7 +90,6 @@ func decode(r io.Reader) (h Header, ops []Op, err error) {
 	if h.Schema != Schema {
 		return h, nil, fmt.Errorf("schema is %q, want %q", h.Schema, Schema)
 	}
-	lines.DisallowUnknownFields()
 	for {
 		var o Op
 		switch err := lines.Decode(&o); {

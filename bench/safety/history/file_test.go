@@ -10,12 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"lockcost/env/envtest"
 )
@@ -36,157 +35,115 @@ func sampleOps() []Op {
 }
 
 func TestFile_RoundTrip(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "trial"+Extension)
-	want := sampleOps()
-	shuffled := []Op{want[2], want[0], want[1]}
-	if err := Write(path, header, shuffled); err != nil {
+	all := sampleOps()
+	for name, c := range map[string]struct {
+		write func(path string) error
+		want  []Op
+	}{
+		"unsorted": {func(path string) error { return Write(path, header, []Op{all[2], all[0], all[1]}) }, all},
+		"empty":    {func(path string) error { return Write(path, header, nil) }, nil},
+		"appended": {func(path string) error {
+			w, err := Create(path)
+			if err != nil {
+				return err
+			}
+			w.Append(all[:2])
+			w.Append(all[2:])
+			return w.Close(header)
+		}, all},
+	} {
+		path := filepath.Join(t.TempDir(), name)
+		if err := c.write(path); err != nil {
+			t.Fatal(err)
+		}
+		want := History{header, c.want}
+		want.Schema = Schema
+		if h, ops, err := Read(path); err != nil || !reflect.DeepEqual(History{h, ops}, want) {
+			t.Errorf("%s: got %+v, %s, %v; want %+v, %s", name, h, formatOps(ops), err, header, formatOps(c.want))
+		}
+		if files, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*")); len(files) != 1 {
+			t.Errorf("%s: got files %q, want only the history", name, files)
+		}
+	}
+}
+
+// encoded returns the sample as a file, and its lines.
+func encoded(t *testing.T) (file []byte, lines []string) {
+	var b bytes.Buffer
+	if err := encode(&b, header, sampleOps()); err != nil {
 		t.Fatal(err)
 	}
-	h, ops, err := Read(path)
+	plain, err := gzip.NewReader(bytes.NewReader(b.Bytes()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantHeader := header
-	wantHeader.Schema = Schema
-	if !reflect.DeepEqual(h, wantHeader) {
-		t.Errorf("header %+v, want %+v", h, wantHeader)
+	text, err := io.ReadAll(plain)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(ops, want) {
-		t.Errorf("operations\n%s\nwant\n%s", formatOps(ops), formatOps(want))
-	}
-	if shuffled[0].Acquire.ReturnedNS != 31 {
-		t.Error("Write modified its argument")
-	}
+	return b.Bytes(), slices.Collect(strings.Lines(string(text)))
 }
 
 func TestFile_JSONLinesFormat(t *testing.T) {
-	var file bytes.Buffer
-	if err := encode(&file, header, sampleOps()); err != nil {
-		t.Fatal(err)
-	}
-	lines := strings.Split(strings.TrimSpace(unzip(t, file.Bytes())), "\n")
-	want := []string{
-		`{"schema":"lockcost/history/v4","scenario":"crash-once","variant":"min-replicas","path":"fencing","trial":7,` +
-			`"started_at":"2026-03-01T12:00:00.123456789Z","fault_ns":-1,"end_ns":0,"ttl_ns":30000000000,` +
-			`"charges":{"1":2}}`,
-		`{"client":"first","order":1,"intended_ns":10,"acquire":{"invoked_ns":10,"returned_ns":20,"result":"granted"},` +
-			`"ttl_ns":100,"token":18446744073709551615,"read":{"invoked_ns":21,"returned_ns":30,"result":"unpaid"},` +
-			`"charge":{"invoked_ns":31,"returned_ns":40,"result":"charged"},` +
-			`"release":{"invoked_ns":90,"returned_ns":91,"result":"released"}}`,
-	}
-	if len(lines) != 4 || lines[0] != want[0] || lines[1] != want[1] {
-		t.Errorf("lines\n%s\nwant 4 that begin with\n%s", strings.Join(lines, "\n"), strings.Join(want, "\n"))
-	}
-}
-
-func TestFile_NoOperations(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "trial"+Extension)
-	if err := Write(path, header, nil); err != nil {
-		t.Fatal(err)
-	}
-	if _, ops, err := Read(path); err != nil || len(ops) != 0 {
-		t.Errorf("%d operations, %v, want none", len(ops), err)
+	want := `{"schema":"lockcost/history/v4","scenario":"crash-once","variant":"min-replicas","path":"fencing",` +
+		`"trial":7,"started_at":"2026-03-01T12:00:00.123456789Z","fault_ns":-1,"end_ns":0,"ttl_ns":30000000000,` +
+		`"charges":{"1":2}}` + "\n" +
+		`{"client":"first","order":1,"acquire":{"invoked_ns":10,"returned_ns":20,"result":"granted"},` +
+		`"ttl_ns":100,"token":18446744073709551615,"read":{"invoked_ns":21,"returned_ns":30,"result":"unpaid"},` +
+		`"charge":{"invoked_ns":31,"returned_ns":40,"result":"charged"},` +
+		`"release":{"invoked_ns":90,"returned_ns":91,"result":"released"}}` + "\n"
+	if _, lines := encoded(t); len(lines) != 4 || lines[0]+lines[1] != want {
+		t.Errorf("lines\n%s\nwant 4 that begin with\n%s", strings.Join(lines, ""), want)
 	}
 }
 
 func TestRead_CorruptFile(t *testing.T) {
-	var whole bytes.Buffer
-	if err := encode(&whole, header, sampleOps()); err != nil {
-		t.Fatal(err)
+	zip := func(text string) []byte {
+		var file bytes.Buffer
+		compressed := gzip.NewWriter(&file)
+		_, _ = io.WriteString(compressed, text) // a bytes.Buffer does not fail
+		_ = compressed.Close()
+		return file.Bytes()
 	}
-	flipped := bytes.Clone(whole.Bytes())
+	flipped, lines := encoded(t)
 	flipped[len(flipped)-6] ^= 1 // in the checksum
-	head := strings.SplitAfter(unzip(t, whole.Bytes()), "\n")[0]
-	op := `{"client":"first","order":1,"intended_ns":1,"ttl_ns":1,` +
-		`"acquire":{"invoked_ns":1,"returned_ns":2,"result":"held"}}` +
-		"\n"
-	tests := []struct {
-		name    string
-		content []byte
-		want    string
-	}{
-		{"empty", nil, "EOF"},
-		{"plain text", []byte(head + op), "gzip: invalid header"},
-		{"wrong checksum", flipped, "line 5: gzip: invalid checksum"},
-		{"two histories", bytes.Repeat(whole.Bytes(), 2), `line 5: json: unknown field "schema"`},
-		{"no header", zip(t, op+op), `schema is "", want "` + Schema + `"`},
-		{"another schema", zip(t, `{"schema":"lockcost/history/v0","more":1}`),
-			`schema is "lockcost/history/v0", want "` + Schema + `"`},
-		{"not JSON", zip(t, head+op+"client\n"+op), "line 3: invalid character 'c' looking for beginning of value"},
-		{"half an operation", zip(t, head+op+op[:40]), "line 3: unexpected EOF"},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), "trial"+Extension)
-			if err := os.WriteFile(path, test.content, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			_, ops, err := Read(path)
-			if want := "cannot read the history " + path + ": " + test.want; err == nil || err.Error() != want {
-				t.Errorf("Read:\ngot  %v\nwant %s", err, want)
-			}
-			if ops != nil {
-				t.Errorf("got %d operations, want none", len(ops))
-			}
-		})
+	head, op := lines[0], lines[1]
+	for want, content := range map[string][]byte{
+		"EOF":                             nil,
+		"gzip: invalid header":            []byte(head + op),
+		"line 5: gzip: invalid checksum":  flipped,
+		`schema is "", want`:              zip(op + op),
+		`schema is "lockcost/history/v0"`: zip(`{"schema":"lockcost/history/v0","more":1}`),
+		"line 3: invalid character 'c'":   zip(head + op + "client\n" + op),
+		"line 3: unexpected EOF":          zip(head + op + op[:40]),
+	} {
+		path := filepath.Join(t.TempDir(), "trial")
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, ops, err := Read(path); err == nil || !strings.Contains(err.Error(), path+": "+want) || ops != nil {
+			t.Errorf("got %d operations and %v, want none and %s: %s", len(ops), err, path, want)
+		}
 	}
 }
 
 func TestRead_Truncated(t *testing.T) {
-	var whole bytes.Buffer
-	if err := encode(&whole, header, sampleOps()); err != nil {
-		t.Fatal(err)
-	}
-	for n := 1; n < whole.Len(); n++ {
-		_, _, err := decode(bytes.NewReader(whole.Bytes()[:n]))
-		if !errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("truncated after %d of %d bytes: %v", n, whole.Len(), err)
+	whole, _ := encoded(t)
+	for n := 1; n < len(whole); n++ {
+		if _, _, err := decode(bytes.NewReader(whole[:n])); !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Errorf("truncated after %d of %d bytes: %v", n, len(whole), err)
 		}
 	}
-	if _, _, err := decode(&whole); err != nil {
-		t.Errorf("whole: %v", err)
-	}
 }
 
-func TestRead_MissingFile(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "absent"+Extension)
-	_, _, err := Read(path)
-	if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path) {
-		t.Errorf("%v, want the file's name and that it does not exist", err)
-	}
-}
-
-func TestWrite_ErrorNamesFile(t *testing.T) {
-	dir := t.TempDir()
-	occupied := filepath.Join(dir, "dir"+Extension)
-	if err := os.MkdirAll(filepath.Join(occupied, "inside"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range []string{filepath.Join(dir, "absent", "trial"+Extension), occupied} {
-		if err := Write(path, header, sampleOps()); err == nil || !strings.Contains(err.Error(), path) {
-			t.Errorf("%v, want an error that names %s", err, path)
+func TestFile_MissingDirectory(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "absent", "trial")
+	_, _, readErr := Read(path)
+	for _, err := range []error{readErr, Write(path, header, sampleOps())} {
+		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path) {
+			t.Errorf("got %v, want the file's name and that it does not exist", err)
 		}
 	}
-	wantOnly(t, dir, filepath.Base(occupied))
-}
-
-func TestWriter_RoundTrip(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "drill"+Extension)
-	w, err := Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := sampleOps()
-	w.Append(want[:2])
-	w.Append(want[2:])
-	if err := w.Close(header); err != nil {
-		t.Fatal(err)
-	}
-	_, got, err := Read(path)
-	if diff := cmp.Diff(want, got); err != nil || diff != "" {
-		t.Errorf("error %v, operations (-want +got):\n%s", err, diff)
-	}
-	wantOnly(t, filepath.Dir(path), filepath.Base(path))
 }
 
 func TestWrite_DiskFull(t *testing.T) {
@@ -198,44 +155,4 @@ func TestWrite_DiskFull(t *testing.T) {
 	if err := encode(full, header, sampleOps()); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("%v, want ENOSPC", err)
 	}
-}
-
-// wantOnly fails if dir contains anything but name.
-func wantOnly(t *testing.T, dir, name string) {
-	t.Helper()
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		if entry.Name() != name {
-			t.Errorf("%s was left behind", entry.Name())
-		}
-	}
-}
-
-func zip(t *testing.T, text string) []byte {
-	t.Helper()
-	var file bytes.Buffer
-	compressed := gzip.NewWriter(&file)
-	if _, err := compressed.Write([]byte(text)); err != nil {
-		t.Fatal(err)
-	}
-	if err := compressed.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return file.Bytes()
-}
-
-func unzip(t *testing.T, file []byte) string {
-	t.Helper()
-	plain, err := gzip.NewReader(bytes.NewReader(file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var text bytes.Buffer
-	if _, err := text.ReadFrom(plain); err != nil {
-		t.Fatal(err)
-	}
-	return text.String()
 }

@@ -6,12 +6,22 @@
 // reports an anomaly only if no linearization explains the history.
 package history
 
+import "time"
+
+// Clock measures the time of a trial, in nanoseconds since Start.
+type Clock struct{ Start time.Time }
+
+// Now returns the current time.
+func (c Clock) Now() int64 { return int64(time.Since(c.Start)) }
+
+// Since returns how long ago a time of the trial was.
+func (c Clock) Since(ns int64) time.Duration { return time.Duration(c.Now() - ns) }
+
 // Op is one client's attempt to acquire an order's lock, with the steps that it ran under
 // the lock.
 type Op struct {
-	Client     string `json:"client"`
-	Order      int64  `json:"order"` // also names the lock's key
-	IntendedNS int64  `json:"intended_ns"`
+	Client string `json:"client"`
+	Order  int64  `json:"order"` // also names the lock's key
 	// The result of Acquire is Granted, Held, Unreplicated, or an error's kind.
 	Acquire Step `json:"acquire"`
 	// TTLNS is the guaranteed lifetime of the lock, from when it was written. It is 0 if there

@@ -1,30 +1,19 @@
 package history
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// Outcomes counts how acquisitions ended, except for those that failed.
-type Outcomes struct {
-	Granted, Held, Unreplicated int64
-}
-
-// CountOutcomes counts the acquisitions by their results.
-func CountOutcomes(ops []Op) Outcomes {
-	var n Outcomes
+// Count returns how many acquisitions had a result.
+func Count(ops []Op, result string) (n int64) {
 	for i := range ops {
-		switch ops[i].Acquire.Result {
-		case Granted:
-			n.Granted++
-		case Held:
-			n.Held++
-		case Unreplicated:
-			n.Unreplicated++
+		if ops[i].Acquire.Result == result {
+			n++
 		}
 	}
 	return n
 }
-
-// otherKind is the kind of errors that were recorded without one.
-const otherKind = "other"
 
 // Errors counts the steps that failed, by the kind of their error. For an
 // acquisition that is the kind alone, such as redis-timeout. For later steps
@@ -34,12 +23,8 @@ const otherKind = "other"
 func Errors(ops []Op) map[string]int64 {
 	kinds := make(map[string]int64)
 	count := func(prefix string, s *Step, expected ...string) {
-		switch {
-		case s == nil, slices.Contains(expected, s.Result):
-		case s.Result == "":
-			kinds[prefix+otherKind]++
-		default:
-			kinds[prefix+s.Result]++
+		if s != nil && !slices.Contains(expected, s.Result) {
+			kinds[prefix+cmp.Or(s.Result, "other")]++
 		}
 	}
 	for i := range ops {

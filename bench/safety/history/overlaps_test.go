@@ -8,6 +8,11 @@ import (
 
 func TestOverlaps(t *testing.T) {
 	failedRelease := func(o *Op) { o.Release.Result = "redis-timeout" }
+	// notified returns a holder that outlives its lease and learns of it, and the next holder.
+	notified := func(ns int64, charge *Step) []Op {
+		first := with(grant(1, 0, 1, 10, 50), func(o *Op) { o.NotifiedNS, o.Read, o.Charge = ns, step(2, 3, Unpaid), charge })
+		return []Op{first, grant(1, 20, 21, 10, 30)}
+	}
 	tests := []struct {
 		name             string
 		ops              []Op
@@ -54,6 +59,12 @@ func TestOverlaps(t *testing.T) {
 		{"returned at the same moment, one released at once", []Op{grant(1, 0, 30, 100, 30), grant(1, 10, 30, 100, 60)}, 0,
 			0},
 
+		{"never notified", notified(0, nil), 0, 1},
+		{"notified before the next grant", notified(9, nil), 0, 0},
+		{"notified before, and aborted", notified(9, step(40, 40, Lost)), 0, 0},
+		{"notified before, with a charge sent", notified(9, step(8, 25, Charged)), 0, 1},
+		{"notified after the next grant", notified(25, nil), 0, 1},
+
 		{"three within one hold", []Op{
 			grant(1, 0, 10, 100, 90), grant(1, 20, 30, 100, 80), grant(1, 40, 50, 100, 70)}, 2, 0},
 		{"the third overlaps only the first", []Op{
@@ -92,7 +103,7 @@ func TestOverlaps_MatchesBruteForce(t *testing.T) {
 		g, h := pairGrant(), pairGrant()
 		got := Overlaps([]Op{g, h}).DoubleGrants == 1
 		if want := !linearizable(g, h) && !linearizable(h, g); got != want {
-			t.Fatalf("double grant = %v, want %v\n%s\n%s", got, want, formatOp(g), formatOp(h))
+			t.Fatalf("double grant = %v, want %v\n%s", got, want, formatOps([]Op{g, h}))
 		}
 		if got {
 			flagged++

@@ -1,10 +1,10 @@
 package history
 
 import (
-	"container/heap"
+	"cmp"
 	"encoding/json"
 	"math/rand/v2"
-	"strings"
+	"slices"
 	"testing"
 )
 
@@ -14,7 +14,7 @@ import (
 type simulator struct {
 	random  *rand.Rand
 	now     int64
-	events  events
+	events  []event             // sorted by time
 	locks   map[int64]lockState // by order
 	counter uint64
 	fences  map[int64]uint64 // by order
@@ -33,22 +33,9 @@ type event struct {
 	do  func()
 }
 
-type events []event
-
-func (e events) Len() int { return len(e) }
-func (e events) Less(i, j int) bool {
-	return e[i].at < e[j].at || e[i].at == e[j].at && e[i].tie < e[j].tie
-}
-func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
-func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
-func (e *events) Pop() any {
-	last := (*e)[len(*e)-1]
-	*e = (*e)[:len(*e)-1]
-	return last
-}
-
 func (w *simulator) at(ns int64, do func()) {
-	heap.Push(&w.events, event{ns, w.random.Int(), do})
+	w.events = append(w.events, event{ns, w.random.Int(), do})
+	slices.SortFunc(w.events, func(a, b event) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.tie, b.tie)) })
 }
 
 // simulate returns a random history. At dataLossAt, unless it is negative, the service
@@ -65,8 +52,8 @@ func simulate(random *rand.Rand, dataLossAt int64) []Op {
 		})
 	}
 	for len(w.events) > 0 {
-		e := heap.Pop(&w.events).(event)
-		w.now = e.at
+		e := w.events[0]
+		w.now, w.events = e.at, w.events[1:]
 		e.do()
 	}
 	ops := make([]Op, len(w.ops))
@@ -207,27 +194,13 @@ func TestCheckers_DetectDataLoss(t *testing.T) {
 			rejected++
 		}
 	}
-	t.Logf("of %d: %d with double grants, %d with repeated tokens, %d with false rejections",
-		simulations, double, repeated, rejected)
 	if double < simulations/20 || repeated < simulations/20 || rejected < simulations/100 {
 		t.Errorf("of %d, only %d with double grants, %d with repeated tokens, %d with false rejections",
 			simulations, double, repeated, rejected)
 	}
 }
 
-// formatOp formats an operation as JSON.
-func formatOp(o Op) string {
-	text, err := json.Marshal(o)
-	if err != nil {
-		return err.Error()
-	}
-	return string(text)
-}
-
-func formatOps(ops []Op) string {
-	var lines []string
-	for _, o := range sortedByReturn(ops) {
-		lines = append(lines, formatOp(o))
-	}
-	return strings.Join(lines, "\n")
+func formatOps(ops []Op) []byte {
+	text, _ := json.Marshal(sortedByReturn(ops))
+	return text
 }

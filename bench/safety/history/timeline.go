@@ -1,7 +1,7 @@
 package history
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,55 +11,40 @@ import (
 // BucketWidth is the usual width of a timeline's buckets.
 const BucketWidth = 100 * time.Millisecond
 
-// Timeline counts the results of acquisitions in buckets of a given width, summed over all trials
-// and aligned at their faults. The buckets are contiguous, from the earliest start to the
-// latest end. Bucket.Trials is how many trials overlap the bucket.
+// AddTo counts the results of the acquisitions in a timeline with buckets of the given width,
+// and returns it. The timeline may be nil, or have other trials, which are aligned at their
+// faults. Its buckets are contiguous, and Bucket.Trials is how many trials overlap each.
 //
-// An acquisition counts in the bucket in which it returned.
-//
-// Trials without a fault are left out, because they cannot be aligned. So are
-// acquisitions that returned after the end of their trial.
-func Timeline(trials []History, width time.Duration) []results.Bucket {
-	buckets := map[int64]*results.Bucket{} // by index; bucket 0 starts at the fault
-	for _, t := range trials {
-		if t.FaultNS < 0 || t.EndNS <= 0 {
-			continue
-		}
-		for n := t.bucket(0, width); n <= t.bucket(t.EndNS-1, width); n++ {
-			if buckets[n] == nil {
-				buckets[n] = &results.Bucket{AtNS: n * int64(width)}
-			}
-			buckets[n].Trials++
-		}
-		for i := range t.Ops {
-			if at := t.Ops[i].Acquire.ReturnedNS; at >= 0 && at < t.EndNS {
-				count(buckets[t.bucket(at, width)], &t.Ops[i])
-			}
-		}
+// An acquisition counts in the bucket in which it returned, unless that was after the end of
+// the trial. A trial without a fault cannot be aligned, and is left out.
+func (t History) AddTo(timeline []results.Bucket, width time.Duration) []results.Bucket {
+	if t.FaultNS < 0 || t.EndNS <= 0 {
+		return timeline
 	}
-	var timeline []results.Bucket
-	for _, n := range slices.Sorted(maps.Keys(buckets)) {
-		timeline = append(timeline, *buckets[n])
+	bucket := func(ns int64) *results.Bucket {
+		at := ns - t.FaultNS
+		at -= (at%int64(width) + int64(width)) % int64(width) // rounds down before the fault too
+		i, found := slices.BinarySearchFunc(timeline, at, func(b results.Bucket, at int64) int {
+			return cmp.Compare(b.AtNS, at)
+		})
+		if !found {
+			timeline = slices.Insert(timeline, i, results.Bucket{AtNS: at})
+		}
+		return &timeline[i]
+	}
+	for ns := t.FaultNS + bucket(0).AtNS; ns < t.EndNS; ns += int64(width) {
+		bucket(ns).Trials++
+	}
+	for i := range t.Ops {
+		switch a := t.Ops[i].Acquire; {
+		case a.ReturnedNS < 0 || a.ReturnedNS >= t.EndNS:
+		case a.Result == Granted:
+			bucket(a.ReturnedNS).Granted++
+		case a.Result == Held:
+			bucket(a.ReturnedNS).Held++
+		default:
+			bucket(a.ReturnedNS).Failed++
+		}
 	}
 	return timeline
-}
-
-// bucket returns the index of the bucket that contains a time.
-func (t *History) bucket(ns int64, width time.Duration) int64 {
-	since := ns - t.FaultNS
-	if since < 0 {
-		since -= int64(width) - 1 // rounds down, as everywhere else
-	}
-	return since / int64(width)
-}
-
-func count(s *results.Bucket, o *Op) {
-	switch o.Acquire.Result {
-	case Granted:
-		s.Granted++
-	case Held:
-		s.Held++
-	default:
-		s.Failed++
-	}
 }

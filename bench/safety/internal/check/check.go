@@ -13,11 +13,12 @@ import (
 	"lockcost/results"
 )
 
-// NoFault is Timeline.FaultNS until the fault is injected.
+// NoFault is Evidence.FaultNS until the fault is injected.
 const NoFault = -1
 
-// Setup is what the checker must know about the scenario and the path.
-type Setup struct {
+// Evidence is everything that was observed in a trial. The maps with integer keys
+// are by order.
+type Evidence struct {
 	Locks bool // the path has a lock service
 	Load  bool // the traffic is a steady load, not a takeover
 	// Degraded means that the scenario may make acquisitions fail before the fault.
@@ -27,21 +28,11 @@ type Setup struct {
 	ShortHold bool
 	// Counted means that the counts are the result, so an overload spoils even a trial with anomalies.
 	Counted bool
-}
 
-// Timeline has the times of a trial on its history.Clock; 0 for what did not
-// happen.
-type Timeline struct {
+	// The times are on the trial's history.Clock; 0 for what did not happen.
 	FaultNS      int64
 	FirstWriteNS int64 // when servers first accepted a write after the fault
 	EndNS        int64 // when the traffic stopped
-}
-
-// Evidence is everything that was observed in a trial. The maps with integer keys
-// are by order.
-type Evidence struct {
-	Setup
-	Timeline
 
 	Ops      []history.Op    // in the order in which the acquisitions returned
 	Charges  map[int64]int64 // rows in the ledger
@@ -49,33 +40,24 @@ type Evidence struct {
 	Lost     map[int64]int64 // when a lock was missing after a failover; nil if not checked
 	Orphans  *int64          // locks that are left at the end; nil if not checked
 
-	RetryLimit time.Duration   // 0 if the trial ended before the retries
-	Blocker    results.Blocker // the topology's explanation for failed retries
+	RetryLimit time.Duration // 0 if the trial ended before the retries
+	NoReplica  bool          // a grant needed a replica after the retries, and the primary had none
 
-	// Notes and Partial are what the scenario's steps report directly.
-	Notes   []string
-	Partial results.Trial
-}
-
-// NewEvidence returns the evidence of a trial that is about to begin.
-func NewEvidence(s Setup) *Evidence {
-	return &Evidence{Setup: s, Timeline: Timeline{FaultNS: NoFault}}
+	Trial results.Trial // what the scenario's steps report directly
 }
 
 // Notef records something unexpected that leaves the trial conclusive.
 func (e *Evidence) Notef(format string, args ...any) {
-	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
+	e.Trial.Reason = strings.TrimPrefix(e.Trial.Reason+"; "+fmt.Sprintf(format, args...), "; ")
 }
 
 // Trial returns the result of a trial. Retries count only for liveness, payments and
 // charges, so that their number inflates nothing else.
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
-	r := e.Partial
+	r := e.Trial
 	r.Times = map[results.Timing]int64{}
-	r.Reason = strings.Join(e.Notes, "; ")
-	counts := history.CountOutcomes(ops)
-	r.Granted, r.Held, r.Unreplicated = counts.Granted, counts.Held, counts.Unreplicated
+	r.Granted = history.Count(ops, history.Granted)
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
 	if !r.WrongData() || e.Counted { // these reasons only invalidate a clean result
@@ -196,4 +178,81 @@ func unexposedLoss(e *Evidence, ops []history.Op) string {
 		return ""
 	}
 	return fmt.Sprintf("%d locks were lost, but no second request for one of them was answered", len(e.Lost))
+}
+
+// withoutCharge returns the orders that were requested but have no charge, sorted.
+func withoutCharge(e *Evidence) (orders []int64) {
+	for _, op := range e.Ops {
+		if e.Charges[op.Order] == 0 {
+			orders = append(orders, op.Order)
+		}
+	}
+	slices.Sort(orders)
+	return slices.Compact(orders)
+}
+
+// ToRetry returns the orders without a charge, except those whose last job succeeded. If the ledger
+// has lost such a charge, no client knows it.
+func ToRetry(e *Evidence) []int64 {
+	acknowledged := map[int64]bool{}
+	for _, op := range e.Ops { // the latest holder of an order decides
+		if op.Read != nil {
+			acknowledged[op.Order] = op.Charge != nil && op.Charge.Result == history.Charged
+		}
+	}
+	return slices.DeleteFunc(withoutCharge(e), func(order int64) bool { return acknowledged[order] })
+}
+
+// unrecorded counts the orders without a charge that the customer has paid, and the others.
+func unrecorded(e *Evidence) (paid, unpaid int64) {
+	for _, order := range withoutCharge(e) {
+		if e.Payments[order] > 0 {
+			paid++
+		} else {
+			unpaid++
+		}
+	}
+	return paid, unpaid
+}
+
+// Liveness attributes each unpaid order to the cause of its last failed retry.
+func Liveness(e *Evidence) *results.Liveness {
+	if e.RetryLimit == 0 {
+		return nil
+	}
+	last := map[int64]history.Op{}
+	fence := map[int64]uint64{}
+	var counter uint64
+	for _, op := range e.Ops {
+		fence[op.Order] = max(fence[op.Order], op.Token)
+		if op.Retry {
+			last[op.Order] = op
+			counter = max(counter, op.Token)
+		}
+	}
+	l := &results.Liveness{RetryNS: int64(e.RetryLimit), Unpaid: map[results.Blocker]int64{}}
+	for order, op := range last {
+		switch {
+		case e.Charges[order] > 0:
+		case op.Acquire.Result == history.Held:
+			l.Unpaid[results.BlockedByOrphanedLock]++
+		case op.Acquire.Result != history.Granted && e.NoReplica:
+			l.Unpaid[results.BlockedByNoReplica]++
+		case op.Acquire.Result == history.Unreplicated:
+			l.Unpaid[results.BlockedByLateAck]++
+		case op.Acquire.Result != history.Granted:
+			l.Unpaid[results.BlockedByError]++
+		case op.Read.Result == history.Claimed:
+			l.Unpaid[results.BlockedByClaim]++
+		case op.Read.Result == history.Stale && fence[order] > counter:
+			l.Unpaid[results.BlockedByStaleToken]++
+		default:
+			l.Unpaid[results.BlockedByError]++
+		}
+	}
+	if l.Unpaid[results.BlockedByNoReplica] > 0 { // the expiry of an orphaned lock would not help
+		l.Unpaid[results.BlockedByNoReplica] += l.Unpaid[results.BlockedByOrphanedLock]
+		delete(l.Unpaid, results.BlockedByOrphanedLock)
+	}
+	return l
 }

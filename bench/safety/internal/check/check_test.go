@@ -26,7 +26,7 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		"only a retry":    {retry, false},
 		"answered":        {attempt(250, history.Granted), true},
 	} {
-		e := NewEvidence(Setup{Locks: true, Load: true})
+		e := &Evidence{FaultNS: NoFault, Locks: true, Load: true}
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
 		if reason := Trial(e).Inconclusive; (reason == "") != c.conclusive {
@@ -36,8 +36,7 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 }
 
 func TestTrial_Harms(t *testing.T) {
-	e := NewEvidence(Setup{})
-	e.RetryLimit = 1
+	e := &Evidence{RetryLimit: 1}
 	for order := range int64(6) {
 		e.Ops = append(e.Ops, history.Op{Order: order})
 	}
@@ -74,7 +73,7 @@ func TestLiveness_Blockers(t *testing.T) {
 		}
 	}
 	got := Liveness(&Evidence{
-		RetryLimit: 1, Blocker: results.BlockedByError, Charges: map[int64]int64{4: 1},
+		RetryLimit: 1, Charges: map[int64]int64{4: 1},
 		Ops: []history.Op{
 			{Order: 1, Token: 1000},
 			retry(1, history.Granted, history.Stale, 9),
@@ -95,8 +94,7 @@ func TestLiveness_Blockers(t *testing.T) {
 }
 
 func TestTrial_NoReplicaIsNotStuck(t *testing.T) {
-	e := NewEvidence(Setup{})
-	e.RetryLimit, e.Blocker = 1, results.BlockedByNoReplica
+	e := &Evidence{RetryLimit: 1, NoReplica: true}
 	e.Ops = []history.Op{
 		{Order: 1, Retry: true, Acquire: history.Step{Result: history.Unreplicated}},
 		{Order: 2, Retry: true, Acquire: history.Step{Result: history.Held}},
@@ -113,7 +111,7 @@ func TestTrial_Overloaded(t *testing.T) {
 		"charges":  {Read: read, Charge: &history.Step{Result: "ledger-timeout"}},
 		"payments": {Read: read, Pay: &history.Step{Result: "provider-timeout"}},
 	} {
-		e := NewEvidence(Setup{Load: true})
+		e := &Evidence{FaultNS: NoFault, Load: true}
 		op.Acquire.Result = history.Granted
 		if e.Ops = []history.Op{op}; Trial(e).Inconclusive == "" {
 			t.Errorf("a trial whose %s timed out is conclusive", name)

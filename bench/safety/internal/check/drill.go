@@ -10,6 +10,7 @@ import (
 
 	"lockcost/bench/safety/history"
 	"lockcost/results"
+	"lockcost/results/hlog"
 )
 
 // Tally checks the contests of one path in a drill. Every contest has an order of its own,
@@ -128,8 +129,8 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 		}
 	}
 	h := history.History{Header: DrillHeader(d, path), Ops: ops}
-	p.Phases = history.Phases(h)
-	p.Timeline = history.Timeline([]history.History{h}, time.Duration(d.BucketNS))
+	p.Phases = t.phases(h.Header)
+	p.Timeline = h.AddTo(nil, time.Duration(d.BucketNS))
 	for _, s := range t.samples {
 		if s.lost && d.TriggerNS >= 0 && s.returnedNS < d.EndNS {
 			p.Timeline[(s.returnedNS-d.TriggerNS-p.Timeline[0].AtNS)/d.BucketNS].Lost++
@@ -140,6 +141,22 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 		return d.TriggerNS+b.AtNS < d.BucketNS || d.TriggerNS+b.AtNS+d.BucketNS > d.EndNS
 	})
 	return p
+}
+
+// phases returns the latency of the grants, by the phase in which they were requested. There is
+// no coordinated omission: a request never waits for a worker, but expires.
+func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
+	before, after := hlog.NewHistogram(), hlog.NewHistogram()
+	for _, s := range t.samples {
+		switch {
+		case !s.granted:
+		case h.FaultNS < 0 || s.invokedNS < h.FaultNS:
+			before.Record(s.returnedNS - s.invokedNS)
+		case s.invokedNS >= h.RecoveryNS:
+			after.Record(s.returnedNS - s.invokedNS)
+		}
+	}
+	return map[results.Phase]results.Span{results.Before: before.Span(), results.After: after.Span()}
 }
 
 // heldAt reports whether the old primary of a change had the lock when it was last seen.

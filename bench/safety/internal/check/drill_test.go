@@ -23,10 +23,14 @@ func TestTally_OnlyFailedShardCounts(t *testing.T) {
 		}
 	}
 	p := tally.Result(&results.Drill{
-		TriggerNS: 100, EndNS: 1000, BucketNS: 100, Changes: []results.PrimaryChange{{Shard: 1, LastSeenNS: 195}},
+		TriggerNS: 100, RecoveredNS: 600, EndNS: 1000, BucketNS: 100,
+		Changes: []results.PrimaryChange{{Shard: 1, LastSeenNS: 195}},
 	}, "setnx")
 	if p.AtRisk != 5 || p.OutageNS != 300 || !p.OrphansExpired {
 		t.Errorf("got %d at risk, outage %d, orphans expired %v; want 5, 300, true", p.AtRisk, p.OutageNS, p.OrphansExpired)
+	}
+	if before, after := p.Phases[results.Before].Count, p.Phases[results.After].Count; before != 20 || after != 80 {
+		t.Errorf("got %d grants before the trigger and %d after the recovery, want 20 and 80", before, after)
 	}
 }
 

@@ -62,19 +62,6 @@ func (c *Client) GrantedSince(ns int64) bool {
 	return c.latest > ns
 }
 
-func (c *Client) now() int64 { return c.Clock.Now() }
-
-// Do runs the job of an order, whose payment takes latency.
-func (c *Client) Do(ctx context.Context, order int64, latency time.Duration) history.Op {
-	o := &observer{client: c, Op: c.newOp(order), latency: latency, at: func(Point) bool { return true }}
-	o.run(ctx)
-	return o.Op
-}
-
-func (c *Client) newOp(order int64) history.Op {
-	return history.Op{Client: c.Name, Order: order, TTLNS: int64(c.GuaranteedTTL)}
-}
-
 func (c *Client) granted(op history.Op) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

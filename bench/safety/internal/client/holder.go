@@ -70,16 +70,8 @@ func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
 	return ops, err
 }
 
-// Pause sends SIGSTOP to the holder's process group, which includes its lock library.
-func (h *Holder) Pause() error { return h.signal(syscall.SIGSTOP) }
-
-// Resume resumes a paused holder.
-func (h *Holder) Resume() error { return h.signal(syscall.SIGCONT) }
-
-// Kill sends SIGKILL to the holder's process group.
-func (h *Holder) Kill() error { return h.signal(syscall.SIGKILL) }
-
-func (h *Holder) signal(s syscall.Signal) error {
+// Signal sends a signal to the holder's process group, which includes its lock library.
+func (h *Holder) Signal(s syscall.Signal) error {
 	if err := syscall.Kill(-h.PID, s); err != nil {
 		return fmt.Errorf("sending the holder %v: %w", s, err)
 	}
@@ -88,9 +80,9 @@ func (h *Holder) signal(s syscall.Signal) error {
 
 // Close terminates the holder, even a paused one.
 func (h *Holder) Close() {
-	_ = h.Resume() // a paused process cannot exit
+	_ = h.Signal(syscall.SIGCONT) // a paused process cannot exit
 	_ = h.Process.Close()
-	_ = h.Kill() // the lock library may have survived
+	_ = h.Signal(syscall.SIGKILL) // the lock library may have survived
 }
 
 func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {

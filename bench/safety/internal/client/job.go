@@ -19,6 +19,17 @@ type Job struct {
 	abandoned bool
 }
 
+// Do runs the job of an order, whose payment takes latency.
+func (c *Client) Do(ctx context.Context, order int64, latency time.Duration) history.Op {
+	o := &observer{client: c, Op: c.newOp(order), latency: latency, at: func(Point) bool { return true }}
+	o.run(ctx)
+	return o.Op
+}
+
+func (c *Client) newOp(order int64) history.Op {
+	return history.Op{Client: c.Name, Order: order, TTLNS: int64(c.GuaranteedTTL)}
+}
+
 // Acquire starts the job of an order, and suspends it once it has the lock. Its payment will
 // take latency.
 func (c *Client) Acquire(ctx context.Context, order int64, latency time.Duration) *Job {

@@ -57,12 +57,11 @@ func (o *observer) run(ctx context.Context) {
 
 func (o *observer) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	c := o.client
-	invoked := c.now()
+	invoked := c.Clock.Now()
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	lease, err := c.Locker.TryLock(ctx, key, ttl)
-	o.Op.IntendedNS = invoked
-	o.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.now(), Result: acquireResult(err)}
+	o.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.Clock.Now(), Result: acquireResult(err)}
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +70,7 @@ func (o *observer) TryLock(ctx context.Context, key string, ttl time.Duration) (
 		o.Op.TTLNS = int64(d)
 	}
 	if alive := lease.Alive(); alive != nil {
-		o.stopWatching = context.AfterFunc(alive, func() { o.notified.CompareAndSwap(0, c.now()) })
+		o.stopWatching = context.AfterFunc(alive, func() { o.notified.CompareAndSwap(0, c.Clock.Now()) })
 	}
 	c.granted(o.Op)
 	return o, nil
@@ -127,9 +126,9 @@ func (o *observer) Unlock(ctx context.Context) error {
 	if o.stopWatching != nil {
 		o.stopWatching()
 	}
-	step := &history.Step{InvokedNS: o.client.now(), Result: history.Released}
+	step := &history.Step{InvokedNS: o.client.Clock.Now(), Result: history.Released}
 	err := o.Lease.Unlock(ctx)
-	step.ReturnedNS = o.client.now()
+	step.ReturnedNS = o.client.Clock.Now()
 	switch {
 	case errors.Is(err, lock.ErrLost):
 		step.Result = history.Lost
@@ -145,7 +144,7 @@ func (o *observer) lost(held context.Context) bool {
 	if !errors.Is(context.Cause(held), lock.ErrLost) {
 		return false
 	}
-	o.notified.CompareAndSwap(0, o.client.now()) // in case the AfterFunc has not run yet
+	o.notified.CompareAndSwap(0, o.client.Clock.Now()) // in case the AfterFunc has not run yet
 	return true
 }
 
@@ -162,7 +161,7 @@ func (o *observer) ledgerStep(held context.Context, do func() (result string, er
 // Lost. If it failed, or a transaction's outcome is unknown, the result is the error's kind.
 func (o *observer) step(held context.Context, kind func(error) string,
 	do func() (string, error)) (*history.Step, error) {
-	now := o.client.now()
+	now := o.client.Clock.Now()
 	if o.lost(held) {
 		return &history.Step{InvokedNS: now, ReturnedNS: now, Result: history.Lost, Skipped: true}, lock.ErrLost
 	}
@@ -181,7 +180,7 @@ func (o *observer) step(held context.Context, kind func(error) string,
 	default:
 		result = kind(err)
 	}
-	return &history.Step{InvokedNS: now, ReturnedNS: o.client.now(), Result: result}, err
+	return &history.Step{InvokedNS: now, ReturnedNS: o.client.Clock.Now(), Result: result}, err
 }
 
 func acquireResult(err error) string {

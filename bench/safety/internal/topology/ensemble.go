@@ -11,7 +11,6 @@ import (
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
-	"lockcost/results"
 	"lockcost/workloads/lock"
 )
 
@@ -26,7 +25,6 @@ var errNoLeader = errors.New("no leader")
 // server is an ensemble that always leads.
 type Ensemble struct {
 	servers *Servers
-	config  Config
 	service *lock.Service
 	access  env.Access
 
@@ -38,9 +36,9 @@ type Ensemble struct {
 	firstEpoch uint64
 }
 
-func openEnsemble(ctx context.Context, servers *Servers, c Config) (Topology, error) {
-	service := c.Path.Service()
-	e := &Ensemble{servers: servers, config: c, service: service, access: servers.stack.Services[service.Name]}
+func openEnsemble(ctx context.Context, servers *Servers) (*Ensemble, error) {
+	service := servers.path.Service()
+	e := &Ensemble{servers: servers, service: service, access: servers.stack.Services[service.Name]}
 	if err := e.AwaitHealthy(ctx, RecoveryTimeout); err != nil {
 		return nil, err
 	}
@@ -141,7 +139,7 @@ func (e *Ensemble) awaitWrite(ctx context.Context) error {
 	return poll.Until(ctx, electionTimeout, func() error {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if err := e.service.Write(ctx, e.access, e.servers.Addr(e.leader), e.config.Prefix); err != nil {
+		if err := e.service.Write(ctx, e.access, e.servers.Addr(e.leader), e.servers.prefix); err != nil {
 			return fmt.Errorf("writing to the leader %s: %w", e.leader, err)
 		}
 		return nil
@@ -152,7 +150,7 @@ func (e *Ensemble) awaitWrite(ctx context.Context) error {
 func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	if e.observed != e.leader {
 		e.Close()
-		observer, err := e.service.Observe(e.access, e.servers.Addr(e.leader), e.config.Prefix)
+		observer, err := e.service.Observe(e.access, e.servers.Addr(e.leader), e.servers.prefix)
 		if err != nil {
 			return nil, fmt.Errorf("connecting to %s: %w", e.leader, err)
 		}
@@ -172,9 +170,6 @@ func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	}
 	return locks, nil
 }
-
-// Blocker implements Topology. Every scenario leaves an ensemble with a majority.
-func (e *Ensemble) Blocker(context.Context) results.Blocker { return results.BlockedByError }
 
 // Close implements Topology.
 func (e *Ensemble) Close() {

@@ -4,157 +4,182 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/primary"
 	"lockcost/env"
-	"lockcost/results"
 	"lockcost/workloads"
 )
 
-// Replicated is a Redis primary whose replicas can be promoted: a Sentinel or a Cluster.
-type Replicated interface {
-	Topology
-	// Probe reports whether one of the nodes accepts a write, and makes it the Leader.
-	Probe(ctx context.Context, nodes []string) bool
-	// AwaitSwitch waits until clients can learn of a new primary, and makes it the Leader.
-	AwaitSwitch(ctx context.Context, timeout time.Duration) error
-	// Switches returns how often another node has become the primary.
-	Switches() int
-	// AwaitAgreement waits until all servers that vote in a failover name the Leader.
-	AwaitAgreement(ctx context.Context) error
-	// AwaitReplicas waits until the Leader has n replicas online.
-	AwaitReplicas(ctx context.Context, n int, timeout time.Duration) error
-}
+// ClusterSlot is the hash slot of all keys in a trial on a cluster. It belongs to the first
+// shard, which the faults hit. Locks on healthy shards would hide its outage.
+const ClusterSlot = 0
 
-// shard implements the part of Replicated that does not depend on who runs the failover.
-type shard struct {
+// Replicated is a Redis primary whose replicas can be promoted: by Sentinels, or by the
+// cluster in which it owns ClusterSlot.
+type Replicated struct {
 	servers  *Servers
-	config   Config
 	redis    env.Redis
 	primary  string
 	observer *primary.Observer
+
+	firstEpoch int64 // of a cluster
+	stop       context.CancelFunc
+	polling    sync.WaitGroup
 }
 
-func openReplicated(ctx context.Context, servers *Servers, c Config) (_ Replicated, err error) {
-	s := &shard{servers: servers, config: c, redis: servers.stack.Redis, primary: servers.Primary()}
-	if c.MinReplicas {
-		if err := s.requireReplicas(ctx); err != nil {
-			return nil, err
-		}
+func openReplicated(ctx context.Context, servers *Servers) (_ *Replicated, err error) {
+	r := &Replicated{servers: servers, redis: servers.stack.Redis, primary: servers.Primary()}
+	if err = r.AwaitHealthy(ctx, SettleTimeout); err == nil && r.redis.IsCluster() {
+		r.firstEpoch, err = r.epoch(ctx)
 	}
-	if c.Path.Synced() {
-		if err := env.AppendFsync(ctx, servers.stack, true); err != nil {
-			return nil, err
-		}
-	}
-	var r Replicated = &Sentinel{s}
-	if s.redis.IsCluster() {
-		r = &Cluster{shard: s}
-	}
-	if err = r.AwaitHealthy(ctx, SettleTimeout); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if s.observer, err = primary.Observe(ctx, s.redis, c.Clock.Start, requestTimeout); err != nil {
+	if r.observer, err = primary.Observe(ctx, r.redis, time.Now(), requestTimeout); err != nil {
 		return nil, err
 	}
-	if cluster, ok := r.(*Cluster); ok {
-		if err := cluster.watch(ctx); err != nil {
-			s.observer.Close()
-			return nil, err
-		}
+	ctx, r.stop = context.WithCancel(ctx)
+	if r.redis.IsCluster() { // it publishes no events
+		r.polling.Go(func() { r.observer.Run(ctx) })
 	}
 	return r, nil
 }
 
-// promoted returns the nodes that have become the primary, oldest first.
-func (s *shard) promoted() (nodes []string) {
-	for _, c := range s.observer.Changes() {
-		if node := s.servers.nodeAt(c.To.Addr); c.Shard == 0 && node != s.servers.nodeAt(c.From.Addr) {
+// Close implements Topology.
+func (r *Replicated) Close() {
+	r.stop()
+	r.polling.Wait()
+	r.observer.Close()
+}
+
+// Leader implements Topology.
+func (r *Replicated) Leader() string { return r.primary }
+
+// Locks returns the locks on the Leader.
+func (r *Replicated) Locks(ctx context.Context) (Locks, error) {
+	return r.servers.Locks(ctx, r.primary)
+}
+
+// Failovers implements Topology. On a cluster it counts the elections in all shards.
+func (r *Replicated) Failovers(ctx context.Context) (int64, error) {
+	if !r.redis.IsCluster() {
+		return r.observer.Attempts(), nil
+	}
+	epoch, err := r.epoch(ctx)
+	return epoch - r.firstEpoch, err
+}
+
+// epoch returns the number that each election in a cluster increments. It asks the last
+// primary, which no scenario breaks.
+func (r *Replicated) epoch(ctx context.Context) (int64, error) {
+	witness := r.servers.nodeAt(r.redis.Shards[len(r.redis.Shards)-1].Primary)
+	text, err := r.servers.Redis(witness).ClusterInfo(ctx).Result()
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseInt(env.ParseInfo(text)["cluster_current_epoch"], 10, 64)
+}
+
+// Promoted returns the nodes that have become the primary, oldest first.
+func (r *Replicated) Promoted() (nodes []string) {
+	for _, c := range r.observer.Changes() {
+		if node := r.servers.nodeAt(c.To.Addr); c.Shard == 0 && node != r.servers.nodeAt(c.From.Addr) {
 			nodes = append(nodes, node)
 		}
 	}
 	return nodes
 }
 
-// Switches implements Replicated.
-func (s *shard) Switches() int { return len(s.promoted()) }
-
-// AwaitSwitch implements Replicated.
-func (s *shard) AwaitSwitch(ctx context.Context, timeout time.Duration) error {
+// AwaitSwitch waits until clients can learn of a new primary, and makes it the Leader.
+func (r *Replicated) AwaitSwitch(ctx context.Context, timeout time.Duration) error {
 	return poll.Until(ctx, timeout, func() error {
-		if nodes := s.promoted(); nodes != nil {
-			s.primary = nodes[0]
+		if nodes := r.Promoted(); nodes != nil {
+			r.primary = nodes[0]
 			return nil
-		}
-		if events := s.observer.Events(); events != nil {
-			return fmt.Errorf("the last event of Sentinel was %s", events[len(events)-1])
 		}
 		return errors.New("the primary has not changed")
 	})
 }
 
-// requireReplicas applies Config.MinReplicas so that it survives a restart.
-func (s *shard) requireReplicas(ctx context.Context) error {
-	for _, node := range s.servers.Of(workloads.Redis) {
-		c := s.servers.Redis(node)
-		for _, name := range []string{"min-replicas-max-lag", "min-replicas-to-write"} {
-			if err := c.ConfigSet(ctx, name, "1").Err(); err != nil {
-				return fmt.Errorf("%s of %s: %w", name, node, err)
-			}
+// Probe reports whether one of the nodes accepts a write, and makes it the Leader.
+func (r *Replicated) Probe(ctx context.Context, nodes []string) bool {
+	for _, node := range nodes {
+		if r.servers.write(ctx, node) == nil {
+			r.primary = node
+			return true
 		}
-		if err := c.ConfigRewrite(ctx).Err(); err != nil {
-			return fmt.Errorf("CONFIG REWRITE on %s: %w", node, err)
+	}
+	return false
+}
+
+// Alone reports whether the Leader is the only node that is up. One that is not yet its
+// replica will be reconfigured without an operator.
+func (r *Replicated) Alone(ctx context.Context) bool {
+	return !slices.ContainsFunc(r.servers.Of(workloads.Redis), func(node string) bool {
+		return node != r.primary && r.servers.Redis(node).Ping(ctx).Err() == nil
+	})
+}
+
+// AwaitHealthy implements Topology.
+func (r *Replicated) AwaitHealthy(ctx context.Context, timeout time.Duration) error {
+	if err := r.AwaitReplicas(ctx, len(r.redis.Replicas), timeout); err != nil {
+		return err
+	}
+	return r.AwaitAgreement(ctx)
+}
+
+// AwaitReplicas waits until the Leader has n replicas online.
+func (r *Replicated) AwaitReplicas(ctx context.Context, n int, timeout time.Duration) error {
+	return poll.Until(ctx, timeout, func() error {
+		info, err := r.servers.Replication(ctx, r.primary)
+		if online := env.OnlineReplicas(info); err == nil && online < n {
+			return fmt.Errorf("%d of %d replicas are online", online, n)
+		}
+		return err
+	})
+}
+
+// AwaitAgreement waits until all servers that vote in a failover name the Leader.
+func (r *Replicated) AwaitAgreement(ctx context.Context) error {
+	if r.redis.IsCluster() {
+		return poll.Until(ctx, SettleTimeout, func() error { return r.checkCluster(ctx) })
+	}
+	for _, addr := range r.redis.Sentinels {
+		c := redis.NewSentinelClient(r.redis.SentinelOptions(addr))
+		err := poll.Until(ctx, SettleTimeout, func() error {
+			at, err := c.GetMasterAddrByName(ctx, r.redis.MasterName).Result()
+			if err != nil {
+				return err
+			}
+			if reported := r.servers.nodeAt(net.JoinHostPort(at[0], at[1])); reported != r.primary {
+				return fmt.Errorf("reports %s as the primary, want %s", reported, r.primary)
+			}
+			return nil
+		})
+		_ = c.Close()
+		if err != nil {
+			return fmt.Errorf("the Sentinel on %s: %w", addr, err)
 		}
 	}
 	return nil
 }
 
-// Leader implements Topology.
-func (s *shard) Leader() string { return s.primary }
-
-// Locks returns the locks on the current primary.
-func (s *shard) Locks(ctx context.Context) (Locks, error) {
-	return s.servers.redisLocks(ctx, s.primary, s.config)
-}
-
-// Blocker implements Topology. A node that is up but not yet a replica does not
-// count as missing, because it is reconfigured without an operator.
-func (s *shard) Blocker(ctx context.Context) results.Blocker {
-	if !s.config.Path.Replicated() && !s.config.MinReplicas {
-		return results.BlockedByError
-	}
-	for _, node := range s.servers.Of(workloads.Redis) {
-		if node != s.primary && s.servers.Redis(node).Ping(ctx).Err() == nil {
-			return results.BlockedByError
+// checkCluster checks that the other primaries assign ClusterSlot to the Leader, and that it serves.
+func (r *Replicated) checkCluster(ctx context.Context) error {
+	leads := func(s env.Shard) bool { return s.Owns(ClusterSlot) && r.servers.nodeAt(s.Primary) == r.primary }
+	for _, other := range r.redis.Shards[1:] {
+		node := r.servers.nodeAt(other.Primary)
+		if shards, err := env.ReadShards(ctx, r.servers.Redis(node)); !slices.ContainsFunc(shards, leads) {
+			return errors.Join(fmt.Errorf("%s does not assign the slot to %s", node, r.primary), err)
 		}
 	}
-	return results.BlockedByNoReplica
-}
-
-// AwaitReplicas waits until the primary reports n replicas as online.
-func (s *shard) AwaitReplicas(ctx context.Context, n int, timeout time.Duration) error {
-	return poll.Until(ctx, timeout, func() error {
-		info, err := s.servers.Info(ctx, s.primary, "replication")
-		if err != nil {
-			return err
-		}
-		if online := env.OnlineReplicas(info); online < n {
-			return fmt.Errorf("%d of %d replicas are online", online, n)
-		}
-		return nil
-	})
-}
-
-// Probe reports whether one of the nodes accepts a write. That node is the primary
-// from then on.
-func (s *shard) Probe(ctx context.Context, nodes []string) bool {
-	for _, node := range nodes {
-		if s.servers.Redis(node).Set(ctx, s.config.Prefix+"probe", 1, time.Second).Err() == nil {
-			s.primary = node
-			return true
-		}
-	}
-	return false
+	return env.CheckClusterState(ctx, r.servers.Redis(r.primary))
 }

@@ -3,6 +3,7 @@ package topology
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -12,16 +13,40 @@ import (
 	"lockcost/workloads/lock"
 )
 
+const (
+	// SettleTimeout is how long running servers may take to answer or agree.
+	SettleTimeout = 5 * time.Second
+	// RecoveryTimeout is how long servers may take to start or rejoin. ZooKeeper
+	// needs seconds.
+	RecoveryTimeout = 20 * time.Second
+)
+
+// Locks is the set of orders that have a lock.
+type Locks map[int64]bool
+
+// Missing returns the orders that have no lock.
+func (l Locks) Missing(orders []int64) (missing []int64) {
+	for _, order := range orders {
+		if !l[order] {
+			missing = append(missing, order)
+		}
+	}
+	return missing
+}
+
 // Servers finds the nodes of a stack by name, and has an administrative
 // connection to each Redis. It is not safe for concurrent use.
 type Servers struct {
 	stack  *env.Stack
+	path   workloads.Path
+	prefix string
 	admins map[string]*redis.Client
 }
 
-// NewServers returns the servers of a running stack.
-func NewServers(stack *env.Stack) *Servers {
-	return &Servers{stack: stack, admins: map[string]*redis.Client{}}
+// NewServers returns the servers of a running stack, on which a path takes its locks under
+// a key prefix.
+func NewServers(stack *env.Stack, path workloads.Path, prefix string) *Servers {
+	return &Servers{stack: stack, path: path, prefix: prefix, admins: map[string]*redis.Client{}}
 }
 
 // Of names the nodes of a lock service, without Sentinels. On a cluster these are the nodes
@@ -70,19 +95,24 @@ func (s *Servers) Redis(node string) *redis.Client {
 	return s.admins[node]
 }
 
-// Info returns one section of a node's INFO.
-func (s *Servers) Info(ctx context.Context, node, section string) (map[string]string, error) {
-	text, err := s.Redis(node).Info(ctx, section).Result()
+// Replication returns the replication section of a node's INFO.
+func (s *Servers) Replication(ctx context.Context, node string) (map[string]string, error) {
+	text, err := s.Redis(node).Info(ctx, "replication").Result()
 	if err != nil {
 		return nil, fmt.Errorf("INFO of %s: %w", node, err)
 	}
 	return env.ParseInfo(text), nil
 }
 
-// redisLocks returns the locks on one Redis node.
-func (s *Servers) redisLocks(ctx context.Context, node string, c Config) (Locks, error) {
+// write returns an error unless a Redis node accepts a write.
+func (s *Servers) write(ctx context.Context, node string) error {
+	return s.Redis(node).Set(ctx, s.prefix+"probe", 1, time.Second).Err()
+}
+
+// Locks returns the locks on one Redis node.
+func (s *Servers) Locks(ctx context.Context, node string) (Locks, error) {
 	locks := Locks{}
-	keys := s.Redis(node).Scan(ctx, 0, c.Path.StoredKey(c.Prefix, client.KeyPattern(c.Prefix)), 10_000).Iterator()
+	keys := s.Redis(node).Scan(ctx, 0, s.path.StoredKey(s.prefix, client.KeyPattern(s.prefix)), 10_000).Iterator()
 	for keys.Next(ctx) {
 		if order, ok := client.ParseOrder(keys.Val()); ok {
 			locks[order] = true

@@ -7,10 +7,10 @@ package topology
 
 import (
 	"context"
+	"fmt"
 	"time"
 
-	"lockcost/bench/safety/history"
-	"lockcost/results"
+	"lockcost/bench/internal/poll"
 	"lockcost/workloads"
 )
 
@@ -24,65 +24,62 @@ type Topology interface {
 	Failovers(ctx context.Context) (int64, error)
 	// Locks returns the locks that the service has.
 	Locks(ctx context.Context) (Locks, error)
-	// Blocker explains why acquisitions fail now.
-	Blocker(ctx context.Context) results.Blocker
 	Close()
 }
 
-// Locks is the set of orders that have a lock.
-type Locks map[int64]bool
+// Open waits until the path's lock service is healthy.
+func Open(ctx context.Context, servers *Servers) (Topology, error) {
+	var t Topology
+	var err error
+	switch service := servers.path.Service(); service {
+	case nil:
+		return independent{servers: servers}, nil
+	case workloads.RedlockNodes:
+		t = independent{servers, servers.Of(service)}
+		err = t.AwaitHealthy(ctx, SettleTimeout)
+	case workloads.Redis:
+		t, err = openReplicated(ctx, servers)
+	default:
+		t, err = openEnsemble(ctx, servers)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t, nil
+}
 
-// Missing returns the orders that have no lock.
-func (l Locks) Missing(orders []int64) (missing []int64) {
-	for _, order := range orders {
-		if !l[order] {
-			missing = append(missing, order)
+// independent is a set of Redis nodes that never fail over: those of Redlock, or none for a
+// path without a lock service.
+type independent struct {
+	servers *Servers
+	nodes   []string
+}
+
+func (independent) Leader() string                           { return "" }
+func (independent) Failovers(context.Context) (int64, error) { return 0, nil }
+func (independent) Close()                                   {}
+
+// AwaitHealthy waits until every node accepts writes.
+func (r independent) AwaitHealthy(ctx context.Context, timeout time.Duration) error {
+	for _, node := range r.nodes {
+		if err := poll.Until(ctx, timeout, func() error { return r.servers.write(ctx, node) }); err != nil {
+			return fmt.Errorf("%s does not accept writes: %w", node, err)
 		}
 	}
-	return missing
+	return nil
 }
 
-// Config describes the locks to observe.
-type Config struct {
-	Path   workloads.Path
-	Prefix string // of all keys
-	Clock  history.Clock
-	// MinReplicas makes a Redis primary reject writes unless a replica lags by at most a second.
-	MinReplicas bool
-}
-
-const (
-	// SettleTimeout is how long running servers may take to answer or agree.
-	SettleTimeout = 5 * time.Second
-	// RecoveryTimeout is how long servers may take to start or rejoin. ZooKeeper
-	// needs seconds.
-	RecoveryTimeout = 20 * time.Second
-)
-
-// Open configures the path's lock service and waits until it is healthy.
-func Open(ctx context.Context, servers *Servers, c Config) (Topology, error) {
-	switch c.Path.Service() {
-	case nil:
-		return none{}, nil
-	case workloads.Redis:
-		return openReplicated(ctx, servers, c)
-	case workloads.RedlockNodes:
-		r := &Redlock{servers: servers, config: c}
-		return r, r.AwaitHealthy(ctx, SettleTimeout)
+// Locks returns the locks that a majority has. A node that does not answer has none.
+func (r independent) Locks(ctx context.Context) (Locks, error) {
+	copies := map[int64]int{}
+	all := Locks{}
+	for _, node := range r.nodes {
+		locks, _ := r.servers.Locks(ctx, node)
+		for order := range locks {
+			if copies[order]++; copies[order] > len(r.nodes)/2 {
+				all[order] = true
+			}
+		}
 	}
-	return openEnsemble(ctx, servers, c)
+	return all, context.Cause(ctx)
 }
-
-// leaderless implements the methods of a Topology that never fails over.
-type leaderless struct{}
-
-func (leaderless) Leader() string                           { return "" }
-func (leaderless) Failovers(context.Context) (int64, error) { return 0, nil }
-func (leaderless) Blocker(context.Context) results.Blocker  { return results.BlockedByError }
-func (leaderless) Close()                                   {}
-
-// none is the topology of a path without a lock service.
-type none struct{ leaderless }
-
-func (none) AwaitHealthy(context.Context, time.Duration) error { return nil }
-func (none) Locks(context.Context) (Locks, error)              { return nil, nil }

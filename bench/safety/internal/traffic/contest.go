@@ -31,24 +31,14 @@ func (t *Traffic) RunContests(ctx context.Context, c Contests) (expired int64, e
 	defer abort()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(maxDrain+2*o.Timeout+ledgerTimeout, abort) })()
 
-	schedule := Schedule{Rate: c.Rate}
 	plan := load.Plan{
-		Rate: c.Rate, Start: time.Now(), Duration: schedule.start(t.config.Orders), Workers: c.Workers,
-		Timeout: o.Timeout, Sleep: true, NoStallDetection: true,
+		Rate: c.Rate, Duration: time.Duration(float64(t.config.Orders) / c.Rate * float64(time.Second)),
+		Workers: c.Workers, Timeout: o.Timeout, Start: time.Now(), Sleep: true, NoStallDetection: true,
 	}
-	recording, err := load.Run(ctx, plan, load.Operation(func(_ context.Context, op *load.Op) error {
-		contest := t.contest(jobs, op.Slot, c.Hold, func(d time.Duration) bool { return hold(ctx, d) })
-		contest[0].IntendedNS = int64(plan.Start.Sub(o.Clock.Start) + schedule.start(op.Slot))
-		c.Record(contest)
+	return run(ctx, plan, func(_ context.Context, op *load.Op) error {
+		c.Record(t.contest(jobs, op.Slot, c.Hold, func(d time.Duration) bool { return hold(ctx, d) }))
 		return nil
-	}).Job)
-	if recording == nil {
-		return 0, err
-	}
-	if err == nil && !recording.Interrupted {
-		err = ErrExhausted
-	}
-	return recording.Expired, err
+	})
 }
 
 // maxDrain is how long a holder may keep its lock after the load was stopped.

@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lockcost/bench/load"
-	"lockcost/bench/safety/history"
 )
 
 // maxDuration limits a load, because its orders are created in advance.
@@ -31,9 +30,6 @@ type Schedule struct {
 
 // Orders returns how many orders the load can use.
 func (s Schedule) Orders() int64 { return int64(s.Rate*maxDuration.Seconds()) + 2 }
-
-// slotRate returns the requests per second of both clients together.
-func (s Schedule) slotRate() float64 { return 2 * s.Rate }
 
 // request is one slot of a schedule.
 type request struct {
@@ -59,21 +55,15 @@ func (s Schedule) request(slot int64) (r request, ok bool) {
 	return r, earlier >= 0
 }
 
-// start returns the intended start time of a slot, from the start of the load.
-func (s Schedule) start(slot int64) time.Duration {
-	return time.Duration(float64(slot) / s.slotRate() * float64(time.Second))
-}
-
 // StartLoad runs the schedule until stop is called. stop waits for the jobs in
 // progress, and returns how many requests could not start in time. A precise load
 // spends CPU time on starting each request punctually.
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
-		Rate: s.slotRate(), Duration: maxDuration, Workers: 8192,
+		Rate: 2 * s.Rate, Duration: maxDuration, Workers: 8192, // two requests for each order
 		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
-	var ops history.Recorder
-	operation := func(ctx context.Context, o *load.Op) error {
+	return start(ctx, plan, func(ctx context.Context, o *load.Op) error {
 		r, ok := s.request(o.Slot)
 		if !ok {
 			return nil
@@ -82,40 +72,35 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 		if r.first {
 			latency = s.Hold
 		}
-		op := t.Clients[r.client].Do(ctx, t.config.FirstOrder+r.order, latency)
-		op.IntendedNS = int64(s.start(o.Slot))
-		ops.Add(op)
+		t.recorder.Add(t.Clients[r.client].Do(ctx, t.config.FirstOrder+r.order, latency))
 		return nil
-	}
-	stopLoad := start(ctx, plan, operation)
+	})
+}
+
+// start runs a load in the background until stop is called.
+func start(ctx context.Context, plan load.Plan, operation load.Operation) (stop func() (expired int64, err error)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var expired int64
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		expired, err = run(ctx, plan, operation)
+		return err
+	})
 	return func() (int64, error) {
-		recording, err := stopLoad()
-		if recording == nil {
-			return 0, err
-		}
-		for _, op := range ops.Ops() {
-			op.IntendedNS += int64(recording.WindowStart.Sub(t.config.Options.Clock.Start))
-			t.recorder.Add(op)
-		}
-		return recording.Expired, err
+		cancel()
+		err := g.Wait()
+		return expired, err
 	}
 }
 
-// start runs a load in the background. stop returns ErrExhausted if it has ended by itself.
-func start(ctx context.Context, plan load.Plan, operation load.Operation) (stop func() (*load.Recording, error)) {
-	ctx, cancel := context.WithCancel(ctx)
-	var recording *load.Recording
-	var g errgroup.Group
-	g.Go(func() (err error) {
-		recording, err = load.Run(ctx, plan, operation.Job)
-		return err
-	})
-	return func() (*load.Recording, error) {
-		cancel()
-		err := g.Wait()
-		if err == nil && !recording.Interrupted {
-			err = ErrExhausted
-		}
-		return recording, err
+// run runs a load until ctx ends, and returns how many operations could not start in time.
+func run(ctx context.Context, plan load.Plan, operation load.Operation) (expired int64, err error) {
+	recording, err := load.Run(ctx, plan, operation.Job)
+	if recording == nil {
+		return 0, err
 	}
+	if err == nil && !recording.Interrupted {
+		err = ErrExhausted
+	}
+	return recording.Expired, err
 }

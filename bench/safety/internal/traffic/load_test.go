@@ -26,7 +26,7 @@ func TestSchedule_TwoRequestsPerOrder(t *testing.T) {
 			if _, twice := seen[a.order]; twice {
 				t.Fatalf("rate %v: order %d has two first or two second requests", rate, a.order)
 			}
-			seen[a.order] = attempt{a.client, c.start(slot)}
+			seen[a.order] = attempt{a.client, time.Duration(float64(slot) / (2 * rate) * float64(time.Second))}
 		}
 		for order, s := range second {
 			f, ok := first[order]

@@ -69,11 +69,7 @@ func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (ex
 	})
 	return func() (int64, error) {
 		defer orders.Wait()
-		recording, err := stopLoad()
-		if recording == nil {
-			return 0, err
-		}
-		return recording.Expired, err
+		return stopLoad()
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"lockcost/bench/internal/poll"
@@ -64,29 +65,25 @@ func (t *Traffic) HoldInProcess(ctx context.Context, until client.Point) (*Takeo
 
 // KillProcess kills the holder's process, whose jobs stay unfinished.
 func (o *Takeover) KillProcess() error {
-	for _, op := range o.begun {
-		o.traffic.recorder.Add(op)
-	}
-	return o.Process.Kill()
+	o.traffic.recorder.Add(o.begun...)
+	return o.Process.Signal(syscall.SIGKILL)
 }
 
 // FinishProcess makes the holder's process do the rest of its jobs.
 func (o *Takeover) FinishProcess(ctx context.Context) error {
 	ops, err := o.Process.Finish(ctx)
-	for _, op := range ops {
-		o.traffic.recorder.Add(op)
-	}
+	o.traffic.recorder.Add(ops...)
 	return err
 }
 
-// StartCharges makes the holder run some of its Jobs up to the release, in the background.
-func (o *Takeover) StartCharges(jobs []*client.Job) {
+// ResumeJobs makes the holder run some of its Jobs up to the release, in the background.
+func (o *Takeover) ResumeJobs(jobs []*client.Job) {
 	for _, j := range jobs {
 		o.traffic.background.Go(func() { j.RunTo(client.AfterWrite) })
 	}
 }
 
-// Release waits for all charges, and releases the locks of the holder's Jobs.
+// Release waits for the resumed jobs, and releases the locks of the holder's Jobs.
 func (o *Takeover) Release(ctx context.Context) {
 	o.traffic.Wait()
 	ctx, cancel := context.WithTimeout(ctx, o.traffic.config.Options.Timeout)
