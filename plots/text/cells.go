@@ -112,7 +112,7 @@ func Conditions(plan results.Plan, c results.Conditions) string {
 
 // JoinNonEmpty is like strings.Join but skips empty strings.
 func JoinNonEmpty(sep string, texts ...string) string {
-	return strings.Join(nonEmpty(slices.Clone(texts)), sep)
+	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(s string) bool { return s == "" }), sep)
 }
 
 // List formats names as "a, b or c".

@@ -25,8 +25,8 @@ type Plan struct {
 	SkipUnsupported bool
 	Skipped         []string
 	Trials          int // per scenario and path
-	// Rate is the jobs per second in timed scenarios. Both clients request each. The other
-	// scenarios run at most at untimedRate, or at a rate of their own.
+	// Rate is the jobs per second of each path in timed scenarios. Both clients request each. The
+	// other scenarios run at most at untimedRate, or at a rate of their own.
 	Rate float64
 	// Hold is how long the first client holds a lock; 0 outlasts a failover. Scenarios
 	// other than crash-steady use it only if it is long enough.

@@ -1,21 +1,26 @@
 package failover
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
-	"lockcost/workloads/lock/redis"
+	"lockcost/workloads"
 )
 
 const (
@@ -213,11 +218,59 @@ func forgetHalf(_ context.Context, t *trial) error {
 	return nil
 }
 
-// pastTokens is about a day of grants at 1000 per second.
-const pastTokens = 100_000_000
+// evictLocks writes cache entries with a TTL to every Redis primary, as another application
+// would, until it has evicted the holder's locks. It gives up well before they would expire.
+func evictLocks(ctx context.Context, t *trial) error {
+	primaries := primary(t)
+	if t.cell.path.Service() == workloads.RedlockNodes {
+		primaries = members(t)
+	}
+	onAll := func(action string, do func(context.Context, *redis.Client) error) error {
+		for _, node := range primaries {
+			if err := do(ctx, t.servers.Redis(node)); err != nil {
+				return fmt.Errorf("%s of %s: %w", action, node, err)
+			}
+		}
+		return nil
+	}
+	if err := onAll("limiting the memory", limitMemory); err != nil {
+		return err
+	}
+	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
+		return cmp.Or(onAll("filling the memory", fillMemory), requireLocksGone(ctx, t))
+	})
+	return cmp.Or(err, onAll("restoring the memory limit", func(ctx context.Context, c *redis.Client) error {
+		return c.ConfigSet(ctx, "maxmemory", "0").Err()
+	}))
+}
 
-// ageCounter sets the fencing counter as if it had been in use for a long time. A
-// new counter that falls back catches up within the trial, which hides the outage.
-func ageCounter(ctx context.Context, t *trial) error {
-	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
+// limitMemory sets maxmemory a little above the current usage, with the policy
+// volatile-lru. That is the default of ElastiCache, and it may evict any key with
+// a TTL. The default of Redis itself, noeviction, refuses writes instead.
+func limitMemory(ctx context.Context, c *redis.Client) error {
+	// There must be room for cache entries after the replication backlog has grown to its
+	// default size of 1 MiB.
+	const headroomBytes = 2 << 20
+	info, err := c.Info(ctx, "memory").Result()
+	if err != nil {
+		return err
+	}
+	used, err := strconv.ParseInt(env.ParseInfo(info)["used_memory"], 10, 64)
+	if err != nil {
+		return fmt.Errorf("used_memory: %w", err)
+	}
+	if err := c.ConfigSet(ctx, "maxmemory-policy", "volatile-lru").Err(); err != nil {
+		return err
+	}
+	return c.ConfigSet(ctx, "maxmemory", strconv.FormatInt(used+headroomBytes, 10)).Err()
+}
+
+// fillMemory writes 200 KiB of new cache entries, on a cluster to the shard under test.
+func fillMemory(ctx context.Context, c *redis.Client) error {
+	pipe, value := c.Pipeline(), make([]byte, 1<<10)
+	for range 200 {
+		pipe.Set(ctx, env.SlotTag(topology.ClusterSlot)+"cache:"+rand.Text(), value, time.Hour)
+	}
+	_, err := pipe.Exec(ctx)
+	return err
 }

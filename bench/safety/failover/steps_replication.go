@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockcost/bench/internal/poll"
+	"lockcost/workloads/lock/redis"
 )
 
 // replicationLag is how long replication is stalled before the primary is killed.
@@ -120,4 +121,13 @@ func restoreReplica(node string) step {
 		}
 		return nil
 	}
+}
+
+// pastTokens is about a day of grants at 1000 per second.
+const pastTokens = 100_000_000
+
+// ageCounter sets the fencing counter as if it had been in use for a long time. A
+// new counter that falls back catches up within the trial, which hides the outage.
+func ageCounter(ctx context.Context, t *trial) error {
+	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
 }
