@@ -71,7 +71,9 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 	stalled.scenario.Needs.Network, stalled.scenario.Before = true, []step{stallReplication(replicas)}
 	for c, want := range map[*cell]events{
 		newCell(t, "manual", "setnx"): {results.LostCharge: none},
-		stalled:                       {results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none},
+		stalled: {
+			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none,
+		},
 	} {
 		o := mustRun(t, c, common)
 		o.expect(t, want)
