@@ -2,6 +2,7 @@ package failover
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"lockcost/bench/safety/internal/check"
@@ -10,6 +11,7 @@ import (
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
+	"lockcost/workloads/lock"
 )
 
 // cell is one scenario for one path. Its trials are repeated.
@@ -47,7 +49,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 		s.Needs.Rate = 0
 	}
 	if s.Needs.Replicas > p.Replicas && path.Service() == workloads.Redis {
-		s.Class, s.Core = "", false
+		s.Class = ""
 	}
 	if p.cluster() && s.Needs.NoLoad {
 		s.Needs.DownAfter = stableNodeTimeout
@@ -86,10 +88,11 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 }
 
-// setup describes the cell to the checker.
-func (c *cell) setup() check.Setup {
+// evidence returns the evidence of a trial that is about to begin.
+func (c *cell) evidence() *check.Evidence {
 	s := c.scenario
-	return check.Setup{
+	return &check.Evidence{
+		FaultNS:   check.NoFault,
 		Locks:     c.path.Service() != nil,
 		Load:      !s.Needs.NoLoad,
 		Hold:      c.load.Hold,
@@ -251,30 +254,17 @@ func (c *cell) weight() int {
 
 // entry returns the cell's entry in the record, without trials.
 func (c *cell) entry() results.Scenario {
-	spec := c.spec()
 	e := results.Scenario{
-		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
-		Class: c.scenario.Class, Core: c.scenario.Core,
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary, Class: c.scenario.Class,
 		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
-		TTLNS:        int64(c.ttl()),
-		ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
+		TTLNS: int64(c.ttl()), ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
 		Runs: []results.Trial{},
 	}
-	service := c.path.Service()
-	if service != nil {
-		e.Service = service.Name
-	}
-	switch service {
-	case nil:
-	case workloads.Redis:
-		e.Nodes, e.Replicas, e.DownAfterNS = 1+spec.Replicas, spec.Replicas, int64(c.downAfter)
-	case workloads.RedlockNodes:
-		e.Nodes = spec.RedlockNodes
-	default:
-		e.Nodes = spec.Services[service.Service]
+	if c.path.Service() == workloads.Redis {
+		e.Replicas, e.DownAfterNS = c.spec().Replicas, int64(c.downAfter)
 	}
 	if !c.scenario.Needs.NoLoad {
-		e.RatePerS, e.HoldNS, e.SecondClientDelayNS = c.load.Rate, int64(c.load.Hold), int64(c.load.Second)
+		e.RatePerS, e.HoldNS = c.load.Rate, int64(c.load.Hold)
 	}
 	return e
 }
@@ -323,4 +313,40 @@ func (c *cell) hashTag() string {
 		return ""
 	}
 	return env.SlotTag(topology.ClusterSlot)
+}
+
+// coverage returns the scenarios that test a path against each fault class.
+func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Coverage {
+	scenarios := Core(p.Topology, []workloads.Path{path})
+	all := map[results.FaultClass]results.Coverage{}
+	for _, class := range results.FaultClasses {
+		c := results.Coverage{NotApplicable: p.notApplicable(class, path.Service())}
+		for _, s := range scenarios {
+			if s = p.cell(s, path).scenario; s.Class == class {
+				c.Scenarios = append(c.Scenarios, s.Label())
+			}
+		}
+		all[class] = c
+	}
+	return all
+}
+
+// notApplicable returns why a class of faults cannot happen to a lock service, or
+// "" if it can. The lack of a scenario is no such reason: that is "not tested".
+func (p Plan) notApplicable(class results.FaultClass, service *lock.Service) string {
+	is := func(classes ...results.FaultClass) bool { return slices.Contains(classes, class) }
+	replicated := is(results.ClassCrash, results.ClassIsolation, results.ClassPlannedFailover, results.ClassDoubleCrash)
+	switch {
+	case service == nil && (replicated || is(results.ClassRestart, results.ClassEviction)):
+		return "there is no lock service"
+	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
+		return "only Redis evicts keys"
+	case is(results.ClassPlannedFailover) && service == workloads.RedlockNodes:
+		return "Redlock has no primary"
+	case is(results.ClassDoubleCrash) && service == workloads.Redis && p.Replicas < 2:
+		return "with one replica, no server would be left"
+	case replicated && slices.Contains(singleServers, service):
+		return "there is one server and no replica"
+	}
+	return ""
 }

@@ -1,22 +1,26 @@
 package failover
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
-	"lockcost/bench/safety/internal/fault"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
 	"lockcost/workloads"
-	"lockcost/workloads/lock/redis"
 )
 
 const (
@@ -69,23 +73,25 @@ func noLocksError(ops []history.Op) error {
 	return inconclusive("the holder was granted no lock: %s", strings.Join(ended, ", "))
 }
 
-func pauseHolder(_ context.Context, t *trial) error { return t.takeover.Process.Pause() }
+func pauseHolder(_ context.Context, t *trial) error {
+	return t.takeover.Process.Signal(syscall.SIGSTOP)
+}
 
 func killHolder(_ context.Context, t *trial) error { return t.takeover.KillProcess() }
 
 func resumeHolder(ctx context.Context, t *trial) error {
-	if err := t.takeover.Process.Resume(); err != nil {
+	if err := t.takeover.Process.Signal(syscall.SIGCONT); err != nil {
 		return err
 	}
 	return t.takeover.FinishProcess(ctx)
 }
 
-func startJobs(_ context.Context, t *trial) error {
-	t.takeover.StartCharges(t.takeover.Jobs)
+func resumeJobs(_ context.Context, t *trial) error {
+	t.takeover.ResumeJobs(t.takeover.Jobs)
 	return nil
 }
 
-var chargeOrders = sequence(startJobs, awaitJobs)
+var chargeOrders = sequence(resumeJobs, awaitJobs)
 
 // awaitPayments waits until the provider's log has all of the holder's orders.
 func awaitPayments(ctx context.Context, t *trial) error {
@@ -163,17 +169,14 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 // first statement lets the next holder finish first, so a guard has to reject it.
 func delayWrites(ctx context.Context, t *trial) error {
 	atCommit, atStart := halves(t.takeover.Jobs)
-	if err := t.faults.SetProxy(ctx, env.RouteState{HoldFrom: "COMMIT"}); err != nil {
+	if err := setProxy(env.RouteState{HoldFrom: "COMMIT"})(ctx, t); err != nil {
 		return err
 	}
-	t.takeover.StartCharges(atCommit)
-	if err := poll.Sleep(ctx, holderTTL/2); err != nil {
+	t.takeover.ResumeJobs(atCommit)
+	if err := sequence(wait(holderTTL/2), setProxy(env.RouteState{HoldRequests: true}))(ctx, t); err != nil {
 		return err
 	}
-	if err := t.faults.SetProxy(ctx, env.RouteState{HoldRequests: true}); err != nil {
-		return err
-	}
-	t.takeover.StartCharges(atStart)
+	t.takeover.ResumeJobs(atStart)
 	return nil
 }
 
@@ -191,11 +194,6 @@ func requireDelayedCommit(_ context.Context, t *trial) error {
 		}
 	}
 	return inconclusive("no COMMIT of the holder was delayed")
-}
-
-// setProxy sets the state of the first client's proxy to the ledger or the provider.
-func setProxy(state env.RouteState) step {
-	return func(ctx context.Context, t *trial) error { return t.faults.SetProxy(ctx, state) }
 }
 
 func disconnectLedgerReplica(ctx context.Context, t *trial) error {
@@ -220,42 +218,59 @@ func forgetHalf(_ context.Context, t *trial) error {
 	return nil
 }
 
-// evictLocks writes cache entries to every Redis primary until it has evicted the
-// holder's locks. It gives up well before they would expire.
+// evictLocks writes cache entries with a TTL to every Redis primary, as another application
+// would, until it has evicted the holder's locks. It gives up well before they would expire.
 func evictLocks(ctx context.Context, t *trial) error {
 	primaries := primary(t)
 	if t.cell.path.Service() == workloads.RedlockNodes {
 		primaries = members(t)
 	}
-	for _, node := range primaries {
-		if err := fault.LimitMemory(ctx, t.servers.Redis(node)); err != nil {
-			return fmt.Errorf("limiting the memory of %s: %w", node, err)
-		}
-	}
-	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
+	onAll := func(action string, do func(context.Context, *redis.Client) error) error {
 		for _, node := range primaries {
-			if err := fault.Fill(ctx, t.servers.Redis(node), t.prefix, 200<<10); err != nil {
-				return err
+			if err := do(ctx, t.servers.Redis(node)); err != nil {
+				return fmt.Errorf("%s of %s: %w", action, node, err)
 			}
 		}
-		return requireLocksGone(ctx, t)
+		return nil
+	}
+	if err := onAll("limiting the memory", limitMemory); err != nil {
+		return err
+	}
+	err := poll.Until(ctx, t.cell.ttl()/2, func() error {
+		return cmp.Or(onAll("filling the memory", fillMemory), requireLocksGone(ctx, t))
 	})
+	return cmp.Or(err, onAll("restoring the memory limit", func(ctx context.Context, c *redis.Client) error {
+		return c.ConfigSet(ctx, "maxmemory", "0").Err()
+	}))
+}
+
+// limitMemory sets maxmemory a little above the current usage, with the policy
+// volatile-lru. That is the default of ElastiCache, and it may evict any key with
+// a TTL. The default of Redis itself, noeviction, refuses writes instead.
+func limitMemory(ctx context.Context, c *redis.Client) error {
+	// There must be room for cache entries after the replication backlog has grown to its
+	// default size of 1 MiB.
+	const headroomBytes = 2 << 20
+	info, err := c.Info(ctx, "memory").Result()
 	if err != nil {
 		return err
 	}
-	for _, node := range primaries {
-		if err := fault.UnlimitMemory(ctx, t.servers.Redis(node)); err != nil {
-			return fmt.Errorf("restoring the memory limit of %s: %w", node, err)
-		}
+	used, err := strconv.ParseInt(env.ParseInfo(info)["used_memory"], 10, 64)
+	if err != nil {
+		return fmt.Errorf("used_memory: %w", err)
 	}
-	return nil
+	if err := c.ConfigSet(ctx, "maxmemory-policy", "volatile-lru").Err(); err != nil {
+		return err
+	}
+	return c.ConfigSet(ctx, "maxmemory", strconv.FormatInt(used+headroomBytes, 10)).Err()
 }
 
-// pastTokens is about a day of grants at 1000 per second.
-const pastTokens = 100_000_000
-
-// ageCounter sets the fencing counter as if it had been in use for a long time. A
-// new counter that falls back catches up within the trial, which hides the outage.
-func ageCounter(ctx context.Context, t *trial) error {
-	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
+// fillMemory writes 200 KiB of new cache entries, on a cluster to the shard under test.
+func fillMemory(ctx context.Context, c *redis.Client) error {
+	pipe, value := c.Pipeline(), make([]byte, 1<<10)
+	for range 200 {
+		pipe.Set(ctx, env.SlotTag(topology.ClusterSlot)+"cache:"+rand.Text(), value, time.Hour)
+	}
+	_, err := pipe.Exec(ctx)
+	return err
 }

@@ -6,6 +6,7 @@ import (
 
 	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
 
@@ -14,23 +15,20 @@ import (
 func TestReplicaLoss_LocksUndone(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	common := newShared(t)
+	common := newShared(t, "")
 	for _, path := range []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"} {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel() // trials wait most of the time
-			c := trialSpec{steadyName, path}.cell(t)
+			c := newCell(t, steadyName, path)
 			c.scenario.Fault = []step{kill(firstReplica)}
 			c.scenario.After = []step{wait(replicationLag), rejoin(restart(firstReplica)), wait(c.load.Hold)}
-			o, err := runCell(t, c, common)
-			if err != nil {
-				t.Fatal(err)
-			}
+			o := mustRun(t, c, common)
 			o.expect(t, events{
 				results.OrphanedLock: none, results.DoubleGrant: none, results.RecordedTwice: none, results.LostCharge: none,
 			})
-			if o.trial.Unreplicated == 0 || len(o.trial.Errors) > 0 || o.trial.FalseFailovers > 0 {
-				t.Errorf("got %d unreplicated, errors %v, %d failovers; want some, none, 0",
-					o.trial.Unreplicated, o.trial.Errors, o.trial.FalseFailovers)
+			if o.count(history.Unreplicated) == 0 || len(o.trial.Errors) > 0 {
+				t.Errorf("got %d unreplicated, errors %v; want some and none",
+					o.count(history.Unreplicated), o.trial.Errors)
 			}
 			if o.grants(o.ops.EndNS-int64(time.Second), o.ops.EndNS) == 0 {
 				t.Error("no grant after the replica rejoined")
@@ -44,12 +42,9 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 func TestPartition_MinReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	c := trialSpec{"partition:min-replicas", "setnx"}.cell(t)
+	c := newCell(t, "partition:min-replicas", "setnx")
 	c.plan.Replicas = 2 // or the new primary would grant nothing
-	o, err := runCell(t, c, newShared(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	o := mustRun(t, c, newShared(t, ""))
 	o.expect(t, events{results.DoubleGrant: some})
 	if o.trial.Errors["redis-noreplicas"] == 0 {
 		t.Errorf("errors = %v, want NOREPLICAS", o.trial.Errors)
@@ -64,4 +59,35 @@ func (o *outcome) grants(fromNS, toNS int64) (n int) {
 		}
 	}
 	return n
+}
+
+// A planned failover records the same times as a crash, and counts its lost locks.
+func TestManual_TimesAndLostGrants(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	common := newShared(t, "")
+	stalled := newCell(t, "manual", "setnx")
+	stalled.scenario.Needs.Network, stalled.scenario.Before = true, []step{stallReplication(replicas)}
+	for c, want := range map[*cell]events{
+		newCell(t, "manual", "setnx"): {results.LostCharge: none},
+		stalled: {
+			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none,
+		},
+	} {
+		o := mustRun(t, c, common)
+		o.expect(t, want)
+		if o.trial.Times[results.FirstWrite] <= 0 || o.trial.Times[results.Outage] <= 0 {
+			t.Errorf("times = %v, want a first write and an outage", o.trial.Times)
+		}
+		if _, counted := o.trial.Events[results.LostGrant]; !counted || o.trial.HeldAtFault == 0 {
+			t.Errorf("lost locks checked = %v, held = %d; want true and some", counted, o.trial.HeldAtFault)
+		}
+	}
+}
+
+func TestManual_Coordinated(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	common := newShared(t, processtest.NewestValkey().Program(t))
+	mustRun(t, newCell(t, "manual:coordinated", "setnx"), common).expect(t, nothingLost)
 }
