@@ -16,7 +16,7 @@ import (
 
 // Figure is a figure that was saved.
 type Figure struct {
-	// Name is cost or percentiles for a run, safety or timeline for failovers, and knee for a
+	// Name is cost, percentiles or wait for a run, safety or timeline for failovers, and knee for a
 	// sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
 	Title string   `json:"title"`

@@ -19,6 +19,9 @@ type runPlotter struct {
 
 func runFigures(r *results.Record) []figure {
 	s := &runPlotter{r, results.Comparisons(r.Paths)}
+	if r.Plan.Keys > 0 {
+		return pages("wait", s.wait())
+	}
 	return append(pages("cost", s.cost()), pages("percentiles", s.percentiles()...)...)
 }
 

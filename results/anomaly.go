@@ -14,6 +14,7 @@ type AnomalyKind string
 // The kinds of anomalies, the worst first.
 const (
 	DuplicateCharge AnomalyKind = "charged_twice"  // orders with more than one charge
+	LostUpdate      AnomalyKind = "lost_update"    // charges of an account that another job overwrote
 	MissingCharge   AnomalyKind = "missing_charge" // jobs that succeeded and left no charge
 	LostLock        AnomalyKind = "lost_lock"      // jobs that found their lock gone
 )

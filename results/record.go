@@ -48,22 +48,25 @@ const (
 
 // Plan is the configuration of a run, with defaults filled in.
 type Plan struct {
-	Paths            []string  `json:"paths"` // controls first
-	Effect           Effect    `json:"effect"`
-	RatePerS         float64   `json:"rate_per_s"`
-	DurationNS       int64     `json:"duration_ns"` // measured time of each path in a round
-	WarmupNS         int64     `json:"warmup_ns"`   // before the window, and not part of it
-	SliceNS          int64     `json:"slice_ns"`    // shortest turn of a path within a round
-	Rounds           int       `json:"rounds"`      // on each network
-	Arrivals         string    `json:"arrivals"`    // constant or poisson
-	Workers          int       `json:"workers"`     // maximum number of operations in flight
-	OpTimeoutNS      int64     `json:"op_timeout_ns"`
-	Seed             uint64    `json:"seed"`
-	TTLNS            int64     `json:"ttl_ns"`
-	HoldNS           int64     `json:"hold_ns"`
-	CallsProvider    bool      `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
-	Keys             int       `json:"keys"`                     // 0: a new key for each operation
-	Orders           int       `json:"orders"`                   // hot orders, picked at random; 0: always a new one
+	Paths         []string `json:"paths"` // controls first
+	Effect        Effect   `json:"effect"`
+	RatePerS      float64  `json:"rate_per_s"`
+	DurationNS    int64    `json:"duration_ns"` // measured time of each path in a round
+	WarmupNS      int64    `json:"warmup_ns"`   // before the window, and not part of it
+	SliceNS       int64    `json:"slice_ns"`    // shortest turn of a path within a round
+	Rounds        int      `json:"rounds"`      // on each network
+	Arrivals      string   `json:"arrivals"`    // constant or poisson
+	Workers       int      `json:"workers"`     // maximum number of operations in flight
+	OpTimeoutNS   int64    `json:"op_timeout_ns"`
+	Seed          uint64   `json:"seed"`
+	TTLNS         int64    `json:"ttl_ns"`
+	HoldNS        int64    `json:"hold_ns"`
+	CallsProvider bool     `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
+	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. With
+	// Utilizations, each stands for a rate of its own, and RatePerS is 0.
+	Keys             int       `json:"keys"`
+	HotShare         float64   `json:"hot_share_ratio,omitempty"`
+	Utilizations     []float64 `json:"utilizations_ratio,omitempty"`
 	AcquireTimeoutNS int64     `json:"acquire_timeout_ns"`
 	WaitReplicas     int       `json:"wait_replicas"`
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`

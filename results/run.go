@@ -58,15 +58,18 @@ type Run struct {
 	ProxyFault string       `json:"proxy_fault,omitempty"`
 	// CPUNS is the mean CPU time of an operation, by server. It is nil for interleaved runs,
 	// and Work is zero.
-	CPUNS map[string]float64 `json:"cpu_ns_per_op,omitempty"`
-	Work  Work               `json:"work_per_op,omitzero"`
-	Clock *Clock             `json:"clock,omitempty"` // only with several drivers
+	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
+	Work       Work               `json:"work_per_op,omitzero"`
+	Contention *Contention        `json:"contention,omitempty"` // only with hot keys
+	Clock      *Clock             `json:"clock,omitempty"`      // only with several drivers
 }
 
 // Work is the mean number of round trips and commits of an operation. A count is nil if it
 // is unknown.
 type Work struct {
-	RedisRoundTrips   *float64 `json:"redis_round_trips"`   // counted by the client
+	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
+	// LockRequests is counted instead for a lock library on Redis, by the primaries.
+	LockRequests      *float64 `json:"lock_requests,omitempty"`
 	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
 	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
 	Commits           *float64 `json:"commits"`             // counted by the ledger, if lockcost started it
@@ -124,7 +127,7 @@ var Metrics = []SpanName{SpanAcquire, SpanJob}
 // PooledSpans are the spans that Path.Summary has.
 var PooledSpans = []SpanName{
 	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait, SpanRefused,
-	SpanClientCall, SpanClientIPC, SpanClientPlain,
+	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanIdealWait, SpanColdJob,
 }
 
 // Span holds the distribution of one span in one run, in nanoseconds. Minimum and

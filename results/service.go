@@ -6,6 +6,8 @@ import "time"
 type Service struct {
 	Path         string `json:"path"`                    // its lock and guard today
 	ClientConfig string `json:"client_config,omitempty"` // base name of the lock library's file
+	// ClientConfigSHA256 is the hash of that file, which must not change before a resume.
+	ClientConfigSHA256 string `json:"client_config_sha256,omitempty"`
 	// DatabaseOnly means that a job has no effect but its write to the ledger.
 	DatabaseOnly bool `json:"database_only,omitempty"`
 
@@ -19,6 +21,9 @@ type Service struct {
 	AcquireTimeoutNS int64 `json:"acquire_timeout_ns"` // 0 for one attempt
 
 	Traffic
+	// HotShare of the orders lock one of Keys accounts instead of the order. Keys is 0 if none do.
+	Keys     int     `json:"keys,omitempty"`
+	HotShare float64 `json:"hot_share_ratio,omitempty"`
 
 	CrashesPerYear          float64 `json:"crashes_per_year"`
 	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year"`
@@ -31,6 +36,9 @@ func (s Service) Harms() []Event {
 	}
 	return []Event{ChargedTwice, RecordedTwice}
 }
+
+// KeyRate returns the orders per second on each hot key.
+func (s Service) KeyRate() float64 { return s.RatePerS * s.HotShare / float64(s.Keys) }
 
 // Traffic describes the orders of a service and the requests for them.
 type Traffic struct {

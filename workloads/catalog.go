@@ -12,8 +12,6 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-var poolOption = option{name: "pool", help: "connection pool size; default: one per worker, up to 256"}
-
 // Catalog lists the controls, the locks without a guard, and the pairs that have a name.
 func Catalog() []Path {
 	all := locks()
@@ -179,6 +177,9 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	}
 	if !p.Control {
 		p.options = append(p.options, providerKeyOption)
+	}
+	if !p.Control && p.client == nil && (p.service == Redis || p.service == RedlockNodes) {
+		p.options = append(p.options, pollOption)
 	}
 	if rest != "" {
 		for setting := range strings.SplitSeq(rest, ":") {

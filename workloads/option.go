@@ -1,20 +1,72 @@
 package workloads
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // option is a setting of one path. It is written name:option=value.
 type option struct {
 	name   string
-	values []string // allowed values, default first; nil for a positive integer
+	values []string // allowed values, default first
 	help   string
+	// Without values, syntax stands for one in the help, and parse returns its canonical form.
+	syntax string
+	parse  func(string) (string, error)
 }
 
 // String describes the option for the help.
 func (o option) String() string {
-	if o.values == nil {
-		return o.name + "=N (" + o.help + ")"
+	return o.name + "=" + cmp.Or(o.syntax, strings.Join(o.values, "|")) + " (" + o.help + ")"
+}
+
+// check returns the canonical form of a valid value.
+func (o option) check(value string) (string, error) {
+	switch {
+	case o.parse != nil:
+		return o.parse(value)
+	case !slices.Contains(o.values, value):
+		return "", fmt.Errorf("must be one of %s", strings.Join(o.values, ", "))
 	}
-	return o.name + "=" + strings.Join(o.values, "|") + " (" + o.help + ")"
+	return value, nil
+}
+
+const maxPool = 4096
+
+var poolOption = option{
+	name: "pool", syntax: "N", help: "connection pool size; default: one per worker, up to 256",
+	parse: func(value string) (string, error) {
+		n, err := strconv.Atoi(value)
+		if err != nil || n < 1 || n > maxPool {
+			return "", fmt.Errorf("must be a number from 1 to %d", maxPool)
+		}
+		return strconv.Itoa(n), nil
+	},
+}
+
+var pollOption = option{
+	name: "poll", syntax: "TIME[-TIME]", help: "interval between attempts on a held lock, or its range",
+	parse: func(value string) (string, error) {
+		_, _, err := parseInterval(value)
+		return value, err
+	},
+}
+
+// parseInterval parses 100ms or 50ms-250ms.
+func parseInterval(value string) (shortest, longest time.Duration, err error) {
+	from, to, isRange := strings.Cut(value, "-")
+	if !isRange {
+		to = from
+	}
+	shortest, _ = time.ParseDuration(from) // 0 after an error
+	longest, _ = time.ParseDuration(to)
+	if shortest <= 0 || longest < shortest {
+		return 0, 0, errors.New("want a positive time such as 100ms, or a range such as 50ms-250ms")
+	}
+	return shortest, longest, nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lockcost/workloads/clients"
@@ -81,15 +80,9 @@ func (p *Path) set(setting string) error {
 	case !given:
 		return fmt.Errorf("path %s: option %q needs a value: %s", p.Name, name, p.options[i])
 	}
-	o := p.options[i]
-	if o.values == nil {
-		n, err := strconv.Atoi(value)
-		if err != nil || n < 1 || n > maxPool {
-			return fmt.Errorf("path %s: %s=%q: must be a number from 1 to %d", p.Name, name, value, maxPool)
-		}
-		value = strconv.Itoa(n) // so that 04 and 4 are the same
-	} else if !slices.Contains(o.values, value) {
-		return fmt.Errorf("path %s: %s=%q: must be one of %s", p.Name, name, value, strings.Join(o.values, ", "))
+	canonical, err := p.options[i].check(value)
+	if err != nil {
+		return fmt.Errorf("path %s: %s=%q: %w", p.Name, name, value, err)
 	}
 	if _, duplicate := p.chosen[name]; duplicate {
 		return fmt.Errorf("path %s: option %s is given twice", p.Name, name)
@@ -97,7 +90,7 @@ func (p *Path) set(setting string) error {
 	if p.chosen == nil {
 		p.chosen = map[string]string{}
 	}
-	p.chosen[name] = value
+	p.chosen[name] = canonical
 	return nil
 }
 

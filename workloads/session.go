@@ -22,7 +22,6 @@ import (
 const (
 	redisPool   = 256
 	redlockPool = 128 // for each server
-	maxPool     = 4096
 )
 
 // Session is a path with established connections to a stack.
@@ -37,6 +36,7 @@ type Session struct {
 	connections
 	provider      *provider.Client // nil without Settings.Provider
 	providerKey   bool
+	lockless      string           // the guard of a path without a lock
 	watchdog      *redis.Watchdog  // nil if no lock is renewed
 	adapter       *clients.Adapter // nil for a built-in locker
 	sharedAdapter bool             // the adapter outlives the session
@@ -47,6 +47,9 @@ type Session struct {
 // and starts sessions, so that none of this is measured.
 func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session, error) {
 	session := &Session{Guard: ledger.Absent{}, providerKey: p.SendsProviderKey()}
+	if p.service == nil {
+		session.lockless = p.Guard().Name
+	}
 	if s.Provider != "" {
 		session.provider = provider.NewClient(s.Provider)
 	}
@@ -88,8 +91,11 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	session.watchdog, _ = session.Locker.(*redis.Watchdog)
 	switch {
 	case s.AcquireTimeout == 0:
-	case p.client != nil && p.client.Language != "":
+	case p.client != nil:
 		session.Locker = session.adapter.Blocking(s.AcquireTimeout)
+	case p.value("poll") != "":
+		shortest, longest, _ := parseInterval(p.value("poll")) // checked when the option was parsed
+		session.Locker = lock.Poll(session.Locker, s.AcquireTimeout, shortest, longest)
 	default:
 		session.Locker = lock.Retry(session.Locker, s.AcquireTimeout)
 	}
@@ -103,6 +109,12 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	}
 	return nil
 }
+
+// Optimistic reports whether nothing keeps two jobs apart, and the ledger rejects the later one.
+func (s *Session) Optimistic() bool { return s.lockless == "version" }
+
+// WaitsInLedger reports whether a row lock is the only lock.
+func (s *Session) WaitsInLedger() bool { return s.lockless == "row-lock" }
 
 // HasProvider reports whether the session can Pay.
 func (s *Session) HasProvider() bool { return s.provider != nil }

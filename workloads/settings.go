@@ -9,8 +9,8 @@ import (
 // LockSettings are the same for every lock of an experiment.
 type LockSettings struct {
 	TTL            time.Duration // of a lock, or of the session that holds it
-	OpTimeout      time.Duration
-	AcquireTimeout time.Duration // how long to retry a held lock; 0 for one attempt
+	OpTimeout      time.Duration // of a job, beyond its payment and its wait for a held lock
+	AcquireTimeout time.Duration // how long to wait for a held lock; 0 for one attempt
 	WaitReplicas   int
 	WaitTimeout    time.Duration
 }

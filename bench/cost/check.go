@@ -2,6 +2,7 @@ package cost
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,12 +11,16 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
 const (
-	// maxDistinct limits the number of keys, and of hot orders.
-	maxDistinct = 1_000_000
+	maxKeys = 1_000_000
+	// maxHotJobs bounds a schedule with hot keys, all of whose jobs are kept for the replay.
+	maxHotJobs = 5_000_000
+	// maxDerivedRate is the highest rate that a utilization may stand for.
+	maxDerivedRate = 2000
 	// shortHold is a hold so short that the locks held at the end cannot look
 	// like a backlog.
 	shortHold = 100 * time.Millisecond
@@ -31,21 +36,12 @@ func (p Plan) Check() error {
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
 		experiment.ErrorIf(p.Slice <= 0, "--slice %v: must be positive", p.Slice),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
-		experiment.ErrorIf(p.Keys < 0, "--keys %d: must not be negative", p.Keys),
-		experiment.ErrorIf(p.Orders < 0, "--orders %d: must not be negative", p.Orders),
-		experiment.ErrorIf(max(p.Keys, p.Orders) > maxDistinct,
-			"--keys %d, --orders %d: at most %d", p.Keys, p.Orders, maxDistinct),
-		experiment.ErrorIf(p.Orders > 0 && p.Keys > 0,
-			"--orders %d --keys %d: mutually exclusive, since each order has its own key",
-			p.Orders, p.Keys),
-		experiment.ErrorIf(p.Orders > 0 && !p.Ledger, "--orders %d: requires a ledger", p.Orders),
+		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
 		experiment.CheckWait(p.Paths, p.LockSettings),
 		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
-		experiment.ErrorIf(p.AcquireTimeout > p.OpTimeout, "--acquire-timeout %v: must not exceed --op-timeout %v",
-			p.AcquireTimeout, p.OpTimeout),
 		experiment.ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
 			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
 		experiment.ErrorIf(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
@@ -73,6 +69,8 @@ func (p Plan) checkPathNeeds() error {
 		if err := cmp.Or(
 			experiment.ErrorIf(path.NeedsLedger() && !p.Ledger,
 				"--paths %s: requires a ledger: set --ledger, or remove the path", label),
+			experiment.ErrorIf(path.Options()["poll"] != "" && p.AcquireTimeout == 0,
+				"--paths %s: nothing polls without --keys or --acquire-timeout", label),
 			experiment.ErrorIf(path.Synced() && p.Durability == env.Relaxed,
 				"--durability %s: %s requires fsync; remove the path",
 				p.Durability, path.Name),
@@ -163,5 +161,34 @@ func (p Plan) checkShard() error {
 		experiment.ErrorIf(s.Count < 0 || s.Count > load.MaxShards || s.Number < 1 || s.Number > s.Count,
 			"--shard %d/%d: want I/N with 1 <= I <= N <= %d", s.Number, s.Count, load.MaxShards),
 		experiment.ErrorIf(s.Gap != 0 && s.Gap < 2*startupTime, "--gap %v: must be at least %v", s.Gap, 2*startupTime),
+	)
+}
+
+func (p Plan) checkHotKeys() error {
+	if p.Keys <= 0 {
+		return cmp.Or(
+			experiment.ErrorIf(p.Keys < 0, "--keys %d: must not be negative", p.Keys),
+			experiment.ErrorIf(p.Utilizations != nil, "--utilization: requires --keys"),
+			experiment.ErrorIf(p.HotShare != 1, "--hot-share: requires --keys"),
+		)
+	}
+	for i, u := range p.Utilizations {
+		if !(u > 0 && u <= 1) || slices.Contains(p.Utilizations[:i], u) {
+			return errors.New("--utilization: want different percentages above 0%")
+		}
+	}
+	_, rate := p.rateRange()
+	return cmp.Or(
+		experiment.ErrorIf(p.Keys > maxKeys, "--keys %d: at most %d", p.Keys, maxKeys),
+		experiment.ErrorIf(!(p.HotShare > 0 && p.HotShare <= 1), "--hot-share: must be above 0%%"),
+		experiment.ErrorIf(p.Arrivals != load.Poisson, "--arrivals %s: with --keys they are random; "+
+			"evenly spaced jobs would never wait", p.Arrivals),
+		experiment.ErrorIf(p.Shard.Count > 0, "--keys: not with --shard, since one driver must see all waiters"),
+		experiment.ErrorIf(slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Control }),
+			"--keys: ping and null take no lock; remove them from --paths"),
+		experiment.ErrorIf(p.Utilizations != nil && rate > maxDerivedRate,
+			"--keys %d: that utilization would take about %s jobs/s; set --rate instead", p.Keys, units.Rate(rate)),
+		experiment.ErrorIf(rate*p.Duration.Seconds() > maxHotJobs,
+			"--duration %v: with --keys a round has at most %d jobs; raise --rounds instead", p.Duration, maxHotJobs),
 	)
 }

@@ -42,7 +42,7 @@ func (p Plan) record() results.Plan {
 		Effect: results.EffectNone, RatePerS: p.Rate,
 		DurationNS: int64(p.Duration), WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
 		Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
-		Seed: p.Seed, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold), Keys: p.Keys, Orders: p.Orders,
+		Seed: p.Seed, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold),
 		Durability:       string(p.Durability),
 		AcquireTimeoutNS: int64(p.AcquireTimeout),
 		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
@@ -52,12 +52,18 @@ func (p Plan) record() results.Plan {
 	if p.Ledger {
 		plan.Effect = results.EffectCharge
 	}
+	if p.Keys > 0 {
+		plan.Keys, plan.HotShare, plan.Utilizations = p.Keys, p.HotShare, p.Utilizations
+	}
+	if p.Utilizations != nil {
+		plan.RatePerS, plan.Workers = 0, p.Workers
+	}
 	if p.Shard.Count > 0 {
 		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Count
 		plan.StartAt = p.Shard.StartAt.UTC()
 		plan.GapNS = int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
 	}
-	for _, path := range p.withControl() {
+	for _, path := range p.measured() {
 		plan.Paths = append(plan.Paths, path.Label())
 	}
 	return plan

@@ -4,12 +4,15 @@ import (
 	"context"
 	"iter"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
+	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/workloads/ledger"
 )
 
@@ -19,37 +22,61 @@ type dataset struct {
 	ttl        time.Duration
 	prefix     string // of the keys
 	slots      int64
-	distinct   int64 // number of keys; 0 for a new one in each slot
-	persistent bool  // a lock library may keep keys for longer than ttl
+	hot        *hotKeys // nil if each slot has a key of its own
+	persistent bool     // a lock library may keep keys for longer than ttl
 
 	tables     *ledger.Tables // nil if no order is charged
-	hot        bool           // each key has one order
 	firstOrder int64
 	orders     int64
 	seeded     int64 // how many of the orders the ledger has
 }
 
-// keyIndex hashes a slot to a key. Round-robin keys would hardly ever collide.
-func (d *dataset) keyIndex(slot int64) int64 {
-	if d.distinct == 0 {
-		return slot
+// hotKeys are the keys that the jobs of a schedule compete for.
+type hotKeys struct {
+	keys         int
+	share        float64
+	timeout      time.Duration // of a wait
+	firstAccount int64
+	epoch        time.Time       // the times of turns count from here
+	turns        []analysis.Turn // by slot
+}
+
+func (h *hotKeys) now() time.Duration { return time.Since(h.epoch) }
+
+// record adds the turns of a schedule that has ended to its run.
+func (h *hotKeys) record(run *results.Run, r *load.Recording) {
+	turns := slices.DeleteFunc(h.turns, func(t analysis.Turn) bool { return t.Ended == 0 }) // never started
+	start := r.WindowStart.Sub(h.epoch)
+	for i := range turns {
+		t := &turns[i]
+		t.Arrived, t.Waited, t.Ended = t.Arrived-start, t.Waited-start, t.Ended-start
 	}
-	return int64(rand.NewPCG(d.plan.Seed, uint64(slot)).Uint64() % uint64(d.distinct))
+	analysis.SetContention(run, turns, h.keys, r.Window, h.timeout)
+	h.turns = nil
 }
 
-func (d *dataset) key(slot int64) string { return d.keyAt(d.keyIndex(slot)) }
-
-func (d *dataset) keyAt(n int64) string {
-	buffer := append(make([]byte, 0, 64), d.prefix...)
-	return string(strconv.AppendInt(buffer, n, 10))
-}
-
-func (d *dataset) order(slot int64) int64 {
-	if d.hot {
-		return d.firstOrder + d.keyIndex(slot)
+// hotKey returns the number of the slot's hot key, from 1, or 0 if it has a key of its own. The
+// choice is random, because keys that take turns would hardly ever collide.
+func (d *dataset) hotKey(slot int64) int64 {
+	if d.hot == nil {
+		return 0
 	}
-	return d.firstOrder + d.plan.Shard.Nth(slot)
+	random := rand.New(rand.NewPCG(d.plan.Seed, uint64(slot)))
+	if random.Float64() >= d.hot.share {
+		return 0
+	}
+	return 1 + random.Int64N(int64(d.hot.keys))
 }
+
+func (d *dataset) key(slot int64) string {
+	key := append(make([]byte, 0, 64), d.prefix...)
+	if n := d.hotKey(slot); n > 0 {
+		key, slot = append(key, "hot:"...), n
+	}
+	return string(strconv.AppendInt(key, slot, 10))
+}
+
+func (d *dataset) order(slot int64) int64 { return d.firstOrder + d.plan.Shard.Nth(slot) }
 
 // liveKeys yields the keys that may still exist. Those of older slots have expired.
 func (d *dataset) liveKeys() iter.Seq[string] {
@@ -58,17 +85,14 @@ func (d *dataset) liveKeys() iter.Seq[string] {
 		if d.persistent {
 			live = d.slots
 		}
-		first, end := max(0, d.slots-live), d.slots
-		key := func(i int64) string { return d.key(d.plan.Shard.Slot(i)) }
-		if d.distinct > 0 && d.distinct <= end-first {
-			first = 0
-			end = d.distinct
-			key = d.keyAt
-		}
-		for i := first; i < end; i++ {
-			if !yield(key(i)) {
+		hot := map[int64]bool{}
+		for i := max(0, d.slots-live); i < d.slots; i++ {
+			slot := d.plan.Shard.Slot(i)
+			n := d.hotKey(slot)
+			if !hot[n] && !yield(d.key(slot)) {
 				return
 			}
+			hot[n] = n > 0
 		}
 	}
 }
@@ -89,16 +113,18 @@ func (d *dataset) arrivalsWithin(t time.Duration) int64 {
 }
 
 func (d *dataset) initialOrders() int64 {
-	if d.hot {
-		return d.orders
-	}
 	return min(d.orders, max(minSeedRows, d.arrivalsWithin(seedAhead)))
 }
 
-// seed writes the first orders. It must precede any operation.
+// seed writes the accounts and the first orders. It must precede any operation.
 func (d *dataset) seed(ctx context.Context) error {
 	if d.tables == nil {
 		return nil
+	}
+	if d.hot != nil {
+		if err := d.tables.SeedAccounts(ctx, d.hot.firstAccount, d.hot.keys); err != nil {
+			return err
+		}
 	}
 	d.seeded = d.initialOrders()
 	return d.tables.Seed(ctx, d.firstOrder, int(d.seeded))
@@ -135,24 +161,27 @@ func (d *dataset) nextOrders(elapsed time.Duration) (from, n int64) {
 // auditPerOrder is how long the ledger may take to check one order.
 const auditPerOrder = 20 * time.Microsecond
 
-// audit counts the orders with more than one charge, and how many of the jobs that were
-// reported done in the window left none. It runs even if ctx is done.
-func (d *dataset) audit(ctx context.Context, done int64) (duplicated, missing int64, err error) {
+// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+const cleanupTimeout = 30 * time.Second
+
+// audit counts wrong data: orders with more than one charge, lost updates of accounts, and how many
+// of the jobs that were reported done in the window left no charge. It runs even if ctx is done.
+func (d *dataset) audit(ctx context.Context, done int64) (wrong map[results.AnomalyKind]int64, err error) {
 	if d.tables == nil {
-		return 0, 0, nil
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout+time.Duration(d.orders)*auditPerOrder)
 	defer cancel()
-	var skip int64
-	if !d.hot { // hot orders are charged in the warm-up
-		skip = load.WarmupSlots(d.plan)
-	}
+	skip := load.WarmupSlots(d.plan)
 	found, err := d.tables.Audit(ctx, d.firstOrder+skip, int(d.orders-skip))
-	if err != nil || d.hot {
-		return found.Duplicated, 0, err
+	if err != nil {
+		return nil, err
 	}
-	return found.Duplicated, max(done-found.Orders, 0), nil
+	wrong = map[results.AnomalyKind]int64{
+		results.DuplicateCharge: found.Duplicated, results.MissingCharge: max(done-found.Orders, 0),
+	}
+	if d.hot != nil {
+		wrong[results.LostUpdate], err = d.tables.LostUpdates(ctx, d.hot.firstAccount, d.hot.keys)
+	}
+	return wrong, err
 }
-
-// cleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
-const cleanupTimeout = 30 * time.Second

@@ -1,7 +1,9 @@
 package cost
 
 import (
+	"maps"
 	"runtime"
+	"slices"
 	"testing"
 
 	"lockcost/bench/internal/experiment"
@@ -12,39 +14,35 @@ import (
 	"lockcost/workloads/ledger"
 )
 
-// The audit must also cover hot orders, which are paid during the warm-up.
-func TestAudit_DuplicateCharge(t *testing.T) {
+func TestAudit_WrongData(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Ledger: true})
-	for _, orders := range []int{0, 1} {
-		plan := faultPlan(mustFind(t, "setnx"))
-		plan.Ledger = true
-		plan.Orders = orders
-		testbed, err := openTestbed(t.Context(), plan, stack)
-		if err != nil {
+	plan := faultPlan(mustFind(t, "setnx"))
+	plan.Ledger, plan.Keys = true, 1
+	testbed, err := openTestbed(t.Context(), plan, stack)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer testbed.Close(t.Context())
+	s := schedule(plan, results.Network{})
+	open, err := testbed.open(t.Context(), s.Conditions, s.Paths...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer open.close()
+	data := testbed.namespace.allocate(plan, plan.load(s), s.Effect)
+	testbed.namespace.heat(data, plan)
+	if err := data.seed(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	guard := ledger.OnAccount(open.paths[0].Guard, data.hot.firstAccount)
+	for range 2 { // both as if the account had spent nothing
+		if _, err := guard.Charge(t.Context(), ledger.Order{ID: data.order(data.slots - 1)}, 0); err != nil {
 			t.Fatal(err)
 		}
-		defer testbed.Close(t.Context())
-		s := schedule(plan, results.Network{})
-		open, err := testbed.open(t.Context(), s.Conditions, s.Paths...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer open.close()
-		task := task{testbed.namespace.allocate(plan, plan.load(s), s.Effect), open.paths[0]}
-		if err := task.seed(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		last := task.order(task.slots - 1)
-		for range 2 {
-			if _, err := task.session.Guard.Charge(t.Context(), ledger.Order{ID: last}, 0); err != nil {
-				t.Fatal(err)
-			}
-		}
-		wantMissing := int64(2 - 2*orders) // of three jobs; with hot orders, most jobs charge nothing
-		if duplicated, missing, err := task.audit(t.Context(), 3); duplicated != 1 || missing != wantMissing || err != nil {
-			t.Errorf("%d hot orders: got %d duplicated, %d missing, %v; want 1, %d",
-				orders, duplicated, missing, err, wantMissing)
-		}
+	}
+	want := map[results.AnomalyKind]int64{results.DuplicateCharge: 1, results.MissingCharge: 2, results.LostUpdate: 1}
+	if got, err := data.audit(t.Context(), 3); !maps.Equal(got, want) || err != nil {
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }
 
@@ -66,7 +64,7 @@ func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 }
 
 func TestDataset_RandomKeys(t *testing.T) {
-	d := &dataset{distinct: 10}
+	d := &dataset{hot: &hotKeys{keys: 10, share: 1}}
 	collisions := 0
 	for slot := range int64(10_000) {
 		if d.key(slot) == d.key(slot+1) {
@@ -75,5 +73,9 @@ func TestDataset_RandomKeys(t *testing.T) {
 	}
 	if collisions < 900 || collisions > 1100 {
 		t.Errorf("%d of 10,000 consecutive slots share a key, want about a tenth", collisions)
+	}
+	d.slots = 10_000
+	if live := slices.Collect(d.liveKeys()); len(live) != 10 {
+		t.Errorf("got %d keys to remove, want 10", len(live))
 	}
 }

@@ -70,7 +70,7 @@ func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Netwo
 }
 
 func schedule(plan Plan, n results.Network) Schedule {
-	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration}
+	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration, Hot: plan.Keys > 0}
 }
 
 func anyHasPrefix(reasons []string, start string) bool {
@@ -265,6 +265,9 @@ func TestMeasure_Contention(t *testing.T) {
 	if run.Spans[results.SpanAcquire].Count != run.Granted || run.Spans[results.SpanRefused].Count != run.Held {
 		t.Errorf("acquire has %d samples and refused %d",
 			run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count)
+	}
+	if c := run.Contention; c.Granted+c.GaveUp != c.Jobs || c.Jobs < run.Offered {
+		t.Errorf("got %+v, want each of %d jobs to be granted or to give up", c, run.Offered)
 	}
 
 	plan.AcquireTimeout = 500 * time.Millisecond

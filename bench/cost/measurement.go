@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -73,6 +74,9 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
+	if hot := m.data.hot; hot != nil {
+		hot.record(&runs[0], recordings[0])
+	}
 	m.annotate(runs, failovers, stolen)
 	m.audit(ctx, runs)
 	return runs, err
@@ -124,12 +128,13 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 			subjects = append(subjects, path.Label())
 		}
 	}
-	if subjects == nil { // a control takes no lock, so it may charge a hot order twice
+	if subjects == nil {
 		return
 	}
-	duplicated, missing, err := m.data.audit(ctx, done)
-	add(results.DuplicateCharge, duplicated, subjects...)
-	add(results.MissingCharge, missing, subjects...)
+	wrong, err := m.data.audit(ctx, done)
+	for _, kind := range slices.Sorted(maps.Keys(wrong)) {
+		add(kind, wrong[kind], subjects...)
+	}
 	if err != nil {
 		for i := range runs {
 			runs[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)

@@ -4,18 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/workloads"
 )
 
 // namespace divides a workloads.Namespace into datasets.
 type namespace struct {
 	*workloads.Namespace
-	nextOrder int64
-	datasets  []*dataset
+	nextOrder, accounts int64
+	datasets            []*dataset
 }
 
 // newNamespace creates the tables of a private namespace, or with a sharedID those that no
@@ -43,28 +45,29 @@ func (n *namespace) settings(plan Plan) workloads.Settings {
 }
 
 // allocate reserves new keys and orders for a schedule. Drivers that share a namespace
-// get the same keys and hot orders by calling it in the same order.
+// get the same keys by calling it in the same order.
 func (n *namespace) allocate(plan Plan, schedule load.Plan, effect results.Effect) *dataset {
 	number := len(n.datasets)
 	d := &dataset{
 		plan: schedule, ttl: plan.TTL, slots: load.Slots(schedule),
 		prefix:     fmt.Sprintf("%s%d:", n.KeyPrefix(), number),
-		distinct:   int64(max(plan.Keys, plan.Orders)),
 		persistent: plan.hasClients(),
 	}
 	n.datasets = append(n.datasets, d)
-	if effect != results.EffectCharge {
-		return d
-	}
-	d.tables = n.Tables
-	d.hot = plan.Orders > 0
-	if d.hot {
-		d.firstOrder, d.orders = int64(number)*maxDistinct, d.distinct
-	} else {
-		d.firstOrder, d.orders = n.nextOrder, d.slots
+	if effect == results.EffectCharge {
+		d.tables, d.firstOrder, d.orders = n.Tables, n.nextOrder, d.slots
 		n.nextOrder += d.orders
 	}
 	return d
+}
+
+// heat gives a dataset the plan's hot keys, with new accounts.
+func (n *namespace) heat(d *dataset, plan Plan) {
+	d.hot = &hotKeys{
+		keys: plan.Keys, share: plan.HotShare, timeout: plan.AcquireTimeout, firstAccount: n.accounts + 1,
+		epoch: time.Now(), turns: make([]analysis.Turn, d.slots),
+	}
+	n.accounts += int64(plan.Keys)
 }
 
 // locks yields the names of the locks that may have left keys.

@@ -1,12 +1,14 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"lockcost/bench/load"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/ledger"
@@ -52,9 +54,14 @@ type jobTimer struct {
 	*task
 	lock.Lease // of the job in progress
 	op         *load.Op
-	pool       pool.Trace
-	redis      redis.Trace
-	client     clients.Trace
+	guard      ledger.Guard
+	// Only with hot keys: when the job had its key to itself, since hotKeys.epoch, and how often it paid.
+	granted  time.Duration
+	payments int32
+
+	pool   pool.Trace
+	redis  redis.Trace
+	client clients.Trace
 }
 
 // job returns the context and the operation of one of load's workers.
@@ -64,9 +71,54 @@ func (t *task) job(ctx context.Context) (context.Context, load.Operation) {
 }
 
 func (c *jobTimer) do(ctx context.Context, o *load.Op) error {
-	*c = jobTimer{task: c.task, op: o}
+	*c = jobTimer{task: c.task, op: o, guard: c.session.Guard}
 	defer c.trace(o)
-	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.ttl}.Do(ctx, c.key(o.Slot), c.order(o.Slot))
+	if c.hot != nil {
+		return c.contend(ctx)
+	}
+	return c.attempt(ctx)
+}
+
+func (c *jobTimer) attempt(ctx context.Context) error {
+	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.ttl}.Do(ctx, c.key(c.op.Slot), c.order(c.op.Slot))
+}
+
+// contend runs the job of a schedule with hot keys, and records its turn. An optimistic job
+// repeats its work until it succeeds or the acquire timeout has passed.
+func (c *jobTimer) contend(ctx context.Context) error {
+	hot := c.hot
+	turn := analysis.Turn{Key: c.hotKey(c.op.Slot), Arrived: hot.now()}
+	if turn.Key > 0 {
+		c.guard = ledger.OnAccount(c.guard, hot.firstAccount+turn.Key-1)
+	}
+	err := c.attempt(ctx)
+	for n := 0; c.session.Optimistic() && errors.Is(err, ledger.ErrStale); n++ {
+		c.granted, err = 0, lock.ErrHeld
+		if pause := lock.Backoff(n); hot.now()+pause-turn.Arrived < hot.timeout {
+			c.op.Sleep(pause)
+			err = c.attempt(ctx)
+		}
+	}
+	turn.Ended, turn.Payments = hot.now(), c.payments
+	turn.Waited = cmp.Or(c.granted, turn.Ended)
+	switch {
+	case err == nil:
+	case errors.Is(err, lock.ErrHeld):
+		turn.Result = analysis.TurnGaveUp
+	case c.granted == 0:
+		turn.Result = analysis.TurnAborted
+	default:
+		turn.Result = analysis.TurnFailed
+	}
+	hot.turns[c.op.Slot] = turn
+	return err
+}
+
+// grant notes that the job has its key to itself.
+func (c *jobTimer) grant() {
+	if c.hot != nil {
+		c.granted = c.hot.now()
+	}
 }
 
 func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (_ lock.Lease, err error) {
@@ -74,15 +126,36 @@ func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (
 		return nil, err
 	}
 	c.op.End(stageAcquire)
+	if !c.session.WaitsInLedger() {
+		c.grant()
+	}
 	return c, nil
 }
 
 func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.Order, error) {
-	o, err := c.session.Guard.Read(ctx, order, token)
+	if c.hot != nil && c.session.WaitsInLedger() {
+		return c.lockRow(ctx, order)
+	}
+	o, err := c.guard.Read(ctx, order, token)
 	return o, markLedgerError(ctx, err)
 }
 
+// lockRow is Read for a row lock, which it waits for until the acquire timeout.
+func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, error) {
+	ctx, cancel := context.WithCancel(job) // a deadline would also end the transaction after the grant
+	timeout := time.AfterFunc(cmp.Or(c.hot.timeout, c.plan.Timeout), cancel)
+	o, err := c.guard.Read(ctx, order, 0)
+	if !timeout.Stop() {
+		return o, lock.ErrHeld
+	}
+	if err == nil {
+		c.grant()
+	}
+	return o, markLedgerError(job, err)
+}
+
 func (c *jobTimer) pay(ctx context.Context) error {
+	c.payments++
 	if !c.session.HasProvider() {
 		c.op.Sleep(c.plan.Hold)
 		return nil
@@ -101,7 +174,7 @@ type providerError struct{ error }
 func (e *providerError) Unwrap() error { return e.error }
 
 func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (ledger.Outcome, error) {
-	outcome, err := c.session.Guard.Charge(ctx, o, token)
+	outcome, err := c.guard.Charge(ctx, o, token)
 	return outcome, markLedgerError(ctx, err)
 }
 

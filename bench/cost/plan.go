@@ -39,10 +39,13 @@ type Plan struct {
 	Workers  int    // maximum operations in flight; 0 derives it from the rate
 	Seed     uint64 // for the order of the paths and for Poisson arrivals
 	Hold     time.Duration
-	Keys     int // how many keys operations draw from; 0: each has a new key
-	// Orders is how many hot orders operations draw from, each with its own
-	// lock; 0: each operation has a new order.
-	Orders int
+	// Keys is the number of hot keys, each the lock of an account, and HotShare the share of the
+	// jobs that pay from one of these, 0 to 1. Every other job has a key of its own.
+	Keys     int
+	HotShare float64
+	// Utilizations, if set, replace Rate by the rates at which the first path keeps each hot key
+	// busy for these shares of the time.
+	Utilizations []float64
 	// The RTTs to add. The i-th values form the i-th network; a single value applies to
 	// all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
@@ -68,7 +71,7 @@ type Plan struct {
 // DefaultPlan has the defaults of `lockcost run`, without paths.
 func DefaultPlan() Plan {
 	return Plan{
-		Rate: 1000, Rounds: 20,
+		Rate: 1000, Rounds: 20, HotShare: 1,
 		Duration: 500 * time.Millisecond, Slice: 50 * time.Millisecond, Warmup: 150 * time.Millisecond,
 		Arrivals: load.Constant, LockSettings: workloads.DefaultLockSettings(), Ledger: true,
 	}
@@ -77,7 +80,7 @@ func DefaultPlan() Plan {
 // workers defaults to twice what is needed if every operation takes until its timeout,
 // so that the workers never limit the system.
 func (p Plan) workers(rate float64) int {
-	timeout := max(p.OpTimeout, p.AcquireTimeout, p.WaitTimeout)
+	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
 	need := 2 * rate / float64(max(p.Shard.Count, 1)) * (timeout + p.Hold).Seconds()
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
@@ -86,6 +89,9 @@ func (p Plan) workers(rate float64) int {
 // arrivals a second. Several drivers pause between runs, so theirs are longer.
 func (p Plan) DefaultDuration() time.Duration {
 	const samples, maxDuration = 500, 2500 * time.Millisecond
+	if p.Keys > 0 {
+		return p.hotDuration()
+	}
 	if p.Shard.Count > 0 || !(p.Rate > samples/maxDuration.Seconds()) {
 		return maxDuration
 	}
@@ -95,6 +101,9 @@ func (p Plan) DefaultDuration() time.Duration {
 // DefaultRounds gives each path about as much time as the default plan. With nine rounds
 // or more, a single stall does not widen a confidence interval.
 func (p Plan) DefaultRounds() int {
+	if p.Keys > 0 {
+		return 1
+	}
 	d := DefaultPlan()
 	return max(9, int(time.Duration(d.Rounds)*d.Duration/max(p.Duration, p.Hold, d.Duration)))
 }
@@ -115,15 +124,20 @@ type Schedule struct {
 	results.Conditions
 	Duration time.Duration // measured time of each path
 	Round    int           // with the plan's seed, decides the arrivals and the order of slices
+	Hot      bool          // jobs go to the hot keys of the plan
 	LogDir   string        // "" for no interval logs
 }
 
 // load returns the load generator's plan for a schedule.
 func (p Plan) load(s Schedule) load.Plan {
+	warmup := p.Warmup
+	if s.Hot {
+		warmup = max(warmup, s.Duration/10) // for the queues to form
+	}
 	return load.Plan{
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
-		Warmup: p.Warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
-		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout, Hold: p.Hold,
+		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
+		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.Hold,
 		Stages: stages, Classify: classify, Shard: p.Shard.toLoad(),
 	}
 }
@@ -156,6 +170,14 @@ func (p Plan) withControl() []workloads.Path {
 	return paths
 }
 
+// measured returns the paths of a round. A PING is no control for the wait for a hot key.
+func (p Plan) measured() []workloads.Path {
+	if p.Keys > 0 {
+		return p.Paths
+	}
+	return p.withControl()
+}
+
 // UnguardedNote lists the paths that run without their guard because there is no ledger.
 // It is empty if there are none.
 func (p Plan) UnguardedNote() string {
@@ -185,4 +207,26 @@ type Shard struct {
 	Number, Count int           // Number starts at 1
 	StartAt       time.Time     // when the first run's warm-up begins
 	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
+}
+
+// rateFor returns the rate at which each hot key has this utilization, if a job holds it for service.
+func (p Plan) rateFor(utilization float64, service time.Duration) float64 {
+	return utilization * float64(p.Keys) / p.HotShare / service.Seconds()
+}
+
+// rateRange estimates the lowest and the highest rate of a plan with hot keys.
+func (p Plan) rateRange() (low, high float64) {
+	if p.Utilizations == nil {
+		return p.Rate, p.Rate
+	}
+	service := p.Hold + time.Millisecond + maxLedgerRoundTrips*slices.Max(append([]time.Duration{0}, p.LedgerRTTs...))
+	return p.rateFor(slices.Min(p.Utilizations), service), p.rateFor(slices.Max(p.Utilizations), service)
+}
+
+// hotDuration is the default Duration with hot keys. A queue needs one long run: each starts with
+// no waiter, so short ones would flatter the lock.
+func (p Plan) hotDuration() time.Duration {
+	const jobs, shortest, longest = 600, 12, 120 // enough for a P99; seconds
+	rate, _ := p.rateRange()
+	return time.Duration(min(max(math.Ceil(jobs/(rate*p.HotShare)), shortest), longest)) * time.Second
 }

@@ -39,7 +39,7 @@ func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs other server settings
 		saturated(entry) || // would leave a backlog
-		p.Keys > 0 || p.Orders > 0 || // would contend for the next path's locks
+		p.Keys > 0 || // would contend for the next path's locks
 		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
 		p.slice(entry.Conditions) > p.Duration
 }
@@ -113,6 +113,7 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress experi
 			continue
 		}
 		s := Schedule{Conditions: c.Conditions, Duration: t.plan.Duration, Round: number, LogDir: r.LogDir}
+		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))
 		}

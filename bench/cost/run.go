@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,11 +80,20 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 		all = append(all, synced)
 	}
 	for _, conditions := range all {
-		entries, err := planComparison(ctx, t, conditions)
+		rates, err := planRates(ctx, t, conditions)
 		if err != nil {
 			return nil, err
 		}
-		record.Paths = append(record.Paths, entries...)
+		for _, conditions.RatePerS = range rates {
+			entries, err := planComparison(ctx, t, conditions)
+			if err != nil {
+				return nil, err
+			}
+			// Two rates may have been lowered to the same one.
+			if !slices.ContainsFunc(record.Paths, func(p results.Path) bool { return p.Conditions == entries[0].Conditions }) {
+				record.Paths = append(record.Paths, entries...)
+			}
+		}
 	}
 	return record, nil
 }

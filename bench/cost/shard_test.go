@@ -50,43 +50,24 @@ func TestShard_MissedStart(t *testing.T) {
 	}
 }
 
-// Fresh keys and orders are disjoint between drivers; hot ones are shared.
-func TestShard_KeysAndOrders(t *testing.T) {
-	const drivers, slots = 3, 20
-	for _, c := range []struct {
-		name     string
-		distinct int64
-		hot      bool
-		keys     int // of all drivers
-		orders   int
-	}{
-		{"fresh", 0, false, drivers * slots, drivers * slots},
-		{"five keys", 5, false, 5, drivers * slots},
-		{"five hot orders", 5, true, 5, 5},
-		{"more keys than operations", 1_000_000, false, drivers * slots, drivers * slots},
-	} {
-		var keys []string
-		var orders []int64
-		for index := range drivers {
-			first := int64(index+1) * shardOrderStride
-			if c.hot {
-				first = 0
-			}
-			one := &dataset{prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}},
-				distinct: c.distinct, hot: c.hot, firstOrder: first}
-			removed := slices.Collect(one.liveKeys())
-			for n := range int64(slots) {
-				slot := one.plan.Shard.Slot(n)
-				keys, orders = append(keys, one.key(slot)), append(orders, one.order(slot))
-				if !slices.Contains(removed, one.key(slot)) {
-					t.Errorf("%s: %s is not removed", c.name, one.key(slot))
-				}
+func TestDataset_ShardsDoNotOverlap(t *testing.T) {
+	const drivers, slots = 3, 200
+	keys, orders := map[string]bool{}, map[int64]bool{}
+	for index := range drivers {
+		d := &dataset{
+			prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}},
+			firstOrder: int64(index+1) * shardOrderStride,
+		}
+		removed := slices.Collect(d.liveKeys())
+		for n := range int64(slots) {
+			slot := d.plan.Shard.Slot(n)
+			keys[d.key(slot)], orders[d.order(slot)] = true, true
+			if !slices.Contains(removed, d.key(slot)) {
+				t.Errorf("%s is not removed", d.key(slot))
 			}
 		}
-		slices.Sort(keys)
-		slices.Sort(orders)
-		if k, o := len(slices.Compact(keys)), len(slices.Compact(orders)); k != c.keys || o != c.orders {
-			t.Errorf("%s: %d keys and %d orders, want %d and %d", c.name, k, o, c.keys, c.orders)
-		}
+	}
+	if len(keys) != drivers*slots || len(orders) != drivers*slots {
+		t.Errorf("got %d keys and %d orders, want %d of each", len(keys), len(orders), drivers*slots)
 	}
 }

@@ -3,6 +3,7 @@ package cost
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -21,10 +22,33 @@ const (
 	maxHalvings = 6
 )
 
+// planRates returns the rate of the conditions, or one for each utilization of the plan.
+func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []float64, err error) {
+	if t.plan.Utilizations == nil {
+		return []float64{c.RatePerS}, nil
+	}
+	const jobs, minRate = 100, 50
+	c.RatePerS, _ = t.plan.rateRange()
+	c.RatePerS = max(c.RatePerS, minRate)
+	s := Schedule{Paths: t.Paths[:1], Conditions: c, Duration: time.Duration(jobs / c.RatePerS * float64(time.Second))}
+	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	job, acquire := runs[0].Spans[results.SpanJob], runs[0].Spans[results.SpanAcquire]
+	service := max(time.Duration(job.MeanNS-acquire.MeanNS), t.plan.Hold, 100*time.Microsecond)
+	for _, utilization := range t.plan.Utilizations {
+		rate := t.plan.rateFor(utilization, service)
+		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // two significant ones
+		rates = append(rates, math.Round(rate*digits)/digits)
+	}
+	return rates, nil
+}
+
 // planComparison returns the entries to measure for the planned conditions.
 //
 // Short slices would hide that a path cannot sustain the rate, so each path first runs
-// alone. If the ledger cannot keep up, all paths are compared at a rate at which it can.
+// alone, without hot keys. If the ledger cannot keep up, all paths are compared at a rate at which it can.
 func planComparison(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
 		return t.Entries(c), nil
@@ -50,6 +74,9 @@ func ledgerBound(p results.Path) bool {
 func measureSolo(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
 	total := time.Duration(t.plan.Rounds) * t.plan.Duration
 	length := min(max(total/10, minSolo), maxSolo)
+	if t.plan.Keys > 0 { // the rounds are long enough to show an overload
+		length = min(length, time.Second)
+	}
 	entries := t.Entries(c)
 	for i := range entries {
 		entry := &entries[i]

@@ -72,7 +72,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 			return err
 		}
 	}
-	for _, path := range t.plan.withControl() {
+	for _, path := range t.plan.measured() {
 		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)
@@ -82,7 +82,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 			return err
 		}
 	}
-	if len(t.Paths) == 1 && len(t.skipped) > 0 {
+	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, func(p workloads.Path) bool { return !p.Control }) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
 	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
@@ -201,6 +201,9 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	plan.Start = t.shardSchedule.reserve(plan)
 	data := t.namespace.allocate(t.plan, plan, s.Effect)
+	if s.Hot {
+		t.namespace.heat(data, t.plan)
+	}
 	if run := missedRun(plan, s.Round); run != nil {
 		return []results.Run{*run}, nil
 	}

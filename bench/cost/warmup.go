@@ -52,10 +52,6 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 			}
 		}
 	}
-	custom := func(path workloads.Path) bool { return path.Client() != nil && path.Client().Language == "" }
-	if s.plan.AcquireTimeout > 0 && slices.ContainsFunc(paths, custom) {
-		notes = append(notes, "A custom client waits for a held lock by lockcost's polling, not by its own.")
-	}
 	where := "on all CPUs"
 	if place := placement.Current(); place.Pinned {
 		where = "with the driver on CPU " + placement.Format(place.Driver)

@@ -8,6 +8,7 @@ package review
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"runtime"
 	"slices"
 	"time"
@@ -15,10 +16,12 @@ import (
 	"lockcost/bench/cost"
 	"lockcost/bench/cost/sweep"
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
+	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
@@ -37,7 +40,7 @@ func DefaultPlan() Plan {
 	return Plan{Trials: 5, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
-		CrashesPerYear: 1, PlannedFailoversPerYear: 4,
+		HotShare: 1, CrashesPerYear: 1, PlannedFailoversPerYear: 4,
 		Traffic: results.Traffic{
 			RatePerS: 1000, HoldNS: int64(40 * time.Millisecond), SlowRatio: 0.001, SlowHoldNS: int64(10 * time.Second),
 			DuplicateRatio: 0.02, DuplicateGapNS: int64(20 * time.Millisecond),
@@ -108,11 +111,24 @@ func (p Plan) Validate() error {
 		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
 		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
-		p.checkTTL("--ttl", time.Duration(p.TTLNS)),
+		p.checkTTL("--ttl", time.Duration(p.TTLNS)), p.checkHotKeys(),
 	); err != nil {
 		return err
 	}
 	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(minCostRate).Check())
+}
+
+// checkHotKeys refuses keys that no lock could serve.
+func (p Plan) checkHotKeys() error {
+	if p.Keys <= 0 {
+		return experiment.ErrorIf(p.Keys < 0 || p.HotShare != 1, "--keys %d: must be positive for hot keys", p.Keys)
+	}
+	limit := 1 / max(time.Duration(p.HoldNS), time.Millisecond).Seconds()
+	return cmp.Or(
+		experiment.ErrorIf(p.HotShare == 0, "--hot-share: must be above 0%%"),
+		experiment.ErrorIf(p.KeyRate() >= limit, "--keys %d: a key serves one order at a time, so at most %s a second, "+
+			"but %s would arrive; check --hot-share", p.Keys, units.Rate(limit), units.Rate(p.KeyRate())),
+	)
 }
 
 // checkTTL refuses a service whose payments outlast a lock that is not renewed. It would charge
@@ -167,7 +183,7 @@ func (p Plan) cost(rate float64) cost.Plan {
 	c := cost.DefaultPlan()
 	c.Paths, c.Rate, c.Seed = p.Candidates, rate, p.Seed
 	c.LockSettings, c.Hold = p.lockSettings(), time.Duration(p.HoldNS)
-	c.AcquireTimeout = min(c.AcquireTimeout, c.OpTimeout) // nobody waits: every order has its own lock
+	c.AcquireTimeout = min(c.AcquireTimeout, c.OpTimeout/10) // nobody waits: every order has its own lock
 	c.Warmup, c.Rounds = max(c.Warmup, c.Hold), 7
 	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
@@ -175,6 +191,18 @@ func (p Plan) cost(rate float64) cost.Plan {
 		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
 	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
+	return c
+}
+
+// hotKeys plans a run of today's path in which each key has the load of one of the service's. Keys
+// do not affect each other, so it has as many as yield a P99 quickly.
+func (p Plan) hotKeys() cost.Plan {
+	const rate, maxKeys = 100, 100_000
+	keys := min(max(math.Round(rate/p.KeyRate()), 1), maxKeys)
+	p.Candidates = p.Candidates[:1]
+	c := p.cost(max(keys*p.KeyRate(), rate/2))
+	c.Keys, c.Arrivals, c.AcquireTimeout = int(keys), load.Poisson, time.Duration(p.AcquireTimeoutNS)
+	c.Rounds, c.Duration = 1, 30*time.Second
 	return c
 }
 

@@ -3,6 +3,8 @@ package review
 import (
 	"slices"
 	"testing"
+
+	"lockcost/workloads"
 )
 
 func TestCandidates(t *testing.T) {
@@ -36,5 +38,16 @@ func TestPlan_CostRate(t *testing.T) {
 		if got := p.costRate(c.sustained); got != c.want {
 			t.Errorf("%v/s on a machine that sustains %v/s: measured at %v/s, want %v/s", c.rate, c.sustained, got, c.want)
 		}
+	}
+}
+
+func TestPlan_HotKeys(t *testing.T) {
+	p := DefaultPlan()
+	p.Candidates, p.Keys, p.HotShare = workloads.All()[:2], 2, 0.01
+	if c := p.hotKeys(); c.Rate/float64(c.Keys) != 5 || c.Keys != 20 || len(c.Paths) != 1 || c.Check() != nil {
+		t.Errorf("got %v/s on %d keys (%v), want 5/s on each of 20", c.Rate, c.Keys, c.Check())
+	}
+	if p.HotShare = 0.05; p.checkHotKeys() == nil {
+		t.Error("got no error for 25 orders a second on a key that each holds for 40 ms")
 	}
 }

@@ -52,12 +52,17 @@ var stages = []stage{
 	{"your traffic through crashes and planned failovers", 115, 240, (*review).countOrders},
 }
 
+var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
+
 // Run runs a valid plan on servers that it starts. Each stage saves its measurements in a
 // subdirectory of dir, from which a later call resumes. Without any, the record is nil.
 func Run(
 	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[analysis.Review],
 	previous *analysis.Review, watch func(experiment.Progress),
 ) (*analysis.Review, error) {
+	if previous != nil && previous.Service.ClientConfigSHA256 != plan.ClientConfigSHA256 {
+		return nil, fmt.Errorf("cannot resume %s: %s has changed", dir.Name(), plan.ClientConfig)
+	}
 	watch(experiment.Progress{Step: "checking the lock and its settings"})
 	if err := checkLock(ctx, plan, servers); err != nil {
 		return nil, err
@@ -65,6 +70,10 @@ func Run(
 	r := &review{plan: plan, servers: servers, dir: dir, watch: watch, record: newRecord(plan)}
 	if previous != nil {
 		r.record.StartedAt = previous.StartedAt
+	}
+	stages := stages
+	if plan.Keys > 0 {
+		stages = append(slices.Clip(stages), hotKeyStage)
 	}
 	for i, s := range stages {
 		if err := dir.Save(r.record); err != nil {
@@ -170,9 +179,8 @@ func (r *review) trials(ctx context.Context, name string, plan failover.Plan) (*
 		})
 }
 
-func (r *review) measureCost(ctx context.Context) error {
-	plan := r.plan.cost(r.plan.costRate(*cmp.Or(r.record.Headroom.LowPerS, new(float64))))
-	run, err := measure(ctx, store.Runs, r.dir.Path("cost"),
+func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*results.Record, error) {
+	return measure(ctx, store.Runs, r.dir.Path(name),
 		func(dir *store.Dir[results.Record], previous *results.Record) (*results.Record, error) {
 			stack, err := r.servers.Start(ctx, r.plan.spec(plan))
 			if err != nil {
@@ -181,6 +189,22 @@ func (r *review) measureCost(ctx context.Context) error {
 			run, err := cost.Run(ctx, plan, stack, dir, previous, r.progress)
 			return run, errors.Join(err, stack.Close())
 		})
+}
+
+func (r *review) measureHotKeys(ctx context.Context) error {
+	run, err := r.run(ctx, "hot-keys", r.plan.hotKeys())
+	if err != nil {
+		return err
+	}
+	if hot, ok := analysis.HotKeyOf(run.Paths[0]); ok {
+		r.record.HotKey = &hot
+	}
+	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
+	return nil
+}
+
+func (r *review) measureCost(ctx context.Context) error {
+	run, err := r.run(ctx, "cost", r.plan.cost(r.plan.costRate(*cmp.Or(r.record.Headroom.LowPerS, new(float64)))))
 	if err != nil {
 		return err
 	}
@@ -230,7 +254,7 @@ func (r *review) countOrders(ctx context.Context) error {
 		if i > 0 {
 			name, trials = "after", min(trials, afterTrials)
 		}
-		f, err := r.trials(ctx, name, r.plan.traffic(r.path(c), trials))
+		f, err := r.trials(ctx, name, r.plan.traffic(r.path(c.Path), trials))
 		if err != nil {
 			return err
 		}
@@ -247,12 +271,9 @@ func (r *review) countOrders(ctx context.Context) error {
 	return err
 }
 
-// findHeadroom sweeps the first candidate that has passed all faults, or else today's path.
+// findHeadroom sweeps the candidate that the faults so far recommend, or else today's path.
 func (r *review) findHeadroom(ctx context.Context) error {
-	safe := slices.IndexFunc(r.record.Candidates, func(c analysis.Candidate) bool {
-		return c.Safety.Prevents(r.plan.Harms()...)
-	})
-	plan := r.plan.headroom(r.plan.Candidates[max(safe, 0)])
+	plan := r.plan.headroom(r.path(cmp.Or(analysis.Recommend(r.record.Candidates, r.plan.Harms()...), r.plan.Path)))
 	capacity, err := measure(ctx, store.Sweeps, r.dir.Path("headroom"),
 		func(dir *store.Dir[results.Capacity], previous *results.Capacity) (*results.Capacity, error) {
 			stack, err := r.servers.Start(ctx, r.plan.spec(plan.Plan))
@@ -270,7 +291,7 @@ func (r *review) findHeadroom(ctx context.Context) error {
 	return nil
 }
 
-func (r *review) path(c *analysis.Candidate) workloads.Path {
-	i := slices.IndexFunc(r.plan.Candidates, func(p workloads.Path) bool { return p.Label() == c.Path })
+func (r *review) path(label string) workloads.Path {
+	i := slices.IndexFunc(r.plan.Candidates, func(p workloads.Path) bool { return p.Label() == label })
 	return r.plan.Candidates[i]
 }

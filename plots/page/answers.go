@@ -16,6 +16,10 @@ func (r review) alarms() (all []string) {
 	if found := text.Anomalies(r.Anomalies); found != "" {
 		all = append(all, text.Bold("Without any fault: "+found+"."))
 	}
+	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
+		all = append(all, text.Bold(fmt.Sprintf("Without any fault, %s of the orders on a busy account do not get its lock.",
+			units.Percent(h.GaveUpRatio))))
+	}
 	for _, c := range r.Compared() {
 		if c.Path == r.Recommended && slices.ContainsFunc(c.Risks, harmed) {
 			all = append(all, text.Bold("Do not rely on the recommendation: under our own traffic, "+

@@ -56,7 +56,7 @@ func (r review) details() []section {
 		{Section: r.matrix(), Style: "matrix"},
 		{Section: r.incident(), Style: "timeline"},
 		{Section: r.yearly()}, {Section: r.arithmetic()},
-		{Section: r.cost(), Style: "cost"}, {Section: r.candidates()},
+		{Section: r.cost(), Style: "cost"}, {Section: r.candidates()}, {Section: r.hotKeys()},
 	}
 	if r.Drill != nil {
 		drill := text.DrillSections(r.Drill)

@@ -28,6 +28,7 @@ func Anomalies(all []results.Anomaly) string {
 	}
 	wrong := JoinNonEmpty("; ",
 		describe(results.DuplicateCharge, "%s charged more than once", "order"),
+		describe(results.LostUpdate, "%s of an account lost", "update"),
 		describe(results.MissingCharge, "%s missing from the ledger", "acknowledged charge"))
 	lost := describe(results.LostLock, "%s lost before the release", "lock")
 	switch {

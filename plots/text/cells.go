@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -117,3 +118,29 @@ func JoinNonEmpty(sep string, texts ...string) string {
 
 // List formats names as "a, b or c".
 func List(names []string, conjunction string) string { return english.WordSeries(names, conjunction) }
+
+// pathTable adds a row for each path to the rows of a header, with a heading for each comparison.
+func pathTable(r *results.Record, rows [][]string, cells func(results.Path) []string) []string {
+	above := map[int][]string{} // lines to insert, by row
+	for _, c := range results.Comparisons(r.Paths) {
+		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
+		for _, p := range c.Paths {
+			rows = append(rows, append([]string{p.Name()}, cells(*p)...))
+		}
+	}
+	// The longest names get lines of their own until the table fits.
+	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
+	for length := width; length > 0 && slices.ContainsFunc(Columns(rows), tooWide); length-- {
+		for i, row := range rows {
+			if len(row[0]) >= length {
+				above[i] = append(above[i], "  "+row[0])
+				row[0] = ""
+			}
+		}
+	}
+	var lines []string
+	for i, line := range Columns(rows) {
+		lines = append(append(lines, above[i]...), line)
+	}
+	return lines
+}

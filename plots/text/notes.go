@@ -14,6 +14,9 @@ import (
 // Notes returns the sentences below the summary table, warnings first. A calm run has at
 // most four, of one line each.
 func Notes(r *results.Record) []string {
+	if r.Plan.Keys > 0 {
+		return nonEmpty(append(Warnings(r), hotKeyNotes(r)...))
+	}
 	return nonEmpty(append(Warnings(r), extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
 }
 

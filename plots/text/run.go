@@ -55,9 +55,9 @@ func contention(plan results.Plan) string {
 			text += fmt.Sprintf(format, value)
 		}
 	}
-	add(plan.Keys > 0, "; %s", units.Count(plan.Keys, "key"))
-	add(plan.Orders > 0, "; %s", units.Count(plan.Orders, "hot order"))
-	add(plan.HoldNS > 0, "; each lock held for %v", time.Duration(plan.HoldNS))
+	add(plan.Keys > 0, "; %s", units.Count(plan.Keys, "hot key"))
+	add(plan.Keys > 0 && plan.HotShare < 1, " for %s of the jobs", units.Percent(plan.HotShare))
+	add(plan.HoldNS > 0, "; each payment takes %v", time.Duration(plan.HoldNS))
 	add(plan.AcquireTimeoutNS > 0, "; acquire timeout %v", time.Duration(plan.AcquireTimeoutNS))
 	return text
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"lockcost/results"
 	"lockcost/results/units"
@@ -21,8 +20,11 @@ func WriteSummary(w io.Writer, r *results.Record) error {
 		lines = append(Wrap("", "  ", anomalies), "")
 	}
 	lines = append(append(lines, Wrap("", "", Headline(r))...), "")
-	lines = append(lines, summaryTable(r)...)
-	lines = append(lines, clientTable(r)...)
+	if r.Plan.Keys > 0 {
+		lines = append(lines, hotKeyTables(r)...)
+	} else {
+		lines = slices.Concat(lines, summaryTable(r), clientTable(r))
+	}
 	lines = append(lines, "")
 	for _, note := range Notes(r) {
 		lines = append(lines, Wrap("", "  ", note)...)
@@ -111,7 +113,6 @@ func (c column) cell(p results.Path) string {
 
 // summaryTable returns one table with a heading for each network.
 func summaryTable(r *results.Record) []string {
-	comparisons := results.Comparisons(r.Paths)
 	rows := [][]string{{""}, {""}}
 	var columns []column
 	for _, c := range summaryColumns {
@@ -126,32 +127,12 @@ func summaryTable(r *results.Record) []string {
 		rows[0] = append(rows[0], top)
 		rows[1] = append(rows[1], bottom)
 	}
-	above := map[int][]string{} // lines to insert, by row
-	for _, c := range comparisons {
-		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
-		for _, p := range c.Paths {
-			row := []string{p.Name()}
-			for _, column := range columns {
-				row = append(row, column.cell(*p))
-			}
-			rows = append(rows, row)
+	return pathTable(r, rows, func(p results.Path) (cells []string) {
+		for _, column := range columns {
+			cells = append(cells, column.cell(p))
 		}
-	}
-	// The longest names get lines of their own until the table fits.
-	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
-	for length := width; length > 0 && slices.ContainsFunc(Columns(rows), tooWide); length-- {
-		for i, row := range rows {
-			if len(row[0]) >= length {
-				above[i] = append(above[i], "  "+row[0])
-				row[0] = ""
-			}
-		}
-	}
-	var lines []string
-	for i, line := range Columns(rows) {
-		lines = append(append(lines, above[i]...), line)
-	}
-	return lines
+		return cells
+	})
 }
 
 // clientTable splits the acquire of lock clients into its parts. It returns nil if

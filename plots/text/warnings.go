@@ -19,11 +19,14 @@ func Warnings(r *results.Record) []string {
 	for _, c := range results.Comparisons(r.Paths) {
 		paths = append(paths, c.Subjects()...)
 	}
+	var stalls, excluded string
+	if r.Plan.Keys == 0 { // a long wait for a hot key is no stall, and none is excluded
+		stalls, excluded = stallNote(r), excludedNote(r)
+	}
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths),
-		JoinNonEmpty(" ", stallNote(r), stealNote(paths)), excludedNote(r),
-		contentionNote(r, paths),
+		JoinNonEmpty(" ", stalls, stealNote(paths)), excluded,
 		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
 }
@@ -150,11 +153,7 @@ func stallNote(r *results.Record) string {
 			continue
 		}
 		reportedNS = s.LongestNS
-		note := "Server stalls"
-		if r.Plan.AcquireTimeoutNS > 0 {
-			note += " or lock waits"
-		}
-		note += fmt.Sprintf(" in the %s: the longest %s.", span, units.Duration(s.LongestNS))
+		note := fmt.Sprintf("Server stalls in the %s: the longest %s.", span, units.Duration(s.LongestNS))
 		if s.Worst != nil {
 			p99 := s.Worst.Summary[span][results.P99]
 			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
@@ -208,17 +207,6 @@ func excludedRatio(r *results.Record) (highest float64) {
 		highest = max(highest, o.Ratio(o.Excluded))
 	}
 	return highest
-}
-
-func contentionNote(r *results.Record, paths []*results.Path) string {
-	var held, paid string
-	if o := analysis.CountOutcomes(paths...); o.Held > 0 {
-		held = units.Percent(o.Ratio(o.Held)) + " of the acquires found the lock held and are in no percentile."
-	}
-	if r.Plan.Orders > 0 {
-		paid = "A hot order is charged once; later jobs only read it."
-	}
-	return JoinNonEmpty(" ", held, paid)
 }
 
 func notRunNote(plan results.Plan) string {

@@ -89,6 +89,10 @@ func Problem(p results.Path, metric results.SpanName) string {
 		return overload(p, metric)
 	case unaudited >= 0 && metric == results.SpanJob:
 		return usable[unaudited].AuditFailure
+	case p.Summary[results.SpanKeyWait] != nil: // it has the jobs that gave up, and excludes none
+		if p.Summary[results.SpanKeyWait][results.P99].Samples == 0 {
+			return fmt.Sprintf("a P99 needs %d jobs on a hot key", results.MinSamples(results.P99))
+		}
 	case p.Summary[metric][results.P99].Samples == 0:
 		return cmp.Or(invalid, fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))
 	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
@@ -106,6 +110,8 @@ func overload(p results.Path, metric results.SpanName) string {
 	switch {
 	case failed > MaxErrorRatio:
 		return fmt.Sprintf("%s of the operations failed (%s)", units.Percent(failed), CountOutcomes(&p).Kinds())
+	case keyOverload(p) != "":
+		return keyOverload(p)
 	case len(saturated) > trimCount(len(usable)):
 		if failovers := saturated[0].Failovers; len(failovers) > 0 {
 			return failovers[0]
@@ -124,7 +130,7 @@ func errorRatios(p results.Path, metric results.SpanName) (failed, timedOut floa
 	for _, run := range counted(p) {
 		errors, timeouts := run.FailedIn(metric)
 		failed += float64(errors - timeouts + run.Unreplicated)
-		timedOut += float64(timeouts + run.Expired)
+		timedOut += float64(timeouts + run.Expired + run.Held)
 		offered += float64(run.Offered)
 	}
 	return failed / max(offered, 1), timedOut / max(offered, 1)
@@ -152,9 +158,14 @@ func Problems(paths []results.Path) string {
 	return first
 }
 
-// spanOf returns the job in place of the acquire for a path that takes no lock.
+// spanOf returns the job in place of the acquire for a path that takes no lock, and the wait
+// for a hot key if there is one.
 func spanOf(p results.Path, span results.SpanName) results.SpanName {
-	if span == results.SpanAcquire && p.Lockless() {
+	switch {
+	case span != results.SpanAcquire:
+	case p.Summary[results.SpanKeyWait] != nil:
+		return results.SpanKeyWait
+	case p.Lockless():
 		return results.SpanJob
 	}
 	return span

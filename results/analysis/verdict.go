@@ -45,7 +45,7 @@ func Classify(r results.Run, p results.Path, plan results.Plan, span results.Spa
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
-	if p.Path != results.NullPath {
+	if p.Path != results.NullPath && r.Contention == nil { // waiters that use up a pool are a result
 		c.checkPools()
 	}
 	switch {
@@ -118,6 +118,9 @@ func (c *classifier) checkRate() {
 	}
 	// A slow lock server delays acquires and releases alike; a slow ledger delays neither.
 	slowLock := 4*stats.AcquiringAtEnd >= stats.InFlightAtEnd
+	if c.run.Contention != nil { // the queue of a hot key varies by far more: see keyOverload
+		return
+	}
 	c.saturatedIf(slowLock || !c.span.InAcquire(),
 		"%s: %d operations were in flight when the window began, and %d when it ended",
 		achieved, stats.InFlightAtStart, stats.InFlightAtEnd)

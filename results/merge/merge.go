@@ -29,6 +29,7 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 	merged.Plan.Shard = 0
 	merged.Plan.Workers *= len(s)
 	for _, r := range s {
+		merged.Anomalies = append(merged.Anomalies, r.Anomalies...)
 		if r.StartedAt.Before(merged.StartedAt) {
 			merged.StartedAt = r.StartedAt
 		}
@@ -36,7 +37,6 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 			merged.EndedAt = r.EndedAt
 		}
 	}
-	merged.Anomalies = s.anomalies()
 	for i := range first.Paths {
 		path, err := s.mergePath(i, merged, dst.Name())
 		if err != nil {
@@ -48,21 +48,6 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		return nil, err
 	}
 	return merged, dst.Save(merged)
-}
-
-// anomalies returns those of all drivers. Hot orders are shared, so each driver finds the
-// same duplicates among them, and only the first one's count.
-func (s Shards) anomalies() (all []results.Anomaly) {
-	for _, r := range s {
-		counted := r.Plan.Orders > 0 &&
-			slices.ContainsFunc(all, func(a results.Anomaly) bool { return a.Kind == results.DuplicateCharge })
-		for _, a := range r.Anomalies {
-			if !counted || a.Kind != results.DuplicateCharge {
-				all = append(all, a)
-			}
-		}
-	}
-	return all
 }
 
 // mergePath merges the runs of path i and writes its interval log into dir.

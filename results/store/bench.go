@@ -41,11 +41,9 @@ func writeBench(w io.Writer, r *results.Record) error {
 	config("pkg", benchPackage)
 	config("cpu", r.Environment.CPU)
 	// Conditions that change what an operation does, by the names of their flags.
-	if r.Plan.Orders > 0 {
-		config("orders", fmt.Sprint(r.Plan.Orders))
-	}
 	if r.Plan.Keys > 0 {
 		config("keys", fmt.Sprint(r.Plan.Keys))
+		config("hot-share", fmt.Sprintf("%.10g%%", 100*r.Plan.HotShare))
 	}
 	if r.Plan.HoldNS > 0 {
 		config("hold", time.Duration(r.Plan.HoldNS).String())

@@ -34,7 +34,7 @@ func TestWriteBench_Golden(t *testing.T) {
 	wait := path("setnx-wait", results.EffectCharge, run)
 	wait.Options, wait.ReplicaRTTNS = map[string]string{"round-trips": "2"}, 1e6
 	resultstest.Golden(t, "bench.txt", benchText(t, &results.Record{
-		Plan:        results.Plan{Orders: 1, HoldNS: 5e6},
+		Plan:        results.Plan{Keys: 1, HotShare: 0.5, HoldNS: 5e6},
 		Environment: results.Environment{OS: "linux", CPU: "a CPU"},
 		Paths: []results.Path{
 			wait,

@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"lockcost/results"
@@ -18,7 +19,11 @@ func WriteCSV(w io.Writer, r *results.Record) error {
 		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "bound",
 	}}
 	for _, p := range r.Paths {
-		for _, span := range results.Metrics {
+		metrics := results.Metrics
+		if r.Plan.Keys > 0 {
+			metrics = append(slices.Clip(metrics), results.SpanKeyWait)
+		}
+		for _, span := range metrics {
 			if !p.Measures(span) {
 				continue
 			}

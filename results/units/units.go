@@ -67,6 +67,14 @@ func Rate(perS float64) string {
 	return Int(int64(math.RoundToEven(perS)))
 }
 
+// Rounded formats a measured rate or count as a whole number, or with one decimal below 10.
+func Rounded(x float64) string {
+	if x < 10 {
+		return fmt.Sprintf("%.1f", x)
+	}
+	return Int(int64(math.Round(x)))
+}
+
 // Int formats n with thousands separators.
 func Int(n int64) string { return humanize.Comma(n) }
 

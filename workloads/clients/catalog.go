@@ -59,7 +59,7 @@ func Catalog() []Client {
 			Service: "redis", Language: "java", Command: java("Redisson"),
 			Waits: true, Renews: true, Configurable: true, Cluster: true,
 			Options: []Option{
-				{"lock", []string{"plain", "fenced"}, "RLock, or RFencedLock, which issues fencing tokens"},
+				{"lock", []string{"plain", "fenced", "fair"}, "RLock; RFencedLock, which issues tokens; or the FIFO lock"},
 				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
 			},
 		},

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -17,14 +18,24 @@ const (
 
 // charge describes the transaction that charges one order.
 type charge struct {
-	order      int64
-	attempt    uint64 // constant across retries, so that a retry can find an earlier commit
-	token      uint64
-	marker     bool   // insert a marker row first
-	table      string // of charges
-	update     string // marks the order as paid, under the guard's conditions
-	args       []any  // arguments of update
-	errNoMatch error  // returned if update matches no row
+	order   int64
+	attempt uint64 // constant across retries, so that a retry can find an earlier commit
+	token   uint64
+	marker  bool     // insert a marker row first
+	table   string   // of charges
+	updates []update // of the order, and then of its account if it has one
+}
+
+// update is a statement that must change one row.
+type update struct {
+	query      string
+	args       []any
+	errNoMatch error
+}
+
+// require adds a condition to the WHERE clause, and the error if it does not hold.
+func (u *update) require(errNoMatch error, condition string, args ...any) {
+	*u = update{u.query + " AND " + condition, append(u.args, args...), errNoMatch}
 }
 
 // orderError turns a missing row into ErrUnknownOrder.
@@ -97,16 +108,16 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 			return err
 		}
 	}
-	result, err := conn.ExecContext(ctx, c.update, c.args...)
-	if err != nil {
-		return err
+	for _, u := range c.updates {
+		result, err := d.exec(ctx, conn, u.query, u.args...)
+		if err != nil {
+			return err
+		}
+		if n, err := result.RowsAffected(); err != nil || n == 0 {
+			return cmp.Or(err, u.errNoMatch)
+		}
 	}
-	if n, err := result.RowsAffected(); err != nil {
-		return err
-	} else if n == 0 {
-		return c.errNoMatch
-	}
-	_, err = d.exec(ctx, conn, "INSERT INTO "+c.table+" (order_id, attempt, token) VALUES (?, ?, ?)",
+	_, err := d.exec(ctx, conn, "INSERT INTO "+c.table+" (order_id, attempt, token) VALUES (?, ?, ?)",
 		c.order, c.attempt, c.token)
 	if isDuplicateKey(err) {
 		return errDuplicate

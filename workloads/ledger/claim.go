@@ -26,7 +26,13 @@ func (d *DB) Claim(ttl time.Duration) Guard { return claimGuard{guard{db: d, unp
 
 func (g claimGuard) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
-	if err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error { return g.claim(ctx, c, &o) }); err != nil {
+	err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error {
+		if err := g.claim(ctx, c, &o); err != nil || g.account == 0 {
+			return err
+		}
+		return g.selectRow(ctx, c, &o, "")
+	})
+	if err != nil {
 		return Order{}, readError(order, err)
 	}
 	return o, nil

@@ -212,7 +212,7 @@ func TestResolve_WaitsForPendingTransaction(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
 		for order, end := range map[int64]func(*sql.Tx) error{1: (*sql.Tx).Commit, 2: (*sql.Tx).Rollback} {
 			c := guard{db: f.DB}.charge(Order{ID: order}, 0)
-			pending := f.beginOther(t, c.update, c.args...)
+			pending := f.beginOther(t, f.dialect.bind(c.updates[0].query), c.updates[0].args...)
 			insert := f.dialect.bind("INSERT INTO " + f.tables.charges + " (order_id, attempt, token) VALUES (?, ?, 0)")
 			if _, err := pending.ExecContext(t.Context(), insert, order, c.attempt); err != nil {
 				t.Fatal(err)

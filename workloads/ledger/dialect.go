@@ -19,10 +19,10 @@ type dialect struct {
 	insertIgnore string // format of an INSERT that skips existing rows
 	nowMicros    string // the server's clock, in microseconds since 1970
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
-	// updateAndRead runs an UPDATE of one order, given as its SET and WHERE clauses, and
-	// returns the order's paid column in the same round trip. The error is sql.ErrNoRows
+	// updateAndRead runs an UPDATE of one row, given as its SET and WHERE clauses, and returns
+	// a column that is not negative in the same round trip. The error is sql.ErrNoRows
 	// if that is unknown, as when no row matched. The commit need not be durable.
-	updateAndRead func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error)
+	updateAndRead func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error)
 	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
 	connectionLimits string
 	// mint inserts a row into the table and returns its generated ID.
@@ -41,17 +41,17 @@ var dialects = map[database.Engine]dialect{
 		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
 		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
 		// It carries 0 if no row matched, and also if the table has a trigger.
-		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (bool, error) {
+		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error) {
 			result, err := c.ExecContext(ctx,
-				"UPDATE "+table+" SET "+set+", paid = LAST_INSERT_ID(paid + 1) - 1 WHERE "+where)
+				"UPDATE "+table+" SET "+set+", "+column+" = LAST_INSERT_ID("+column+" + 1) - 1 WHERE "+where)
 			if err != nil {
-				return false, err
+				return 0, err
 			}
 			id, err := result.LastInsertId()
 			if id == 0 {
-				return false, cmp.Or(err, sql.ErrNoRows)
+				return 0, cmp.Or(err, sql.ErrNoRows)
 			}
-			return id > 1, nil
+			return id - 1, nil
 		},
 		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
@@ -77,10 +77,10 @@ var dialects = map[database.Engine]dialect{
 		nowMicros:    "(extract(epoch FROM now()) * 1000000)::bigint",
 		warmUp:       "SELECT * FROM %s ORDER BY 1 LIMIT 1",
 		// Unlike MySQL, PostgreSQL can skip the fsync for one transaction.
-		updateAndRead: func(ctx context.Context, c *sql.Conn, table, set, where string) (paid bool, err error) {
+		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (n int64, err error) {
 			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+
-				" RETURNING paid, set_config('synchronous_commit', 'off', true)").Scan(&paid, new(string))
-			return paid, err
+				" RETURNING "+column+", set_config('synchronous_commit', 'off', true)").Scan(&n, new(string))
+			return n, err
 		},
 		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {

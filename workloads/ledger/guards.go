@@ -18,6 +18,8 @@ type guard struct {
 
 	marker bool // Charge first inserts a marker row
 	unique bool // the charge goes into the table with a unique key on the order
+
+	account int64 // see OnAccount; 0 for none
 }
 
 // Plain returns the guard that does nothing: after a double grant, both holders read the
@@ -62,13 +64,13 @@ func (d *DB) Version() Guard { return guard{db: d, version: true} }
 
 func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
-	read := func(c *sql.Conn) error { return g.db.selectOrder(ctx, c, &o, "") }
+	read := func(c *sql.Conn) error { return g.selectRow(ctx, c, &o, "") }
 	if g.fence {
 		if token == 0 {
 			return Order{}, readError(order, ErrNoToken)
 		}
 		o.holder = newID()
-		read = func(c *sql.Conn) error { return g.db.raiseFence(ctx, c, &o, token) }
+		read = func(c *sql.Conn) error { return g.raiseFence(ctx, c, &o, token) }
 	}
 	if err := g.db.retryIdempotent(ctx, read); err != nil {
 		return Order{}, readError(order, err)
@@ -78,36 +80,48 @@ func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, erro
 
 func readError(order int64, err error) error { return fmt.Errorf("reading order %d: %w", order, err) }
 
-func (d *DB) selectOrder(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
+// selectRow reads the order, or the account that pays it. An order with an account is new.
+func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
+	d := g.db
+	if g.account != 0 {
+		row := d.queryRow(ctx, c, "SELECT spent FROM "+d.tables.accounts+" WHERE id = ?"+locking, g.account)
+		return orderError(row.Scan(&o.spent))
+	}
 	row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
 	return orderError(row.Scan(&o.Paid, &o.version))
 }
 
-// raiseFence raises the fence to token and reads whether the order is paid, in one round
-// trip. If that tells nothing, a second one finds out who has raised the fence: after a lost
-// reply, it may have been our own first attempt.
-func (d *DB) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) (err error) {
-	o.Paid, err = d.dialect.updateAndRead(ctx, c, d.tables.orders,
-		fmt.Sprintf("fence = %d, fence_holder = %d", token, o.holder), fmt.Sprintf("id = %d AND fence < %d", o.ID, token))
-	if !errors.Is(err, sql.ErrNoRows) {
-		return err
+// raiseFence raises the fence to token and reads the row, in one round trip. If that tells
+// nothing, a second one finds out who has raised the fence: after a lost reply, it may have been
+// our own first attempt.
+func (g guard) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
+	d := g.db
+	table, column, id := d.tables.orders, "paid", o.ID
+	if g.account != 0 {
+		table, column, id = d.tables.accounts, "spent", g.account
 	}
-	var fence, holder uint64
-	row := d.queryRow(ctx, c, "SELECT paid, fence, fence_holder FROM "+d.tables.orders+" WHERE id = ?", o.ID)
-	if err := row.Scan(&o.Paid, &fence, &holder); err != nil {
-		return orderError(err)
+	value, err := d.dialect.updateAndRead(ctx, c, table, column,
+		fmt.Sprintf("fence = %d, fence_holder = %d", token, o.holder), fmt.Sprintf("id = %d AND fence < %d", id, token))
+	if errors.Is(err, sql.ErrNoRows) {
+		var fence, holder uint64
+		row := d.queryRow(ctx, c, "SELECT "+column+", fence, fence_holder FROM "+table+" WHERE id = ?", id)
+		if err = orderError(row.Scan(&value, &fence, &holder)); err == nil && (fence != token || holder != o.holder) {
+			err = ErrStale
+		}
 	}
-	if fence != token || holder != o.holder {
-		return ErrStale
+	if g.account != 0 {
+		o.spent = value
+	} else {
+		o.Paid = value != 0
 	}
-	return nil
+	return err
 }
 
 func (g guard) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {
 	return g.db.commit(ctx, g.charge(o, token))
 }
 
-// charge returns the transaction for o. Its update always changes the version, so every
+// charge returns the transaction for o. Its updates always increment a column, so every
 // matching row changes, and the number of affected rows does not depend on clientFoundRows.
 func (g guard) charge(o Order, token uint64) charge {
 	if o.attempt == 0 { // o did not come from Read
@@ -117,18 +131,26 @@ func (g guard) charge(o Order, token uint64) charge {
 	if g.unique {
 		c.table = g.db.tables.uniqueCharges
 	}
-	var condition string
-	switch {
-	case g.fence:
-		condition, c.args, c.errNoMatch = " AND fence = ? AND fence_holder = ?", []any{o.ID, token, o.holder}, ErrStale
-	case g.version:
-		condition, c.args, c.errNoMatch = " AND version = ?", []any{o.ID, o.version}, ErrStale
-	case g.unpaid:
-		condition, c.args, c.errNoMatch = " AND paid = 0", []any{o.ID}, errDuplicate
-	default:
-		c.args, c.errNoMatch = []any{o.ID}, ErrUnknownOrder
+	order := update{
+		query: "UPDATE " + g.db.tables.orders + " SET paid = 1, version = version + 1 WHERE id = ?",
+		args:  []any{o.ID}, errNoMatch: ErrUnknownOrder,
 	}
-	c.update = g.db.dialect.bind("UPDATE " + g.db.tables.orders +
-		" SET paid = 1, version = version + 1 WHERE id = ?" + condition)
+	c.updates = []update{order}
+	column, read := "version", o.version
+	if g.account != 0 {
+		c.updates = append(c.updates, update{
+			query: "UPDATE " + g.db.tables.accounts + " SET spent = ?, charges = charges + 1 WHERE id = ?",
+			args:  []any{o.spent + 1, g.account}, errNoMatch: ErrUnknownOrder,
+		})
+		column, read = "spent", o.spent
+	}
+	switch protected := &c.updates[len(c.updates)-1]; {
+	case g.fence:
+		protected.require(ErrStale, "fence = ? AND fence_holder = ?", token, o.holder)
+	case g.version:
+		protected.require(ErrStale, column+" = ?", read)
+	case g.unpaid:
+		c.updates[0].require(errDuplicate, "paid = 0")
+	}
 	return c
 }

@@ -68,7 +68,7 @@ func (g txGuard) open(ctx context.Context, o *Order) error {
 // paid order.
 func (g txGuard) begin(ctx context.Context, conn *sql.Conn, o *Order) (began bool, err error) {
 	if g.marker {
-		if err := g.db.selectOrder(ctx, conn, o, ""); err != nil || o.Paid {
+		if err := g.selectRow(ctx, conn, o, ""); err != nil || o.Paid {
 			return false, err
 		}
 	}
@@ -76,7 +76,7 @@ func (g txGuard) begin(ctx context.Context, conn *sql.Conn, o *Order) (began boo
 		return false, err
 	}
 	if !g.marker {
-		return true, g.db.selectOrder(ctx, conn, o, " FOR UPDATE")
+		return true, g.selectRow(ctx, conn, o, " FOR UPDATE")
 	}
 	if err = g.db.insertMarker(ctx, conn, o.ID); errors.Is(err, errDuplicate) {
 		o.Paid, err = true, nil

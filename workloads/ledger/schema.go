@@ -22,7 +22,7 @@ type schema struct {
 
 // tableNames are quoted for use in statements.
 type tableNames struct {
-	orders, charges, uniqueCharges, markers, tokens string
+	orders, charges, uniqueCharges, markers, tokens, accounts string
 }
 
 func newSchema(dsn, prefix string) (schema, error) {
@@ -36,7 +36,7 @@ func newSchema(dsn, prefix string) (schema, error) {
 	d := dialects[address.Engine]
 	name := func(table string) string { return d.quote + prefix + table + d.quote }
 	return schema{address, d, tableNames{
-		name("orders"), name("charges"), name("unique_charges"), name("markers"), name("tokens"),
+		name("orders"), name("charges"), name("unique_charges"), name("markers"), name("tokens"), name("accounts"),
 	}}, nil
 }
 
@@ -46,7 +46,7 @@ func (s schema) nonexistent() string {
 }
 
 func (n tableNames) all() []string {
-	return []string{n.orders, n.charges, n.uniqueCharges, n.markers, n.tokens}
+	return []string{n.orders, n.charges, n.uniqueCharges, n.markers, n.tokens, n.accounts}
 }
 
 // create returns the statements that create the tables, in MySQL's dialect.
@@ -76,6 +76,14 @@ func (n tableNames) create() []string {
 		) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.tokens + ` (
 			id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY
+		) ENGINE=InnoDB`,
+		// Jobs read and write spent. The ledger increments charges itself, for the audit.
+		`CREATE TABLE ` + n.accounts + ` (
+			id BIGINT NOT NULL PRIMARY KEY,
+			spent BIGINT NOT NULL DEFAULT 0,
+			charges BIGINT NOT NULL DEFAULT 0,
+			fence BIGINT UNSIGNED NOT NULL DEFAULT 0,
+			fence_holder BIGINT UNSIGNED NOT NULL DEFAULT 0
 		) ENGINE=InnoDB`,
 	}
 }

@@ -129,30 +129,30 @@ func (t *Tables) Seed(ctx context.Context, first int64, n int) error {
 	if t.shared {
 		return t.SeedMissing(ctx, first, n)
 	}
-	return t.insertAll(ctx, "INSERT INTO %s", first, n)
+	return t.insertAll(ctx, "INSERT INTO %s", t.tables.orders, first, n)
 }
 
 // SeedMissing is like Seed, but skips existing orders and is therefore idempotent.
 func (t *Tables) SeedMissing(ctx context.Context, first int64, n int) error {
-	return t.insertAll(ctx, t.dialect.insertIgnore, first, n)
+	return t.insertAll(ctx, t.dialect.insertIgnore, t.tables.orders, first, n)
 }
 
-func (t *Tables) insertAll(ctx context.Context, insert string, first int64, n int) error {
+func (t *Tables) insertAll(ctx context.Context, insert, table string, first int64, n int) error {
 	if n < 0 {
-		return fmt.Errorf("ledger: cannot seed %d orders", n)
+		return fmt.Errorf("ledger: cannot seed %d rows", n)
 	}
 	for n > 0 {
 		batch := min(n, seedRows*seedBatch)
-		if err := t.insertBatch(ctx, insert, first, batch); err != nil {
-			return fmt.Errorf("seeding orders %d to %d: %w", first, first+int64(batch)-1, t.address.Explain(err))
+		if err := t.insertBatch(ctx, insert, table, first, batch); err != nil {
+			return fmt.Errorf("seeding %s %d to %d: %w", table, first, first+int64(batch)-1, t.address.Explain(err))
 		}
 		first, n = first+int64(batch), n-batch
 	}
 	return nil
 }
 
-// insertBatch inserts n orders in one transaction.
-func (t *Tables) insertBatch(ctx context.Context, insert string, first int64, n int) error {
+// insertBatch inserts n rows in one transaction.
+func (t *Tables) insertBatch(ctx context.Context, insert, table string, first int64, n int) error {
 	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (t *Tables) insertBatch(ctx context.Context, insert string, first int64, n 
 	defer func() { _ = tx.Rollback() }() // does nothing after Commit
 	for n > 0 {
 		rows := min(n, seedRows)
-		if _, err := tx.ExecContext(ctx, fmt.Sprintf(insert, t.orderValues(first, rows))); err != nil {
+		if _, err := tx.ExecContext(ctx, fmt.Sprintf(insert, idValues(table, first, rows))); err != nil {
 			return err
 		}
 		first, n = first+int64(rows), n-rows
@@ -168,8 +168,8 @@ func (t *Tables) insertBatch(ctx context.Context, insert string, first int64, n 
 	return tx.Commit()
 }
 
-func (t *Tables) orderValues(first int64, n int) string {
-	s := append(make([]byte, 0, 64+16*n), t.tables.orders+" (id) VALUES "...)
+func idValues(table string, first int64, n int) string {
+	s := append(make([]byte, 0, 64+16*n), table+" (id) VALUES "...)
 	for i := range n {
 		if i > 0 {
 			s = append(s, ',')

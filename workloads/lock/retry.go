@@ -7,25 +7,29 @@ import (
 	"time"
 )
 
-// Bounds of the exponential backoff in Retry.
-const (
-	minBackoff = time.Millisecond
-	maxBackoff = 64 * time.Millisecond
-)
+// Backoff returns the pause after a failed attempt, counted from 0: exponential from 1 to 64 ms,
+// with full jitter (Brooker, "Exponential Backoff And Jitter", 2015).
+func Backoff(attempt int) time.Duration { return rand.N(time.Millisecond << min(attempt, 6)) }
 
 type retryingLocker struct {
 	locker  Locker
 	timeout time.Duration
+	pause   func(attempt int) time.Duration // after that attempt, from 0
 }
 
 // Retry returns a locker that retries on ErrHeld until timeout elapses or the context is
-// done. It uses exponential backoff from 1 to 64 ms with full jitter. A Queuer waits in
-// its service's queue instead.
+// done. It pauses as Backoff says. A Queuer waits in its service's queue instead.
 func Retry(locker Locker, timeout time.Duration) Locker {
 	if queuer, ok := locker.(Queuer); ok {
 		return queuingLocker{queuer: queuer, timeout: timeout}
 	}
-	return retryingLocker{locker: locker, timeout: timeout}
+	return retryingLocker{locker, timeout, Backoff}
+}
+
+// Poll is like Retry, but sleeps between two attempts for a uniformly distributed time from
+// shortest to longest.
+func Poll(locker Locker, timeout, shortest, longest time.Duration) Locker {
+	return retryingLocker{locker, timeout, func(int) time.Duration { return shortest + rand.N(longest-shortest+1) }}
 }
 
 type queuingLocker struct {
@@ -48,13 +52,13 @@ func (p retryingLocker) TryLock(ctx context.Context, key string, ttl time.Durati
 		until = deadline
 	}
 	held := false
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+	for attempt := 0; ; attempt++ {
 		lease, err := p.locker.TryLock(ctx, key, ttl)
 		if held && interrupted(ctx, err) {
 			return nil, HeldUntil(err)
 		}
 		held = errors.Is(err, ErrHeld)
-		wait := rand.N(backoff)
+		wait := p.pause(attempt)
 		if !held || time.Now().Add(wait).After(until) {
 			return lease, err
 		}

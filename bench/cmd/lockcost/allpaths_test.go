@@ -12,12 +12,12 @@ import (
 
 // Every path makes progress under contention, and unsupported ones are recorded as
 // skipped.
-func TestRun_AllPathsOnHotOrders(t *testing.T) {
+func TestRun_AllPathsOnHotKeys(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--orders", "2",
+	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--keys", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--redlock-nodes", "3", "--out", dir, "--quiet")
 	record := must(store.Runs.Load(dir))(t)

@@ -63,11 +63,8 @@ func TestManifests_RunAndMerge(t *testing.T) {
 	d := deploy(t, env.Spec{})
 	program, stack := build(t), d.stack
 
-	// One driver's arrivals are 10 ms apart, longer than the hold time, so any contention
-	// comes from the other drivers.
 	const rate, seconds = 300, 1
 	extra := []string{"--ledger=" + stack.Ledger, fmt.Sprint("--rate=", rate), fmt.Sprint("--duration=", seconds, "s"),
-		"--keys=1", "--hold=5ms",
 		"--rounds=1", "--warmup=100ms", "--gap=3s", "--paths=setnx", "--quiet"}
 	var volume string
 	for lead := 10 * time.Second; ; lead *= 2 { // a busy machine may need longer to prepare
@@ -105,8 +102,8 @@ func TestManifests_RunAndMerge(t *testing.T) {
 				t.Errorf("%s: got %d offered, %d completed, %d expired; want %v offered, each completed or expired",
 					p.Label(), r.Offered, r.Completed, r.Expired, rate*seconds)
 			}
-			if p.Path == "setnx" && r.Held < r.Offered/4 {
-				t.Errorf("%d of %d acquires found the lock held, want at least a quarter", r.Held, r.Offered)
+			if r.Held > 0 {
+				t.Errorf("%d of %d acquires found the lock held, want each driver to have its own keys", r.Held, r.Offered)
 			}
 			if r.Clock == nil || r.Clock.OffsetNS > int64(time.Second) {
 				t.Errorf("%s: got clock %+v, want an offset under 1s", p.Label(), r.Clock)

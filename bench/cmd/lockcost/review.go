@@ -2,10 +2,11 @@ package main
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -87,6 +88,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		f.clients.flags(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
+		hotKeyFlags(set, &p.Keys, &p.HotShare)
 		set.IntVar(&p.Trials, "trials", p.Trials, "number of crashes, and of planned failovers, to count orders in")
 		drillFlag(set, &f.drillDir)
 	})
@@ -97,22 +99,6 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		f.imageFlags(set)
 	})
 	annotate(c.Flag("drill"), keyAdjust, "true")
-}
-
-// percentage is a flag for a share, written as 2%. Its value is from 0 to 1.
-type percentage float64
-
-func (p *percentage) String() string { return fmt.Sprintf("%.10g%%", 100*float64(*p)) }
-func (p *percentage) Type() string   { return "share" }
-
-func (p *percentage) Set(s string) error {
-	number, marked := strings.CutSuffix(strings.TrimSpace(s), "%")
-	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if err != nil || !(n >= 0 && n <= 100) || !marked && n != 0 { // a bare 0.5 could mean either
-		return errors.New("want a percentage from 0% to 100%")
-	}
-	*p = percentage(n / 100)
-	return nil
 }
 
 func drillFlag(set *pflag.FlagSet, dir *string) {
@@ -146,7 +132,11 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	}
 	p.Path, p.Seed = p.Candidates[0].Label(), seedOrRandom(0)
 	if f.clients.config != "" {
-		p.ClientConfig = filepath.Base(f.clients.config)
+		config, err := os.ReadFile(f.clients.config)
+		if err != nil {
+			return fmt.Errorf("--client-config: %w", err)
+		}
+		p.ClientConfig, p.ClientConfigSHA256 = filepath.Base(f.clients.config), fmt.Sprintf("%x", sha256.Sum256(config))
 	}
 	if p.Candidates[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
 		p.AcquireTimeoutNS = int64(libraryWait)

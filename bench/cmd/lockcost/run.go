@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/load"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -49,7 +50,7 @@ A path is any lock with any guard: see "lockcost list paths" and "lockcost list 
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
-  lockcost run --keys 10 --hold 5ms --acquire-timeout 1s  # contention on ten locks
+  lockcost run --keys 1 --paths setnx:poll=100ms,etcd,row-lock   # waiting for a hot key
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
   lockcost run --config staging.yaml --slo p99=5ms        # a gate for CI`,
 		Args: noArguments,
@@ -67,6 +68,12 @@ A path is any lock with any guard: see "lockcost list paths" and "lockcost list 
 			"measured time per path and round; the default is longer at a --rate below 1000")
 		set.DurationVar(&plan.Slice, "slice", plan.Slice, "minimum length of a path's turn in a round")
 	})
+	group(c, "Hot keys", func(set *pflag.FlagSet) {
+		hotKeyFlags(set, &plan.Keys, &plan.HotShare)
+		set.Var((*percentages)(&plan.Utilizations), "utilization",
+			"`list` of loads on each hot key, in place of --rate (default 50%,80%)")
+	})
+	c.Flag("acquire-timeout").Usage = "how long to wait for a held lock (default 1s with --keys, else one attempt)"
 	group(c, "Multiple drivers", f.shardFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false, "repeat the first network with a ledger that syncs each commit")
@@ -95,14 +102,12 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL")
 		set.DurationVar(&p.Hold, "hold", p.Hold, "time that the payment takes, between the read and the charge")
 		set.DurationVar(&p.AcquireTimeout, "acquire-timeout", p.AcquireTimeout,
-			"how long to retry a held lock (default one attempt)")
+			"how long to wait for a held lock (default one attempt)")
 		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
 		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "WAIT timeout in whole milliseconds")
 		f.clients.flags(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.IntVar(&p.Keys, "keys", p.Keys, "number of lock keys to draw from (default a new key per job)")
-		set.IntVar(&p.Orders, "orders", p.Orders, "number of orders to draw from (default a new order per job)")
 		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
 		oneOf(set, "arrivals", "constant", "poisson")
 		set.IntVar(&p.Workers, "workers", p.Workers, "maximum jobs in flight (default 64 to 4096, by rate and timeout)")
@@ -121,6 +126,11 @@ func (f *runFlags) flags(c *cobra.Command) {
 func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
 	p.Nodes = values(f.nodes)
+	if p.Keys > 0 {
+		if err := f.hotDefaults(c.Flags().Changed); err != nil {
+			return err
+		}
+	}
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
@@ -148,6 +158,30 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 		return err
 	}
 	return p.Check()
+}
+
+// hotDefaults sets the flags that were not given to what a run with hot keys needs.
+func (f *runFlags) hotDefaults(given func(flag string) bool) error {
+	p := f.plan
+	if given("rate") && given("utilization") {
+		return errors.New("--rate, --utilization: set only one")
+	}
+	if !given("rate") && !given("utilization") {
+		p.Utilizations = []float64{0.5, 0.8}
+	}
+	if !given("paths") && f.external.ledger != "none" {
+		f.paths = "setnx,row-lock,optimistic"
+	}
+	if !given("hold") {
+		p.Hold = 5 * time.Millisecond // keeps the limit of a key far below that of the servers
+	}
+	if !given("acquire-timeout") {
+		p.AcquireTimeout = time.Second
+	}
+	if !given("arrivals") {
+		p.Arrivals = load.Poisson
+	}
+	return nil
 }
 
 func (f *runFlags) run(c *cobra.Command, _ []string) error {

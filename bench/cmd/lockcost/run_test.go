@@ -114,14 +114,15 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 	}
 }
 
-// The leases end long before the jobs do, so two jobs read a hot order as unpaid.
+// The leases end long before the jobs do, so two jobs read the same balance. A version stops
+// the second.
 func TestRun_WrongDataComesFirst(t *testing.T) {
 	t.Parallel()
 	needServers(t)
-	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"), "--paths", "setnx,conditional",
-		"--orders", "20", "--ttl", "5ms", "--ledger-rtt", "10ms", "--rate", "200", "--rounds", "2", "--duration", "500ms",
+	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"), "--paths", "setnx,setnx:guard=version",
+		"--keys", "20", "--ttl", "5ms", "--ledger-rtt", "10ms", "--rate", "200", "--rounds", "2", "--duration", "500ms",
 		"--quiet")
-	first := regexp.MustCompile(`^WRONG DATA: \d+ orders? charged more than once \(setnx\)`)
+	first := regexp.MustCompile(`^WRONG DATA: \d+ updates? of an account lost \(setnx\)`)
 	if status != exitViolation || !first.MatchString(stdout) {
 		t.Errorf("got status %d and\n%s%s\nwant status 4 and a first line that matches %q", status, stdout, stderr, first)
 	}

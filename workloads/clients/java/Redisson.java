@@ -17,15 +17,16 @@ import org.redisson.client.codec.StringCodec;
 import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
 
-/** Redisson's RLock, or its RFencedLock, with the watchdog or a fixed lease. */
+/** Redisson's RLock, its RFencedLock or its fair lock, with the watchdog or a fixed lease. */
 final class Redisson implements Adapter.Library {
 	private final RedissonClient client;
-	private final boolean fenced;
+	private final boolean fenced, fair;
 	private final long fixedMillis; // -1: the watchdog renews the lock
 
 	private Redisson(Config config, List<String> options, long leaseMillis) {
 		client = org.redisson.Redisson.create(config);
 		fenced = options.contains("lock=fenced");
+		fair = options.contains("lock=fair");
 		fixedMillis = options.contains("lease=fixed") ? leaseMillis : -1;
 	}
 
@@ -105,7 +106,7 @@ final class Redisson implements Adapter.Library {
 
 	@Override
 	public Adapter.Held tryLock(String key, long waitMillis) throws Exception {
-		RLock lock = fenced ? client.getFencedLock(key) : client.getLock(key);
+		RLock lock = fenced ? client.getFencedLock(key) : fair ? client.getFairLock(key) : client.getLock(key);
 		long token = 0;
 		if (fenced) {
 			Long minted = ((RFencedLock) lock).tryLockAndGetToken(waitMillis, fixedMillis, TimeUnit.MILLISECONDS);

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"math"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/env/envtest"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/store"
+	"lockcost/workloads"
+)
+
+// runHot runs one rate on hot keys, and returns the summary on one line and each path's result.
+func runHot(t *testing.T, args string) (summary string, byPath map[string]analysis.HotKey) {
+	t.Helper()
+	needServers(t)
+	dir := filepath.Join(t.TempDir(), "run")
+	table, _ := callDone(t, append([]string{"run", "--out", dir, "--quiet"}, strings.Fields(args)...)...)
+	checkPlot(t, dir, table, "wait")
+	record, byPath := must(store.Runs.Load(dir))(t), map[string]analysis.HotKey{}
+	for _, p := range record.Paths {
+		h, ok := analysis.HotKeyOf(p)
+		if !ok {
+			t.Fatalf("%s had no job on a hot key:\n%s", p.Name(), table)
+		}
+		byPath[p.Name()] = h
+	}
+	t.Log(table)
+	return strings.Join(strings.Fields(table), " "), byPath
+}
+
+// At 100 jobs a second, a hold of 20 ms is twice what a key can serve, whatever protects it.
+func TestRun_OverloadedKey(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	summary, paths := runHot(t, "--paths setnx,row-lock,optimistic --keys 1 --hold 20ms --rate 100 --duration 5s "+
+		"--acquire-timeout 200ms")
+	if !strings.Contains(summary, "the key is the limit") || strings.Contains(summary, "Cheapest") {
+		t.Error("want the summary to blame the key, and to rank nothing")
+	}
+	for name, h := range paths {
+		if h.LimitPerS > 50 || h.GoodputPerS > 51 || h.GoodputPerS == 0 || h.Utilization < 1.5 {
+			t.Errorf("%s: got a limit of %.0f/s, a goodput of %.0f/s and a utilization of %.2f; want at most 50/s, and about 2",
+				name, h.LimitPerS, h.GoodputPerS, h.Utilization)
+		}
+		if p99 := h.Wait[results.P99]; h.GaveUpRatio < 0.3 || !p99.LowerBound || p99.ValueNS < 200e6 {
+			t.Errorf("%s: %.2f gave up and the P99 is %+v; want about half, and at least the timeout", name, h.GaveUpRatio, p99)
+		}
+		if h.Payments < 0.99 || (h.Payments > 1.5) != (name == "optimistic") {
+			t.Errorf("%s: got %.2f payments for each grant; want one, and more only if optimistic", name, h.Payments)
+		}
+	}
+}
+
+// Without waiting, a key is an M/G/1/1 system, which refuses ρ / (1+ρ) of its jobs (Erlang B).
+func TestRun_OneAttemptOnHotKey(t *testing.T) {
+	t.Parallel()
+	_, paths := runHot(t, "--paths setnx,optimistic --keys 1 --hot-share 50% --hold 40ms --rate 100 --duration 3s "+
+		"--acquire-timeout 0")
+	for name, h := range paths {
+		if want := h.Utilization / (1 + h.Utilization); math.Abs(h.GaveUpRatio-want) > 0.15 {
+			t.Errorf("%s: %.2f gave up at a utilization of %.2f, want %.2f", name, h.GaveUpRatio, h.Utilization, want)
+		}
+		if h.Cold[results.P50].Samples == 0 {
+			t.Errorf("%s: got no cold jobs, want half of all", name)
+		}
+	}
+}
+
+// A queue is close to ideal. redis-py sleeps for 100 ms between attempts, as poll=100ms does.
+func TestRun_QueueAgainstPolling(t *testing.T) {
+	envtest.Long(t)
+	for _, name := range []string{"redis-py", "redisson"} {
+		if _, err := must(workloads.Find(name))(t).Client().InstallDir(); err != nil {
+			envtest.Missing(t, err)
+		}
+	}
+	summary, paths := runHot(t, "--paths row-lock,redisson:lock=fair,redis-py,setnx:poll=100ms --keys 1 --hold 10ms "+
+		"--rate 45 --duration 10s --seed 1")
+	if !strings.Contains(summary, "is the latency of redis-py and setnx:poll=100ms:") {
+		t.Error("want the summary to blame the polling interval of the last two paths")
+	}
+	for name, polls := range map[string]bool{
+		"row-lock": false, "redisson:lock=fair": false, "redis-py": true, "setnx:poll=100ms": true,
+	} {
+		h := paths[name]
+		if (h.OvertakenRatio > 0.5) != polls || h.Requests == 0 {
+			t.Errorf("%s: %.2f of the waiters were overtaken, with %.1f requests", name, h.OvertakenRatio, h.Requests)
+		}
+		if p99 := time.Duration(h.Wait[results.P99].ValueNS); polls && p99 < 300*time.Millisecond {
+			t.Errorf("%s: got a P99 of %v, want several polling intervals", name, p99)
+		}
+	}
+}

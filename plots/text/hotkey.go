@@ -1,0 +1,70 @@
+package text
+
+import (
+	"fmt"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// hotKeyTables returns a table of how long jobs wait for a hot key, and one of why.
+func hotKeyTables(r *results.Record) []string {
+	header := []string{"", "utilization", "wait P50", "wait P99", "gave up", "ideal P99", "goodput"}
+	waits := pathTable(r, [][]string{header}, func(p results.Path) []string {
+		h, _ := analysis.HotKeyOf(p)
+		return []string{
+			fmt.Sprintf("%.0f %%", 100*h.Utilization), Latency(h.Wait[results.P50]), Latency(h.Wait[results.P99]),
+			units.Percent(h.GaveUpRatio), Latency(h.Ideal[results.P99]), units.Rounded(h.GoodputPerS) + "/s",
+		}
+	})
+	header = []string{"", "hand-over", "overtaken", "requests", "payments", "cold job P50", "cold job P99"}
+	if r.Plan.HotShare == 1 {
+		header = header[:len(header)-2]
+	}
+	causes := pathTable(r, [][]string{header}, func(p results.Path) []string {
+		h, _ := analysis.HotKeyOf(p)
+		handOver, requests := Latency(results.Latency{}), Latency(results.Latency{})
+		if h.HandOverNS > 0 {
+			handOver = units.Duration(h.HandOverNS)
+		}
+		if h.Requests > 0 {
+			requests = fmt.Sprintf("%.1f", h.Requests)
+		}
+		return []string{
+			handOver, fmt.Sprintf("%.0f %%", 100*h.OvertakenRatio), requests, fmt.Sprintf("%.1f", h.Payments),
+			Latency(h.Cold[results.P50]), Latency(h.Cold[results.P99]),
+		}[:len(header)-1]
+	})
+	return slices.Concat(waits, []string{""}, causes)
+}
+
+// hotKeyNotes says what limits each path, and explains the columns.
+func hotKeyNotes(r *results.Record) []string {
+	var limits, sleepers []string
+	for _, c := range results.Comparisons(r.Paths) {
+		for _, p := range c.Paths {
+			h, _ := analysis.HotKeyOf(*p)
+			if h.LimitPerS > 0 && c.Conditions == r.Paths[0].Conditions {
+				limits = append(limits, units.Rounded(h.LimitPerS)+"/s with "+p.Name())
+			}
+			if h.Sleeps && !slices.Contains(sleepers, p.Name()) {
+				sleepers = append(sleepers, p.Name())
+			}
+		}
+	}
+	note := func(format string, items []string) string {
+		if items == nil {
+			return ""
+		}
+		return fmt.Sprintf(format, List(items, "and"))
+	}
+	return []string{
+		note("A key serves one job at a time: at most %s.", limits),
+		note("The polling interval, not Redis, is the latency of %s: the key is free while its waiters sleep.", sleepers),
+		"Ideal: a FIFO queue without overhead, replayed with the same arrivals and holds. Hand-over: mean time from a " +
+			"release to the next grant. Overtaken: waiters that a later job passed. Requests to the lock's server, or " +
+			"else to the ledger, and payments are for each grant.",
+	}
+}

@@ -1,0 +1,70 @@
+package plots
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// wait draws the P99 of the wait for a hot key by the key's utilization, with a panel for each
+// network.
+func (s *runPlotter) wait() chart.Page {
+	var networks []results.Conditions
+	for _, c := range s.comparisons {
+		if c.RatePerS = 0; !slices.Contains(networks, c.Conditions) {
+			networks = append(networks, c.Conditions)
+		}
+	}
+	var panels []chart.Panel
+	for _, network := range networks {
+		panels = append(panels, s.waitPanel(network))
+	}
+	return s.page("How long does a job wait for a hot key?",
+		"Ideal queue: FIFO without overhead, replayed with the arrivals and holds of "+text.BaselineName(s.record)+
+			". Hollow: at least this long, since over 1 % gave up.", chart.Panels{Panels: panels})
+}
+
+func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
+	lines := []chart.Line{{Name: "ideal queue", Stroke: chart.Stroke(3, chart.Gray)}}
+	utilizations := []float64{0, 1}
+	add := func(line int, utilization float64, p99 results.Latency) {
+		point := chart.Point{X: utilization, Y: math.NaN(), Hollow: p99.LowerBound}
+		if p99.ValueNS > 0 {
+			point.Y = float64(p99.ValueNS)
+		}
+		points := append(lines[line].Points, point)
+		slices.SortFunc(points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
+		lines[line].Points, utilizations = points, append(utilizations, utilization)
+	}
+	styles := stylesOf(s.record.Paths)
+	for _, p := range s.record.Paths {
+		h, ok := analysis.HotKeyOf(p)
+		if p.RatePerS = 0; !ok || p.Conditions != network {
+			continue
+		}
+		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == p.Name() })
+		if i < 0 {
+			i, lines = len(lines), append(lines, chart.Line{Name: p.Name(), Stroke: styles[p.Name()].stroke(1.5), Dots: true})
+		}
+		add(i, h.Utilization, h.Wait[results.P99])
+		if i == 1 {
+			add(0, h.Utilization, h.Ideal[results.P99])
+		}
+	}
+	percent := func(ratio float64) string { return fmt.Sprintf("%.0f %%", 100*ratio) }
+	title := text.Network(s.record.Plan, network.Network)
+	if network.LedgerSync {
+		title += ", commits synced"
+	}
+	return chart.Panel{
+		Title: title, Lines: lines, MinHeight: 240,
+		X: chart.Linear("utilization of the key", percent, utilizations...),
+		Y: chart.Log("wait P99", chart.Duration, chart.YValues(lines...)...),
+	}
+}

@@ -1,0 +1,158 @@
+package analysis
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+)
+
+// Turn is one job of a run with hot keys. Its times count from the start of the measured window,
+// and are negative in the warm-up.
+type Turn struct {
+	Key      int64 // from 1; 0 for a job with a key of its own
+	Arrived  time.Duration
+	Waited   time.Duration // when it was granted the key, or stopped waiting
+	Ended    time.Duration
+	Payments int32
+	Result   TurnResult
+}
+
+// TurnResult is how a Turn ended.
+type TurnResult uint8
+
+// The results.
+const (
+	TurnDone    TurnResult = iota
+	TurnFailed             // after it was granted the key
+	TurnGaveUp             // the key was held until the acquire timeout
+	TurnAborted            // an error ended the wait
+)
+
+func (t Turn) granted() bool { return t.Result == TurnDone || t.Result == TurnFailed }
+
+// SetContention adds the counts and spans of hot keys to a run. timeout is the acquire timeout.
+// Jobs of the warm-up hold keys and wait for them, but are not counted.
+func SetContention(run *results.Run, turns []Turn, keys int, window, timeout time.Duration) {
+	q := queues{counts: results.Contention{Keys: keys, WindowNS: int64(window)}, timeout: timeout}
+	byKey := map[int64][]Turn{}
+	for _, t := range turns {
+		if t.Key > 0 {
+			byKey[t.Key] = append(byKey[t.Key], t)
+			q.count(t, window)
+		} else if t.Arrived >= 0 {
+			q.cold.add(t.Ended-t.Arrived, t.Result != TurnDone)
+		}
+	}
+	for turns := range maps.Values(byKey) {
+		q.observe(turns)
+		q.replay(turns)
+	}
+	run.Contention = &q.counts
+	for name, s := range map[results.SpanName]*samples{
+		results.SpanKeyWait: &q.wait, results.SpanIdealWait: &q.ideal,
+		results.SpanHandOver: &q.handOver, results.SpanColdJob: &q.cold,
+	} {
+		if s.Count() > 0 {
+			span := hlog.Record(name, &s.Histogram, &s.Histogram)
+			span.TimedOutNS = int64(s.timedOut)
+			run.Spans[name] = span
+		}
+	}
+}
+
+// samples are durations, some of which may be only lower bounds.
+type samples struct {
+	hlog.Histogram
+	timedOut time.Duration // the shortest of those
+}
+
+func (s *samples) add(d time.Duration, lowerBound bool) {
+	s.Record(int64(d))
+	if lowerBound {
+		s.timedOut = min(d, cmp.Or(s.timedOut, d))
+	}
+}
+
+// queues collects the statistics of all hot keys.
+type queues struct {
+	counts                      results.Contention
+	timeout                     time.Duration
+	wait, ideal, handOver, cold samples
+}
+
+func (q *queues) count(t Turn, window time.Duration) {
+	c := &q.counts
+	if t.Result == TurnDone && t.Ended >= 0 && t.Ended < window {
+		c.Completed++
+	}
+	if t.Arrived < 0 {
+		return
+	}
+	c.Jobs++
+	c.Payments += int64(t.Payments)
+	switch wait := t.Waited - t.Arrived; {
+	case t.granted():
+		c.Granted++
+		c.ServiceNS += int64(t.Ended - t.Waited)
+		q.wait.add(wait, false)
+	case t.Result == TurnGaveUp:
+		c.GaveUp++
+		if q.timeout > 0 { // a poller stops early if it would sleep past the timeout
+			q.wait.add(max(wait, q.timeout), true)
+		}
+	case wait >= q.timeout && q.timeout > 0:
+		q.wait.add(wait, true)
+	}
+}
+
+// observe finds the hand-overs of one key, and the waiters that were overtaken.
+func (q *queues) observe(turns []Turn) {
+	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Waited, b.Waited) })
+	firstArrival := make([]time.Duration, len(turns)) // of turns[i:]
+	for i, first := len(turns)-1, time.Duration(math.MaxInt64); i >= 0; i-- {
+		first = min(first, turns[i].Arrived)
+		firstArrival[i] = first
+	}
+	// Of the jobs that were granted the key so far:
+	released, lastArrival := time.Duration(math.MinInt64), time.Duration(math.MinInt64)
+	for i, t := range turns {
+		if t.Arrived >= 0 && (t.Arrived < released || t.Result == TurnGaveUp) {
+			q.counts.Waiters++
+			if lastArrival > t.Arrived {
+				q.counts.Overtaken++
+			}
+		}
+		if !t.granted() {
+			continue
+		}
+		if t.Arrived >= 0 && firstArrival[i] < released {
+			q.handOver.add(max(t.Waited-released, 0), false) // a grant may precede the reply to the release
+		}
+		released, lastArrival = t.Ended, max(lastArrival, t.Arrived)
+	}
+}
+
+// replay serves the jobs of one key in the order of their arrival, each for as long as it held the
+// key. One that never did takes the mean.
+func (q *queues) replay(turns []Turn) {
+	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Arrived, b.Arrived) })
+	mean := time.Duration(q.counts.ServiceNS / max(q.counts.Granted, 1))
+	free := turns[0].Arrived
+	for _, t := range turns {
+		wait, service := max(free-t.Arrived, 0), mean
+		if t.granted() {
+			service = t.Ended - t.Waited
+		}
+		if wait <= q.timeout {
+			free = t.Arrived + wait + service
+		}
+		if t.Arrived >= 0 && q.timeout > 0 {
+			q.ideal.add(min(wait, q.timeout), wait > q.timeout)
+		}
+	}
+}

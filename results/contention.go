@@ -1,0 +1,46 @@
+package results
+
+// The spans of a run with hot keys. They cover every job of the window, from its start.
+const (
+	// SpanKeyWait lasts until a job has its hot key to itself: until the lock or the row lock is
+	// granted, or an optimistic job begins the attempt that succeeds. A job that gave up counts as
+	// a timeout.
+	SpanKeyWait SpanName = "key_wait"
+	// SpanIdealWait is that wait in a FIFO queue without overhead, which is replayed from the
+	// recorded arrivals and service times.
+	SpanIdealWait SpanName = "ideal_wait"
+	// SpanHandOver lasts from a release to the next grant, if a job was waiting.
+	SpanHandOver SpanName = "hand_over"
+	// SpanColdJob is the latency of the jobs that have a key of their own.
+	SpanColdJob SpanName = "cold_job"
+)
+
+// Contention counts the jobs of a run that asked for a hot key.
+type Contention struct {
+	Keys     int   `json:"keys"`
+	WindowNS int64 `json:"window_ns"`
+	Jobs     int64 `json:"jobs"`    // that arrived in the window
+	Granted  int64 `json:"granted"` // of these, those that got their turn
+	GaveUp   int64 `json:"gave_up"` // found the key held until the acquire timeout
+	// Waiters are the jobs that found the key held, and Overtaken those of them that a later
+	// arrival passed.
+	Waiters   int64 `json:"waiters"`
+	Overtaken int64 `json:"overtaken"`
+	Payments  int64 `json:"payments"`   // more than Granted if optimistic jobs repeated theirs
+	Completed int64 `json:"completed"`  // jobs that succeeded in the window, whenever they arrived
+	ServiceNS int64 `json:"service_ns"` // total time from a grant to the end of its release
+}
+
+// Add adds the counts of another run.
+func (c *Contention) Add(o Contention) {
+	c.Keys = o.Keys
+	c.WindowNS += o.WindowNS
+	c.Jobs += o.Jobs
+	c.Granted += o.Granted
+	c.GaveUp += o.GaveUp
+	c.Waiters += o.Waiters
+	c.Overtaken += o.Overtaken
+	c.Payments += o.Payments
+	c.Completed += o.Completed
+	c.ServiceNS += o.ServiceNS
+}

@@ -1,0 +1,43 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+)
+
+// OnAccount returns g for jobs that pay their order from an account, whose ID is positive. Such a
+// job reads what the account has spent, and writes back one more with its charge. Two jobs that
+// overlap therefore lose an update, unless the guard stops one.
+//
+// Token, Version and RowLock protect the account's row instead of the order's. The other guards
+// concern only the order.
+func OnAccount(g Guard, account int64) Guard {
+	switch g := g.(type) {
+	case guard:
+		g.account = account
+		return g
+	case txGuard:
+		g.account = account
+		return g
+	case claimGuard:
+		g.account = account
+		return g
+	}
+	return g
+}
+
+// SeedAccounts inserts n accounts with the IDs first, first+1, and so on.
+func (t *Tables) SeedAccounts(ctx context.Context, first int64, n int) error {
+	return t.insertAll(ctx, "INSERT INTO %s", t.tables.accounts, first, n)
+}
+
+// LostUpdates returns how many charges of n accounts, beginning with first, were overwritten by a
+// job that had read the account before them.
+func (t *Tables) LostUpdates(ctx context.Context, first int64, n int) (lost int64, err error) {
+	query := fmt.Sprintf("SELECT COALESCE(SUM(charges - spent), 0) FROM %s WHERE id >= %d AND id < %d",
+		t.tables.accounts, first, first+int64(n))
+	if err := t.pool.QueryRowContext(ctx, query).Scan(&lost); err != nil {
+		return 0, fmt.Errorf("auditing %d accounts: %w", n, t.address.Explain(err))
+	}
+	return lost, nil
+}
