@@ -68,7 +68,7 @@ type Run struct {
 // is unknown.
 type Work struct {
 	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
-	// LockRequests is counted instead for a lock library on Redis, by the primaries.
+	// LockRequests is counted instead for other locks: by the client, or for a library by the primaries.
 	LockRequests      *float64 `json:"lock_requests,omitempty"`
 	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
 	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client

@@ -3,6 +3,7 @@ package workloads
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"lockcost/env"
@@ -15,12 +16,15 @@ type connections struct {
 	redis        *redis.Client
 	redlockNodes redis.Quorum
 	services     map[*lock.Service]lock.Client
+	requests     *atomic.Int64 // to these services
 	db           *ledger.DB
 }
 
 // connect connects to the services. config is for Redis only.
 func (c *connections) connect(ctx context.Context, stack *env.Stack, services []*lock.Service, config redis.Config,
 	s Settings) (err error) {
+	c.requests = new(atomic.Int64)
+	count := func() { c.requests.Add(1) }
 	c.services = map[*lock.Service]lock.Client{}
 	for _, service := range services {
 		switch service {
@@ -36,7 +40,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 			access.Addrs = dialAddrs(stack, access.Addrs)
 			var client lock.Client
 			if client, err = service.Open(ctx, access,
-				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers}); err == nil {
+				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers, OnRequest: count}); err == nil {
 				c.services[service] = client
 			}
 		}

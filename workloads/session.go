@@ -110,6 +110,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	return nil
 }
 
+// LibraryOnRedis reports whether the lock is a library on Redis, whose requests only the servers see.
+func (s *Session) LibraryOnRedis() bool { return s.adapter != nil && s.redis != nil }
+
 // Optimistic reports whether nothing keeps two jobs apart, and the ledger rejects the later one.
 func (s *Session) Optimistic() bool { return s.lockless == "version" }
 
@@ -252,16 +255,22 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 // RoundTrips counts the round trips that a session has made.
 type RoundTrips struct {
 	Redis  *int64 // nil if the lock also uses connections that are not counted
+	Lock   *int64 // to all servers of such a lock; nil for a lock library
 	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
 }
 
 // RoundTrips returns the round trips so far.
 func (s *Session) RoundTrips() (r RoundTrips) {
-	if s.adapter == nil && len(s.services)+len(s.redlockNodes) == 0 {
-		r.Redis = new(int64)
-		if s.redis != nil {
-			*r.Redis = s.redis.RoundTrips()
-		}
+	n := s.requests.Load()
+	for _, client := range s.redisClients() {
+		n += client.RoundTrips()
+	}
+	switch {
+	case s.adapter != nil:
+	case len(s.services)+len(s.redlockNodes) > 0:
+		r.Lock = &n
+	default:
+		r.Redis = &n
 	}
 	if s.db != nil {
 		r.Ledger = new(s.db.RoundTrips())

@@ -28,9 +28,10 @@ func countWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 		last := session.RoundTrips()
 		work := results.Work{
 			RedisRoundTrips: perOp(first.Redis, last.Redis), LedgerRoundTrips: perOp(first.Ledger, last.Ledger),
+			LockRequests: perOp(first.Lock, last.Lock),
 		}
 		run.CPUNS = map[string]float64{}
-		var waits float64
+		var waits, requests float64
 		for counter, n := range meter.Read(ctx).Since(before) {
 			n /= float64(operations) * float64(drivers)
 			switch counter.Kind {
@@ -38,6 +39,10 @@ func countWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 				run.CPUNS[counter.Node] = n
 			case usage.Commits:
 				work.Commits = &n
+			case usage.Requests:
+				if requests += n; session.LibraryOnRedis() {
+					work.LockRequests = &requests
+				}
 			case usage.Waits:
 				waits += n
 				work.ReplicaRoundTrips = &waits

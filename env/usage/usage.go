@@ -1,5 +1,5 @@
-// Package usage reads cumulative counters of a stack's servers: CPU time, calls of WAIT, and
-// commits. Usage over a period is the difference between two readings.
+// Package usage reads cumulative counters of a stack's servers: CPU time, requests, calls of WAIT,
+// and commits. Usage over a period is the difference between two readings.
 package usage
 
 import (
@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -27,9 +28,10 @@ type Kind int
 
 // The kinds of counters.
 const (
-	CPU     Kind = iota // user and system time, in nanoseconds
-	Waits               // calls of WAIT and WAITAOF
-	Commits             // the ledger's transactions that wrote something
+	CPU      Kind = iota // user and system time, in nanoseconds
+	Waits                // calls of WAIT and WAITAOF
+	Requests             // to a primary, without those of replicas and Sentinels; a pipeline is one
+	Commits              // the ledger's transactions that wrote something
 )
 
 // Usage holds the counters that are known.
@@ -51,6 +53,7 @@ func (u Usage) Since(before Usage) Usage {
 // concurrent use.
 type Meter struct {
 	nodes  []env.Node
+	owned  bool                     // lockcost started the servers, so no other client sends requests
 	redis  map[string]*redis.Client // by node
 	ledger *env.Ledger              // nil unless lockcost started it: other clients' commits would count too
 
@@ -61,7 +64,7 @@ type Meter struct {
 
 // NewMeter returns a meter for the stack's servers. It does not connect yet.
 func NewMeter(s *env.Stack) *Meter {
-	m := &Meter{nodes: s.Nodes, redis: map[string]*redis.Client{}}
+	m := &Meter{nodes: s.Nodes, owned: s.Owned, redis: map[string]*redis.Client{}}
 	for _, n := range s.Nodes {
 		switch {
 		case n.Kind == env.KindRedis && s.Redis.Supports(env.CmdInfo):
@@ -87,7 +90,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 		}
 		wg.Go(func() {
 			if client := m.redis[n.Name]; client != nil {
-				readRedis(ctx, client, set)
+				readRedis(ctx, client, m.owned, set)
 			}
 			if n.Kind == env.KindLedger && m.ledger != nil {
 				if commits, err := m.readCommits(ctx); err == nil {
@@ -105,7 +108,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 	return u
 }
 
-func readRedis(ctx context.Context, client *redis.Client, set func(Kind, float64)) {
+func readRedis(ctx context.Context, client *redis.Client, owned bool, set func(Kind, float64)) {
 	text := client.Info(ctx, "all").Val()
 	info := env.ParseInfo(text)
 	var system, user float64
@@ -113,10 +116,16 @@ func readRedis(ctx context.Context, client *redis.Client, set func(Kind, float64
 		set(CPU, (system+user)*1e9)
 	}
 	if strings.Contains(text, "# Commandstats") { // which omits commands that were never called
-		var wait, waitAOF float64
-		_, _ = fmt.Sscanf(info["cmdstat_wait"], "calls=%f", &wait)
-		_, _ = fmt.Sscanf(info["cmdstat_waitaof"], "calls=%f", &waitAOF)
-		set(Waits, wait+waitAOF)
+		calls := func(command string) (n float64) {
+			_, _ = fmt.Sscanf(info["cmdstat_"+command], "calls=%f", &n)
+			return n
+		}
+		set(Waits, calls("wait")+calls("waitaof"))
+		// Counts of commands would include those inside scripts.
+		reads, err := strconv.ParseFloat(info["total_reads_processed"], 64)
+		if err == nil && owned && info["role"] == "master" {
+			set(Requests, reads-calls("replconf")-calls("ping")-calls("info"))
+		}
 	}
 }
 

@@ -33,9 +33,13 @@ func runHeader(r *results.Record) Section {
 	if plan.Effect == results.EffectCharge {
 		job = "charging an order under the lock"
 	}
-	lead := []string{fmt.Sprintf("%s: %s, %s/s (%s arrivals) for %v per path and round, %s%s",
+	rate := units.Rate(plan.RatePerS) + "/s"
+	if plan.Utilizations != nil {
+		rate = "a rate for each utilization"
+	}
+	lead := []string{fmt.Sprintf("%s: %s, %s (%s arrivals) for %v per path and round, %s%s",
 		r.StartedAt.UTC().Format(timeLayout), job,
-		units.Rate(plan.RatePerS), plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"),
+		rate, plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"),
 		contention(plan))}
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "Sharded: "+drivers)

@@ -46,6 +46,15 @@ type Options struct {
 	TTL    time.Duration // lock TTL and session timeout
 	// Workers is the maximum number of concurrent operations.
 	Workers int
+	// OnRequest is called for each request to a server, concurrently. It may be nil.
+	OnRequest func()
+}
+
+// CountRequest calls OnRequest, if it is set.
+func (o Options) CountRequest() {
+	if o.OnRequest != nil {
+		o.OnRequest()
+	}
 }
 
 // Client is a connection to a lock service. It may also implement Queuer.

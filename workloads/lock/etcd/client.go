@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/stats"
 
 	"lockcost/env"
 	"lockcost/workloads/lock"
@@ -51,7 +52,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()
 	var err error
-	if c.etcd, err = connect(ctx, access); err != nil {
+	if c.etcd, err = connect(ctx, access, grpc.WithStatsHandler(requestCounter(o.CountRequest))); err != nil {
 		return nil, fmt.Errorf("cannot use etcd at %s: %w", c.name, classify(err))
 	}
 	first, err := openSession(ctx, c.etcd, o)
@@ -74,7 +75,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 
 // connect creates the library's client. It connects only to authenticate. The scheme
 // of each endpoint tells the library whether to use TLS.
-func connect(ctx context.Context, access env.Access) (*clientv3.Client, error) {
+func connect(ctx context.Context, access env.Access, option grpc.DialOption) (*clientv3.Client, error) {
 	scheme := "http://"
 	if access.TLS != nil {
 		scheme = "https://"
@@ -96,7 +97,7 @@ func connect(ctx context.Context, access env.Access) (*clientv3.Client, error) {
 		PermitWithoutStream:  true,
 		Context:              lifetime,
 		Logger:               zap.NewNop(),
-		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
+		DialOptions: []grpc.DialOption{option, grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: reconnectBackoff, MinConnectTimeout: session.DialTimeout,
 		})},
 	})
@@ -150,3 +151,16 @@ func (c *Client) RemoveAll(ctx context.Context) error {
 	}
 	return nil
 }
+
+// requestCounter is a stats.Handler that is called for each message sent, also on a watch's stream.
+type requestCounter func()
+
+func (count requestCounter) HandleRPC(_ context.Context, s stats.RPCStats) {
+	if _, sent := s.(*stats.OutPayload); sent {
+		count()
+	}
+}
+
+func (requestCounter) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (requestCounter) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (requestCounter) HandleConn(context.Context, stats.ConnStats)                       {}

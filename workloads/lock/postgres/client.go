@@ -39,10 +39,11 @@ const (
 
 // Client is a connection pool for advisory locks.
 type Client struct {
-	pool *pgxpool.Pool
-	gate *pool.Semaphore
-	name string
-	lost atomic.Int64
+	pool  *pgxpool.Pool
+	gate  *pool.Semaphore
+	name  string
+	count func() // of requests
+	lost  atomic.Int64
 }
 
 var (
@@ -51,14 +52,14 @@ var (
 )
 
 // Open opens one connection for each worker, but at most 128.
-func Open(ctx context.Context, access env.Access, workers int) (*Client, error) {
+func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, error) {
 	addr := access.Addrs[0]
 	config, err := pgxpool.ParseConfig(dsn(addr))
 	if err != nil {
 		return nil, err
 	}
 	setCredentials(config.ConnConfig, access, addr)
-	size := min(max(workers, 1), maxConnections)
+	size := min(max(o.Workers, 1), maxConnections)
 	config.MaxConns = int32(size)
 	config.AfterConnect = func(ctx context.Context, c *pgx.Conn) error {
 		for name, text := range statements {
@@ -72,7 +73,7 @@ func Open(ctx context.Context, access env.Access, workers int) (*Client, error) 
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr}
+	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr, count: o.CountRequest}
 	if err := pool.Fill(ctx, size, c.open); err != nil {
 		p.Close()
 		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, classify(err))
@@ -130,6 +131,7 @@ func (c *Client) acquire(ctx context.Context, key string, query func(*pgxpool.Co
 	}
 	conn, err := c.pool.Acquire(ctx)
 	if err == nil {
+		c.count()
 		if err = query(conn); err == nil {
 			return &lease{client: c, conn: conn, key: key}, nil
 		}
@@ -165,6 +167,7 @@ func (l *lease) Unlock(ctx context.Context) error {
 		defer cancel()
 	}
 	held := false
+	l.client.count()
 	err := l.conn.QueryRow(ctx, "unlock", l.key).Scan(&held)
 	switch {
 	case err == nil && held:

@@ -16,7 +16,7 @@ func TestLock_NoOrphans(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{Servers: 1}})
 	var clients [2]*Client
 	for i := range clients {
-		c, err := Open(t.Context(), stack.Services[Servers.Name], 1)
+		c, err := Open(t.Context(), stack.Services[Servers.Name], lock.Options{Workers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ var Service = &lock.Service{
 	Path: "postgres-advisory", Summary: "a session-level advisory lock in PostgreSQL",
 	InMemory: true,
 	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
-		return Open(ctx, access, o.Workers)
+		return Open(ctx, access, o)
 	},
 	Write: func(ctx context.Context, access env.Access, addr, _ string) error {
 		one := 0

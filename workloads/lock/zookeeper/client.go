@@ -29,6 +29,7 @@ type Client struct {
 	servers []string // host:port, resolved on every dial
 	name    string   // the servers, for messages
 	root    string
+	count   func() // of requests
 	timeout time.Duration
 }
 
@@ -43,7 +44,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 	}
 	c := &Client{
 		servers: access.Addrs, name: strings.Join(access.Addrs, ", "), root: root(o.Prefix),
-		timeout: cmp.Or(o.TTL, session.DefaultTTL),
+		timeout: cmp.Or(o.TTL, session.DefaultTTL), count: o.CountRequest,
 	}
 	first, err := c.openSession(ctx)
 	if err != nil {
@@ -65,6 +66,7 @@ func (c *Client) openSession(ctx context.Context) (session.Session, error) {
 		// Until the session exists, nothing can expire.
 		Lifetime:  session.NewLifetime(time.Now(), session.DialTimeout+c.timeout),
 		root:      c.root,
+		count:     c.count,
 		seed:      rand.Text()[:24],
 		closed:    make(chan struct{}),
 		connected: make(chan struct{}),

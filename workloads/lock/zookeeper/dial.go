@@ -104,6 +104,7 @@ func (c *handshakeConn) Write(b []byte) (int, error) {
 	if c.sentAt.IsZero() {
 		c.sentAt = time.Now()
 	}
+	c.session.count() // the library writes each request at once
 	return c.Conn.Write(b)
 }
 

@@ -22,6 +22,7 @@ type connection struct {
 	*session.Lifetime
 	root   string // parent of all znodes
 	seed   string // random; the first part of each attempt's GUID
+	count  func() // of requests
 	conn   *zk.Conn
 	closed chan struct{} // closed when conn is
 
