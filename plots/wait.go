@@ -25,14 +25,19 @@ func (s *runPlotter) wait() chart.Page {
 	for _, network := range networks {
 		panels = append(panels, s.waitPanel(network))
 	}
-	return s.page("How long does a job wait for a hot key?",
+	page := s.page("How long does a job wait for a hot key?",
 		"Ideal queue: FIFO without overhead, replayed with the arrivals and holds of "+text.BaselineName(s.record)+
 			". Hollow: at least this long, since over 1 % gave up.", chart.Panels{Panels: panels})
+	page.Notes = nil // no wait is excluded after a driver stall
+	if problems := analysis.Problems(s.record.Paths); problems != "" {
+		page.Notes = []string{"Inconclusive: " + problems + "."}
+	}
+	return page
 }
 
 func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
 	lines := []chart.Line{{Name: "ideal queue", Stroke: chart.Stroke(3, chart.Gray)}}
-	utilizations := []float64{0, 1}
+	utilizations := []float64{0}
 	add := func(line int, utilization float64, p99 results.Latency) {
 		point := chart.Point{X: utilization, Y: math.NaN(), Hollow: p99.LowerBound}
 		if p99.ValueNS > 0 {
@@ -44,8 +49,8 @@ func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
 	}
 	styles := stylesOf(s.record.Paths)
 	for _, p := range s.record.Paths {
-		h, ok := analysis.HotKeyOf(p)
-		if p.RatePerS = 0; !ok || p.Conditions != network {
+		h := p.HotKey
+		if p.RatePerS = 0; h == nil || p.Conditions != network {
 			continue
 		}
 		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == p.Name() })

@@ -44,3 +44,27 @@ func (c *Contention) Add(o Contention) {
 	c.Completed += o.Completed
 	c.ServiceNS += o.ServiceNS
 }
+
+// HotKey is what a path did on the hot keys, over all its rounds. A number is 0 if it is unknown.
+type HotKey struct {
+	// LimitPerS is how many jobs one key could serve if waiters slowed nobody down and a hand-over
+	// took no time.
+	LimitPerS float64 `json:"limit_per_s"`
+	// Utilization is a key's arrival rate divided by LimitPerS. Above 1 the key is overloaded.
+	Utilization float64 `json:"utilization_ratio"`
+	GoodputPerS float64 `json:"goodput_per_s"` // jobs that succeeded, on all hot keys
+
+	Wait  map[Percentile]Latency `json:"wait"`  // see SpanKeyWait
+	Ideal map[Percentile]Latency `json:"ideal"` // see SpanIdealWait
+	Cold  map[Percentile]Latency `json:"cold"`  // see SpanColdJob
+
+	HandOverNS     int64   `json:"hand_over_ns"`    // mean
+	GaveUpRatio    float64 `json:"gave_up_ratio"`   // of the jobs
+	OvertakenRatio float64 `json:"overtaken_ratio"` // of the waiters
+	// For each grant: the round trips to the lock's server, or without one to the ledger, and the
+	// payments.
+	Requests float64 `json:"requests_per_grant"`
+	Payments float64 `json:"payments_per_grant"`
+	// Sleeps means that the key stood free while its waiters slept between two attempts.
+	Sleeps bool `json:"sleeps"`
+}

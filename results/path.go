@@ -26,7 +26,8 @@ type Path struct {
 	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. It lacks those
 	// for which either side is only a lower bound.
-	Cost map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
+	Cost   map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
+	HotKey *HotKey                          `json:"hot_key,omitempty"` // nil unless a job had a hot key
 }
 
 // Kind classifies a path by its safety mechanism.

@@ -184,7 +184,7 @@ type Median struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 }
 
-// DriverStats is the driver's self-measurement during one run. Queued, LateByDriver,
+// DriverStats is the driver's self-measurement during one run. Queued,
 // Excluded and Overflow are per path; the rest covers the whole schedule.
 type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight

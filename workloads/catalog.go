@@ -27,10 +27,10 @@ func Catalog() []Path {
 		name: "key", values: []string{"charge", "marker"}, help: "the unique key is on the charge, or on a marker row",
 	}
 	return append(all,
-		pair("fencing", setnx, "token", tokenOption(), poolOption),
-		pair("idempotent", setnx, "unique", key, poolOption),
-		pair("conditional", setnx, "conditional", poolOption),
-		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), poolOption),
+		pair("fencing", setnx, "token", tokenOption(), poolOption, pollOption),
+		pair("idempotent", setnx, "unique", key, poolOption, pollOption),
+		pair("conditional", setnx, "conditional", poolOption, pollOption),
+		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), poolOption, pollOption),
 		pair("optimistic", none, "version"),
 		pair("row-lock", none, "row-lock"),
 	)
@@ -65,7 +65,7 @@ func locks() []Path {
 			options: []option{
 				{name: "form", values: []string{"command", "script"},
 					help: "one command, or SETNX and PEXPIRE in a script"},
-				poolOption,
+				poolOption, pollOption,
 			},
 			service: Redis, tokens: true,
 			locker: newSetNX,
@@ -75,7 +75,7 @@ func locks() []Path {
 			Summary: "setnx with a lease renewed every TTL/3, as in Redisson",
 			options: []option{
 				{name: "notify", values: []string{"no", "yes"}, help: "cancel the holder's context when the lock is lost"},
-				poolOption,
+				poolOption, pollOption,
 			},
 			service: Redis, renews: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
@@ -87,7 +87,7 @@ func locks() []Path {
 			Summary: "setnx, granted once enough replicas acknowledge (WAIT), else rolled back",
 			options: []option{
 				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or sequential"},
-				poolOption,
+				poolOption, pollOption,
 			},
 			service: Redis, waitsForReplicas: true, tokens: true,
 			locker: newSetNXWait,
@@ -95,7 +95,7 @@ func locks() []Path {
 		{
 			Name: "waitaof", Kind: KindReplicated,
 			Summary: "setnx, granted once primary and replicas have fsynced (WAITAOF, Redis 7.2)",
-			options: []option{poolOption},
+			options: []option{poolOption, pollOption},
 			service: Redis, waitsForReplicas: true, needsFsync: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
 				return redis.NewWaitAOF(p.redis, redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})
@@ -104,7 +104,7 @@ func locks() []Path {
 		{
 			Name: "redlock", Kind: KindReplicated,
 			Summary: "a lock on a quorum of independent Redis servers (redsync)",
-			options: []option{poolOption},
+			options: []option{poolOption, pollOption},
 			service: RedlockNodes,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewRedlock(p.redlockNodes) },
 		},
@@ -177,9 +177,6 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	}
 	if !p.Control {
 		p.options = append(p.options, providerKeyOption)
-	}
-	if !p.Control && p.client == nil && (p.service == Redis || p.service == RedlockNodes) {
-		p.options = append(p.options, pollOption)
 	}
 	if rest != "" {
 		for setting := range strings.SplitSeq(rest, ":") {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
@@ -139,6 +140,12 @@ func (p Path) Guard() Guard {
 		return findGuard("none")
 	}
 	return p.guard
+}
+
+// PollInterval returns the range of the option poll, or zeros if it was not given.
+func (p Path) PollInterval() (shortest, longest time.Duration) {
+	shortest, longest, _ = parseInterval(p.value(pollOption.name))
+	return shortest, longest
 }
 
 // Guarded reports whether the ledger checks anything.

@@ -94,7 +94,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	case p.client != nil:
 		session.Locker = session.adapter.Blocking(s.AcquireTimeout)
 	case p.value("poll") != "":
-		shortest, longest, _ := parseInterval(p.value("poll")) // checked when the option was parsed
+		shortest, longest := p.PollInterval()
 		session.Locker = lock.Poll(session.Locker, s.AcquireTimeout, shortest, longest)
 	default:
 		session.Locker = lock.Retry(session.Locker, s.AcquireTimeout)

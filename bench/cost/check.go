@@ -66,11 +66,14 @@ func (p Plan) checkPathNeeds() error {
 	for _, path := range p.Paths {
 		label := path.Label()
 		service := path.Service()
+		poll, _ := path.PollInterval()
 		if err := cmp.Or(
 			experiment.ErrorIf(path.NeedsLedger() && !p.Ledger,
 				"--paths %s: requires a ledger: set --ledger, or remove the path", label),
-			experiment.ErrorIf(path.Options()["poll"] != "" && p.AcquireTimeout == 0,
-				"--paths %s: nothing polls without --keys or --acquire-timeout", label),
+			experiment.ErrorIf(poll > 0 && poll >= p.AcquireTimeout,
+				"--paths %s: never polls unless --acquire-timeout is longer than that", label),
+			experiment.ErrorIf(p.Keys > 0 && p.AcquireTimeout == 0 && service == nil && path.Guard().HoldsTransaction,
+				"--acquire-timeout 0: %s always waits; remove the path", label),
 			experiment.ErrorIf(path.Synced() && p.Durability == env.Relaxed,
 				"--durability %s: %s requires fsync; remove the path",
 				p.Durability, path.Name),
@@ -188,6 +191,8 @@ func (p Plan) checkHotKeys() error {
 			"--keys: ping and null take no lock; remove them from --paths"),
 		experiment.ErrorIf(p.Utilizations != nil && rate > maxDerivedRate,
 			"--keys %d: that utilization would take about %s jobs/s; set --rate instead", p.Keys, units.Rate(rate)),
+		experiment.ErrorIf(p.Workers > 0 && float64(p.Workers) < rate*(p.Hold+p.AcquireTimeout).Seconds(),
+			"--workers %d: with --keys every waiter needs one; remove the flag", p.Workers),
 		experiment.ErrorIf(rate*p.Duration.Seconds() > maxHotJobs,
 			"--duration %v: with --keys a round has at most %d jobs; raise --rounds instead", p.Duration, maxHotJobs),
 	)

@@ -236,7 +236,7 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait:pool=1"))
-	plan.Rate, plan.OpTimeout, plan.Duration = 200, 300*time.Millisecond, 2*time.Second // enough for a P99
+	plan.Rate, plan.OpTimeout, plan.Duration = 200, 300*time.Millisecond, 3*time.Second // enough for a P99
 	run := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)

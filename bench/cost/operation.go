@@ -143,7 +143,7 @@ func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.
 // lockRow is Read for a row lock, which it waits for until the acquire timeout.
 func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, error) {
 	ctx, cancel := context.WithCancel(job) // a deadline would also end the transaction after the grant
-	timeout := time.AfterFunc(cmp.Or(c.hot.timeout, c.plan.Timeout), cancel)
+	timeout := time.AfterFunc(c.hot.timeout, cancel)
 	o, err := c.guard.Read(ctx, order, 0)
 	if !timeout.Stop() {
 		return o, lock.ErrHeld

@@ -233,7 +233,7 @@ func TestRun_QueueingIsNotLag(t *testing.T) {
 	p.Seed = 3
 	p.Duration = time.Second
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
-	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued/2 {
+	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued*4/5 {
 		t.Errorf("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
 	}
 	if r.Stats.Queued < r.Offered/3 {

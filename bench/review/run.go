@@ -196,9 +196,7 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if hot, ok := analysis.HotKeyOf(run.Paths[0]); ok {
-		r.record.HotKey = &hot
-	}
+	r.record.HotKey = run.Paths[0].HotKey
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
 }

@@ -5,15 +5,13 @@ import (
 	"slices"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/units"
 )
 
 // hotKeyTables returns a table of how long jobs wait for a hot key, and one of why.
 func hotKeyTables(r *results.Record) []string {
 	header := []string{"", "utilization", "wait P50", "wait P99", "gave up", "ideal P99", "goodput"}
-	waits := pathTable(r, [][]string{header}, func(p results.Path) []string {
-		h, _ := analysis.HotKeyOf(p)
+	waits := hotKeyTable(r, header, func(h *results.HotKey) []string {
 		return []string{
 			fmt.Sprintf("%.0f %%", 100*h.Utilization), Latency(h.Wait[results.P50]), Latency(h.Wait[results.P99]),
 			units.Percent(h.GaveUpRatio), Latency(h.Ideal[results.P99]), units.Rounded(h.GoodputPerS) + "/s",
@@ -23,8 +21,7 @@ func hotKeyTables(r *results.Record) []string {
 	if r.Plan.HotShare == 1 {
 		header = header[:len(header)-2]
 	}
-	causes := pathTable(r, [][]string{header}, func(p results.Path) []string {
-		h, _ := analysis.HotKeyOf(p)
+	causes := hotKeyTable(r, header, func(h *results.HotKey) []string {
 		handOver, requests := Latency(results.Latency{}), Latency(results.Latency{})
 		if h.HandOverNS > 0 {
 			handOver = units.Duration(h.HandOverNS)
@@ -40,12 +37,24 @@ func hotKeyTables(r *results.Record) []string {
 	return slices.Concat(waits, []string{""}, causes)
 }
 
+func hotKeyTable(r *results.Record, header []string, cells func(*results.HotKey) []string) []string {
+	return pathTable(r, [][]string{header}, func(p results.Path) []string {
+		if p.HotKey == nil {
+			return slices.Repeat([]string{Latency(results.Latency{})}, len(header)-1)
+		}
+		return cells(p.HotKey)
+	})
+}
+
 // hotKeyNotes says what limits each path, and explains the columns.
 func hotKeyNotes(r *results.Record) []string {
 	var limits, sleepers []string
 	for _, c := range results.Comparisons(r.Paths) {
 		for _, p := range c.Paths {
-			h, _ := analysis.HotKeyOf(*p)
+			h := p.HotKey
+			if h == nil {
+				continue
+			}
 			if h.LimitPerS > 0 && c.Conditions == r.Paths[0].Conditions {
 				limits = append(limits, units.Rounded(h.LimitPerS)+"/s with "+p.Name())
 			}
@@ -60,9 +69,14 @@ func hotKeyNotes(r *results.Record) []string {
 		}
 		return fmt.Sprintf(format, List(items, "and"))
 	}
+	cold := ""
+	if r.Plan.HotShare < 1 {
+		cold = "Cold jobs have a key of their own; the other columns count only those with a hot key."
+	}
 	return []string{
 		note("A key serves one job at a time: at most %s.", limits),
 		note("The polling interval, not Redis, is the latency of %s: the key is free while its waiters sleep.", sleepers),
+		cold,
 		"Ideal: a FIFO queue without overhead, replayed with the same arrivals and holds. Hand-over: mean time from a " +
 			"release to the next grant. Overtaken: waiters that a later job passed. Requests to the lock's server, or " +
 			"else to the ledger, and payments are for each grant.",

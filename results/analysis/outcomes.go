@@ -91,7 +91,7 @@ func Problem(p results.Path, metric results.SpanName) string {
 		return usable[unaudited].AuditFailure
 	case p.Summary[results.SpanKeyWait] != nil: // it has the jobs that gave up, and excludes none
 		if p.Summary[results.SpanKeyWait][results.P99].Samples == 0 {
-			return fmt.Sprintf("a P99 needs %d jobs on a hot key", results.MinSamples(results.P99))
+			return fmt.Sprintf("a P99 needs %d jobs on a hot key: raise --duration", results.MinSamples(results.P99))
 		}
 	case p.Summary[metric][results.P99].Samples == 0:
 		return cmp.Or(invalid, fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))

@@ -31,9 +31,9 @@ type Review struct {
 	CostRatePerS  float64 `json:"cost_rate_per_s"`
 	TrialRatePerS float64 `json:"trial_rate_per_s"`
 
-	Headroom *results.Limit `json:"headroom,omitempty"` // of a candidate, on this machine
-	HotKey   *HotKey        `json:"hot_key,omitempty"`  // today, if the service has hot keys
-	Incident *Incident      `json:"incident,omitempty"`
+	Headroom *results.Limit  `json:"headroom,omitempty"` // of a candidate, on this machine
+	HotKey   *results.HotKey `json:"hot_key,omitempty"`  // today, if the service has hot keys
+	Incident *Incident       `json:"incident,omitempty"`
 	// Yearly is the result of the function Yearly for today's path.
 	Yearly    Range             `json:"twice_per_year"`
 	Anomalies []results.Anomaly `json:"anomalies,omitempty"` // in the runs without faults

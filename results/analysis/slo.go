@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"strings"
 
 	"lockcost/results"
 	"lockcost/results/units"
@@ -51,7 +52,8 @@ func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
 func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 	span := spanOf(p, slo.Span)
 	latency := p.Summary[span][slo.Percentile]
-	measured := fmt.Sprintf("%s %s was %s", span, slo.Percentile.Title(), units.Duration(latency.ValueNS))
+	name := strings.TrimPrefix(string(span), "key_")
+	measured := fmt.Sprintf("%s %s was %s", name, slo.Percentile.Title(), units.Duration(latency.ValueNS))
 	complete := p.Summary[span.Intended()][slo.Percentile]
 	failed, timedOut := errorRatios(p, span)
 	switch {

@@ -22,7 +22,7 @@ func Summarize(paths []results.Path) error {
 			if p.Summary, err = pool(p.Usable()); err != nil {
 				return fmt.Errorf("%s: %w", p.Label(), err)
 			}
-			p.Cost = nil
+			p.Cost, p.HotKey = nil, hotKeyOf(*p)
 			if base != nil && p != base && !p.Control {
 				p.Cost = costs(p, base)
 			}

@@ -89,6 +89,9 @@ func benchLine(span results.SpanName, p results.Path, run results.Run) string {
 	name := "Charge"
 	if span == results.SpanAcquire {
 		name = "Acquire"
+		if run.Contention != nil { // the acquire omits the jobs that gave up
+			span = results.SpanKeyWait
+		}
 	}
 	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), formatFloat(p.RatePerS), run.Completed)
 	for _, metric := range []struct {

@@ -9,25 +9,23 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/store"
 	"lockcost/workloads"
 )
 
 // runHot runs one rate on hot keys, and returns the summary on one line and each path's result.
-func runHot(t *testing.T, args string) (summary string, byPath map[string]analysis.HotKey) {
+func runHot(t *testing.T, args string) (summary string, byPath map[string]*results.HotKey) {
 	t.Helper()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, append([]string{"run", "--out", dir, "--quiet"}, strings.Fields(args)...)...)
 	checkPlot(t, dir, table, "wait")
-	record, byPath := must(store.Runs.Load(dir))(t), map[string]analysis.HotKey{}
+	record, byPath := must(store.Runs.Load(dir))(t), map[string]*results.HotKey{}
 	for _, p := range record.Paths {
-		h, ok := analysis.HotKeyOf(p)
-		if !ok {
+		if p.HotKey == nil {
 			t.Fatalf("%s had no job on a hot key:\n%s", p.Name(), table)
 		}
-		byPath[p.Name()] = h
+		byPath[p.Name()] = p.HotKey
 	}
 	t.Log(table)
 	return strings.Join(strings.Fields(table), " "), byPath

@@ -68,7 +68,7 @@ A path is any lock with any guard: see "lockcost list paths" and "lockcost list 
 			"measured time per path and round; the default is longer at a --rate below 1000")
 		set.DurationVar(&plan.Slice, "slice", plan.Slice, "minimum length of a path's turn in a round")
 	})
-	group(c, "Hot keys", func(set *pflag.FlagSet) {
+	group(c, "Hot keys (one long round of Poisson arrivals; --hold is 5ms unless set)", func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &plan.Keys, &plan.HotShare)
 		set.Var((*percentages)(&plan.Utilizations), "utilization",
 			"`list` of loads on each hot key, in place of --rate (default 50%,80%)")

@@ -83,6 +83,11 @@ func Run(
 	return r.record, errors.Join(r.failure, r.save())
 }
 
+// settingsOf returns what trials must share to be pooled. Another version may have other defaults.
+func settingsOf(s results.Scenario) string {
+	return fmt.Sprintln(s.TTLNS, s.RatePerS, s.HoldNS, s.Replicas, s.DownAfterNS, s.ReplicaRTTNS)
+}
+
 // resume replaces the new record with an earlier one, which may have fewer trials. The caller
 // has checked that the flags are the same, but other servers may be installed now.
 func (r *runner) resume(previous *results.Failover) error {
@@ -99,6 +104,9 @@ func (r *runner) resume(previous *results.Failover) error {
 		})
 		if found < 0 {
 			return fmt.Errorf("%s was not part of its first run", r.cells[i].label())
+		}
+		if old := previous.Scenarios[found]; settingsOf(old) != settingsOf(s) {
+			return fmt.Errorf("%s had other settings in its first run", r.cells[i].label())
 		}
 		r.record.Scenarios[i] = previous.Scenarios[found]
 	}

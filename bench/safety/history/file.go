@@ -95,6 +95,8 @@ func decode(r io.Reader) (h Header, ops []Op, err error) {
 		switch err := lines.Decode(&o); {
 		case errors.Is(err, io.EOF):
 			return h, ops, nil
+		case err == nil && o.Client == "":
+			return h, nil, fmt.Errorf("line %d is not an operation", len(ops)+2)
 		case err != nil:
 			return h, nil, fmt.Errorf("line %d: %w", len(ops)+2, err)
 		}

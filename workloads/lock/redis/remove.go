@@ -15,6 +15,9 @@ import (
 // slow at a high RTT.
 const keysPerRoundTrip = 10_000
 
+// keysPerCommand keeps an UNLINK from blocking the server.
+const keysPerCommand = 500
+
 // Remove deletes the given keys, whatever their values, and returns how many
 // existed. It does not scan other keys, so it is fast even on a server with
 // millions of them. After an error, some keys may have been deleted.
@@ -45,24 +48,34 @@ func (c *Client) Remove(ctx context.Context, keys []string) (int64, error) {
 
 // unlink deletes keys from n in one round trip, plus one for each key that is redirected.
 func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted int64, err error) {
-	cmds, err := n.Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, key := range keys { // the keys of one command would have to share a slot
-			pipe.Do(ctx, "unlink", key)
+	bySlot := map[string][]string{}
+	for _, key := range keys {
+		tag := c.router.tag(key)
+		bySlot[tag] = append(bySlot[tag], key)
+	}
+	pipe := n.Pipeline()
+	sent := map[*redis.IntCmd][]string{}
+	for _, keys := range bySlot {
+		for chunk := range slices.Chunk(keys, keysPerCommand) {
+			sent[pipe.Unlink(ctx, chunk...)] = chunk
 		}
-		return nil
-	})
-	if err != nil && !slotMoved(err) {
+	}
+	if _, err := pipe.Exec(ctx); err != nil && !slotMoved(err) {
 		return 0, err
 	}
-	for i, sent := range cmds {
-		cmd := sent.(*redis.Cmd)
-		if cmd.Err() != nil { // its slot has moved or is migrating
-			if cmd, err = c.do(ctx, keys[i], nil, "unlink", keys[i]); err != nil {
+	for cmd, keys := range sent {
+		deleted += cmd.Val()
+		if cmd.Err() == nil {
+			continue
+		}
+		for _, key := range keys { // those of a migrating slot may be on either node
+			cmd, err := c.do(ctx, key, nil, "unlink", key)
+			if err != nil {
 				return deleted, err
 			}
+			count, _ := cmd.Int64()
+			deleted += count
 		}
-		count, _ := cmd.Int64()
-		deleted += count
 	}
 	return deleted, nil
 }

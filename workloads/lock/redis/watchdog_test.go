@@ -2,6 +2,7 @@ package redis_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
@@ -73,12 +74,17 @@ func TestWatchdog_Renews(t *testing.T) {
 
 func TestWatchdog_NoRenewalAfterUnlock(t *testing.T) {
 	forEachWatchdog(t, func(t *testing.T, s *server, watchdog *redis.Watchdog) {
-		lease := must(watchdog.TryLock(t.Context(), prefix, stableLease))(t)
-		noError(t, lease.Unlock(t.Context()))
-		calls := s.calls(t, "evalsha")
-		time.Sleep(stableLease / 2) // past the first renewal
-		if n := s.calls(t, "evalsha") - calls; n > 0 {
-			t.Errorf("got %d renewals after the release, want none", n)
+		for i := range 20 {
+			lease := must(watchdog.TryLock(t.Context(), prefix, 9*time.Millisecond))(t)
+			time.Sleep(time.Duration(i) * 500 * time.Microsecond) // unlock before, between and during renewals
+			if err := lease.Unlock(t.Context()); err != nil && !errors.Is(err, lock.ErrLost) {
+				t.Fatal(err)
+			}
+			calls := s.calls(t, "evalsha")
+			time.Sleep(12 * time.Millisecond)              // four renewal intervals
+			if n := s.calls(t, "evalsha") - calls; n > 1 { // one may have been in flight
+				t.Fatalf("got %d renewals after the release, want none", n)
+			}
 		}
 	})
 }

@@ -1,6 +1,6 @@
 // Package logwriter writes the interval logs of runs in progress.
 //
-// Encoding a second of one path takes about 5 ms and allocates 7 MB (hlog's BenchmarkWrite).
+// Encoding a second of one path takes about 5 ms and allocates 7 MB.
 // For five paths on the driver's one CPU that would move the P99, so a helper process does it,
 // at idle priority on the servers' CPUs. Requests are self-contained and idempotent: if the
 // process dies, the driver executes that request itself, and starts a new one for the next.
