@@ -6,7 +6,7 @@ const (
 	// granted, or an optimistic job begins the attempt that succeeds. A job that gave up counts as
 	// a timeout.
 	SpanKeyWait SpanName = "key_wait"
-	// SpanIdealWait is that wait in a FIFO queue without overhead, which is replayed from the
+	// SpanIdealWait is that wait in a FIFO queue with instant hand-over, which is replayed from the
 	// recorded arrivals and service times.
 	SpanIdealWait SpanName = "ideal_wait"
 	// SpanHandOver lasts from a release to the next grant, if a job was waiting.
