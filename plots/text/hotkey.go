@@ -77,8 +77,8 @@ func hotKeyNotes(r *results.Record) []string {
 		note("A key serves one job at a time: at most %s.", limits),
 		note("The polling interval, not Redis, is the latency of %s: the key is free while its waiters sleep.", sleepers),
 		cold,
-		"Ideal: a FIFO queue with instant hand-over, replayed with the same arrivals and holds. Hand-over: mean time from a " +
-			"release to the next grant. Overtaken: waiters that a later job passed. Requests to the lock's server, or " +
-			"else to the ledger, and payments are for each grant.",
+		"Ideal: a FIFO queue with instant hand-over, replayed with the same arrivals and holds. " +
+			"Hand-over: mean time from a release to the next grant. Overtaken: waiters that a later job passed. " +
+			"Requests to the lock's server, or else to the ledger, and payments are for each grant.",
 	}
 }
