@@ -221,6 +221,9 @@ func (p Plan) headroom(path workloads.Path) sweep.Plan {
 func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
+	if p.Replicas > 1 {
+		f.DownAfter = failover.StableDownAfter
+	}
 	f.Parallel = min(8*cpus(), 64) // two trials of a library for each CPU
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas

@@ -69,7 +69,7 @@ func crashes() []Scenario {
 		{
 			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
 			Summary: "the primary and the replicas that acknowledged are killed; the lagging replica is promoted",
-			Needs:   Needs{Replicas: 2, Network: true},
+			Needs:   Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before:  []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:   []step{kill(union(primary, otherReplicas))},
 			// Without a replica no lock is granted at all, which would mask a double grant. An

@@ -56,6 +56,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 	rate := p.Rate
 	hold := p.outlastingHold(p.DownAfter)
+	if s.Needs.Replicas > 1 { // it fails over at its own down-after
+		hold = p.outlastingHold(max(p.DownAfter, s.Needs.DownAfter))
+	}
 	switch {
 	case !s.Timed:
 		rate = min(rate, max(untimedRate, s.Needs.Rate))

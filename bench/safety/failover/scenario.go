@@ -73,6 +73,10 @@ type Scenario struct {
 	After []step
 }
 
+// StableDownAfter is the shortest down-after that suits several replicas. After a switch, a Sentinel
+// may take a second to connect to the new primary. With less it then fails over again.
+const StableDownAfter = 1200 * time.Millisecond
+
 // Needs is what a scenario's trials need.
 type Needs struct {
 	Replicas int  // at least; the plan may ask for more
