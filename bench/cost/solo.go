@@ -35,8 +35,9 @@ func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []f
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
-	job, acquire := runs[0].Spans[results.SpanJob], runs[0].Spans[results.SpanAcquire]
-	service := max(time.Duration(job.MeanNS-acquire.MeanNS), t.plan.Hold, 100*time.Microsecond)
+	job, _ := runs[0].Spans[results.SpanJob].At(results.P50) // one stall would double a mean
+	acquire, _ := runs[0].Spans[results.SpanAcquire].At(results.P50)
+	service := max(time.Duration(job-acquire), t.plan.Hold, 100*time.Microsecond)
 	for _, utilization := range t.plan.Utilizations {
 		rate := t.plan.rateFor(utilization, service)
 		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // two significant ones

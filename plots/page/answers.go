@@ -31,6 +31,12 @@ func (r review) alarms() (all []string) {
 
 func harmed(risk analysis.Risk) bool { return risk.Harmful > 0 }
 
+// harmedIn reports whether the service's own traffic suffered in a fault, which a scripted trial
+// can miss.
+func harmedIn(c *analysis.Candidate, class results.FaultClass) bool {
+	return slices.ContainsFunc(c.Risks, func(risk analysis.Risk) bool { return risk.Class == class && harmed(risk) })
+}
+
 // service restates what the user has said about the service.
 func (r review) service() string {
 	s := r.Service
@@ -80,8 +86,10 @@ func (r review) classes() []results.FaultClass {
 }
 
 func (r review) canLose() string {
-	lost := r.today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.LostLock })
-	if lost == nil {
+	lost := slices.DeleteFunc(slices.Clone(results.FaultClasses), func(class results.FaultClass) bool {
+		return !r.today.Safety.Cells[class].LostLock && !harmedIn(r.today, class)
+	})
+	if len(lost) == 0 {
 		return fmt.Sprintf("Redis lost none in the faults that were tested; %s were %s in %d of all %d.",
 			r.victims(), r.twice(), len(r.today.Safety.With(r.Service.Harms()[0])), len(r.classes()))
 	}

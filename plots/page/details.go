@@ -85,7 +85,11 @@ func (r review) matrix() text.Section {
 			row[0] += map[bool]string{true: ", until its lease ends", false: ", but finishes within the TTL"}[r.today.Renews]
 		}
 		for _, c := range r.Compared() {
-			row = append(row, r.cell(c.Safety.Cells[class]))
+			cell := r.cell(c.Safety.Cells[class])
+			if harmedIn(c, class) && !c.Safety.Cells[class].Twice() {
+				cell = text.Bold(r.twice())
+			}
+			row = append(row, cell)
 		}
 		s.Rows = append(s.Rows, row)
 	}

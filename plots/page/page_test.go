@@ -76,6 +76,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"Without any fault: WRONG DATA": func(r *analysis.Review) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
+		"Yes, in a crash with replication lag": func(r *analysis.Review) { r.Candidates[0].Risks[0].Harmful = 1 },
 		"## A failover drill on our own Redis": func(r *analysis.Review) { r.Drill = &results.Drill{} },
 		"the change adds an unknown time": func(r *analysis.Review) {
 			r.Incident, r.Headroom, r.Compared()[1].Latency = nil, nil, nil
