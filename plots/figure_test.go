@@ -56,7 +56,8 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		return func(*testing.T) []figure { return failoverFigures(record) }
 	}
 	for name, figures := range map[string]draw{
-		"run": run(func(*results.Record) {}),
+		"run":         run(func(*results.Record) {}),
+		"run-hot-key": func(t *testing.T) []figure { return runFigures(load(t, "hot-key")) },
 		"run-every-path": func(t *testing.T) []figure {
 			return runFigures(load(t, "paths"))
 		},

@@ -33,6 +33,7 @@ var fixedStyles = map[string]style{
 	"zookeeper":  {chart.Green, 2},
 	"waitaof":    {chart.Orange, 4},
 	"optimistic": {chart.Black, 3},
+	"redisson":   {chart.Vermillion, 0},
 	"ping":       {chart.Gray, 0},
 }
 
