@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"lockcost/env/database"
 )
 
 // Service describes how to start, reach and inspect the servers of a lock service. Only
@@ -67,6 +69,8 @@ type Service struct {
 	Status func(ctx context.Context, at Access, addr string) (Member, error)
 	// Health checks that a server executes requests that need a majority.
 	Health func(ctx context.Context, at Access, addr string) error
+	// Limit reads a server's limit on connections. It is nil if clients need only one.
+	Limit func(ctx context.Context, at Access, addr string) database.Limit
 	// Hints maps substrings of error messages to suggested fixes.
 	Hints map[string]string
 	// Inspect returns a server's version and the settings that decide what a

@@ -52,6 +52,9 @@ type HotKey struct {
 	LimitPerS float64 `json:"limit_per_s"`
 	// Utilization is a key's arrival rate divided by LimitPerS. Above 1 the key is overloaded.
 	Utilization float64 `json:"utilization_ratio"`
+	// Busy is the share of the time for which a key was held. It exceeds Utilization if jobs hold
+	// the key for longer under this load than alone.
+	Busy        float64 `json:"busy_ratio,omitempty"`
 	GoodputPerS float64 `json:"goodput_per_s"` // jobs that succeeded, on all hot keys
 
 	Wait  map[Percentile]Latency `json:"wait"`  // see SpanKeyWait

@@ -189,3 +189,21 @@ func checkShards(ctx context.Context, a *clients.Adapter, r env.Redis, s Setting
 	}
 	return nil
 }
+
+// checkExclusion fails if the client grants a lock that it holds. Any other failure is left
+// to the first job.
+func (p Path) checkExclusion(ctx context.Context, a *clients.Adapter, s Settings) error {
+	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
+	defer cancel()
+	key, start, grants := scratchKey(s.Prefix, 0), time.Now(), 0
+	for range 2 {
+		if lease, err := a.TryLock(ctx, key, s.TTL); err == nil {
+			grants++
+			defer func() { _ = lease.Unlock(ctx) }()
+		}
+	}
+	if grants == 2 && time.Since(start) < s.TTL/2 {
+		return fmt.Errorf("%w: %s granted a key that another of its workers held", lock.ErrNotExclusive, p.Label())
+	}
+	return nil
+}

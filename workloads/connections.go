@@ -1,8 +1,12 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +15,61 @@ import (
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
+
+// The most connections of a pool. With more, their overhead would dominate.
+const (
+	redisPool   = 256
+	redlockPool = 128 // for each server
+	ledgerPool  = 128 // unless Settings.LedgerPool is set
+)
+
+// libraryPool is what a lock library may open to one Redis: Redisson's connectionPoolSize.
+const libraryPool = 64
+
+// LockPoolSize returns Settings.LockPool for paths that run at the same time in each of several
+// clients: from need to want, within the budget.
+func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int, error) {
+	pools := 0
+	for _, p := range paths {
+		own, _ := strconv.Atoi(p.value("pool"))
+		switch {
+		case p.client != nil && p.service == Redis:
+			own = libraryPool
+		case p.service == RedlockNodes:
+			pools++
+		}
+		if _, err := budget.Size(clients, own, own); err != nil {
+			return 0, fmt.Errorf("path %s has a pool of its own, so %w", p.Label(), err)
+		}
+	}
+	return budget.Size(clients*max(pools, 1), need, min(want, redisPool))
+}
+
+// sharesRedis reports whether the path can use Settings.Redis.
+func (p Path) sharesRedis() bool {
+	return p.client == nil && p.value("pool") == "" && slices.Contains(p.Services(), Redis)
+}
+
+// OpenRedis opens a pool for Settings.Redis with all its connections established. It returns
+// nil if none of the paths would use it.
+func OpenRedis(ctx context.Context, stack *env.Stack, s Settings, paths []Path) (*redis.Client, error) {
+	if !slices.ContainsFunc(paths, Path.sharesRedis) {
+		return nil, nil
+	}
+	return redis.OpenWarm(ctx, Path{}.config(stack.Redis, s))
+}
+
+// OpenLedger opens a pool to the ledger with all its connections established.
+func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
+	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, min(s.Workers, cmp.Or(s.LedgerPool, ledgerPool)), options...)
+	if err != nil {
+		return nil, err
+	}
+	if err := db.Fill(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return db, nil
+}
 
 type connections struct {
 	redis        *redis.Client
@@ -29,7 +88,9 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 	for _, service := range services {
 		switch service {
 		case Redis:
-			c.redis, err = redis.OpenWarm(ctx, config)
+			if c.redis == nil {
+				c.redis, err = redis.OpenWarm(ctx, config)
+			}
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
 				return errors.New("no Redlock nodes: set --redlock host:port,…")
@@ -38,9 +99,10 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 		default:
 			access := stack.Services[service.Name]
 			access.Addrs = dialAddrs(stack, access.Addrs)
+			workers := min(s.Workers, cmp.Or(stack.Budgets[env.Kind(service.Name)].Connections, s.Workers))
 			var client lock.Client
 			if client, err = service.Open(ctx, access,
-				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: s.Workers, OnRequest: count}); err == nil {
+				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: workers, OnRequest: count}); err == nil {
 				c.services[service] = client
 			}
 		}

@@ -89,13 +89,19 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 			stores = append(stores, service.Name)
 		}
 	}
-	client, err := redis.Open(ctx, cleanupConfig(n.stack))
+	// Write no marker that could not be removed again, or only from one of several primaries.
+	const connections = 8
+	config := cleanupConfig(n.stack)
+	config.PoolSize, _ = n.stack.Budgets[env.KindRedis].Size(1, 1, connections)
+	client, err := redis.Open(ctx, config)
 	if err != nil {
 		return err
 	}
-	// Write no marker that could not be removed again.
-	if err := redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()}); err != nil {
-		return errors.Join(err, client.Close())
+	if err := errors.Join(redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()}), client.Close()); err != nil {
+		return err
+	}
+	if client, err = redis.Open(ctx, cleanupConfig(n.stack)); err != nil {
+		return err
 	}
 	beat := func() error { // never canceled, or a late SET could recreate a deleted marker
 		return client.Do(context.WithoutCancel(ctx), n.marker(),

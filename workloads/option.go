@@ -39,7 +39,7 @@ func (o option) check(value string) (string, error) {
 const maxPool = 4096
 
 var poolOption = option{
-	name: "pool", syntax: "N", help: "connection pool size; default: one per worker, up to 256",
+	name: "pool", syntax: "N", help: "a connection pool of its own; default: one for all paths, sized for the rate",
 	parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 || n > maxPool {

@@ -184,3 +184,6 @@ type lockerDeps struct {
 	Settings
 	connections
 }
+
+// WaitsForReplicas reports whether an acquire waits for replicas or their disks.
+func (p Path) WaitsForReplicas() bool { return p.waitsForReplicas }

@@ -17,13 +17,6 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// A pool has one connection per worker, up to these limits; beyond them, connection
-// overhead would dominate. Pool waits are recorded and reported.
-const (
-	redisPool   = 256
-	redlockPool = 128 // for each server
-)
-
 // Session is a path with established connections to a stack.
 type Session struct {
 	Locker lock.Locker
@@ -40,6 +33,7 @@ type Session struct {
 	watchdog      *redis.Watchdog  // nil if no lock is renewed
 	adapter       *clients.Adapter // nil for a built-in locker
 	sharedAdapter bool             // the adapter outlives the session
+	sharedRedis   bool
 	ownsDB        bool
 }
 
@@ -61,6 +55,9 @@ func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session,
 
 // open fills in the session. If it fails, the caller closes the session.
 func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *Session) (err error) {
+	if p.sharesRedis() && s.Redis != nil {
+		session.redis, session.sharedRedis = s.Redis, true
+	}
 	if err := session.connect(ctx, stack, p.Services(), p.config(stack.Redis, s), s); err != nil {
 		return err
 	}
@@ -133,25 +130,11 @@ func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) e
 	return s.provider.Pay(ctx, r)
 }
 
-// OpenLedger opens a pool to the ledger with all its connections established.
-func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
-	perDriver := max(ledger.DefaultPoolSize(stack.Ledger)/max(s.Drivers, 1), 1)
-	size := min(s.Workers, cmp.Or(s.LedgerPool, perDriver))
-	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
-	if err != nil {
-		return nil, err
-	}
-	if err := db.Fill(ctx); err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return db, nil
-}
-
 // readMargin is added to the longest expected wait to get the socket read timeout.
 const readMargin = time.Second
 
 func (p Path) config(r env.Redis, s Settings) redis.Config {
-	size := min(s.Workers, redisPool)
+	size := min(s.Workers, cmp.Or(s.LockPool, redisPool))
 	if p.service == RedlockNodes {
 		size = min(size, redlockPool)
 	}
@@ -201,6 +184,9 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 		if err := client.Check(ctx); err != nil {
 			return err
 		}
+	}
+	if session.adapter != nil {
+		return p.checkExclusion(ctx, session.adapter, s)
 	}
 	return nil
 }
@@ -299,9 +285,10 @@ func (s *Session) Close() error {
 	if s.watchdog != nil {
 		errs = append(errs, s.watchdog.Close())
 	}
-	for _, c := range s.redisClients() {
-		errs = append(errs, c.Close())
+	if s.redis != nil && !s.sharedRedis {
+		errs = append(errs, s.redis.Close())
 	}
+	errs = append(errs, s.redlockNodes.Close())
 	for _, client := range s.services {
 		errs = append(errs, client.Close())
 	}

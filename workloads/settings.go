@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"lockcost/workloads/ledger"
+	"lockcost/workloads/lock/redis"
 )
 
 // LockSettings are the same for every lock of an experiment.
@@ -26,8 +27,8 @@ func DefaultLockSettings() LockSettings {
 type Settings struct {
 	LockSettings
 	Prefix     string // key prefix
-	Workers    int    // maximum concurrent operations; sizes the pools
-	Drivers    int    // driver processes sharing the servers; 0 means 1
+	Workers    int    // maximum concurrent operations, and the most connections of a pool
+	LockPool   int    // connections to each Redis; 0 for the most
 	Ledger     bool
 	Tables     string        // prefix of the ledger's tables
 	LedgerPool int           // connections to the ledger; 0 for the default
@@ -43,6 +44,8 @@ type Settings struct {
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
+	// Redis is the same for the replicated Redis: see OpenRedis.
+	Redis *redis.Client `json:"-"`
 	// SameProcessGroup keeps adapters in this process's group, so that they receive its
 	// signals.
 	SameProcessGroup bool

@@ -155,7 +155,7 @@ func (p Plan) Spec() env.Spec {
 // settings returns what the paths are opened with, without addresses.
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
-		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Drivers: p.Shard.Count, Ledger: p.Ledger, Nodes: p.Nodes,
+		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Ledger: p.Ledger, Nodes: p.Nodes,
 	}
 }
 

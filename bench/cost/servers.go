@@ -1,11 +1,9 @@
 package cost
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"time"
 
@@ -17,6 +15,8 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/redis"
+	"lockcost/workloads/pool"
 	"lockcost/workloads/provider"
 )
 
@@ -28,16 +28,21 @@ type servers struct {
 	provider  *provider.Process // nil unless Plan.callsProvider
 }
 
-// sessions are the open connections of a schedule. Its paths share one pool to the
-// ledger, so that no path gets a faster server thread than another.
+// sessions are the open connections of a schedule. Its paths share one pool to Redis and one
+// to the ledger, so that more paths need no more connections, and none gets a faster server
+// thread than another.
 type sessions struct {
 	paths  []*workloads.Session
-	ledger *ledger.DB // nil if no order is charged
+	redis  *redis.Client // nil if no path uses it
+	ledger *ledger.DB    // nil if no order is charged
 }
 
 func (s *sessions) close() {
 	for _, session := range s.paths {
 		session.Close()
+	}
+	if s.redis != nil {
+		s.redis.Close()
 	}
 	if s.ledger != nil {
 		s.ledger.Close()
@@ -59,22 +64,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	if s.provider != nil && settings.Ledger {
 		settings.Provider = s.provider.Addr
 	}
-	if s.stack.Owned {
-		settings.LedgerPool = s.plan.ledgerPoolSize(c, cmp.Or(len(s.stack.Pinned), runtime.NumCPU()))
-	}
 	return settings
-}
-
-// ledgerPoolSize sizes the pool to a ledger that lockcost started. A much larger pool lets a
-// short stall turn into a lasting overload: with 128 busy threads on one CPU, MariaDB did a
-// third fewer jobs than with a few.
-func (p Plan) ledgerPoolSize(c results.Conditions, cpus int) int {
-	const perCPU, maxActive, maxSize = 24, 128, 1024
-	inTransit := c.RatePerS * maxLedgerRoundTrips * c.RTT(results.LedgerRTT).Seconds() // Little's law
-	if slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
-		inTransit += 1.5 * c.RatePerS * p.Hold.Seconds()
-	}
-	return min(min(perCPU*cpus, maxActive)+int(inTransit), maxSize)
 }
 
 // configure sets up the network. It makes Redis sync every write if one of the paths needs
@@ -100,17 +90,28 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 		}
 	}
 	settings := s.settings(c)
+	if err := s.sizePools(&settings, c, paths); err != nil {
+		return nil, err
+	}
+	open := new(sessions)
+	defer func() {
+		if err != nil {
+			open.close()
+		}
+	}()
 	if settings.Ledger {
-		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings,
+		if open.ledger, err = workloads.OpenLedger(ctx, s.stack, settings,
 			ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
 			return nil, err
 		}
 	}
-	open := &sessions{ledger: settings.DB}
+	if open.redis, err = workloads.OpenRedis(ctx, s.stack, settings, paths); err != nil {
+		return nil, err
+	}
+	settings.DB, settings.Redis = open.ledger, open.redis
 	for _, path := range paths {
 		session, err := path.Open(ctx, s.stack, settings)
 		if err != nil {
-			open.close()
 			return nil, err
 		}
 		open.paths = append(open.paths, session)
@@ -122,12 +123,16 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 // between two schedules, Sentinel needs about 6 s to replace it.
 const failoverTimeout = 15 * time.Second
 
-// reopen is like open, but retries until failoverTimeout.
+// reopen is like open, but retries until failoverTimeout. A server that accepts only some
+// connections gets one more try, in case it was failing just then.
 func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...workloads.Path) (*sessions, error) {
 	const pause = 500 * time.Millisecond
-	for deadline := time.Now().Add(failoverTimeout); ; {
+	for deadline, refusals := time.Now().Add(failoverTimeout), 0; ; {
 		open, err := s.open(ctx, c, paths...)
-		if err == nil || time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
+		if errors.Is(err, pool.ErrLimit) {
+			refusals++
+		}
+		if err == nil || refusals > 1 || time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
 			return open, err
 		}
 	}

@@ -234,7 +234,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	}
 	runs, err := m.run(ctx)
 	t.anomalies = append(t.anomalies, m.anomalies...)
-	judged := t.plan.record()
+	judged := t.Plan()
 	judged.RatePerS = s.RatePerS
 	judged.DurationNS = int64(s.Duration)
 	for i := range runs {

@@ -100,7 +100,7 @@ func (a Address) hint(class Class) string {
 	case class == MissingDatabase:
 		return ": create it first"
 	case class == TooManyConnections:
-		return ": raise max_connections or lower --workers"
+		return ": raise max_connections"
 	case class == ReadOnly:
 		return ": connect to the primary"
 	}

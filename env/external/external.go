@@ -49,12 +49,17 @@ type Provider struct {
 	// NATMap remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
 	NATMap []string
+	// MaxConnections limits the pooled connections to each server; 0 for a third of the free ones.
+	MaxConnections int
 }
 
 var _ env.Provider = Provider{}
 
 // Check validates the addresses and TLS files without connecting.
 func (p Provider) Check() error {
+	if p.MaxConnections < 0 {
+		return fmt.Errorf("--max-connections %d: must not be negative", p.MaxConnections)
+	}
 	_, err := p.parse()
 	return err
 }
@@ -112,7 +117,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 		return nil, err
 	}
 	for _, add := range []func(context.Context, *env.Stack) error{addLedger, addRedlockNodes, p.addServices,
-		warnEviction} {
+		warnEviction, p.addBudgets} {
 		if err := add(ctx, s); err != nil {
 			return nil, err
 		}

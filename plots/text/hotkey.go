@@ -48,7 +48,7 @@ func hotKeyTable(r *results.Record, header []string, cells func(*results.HotKey)
 
 // hotKeyNotes says what limits each path, and explains the columns.
 func hotKeyNotes(r *results.Record) []string {
-	var limits, sleepers []string
+	var limits, sleepers, slowed []string
 	for _, c := range results.Comparisons(r.Paths) {
 		for _, p := range c.Paths {
 			h := p.HotKey
@@ -57,6 +57,9 @@ func hotKeyNotes(r *results.Record) []string {
 			}
 			if h.LimitPerS > 0 && c.Conditions == r.Paths[0].Conditions {
 				limits = append(limits, units.Rounded(h.LimitPerS)+"/s with "+p.Name())
+			}
+			if h.Busy > max(0.8, 1.25*h.Utilization) && !slices.Contains(slowed, p.Name()) {
+				slowed = append(slowed, p.Name())
 			}
 			if h.Sleeps && !slices.Contains(sleepers, p.Name()) {
 				sleepers = append(sleepers, p.Name())
@@ -76,6 +79,8 @@ func hotKeyNotes(r *results.Record) []string {
 	return []string{
 		note("A key serves one job at a time: at most %s.", limits),
 		note("The polling interval, not Redis, is the latency of %s: the key is free while its waiters sleep.", sleepers),
+		note("With %s, jobs held the key far longer than they do alone, so it was nearly always busy: "+
+			"the waiters or other load slowed the servers down.", slowed),
 		cold,
 		"Ideal: a FIFO queue with instant hand-over, replayed with the same arrivals and holds. " +
 			"Hand-over: mean time from a release to the next grant. Overtaken: waiters that a later job passed. " +

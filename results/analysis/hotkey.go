@@ -41,6 +41,7 @@ func hotKeyOf(p results.Path) *results.HotKey {
 	h := &results.HotKey{
 		LimitPerS: per(1e9, round(serviceNS)), GoodputPerS: per(1e9*float64(c.Completed), c.WindowNS),
 		Utilization: serviceNS * per(float64(c.Jobs), c.WindowNS) / float64(c.Keys),
+		Busy:        per(float64(c.ServiceNS), c.WindowNS) / float64(c.Keys),
 
 		Wait: p.Summary[results.SpanKeyWait], Ideal: p.Summary[results.SpanIdealWait], Cold: p.Summary[results.SpanColdJob],
 

@@ -176,7 +176,7 @@ func (c *classifier) checkRedisCPU() {
 
 // checkPools checks whether the connection pool with the longest wait was too small.
 func (c *classifier) checkPools() {
-	at := results.P99
+	const at = results.P50 // every long stall of a server exhausts the pool
 	name, span, ok := c.latencySpan()
 	stats := c.run.Driver
 	pool, size := "lock client", stats.PoolSize
@@ -185,7 +185,6 @@ func (c *classifier) checkPools() {
 			return
 		}
 		pool, size = "ledger", stats.LedgerPoolSize
-		at = results.P50 // this pool is small on purpose, and every stall exhausts it
 		if total, found := c.run.Spans[results.SpanJob]; found {
 			name, span = results.SpanJob, total
 		}
@@ -195,10 +194,14 @@ func (c *classifier) checkPools() {
 	if !ok || !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(latency) {
 		return
 	}
+	advice := ""
+	if c.plan.Env == "external" {
+		advice = "; see --max-connections"
+	}
 	c.saturatedIf(size > 0 && size < stats.Workers,
 		"pool: operations waited %s for a connection at %s, over a tenth of the %s latency of %s; "+
-			"the %s has %d connections for %d workers",
-		units.Duration(wait), at.Title(), name, units.Duration(latency), pool, size, stats.Workers)
+			"the %s has %d connections for %d workers%s",
+		units.Duration(wait), at.Title(), name, units.Duration(latency), pool, size, stats.Workers, advice)
 }
 
 // failures returns a reason for each way in which too many operations failed fast.

@@ -35,8 +35,7 @@ type Option func(*DB)
 func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.rtt = rtt } }
 
 // Open returns a pool of at most size connections, for the tables that CreateTables
-// created under prefix. It verifies the credentials, the tables and the server's
-// connection limit.
+// created under prefix. It verifies the credentials and the tables.
 func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) (*DB, error) {
 	if size < 1 {
 		return nil, fmt.Errorf("ledger: pool size %d: must be at least 1", size)
@@ -54,7 +53,7 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	}
 	d.pool.SetMaxOpenConns(size)
 	d.pool.SetMaxIdleConns(size) // no reconnects during a measurement
-	if err := d.check(ctx, size); err != nil {
+	if _, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0"); err != nil {
 		return nil, errors.Join(d.address.Explain(err), d.Close())
 	}
 	return d, nil
@@ -64,44 +63,25 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 // any operation's deadline.
 const ioTimeout = 30 * time.Second
 
-// check verifies that the tables exist and that the server allows enough connections.
-func (d *DB) check(ctx context.Context, size int) error {
-	if _, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0"); err != nil {
-		return err
-	}
-	var limit, userLimit int
-	if err := d.pool.QueryRowContext(ctx, d.dialect.connectionLimits).Scan(&limit, &userLimit); err != nil {
-		return err
-	}
-	name := "max_connections"
-	if userLimit > 0 && userLimit < limit {
-		name, limit = "the user's connection limit", userLimit
-	}
-	if need := size + 1; need > limit { // one for Tables
-		return fmt.Errorf("%s is %d, but %d connections are needed: raise it or lower --workers", name, limit, need)
-	}
-	return nil
-}
-
 // Fill opens all connections, so that no operation waits for a handshake or, in
 // PostgreSQL, for a new backend to read the system catalogs.
 func (d *DB) Fill(ctx context.Context) error {
-	err := pool.Fill(ctx, d.sem.Size(), func(ctx context.Context) (func(), error) {
+	return pool.Fill(ctx, "the ledger", d.sem.Size(), func(ctx context.Context) (func(), error) {
 		conn, err := d.pool.Conn(ctx)
 		if err != nil {
-			return nil, err
+			return nil, d.address.Explain(err)
 		}
 		for _, table := range d.tables.all() {
-			if err == nil && d.dialect.warmUp != "" {
-				_, err = conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table))
+			if d.dialect.warmUp == "" {
+				break
+			}
+			if _, err := conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table)); err != nil {
+				_ = conn.Close()
+				return nil, d.address.Explain(err)
 			}
 		}
-		return func() { _ = conn.Close() }, err
+		return func() { _ = conn.Close() }, nil
 	})
-	if err != nil {
-		return fmt.Errorf("opening %d connections: %w", d.sem.Size(), d.address.Explain(err))
-	}
-	return nil
 }
 
 // Close closes all connections.

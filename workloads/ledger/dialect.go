@@ -23,13 +23,10 @@ type dialect struct {
 	// a column that is not negative in the same round trip. The error is sql.ErrNoRows
 	// if that is unknown, as when no row matched. The commit need not be durable.
 	updateAndRead func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error)
-	// connectionLimits selects the server's limit and the user's, which is ≤ 0 if unset.
-	connectionLimits string
 	// mint inserts a row into the table and returns its generated ID.
 	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)
 
-	poolSize int    // fits into the default max_connections
-	quit     string // the protocol message that closes a connection
+	quit string // the protocol message that closes a connection
 }
 
 var dialects = map[database.Engine]dialect{
@@ -53,7 +50,6 @@ var dialects = map[database.Engine]dialect{
 			}
 			return id - 1, nil
 		},
-		connectionLimits: "SELECT @@global.max_connections, @@session.max_user_connections",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
 			if err != nil {
@@ -61,8 +57,7 @@ var dialects = map[database.Engine]dialect{
 			}
 			return result.LastInsertId()
 		},
-		poolSize: 128,
-		quit:     "\x01\x00\x00\x00\x01", // COM_QUIT
+		quit: "\x01\x00\x00\x00\x01", // COM_QUIT
 	},
 	database.Postgres: {
 		quote: `"`,
@@ -82,13 +77,11 @@ var dialects = map[database.Engine]dialect{
 				" RETURNING "+column+", set_config('synchronous_commit', 'off', true)").Scan(&n, new(string))
 			return n, err
 		},
-		connectionLimits: "SELECT current_setting('max_connections'), rolconnlimit FROM pg_roles WHERE rolname = user",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {
 			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)
 			return id, err
 		},
-		poolSize: 64,
-		quit:     "X\x00\x00\x00\x04", // Terminate
+		quit: "X\x00\x00\x00\x04", // Terminate
 	},
 }
 
@@ -105,11 +98,4 @@ func numberPlaceholders(query string) string {
 		out = strconv.AppendInt(append(out, '$'), n, 10)
 	}
 	return string(out)
-}
-
-// DefaultPoolSize returns a pool size that the engine of dsn accepts with its default
-// max_connections, or 0 if dsn is invalid.
-func DefaultPoolSize(dsn string) int {
-	address, _ := database.Parse(dsn)
-	return dialects[address.Engine].poolSize
 }

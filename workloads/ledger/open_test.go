@@ -74,7 +74,7 @@ func TestCreateTables_PostgresPrivileges(t *testing.T) {
 	f := newFixture(t, postgresServer)
 	user := f.prefix + "user"
 	f.mustExec(t, "REVOKE CREATE ON SCHEMA public FROM PUBLIC") // the default since version 15
-	f.mustExec(t, "CREATE USER %s PASSWORD 'secret' CONNECTION LIMIT 5", user)
+	f.mustExec(t, "CREATE USER %s PASSWORD 'secret'", user)
 	dsn := f.editDSN(func(u *url.URL) { u.User = url.UserPassword(user, "secret") })
 	_, err := CreateTables(t.Context(), dsn, user)
 	checkMessage(t, err, "CREATE on the schema")
@@ -84,8 +84,6 @@ func TestCreateTables_PostgresPrivileges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = Open(t.Context(), dsn, user, 5)
-	checkMessage(t, err, "connection limit is 5")
 	if err := tables.Drop(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -110,18 +108,9 @@ func TestOpen_MissingTables(t *testing.T) {
 	})
 }
 
-func TestOpen_MaxConnections(t *testing.T) {
-	forEachEngine(t, func(t *testing.T, f *fixture) {
-		const limit = 2000 // of the servers that env starts
-		for _, size := range []int{limit, limit + 1} {
-			_, err := Open(t.Context(), f.dsn, f.prefix, size)
-			checkMessage(t, err, fmt.Sprintf("max_connections is %d", limit))
-			checkMessage(t, err, fmt.Sprintf("%d connections are needed", size+1))
-		}
-		if _, err := Open(t.Context(), f.dsn, f.prefix, 0); err == nil {
-			t.Error("Open with size 0 succeeded, want an error")
-		}
-	})
+func TestOpen_NoConnections(t *testing.T) {
+	_, err := Open(t.Context(), "mysql://user@host/db", "lockcost_", 0)
+	checkMessage(t, err, "must be at least 1")
 }
 
 func TestFill_OpensAllConnections(t *testing.T) {

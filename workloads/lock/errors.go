@@ -12,6 +12,9 @@ import (
 // ErrMint means that the lock was released again because no token could be issued.
 var ErrMint = errors.New("no fencing token for the lock")
 
+// ErrNotExclusive means that a check before the load got one lock twice.
+var ErrNotExclusive = errors.New("the lock excludes nobody")
+
 // Class is a category of errors. Besides the constants, a service may use its own error
 // codes, such as Redis's "readonly". The values appear in stored results.
 type Class string

@@ -84,24 +84,46 @@ func (s *Semaphore) Release() { <-s.slots }
 // client looks up the primary for each.
 const fillConcurrency = 32
 
-// Fill opens all n connections of a pool, so that none is dialed during a measurement.
-// open checks out one connection. Fill holds them all until the last is open, so that the
-// pool cannot reuse one. It returns the first error.
-func Fill(ctx context.Context, n int, open func(context.Context) (release func(), err error)) error {
+// fillTimeout limits the opening of one connection. At their limit, poolers such as pgpool2
+// and HAProxy accept a connection and then do not answer.
+const fillTimeout = 5 * time.Second
+
+// ErrLimit means that a server accepted only some of a pool's connections.
+var ErrLimit = errors.New("it or a proxy in front of it limits connections")
+
+// Fill opens all n connections of a pool to the named server, so that none is dialed during a
+// measurement. open checks out one connection. Fill holds them all until the last is open, so
+// that the pool cannot reuse one. It stops at the first error, and returns an ErrLimit if
+// other connections succeeded.
+func Fill(ctx context.Context, server string, n int, open func(context.Context) (release func(), err error)) error {
 	releases := make([]func(), n)
-	group, ctx := errgroup.WithContext(ctx)
+	group, failed := errgroup.WithContext(ctx)
 	group.SetLimit(fillConcurrency)
 	for i := range releases {
 		group.Go(func() (err error) {
+			if failed.Err() != nil {
+				return context.Cause(failed)
+			}
+			ctx, cancel := context.WithTimeout(ctx, fillTimeout)
+			defer cancel()
 			releases[i], err = open(ctx)
 			return err
 		})
 	}
-	err := group.Wait()
+	err, opened := group.Wait(), 0
 	for _, release := range releases {
 		if release != nil {
+			opened++
 			release()
 		}
 	}
-	return err
+	switch {
+	case err == nil:
+		return nil
+	case opened == 0 || ctx.Err() != nil:
+		return fmt.Errorf("opening %d connections to %s: %w", n, server, err)
+	}
+	// The cause is not wrapped: callers would take it for a server that is down.
+	return fmt.Errorf("%s served only %d of %d connections (%s): %w; raise that limit, or try --max-connections %d",
+		server, opened, n, err.Error(), ErrLimit, max(opened/2, 1))
 }

@@ -386,9 +386,8 @@ func TestDrill_UnhealthyBaseline(t *testing.T) {
 func TestDrill_BrokenCustomClient(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	const alwaysGrants = `echo - ready; while read id command rest; do case $command in ` +
-		`acquire) echo $id granted;; release) echo $id released;; *) echo $id done;; esac; done`
-	d := startDrill(t, "--redis", processtest.Redis(t), "--client", "broken="+alwaysGrants, "--rate=50")
+	passesTheCheck := strings.Replace(alwaysGrants, "acquire*)", "acquire*:tmp:*) echo $id held;; acquire*)", 1)
+	d := startDrill(t, "--redis", processtest.Redis(t), "--client", "broken="+passesTheCheck, "--rate=50")
 	record := d.result(exitViolation)
 	if setnx, broken := record.Paths[0], record.Paths[1]; setnx.Unsafe() || !broken.Unsafe() || record.TriggerNS >= 0 {
 		t.Errorf("got %v and %v, trigger at %d; want anomalies only for the custom client, and no trigger",

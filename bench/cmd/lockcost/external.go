@@ -44,6 +44,8 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
 		set.StringVar(&s.TLS.Key, "tls-key", "", "PEM `file` of the client's private key")
+		set.IntVar(&s.MaxConnections, "max-connections", 0,
+			"most connections to each server (default a third of those that are free)")
 		set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
 		f.services = map[*env.Service]*[]string{}
 		for _, service := range workloads.Services() {

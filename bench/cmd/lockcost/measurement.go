@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/results/store"
+	"lockcost/workloads/lock"
 )
 
 // measurement is one invocation of a command that saves results: its output directory and
@@ -83,6 +84,9 @@ func (m *measurement[R]) end(record *R, err error, a summarizer[R]) error {
 	m.close()
 	record = cmp.Or(record, m.previous)
 	err = m.report(record, err, a)
+	if errors.Is(err, lock.ErrNotExclusive) {
+		return &statusError{exitViolation, err}
+	}
 	if record == nil || a.anomalies == nil {
 		return err
 	}

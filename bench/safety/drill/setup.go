@@ -18,8 +18,10 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// ledgerConnections is the size of the pool that all clients share.
-const ledgerConnections = 32
+const (
+	ledgerConnections = 32 // of the pool that all clients share
+	minConnections    = 2  // of a pool, beyond those that are always busy
+)
 
 // prepare checks the servers, connects the clients and starts the clock.
 func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
@@ -67,11 +69,15 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	if !d.plan.Ledger {
 		return nil
 	}
+	settings, budget := d.settings, d.stack.Budgets[env.KindLedger]
+	const roundTrips = 6 // of a job
+	need := minConnections + int(d.plan.Rate*float64(len(d.plan.Paths))*roundTrips*budget.RTT.Seconds())
+	if settings.Workers, err = budget.Size(1, need, max(ledgerConnections, 2*need)); err != nil {
+		return err
+	}
 	if err := d.namespace.CreateTables(ctx, false); err != nil {
 		return err
 	}
-	settings := d.settings
-	settings.Workers = ledgerConnections
 	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings)
 	return err
 }
@@ -100,10 +106,16 @@ func (d *drill) checkPaths(ctx context.Context) error {
 
 // connect starts the payment provider, creates each path's orders and connects its two clients.
 func (d *drill) connect(ctx context.Context) (err error) {
+	budget := d.stack.Budgets[env.KindRedis]
+	need := minConnections + int(d.plan.Rate*2*budget.RTT.Seconds()) // an acquire and a release
+	clients := 2 * len(d.plan.Paths)
+	if d.settings.Workers, err = workloads.LockPoolSize(budget, d.plan.Paths, clients, need,
+		max(d.plan.connections(), 2*need)); err != nil {
+		return err
+	}
 	if d.payments, err = provider.Start(ctx, provider.Options{}); err != nil {
 		return err
 	}
-	d.settings.Workers = d.plan.connections()
 	orders := d.plan.orders()
 	for i, path := range d.plan.Paths {
 		p := &pathRun{Path: path, prefix: d.settings.Prefix, shards: d.stack.Redis.Shards, firstOrder: int64(i) * orders}

@@ -74,9 +74,9 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 		return nil, err
 	}
 	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr, count: o.CountRequest}
-	if err := pool.Fill(ctx, size, c.open); err != nil {
+	if err := pool.Fill(ctx, "PostgreSQL at "+addr, size, c.open); err != nil {
 		p.Close()
-		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, classify(err))
+		return nil, classify(err)
 	}
 	return c, nil
 }

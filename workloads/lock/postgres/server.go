@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"lockcost/env"
+	"lockcost/env/database"
 )
 
 //go:embed server.sh
@@ -34,7 +35,7 @@ var Servers = &env.Service{
 	User:      user,
 	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
-	Inspect: inspect,
+	Inspect: inspect, Limit: limit,
 	Hints: map[string]string{
 		"password authentication failed": "rejected the username or password",
 		"no password":                    "requires authentication: use postgres://user:password@host:port",
@@ -127,4 +128,9 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, set
 		"SELECT current_setting('server_version'), current_setting('max_connections')::int", &version, &connections)
 	version, _, _ = strings.Cut(version, " ") // 15.14 (Debian 15.14-0+deb12u1)
 	return version, map[string]string{"max_connections": strconv.Itoa(connections)}, err
+}
+
+func limit(ctx context.Context, access env.Access, addr string) (l database.Limit) {
+	_ = queryRow(ctx, access, addr, database.PostgresLimitQuery, &l.Name, &l.Max, &l.Used) // or it is unknown
+	return l
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -30,9 +31,45 @@ type Requirements struct {
 // after 10 s if it is interrupted.
 func Check(ctx context.Context, client *Client, needs Requirements) error {
 	_, clustered := client.router.(*cluster)
-	return client.forEachPrimary(ctx, func(n *node, tag string) error {
+	if err := client.forEachPrimary(ctx, func(n *node, tag string) error {
 		return n.check(ctx, needs, needs.Prefix+"check"+tag, clustered)
+	}); err != nil {
+		return err
+	}
+	for n, tags := range client.router.tags() {
+		if err := client.checkExclusion(ctx, n, needs.Prefix+"check:"+client.newOwner()+tags[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkExclusion asks for one key on every connection to n. Behind a load balancer they may
+// reach different servers.
+func (c *Client) checkExclusion(ctx context.Context, n *node, key string) error {
+	var grants, readOnly atomic.Int64
+	err := c.eachConnection(ctx, n, func(attempt context.Context, conn *redis.Conn) (func(), error) {
+		switch err := conn.Do(attempt, "set", key, "1", "nx", "px", probeTTL.Milliseconds()).Err(); {
+		case err == nil:
+			grants.Add(1)
+			return func() { conn.Del(context.WithoutCancel(ctx), key) }, nil
+		case replyCode(err) == "READONLY":
+			readOnly.Add(1)
+		case !errors.Is(err, redis.Nil) && !slotMoved(err):
+			return nil, err
+		}
+		return nil, nil
 	})
+	switch {
+	case grants.Load() > 1:
+		return fmt.Errorf("%w: Redis at %s granted one key to %d connections at once, so it leads to several primaries; "+
+			"route it to one, or give the address of the Sentinels or of a Cluster node",
+			lock.ErrNotExclusive, n.name, grants.Load())
+	case readOnly.Load() > 0:
+		return fmt.Errorf("%d of %d connections to Redis at %s reach a read-only replica: route them all to the primary",
+			readOnly.Load(), c.PoolSize(), n.name)
+	}
+	return err
 }
 
 // check verifies one primary, which must own key.

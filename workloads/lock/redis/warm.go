@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/redis/go-redis/v9"
+
 	"lockcost/env"
 	"lockcost/workloads/pool"
 )
@@ -53,24 +55,34 @@ func (c *Client) LoadScripts(ctx context.Context) error {
 // Fill opens every connection to every primary, so that none is opened during a measurement.
 func (c *Client) Fill(ctx context.Context) error {
 	for n := range c.router.tags() {
-		if err := c.fill(ctx, n); err != nil {
-			return classify(fmt.Errorf("opening %d connections to %s: %w", c.PoolSize(), n.name, err))
+		err := c.eachConnection(ctx, n, func(ctx context.Context, conn *redis.Conn) (func(), error) {
+			return nil, ping(ctx, conn)
+		})
+		if err != nil {
+			return classify(err)
 		}
 	}
 	return nil
 }
 
-func (c *Client) fill(ctx context.Context, n *node) error {
-	return pool.Fill(ctx, c.PoolSize(), func(ctx context.Context) (func(), error) {
+// eachConnection calls f once with each connection to n. When all calls have returned, it
+// calls the functions that they returned, if any, while their connections are still reserved.
+func (c *Client) eachConnection(ctx context.Context, n *node,
+	f func(context.Context, *redis.Conn) (undo func(), err error)) error {
+	return pool.Fill(ctx, "Redis at "+n.name, c.PoolSize(), func(ctx context.Context) (func(), error) {
 		if err := c.enter(ctx); err != nil {
 			return nil, err
 		}
 		conn := n.Conn()
+		undo, err := f(ctx, conn)
 		put := func() {
+			if undo != nil {
+				undo()
+			}
 			_ = conn.Close() // returns it to go-redis's pool
 			c.leave()
 		}
-		if err := ping(ctx, conn); err != nil {
+		if err != nil {
 			put()
 			return nil, err
 		}

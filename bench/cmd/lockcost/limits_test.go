@@ -1,0 +1,224 @@
+package main
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/env"
+	"lockcost/env/database"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/workloads/lock/postgres"
+)
+
+// shortRun measures the default paths for one round, and returns the record if there is one.
+func shortRun(t *testing.T, args ...string) (status int, output string, record *results.Record) {
+	t.Helper()
+	dir := t.TempDir()
+	status, stdout, stderr := call(t, append([]string{"run", "--quiet", "--out", dir, "--rounds", "1"}, args...)...)
+	record, _ = store.Runs.Load(dir)
+	return status, stdout + stderr, record
+}
+
+// measured fails unless a short run ends with results. So few samples may be inconclusive.
+func measured(t *testing.T, args ...string) *results.Record {
+	t.Helper()
+	status, output, record := shortRun(t, args...)
+	if status != exitOK && status != exitInconclusive || record == nil {
+		t.Fatalf("%q: exit status %d, want results:\n%s", args, status, output)
+	}
+	return record
+}
+
+// refused fails unless a short run measures nothing, and says why in words that match a pattern.
+func refused(t *testing.T, wantStatus int, pattern string, args ...string) (match []string) {
+	t.Helper()
+	status, output, record := shortRun(t, args...)
+	if match = regexp.MustCompile(pattern).FindStringSubmatch(output); match == nil || status != wantStatus || record != nil {
+		t.Fatalf("%q: exit status %d, want %d, no results and %q:\n%s", args, status, wantStatus, pattern, output)
+	}
+	return match
+}
+
+// watchClients samples a field of INFO until the returned function is called, which returns its maximum.
+func watchClients(t *testing.T, addr, field string) func() int {
+	c := env.Redis{}.Client(addr)
+	stop, peak := make(chan struct{}), make(chan int)
+	go func() {
+		defer c.Close()
+		for most, last := 0, false; ; {
+			info, _ := env.ReadInfo(t.Context(), c)
+			n, _ := strconv.Atoi(info[field])
+			if most = max(most, n); last {
+				peak <- most
+				return
+			}
+			select {
+			case _, open := <-stop:
+				last = !open
+			case <-time.After(20 * time.Millisecond):
+			}
+		}
+	}()
+	return func() int { close(stop); return <-peak }
+}
+
+func TestRun_StaysWithinMaxclients(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	for _, c := range []struct {
+		maxclients, least, most int
+		spec                    env.Spec
+	}{
+		{10000, 100, 200, env.Spec{Replicas: 1}},
+		{50, 10, 25, env.Spec{Replicas: 1}},
+		{60, 10, 35, env.Spec{Replicas: 1, Sentinels: 1}},
+		{60, 10, 35, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
+	} {
+		s := processtest.Start(t, c.spec)
+		shards := s.Redis.AllShards()
+		limited := shards[len(shards)-1].Primary // on a cluster, not the node that is given
+		redisDo(t, limited, fmt.Sprint("config set maxclients ", c.maxclients))
+		args := []string{"--redis", s.Redis.Primary}
+		if c.spec.Sentinels > 0 {
+			args = []string{"--sentinel", s.Redis.Sentinels[0], "--master-name", s.Redis.MasterName}
+		}
+		peak, rejected := watchClients(t, limited, "connected_clients"), watchClients(t, limited, "rejected_connections")
+		measured(t, args...)
+		if n, r := peak(), rejected(); n < c.least || n > c.most || r > 0 {
+			t.Errorf("%+v: %d clients at once and %d rejected, want %d to %d and none", c, n, r, c.least, c.most)
+		}
+	}
+}
+
+func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
+	t.Parallel()
+	addr := processtest.Redis(t, "maxclients 10")
+	refused(t, exitFailed, `needs \d+ connections and may open 3: Redis at \S+ has maxclients 10.*--max-connections`,
+		"--redis", addr)
+	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
+	redisDo(t, addr, "config set maxclients 100")
+	refused(t, exitFailed, `setnx:pool=90 has a pool of its own.*maxclients 100`,
+		"--redis", addr, "--paths", "setnx:pool=90")
+	checkNoKeys(t, addr)
+}
+
+func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	for _, c := range []struct {
+		engine      *env.Service
+		limit, want string
+	}{
+		{nil, "SET GLOBAL max_connections = %d", "max_connections"},
+		{postgres.Servers, "CREATE USER guest PASSWORD 'secret' CONNECTION LIMIT %[1]d", "CONNECTION LIMIT for the role of"},
+	} {
+		s := processtest.Start(t, env.Spec{Ledger: true, LedgerService: c.engine, Durability: env.Relaxed})
+		statements, dsn := []string{fmt.Sprintf(c.limit, 30)}, must(url.Parse(s.Ledger))(t)
+		if c.engine != nil {
+			statements = append(statements, "GRANT CREATE ON SCHEMA public TO guest")
+			dsn.User = url.UserPassword("guest", "secret")
+		}
+		must(0, env.ExecLedger(t.Context(), s.Ledger, statements...))(t)
+		args := []string{"--redis", s.Redis.Primary, "--ledger", dsn.String(), "--paths", "setnx", "--rate", "200"}
+		if size := measured(t, args...).Paths[1].Runs[0].Driver.LedgerPoolSize; size < 5 || size > 10 {
+			t.Errorf("%s 30: a pool of %d, want a third of what is free", c.want, size)
+		}
+		refused(t, exitFailed, "has (a )?"+c.want+" 30.*--max-connections",
+			append(args, "--paths", "row-lock", "--hold", "100ms")...)
+	}
+}
+
+// tcpProxy starts an HAProxy that spreads connections over the backends.
+func tcpProxy(t *testing.T, maxconn int, backends ...string) string {
+	config := fmt.Sprintf("listen proxy\n bind 127.0.0.1:%s\n mode tcp\n maxconn %d\n balance roundrobin\n"+
+		" timeout connect 5s\n timeout client 1h\n timeout server 1h\n", processtest.Port, maxconn)
+	for i, backend := range backends {
+		config += fmt.Sprintf(" server s%d %s\n", i, backend)
+	}
+	return processtest.Serve(t, "haproxy", "haproxy", "global\n maxconn 500\n"+config, "-db", "-f", "server.conf")
+}
+
+// HAProxy accepts connections beyond maxconn, and lets them wait. Redis without INFO and CONFIG
+// closes them.
+func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{Ledger: true, Durability: env.Relaxed})
+	ledger := must(database.Parse(s.Ledger))(t)
+	for _, args := range [][]string{
+		{"--redis", tcpProxy(t, 20, s.Redis.Primary)},
+		{"--redis", processtest.Redis(t, "maxclients 20", `rename-command INFO ""`, `rename-command CONFIG ""`)},
+		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
+	} {
+		args = append(args, "--paths", "setnx", "--rate", "500")
+		advice := refused(t, exitFailed, `served only \d+ of \d+ connections.*try (--max-connections \d+)`, args...)
+		measured(t, append(args, strings.Fields(advice[1])...)...)
+	}
+	checkNoKeys(t, s.Redis.Primary)
+}
+
+// Jobs that find every connection in use wait for one, and their latency includes that.
+func TestRun_StallShowsWithASmallPool(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	const stall = 600 * time.Millisecond
+	addr := processtest.Redis(t)
+	c := env.Redis{}.Client(addr)
+	defer c.Close()
+	go func() { // only the round is long enough for so many locks after the solo run and the checks
+		for t.Context().Err() == nil {
+			stats, _ := c.InfoMap(t.Context(), "commandstats").Result()
+			calls := 0
+			if _, _ = fmt.Sscanf(stats["Commandstats"]["cmdstat_set"], "calls=%d", &calls); calls > 2200 {
+				c.Do(t.Context(), "client", "pause", stall.Milliseconds())
+				return
+			}
+			time.Sleep(20 * time.Millisecond)
+		}
+	}()
+	record := measured(t, "--redis", addr, "--paths", "setnx:pool=8", "--rate", "500", "--duration", "5s",
+		"--op-timeout", "5s")
+	var p99 time.Duration
+	for _, p := range record.Paths { // the stall may span a slice of each
+		p99 = max(p99, time.Duration(p.Summary[results.SpanAcquire][results.P99].ValueNS))
+	}
+	if p99 < stall/2 {
+		t.Errorf("acquire P99 = %v after a stall of %v, want at least half of that", p99, stall)
+	}
+}
+
+func TestRun_RefusesALockThatExcludesNobody(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	a, b := processtest.Redis(t), processtest.Redis(t)
+	both := tcpProxy(t, 400, a, b)
+	const want = "the lock excludes nobody: Redis at .* several primaries"
+	refused(t, exitViolation, want, "--redis", both, "--slo", "p99=1s")
+	refused(t, exitViolation, want, "--redis", processtest.Redis(t), "--paths", "redlock",
+		"--redlock", strings.Join([]string{both, processtest.Redis(t), processtest.Redis(t)}, ","))
+	for _, command := range [][]string{{"drill"}, {"sweep"}} {
+		status, _, stderr := call(t, append(command, "--redis", both, "--out", t.TempDir())...)
+		if status != exitViolation || !regexp.MustCompile(want).MatchString(stderr) {
+			t.Errorf("%s: exit status %d, want %d and %q:\n%s", command[0], status, exitViolation, want, stderr)
+		}
+	}
+	checkNoKeys(t, a, b)
+}
+
+// alwaysGrants is an adapter without a lock.
+const alwaysGrants = `echo - ready; while read id request; do case $request in ` +
+	`acquire*) echo $id granted;; release*) echo $id released;; *) echo $id done;; esac; done`
+
+func TestRun_RefusesAClientThatExcludesNobody(t *testing.T) {
+	t.Parallel()
+	refused(t, exitViolation, "the lock excludes nobody: broken granted a key that another of its workers held",
+		"--redis", processtest.Redis(t), "--client", "broken="+alwaysGrants)
+}

@@ -1,0 +1,54 @@
+package env
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"lockcost/env/database"
+)
+
+// Budget is what lockcost's connection pools may take of a user's server. The zero Budget, as
+// for a server that lockcost started, has no limit.
+type Budget struct {
+	Connections int           // 0 for no limit
+	Reason      string        // the limit, and how to raise it
+	RTT         time.Duration // to the server
+}
+
+// NewBudget takes a third of the free connections, which leaves room even if one PostgreSQL is
+// both the lock service and the ledger. If allowed is not 0, it takes that many instead, but
+// at most four fifths.
+func NewBudget(server string, l database.Limit, allowed int) Budget {
+	free := l.Max - l.Used
+	if l.Name == "" || allowed > 0 && allowed <= free*4/5 {
+		return Budget{Connections: allowed, Reason: fmt.Sprintf("--max-connections is %d; raise it", allowed)}
+	}
+	reason := fmt.Sprintf("%s has %s %d, with %d in use; raise that limit", server, l.Name, l.Max, l.Used)
+	if allowed > 0 {
+		return Budget{Connections: max(free*4/5, 1), Reason: reason}
+	}
+	return Budget{Connections: max(free/3, 1),
+		Reason: reason + ", or take more than a third of the rest with --max-connections"}
+}
+
+// Merge returns the budget for pools of one size to both servers.
+func (b Budget) Merge(o Budget) Budget {
+	o.RTT = max(b.RTT, o.RTT)
+	if b.Connections > 0 && b.Connections <= cmp.Or(o.Connections, b.Connections) {
+		o.Connections, o.Reason = b.Connections, b.Reason
+	}
+	return o
+}
+
+// Size returns the size of each of several equal pools: want, or what the budget allows. It
+// fails if that is less than need.
+func (b Budget) Size(pools, need, want int) (int, error) {
+	if b.Connections == 0 {
+		return want, nil
+	}
+	if need = pools * min(need, want); need > b.Connections {
+		return 0, fmt.Errorf("the load needs %d connections and may open %d: %s", need, b.Connections, b.Reason)
+	}
+	return min(want, b.Connections/pools), nil
+}
