@@ -97,7 +97,8 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()}), client.Close()); err != nil {
+	err = redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()})
+	if err := errors.Join(err, client.Close()); err != nil {
 		return err
 	}
 	if client, err = redis.Open(ctx, cleanupConfig(n.stack)); err != nil {

@@ -112,8 +112,11 @@ func TestClassify(t *testing.T) {
 			r.Expired, r.Driver.Queued, plan.HoldNS = 1, 50, 1_000_000_001
 		}, results.Saturated, "workers: 2000"},
 		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 50_001)
+			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(50_001)
 		}, results.Saturated, "pool: operations waited 50.0 µs"},
+		{"pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			setP99(r, results.SpanPoolWait, 400_000)
+		}, results.Valid, ""},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
@@ -126,7 +129,7 @@ func TestClassify(t *testing.T) {
 			r.ProxyFault = "replica-1 bypasses its proxy"
 		}, results.Invalid, "replica-1 bypasses"},
 		{"pool as large as the workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
-			setP99(r, results.SpanPoolWait, 50_001)
+			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(50_001)
 			r.Driver.PoolSize = 2000
 		}, results.Valid, ""},
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {

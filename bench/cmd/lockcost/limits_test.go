@@ -41,7 +41,8 @@ func measured(t *testing.T, args ...string) *results.Record {
 func refused(t *testing.T, wantStatus int, pattern string, args ...string) (match []string) {
 	t.Helper()
 	status, output, record := shortRun(t, args...)
-	if match = regexp.MustCompile(pattern).FindStringSubmatch(output); match == nil || status != wantStatus || record != nil {
+	match = regexp.MustCompile(pattern).FindStringSubmatch(output)
+	if match == nil || status != wantStatus || record != nil {
 		t.Fatalf("%q: exit status %d, want %d, no results and %q:\n%s", args, status, wantStatus, pattern, output)
 	}
 	return match

@@ -73,7 +73,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 			name, f.external.named())
 	}
 	f.plan.Ledger = servers.Ledger != ""
-	f.plan.SkipUnsupported = f.plan.SkipUnsupported || firstSet(c, "paths", "client") == ""
+	f.plan.SkipUnsupported = f.plan.SkipUnsupported || !c.Flags().Changed("paths")
 	missing := map[*lock.Service]string{}
 	if n := len(servers.RedlockNodes); n > 0 {
 		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n}
