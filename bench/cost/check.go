@@ -39,7 +39,7 @@ func (p Plan) Check() error {
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
-		experiment.CheckWait(p.Paths, p.LockSettings),
+		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
 		experiment.ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,

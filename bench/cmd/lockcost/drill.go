@@ -70,7 +70,7 @@ because no failover was observed; 1 the baseline or the trigger failed.`,
 		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second of each path")
 		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
 		set.DurationVar(&p.Settle, "settle", p.Settle, "healthy time after the failover that ends the drill")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, opTimeoutHelp)
+		attemptTimeoutFlag(set, &p.OpTimeout)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.Hold, "hold", p.Hold, "time for which each job holds its lock; an outage extends it")

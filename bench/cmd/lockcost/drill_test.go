@@ -36,7 +36,7 @@ func startDrill(t *testing.T, args ...string) *testDrill {
 	d := &testDrill{t: t, dir: t.TempDir(), interrupt: cancel, ready: make(chan struct{}), done: make(chan struct{})}
 	args = append([]string{
 		"drill", "--out", d.dir, "--paths=setnx", "--rate=100", "--hold=1s", "--baseline=2s", "--settle=1s",
-		"--timeout=1m", "--wait-timeout=500ms", "--op-timeout=2s",
+		"--timeout=1m", "--wait-timeout=500ms", "--attempt-timeout=2s",
 	}, args...)
 	go func() {
 		defer close(d.done)

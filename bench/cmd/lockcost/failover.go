@@ -17,10 +17,6 @@ import (
 	"lockcost/workloads"
 )
 
-// opTimeoutHelp describes --op-timeout in every command. A scenario stalls jobs on purpose, and
-// a drill holds its locks through the outage, so neither can limit what follows the acquire.
-const opTimeoutHelp = "timeout of a job, not counting its hold; where faults prolong the job, of its acquire"
-
 type failoverFlags struct {
 	output
 	serverFlags
@@ -71,7 +67,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.Rate, "rate", p.Rate,
 			"jobs per second of each path in timed scenarios; the summary names those that must run lower")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, opTimeoutHelp)
+		attemptTimeoutFlag(set, &p.OpTimeout)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
 	})

@@ -121,6 +121,12 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
+// attemptTimeoutFlag stands in for --op-timeout where faults prolong a job on purpose, so that
+// only its acquire can be limited.
+func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
+	set.DurationVar(timeout, "attempt-timeout", *timeout, "timeout of one attempt to acquire a lock")
+}
+
 // splitList splits a comma-separated list of names, ignoring spaces.
 func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
 

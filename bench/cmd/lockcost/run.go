@@ -111,7 +111,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
 		oneOf(set, "arrivals", "constant", "poisson")
 		set.IntVar(&p.Workers, "workers", p.Workers, "maximum jobs in flight (default 64 to 4096, by rate and timeout)")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, opTimeoutHelp)
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, beyond --hold and --acquire-timeout")
 		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "unmeasured load before each round")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the slice order and Poisson arrivals (default random)")
 	})

@@ -31,15 +31,15 @@ func CheckPaths(paths []workloads.Path) error {
 	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
 }
 
-// CheckWait validates the flags of WAIT, and the timeout that must cover it.
-func CheckWait(paths []workloads.Path, s workloads.LockSettings) error {
+// CheckWait validates the flags of WAIT, and s.OpTimeout, which must cover it. timeoutFlag sets that.
+func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag string) error {
 	return cmp.Or(
-		ErrorIf(s.OpTimeout <= 0, "--op-timeout %v: must be positive", s.OpTimeout),
+		ErrorIf(s.OpTimeout <= 0, "%s %v: must be positive", timeoutFlag, s.OpTimeout),
 		ErrorIf(s.WaitReplicas < 1, "--wait-replicas %d: must be at least 1", s.WaitReplicas),
 		ErrorIf(s.WaitTimeout < time.Millisecond || s.WaitTimeout%time.Millisecond != 0,
 			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
 			s.WaitTimeout),
 		ErrorIf(s.WaitTimeout >= s.OpTimeout && slices.ContainsFunc(paths, workloads.Path.Replicated),
-			"--wait-timeout %v: must be below --op-timeout %v", s.WaitTimeout, s.OpTimeout),
+			"--wait-timeout %v: must be below %s %v", s.WaitTimeout, timeoutFlag, s.OpTimeout),
 	)
 }

@@ -69,7 +69,7 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
 		experiment.ErrorIf(p.Rate*float64(len(p.Paths))*(p.Baseline+p.Timeout).Seconds() > maxLocks,
 			"--rate %v --timeout %v: a drill can check at most %d locks", p.Rate, p.Timeout, maxLocks),
-		experiment.CheckWait(p.Paths, p.LockSettings),
+		experiment.CheckWait(p.Paths, p.LockSettings, "--attempt-timeout"),
 		experiment.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
 		p.checkOpenFiles(),
 		checkTrigger(p.Trigger),

@@ -90,7 +90,7 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(!(p.Rate >= 5 && p.Rate <= 5000), "--rate %v: must be from 5 to 5000 jobs per second", p.Rate),
 		experiment.ErrorIf(p.Replicas < 1 || p.Replicas > env.MaxReplicas,
 			"--replicas %d: must be from 1 to %d", p.Replicas, env.MaxReplicas),
-		experiment.CheckWait(p.Paths, p.LockSettings),
+		experiment.CheckWait(p.Paths, p.LockSettings, "--attempt-timeout"),
 		experiment.ErrorIf(p.Sentinels < 1 || p.Sentinels > 15, "--sentinels %d: must be from 1 to 15", p.Sentinels),
 		experiment.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
 			"--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel),
