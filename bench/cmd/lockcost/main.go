@@ -5,15 +5,23 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"lockcost/bench/cost"
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/bench/safety/failover"
 	"lockcost/env/placement"
@@ -52,4 +60,105 @@ func main() {
 // subprocesses returns the helper processes that this binary can be re-executed as.
 func subprocesses() []reexec.Worker {
 	return append(cost.Subprocesses(), failover.Subprocesses()...)
+}
+
+// run executes the command line and returns the exit status. Results go to stdout,
+// everything else to stderr.
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	root := newRoot()
+	root.SetArgs(args)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	command, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return exitOK
+	}
+	status := &statusError{exitFailed, err}
+	if !errors.As(err, &status) && ctx.Err() != nil {
+		status = &statusError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
+	}
+	if status.error != nil {
+		fmt.Fprintf(stderr, "lockcost: %s\n", redactArguments(oneLine(status.error), args))
+	}
+	if status.status == exitUsage && status.error != nil { // a child of lockcost env may exit with 2 too
+		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
+	}
+	return status.status
+}
+
+// oneLine flattens a multi-line or joined error and drops duplicate lines.
+func oneLine(err error) string {
+	var lines []string
+	for line := range strings.SplitSeq(strings.TrimSpace(err.Error()), "\n") {
+		if line = strings.TrimSpace(line); !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return strings.ReplaceAll(strings.Join(lines, "; "), ":; ", ": ")
+}
+
+// version is set by release builds: -ldflags "-X main.version=1.2.3".
+var version string
+
+func init() { cobra.EnableCommandSorting = false }
+
+func newRoot() *cobra.Command {
+	root := &cobra.Command{
+		Use:   "lockcost COMMAND",
+		Short: "What it costs to make a Redis lock safe",
+		// Suggested commands name the program as it was invoked.
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: os.Args[0]},
+		Long: `lockcost measures what it costs to make a Redis lock safe, and which anomalies each remedy still
+allows. It compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts, on real
+servers. A path is a lock together with its check in the ledger, the SQL database with the orders.
+
+Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
+system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
+		Example: `  lockcost review --lock redisson       # what should our service change, and what will it cost?
+  lockcost run                          # what does each remedy cost?
+  lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
+  lockcost failover --quick             # what goes wrong when the primary dies?
+  lockcost drill --redis 10.0.0.5:6379  # does your own Redis lose locks in a failover?
+  lockcost sweep --slo p99=5ms          # how much load can it take?`,
+		Version:       cmp.Or(version, experiment.Revision()),
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          cobra.ArbitraryArgs,
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			if c.Flags().Changed("help-all") {
+				return pflag.ErrHelp
+			}
+			for _, name := range []string{placement.PinEnv, load.PollEnv} {
+				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
+					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
+				}
+			}
+			return usage(cmp.Or(loadSettings(c), checkChoices(c)))
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usage(fmt.Errorf("unknown subcommand %q", args[0]))
+			}
+			return cmp.Or(c.Help(), usage(errors.New("missing subcommand")))
+		},
+	}
+	root.SetFlagErrorFunc(flagError)
+	root.SetUsageFunc(printUsage)
+	root.Flags().BoolP("version", "v", false, "print the version")
+	root.SetVersionTemplate("lockcost version {{.Version}}\n")
+	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
+	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
+	root.AddCommand(
+		newReview(),
+		newRun(),
+		newFailover(),
+		newDrill(),
+		newSweep(),
+		newPlot(),
+		newMerge(),
+		newList(),
+		newEnv(),
+		newClean(),
+	)
+	return root
 }
