@@ -28,7 +28,7 @@ var Servers = &env.Service{
 	Program: program, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:" + release, Volume: "/var/lib/etcd",
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
-	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect,
+	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Timeouts: timeouts,
 	Hints: map[string]string{
 		"user name is empty":                             "requires authentication: use http://user:password@host:port",
 		"authentication failed":                          "rejected the username or password",
@@ -149,18 +149,18 @@ func checkHealth(ctx context.Context, access env.Access, addr string) error {
 
 // inspect asks a member for its version. A member does not report its
 // configuration, so we know that only if we started it.
-func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, settings map[string]string, err error) {
+func inspect(ctx context.Context, at env.Access, addr string) (version string, _ map[string]string, err error) {
 	var reply struct{ EtcdServer string }
-	if err := Call(ctx, s.Services[n.Service.Name], n.Addr, "/version", nil, &reply); err != nil {
-		return "", nil, err
+	err = Call(ctx, at, addr, "/version", nil, &reply)
+	return reply.EtcdServer, nil, err
+}
+
+func timeouts(minSession time.Duration) map[string]string {
+	heartbeat, election := raftTimeouts(minSession)
+	return map[string]string{
+		"heartbeat-interval": strconv.FormatInt(heartbeat.Milliseconds(), 10),
+		"election-timeout":   strconv.FormatInt(election.Milliseconds(), 10),
 	}
-	settings = map[string]string{}
-	if s.Owned {
-		heartbeat, election := raftTimeouts(s.MinSession)
-		settings["heartbeat-interval"] = strconv.FormatInt(heartbeat.Milliseconds(), 10)
-		settings["election-timeout"] = strconv.FormatInt(election.Milliseconds(), 10)
-	}
-	return reply.EtcdServer, settings, nil
 }
 
 const (

@@ -121,9 +121,9 @@ func memberStatus(ctx context.Context, access env.Access, addr string) (env.Memb
 	return env.Member{Standalone: true, Leader: true, Epoch: uint64(started)}, err
 }
 
-func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, settings map[string]string, err error) {
+func inspect(ctx context.Context, at env.Access, addr string) (version string, settings map[string]string, err error) {
 	connections := 0
-	err = queryRow(ctx, s.Services[n.Service.Name], n.Addr,
+	err = queryRow(ctx, at, addr,
 		"SELECT current_setting('server_version'), current_setting('max_connections')::int", &version, &connections)
 	version, _, _ = strings.Cut(version, " ") // 15.14 (Debian 15.14-0+deb12u1)
 	return version, map[string]string{"max_connections": strconv.Itoa(connections)}, err

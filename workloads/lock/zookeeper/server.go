@@ -164,8 +164,8 @@ func memberStatus(ctx context.Context, _ env.Access, addr string) (m env.Member,
 	return env.Member{Leader: true, Epoch: zxid >> 32}, nil
 }
 
-func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, known map[string]string, err error) {
-	fields, err := FourLetterWord(ctx, n.Addr, "srvr")
+func inspect(ctx context.Context, _ env.Access, addr string) (version string, known map[string]string, err error) {
+	fields, err := FourLetterWord(ctx, addr, "srvr")
 	if err != nil {
 		return "", nil, err
 	}
@@ -175,7 +175,7 @@ func inspect(ctx context.Context, s *env.Stack, n env.Node) (version string, kno
 	if version == "" {
 		return "", nil, errors.New("srvr reports no version: " + fields[""])
 	}
-	conf, err := FourLetterWord(ctx, n.Addr, "conf")
+	conf, err := FourLetterWord(ctx, addr, "conf")
 	if errors.Is(err, errNotWhitelisted) {
 		return version, nil, nil
 	}
