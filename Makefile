@@ -118,7 +118,7 @@ test-deps: versions
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy
 
-RACE = $(addprefix lockcost/,bench/cost bench/safety/failover bench/load bench/cost/internal/logwriter env/proxy \
+RACE = $(addprefix lockcost/,bench/cost bench/safety/failover bench/load env/proxy \
 	workloads/clients workloads/ledger workloads/lock/internal/session workloads/lock/redis workloads/pool)
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)

@@ -26,7 +26,7 @@ type measurement struct {
 	primary  *primaryWatch
 	sessions *sessions
 	data     *dataset
-	logs     []intervalLog
+	logs     *logWriter
 	watch    func(experiment.Interval)
 
 	anomalies []results.Anomaly
@@ -68,9 +68,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if endCount != nil {
 		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Shard.Count, 1))
 	}
-	for _, l := range m.logs {
-		err = errors.Join(err, l.log.End())
-	}
+	err = errors.Join(err, m.logs.close())
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
@@ -109,7 +107,7 @@ func (m *measurement) observe(in load.Interval) error {
 		now.P50, now.P99 = sorted[len(sorted)/2], sorted[len(sorted)*99/100]
 	}
 	m.watch(now)
-	return errors.Join(m.sessions.err(), m.logs[in.Job].add(in))
+	return errors.Join(m.sessions.err(), m.logs.add(in))
 }
 
 // audit looks for wrong data and lost locks.

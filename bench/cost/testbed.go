@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/cost/internal/logwriter"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/results/hlog"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/provider"
@@ -34,7 +32,6 @@ type Testbed struct {
 	replicas      *int     // nil if unknown
 	meter         *usage.Meter
 	primary       *primaryWatch
-	logs          *logwriter.Writer // nil until a schedule needs it
 	anomalies     []results.Anomaly
 	shardSchedule *shardSchedule // nil for a single driver
 }
@@ -155,7 +152,6 @@ func (t *Testbed) Close(ctx context.Context) error {
 	}
 	err := errors.Join(t.namespace.remove(ctx), t.meter.Close(), t.provider.Close())
 	t.primary.close()
-	_ = t.logs.Close() // the logs are complete; a busy machine only delays the writer's exit
 	return err
 }
 
@@ -216,7 +212,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	if err := data.seed(ctx); err != nil {
 		return nil, err
 	}
-	logs, err := t.openLogs(ctx, s) // may start a process, for which there is no time after awaitShards
+	logs, err := openLogs(s)
 	if err != nil {
 		return nil, err
 	}
@@ -249,30 +245,4 @@ func (t *Testbed) TakeAnomalies() []results.Anomaly {
 	found := t.anomalies
 	t.anomalies = nil
 	return found
-}
-
-// maxUnlogged is the longest window whose log is written only when it has ended.
-const maxUnlogged = 5 * time.Second
-
-func (t *Testbed) openLogs(ctx context.Context, s Schedule) (logs []intervalLog, err error) {
-	logs = make([]intervalLog, len(s.Paths))
-	if s.LogDir == "" {
-		return logs, nil
-	}
-	var writer *logwriter.Writer
-	if s.Duration*time.Duration(len(s.Paths)) > maxUnlogged {
-		if t.logs == nil {
-			if t.logs, err = logwriter.New(ctx); err != nil {
-				return nil, err
-			}
-		}
-		writer = t.logs
-	}
-	for i, path := range s.Paths {
-		run := hlog.RunLog{Dir: s.LogDir, File: toPath(path).FileName(), Round: s.Round, Conditions: s.Conditions}
-		if logs[i].log, err = writer.Begin(run); err != nil {
-			return nil, err
-		}
-	}
-	return logs, nil
 }

@@ -52,11 +52,9 @@ func ConfigureThread(cpus []int, policy Policy) error {
 		return nil
 	case policy == HighPriority && raisePriority() == nil:
 		return nil
-	case policy == Idle:
-		return setScheduler(unix.SCHED_IDLE, 0)
 	}
 	attr, err := unix.SchedGetAttr(0, 0)
-	if hasHighPriority() || err == nil && (attr.Policy == unix.SCHED_RR || attr.Policy == unix.SCHED_IDLE) {
+	if hasHighPriority() || err == nil && attr.Policy == unix.SCHED_RR {
 		return setScheduler(unix.SCHED_NORMAL, 0)
 	}
 	return nil

@@ -46,7 +46,6 @@ const (
 	Normal       Policy = iota // SCHED_OTHER
 	HighPriority               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
 	Realtime                   // SCHED_RR; without the same privileges, a short time slice
-	Idle                       // SCHED_IDLE: runs only while no other thread wants the CPU
 )
 
 // PriorityMode is the mechanism by which Prioritize ranked the servers.

@@ -25,15 +25,17 @@ type Samples struct {
 	maxNS  int64 // exact
 }
 
-// SamplesOf records latencies in nanoseconds, dropping those out of range.
-func SamplesOf(ns ...int64) *Samples {
-	s := &Samples{packed: hdrhistogram.NewPacked(histogramLowestNS, histogramHighestNS, histogramDigits)}
+func newSamples() *Samples {
+	return &Samples{packed: hdrhistogram.NewPacked(histogramLowestNS, histogramHighestNS, histogramDigits)}
+}
+
+// record records latencies in nanoseconds, dropping those out of range.
+func (s *Samples) record(ns []int64) {
 	for _, v := range ns {
 		if s.packed.RecordValue(v) == nil {
 			s.maxNS = max(s.maxNS, v)
 		}
 	}
-	return s
 }
 
 // Merge adds the samples of o.

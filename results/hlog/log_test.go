@@ -21,16 +21,15 @@ import (
 // logStart has sub-millisecond digits.
 var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 
-// writeSecond appends one second and advances l.End.
+// writeSecond appends one second.
 func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
 	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2},
 		TimedOut: 2}
-	end, err := l.Write(Entry{Start: start, Length: time.Second, Samples: PackSamples(samples), Counts: counts})
+	err := l.Write(Entry{Start: start, Length: time.Second, Samples: samples, Counts: counts})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.End = end
 }
 
 // writeTestLog writes two runs of two seconds each, the second with a replica RTT.
@@ -173,7 +172,7 @@ func TestWrite_DiskFull(t *testing.T) {
 	if err := os.Symlink("/dev/full", filepath.Join(dir, "setnx.hlog")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (RunLog{Dir: dir, File: "setnx.hlog"}).Write(Entry{}); err == nil ||
+	if err := (&RunLog{Dir: dir, File: "setnx.hlog"}).Write(Entry{}); err == nil ||
 		!strings.Contains(err.Error(), "disk full") {
 		t.Errorf("got %v, want a disk full error", err)
 	}

@@ -1,10 +1,8 @@
 package hlog
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,55 +40,26 @@ const (
 	logCounts = "#[Counts: "
 )
 
-// RunLog describes one run's part of its path's interval log. It has everything
-// that is needed to continue writing, so another process can take over at any time.
+// RunLog writes one run's part of its path's interval log. Call Open first.
 type RunLog struct {
 	Dir        string
 	File       string // see results.Path.FileName
 	Round      int
 	Conditions results.Conditions
 	Start      time.Time // start of the measured window
-	// Base is the BaseTime of an existing log, in seconds since the epoch.
-	Base int64
-	// End is the position, in bytes, up to which the log is written. Everything
-	// after it is invalid and will be overwritten.
-	End int64
+	// Pause, if set, is called after every 100 µs or so of work, so that a caller on the driver's
+	// CPU can yield it.
+	Pause func()
+
+	base    time.Time // the log's BaseTime; zero until it has a header
+	encoder encoder
 }
 
 // Entry is one interval of a run, to be written to the log.
 type Entry struct {
-	Start, Length time.Duration // since the start of the measured window
-	Samples       PackedSamples
+	Start, Length time.Duration                // since the start of the measured window
+	Samples       map[results.SpanName][]int64 // nanoseconds
 	Counts        Counts
-}
-
-// PackedSamples has samples by span, in about three bytes each. The driver hands
-// them to the process that writes the interval log.
-type PackedSamples map[results.SpanName][]byte
-
-// PackSamples packs nanoseconds. A second of 8,000 samples takes about 30 µs.
-func PackSamples(samples map[results.SpanName][]int64) PackedSamples {
-	all := PackedSamples{}
-	for name, values := range samples {
-		packed := make([]byte, 0, 3*len(values))
-		for _, ns := range values {
-			packed = binary.AppendVarint(packed, ns)
-		}
-		all[name] = packed
-	}
-	return all
-}
-
-func unpack(packed []byte) (values []int64) {
-	for len(packed) > 0 {
-		ns, n := binary.Varint(packed)
-		if n <= 0 {
-			break
-		}
-		values = append(values, ns)
-		packed = packed[n:]
-	}
-	return values
 }
 
 // Counts holds the cumulative outcomes of a run. See results.Run for the fields.
@@ -114,11 +83,13 @@ func conditionsTag(c results.Conditions) string {
 	return tag
 }
 
-func (l RunLog) tag() string { return fmt.Sprintf("round=%d;%s", l.Round, conditionsTag(l.Conditions)) }
+func (l *RunLog) tag() string {
+	return fmt.Sprintf("round=%d;%s", l.Round, conditionsTag(l.Conditions))
+}
 
-func (l RunLog) path() string { return filepath.Join(l.Dir, l.File) }
+func (l *RunLog) path() string { return filepath.Join(l.Dir, l.File) }
 
-// Open initializes End and Base from an existing log, ignoring a truncated last line.
+// Open prepares to append to an existing log, if there is one. It removes a truncated last line.
 func (l *RunLog) Open() error {
 	file, err := os.Open(l.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -138,87 +109,78 @@ func (l *RunLog) Open() error {
 			return disk.WrapError("read the interval log", l.path(), err)
 		}
 	}
+	var end, seconds int64
 	if _, base, found := bytes.Cut(head[:n], []byte(logBase)); found {
-		if _, err := fmt.Sscanf(string(base), "%d.", &l.Base); err != nil {
+		if _, err := fmt.Sscanf(string(base), "%d.", &seconds); err != nil {
 			return fmt.Errorf("%s has a corrupt BaseTime: %w", l.path(), err)
 		}
-		l.End = from + int64(bytes.LastIndexByte(tail[:m], '\n')) + 1
+		l.base, end = time.Unix(seconds, 0), from+int64(bytes.LastIndexByte(tail[:m], '\n'))+1
 	}
-	return nil
+	return disk.WrapError("write the interval log", l.path(), os.Truncate(l.path(), end))
 }
 
-// Write appends an entry to the run's log, and returns the new end.
-func (l RunLog) Write(s Entry) (end int64, err error) {
-	text, err := json.Marshal(s.Counts)
-	if err != nil {
-		return l.End, err
+func (l *RunLog) pause() {
+	if l.Pause != nil {
+		l.Pause()
 	}
+}
+
+// Write appends an entry to the run's log.
+func (l *RunLog) Write(e Entry) error {
+	text, err := json.Marshal(e.Counts)
+	if err != nil {
+		return err
+	}
+	const stepSamples = 1000
 	var intervals []Interval
-	for _, name := range slices.Sorted(maps.Keys(s.Samples)) {
-		if samples := SamplesOf(unpack(s.Samples[name])...); samples.packed.TotalCount() > 0 {
-			intervals = append(intervals, Interval{Span: name, StartNS: int64(s.Start), LengthNS: int64(s.Length),
+	for _, name := range slices.Sorted(maps.Keys(e.Samples)) {
+		samples := newSamples()
+		for step := range slices.Chunk(e.Samples[name], stepSamples) {
+			samples.record(step)
+			l.pause()
+		}
+		if samples.packed.TotalCount() > 0 {
+			intervals = append(intervals, Interval{Span: name, StartNS: int64(e.Start), LengthNS: int64(e.Length),
 				Samples: samples})
 		}
 	}
 	return l.write(fmt.Sprintf("%s%s;counts=%s]\n", logCounts, l.tag(), text), intervals)
 }
 
-// WriteIntervals appends intervals of the run, and returns the new end.
-func (l RunLog) WriteIntervals(intervals []Interval) (end int64, err error) {
-	return l.write("", intervals)
-}
+// WriteIntervals appends intervals of the run.
+func (l *RunLog) WriteIntervals(intervals []Interval) error { return l.write("", intervals) }
 
-func (l RunLog) write(comment string, intervals []Interval) (end int64, err error) {
-	file, err := os.OpenFile(l.path(), os.O_WRONLY|os.O_CREATE, 0o644)
-	if err == nil {
-		end, err = l.writeTo(file, comment, intervals)
-		err = cmp.Or(err, file.Close())
-	}
-	return end, disk.WrapError("write the interval log", l.path(), err)
-}
-
-func (l RunLog) writeTo(file *os.File, comment string, intervals []Interval) (end int64, err error) {
-	info, err := file.Stat()
-	if err == nil && info.Size() > l.End {
-		err = file.Truncate(l.End)
-	}
-	if err == nil {
-		_, err = file.Seek(l.End, io.SeekStart)
-	}
-	if err != nil {
-		return l.End, err
-	}
-	out := bufio.NewWriter(file)
-	base := time.Unix(cmp.Or(l.Base, l.Start.Unix()), 0)
-	if l.End == 0 {
-		l.header(out, base)
+func (l *RunLog) write(comment string, intervals []Interval) error {
+	var out bytes.Buffer
+	if l.base.IsZero() {
+		l.base = time.Unix(l.Start.Unix(), 0)
+		l.header(&out)
 	}
 	tag := l.tag()
-	fmt.Fprintf(out, "%s%s;start=%d]\n%s", logRun, tag, l.Start.UnixNano(), comment)
+	fmt.Fprintf(&out, "%s%s;start=%d]\n%s", logRun, tag, l.Start.UnixNano(), comment)
 	for _, i := range intervals {
-		histogram, err := i.Samples.packed.Encode()
-		if err != nil {
-			return l.End, err
-		}
-		start := l.Start.Add(time.Duration(i.StartNS)).Sub(base)
-		fmt.Fprintf(out, "Tag=%s;span=%s,%.9f,%.9f,%.6f,%s\n", tag, i.Span,
-			start.Seconds(), time.Duration(i.LengthNS).Seconds(), float64(i.Samples.maxNS)/1e6, histogram)
+		start := l.Start.Add(time.Duration(i.StartNS)).Sub(l.base)
+		fmt.Fprintf(&out, "Tag=%s;span=%s,%.9f,%.9f,%.6f,%s\n", tag, i.Span,
+			start.Seconds(), time.Duration(i.LengthNS).Seconds(), float64(i.Samples.maxNS)/1e6, l.encoder.encode(i.Samples))
+		l.pause()
 	}
-	if err := out.Flush(); err != nil {
-		return l.End, err
+	file, err := os.OpenFile(l.path(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err == nil {
+		_, err = out.WriteTo(file)
+		err = cmp.Or(err, file.Close())
 	}
-	return file.Seek(0, io.SeekCurrent)
+	return disk.WrapError("write the interval log", l.path(), err)
 }
 
-func (l RunLog) header(out io.Writer, base time.Time) {
+func (l *RunLog) header(out io.Writer) {
 	ms := l.Start.UnixMilli()
 	fmt.Fprintf(out, "%s#[StartTime: %d.%03d (seconds since epoch), %s]\n%s%d.000 (seconds since epoch)]\n%s%s",
-		logBanner, ms/1000, ms%1000, l.Start.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, base.Unix(),
+		logBanner, ms/1000, ms%1000, l.Start.UTC().Format("2006-01-02T15:04:05.000Z"), logBase, l.base.Unix(),
 		logUnits, logLegend)
 }
 
 // Sync fsyncs the log.
-func (l RunLog) Sync() error {
+func (l *RunLog) Sync() error {
 	file, err := os.OpenFile(l.path(), os.O_WRONLY, 0)
 	if err == nil {
 		err = cmp.Or(file.Sync(), file.Close())

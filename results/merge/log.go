@@ -62,7 +62,7 @@ func writeLog(dir string, p results.Path, run results.Run, intervals []hlog.Inte
 	if err := log.Open(); err != nil {
 		return err
 	}
-	if _, err := log.WriteIntervals(intervals); err != nil {
+	if err := log.WriteIntervals(intervals); err != nil {
 		return err
 	}
 	return log.Sync()

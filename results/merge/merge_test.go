@@ -83,12 +83,11 @@ func (m fixture) run(dir string, run, shard, shards int) results.Run {
 				all.Record(ns)
 			}
 		}
-		samples := hlog.PackSamples(map[results.SpanName][]int64{results.SpanAcquire: subset, results.SpanJob: subset})
-		end, err := log.Write(hlog.Entry{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
+		samples := map[results.SpanName][]int64{results.SpanAcquire: subset, results.SpanJob: subset}
+		err := log.Write(hlog.Entry{Start: time.Duration(second) * time.Second, Length: time.Second, Samples: samples})
 		if err != nil {
 			m.t.Fatal(err)
 		}
-		log.End = end
 	}
 	n := all.Count()
 	cpu := 1000.0
