@@ -232,7 +232,23 @@ func TestRun_QueueingIsNotLag(t *testing.T) {
 	p.Rate = 500
 	p.Seed = 3
 	p.Duration = time.Second
-	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.Sleep(1500 * time.Microsecond); return nil })
+	ended := make([]time.Duration, Slots(p))
+	r := mustRun(t, p, func(_ context.Context, o *Op) error {
+		o.Sleep(1500 * time.Microsecond)
+		ended[o.Slot] = o.clock.Now()
+		return nil
+	})
+	var busy int64 // slots that were due before the one before them had ended
+	for s := newSchedule(p); s.taken() < r.Offered; {
+		if slot, intended, _ := s.next(); slot > 0 && intended < ended[slot-1] {
+			busy++
+		}
+	}
+	// A driver stall can cover the whole wait of one slot, which is then rightly lag.
+	if blamed := busy - r.Stats.Queued; blamed > 1+r.Stats.Stalls {
+		t.Errorf("%d of %d slots that waited for the worker were blamed on the driver, which stalled %d times",
+			blamed, busy, r.Stats.Stalls)
+	}
 	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued*4/5 {
 		t.Errorf("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
 	}
