@@ -20,6 +20,7 @@ import (
 	"lockcost/env/proxy/proxytest"
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/internal/locktest"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -134,9 +135,7 @@ func (c *counter) Mint(context.Context) (uint64, error) { return c.Add(1), nil }
 func must[T any](value T, err error) func(testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		noError(t, err)
 		return value
 	}
 }
@@ -185,19 +184,7 @@ func (s *server) infoField(t *testing.T, name string) string {
 	return env.ParseInfo(must(s.raw.Info(t.Context(), "everything").Result())(t))[name]
 }
 
-func noError(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func wantKind(t *testing.T, err error, want string) {
-	t.Helper()
-	if kind := lock.Kind(err); kind != want {
-		t.Errorf("got %v, of kind %q; want kind %q", err, kind, want)
-	}
-}
+var noError, wantKind = locktest.NoError, locktest.WantKind
 
 // wantLock takes and releases a lock, and checks the kind of error; "" means a grant.
 func wantLock(t *testing.T, locker lock.Locker, key, want string) {

@@ -21,6 +21,7 @@ import (
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/etcd"
+	"lockcost/workloads/lock/internal/locktest"
 	"lockcost/workloads/lock/zookeeper"
 )
 
@@ -42,26 +43,12 @@ const testTimeout = 30 * time.Second
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		noError(t, err)
 		return value
 	}
 }
 
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func wantKind(t *testing.T, err error, want string) {
-	t.Helper()
-	if kind := lock.Kind(err); kind != want {
-		t.Errorf("got %v, of kind %q; want kind %q", err, kind, want)
-	}
-}
+var noError, wantKind = locktest.NoError, locktest.WantKind
 
 // wantRefused checks that TryLock fails with the given kind of error.
 func wantRefused(t *testing.T, locker lock.Locker, key, kind string) {
