@@ -4,6 +4,8 @@
 package results
 
 import (
+	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -146,6 +148,17 @@ type Server struct {
 	Version  string            `json:"version"`
 	Address  string            `json:"address"` // never with a password
 	Settings map[string]string `json:"settings"`
+}
+
+// Settings returns the JSON encoding of each field of the plan, by its key.
+func (p Plan) Settings() map[string]string {
+	settings := map[string]string{}
+	for field, value := range reflect.ValueOf(p).Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		text, _ := json.Marshal(value.Interface()) // an unencodable record fails when it is saved
+		settings[key] = string(text)
+	}
+	return settings
 }
 
 // Title returns "whole job" or "lock alone".

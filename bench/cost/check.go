@@ -44,8 +44,6 @@ func (p Plan) Check() error {
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
 		experiment.ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
 			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
-		experiment.ErrorIf(!slices.Contains([]env.Durability{"", env.Relaxed, env.Strict}, p.Durability),
-			"--durability %q: must be %s or %s", p.Durability, env.Relaxed, env.Strict),
 		p.checkPathNeeds(),
 		p.checkNodes(),
 		p.checkNetworks(),

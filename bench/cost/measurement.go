@@ -104,7 +104,7 @@ func (m *measurement) observe(in load.Interval) error {
 	now := experiment.Interval{Path: entry.Label()}
 	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
-		now.P50, now.P99 = sorted[len(sorted)/2], sorted[len(sorted)*99/100]
+		now.P99 = sorted[len(sorted)*99/100]
 	}
 	m.watch(now)
 	return errors.Join(m.sessions.err(), m.logs.add(in))

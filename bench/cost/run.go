@@ -2,12 +2,10 @@ package cost
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"lockcost/bench/internal/experiment"
@@ -101,33 +99,17 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 // ResumeConflict describes the change of plan or environment that prevents resuming a
 // record, or returns "".
 func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
+	was, now := oldPlan.Settings(), newPlan.Settings()
+	for _, key := range slices.Sorted(maps.Keys(was)) {
+		if was[key] != now[key] {
+			return fmt.Sprintf("%s was %s, now %s", key, was[key], now[key])
+		}
+	}
 	switch {
-	case !EqualJSON(oldPlan, newPlan):
-		return changedField(oldPlan, newPlan)
 	case oldEnv.CPU != newEnv.CPU || oldEnv.CPUs != newEnv.CPUs:
 		return fmt.Sprintf("the machine was %d × %s", oldEnv.CPUs, oldEnv.CPU)
 	case oldEnv.Topology != newEnv.Topology:
 		return fmt.Sprintf("the servers were %s, now %s", oldEnv.Topology, newEnv.Topology)
 	}
 	return ""
-}
-
-// changedField describes the first difference between two plans, by its JSON key.
-func changedField(oldPlan, newPlan results.Plan) string {
-	a, b := reflect.ValueOf(oldPlan), reflect.ValueOf(newPlan)
-	for i := range a.NumField() {
-		if was, now := toJSON(a.Field(i).Interface()), toJSON(b.Field(i).Interface()); was != now {
-			key, _, _ := strings.Cut(a.Type().Field(i).Tag.Get("json"), ",")
-			return fmt.Sprintf("%s was %s, now %s", key, was, now)
-		}
-	}
-	return ""
-}
-
-// EqualJSON reports whether two parts of a record have the same JSON encoding.
-func EqualJSON(a, b any) bool { return toJSON(a) == toJSON(b) }
-
-func toJSON(v any) string {
-	data, _ := json.Marshal(v) // an unencodable record fails when it is saved
-	return string(data)
 }

@@ -120,10 +120,10 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	return c, true
 }
 
-// CheapestRemedies returns the paths with the Cheapest job at P50. It ranks neither the
-// baseline's variants, nor a lock client against a lock without IPC. It returns nil unless
-// there are at least two paths to rank, and all of them have an interval and a trustworthy
-// result.
+// CheapestRemedies returns the path with the cheapest job at P50, followed by those whose
+// confidence intervals overlap its own. It ranks neither the baseline's variants, nor a lock
+// client against a lock without IPC. It returns nil unless there are at least two paths to
+// rank, and all of them have an interval and a trustworthy result.
 func CheapestRemedies(c results.Comparison) []*results.Path {
 	cost := func(p *results.Path) results.Cost { return p.Cost[results.SpanJob][results.P50] }
 	base := c.Baseline()
@@ -142,18 +142,10 @@ func CheapestRemedies(c results.Comparison) []*results.Path {
 	if len(ranked) < 2 {
 		return nil
 	}
-	return Cheapest(ranked, cost)
-}
-
-// Cheapest returns the item with the lowest cost, followed by those whose confidence
-// intervals overlap its own. There must be an item, and every cost must have an interval.
-func Cheapest[T any](items []T, cost func(T) results.Cost) []T {
-	ranked := slices.SortedStableFunc(slices.Values(items), func(a, b T) int {
-		return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS)
-	})
+	slices.SortStableFunc(ranked, func(a, b *results.Path) int { return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS) })
 	_, limit, _ := cost(ranked[0]).Interval()
-	return slices.DeleteFunc(ranked, func(item T) bool {
-		low, _, _ := cost(item).Interval()
+	return slices.DeleteFunc(ranked, func(p *results.Path) bool {
+		low, _, _ := cost(p).Interval()
 		return low > limit
 	})
 }

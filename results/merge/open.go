@@ -2,7 +2,6 @@ package merge
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -89,15 +88,9 @@ func loadShard(dir string) (*results.Record, error) {
 
 // checkConsistent returns an error if the shards' settings differ.
 func (s Shards) checkConsistent() error {
-	first, err := sharedSettings(s[0].Record)
-	if err != nil {
-		return err
-	}
+	first := sharedSettings(s[0].Record)
 	for _, shard := range s[1:] {
-		other, err := sharedSettings(shard.Record)
-		if err != nil {
-			return err
-		}
+		other := sharedSettings(shard.Record)
 		var differences []string
 		for _, key := range slices.Sorted(maps.Keys(first)) {
 			if a, b := first[key], other[key]; a != b {
@@ -113,17 +106,7 @@ func (s Shards) checkConsistent() error {
 
 // sharedSettings returns what must be the same for all drivers, by name: the plan, the
 // program and the servers.
-func sharedSettings(r *results.Record) (map[string]string, error) {
-	plan := r.Plan
-	plan.Shard = 0
-	text, err := json.Marshal(plan)
-	if err != nil {
-		return nil, err
-	}
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(text, &fields); err != nil {
-		return nil, err
-	}
+func sharedSettings(r *results.Record) map[string]string {
 	labels := make([]string, len(r.Paths))
 	for i, p := range r.Paths {
 		labels[i] = p.Label()
@@ -133,11 +116,10 @@ func sharedSettings(r *results.Record) (map[string]string, error) {
 		"version of lockcost": r.Environment.Lockcost,
 		"architecture":        r.Environment.Arch, // the last digit of random arrival times depends on it
 	}
-	for key, value := range fields {
-		common[key] = string(value)
-	}
+	maps.Copy(common, r.Plan.Settings())
+	delete(common, "shard")
 	for _, server := range r.Environment.Servers {
 		common[server.Name] = server.Address
 	}
-	return common, nil
+	return common
 }

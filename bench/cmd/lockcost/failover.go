@@ -187,9 +187,8 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 	}
 	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
 	return m.end(record, err, summarizer[results.Failover]{
-		resumable: func(r *results.Failover) bool { return r.Interrupted },
-		count:     (*results.Failover).Count,
-		write:     func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
+		count: (*results.Failover).Count,
+		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
 		problems: func(r *results.Failover) string {
 			if r.Inconclusive() == 0 {
 				return ""

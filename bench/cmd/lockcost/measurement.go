@@ -21,6 +21,7 @@ import (
 // its progress display.
 type measurement[R any] struct {
 	*progress
+	kind     store.Kind[R]
 	dir      *store.Dir[R]
 	previous *R // the record being resumed, or nil
 	command  *cobra.Command
@@ -33,7 +34,7 @@ type measurement[R any] struct {
 // known.
 func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	check func(*cobra.Command) error) (*measurement[R], error) {
-	m := &measurement[R]{command: c, output: o}
+	m := &measurement[R]{kind: kind, command: c, output: o}
 	var err error
 	if o.out != "" && kind.ExistsIn(o.out) {
 		extend := slices.ContainsFunc(storedFlags(c), adjustable)
@@ -73,8 +74,7 @@ type summarizer[R any] struct {
 	// errors and an interruption.
 	anomalies func(*R) string
 	// gate, if set, can fail a completed measurement. It takes precedence over problems.
-	gate      func(*cobra.Command, *R) error
-	resumable func(*R) bool // nil if an interrupted record is final
+	gate func(*cobra.Command, *R) error
 }
 
 // end prints the results and returns the command's error. It removes the directory if
@@ -104,7 +104,7 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 	err = errors.Join(err, printed, m.dir.Close())
 	if interrupted() {
 		message := "interrupted"
-		if a.resumable != nil && a.resumable(record) {
+		if m.kind.Interrupted(record) {
 			message += "; resume with: " + resumeCommand(m.command, m.output.out)
 		}
 		return &statusError{exitInterrupted, errors.Join(err, errors.New(message))}

@@ -185,7 +185,6 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 		m.next, err = "", nil
 	}
 	return m.end(record, err, summarizer[analysis.Review]{
-		resumable: func(r *analysis.Review) bool { return r.Interrupted },
 		count:     func(r *analysis.Review) int { return len(r.Candidates) },
 		write:     page.WriteText,
 		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.Anomalies) },

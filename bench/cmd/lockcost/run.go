@@ -204,7 +204,6 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Record]{
-		resumable: func(r *results.Record) bool { return r.Interrupted },
 		count:     (*results.Record).Count,
 		write:     func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
 		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },

@@ -81,7 +81,6 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[results.Capacity]{
-		resumable: func(r *results.Capacity) bool { return r.Interrupted },
 		count:     (*results.Capacity).Count,
 		write:     text.WriteSweep,
 		anomalies: func(r *results.Capacity) string { return text.Anomalies(r.Anomalies) },

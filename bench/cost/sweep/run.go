@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -58,7 +59,7 @@ func Sweep(
 
 // resumeConflict describes the change that prevents resuming, or returns "".
 func resumeConflict(previous, current *results.Capacity) string {
-	if !cost.EqualJSON(previous.Search, current.Search) {
+	if !reflect.DeepEqual(previous.Search, current.Search) {
 		return "--slo or the rates to try have changed"
 	}
 	return cost.ResumeConflict(previous.Plan, current.Plan, previous.Environment, current.Environment)

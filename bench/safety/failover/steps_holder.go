@@ -251,11 +251,11 @@ func limitMemory(ctx context.Context, c *redis.Client) error {
 	// There must be room for cache entries after the replication backlog has grown to its
 	// default size of 1 MiB.
 	const headroomBytes = 2 << 20
-	info, err := c.Info(ctx, "memory").Result()
+	info, err := env.ReadInfo(ctx, c, "memory")
 	if err != nil {
 		return err
 	}
-	used, err := strconv.ParseInt(env.ParseInfo(info)["used_memory"], 10, 64)
+	used, err := strconv.ParseInt(info["used_memory"], 10, 64)
 	if err != nil {
 		return fmt.Errorf("used_memory: %w", err)
 	}
