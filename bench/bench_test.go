@@ -154,9 +154,11 @@ func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
 		NATMap:       getenvList("LOCKCOST_VIA"),
 		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
-		TLS: external.TLSFiles{
+		TLS: env.TLSOptions{
 			CA: os.Getenv("LOCKCOST_TLS_CA"), Cert: os.Getenv("LOCKCOST_TLS_CERT"), Key: os.Getenv("LOCKCOST_TLS_KEY"),
+			ServerName: os.Getenv("LOCKCOST_TLS_SERVER_NAME"), SkipVerify: os.Getenv("LOCKCOST_TLS_SKIP_VERIFY") == "true",
 		},
+		PasswordFile: os.Getenv("LOCKCOST_REDIS_PASSWORD_FILE"),
 	}
 	for _, s := range workloads.Services() {
 		if addrs := getenvList(s.Variable("")); len(addrs) > 0 {

@@ -1,10 +1,13 @@
 package env
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -23,8 +26,12 @@ type Redis struct {
 	Username   string
 	Password   string
 	DB         int
+	// PasswordFile, if set, takes the place of Password. It is read for each new connection.
+	PasswordFile string
 	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
 	TLS *tls.Config
+	// TLSOptions are what TLS was made from, for clients in other processes.
+	TLSOptions TLSOptions
 	// NATMap maps announced addresses to those to dial instead (proxies or NAT).
 	NATMap map[string]string
 	// SentinelUsername and SentinelPassword are for the Sentinels. Both are ""
@@ -41,14 +48,34 @@ type Redis struct {
 	Shards []Shard
 }
 
+// TLSOptions are the user's settings for the servers that use TLS.
+type TLSOptions struct {
+	CA        string // PEM file that replaces the system roots, also for the ledger
+	Cert, Key string // PEM files of our client certificate, which the ledger does not get
+	// ServerName replaces the dialed host in SNI and in the verification. It and SkipVerify
+	// apply only to Redis servers and Sentinels.
+	ServerName string
+	SkipVerify bool
+}
+
+// Credentials returns the user and the current password of the Redis servers.
+func (r Redis) Credentials(context.Context) (username, password string, err error) {
+	if r.PasswordFile == "" {
+		return r.Username, r.Password, nil
+	}
+	data, err := os.ReadFile(r.PasswordFile)
+	if password = strings.TrimRight(string(data), "\r\n"); err != nil || password == "" {
+		return "", "", fmt.Errorf("--redis-password-file: %w", cmp.Or(err, fmt.Errorf("%s is empty", r.PasswordFile)))
+	}
+	return r.Username, password, nil
+}
+
 // Options returns client options for administering the Redis server at addr: one
 // connection, no retries, no handshake beyond AUTH. They are not suitable for
 // measurements.
 func (r Redis) Options(addr string) *redis.Options {
 	o := &redis.Options{
 		Addr:                     addr,
-		Username:                 r.Username,
-		Password:                 r.Password,
 		DB:                       r.DB,
 		TLSConfig:                r.TLS.Clone(),
 		Protocol:                 2,
@@ -63,7 +90,8 @@ func (r Redis) Options(addr string) *redis.Options {
 		DisableIdentity:          true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
-	if o.TLSConfig != nil {
+	o.CredentialsProviderContext = r.Credentials
+	if o.TLSConfig != nil && o.TLSConfig.ServerName == "" {
 		o.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
 	}
 	return o

@@ -34,7 +34,7 @@ func drillFigures(d *results.Drill) []figure {
 	panels[len(panels)-1].X.Title = "seconds from the end of the baseline"
 	page := chart.Page{
 		Title: "Locks granted during the failover drill", Body: chart.Panels{Panels: panels},
-		Caption: []string{text.JoinNonEmpty(" · ", text.DrillConditions(d), d.Environment.Topology)},
+		Caption: []string{text.JoinNonEmpty(" · ", text.DrillConditions(d), d.Environment.Topology, d.Environment.TLS)},
 	}
 	if d.Unsafe() || len(d.Inconclusive) > 0 {
 		page.Warning = text.DrillVerdict(d)

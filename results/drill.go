@@ -27,6 +27,8 @@ type Drill struct {
 	EndNS       int64 `json:"end_ns"`
 	// Disturbance is the last reason why the service was not healthy; "" if it always was.
 	Disturbance string `json:"last_disturbance,omitempty"`
+	// Rejected says which credentials Redis no longer accepted at the end, and what helps.
+	Rejected string `json:"rejected_credentials,omitempty"`
 	// TriggerStatus says how the trigger ended, such as "exit status 0"; "" if none ran.
 	TriggerStatus string `json:"trigger_status,omitempty"`
 

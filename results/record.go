@@ -103,6 +103,8 @@ type Environment struct {
 	Placement   Placement `json:"placement"`
 	Topology    string    `json:"topology"` // one line, for the subtitle of a figure
 	Servers     []Server  `json:"servers"`
+	// TLS says how the certificates of Redis were checked; "" for plaintext.
+	TLS string `json:"tls,omitempty"`
 	// Unavailable lists the optional commands that the Redis endpoint lacks.
 	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
 	// ClusterShards is the number of primaries of a Redis Cluster, and 0 for other topologies.

@@ -74,7 +74,7 @@ func startExternalServers(t *testing.T, v processtest.Version) (provider externa
 	provider = external.Provider{
 		Redis: "rediss://app:of-app@" + primary, ReplicaAddrs: []string{replica},
 		Sentinels: []string{"rediss://watcher:of-watcher@" + sentinel},
-		TLS:       external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
+		TLS:       env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 	}
 	return provider, env.Redis{Sentinels: []string{sentinel}, Replicas: []string{replica}, Password: "of-admin",
 		SentinelPassword: "of-admin"}

@@ -169,7 +169,7 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 		Primary: r.Primary, Sentinels: r.Sentinels, MasterName: r.MasterName,
 		Cluster: cluster,
 		NATMap:  r.NATMap, Unavailable: r.Unavailable,
-		Username: r.Username, Password: r.Password, DB: r.DB,
+		Username: r.Username, Password: r.Password, PasswordFile: r.PasswordFile, DB: r.DB,
 		SentinelUsername: r.SentinelUsername, SentinelPassword: r.SentinelPassword,
 		PoolSize:    size,
 		ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin,

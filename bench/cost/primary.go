@@ -3,6 +3,7 @@ package cost
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -58,6 +59,15 @@ func (w *primaryWatch) classify(err error) (load.Outcome, string) {
 		w.mu.Unlock()
 	}
 	return classify(err)
+}
+
+// explain puts rejected credentials before err, which a lock library may report as a timeout.
+func (w *primaryWatch) explain(ctx context.Context, err error) error {
+	if err == nil || w.observer == nil {
+		return err
+	}
+	w.observer.Poll(ctx)
+	return errors.Join(w.observer.Rejected(), err)
 }
 
 // changes describes the failovers since the last call.

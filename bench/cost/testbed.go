@@ -193,10 +193,12 @@ func (t *Testbed) Path(entry results.Path) workloads.Path {
 // Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls
 // watch with each interval. The runs are nil if nothing was measured, for example because
 // ctx has ended. Runs that come with an error are still good.
-func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval)) ([]results.Run, error) {
+func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval),
+) (_ []results.Run, err error) {
 	if ctx.Err() != nil {
 		return nil, nil
 	}
+	defer func() { err = t.primary.explain(ctx, err) }()
 	plan := t.plan.load(s)
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	plan.Start = t.shardSchedule.reserve(plan)

@@ -21,6 +21,7 @@ type addressFormat struct {
 	scheme, tlsScheme string // empty if unsupported
 	port              string // the default
 	databases         bool   // the URL path may be a database number
+	passwordFile      bool   // so a user needs no password
 }
 
 var (
@@ -65,7 +66,7 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	}
 	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
 	var hasPassword bool
-	if e.password, hasPassword = u.User.Password(); e.username != "" && !hasPassword {
+	if e.password, hasPassword = u.User.Password(); e.username != "" && !hasPassword && !f.passwordFile {
 		// redis-cli reads a lone name as the password, and go-redis as the user.
 		return endpoint{}, fmt.Errorf("missing colon before the @: want %[1]s://:password@host:port, "+
 			"or %[1]s://user:password@host:port", scheme)

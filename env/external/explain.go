@@ -18,7 +18,7 @@ import (
 
 // errorReplies maps the replies with which Redis rejects a client to advice.
 var errorReplies = []struct{ contains, advice string }{
-	{"NOAUTH", "requires a password: use redis://user:password@host:port"},
+	{"NOAUTH", "requires a password: use redis://user:password@host:port or --redis-password-file"},
 	{"WRONGPASS", "rejects the user or password"},
 	{"invalid password", "rejects the password"},
 	{"without any password configured", "has no password: remove it from the address"},
@@ -48,6 +48,9 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	err = s.HandshakeContext(ctx)
 	if isTimeout(err) || env.IsDisconnect(err) || errors.As(err, new(tls.RecordHeaderError)) {
 		return fmt.Errorf("%s did not answer the TLS handshake: for plaintext, use redis://", server)
+	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return explainCertificate(server, err)
 	}
 	if err == nil { // in TLS 1.3 a server rejects a client certificate only after the handshake
 		_ = s.SetDeadline(time.Now().Add(replyTimeout))

@@ -45,7 +45,9 @@ type Provider struct {
 	Ledger string
 	// TLS verifies the servers with rediss:// addresses, and a ledger whose
 	// address has tls=true or sslmode=verify-full.
-	TLS TLSFiles
+	TLS env.TLSOptions
+	// PasswordFile has the password of all Redis servers, but not that of the Sentinels.
+	PasswordFile string
 	// NATMap remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
 	NATMap []string
@@ -53,7 +55,7 @@ type Provider struct {
 
 var _ env.Provider = Provider{}
 
-// Check validates the addresses and TLS files without connecting.
+// Check validates the addresses and files without connecting.
 func (p Provider) Check() error {
 	_, err := p.parse()
 	return err
@@ -62,7 +64,7 @@ func (p Provider) Check() error {
 // parse returns a stack with the given addresses and no nodes.
 func (p Provider) parse() (s *env.Stack, err error) {
 	s = &env.Stack{Provider: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
-	tlsConfig, err := p.TLS.load()
+	tlsConfig, err := loadTLS(p.TLS)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +92,7 @@ func (p Provider) parse() (s *env.Stack, err error) {
 		s.Services[service.Name] = g.Access
 		usesTLS = usesTLS || g.TLS != nil
 	}
-	if p.TLS != (TLSFiles{}) && !usesTLS {
+	if p.TLS != (env.TLSOptions{}) && !usesTLS {
 		return nil, errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
 			"or tls=true or sslmode=verify-full for the ledger")
 	}
@@ -218,6 +220,10 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 	defer db.Close()
 	address := db.Address
 	if err := db.PingContext(ctx); err != nil {
+		if errors.As(err, new(*tls.CertificateVerificationError)) {
+			return fmt.Errorf("%w; or accept any certificate with ?tls=skip-verify (MySQL) or ?sslmode=require",
+				explainTLS("ledger at "+address.Addr, err))
+		}
 		return cmp.Or(explainTLS("ledger at "+address.Addr, err), address.Explain(err))
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: address.Addr})
@@ -233,16 +239,18 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 	if r.NATMap, err = p.natMap(); err != nil {
 		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
-	data := group{tlsConfig: tlsConfig}
-	sentinels := data
+	data := group{tlsConfig: tlsConfig.Clone()}
+	data.tlsConfig.ServerName, data.tlsConfig.InsecureSkipVerify = p.TLS.ServerName, p.TLS.SkipVerify
+	sentinels, format := data, redisFormat
+	format.passwordFile = p.PasswordFile != ""
 	if p.Redis != "" {
-		if err := data.add(redisFormat, p.Redis); err != nil {
+		if err := data.add(format, p.Redis); err != nil {
 			return r, nil, fmt.Errorf("the primary's address: %w", err)
 		}
 		r.Primary = data.Addrs[0]
 	}
 	password := data.Password
-	if r.Replicas, err = data.addAll("replica", redisFormat, p.ReplicaAddrs); err != nil {
+	if r.Replicas, err = data.addAll("replica", format, p.ReplicaAddrs); err != nil {
 		return r, nil, err
 	}
 	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
@@ -250,20 +258,26 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 		return r, nil, err
 	}
 	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
-	if redlockNodes, err = data.addAll("Redlock node", redisFormat, p.RedlockNodes); err != nil {
+	if redlockNodes, err = data.addAll("Redlock node", format, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}
-	if p.Redis != "" && data.Password != password {
+	switch {
+	case p.PasswordFile != "" && data.Password != "":
+		return r, nil, errors.New("--redis-password-file is set: remove the password from the address of Redis")
+	case p.Redis != "" && data.Password != password:
 		return r, nil, errors.New("all Redis servers share one password: put it in the primary's address")
+	case data.TLS == nil && (p.TLS.ServerName != "" || p.TLS.SkipVerify):
+		return r, nil, errors.New("--tls-server-name and --tls-skip-verify apply only to Redis: use rediss://")
 	}
 	if len(p.Sentinels) > 0 {
 		r.MasterName = cmp.Or(p.MasterName, DefaultMasterName)
 	}
-	r.Username, r.Password = data.Username, data.Password
+	r.Username, r.Password, r.PasswordFile = data.Username, data.Password, p.PasswordFile
 	r.DB = data.db
-	r.TLS = data.TLS
+	r.TLS, r.TLSOptions = data.TLS, p.TLS
 	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
-	return r, redlockNodes, nil
+	_, _, err = r.Credentials(context.Background())
+	return r, redlockNodes, err
 }
 
 // natMap parses the pairs of --nat-map. It returns nil if there are none.

@@ -26,7 +26,7 @@ func TestLedger_TLS(t *testing.T) {
 	primary := processtest.Redis(t)
 	provider := func(setting string, ca string) external.Provider {
 		return external.Provider{
-			Redis: primary, Ledger: "u:" + secret + "@tcp(" + addr + ")/lockcost" + setting, TLS: external.TLSFiles{CA: ca},
+			Redis: primary, Ledger: "u:" + secret + "@tcp(" + addr + ")/lockcost" + setting, TLS: env.TLSOptions{CA: ca},
 		}
 	}
 	for _, c := range []struct{ setting, ca string }{
@@ -41,7 +41,7 @@ func TestLedger_TLS(t *testing.T) {
 	clientCert, clientKey := ca.Issue(t, certExpiry()) // for Redis; this ledger has no CA to verify it with
 	without := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key)
 	p := external.Provider{Redis: primary, Ledger: "u@tcp(" + without + ")/lockcost?tls=true"}
-	p.TLS = external.TLSFiles{CA: ca.File, Cert: clientCert, Key: clientKey}
+	p.TLS = env.TLSOptions{CA: ca.File, Cert: clientCert, Key: clientKey}
 	start(t, p, env.Spec{Ledger: true})
 
 	plain := startLedger(t)

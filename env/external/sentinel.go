@@ -71,6 +71,8 @@ func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]s
 	switch {
 	case err == nil:
 		return m, nil
+	case strings.Contains(err.Error(), "NOAUTH"): // --redis-password-file would not help
+		return nil, fmt.Errorf("%s requires a password: use redis://user:password@host:port", server)
 	case strings.Contains(err.Error(), "No such master"):
 		return nil, fmt.Errorf("%s monitors no primary named %s: set --master-name", server, r.MasterName)
 	case strings.Contains(err.Error(), "unknown command"):

@@ -38,7 +38,7 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		provider := external.Provider{
 			Redis: "rediss://app:" + escaped + "@" + primary, ReplicaAddrs: []string{replica},
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
-			TLS: external.TLSFiles{CA: ca.File, Cert: cert, Key: key},
+			TLS: env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 		}
 		s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 		servers := envtest.Inspect(t, s)

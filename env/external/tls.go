@@ -7,18 +7,12 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"lockcost/env"
 )
 
-// TLSFiles names PEM files for TLS. They apply to every Redis and Sentinel that
-// uses TLS. The CA applies to the ledger too.
-type TLSFiles struct {
-	CA   string // replaces the system roots, if set
-	Cert string // our client certificate, for Redis only; "" for none
-	Key  string // the certificate's key
-}
-
-// load reads the files. Its error names the file and what is wrong with it.
-func (f TLSFiles) load() (*tls.Config, error) {
+// loadTLS reads the files. Its error names the file and what is wrong with it.
+func loadTLS(f env.TLSOptions) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.CA != "" {
 		pem, err := os.ReadFile(f.CA)
@@ -38,6 +32,16 @@ func (f TLSFiles) load() (*tls.Config, error) {
 	}
 	c.Certificates = []tls.Certificate{pair}
 	return c, nil
+}
+
+// explainCertificate adds the options that only Redis has to explainTLS.
+func explainCertificate(server string, err error) error {
+	advice := explainTLS(server, err)
+	if e, ok := errors.AsType[x509.HostnameError](err); ok && len(e.Certificate.DNSNames) > 0 {
+		advice = fmt.Errorf("%s has a certificate for %s, not %s: give the name to expect with --tls-server-name",
+			server, strings.Join(e.Certificate.DNSNames, ", "), e.Host)
+	}
+	return fmt.Errorf("%w; or accept any certificate with --tls-skip-verify", advice)
 }
 
 // explainTLS explains why one side rejects the other's certificate. It returns

@@ -19,32 +19,37 @@ func TestTLS_Certificates(t *testing.T) {
 		another := processtest.NewAuthority(t, certExpiry())
 		clientCert, key := ca.Issue(t, certExpiry())
 		foreign, foreignKey := another.Issue(t, certExpiry())
-		provider := func(addr string, f external.TLSFiles) external.Provider {
+		provider := func(addr string, f env.TLSOptions) external.Provider {
 			return external.Provider{Redis: "rediss://" + addr, TLS: f}
 		}
 		addr := processtest.RedisOf(t, v, ca.Redis(t, "no", "127.0.0.1")...)
-		envtest.Inspect(t, start(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}))
-		wantError(t, provider(addr, external.TLSFiles{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
-		wantError(t, provider(addr, external.TLSFiles{CA: another.File}), env.Spec{}, addr, "unknown authority")
+		envtest.Inspect(t, start(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}))
+		wantError(t, provider(addr, env.TLSOptions{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
+		wantError(t, provider(addr, env.TLSOptions{CA: another.File}), env.Spec{}, addr, "unknown authority")
 		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "rediss://")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "does not verify", "IP SANs")
+		wantError(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "for redis.example, not 127.0.0.1",
+			"--tls-server-name", "--tls-skip-verify")
+		start(t, provider(addr, env.TLSOptions{CA: ca.File, ServerName: "redis.example"}), env.Spec{})
+		start(t, provider(addr, env.TLSOptions{SkipVerify: true}), env.Spec{})
+		wantError(t, provider(addr, env.TLSOptions{ServerName: "redis.example"}), env.Spec{}, "--tls-ca", "--tls-skip-verify")
+		wantError(t, provider(addr, env.TLSOptions{CA: ca.File, ServerName: "other"}), env.Spec{}, "not other")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
-		start(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: clientCert, Key: key}), env.Spec{})
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
+		start(t, provider(addr, env.TLSOptions{CA: ca.File, Cert: clientCert, Key: key}), env.Spec{})
+		wantError(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
 			"--tls-cert")
-		wantError(t, provider(addr, external.TLSFiles{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
+		wantError(t, provider(addr, env.TLSOptions{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
 			"--tls-cert")
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
-		wantError(t, provider(old, external.TLSFiles{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
+		wantError(t, provider(old, env.TLSOptions{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
 		if testing.Short() {
 			return // Redis does not answer the handshake, so it takes a timeout
 		}
 		plain := processtest.RedisOf(t, v)
-		wantError(t, provider(plain, external.TLSFiles{CA: ca.File}), env.Spec{}, plain, "redis://")
+		wantError(t, provider(plain, env.TLSOptions{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
 }
 
@@ -53,7 +58,7 @@ func TestTLS_InvalidFiles(t *testing.T) {
 	ca := processtest.NewAuthority(t, certExpiry())
 	clientCert, key := ca.Issue(t, certExpiry())
 	_, otherKey := ca.Issue(t, certExpiry())
-	for want, files := range map[string]external.TLSFiles{
+	for want, files := range map[string]env.TLSOptions{
 		"--tls-ca: open absent.pem":          {CA: "absent.pem"},
 		key + " contains no PEM certificate": {CA: key},
 		`--tls-key ""`:                       {Cert: clientCert},
@@ -62,7 +67,7 @@ func TestTLS_InvalidFiles(t *testing.T) {
 	} {
 		wantError(t, external.Provider{Redis: "rediss://127.0.0.1:1", TLS: files}, env.Spec{}, want)
 	}
-	wantError(t, external.Provider{Redis: "127.0.0.1:1", TLS: external.TLSFiles{CA: ca.File}}, env.Spec{}, "unused")
+	wantError(t, external.Provider{Redis: "127.0.0.1:1", TLS: env.TLSOptions{CA: ca.File}}, env.Spec{}, "unused")
 	for _, p := range []external.Provider{
 		{Redis: "rediss://h:1", Sentinels: []string{"redis://h:2"}},
 		{Redis: "redis://h:1", Sentinels: []string{"rediss://h:2"}},

@@ -65,6 +65,8 @@ func DrillVerdict(d *results.Drill) string {
 	switch {
 	case d.Unsafe():
 		return "ANOMALIES: " + strings.Join(findings, "; ") + "."
+	case d.Rejected != "":
+		return "INCONCLUSIVE: " + d.Rejected + "."
 	case len(d.Inconclusive) > 0:
 		return "INCONCLUSIVE: this drill does not show that locks survive a failover."
 	}
@@ -117,7 +119,7 @@ func primaryChange(d *results.Drill, c results.PrimaryChange) string {
 
 func drillTable(d *results.Drill) Section {
 	s := Section{
-		Title: DrillConditions(d),
+		Title: JoinNonEmpty("; ", DrillConditions(d), d.Environment.TLS),
 		Rows: [][]string{{
 			"path", "outage", "at risk", "lost", "charged twice", "recorded twice", "orphaned", "P99 before → after",
 		}},

@@ -44,7 +44,7 @@ func runHeader(r *results.Record) Section {
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "Sharded: "+drivers)
 	}
-	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, Durability(r.Plan, r.Paths)))
+	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS, Durability(r.Plan, r.Paths)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}

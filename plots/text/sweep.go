@@ -21,7 +21,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	header := Section{Lead: []string{
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
-		JoinNonEmpty("; ", c.Environment.Topology, Durability(c.Plan, paths)),
+		JoinNonEmpty("; ", c.Environment.Topology, c.Environment.TLS, Durability(c.Plan, paths)),
 	}}
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")

@@ -106,10 +106,7 @@ type Target struct {
 
 // environment returns the environment variables for an adapter. README.md lists
 // them.
-func (c Client) environment(target Target) ([]string, error) {
-	if target.Redis.TLS != nil {
-		return nil, fmt.Errorf("lock client %s does not support TLS", c.Name)
-	}
+func (c Client) environment(ctx context.Context, target Target) ([]string, error) {
 	if c.Config != "" && !c.Configurable {
 		return nil, fmt.Errorf("lock client %s does not support --client-config", c.Name)
 	}
@@ -123,16 +120,20 @@ func (c Client) environment(target Target) ([]string, error) {
 			nodes = append(nodes, r.DialAddr(addr))
 		}
 	}
-	var all []string
-	if target.ForceTTL {
-		all = append(all, "LOCKCOST_FORCE_TTL=1")
+	username, password, err := r.Credentials(ctx)
+	if err != nil {
+		return nil, err
 	}
+	var all []string
+	flag, secure := map[bool]string{true: "1"}, r.TLSOptions
 	for _, v := range [][2]string{
 		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
-		{"VIA", strings.Join(natMap, ",")}, {"USERNAME", r.Username}, {"PASSWORD", r.Password}, {"DB", strconv.Itoa(r.DB)},
+		{"VIA", strings.Join(natMap, ",")}, {"USERNAME", username}, {"PASSWORD", password}, {"DB", strconv.Itoa(r.DB)},
 		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
-		{"CLUSTER", strings.Join(nodes, ",")},
-		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix},
+		{"CLUSTER", strings.Join(nodes, ",")}, {"PASSWORD_FILE", absolute(r.PasswordFile)},
+		{"TLS", flag[r.TLS != nil]}, {"TLS_SERVER_NAME", secure.ServerName}, {"TLS_SKIP_VERIFY", flag[secure.SkipVerify]},
+		{"TLS_CA", absolute(secure.CA)}, {"TLS_CERT", absolute(secure.Cert)}, {"TLS_KEY", absolute(secure.Key)},
+		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix}, {"FORCE_TTL", flag[target.ForceTTL]},
 		{"TTL_MS", strconv.FormatInt(target.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
 	} {
 		if v[1] != "" {
@@ -142,10 +143,18 @@ func (c Client) environment(target Target) ([]string, error) {
 	return all, nil
 }
 
+// absolute returns the name of a file for an adapter, which runs in another directory.
+func absolute(file string) string {
+	if abs, err := filepath.Abs(file); err == nil && file != "" {
+		return abs
+	}
+	return file
+}
+
 // Open starts the adapter of the library. arguments are its options, as name=value.
 func (c Client) Open(ctx context.Context, target Target, arguments []string, o Options) (*Adapter, error) {
 	var err error
-	if o.Env, err = c.environment(target); err != nil {
+	if o.Env, err = c.environment(ctx, target); err != nil {
 		return nil, err
 	}
 	o.Name, o.Command = c.Name, slices.Concat(c.Command, arguments)

@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"lockcost/workloads/lock"
 )
-
-var _ lock.Locker = (*Adapter)(nil)
 
 // TryLock acquires the lock on an idle worker. The TTL is fixed when the adapter starts. A
 // lock that is granted after ctx is done is released.
@@ -116,17 +113,6 @@ func (a *Adapter) releaseWorker(worker int) {
 	a.idle = append(a.idle, worker)
 }
 
-// lease is a lock that the library holds.
-type lease struct {
-	adapter *Adapter
-	worker  int
-	key     string
-	token   uint64
-	ttl     time.Duration
-	alive   context.Context
-	cancel  context.CancelCauseFunc
-}
-
 func (l *lease) Token() uint64          { return l.token }
 func (l *lease) Alive() context.Context { return l.alive }
 
@@ -178,9 +164,6 @@ type traceKey struct{}
 func WithTrace(ctx context.Context, t *Trace) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
-
-// samples holds the latest background measurements until an operation consumes them.
-type samples struct{ ipc, plain atomic.Int64 }
 
 func (s *samples) fillTrace(ctx context.Context, call int64) {
 	if t, ok := ctx.Value(traceKey{}).(*Trace); ok {

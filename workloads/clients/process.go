@@ -70,6 +70,34 @@ type Adapter struct {
 	samples    samples
 }
 
+// request is a request that awaits its reply.
+type request struct {
+	replies chan reply
+	lease   *lease
+}
+
+// reply is an adapter's reply to a request, without the id.
+type reply struct {
+	status string
+	args   []string
+}
+
+// lease is a lock that the library holds.
+type lease struct {
+	adapter *Adapter
+	worker  int
+	key     string
+	token   uint64
+	ttl     time.Duration
+	alive   context.Context
+	cancel  context.CancelCauseFunc
+}
+
+// samples holds the latest background measurements until an operation consumes them.
+type samples struct{ ipc, plain atomic.Int64 }
+
+var _ lock.Locker = (*Adapter)(nil)
+
 // Start starts an adapter, and returns when it is ready for requests.
 func Start(ctx context.Context, o Options) (*Adapter, error) {
 	o.HangTimeout = cmp.Or(o.HangTimeout, defaultHangTimeout)

@@ -12,18 +12,6 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// request is a request that awaits its reply.
-type request struct {
-	replies chan reply
-	lease   *lease
-}
-
-// reply is an adapter's reply to a request, without the id.
-type reply struct {
-	status string
-	args   []string
-}
-
 // number returns the i-th argument, or 0 if it is absent.
 func (r reply) number(i int) int64 {
 	if i >= min(len(r.args), maxArgs[r.status]) {

@@ -35,6 +35,7 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		f.set = set
 		s := &f.servers
 		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port or redis[s]://user:password@host:port/db")
+		set.StringVar(&s.PasswordFile, "redis-password-file", "", "`file` with the password, read for each new connection")
 		set.StringVar(&f.ledger, "ledger", "",
 			"ledger `URL` (postgres://… or mysql://…); postgres or mysql to start one; none to measure only the locks")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
@@ -44,6 +45,8 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
 		set.StringVar(&s.TLS.Key, "tls-key", "", "PEM `file` of the client's private key")
+		set.StringVar(&s.TLS.ServerName, "tls-server-name", "", "`name` in the certificates of Redis, if not the host")
+		set.BoolVar(&s.TLS.SkipVerify, "tls-skip-verify", false, "accept any certificate from Redis (insecure)")
 		set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
 		f.services = map[*env.Service]*[]string{}
 		for _, service := range workloads.Services() {

@@ -7,13 +7,18 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/plots/text"
 )
 
 // Passwords from variables appear in no command line, no output and no saved file.
@@ -55,5 +60,86 @@ func TestRun_PasswordsNotExposed(t *testing.T) {
 	first := "Using redis://xxxxx@" + stack.Redis.Primary
 	if !bytes.HasPrefix(output, []byte(first)) || passwords.Match(output) || savedRuns(dir) == 0 {
 		t.Errorf("want saved results, no password, and output that starts with %q; got:\n%s", first, output)
+	}
+}
+
+func TestRun_CertificateForAnotherName(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
+	addr := processtest.Redis(t, append(ca.Redis(t, "no", "redis.example"), "requirepass hunter2")...)
+	file := filepath.Join(t.TempDir(), "password")
+	if err := os.WriteFile(file, []byte("hunter2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := []string{"run", "--redis=rediss://" + addr, "--redis-password-file", file, "--paths=setnx", "--rate=100",
+		"--rounds=1", "--duration=500ms", "--warmup=0s", "--out"}
+	status, _, stderr := call(t, append(command, t.TempDir())...)
+	if status != exitFailed || !regexp.MustCompile(`(?s)--tls-server-name.*--tls-skip-verify`).MatchString(stderr) {
+		t.Errorf("got status %d and %q, want status 1 and both options", status, stderr)
+	}
+	for want, options := range map[string][]string{
+		"TLS to redis.example":           {"--tls-server-name=redis.example", "--tls-ca", ca.File},
+		"TLS, certificates not verified": {"--tls-skip-verify"},
+	} {
+		dir := t.TempDir()
+		stdout, stderr := callDone(t, slices.Concat(command, []string{dir}, options)...)
+		saved := string(must(os.ReadFile(filepath.Join(dir, "run.json")))(t))
+		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) || !strings.Contains(saved, want) {
+			t.Errorf("want %q in run.json and in the summary:\n%s", want, stdout)
+		}
+		if strings.Contains(stdout+stderr+saved, "hunter2") {
+			t.Error("the password was printed or saved")
+		}
+	}
+}
+
+const rejected = "the password of the Redis user default is rejected"
+
+func TestRun_PasswordChanges(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr, dir := processtest.Redis(t, "requirepass first"), t.TempDir()
+	done := make(chan string, 1)
+	go func() {
+		_, _, stderr := call(t, "run", "--redis=redis://:first@"+addr, "--paths=setnx", "--rate=100", "--rounds=30",
+			"--duration=500ms", "--warmup=0s", "--out", dir)
+		done <- stderr
+	}()
+	envtest.Eventually(t, "await the first round", func() error {
+		return experiment.ErrorIf(savedRuns(dir) == 0, "nothing is saved")
+	})
+	admin := env.Redis{Password: "first"}.Client(addr)
+	defer admin.Close()
+	if err := admin.ConfigSet(t.Context(), "requirepass", "second").Err(); err != nil {
+		t.Error(err)
+	}
+	admin.ClientKillByFilter(t.Context(), "type", "normal")
+	if stderr := <-done; !strings.Contains(stderr, rejected) || !strings.Contains(stderr, "--redis-password-file") {
+		t.Errorf("got %q, want the rejected user and --redis-password-file", stderr)
+	}
+}
+
+func TestDrill_PasswordChanges(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for name, hasFile := range map[string]bool{"in the address": false, "in a file": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			addr, file := processtest.Redis(t, "requirepass first"), filepath.Join(t.TempDir(), "password")
+			if err := os.WriteFile(file, []byte("first"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			args := []string{"--redis=redis://:first@" + addr}
+			if hasFile {
+				args = []string{"--redis", addr, "--redis-password-file", file}
+			}
+			d := startDrill(t, append(args, "--timeout=4s", "--trigger", "echo second >"+file+"; "+
+				`printf 'auth first\nconfig set requirepass second\nclient kill type normal\n' | `+redisCLI(addr, ""))...)
+			verdict := text.DrillVerdict(d.result(exitInconclusive))
+			if strings.Contains(verdict, rejected) == hasFile || strings.Contains(verdict, "--redis-password-file") == hasFile {
+				t.Errorf("verdict = %q, want the rejected user and the option: %v", verdict, !hasFile)
+			}
+		})
 	}
 }

@@ -47,6 +47,14 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	if e.ClusterShards = len(stack.Redis.Shards); e.ClusterShards > 0 {
 		e.Topology = "Cluster of " + e.Topology
 	}
+	if c := stack.Redis.TLS; c != nil {
+		if e.TLS = "TLS"; c.ServerName != "" {
+			e.TLS += " to " + c.ServerName
+		}
+		if c.InsecureSkipVerify {
+			e.TLS += ", certificates not verified"
+		}
+	}
 	for command, reason := range stack.Redis.Unavailable {
 		e.Unavailable = append(e.Unavailable, results.UnavailableCommand{Command: string(command), Reason: string(reason)})
 	}
@@ -137,9 +145,6 @@ func notes(stack *env.Stack, layout placement.Placement) []string {
 	notes := slices.Concat(stack.Warnings, stack.Notes)
 	if !stack.Owned {
 		notes = append(notes, "The servers were not started by lockcost, so they may have had other load.")
-	}
-	if stack.Redis.TLS != nil {
-		notes = append(notes, "Redis was reached over TLS, which is included in every latency.")
 	}
 	if layout.Pinned && stack.SharesDriverCPUs() {
 		notes = append(notes, "Placement: local servers share the driver's CPUs, so latencies include its wake-up time; "+

@@ -2,6 +2,7 @@
 package primary
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +54,8 @@ type Observer struct {
 // shard is what an Observer knows about one shard.
 type shard struct {
 	*Observer
-	index int
+	index    int
+	rejected bool // the latest login failed; guarded by mu
 
 	observing sync.Mutex // guards the fields below
 	lookups   int
@@ -115,6 +117,20 @@ func (o *Observer) Changes() []results.PrimaryChange {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Clone(o.changes)
+}
+
+// Rejected returns an error with advice if a primary no longer accepts the credentials.
+func (o *Observer) Rejected() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !slices.ContainsFunc(o.shards, func(s *shard) bool { return s.rejected }) {
+		return nil
+	}
+	advice := "if it changes, keep the current one in a file and use --redis-password-file"
+	if file := o.redis.PasswordFile; file != "" {
+		advice = "keep the current one in " + file + " (--redis-password-file)"
+	}
+	return fmt.Errorf("the password of the Redis user %s is rejected: %s", cmp.Or(o.redis.Username, "default"), advice)
 }
 
 // Attempts returns how many failovers the Sentinels have begun, including those that
@@ -185,6 +201,12 @@ func (s *shard) observe(ctx context.Context, addr string) {
 	s.observing.Lock()
 	defer s.observing.Unlock()
 	next, err := s.probe(ctx, addr)
+	// Sentinels have their own password. Any other error says nothing about the login.
+	if err == nil || redis.IsAuthError(err) && (s.redis.IsCluster() || !errors.Is(err, errNoPrimary)) {
+		s.mu.Lock()
+		s.rejected = err != nil
+		s.mu.Unlock()
+	}
 	if err != nil {
 		return // expected during a failover
 	}

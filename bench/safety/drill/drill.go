@@ -126,6 +126,9 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 	r := d.record
 	r.EndedAt = time.Now().UTC()
 	r.Changes = d.observer.Changes()
+	if err := d.observer.Rejected(); err != nil {
+		r.Rejected = err.Error()
+	}
 	r.BucketNS = int64(bucketWidth(time.Duration(r.EndNS), d.plan.Rate))
 	for _, p := range d.paths {
 		result, historyErr := p.finish(r)

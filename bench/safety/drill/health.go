@@ -25,6 +25,9 @@ func (d *drill) checkBaseline(ctx context.Context) error {
 	if len(d.observer.Changes()) > 0 {
 		return errors.New("the primary changed, or the endpoint leads to several primaries")
 	}
+	if err := d.observer.Rejected(); err != nil {
+		return err
+	}
 	for _, p := range d.paths {
 		if err := p.baselineError(); err != nil {
 			return err
@@ -60,6 +63,9 @@ func (d *drill) snapshot() snapshot {
 func (d *drill) disturbance(from, to snapshot) string {
 	if len(to.changes) > len(from.changes) {
 		return "the primary changed"
+	}
+	if err := d.observer.Rejected(); err != nil {
+		return err.Error()
 	}
 	tolerated := int64(toleratedFailures * d.plan.Rate * d.plan.Settle.Seconds())
 	for i, p := range d.paths {

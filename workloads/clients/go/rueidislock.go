@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log"
@@ -39,10 +40,49 @@ func connection() rueidis.ClientOption {
 		announced, dialAddr, _ := strings.Cut(pair, "=")
 		natMap[announced] = dialAddr
 	}
-	option.DialCtxFn = func(ctx context.Context, addr string, dialer *net.Dialer, _ *tls.Config) (net.Conn, error) {
-		return dialer.DialContext(ctx, "tcp", cmp.Or(natMap[addr], addr))
+	// rueidis asks for the credentials of Sentinels too, and gives only their address. The
+	// dialer recognizes them by this otherwise unused TLSConfig.
+	option.Sentinel.TLSConfig = new(tls.Config)
+	var isSentinel sync.Map // by remote address
+	secure := tlsConfig()
+	option.DialCtxFn = func(ctx context.Context, addr string, dialer *net.Dialer, c *tls.Config) (net.Conn, error) {
+		dial := dialer.DialContext
+		if secure != nil {
+			dial = (&tls.Dialer{NetDialer: dialer, Config: secure}).DialContext
+		}
+		conn, err := dial(ctx, "tcp", cmp.Or(natMap[addr], addr))
+		if err == nil && c == option.Sentinel.TLSConfig {
+			isSentinel.Store(conn.RemoteAddr().String(), true)
+		}
+		return conn, err
+	}
+	if file := os.Getenv("LOCKCOST_PASSWORD_FILE"); file != "" {
+		option.AuthCredentialsFn = func(server rueidis.AuthCredentialsContext) (rueidis.AuthCredentials, error) {
+			if _, ok := isSentinel.Load(server.Address.String()); ok {
+				return rueidis.AuthCredentials{Username: option.Sentinel.Username, Password: option.Sentinel.Password}, nil
+			}
+			data, err := os.ReadFile(file)
+			return rueidis.AuthCredentials{Username: option.Username, Password: strings.TrimRight(string(data), "\r\n")}, err
+		}
 	}
 	return option
+}
+
+// tlsConfig returns nil for plaintext. lockcost has validated the files.
+func tlsConfig() *tls.Config {
+	get := func(name string) string { return os.Getenv("LOCKCOST_TLS" + name) }
+	if get("") == "" {
+		return nil
+	}
+	c := &tls.Config{ServerName: get("_SERVER_NAME"), InsecureSkipVerify: get("_SKIP_VERIFY") != ""}
+	if pem, err := os.ReadFile(get("_CA")); err == nil {
+		c.RootCAs = x509.NewCertPool()
+		c.RootCAs.AppendCertsFromPEM(pem)
+	}
+	if pair, err := tls.LoadX509KeyPair(get("_CERT"), get("_KEY")); err == nil {
+		c.Certificates = []tls.Certificate{pair}
+	}
+	return c
 }
 
 // adapter tracks the held lock of each worker.

@@ -1,21 +1,32 @@
 import java.io.File;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import org.redisson.api.RFencedLock;
 import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
+import org.redisson.client.DefaultNettyHook;
 import org.redisson.client.codec.StringCodec;
 import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
+import org.redisson.config.Credentials;
+import org.redisson.config.CredentialsResolver;
+import org.redisson.config.SslVerificationMode;
+import org.redisson.misc.RedisURI;
 
 /** Redisson's RLock, its RFencedLock or its fair lock, with the watchdog or a fixed lease. */
 final class Redisson implements Adapter.Library {
@@ -65,14 +76,49 @@ final class Redisson implements Adapter.Library {
 			config.use(config.isClusterConfig(), config::useClusterServers).setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
 		} else if (sentinels == null) {
 			config.use(config.isSingleConfig(), config::useSingleServer)
-				.setAddress("redis://" + env.get("LOCKCOST_REDIS")).setDatabase(database);
+				.setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);
 		} else {
 			config.use(config.isSentinelConfig(), config::useSentinelServers)
 				.setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
 		}
+		if (Security.TLS) {
+			secure(config);
+		}
+		if (Security.PASSWORD_FILE != null) {
+			config.setCredentialsResolver(passwordFile(sentinels == null ? List.of() : List.of(sentinels.split(","))));
+			if (sentinels != null) {
+				config.useSentinelServers().setSentinelsDiscovery(false); // passwordFile has to know them all
+			}
+		}
 		return config;
+	}
+
+	private static void secure(Config config) throws Exception {
+		config.setSslTruststore(null).setSslKeystore(null) // those of the team's own servers
+			.setSslTrustManagerFactory(Security.trust()).setSslKeyManagerFactory(Security.keys())
+			.setSslVerificationMode(Security.SKIP_VERIFY ? SslVerificationMode.NONE : SslVerificationMode.STRICT);
+		config.setNettyHook(new DefaultNettyHook() {
+			@Override
+			public void afterChannelInitialization(Channel channel) { // Redisson has no option for the server name
+				var engine = channel.pipeline().get(SslHandler.class).engine();
+				engine.setSSLParameters(Security.withServerName(engine.getSSLParameters()));
+			}
+		});
+	}
+
+	/** Reads the password for each new connection. Redisson asks for that of Sentinels too, and gives only their address. */
+	private static CredentialsResolver passwordFile(List<String> sentinels) throws Exception {
+		var known = new HashSet<InetSocketAddress>();
+		for (String sentinel : sentinels) {
+			var uri = new RedisURI(url(Adapter.via().getOrDefault(sentinel, sentinel)));
+			for (InetAddress ip : InetAddress.getAllByName(uri.getHost())) {
+				known.add(new InetSocketAddress(ip, uri.getPort()));
+			}
+		}
+		// For null, Redisson uses what is configured.
+		return server -> CompletableFuture.completedFuture(new Credentials(null, known.contains(server) ? null : Security.password()));
 	}
 
 	/** A Config that can change its kind of servers. */
@@ -87,7 +133,8 @@ final class Redisson implements Adapter.Library {
 				return kind.get();
 			}
 			if (rightKind) {
-				return kind.get().setUsername(null).setPassword(null); // those of the team's own servers
+				// Those of the team's own servers.
+				return kind.get().setUsername(null).setPassword(null).setSslTruststore(null).setSslKeystore(null);
 			}
 			setSingleServerConfig(null);
 			setSentinelServersConfig(null);
@@ -100,8 +147,10 @@ final class Redisson implements Adapter.Library {
 		}
 	}
 
+	private static String url(String address) { return (Security.TLS ? "rediss://" : "redis://") + address; }
+
 	private static List<String> urls(String addresses) {
-		return Arrays.stream(addresses.split(",")).map(address -> "redis://" + address).toList();
+		return Arrays.stream(addresses.split(",")).map(Redisson::url).toList();
 	}
 
 	@Override

@@ -3,7 +3,13 @@ import java.util.ConcurrentModificationException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLParameters;
 
+import io.lettuce.core.ClientOptions;
+import io.lettuce.core.RedisCredentials;
+import io.lettuce.core.RedisCredentialsProvider;
+import io.lettuce.core.SslOptions;
+import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.internal.HostAndPort;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.MappingSocketAddressResolver;
@@ -12,6 +18,7 @@ import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 
@@ -36,13 +43,36 @@ final class Spring implements Adapter.Library {
 			String dialed = via.get(announced.getHostText() + ":" + announced.getPort());
 			return dialed == null ? announced : HostAndPort.parse(dialed);
 		});
-		var connections = new LettuceConnectionFactory(servers(env), LettuceClientConfiguration.builder()
-			.clientResources(ClientResources.builder().socketAddressResolver(addresses).build()).build());
+		var client = LettuceClientConfiguration.builder()
+			.clientResources(ClientResources.builder().socketAddressResolver(addresses).build());
+		secure(client, env.get("LOCKCOST_USERNAME"));
+		var connections = new LettuceConnectionFactory(servers(env), client.build());
 		connections.afterPropertiesSet();
 		connections.start();
 		connections.getConnection().ping();
 		long lease = Long.parseLong(env.get("LOCKCOST_TTL_MS"));
 		Adapter.serve(new Spring(connections, env.get("LOCKCOST_PREFIX").replaceAll(":$", ""), lease), lease);
+	}
+
+	private static void secure(LettuceClientConfiguration.LettuceClientConfigurationBuilder client, String username) throws Exception {
+		if (Security.TLS) {
+			var ssl = SslOptions.builder().jdkSslProvider().trustManager(Security.trust()).keyManager(Security.keys())
+				.sslParameters(() -> Security.withServerName(new SSLParameters())).build();
+			// The timeouts are Spring's default, which these options replace.
+			client.clientOptions(ClientOptions.builder().timeoutOptions(TimeoutOptions.enabled()).sslOptions(ssl).build());
+			var tls = client.useSsl();
+			if (Security.SKIP_VERIFY) {
+				tls.disablePeerVerification();
+			}
+		}
+		if (Security.PASSWORD_FILE != null) {
+			client.redisCredentialsProviderFactory(new RedisCredentialsProviderFactory() {
+				@Override
+				public RedisCredentialsProvider createCredentialsProvider(RedisConfiguration servers) {
+					return RedisCredentialsProvider.from(() -> RedisCredentials.just(username, Security.password()));
+				}
+			});
+		}
 	}
 
 	private static RedisConfiguration servers(Map<String, String> env) {

@@ -14,6 +14,11 @@ const via = Object.fromEntries((env.LOCKCOST_VIA ?? "").split(",").filter(Boolea
 	const [announced, dialed] = pair.split("=");
 	return [announced, address(dialed)];
 }));
+const read = (file) => file && readFileSync(file, "utf8");
+const tls = env.LOCKCOST_TLS && {
+	ca: read(env.LOCKCOST_TLS_CA), cert: read(env.LOCKCOST_TLS_CERT), key: read(env.LOCKCOST_TLS_KEY),
+	servername: env.LOCKCOST_TLS_SERVER_NAME, rejectUnauthorized: !env.LOCKCOST_TLS_SKIP_VERIFY,
+};
 
 const client = new Redis({
 	...config.client,
@@ -22,7 +27,11 @@ const client = new Redis({
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
 	db: Number(env.LOCKCOST_DB), username: env.LOCKCOST_USERNAME, password: env.LOCKCOST_PASSWORD,
 	sentinelUsername: env.LOCKCOST_SENTINEL_USERNAME, sentinelPassword: env.LOCKCOST_SENTINEL_PASSWORD,
+	tls, sentinelTLS: tls, enableTLSForSentinelMode: Boolean(tls),
 });
+if (env.LOCKCOST_PASSWORD_FILE) { // ioredis reads this option each time it connects
+	Object.defineProperty(client.options, "password", { get: () => read(env.LOCKCOST_PASSWORD_FILE).replace(/[\r\n]+$/, "") });
+}
 client.on("error", (e) => console.error(e.message));
 const redlock = new Redlock([client], {
 	...config.lock,

@@ -6,6 +6,7 @@ The protocol is described in ../README.md.
 import json
 import os
 import queue
+import ssl
 import sys
 import threading
 import time
@@ -37,16 +38,42 @@ class MappedSentinel(Sentinel):
         return remap(super().discover_master(service_name))
 
 
+class PasswordFile(redis.CredentialProvider):
+    """Reads the password for each new connection."""
+
+    def get_credentials(self):
+        with open(env["LOCKCOST_PASSWORD_FILE"]) as file:
+            password = file.read().rstrip("\r\n")
+        return (env["LOCKCOST_USERNAME"], password) if "LOCKCOST_USERNAME" in env else (password,)
+
+
+def tls_options():
+    if "LOCKCOST_TLS" not in env:
+        return {}
+    if name := env.get("LOCKCOST_TLS_SERVER_NAME"):  # redis-py has no option for it, and passes the host
+        wrap = ssl.SSLContext.wrap_socket
+        ssl.SSLContext.wrap_socket = lambda *args, **options: wrap(*args, **{**options, "server_hostname": name})
+    return {
+        "ssl": True, "ssl_cert_reqs": "none" if "LOCKCOST_TLS_SKIP_VERIFY" in env else "required",
+        "ssl_ca_certs": env.get("LOCKCOST_TLS_CA"),
+        "ssl_certfile": env.get("LOCKCOST_TLS_CERT"), "ssl_keyfile": env.get("LOCKCOST_TLS_KEY"),
+    }
+
+
 def connect():
     """Returns the client and the lock's options, from the team's own file if there is one."""
     config = {}
     if "LOCKCOST_CONFIG" in env:
         with open(env["LOCKCOST_CONFIG"]) as file:
             config = json.load(file)
+    tls = tls_options()
     options = {
-        **config.get("client", {}), "db": int(env["LOCKCOST_DB"]),
+        **{name: value for name, value in config.get("client", {}).items() if not name.startswith("ssl")},
+        **tls, "db": int(env["LOCKCOST_DB"]),
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
+    if "LOCKCOST_PASSWORD_FILE" in env:
+        options.update(username=None, password=None, credential_provider=PasswordFile())
     lock = config.get("lock", {"timeout": ttl})
     if "LOCKCOST_FORCE_TTL" in env:
         lock["timeout"] = ttl
@@ -60,7 +87,8 @@ def connect():
         return redis.Redis(**options), lock
     sentinels = [address(at) for at in env["LOCKCOST_SENTINELS"].split(",")]
     credentials = {"username": env.get("LOCKCOST_SENTINEL_USERNAME"), "password": env.get("LOCKCOST_SENTINEL_PASSWORD")}
-    return MappedSentinel(sentinels, sentinel_kwargs=credentials, **options).master_for(env["LOCKCOST_MASTER"]), lock
+    sentinel = MappedSentinel(sentinels, sentinel_kwargs={**credentials, **tls}, **options)
+    return sentinel.master_for(env["LOCKCOST_MASTER"]), lock
 
 
 client, lock_options = connect()

@@ -43,6 +43,7 @@ type Config struct {
 	Unavailable env.Unavailable
 
 	Username, Password                 string // for the data nodes
+	PasswordFile                       string // see env.Redis
 	SentinelUsername, SentinelPassword string // for the Sentinels
 	DB                                 int
 	TLS                                *tls.Config // for all connections; nil disables TLS
@@ -117,8 +118,6 @@ func (n *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) r
 func clientOptions(config Config) *redis.UniversalOptions {
 	options := &redis.UniversalOptions{
 		Addrs:                 []string{config.Primary},
-		Username:              config.Username,
-		Password:              config.Password,
 		SentinelUsername:      config.SentinelUsername,
 		SentinelPassword:      config.SentinelPassword,
 		DB:                    config.DB,
@@ -140,6 +139,8 @@ func clientOptions(config Config) *redis.UniversalOptions {
 			Mode: maintnotifications.ModeDisabled,
 		},
 	}
+	login := env.Redis{Username: config.Username, Password: config.Password, PasswordFile: config.PasswordFile}
+	options.CredentialsProviderContext = login.Credentials
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}

@@ -173,6 +173,8 @@ func DrillInconclusive(d *results.Drill) []string {
 	switch {
 	case d.TriggerNS < 0:
 		return append(reasons, "the drill ended with its baseline")
+	case d.Rejected != "":
+		reasons = append(reasons, "the primary could not be observed after it rejected the credentials")
 	case !d.Observable:
 		reasons = append(reasons, "the endpoint does not report its run_id, which would show a failover")
 	case len(d.Changes) == 0:
