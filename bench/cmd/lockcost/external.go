@@ -18,8 +18,10 @@ import (
 // noLedger is the value of --ledger that measures the locks alone.
 const noLedger = "none"
 
-// redisAddressFlags together locate one replicated Redis.
-var redisAddressFlags = []string{"redis", "sentinel", "replica-addrs", "nat-map"}
+// redisAddressFlags together locate one replicated Redis. Its password must not be sent to
+// another, nor its exemption from verification apply to one.
+var redisAddressFlags = []string{"redis", "sentinel", "replica-addrs", "nat-map",
+	"redis-password-file", "tls-server-name", "tls-skip-verify"}
 
 // externalFlags name servers that the user runs. Each flag can also be set by an
 // environment variable, which keeps passwords out of the process list.
