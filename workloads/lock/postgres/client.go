@@ -54,6 +54,9 @@ var (
 // Open opens one connection for each worker, but at most 128.
 func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, error) {
 	addr := access.Addrs[0]
+	if err := checkSessions(ctx, access, addr); err != nil {
+		return nil, err
+	}
 	config, err := pgxpool.ParseConfig(dsn(addr))
 	if err != nil {
 		return nil, err
@@ -79,6 +82,34 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 		return nil, fmt.Errorf("opening %d connections to PostgreSQL at %s: %w", size, addr, classify(err))
 	}
 	return c, nil
+}
+
+// checkSessions verifies that each connection keeps a server session to itself. Behind a pooler in
+// transaction mode, our locks and settings would pass to other clients, so it must come first.
+func checkSessions(ctx context.Context, access env.Access, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	var conns [2]*pgx.Conn
+	for i := range conns {
+		conn, err := connect(ctx, access, addr)
+		if err != nil {
+			return fmt.Errorf("connecting to PostgreSQL at %s: %w", addr, classify(err))
+		}
+		defer conn.Close(ctx)
+		conns[i] = conn
+	}
+	var pids [2]int
+	for _, i := range []int{0, 0, 1, 1, 0, 1, 1, 0} { // irregular, since a pooler may use its sessions in turn
+		before := pids[i]
+		if err := conns[i].QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pids[i]); err != nil {
+			return fmt.Errorf("PostgreSQL at %s: %w", addr, classify(err))
+		}
+		if pids[0] == pids[1] || before != 0 && before != pids[i] {
+			return lock.Unsupportedf("an advisory lock needs a session of its own, but %s shares them among clients, "+
+				"as PgBouncer does in transaction mode: connect to PostgreSQL itself, or use pool_mode = session", addr)
+		}
+	}
+	return nil
 }
 
 func (c *Client) open(ctx context.Context) (release func(), err error) {

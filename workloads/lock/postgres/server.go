@@ -86,14 +86,19 @@ func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
 	}
 }
 
-// queryRow reads one row over a new connection.
-func queryRow(ctx context.Context, access env.Access, addr, query string, dest ...any) error {
-	config, err := pgx.ParseConfig(dsn(addr))
+// connect opens a connection that prepares no statements, which would stay behind in a pooler.
+func connect(ctx context.Context, access env.Access, addr string) (*pgx.Conn, error) {
+	config, err := pgx.ParseConfig(dsn(addr) + "&default_query_exec_mode=exec")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	setCredentials(config, access, addr)
-	conn, err := pgx.ConnectConfig(ctx, config)
+	return pgx.ConnectConfig(ctx, config)
+}
+
+// queryRow reads one row over a new connection.
+func queryRow(ctx context.Context, access env.Access, addr, query string, dest ...any) error {
+	conn, err := connect(ctx, access, addr)
 	if err != nil {
 		return err
 	}
