@@ -115,9 +115,11 @@ const DriverOverloaded = "driver-overloaded"
 // DrillHistoryName returns DrillPath.History for a path's label.
 func DrillHistoryName(path string) string { return HistoryDir + "/" + safeName(path) + ".jsonl.gz" }
 
-// Unsafe reports whether the path lost a lock, granted one twice, or charged or recorded an order twice.
+// Unsafe reports whether the path lost a lock, granted one twice, charged or recorded an order twice,
+// or had a charge that the ledger lost.
 func (p DrillPath) Unsafe() bool {
-	return p.Events[LostGrant]+p.Events[DoubleGrant]+p.Events[ChargedTwice]+p.Events[RecordedTwice] > 0
+	return slices.ContainsFunc([]Event{LostGrant, DoubleGrant, ChargedTwice, RecordedTwice, LostCharge},
+		func(e Event) bool { return p.Events[e] > 0 })
 }
 
 // Unsafe reports whether any path is unsafe. That holds even if the drill is inconclusive.

@@ -109,6 +109,8 @@ type Environment struct {
 	// Plan.Replicas then counts the replicas of one shard.
 	ClusterShards int      `json:"cluster_shards,omitempty"`
 	Notes         []string `json:"notes,omitempty"` // caveats
+	// Incidents lists the failovers of the ledger, and what has stayed behind on the servers.
+	Incidents []string `json:"incidents,omitempty"`
 }
 
 // Ledger returns the ledger's product name, such as "PostgreSQL", or "" without a ledger.

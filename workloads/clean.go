@@ -126,7 +126,7 @@ func (n *Namespace) purge(ctx context.Context, required, keys []string, force bo
 		return errors.New("its tables are not in this database: set the run's --ledger, or pass its ID to remove the rest")
 	}
 	for _, service := range Services() {
-		if len(n.stack.Services[service.Name].Addrs) > 0 {
+		if len(n.stack.Services[service.Name].Addrs) > 0 && !service.InMemory {
 			err = errors.Join(err, n.removeFrom(ctx, service, nil))
 		}
 	}

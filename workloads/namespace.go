@@ -75,6 +75,27 @@ func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 	return err
 }
 
+// LedgerFailover describes what has happened to the user's ledger since the last call, or returns
+// nil. It must precede an audit, and waits for the ledger even if ctx is canceled.
+func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
+	if n.Tables == nil || n.stack.Owned {
+		return nil
+	}
+	f := n.Tables.Failover(context.WithoutCancel(ctx))
+	at := f.RefusedAt.UTC().Format(time.TimeOnly) + " UTC"
+	if length := f.Refused.Round(time.Millisecond); length > 0 {
+		incidents = append(incidents, fmt.Sprintf("the ledger refused writes for %v, from %s", length, at))
+	} else if !f.RefusedAt.IsZero() {
+		incidents = append(incidents, "the ledger refused a write at "+at)
+	}
+	if f.From != f.To {
+		incidents = append(incidents, fmt.Sprintf("the ledger failed over from %s to %s. Unless the old writer "+
+			"becomes a replica, it keeps the tables %s*: remove them with `lockcost clean %s` and its address as --ledger",
+			f.From, f.To, n.TablePrefix(), n.ID))
+	}
+	return incidents
+}
+
 // Register marks the namespace as in use until Close, so that Clean can tell a running
 // measurement from a killed one. Call it before the first lock. It is idempotent, and a
 // no-op on servers that lockcost started.
@@ -130,14 +151,17 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 		return errors.Join(closeErr, n.Tables.Close())
 	}
 	var err error
+	left := "the keys " + n.KeyPrefix() + "*"
 	if n.Tables != nil {
-		err = n.Tables.Drop(ctx)
+		if err = n.Tables.Drop(ctx); err != nil {
+			left = "the tables " + n.TablePrefix() + "* and " + left
+		}
 	}
 	if n.stopHeartbeat != nil {
 		n.stopHeartbeat()
 		keys := n.redisKeys(locks)
 		for _, service := range append(Services(), RedlockNodes, Redis) {
-			if n.uses(service) {
+			if n.uses(service) && !service.InMemory {
 				err = errors.Join(err, n.removeFrom(ctx, service, keys))
 			}
 		}
@@ -146,7 +170,7 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("cleanup is incomplete; finish it with `lockcost clean %s`: %w", n.ID, err)
+		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s`: %w", left, n.ID, err)
 	}
 	return errors.Join(closeErr, err)
 }

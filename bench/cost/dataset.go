@@ -28,7 +28,9 @@ type dataset struct {
 	tables     *ledger.Tables // nil if no order is charged
 	firstOrder int64
 	orders     int64
-	seeded     int64 // how many of the orders the ledger has
+	seeded     int64    // how many of the orders the ledger has
+	charged    int64    // how many of those in the window had a charge at the last audit
+	paths      []string // that charged them
 }
 
 // hotKeys are the keys that the jobs of a schedule compete for.
@@ -177,6 +179,7 @@ func (d *dataset) audit(ctx context.Context, done int64) (wrong map[results.Anom
 	if err != nil {
 		return nil, err
 	}
+	d.charged = found.Orders
 	wrong = map[results.AnomalyKind]int64{
 		results.DuplicateCharge: found.Duplicated, results.MissingCharge: max(done-found.Orders, 0),
 	}

@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,14 +21,15 @@ import (
 
 // measurement runs the load of one schedule and watches the servers meanwhile.
 type measurement struct {
-	schedule Schedule
-	stack    *env.Stack
-	meter    *usage.Meter
-	primary  *primaryWatch
-	sessions *sessions
-	data     *dataset
-	logs     []intervalLog
-	watch    func(experiment.Interval)
+	schedule  Schedule
+	stack     *env.Stack
+	meter     *usage.Meter
+	primary   *primaryWatch
+	sessions  *sessions
+	namespace *namespace
+	data      *dataset
+	logs      []intervalLog
+	watch     func(experiment.Interval)
 
 	anomalies []results.Anomaly
 }
@@ -128,14 +130,16 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 			subjects = append(subjects, path.Label())
 		}
 	}
-	if subjects == nil {
+	if m.data.paths = subjects; subjects == nil {
 		return
 	}
+	earlier, earlierErr := m.namespace.checkLedger(ctx)
+	m.anomalies = append(m.anomalies, earlier...)
 	wrong, err := m.data.audit(ctx, done)
 	for _, kind := range slices.Sorted(maps.Keys(wrong)) {
 		add(kind, wrong[kind], subjects...)
 	}
-	if err != nil {
+	if err = cmp.Or(err, earlierErr); err != nil {
 		for i := range runs {
 			runs[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)
 		}

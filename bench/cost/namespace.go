@@ -18,6 +18,7 @@ type namespace struct {
 	*workloads.Namespace
 	nextOrder, accounts int64
 	datasets            []*dataset
+	incidents           []string // not yet in the record
 }
 
 // newNamespace creates the tables of a private namespace, or with a sharedID those that no
@@ -79,6 +80,26 @@ func (n *namespace) locks(yield func(string) bool) {
 			}
 		}
 	}
+}
+
+// checkLedger notes a failover of the ledger. It returns the charges of earlier schedules that were
+// lost in it, because a replica may lag by more than one.
+func (n *namespace) checkLedger(ctx context.Context) (lost []results.Anomaly, err error) {
+	incidents := n.LedgerFailover(ctx)
+	n.incidents = append(n.incidents, incidents...)
+	for _, d := range n.datasets {
+		if incidents == nil || d.charged == 0 {
+			continue
+		}
+		wrong, err := d.audit(ctx, d.charged)
+		if err != nil {
+			return lost, err
+		}
+		if count := wrong[results.MissingCharge]; count > 0 {
+			lost = append(lost, results.Anomaly{Kind: results.MissingCharge, Count: count, Paths: d.paths})
+		}
+	}
+	return lost, nil
 }
 
 // remove deletes the keys and tables, even if ctx is canceled.

@@ -34,7 +34,13 @@ func Run(
 	if err != nil {
 		return previous, err
 	}
-	defer func() { err = errors.Join(err, t.Close(ctx)) }()
+	defer func() {
+		err = errors.Join(err, t.Close(ctx))
+		if left := t.TakeIncidents(); left != nil && record.Count() > 0 {
+			record.Environment.Incidents = append(record.Environment.Incidents, left...)
+			err = errors.Join(err, dir.Save(record))
+		}
+	}()
 
 	if record = previous; record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
@@ -48,6 +54,7 @@ func Run(
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
 		record.Anomalies = append(record.Anomalies, t.TakeAnomalies()...)
+		record.Environment.Incidents = append(record.Environment.Incidents, t.TakeIncidents()...)
 		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
 			return fmt.Errorf("saving the results: %w", err)
 		}

@@ -102,7 +102,7 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 	settings := s.settings(c)
 	if settings.Ledger {
 		if settings.DB, err = workloads.OpenLedger(ctx, s.stack, settings,
-			ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
+			ledger.WithRTT(c.RTT(results.LedgerRTT)), s.namespace.Tables.Watch()); err != nil {
 			return nil, err
 		}
 	}

@@ -153,7 +153,11 @@ func (t *Testbed) Close(ctx context.Context) error {
 	if t.shardSchedule != nil {
 		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
 	}
-	err := errors.Join(t.namespace.remove(ctx), t.meter.Close(), t.provider.Close())
+	err := t.namespace.remove(ctx)
+	if err != nil {
+		t.namespace.incidents = append(t.namespace.incidents, err.Error())
+	}
+	err = errors.Join(err, t.meter.Close(), t.provider.Close())
 	t.primary.close()
 	_ = t.logs.Close() // the logs are complete; a busy machine only delays the writer's exit
 	return err
@@ -230,7 +234,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 
 	m := measurement{
 		schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
-		sessions: open, data: data, logs: logs, watch: watch,
+		sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
 	runs, err := m.run(ctx)
 	t.anomalies = append(t.anomalies, m.anomalies...)
@@ -248,6 +252,13 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 func (t *Testbed) TakeAnomalies() []results.Anomaly {
 	found := t.anomalies
 	t.anomalies = nil
+	return found
+}
+
+// TakeIncidents returns the results.Environment.Incidents since the last call, also those of Close.
+func (t *Testbed) TakeIncidents() []string {
+	found := t.namespace.incidents
+	t.namespace.incidents = nil
 	return found
 }
 

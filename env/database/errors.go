@@ -126,12 +126,15 @@ var mysqlErrors = map[uint16]Class{
 	1062: DuplicateKey,       // ER_DUP_ENTRY
 	1130: LoginFailed,        // ER_HOST_NOT_PRIVILEGED
 	1142: Denied,             // ER_TABLEACCESS_DENIED_ERROR
+	1143: Denied,             // ER_COLUMNACCESS_DENIED_ERROR
 	1146: MissingTable,       // ER_NO_SUCH_TABLE
 	1203: TooManyConnections, // ER_TOO_MANY_USER_CONNECTIONS
 	1205: LockTimeout,        // ER_LOCK_WAIT_TIMEOUT
 	1213: Deadlock,           // ER_LOCK_DEADLOCK
 	1226: TooManyConnections, // ER_USER_LIMIT_REACHED
 	1290: ReadOnly,           // ER_OPTION_PREVENTS_STATEMENT
+	1792: ReadOnly,           // ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION
+	1836: ReadOnly,           // ER_READ_ONLY_MODE
 	1927: ConnectionLost,     // ER_CONNECTION_KILLED
 	3159: LoginFailed,        // ER_SECURE_TRANSPORT_REQUIRED
 	3169: ConnectionLost,     // ER_SESSION_WAS_KILLED

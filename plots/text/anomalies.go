@@ -3,6 +3,7 @@ package text
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/results"
 	"lockcost/results/units"
@@ -41,9 +42,17 @@ func Anomalies(all []results.Anomaly) string {
 }
 
 // anomalySection is the first section of a summary. It is empty if all is well.
-func anomalySection(all []results.Anomaly) Section {
+func anomalySection(all []results.Anomaly, e results.Environment) Section {
 	if len(all) == 0 {
-		return Section{}
+		return Section{Lead: incidents(e)}
 	}
-	return Section{Lead: []string{Anomalies(all) + "."}}
+	return Section{Lead: append([]string{Anomalies(all) + "."}, incidents(e)...)}
+}
+
+// incidents returns what happened to the servers, as sentences.
+func incidents(e results.Environment) (sentences []string) {
+	for _, s := range e.Incidents {
+		sentences = append(sentences, strings.ToUpper(s[:1])+strings.ReplaceAll(s[1:], "\n", "; ")+".")
+	}
+	return sentences
 }

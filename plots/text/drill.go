@@ -33,15 +33,17 @@ func DrillSections(d *results.Drill) []Section {
 	if more := len(d.Changes) - maxChanges; more > 0 {
 		verdict.Notes = append(verdict.Notes, fmt.Sprintf("And %d more: see drill.json.", more))
 	}
+	verdict.Notes = append(verdict.Notes, incidents(d.Environment)...)
 	return []Section{verdict, drillTable(d)}
 }
 
 // DrillVerdict returns the result of a drill in a sentence or two.
 func DrillVerdict(d *results.Drill) string {
 	var losing, chargingTwice, recordingTwice []string
-	var atRisk, lost int
+	var atRisk, lost, lostCharges int
 	for _, p := range d.Paths {
 		atRisk += int(p.AtRisk)
+		lostCharges += int(p.Events[results.LostCharge])
 		if n := p.Events[results.LostGrant]; n > 0 {
 			lost += int(n)
 			losing = append(losing, p.Path)
@@ -53,6 +55,9 @@ func DrillVerdict(d *results.Drill) string {
 		}
 	}
 	var findings []string
+	if lostCharges > 0 {
+		findings = append(findings, "the ledger, not Redis, lost "+units.Count(lostCharges, "acknowledged charge"))
+	}
 	if losing != nil {
 		findings = append(findings, List(losing, "and")+" lost "+units.Count(lost, "acknowledged lock"))
 	}

@@ -16,8 +16,8 @@ import (
 // columns.
 func WriteSummary(w io.Writer, r *results.Record) error {
 	var lines []string
-	for _, anomalies := range anomalySection(r.Anomalies).Lead {
-		lines = append(Wrap("", "  ", anomalies), "")
+	for _, lead := range anomalySection(r.Anomalies, r.Environment).Lead {
+		lines = append(append(lines, Wrap("", "  ", lead)...), "")
 	}
 	lines = append(append(lines, Wrap("", "", Headline(r))...), "")
 	if r.Plan.Keys > 0 {

@@ -26,7 +26,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
-	sections := append([]Section{anomalySection(c.Anomalies), header}, LimitTables(c)...)
+	sections := append([]Section{anomalySection(c.Anomalies, c.Environment), header}, LimitTables(c)...)
 	var notes []string
 	for _, problem := range analysis.SweepProblems(c) {
 		notes = append(notes, problem+".")

@@ -77,11 +77,12 @@ func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Pa
 	return path, nil
 }
 
-// environment returns the environment of the first driver, with the notes of all.
+// environment returns the environment of the first driver, with the notes and incidents of all.
 func (s Shards) environment() results.Environment {
 	e := s[0].Environment
-	e.Notes = nil
+	e.Notes, e.Incidents = nil, nil
 	for _, r := range s {
+		e.Incidents = append(e.Incidents, r.Environment.Incidents...)
 		for _, note := range r.Environment.Notes {
 			if !slices.Contains(e.Notes, note) {
 				e.Notes = append(e.Notes, note)

@@ -5,18 +5,27 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"lockcost/env/timer"
 )
 
-// dial opens a connection that counts the DB's requests and adds its RTT to them.
-func (d *DB) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	raw, err := d.dialer.DialContext(ctx, network, addr)
+// dialer opens connections that count their requests and add an RTT to them.
+type dialer struct {
+	net.Dialer
+	rtt      time.Duration
+	quit     string // see dialect
+	requests atomic.Int64
+}
+
+func (d *dialer) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	raw, err := d.DialContext(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{socket: raw.(socket), db: d}
+	c := &conn{socket: raw.(socket), dialer: d}
 	if d.rtt > 0 {
 		c.clock = timer.NewClock()
 		if c.timer, err = timer.New(c.clock); err != nil {
@@ -37,9 +46,9 @@ type socket interface {
 // that equals half an RTT each way. Unlike a proxy, it takes no CPU from the servers.
 type conn struct {
 	socket
-	db    *DB
-	clock *timer.Clock
-	timer timer.Timer // nil without an RTT
+	dialer *dialer
+	clock  *timer.Clock
+	timer  timer.Timer // nil without an RTT
 
 	// mu keeps Close, which the driver calls on cancellation, from closing the timer during a
 	// wait.
@@ -48,9 +57,9 @@ type conn struct {
 }
 
 func (c *conn) Write(p []byte) (int, error) {
-	c.db.requests.Add(1)
+	c.dialer.requests.Add(1)
 	// A pool closes its connections one by one, so delaying the quit message would add up.
-	if c.timer != nil && string(p) != c.db.dialect.quit {
+	if c.timer != nil && string(p) != c.dialer.quit {
 		if err := c.wait(); err != nil {
 			return 0, err
 		}
@@ -64,7 +73,7 @@ func (c *conn) wait() error {
 	if c.closed {
 		return net.ErrClosed
 	}
-	return c.timer.Wait(c.clock.Now() + c.db.rtt)
+	return c.timer.Wait(c.clock.Now() + c.dialer.rtt)
 }
 
 func (c *conn) Close() error {
@@ -77,6 +86,3 @@ func (c *conn) Close() error {
 	c.closed = true
 	return errors.Join(c.timer.Close(), c.socket.Close())
 }
-
-// RoundTrips returns how many requests were sent so far, including handshakes.
-func (d *DB) RoundTrips() int64 { return d.requests.Load() }

@@ -6,9 +6,7 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
-	"net"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"lockcost/env/database"
@@ -20,19 +18,17 @@ import (
 // safe for concurrent use.
 type DB struct {
 	schema
-	pool *sql.DB
-	sem  *pool.Semaphore
-
-	dialer   net.Dialer
-	rtt      time.Duration
-	requests atomic.Int64
+	pool   *sql.DB
+	sem    *pool.Semaphore
+	dialer dialer
+	writer *writerWatch
 }
 
 // Option changes how Open connects.
 type Option func(*DB)
 
 // WithRTT adds rtt to every round trip to the ledger.
-func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.rtt = rtt } }
+func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.dialer.rtt = rtt } }
 
 // Open returns a pool of at most size connections, for the tables that CreateTables
 // created under prefix. It verifies the credentials, the tables and the server's
@@ -45,11 +41,11 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{schema: s, sem: pool.NewSemaphore(size)}
+	d := &DB{schema: s, sem: pool.NewSemaphore(size), dialer: dialer{quit: s.dialect.quit}, writer: new(writerWatch)}
 	for _, option := range options {
 		option(d)
 	}
-	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Dial: d.dial}); err != nil {
+	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Dial: d.dialer.dial}); err != nil {
 		return nil, err
 	}
 	d.pool.SetMaxOpenConns(size)
@@ -116,6 +112,9 @@ func (d *DB) PoolWait() time.Duration { return d.sem.Waited() }
 // PoolSize returns the number of connections.
 func (d *DB) PoolSize() int { return d.sem.Size() }
 
+// RoundTrips returns how many requests were sent so far, including handshakes.
+func (d *DB) RoundTrips() int64 { return d.dialer.requests.Load() }
+
 // withSlot waits until a connection is free and runs f.
 func (d *DB) withSlot(ctx context.Context, f func() error) error {
 	if err := d.sem.Acquire(ctx); err != nil {
@@ -138,16 +137,36 @@ func (d *DB) retryIdempotent(ctx context.Context, f func(*sql.Conn) error) error
 // the connection is closed, unless the server reported an error in the
 // statement.
 func (d *DB) withConn(ctx context.Context, f func(*sql.Conn) error) error {
-	c, err := d.pool.Conn(ctx)
+	c, err := d.checkOut(ctx)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	err = f(c)
+	defer d.checkIn(c, err)
 	if err != nil && (database.Classify(err) == "" || isConnLost(err)) && !isRejection(err) {
 		discard(c)
 	}
 	return err
+}
+
+// checkOut takes a connection from the pool, or opens one.
+func (d *DB) checkOut(ctx context.Context) (*sql.Conn, error) {
+	c, err := d.pool.Conn(ctx)
+	if isConnLost(err) {
+		d.writer.refused()
+	}
+	return c, err
+}
+
+// checkIn returns c to the pool after its last statement ended with err. If the server has become
+// read-only, it closes c and the idle connections, so that new ones can reach the new writer.
+func (d *DB) checkIn(c *sql.Conn, err error) {
+	if isReadOnly(err) {
+		d.writer.refused()
+		discard(c)
+		dropIdle(d.pool)
+	}
+	_ = c.Close()
 }
 
 // exec and queryRow run a statement with ? placeholders.

@@ -11,6 +11,7 @@ import (
 
 func isDeadlock(err error) bool     { return database.Classify(err) == database.Deadlock }
 func isConnLost(err error) bool     { return database.Classify(err) == database.ConnectionLost }
+func isReadOnly(err error) bool     { return database.Classify(err) == database.ReadOnly }
 func isDuplicateKey(err error) bool { return database.Classify(err) == database.DuplicateKey }
 
 // Kind returns a stable label under which to count err, or "" for nil.

@@ -45,7 +45,7 @@ func (g txGuard) Read(ctx context.Context, order int64, _ uint64) (Order, error)
 
 // open reads o and, if it is unpaid, leaves the transaction open in o.tx.
 func (g txGuard) open(ctx context.Context, o *Order) error {
-	conn, err := g.db.pool.Conn(ctx)
+	conn, err := g.db.checkOut(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (g txGuard) open(ctx context.Context, o *Order) error {
 		if began || err != nil {
 			rollback(ctx, conn)
 		}
-		_ = conn.Close()
+		g.db.checkIn(conn, err)
 		return err
 	}
 	o.tx = &openTx{conn, context.AfterFunc(ctx, func() {
@@ -92,7 +92,7 @@ func (g txGuard) Charge(ctx context.Context, o Order, token uint64) (Outcome, er
 	rest := whole
 	rest.marker = false
 	err := g.db.recoverCommit(ctx, rest, g.db.writeAndCommit(ctx, o.tx.conn, rest))
-	_ = o.tx.conn.Close()
+	g.db.checkIn(o.tx.conn, err)
 	g.db.sem.Release()
 	switch {
 	case err == nil:

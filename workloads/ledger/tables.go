@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -17,11 +18,12 @@ type Tables struct {
 	schema
 	pool   *sql.DB
 	shared bool // other drivers use the same tables
+	writer writerWatch
 }
 
-// CreateTables creates the tables and verifies the privileges to read, write and drop
-// them. On failure it drops those it created. Existing tables are an error and are left
-// unchanged.
+// CreateTables creates the tables, and verifies the privileges to read, write and drop them,
+// and that a write can be read back. On failure it drops those it created. Existing tables are
+// an error and are left unchanged.
 func CreateTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, false)
 }
@@ -83,7 +85,7 @@ func (t *Tables) create(ctx context.Context) (err error) {
 			return
 		}
 		if dropErr := t.drop(context.WithoutCancel(ctx), created); dropErr != nil {
-			err = fmt.Errorf("%w; cleaning up: %w", err, dropErr)
+			err = fmt.Errorf("%w; drop the tables %s yourself: %w", err, strings.Join(created, ", "), dropErr)
 		}
 	}()
 	for i, statement := range t.tables.create() {
@@ -99,16 +101,72 @@ func (t *Tables) create(ctx context.Context) (err error) {
 		}
 		created = append(created, t.tables.all()[i])
 	}
-	for _, statement := range []string{ // privilege checks that match no row
-		"SELECT 1 FROM " + t.tables.orders + " WHERE id = -1",
-		"INSERT INTO " + t.tables.orders + " (id) SELECT id FROM " + t.tables.orders + " WHERE id = -1",
-		"UPDATE " + t.tables.orders + " SET paid = 1 WHERE id = -1",
-	} {
-		if err := t.exec(ctx, statement); err != nil {
-			return err
+	writer, err := t.findWriter(ctx)
+	if t.writer.take(writer); err != nil || t.shared {
+		return err
+	}
+	return t.checkReadBack(ctx)
+}
+
+// errStaleRead means that the ledger's address does not behave like one server.
+var errStaleRead = errors.New("a committed write could not be read back, so a job could find a paid order unpaid: " +
+	"reads go to a replica that lags, or to another server. Connect to the primary, " +
+	"or turn off read/write splitting (pgpool: load_balance_mode = off)")
+
+// checkReadBack verifies that a write is visible at once on other connections, as the next holder
+// of a lock requires. It tries many, because a proxy may choose a server for each.
+func (t *Tables) checkReadBack(ctx context.Context) error {
+	const connections = 20
+	readers, err := t.address.Open(database.Options{Timeout: ioTimeout})
+	if err != nil {
+		return err
+	}
+	defer readers.Close()
+	readers.SetMaxOpenConns(1)
+	err = t.exec(ctx, "INSERT INTO "+t.tables.accounts+" (id) VALUES (0)") // no job uses this account
+	for want, got := 1, 0; err == nil && want <= connections; want++ {
+		dropIdle(readers)
+		err = cmp.Or(
+			readers.PingContext(ctx), // log in first, or the replica could catch up meanwhile
+			t.exec(ctx, fmt.Sprintf("UPDATE %s SET fence = %d WHERE id = 0", t.tables.accounts, want)),
+			readers.QueryRowContext(ctx, "SELECT fence FROM "+t.tables.accounts+" WHERE id = 0").Scan(&got))
+		if err == nil && got != want || errors.Is(err, sql.ErrNoRows) || database.Classify(err) == database.MissingTable {
+			return errStaleRead
 		}
 	}
-	return nil
+	return err
+}
+
+// findWriter returns the name of the server that takes the writes. It asks after a write in the
+// same transaction, which no proxy sends to a replica.
+func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
+	tx, err := t.pool.BeginTx(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = tx.Rollback() }()
+	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
+		return "", err
+	}
+	err = tx.QueryRowContext(ctx, "SELECT "+t.dialect.serverName).Scan(&name)
+	return name, err
+}
+
+// Watch returns the option that makes Failover include the writes that a DB was refused.
+func (t *Tables) Watch() Option { return func(d *DB) { d.writer = &t.writer } }
+
+// Failover reconnects, waits for a ledger that is failing over, and returns what has happened since
+// the last call. Call it before an audit: the old writer still has the charges that the new one lacks.
+func (t *Tables) Failover(ctx context.Context) Failover {
+	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
+	defer cancel()
+	dropIdle(t.pool)
+	var writer string
+	_ = t.writer.await(ctx, t.pool, func() (err error) { // the next statement reports a ledger that stays down
+		writer, err = t.findWriter(ctx)
+		return err
+	})
+	return t.writer.take(writer)
 }
 
 func (t *Tables) exec(ctx context.Context, statement string) error {
@@ -143,7 +201,11 @@ func (t *Tables) insertAll(ctx context.Context, insert, table string, first int6
 	}
 	for n > 0 {
 		batch := min(n, seedRows*seedBatch)
-		if err := t.insertBatch(ctx, insert, table, first, batch); err != nil {
+		statement := insert
+		if err := t.writer.await(ctx, t.pool, func() error {
+			defer func() { statement = t.dialect.insertIgnore }() // a failed attempt may have committed
+			return t.insertBatch(ctx, statement, table, first, batch)
+		}); err != nil {
 			return fmt.Errorf("seeding %s %d to %d: %w", table, first, first+int64(batch)-1, t.address.Explain(err))
 		}
 		first, n = first+int64(batch), n-batch
@@ -235,9 +297,10 @@ func (t *Tables) Close() error {
 	return t.pool.Close()
 }
 
-// Drop drops the tables and closes the connection. It can be retried after an error.
+// Drop drops the tables and closes the connection. It waits for a ledger that is failing over,
+// and can be retried after an error.
 func (t *Tables) Drop(ctx context.Context) error {
-	if err := t.drop(ctx, t.tables.all()); err != nil {
+	if err := t.writer.await(ctx, t.pool, func() error { return t.drop(ctx, t.tables.all()) }); err != nil {
 		return t.address.Explain(err)
 	}
 	return t.pool.Close()

@@ -37,8 +37,8 @@ func newDrill() *cobra.Command {
 that are lost. It takes a baseline, runs --trigger once, and ends when the service is healthy again.
 All paths go through the same failover. lockcost itself only writes and deletes its own keys.
 
-Exit status: 0 no lock was lost; 4 a lock was lost or granted twice; 3 inconclusive, for example
-because no failover was observed; 1 the baseline or the trigger failed.`,
+Exit status: 0 no lock was lost; 4 a lock or a charge was lost or duplicated; 3 inconclusive, for
+example because no failover was observed; 1 the baseline or the trigger failed.`,
 		Example: `  lockcost drill --redis rediss://staging:6379 \
     --trigger 'aws elasticache test-failover --replication-group-id staging --node-group-id 0001'
 

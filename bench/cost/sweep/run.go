@@ -33,7 +33,13 @@ func Sweep(
 	if err != nil {
 		return previous, err
 	}
-	defer func() { err = errors.Join(err, t.Close(ctx)) }()
+	defer func() {
+		err = errors.Join(err, t.Close(ctx))
+		if left := t.TakeIncidents(); left != nil {
+			record.Environment.Incidents = append(record.Environment.Incidents, left...)
+			err = errors.Join(err, dir.Save(record))
+		}
+	}()
 
 	record = &results.Capacity{
 		Schema: results.CapacitySchema, StartedAt: time.Now().UTC(), Interrupted: true,
@@ -76,6 +82,7 @@ type sweep struct {
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
 	s.record.Anomalies = append(s.record.Anomalies, s.testbed.TakeAnomalies()...)
+	s.record.Environment.Incidents = append(s.record.Environment.Incidents, s.testbed.TakeIncidents()...)
 	analysis.SummarizeSweep(s.record)
 	if err := s.dir.Save(s.record); err != nil {
 		return fmt.Errorf("saving the results: %w", err)

@@ -59,12 +59,15 @@ func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[result
 		plan: plan, output: output, stack: stack, namespace: workloads.NewNamespace(stack, "", plan.Paths),
 		record: &results.Drill{Schema: results.DrillSchema, TriggerNS: -1},
 	}
-	defer d.cleanUp(ctx)
 	if err := d.prepare(ctx, dir); err != nil {
-		return nil, err
+		return nil, errors.Join(err, d.cleanUp(ctx))
 	}
-	err := d.run(ctx)
-	return d.record, errors.Join(err, d.finish(ctx, dir))
+	err := errors.Join(d.run(ctx), d.finish(ctx, dir))
+	if left := d.cleanUp(ctx); left != nil { // no error, because it does not change the result
+		d.record.Environment.Incidents = append(d.record.Environment.Incidents, left.Error())
+		err = errors.Join(err, dir.Save(d.record))
+	}
+	return d.record, err
 }
 
 // run runs the load and the observer around the script.
@@ -136,6 +139,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 	// Save before the audit too: it may wait for a dead server until the user gives up.
 	err = errors.Join(err, dir.Save(r))
 
+	r.Environment.Incidents = d.namespace.LedgerFailover(ctx)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	var audits errgroup.Group
@@ -164,9 +168,10 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	if err = errors.Join(err, providerErr); !d.plan.Ledger {
 		return err
 	}
-	charges, ledgerErr := d.namespace.Tables.Audit(ctx, p.firstOrder, int(p.orders))
+	charges, ledgerErr := d.namespace.Tables.Charges(ctx, p.firstOrder, p.orders)
 	if ledgerErr == nil {
-		events[results.RecordedTwice] = charges.Duplicated
+		events[results.RecordedTwice] = history.Duplicates(charges)
+		events[results.LostCharge] = p.tally.LostCharges(charges)
 	}
 	return errors.Join(err, ledgerErr)
 }

@@ -72,7 +72,7 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	}
 	settings := d.settings
 	settings.Workers = ledgerConnections
-	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings)
+	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings, d.namespace.Tables.Watch())
 	return err
 }
 
@@ -125,9 +125,8 @@ func (d *drill) connect(ctx context.Context) (err error) {
 	return nil
 }
 
-// cleanUp disconnects, and removes the drill's keys and tables. A failure is only a warning,
-// because it does not change the result.
-func (d *drill) cleanUp(ctx context.Context) {
+// cleanUp disconnects, and removes the drill's keys and tables.
+func (d *drill) cleanUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	errs := []error{d.payments.Close()}
@@ -140,7 +139,5 @@ func (d *drill) cleanUp(ctx context.Context) {
 	if d.settings.DB != nil {
 		errs = append(errs, d.settings.DB.Close())
 	}
-	if err := errors.Join(append(errs, d.namespace.Close(ctx, lockNames(d.paths...)))...); err != nil {
-		d.warnf("%v", err)
-	}
+	return errors.Join(append(errs, d.namespace.Close(ctx, lockNames(d.paths...)))...)
 }

@@ -25,6 +25,7 @@ type Tally struct {
 	errors       map[string]int64
 	minTTLNS     int64
 	samples      []sample
+	charged      []int64 // the order of each acknowledged charge
 }
 
 // sample has the times of a holder. It contains no pointers, so that the garbage collector
@@ -48,6 +49,11 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 	for kind, n := range history.Errors(contest) {
 		t.errors[kind] += n
 	}
+	for _, op := range contest {
+		if op.Charge != nil && op.Charge.Result == history.Charged {
+			t.charged = append(t.charged, op.Order)
+		}
+	}
 	if !s.granted {
 		t.Failed++
 		if holder.Answered() { // the key is new, so any other answer is a failure too
@@ -68,6 +74,17 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 		t.unverified++
 	}
 	t.samples = append(t.samples, s)
+}
+
+// LostCharges counts the acknowledged charges that the ledger lacks. It uses up charges, which has
+// the number of charges in the ledger by order.
+func (t *Tally) LostCharges(charges map[int64]int64) (lost int64) {
+	for _, order := range t.charged {
+		if charges[order]--; charges[order] < 0 {
+			lost++
+		}
+	}
+	return lost
 }
 
 // BaselineError returns an error unless the contests so far were healthy enough to be
@@ -98,7 +115,7 @@ func DrillHeader(d *results.Drill, path string) history.Header {
 }
 
 // Result returns the path's result, without the events that only the servers know:
-// orders that were charged or recorded twice, and orphaned locks.
+// orders that were charged or recorded twice, lost charges, and orphaned locks.
 func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 	p := results.DrillPath{
 		Path: path, Requests: t.Granted + t.Failed, Granted: t.Granted, Unverified: t.unverified,

@@ -1,0 +1,73 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"sync"
+	"time"
+)
+
+// Failover is what has happened to the ledger's writer, the server that takes the writes.
+type Failover struct {
+	From, To  string        // as the servers name themselves; equal if the writer is the same
+	RefusedAt time.Time     // when it first refused a write or a connection; zero if it never did
+	Refused   time.Duration // for how long
+}
+
+// writerWatch gathers the evidence of a Failover. It is safe for concurrent use.
+type writerWatch struct {
+	mu   sync.Mutex
+	seen Failover
+	last time.Time // of a refusal
+}
+
+// refused notes that the ledger is read-only or unreachable.
+func (w *writerWatch) refused() {
+	const maxGap = 6 * time.Second // longer than a dial takes to time out
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if gap := now.Sub(w.last); gap < maxGap {
+		w.seen.Refused += gap
+	}
+	w.seen.RefusedAt, w.last = cmp.Or(w.seen.RefusedAt, now), now
+}
+
+// take returns the evidence since the last call, given the current writer, or "" if it is unknown.
+func (w *writerWatch) take(writer string) Failover {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f := w.seen
+	f.To = cmp.Or(writer, f.From)
+	w.seen, w.last = Failover{From: f.To}, time.Time{}
+	return f
+}
+
+// dropIdle closes the idle connections of a pool. They stay with the old writer when its
+// address moves to a new one.
+func dropIdle(pool *sql.DB) {
+	pool.SetMaxIdleConns(0)
+	pool.SetMaxIdleConns(pool.Stats().MaxOpenConnections)
+}
+
+// failoverTimeout is how long to wait for a ledger that has stopped taking writes.
+const failoverTimeout = 15 * time.Second
+
+// await runs f, which must be idempotent. While the ledger is read-only or unreachable, it
+// repeats f on new connections, until failoverTimeout.
+func (w *writerWatch) await(ctx context.Context, pool *sql.DB, f func() error) error {
+	const pause = 100 * time.Millisecond
+	for deadline, again := time.Now().Add(failoverTimeout), false; ; again = true {
+		err := f()
+		if !isReadOnly(err) && !isConnLost(err) {
+			return err
+		}
+		if dropIdle(pool); again || isReadOnly(err) { // one broken connection is no outage
+			w.refused()
+		}
+		if time.Sleep(pause); ctx.Err() != nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+}
