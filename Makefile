@@ -116,7 +116,8 @@ test: core-deps ## the short tests, on real Redis and MariaDB (5 min)
 test-deps: versions
 	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
-		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy
+		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
+		pgbouncer=pgbouncer pgpool=pgpool2
 
 RACE = $(addprefix lockcost/,bench/cost bench/safety/failover bench/load bench/cost/internal/logwriter env/proxy \
 	workloads/clients workloads/ledger workloads/lock/internal/session workloads/lock/redis workloads/pool)

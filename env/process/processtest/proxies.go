@@ -34,7 +34,7 @@ func HAProxy(t testing.TB, backends ...string) (addr string) {
 	for i, backend := range backends {
 		config += fmt.Sprintf("  server redis-%d %s\n", i+1, backend)
 	}
-	addr = serve(t, findProxy(t, "haproxy"), config, "-db", "-f", configFile)
+	addr = Serve(t, "haproxy", "haproxy", config, "-db", "-f", configFile)
 	// Every backend counts as up until its first check.
 	envtest.Eventually(t, "HAProxy routes only to the primary", func() error {
 		for range backends {
@@ -61,7 +61,7 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	for _, backend := range backends {
 		config += "    - " + backend + ":1\n"
 	}
-	addr = serve(t, findProxy(t, "nutcracker"), config, "-a", "127.0.0.1", "-s", freePort(t), "-c", configFile)
+	addr = Serve(t, "nutcracker", "nutcracker", config, "-a", "127.0.0.1", "-s", freePort(t), "-c", configFile)
 	envtest.Eventually(t, "twemproxy answers", func() error {
 		_, err := env.Probe(t.Context(), env.Redis{Primary: addr})
 		return err
@@ -69,10 +69,12 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	return addr
 }
 
-func findProxy(t testing.TB, program string) string {
+// Serve runs a program from the Debian package pkg until the test ends, and returns its address.
+// It finds config, in which Port is replaced, in the file server.conf. The test becomes a long test.
+func Serve(t testing.TB, program, pkg, config string, args ...string) (addr string) {
 	t.Helper()
 	envtest.Long(t)
-	path, err := env.FindProgram(program, program)
+	path, err := env.FindProgram(program, pkg)
 	SkipIfMissing(t, err)
-	return path
+	return serve(t, path, config, args...)
 }

@@ -1,0 +1,444 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"lockcost/env"
+	"lockcost/env/database"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads/lock/postgres"
+)
+
+// ledgerPair is a ledger with an asynchronous replica. Its fields are data source names.
+type ledgerPair struct {
+	primary, replica string // for an administrator
+	user             string // of the primary, for lockcost
+	// The statements that make the primary read-only, stop the replication, and promote the replica.
+	demote, disconnect, promote []string
+	catchUp                     func()
+}
+
+func forEachLedger(t *testing.T, test func(*testing.T, ledgerPair)) {
+	envtest.Long(t)
+	t.Run("mysql", func(t *testing.T) { test(t, mysqlPair(t)) })
+	t.Run("postgres", func(t *testing.T) { test(t, postgresPair(t)) })
+}
+
+func mysqlPair(t *testing.T) ledgerPair {
+	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerReplica: true, RelaxedLedger: true})
+	p := ledgerPair{
+		primary: s.Ledger, replica: s.LedgerReplica.DSN,
+		user:   "mysql://app:secret@" + addrOf(t, s.Ledger) + "/lockcost", // read_only exempts an administrator
+		demote: []string{"SET GLOBAL read_only = 1"}, disconnect: []string{"STOP REPLICA IO_THREAD"},
+		promote: []string{"STOP REPLICA"},
+		catchUp: func() {
+			if err := s.LedgerReplica.CatchUp(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		},
+	}
+	execSQL(t, p.primary, "CREATE USER app IDENTIFIED BY 'secret'",
+		"GRANT SELECT, INSERT, UPDATE, CREATE, DROP ON lockcost.* TO app")
+	p.catchUp()
+	return p
+}
+
+// startPostgres starts a server that asks for no password, and returns its data source name.
+func startPostgres(t *testing.T) string {
+	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: postgres.Servers, RelaxedLedger: true})
+	execSQL(t, s.Ledger, "COPY (VALUES ('host all all 127.0.0.1/32 trust'), ('host replication all 127.0.0.1/32 trust')) "+
+		"TO '"+querySQL(t, s.Ledger, "SHOW hba_file")+"'", "SELECT pg_reload_conf()")
+	dsn := "postgres://lockcost@" + addrOf(t, s.Ledger) + "/postgres?sslmode=disable"
+	envtest.Eventually(t, "login without a password", func() error { return env.ExecLedger(t.Context(), dsn) })
+	return dsn
+}
+
+// standbyScript takes the directory of the programs, the data directory, and the primary's port.
+const standbyScript = `set -e
+[ "$(id -u)" != 0 ] || as="setpriv --reuid=65534 --regid=65534 --clear-groups"
+cd /
+$as "$1/pg_basebackup" -D "$2" -h 127.0.0.1 -p "$3" -U lockcost -R -c fast --no-sync
+echo 'host all all 127.0.0.1/32 trust' >"$2/pg_hba.conf"
+exec $as "$1/postgres" -D "$2" -h 127.0.0.1 -p {port} -k '' -c max_connections=2000 -c fsync=off
+`
+
+func postgresPair(t *testing.T) ledgerPair {
+	primary := startPostgres(t)
+	bin := filepath.Dir(must(filepath.EvalSymlinks(must(postgres.Servers.Program())(t)))(t))
+	data := filepath.Join(sharedDir(t), "data")
+	addr := processtest.Serve(t, "sh", "dash", standbyScript, "server.conf", bin, data, portOf(t, primary))
+	t.Cleanup(func() { // a SIGKILL would leave its shared memory behind
+		first, _, _ := strings.Cut(string(must(os.ReadFile(data+"/postmaster.pid"))(t)), "\n")
+		pid := must(strconv.Atoi(first))(t)
+		_ = syscall.Kill(pid, syscall.SIGQUIT)
+		envtest.Eventually(t, "the standby exits", func() error { return envtest.CheckExited(pid) })
+	})
+	p := ledgerPair{
+		primary: primary, user: primary, replica: withAddr(t, primary, addr),
+		demote:     []string{"ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()"},
+		disconnect: []string{"ALTER SYSTEM SET primary_conninfo = ''", "SELECT pg_reload_conf()"},
+		promote:    []string{"SELECT pg_promote()"},
+	}
+	envtest.Eventually(t, "the standby answers", func() error { return env.ExecLedger(t.Context(), p.replica) })
+	p.catchUp = func() {
+		// A synchronous commit flushes the earlier ones, and only then are they replicated.
+		execSQL(t, primary, "SET synchronous_commit = on", "BEGIN READ WRITE",
+			"SELECT pg_logical_emit_message(true, 'flush', '')", "COMMIT")
+		lsn := querySQL(t, primary, "SELECT pg_current_wal_flush_lsn()")
+		awaitSQL(t, p.replica, "SELECT pg_last_wal_replay_lsn() >= '"+lsn+"'")
+	}
+	return p
+}
+
+// sharedDir returns a directory with a short name, in which a server can write as another user.
+func sharedDir(t *testing.T) string {
+	dir := must(os.MkdirTemp("", "ledger"))(t) // t.TempDir is private to its user
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	if err := os.Chmod(dir, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func addrOf(t *testing.T, dsn string) string { return must(database.Parse(dsn))(t).Addr }
+
+func portOf(t *testing.T, dsn string) string { return strings.TrimPrefix(addrOf(t, dsn), "127.0.0.1:") }
+
+func withAddr(t *testing.T, dsn, addr string) string {
+	u := must(url.Parse(dsn))(t)
+	u.Host = addr
+	return u.String()
+}
+
+func execSQL(t *testing.T, dsn string, statements ...string) {
+	t.Helper()
+	if err := env.ExecLedger(t.Context(), dsn, statements...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func trySQL(ctx context.Context, dsn, query string) (value string, err error) {
+	db, err := env.OpenLedger(dsn)
+	if err != nil {
+		return "", err
+	}
+	defer db.Close()
+	err = db.QueryRowContext(ctx, query).Scan(&value)
+	return value, err
+}
+
+func querySQL(t *testing.T, dsn, query string) string {
+	t.Helper()
+	return must(trySQL(t.Context(), dsn, query))(t)
+}
+
+// awaitSQL waits until a query returns true.
+func awaitSQL(t *testing.T, dsn, query string) {
+	t.Helper()
+	envtest.Eventually(t, query, func() error {
+		if value, err := trySQL(t.Context(), dsn, query); value != "true" && value != "1" {
+			return cmp.Or(err, errors.New("false"))
+		}
+		return nil
+	})
+}
+
+const ourTables = " FROM information_schema.tables WHERE table_name LIKE 'lockcost%'"
+
+func checkNoTables(t *testing.T, dsn string) {
+	t.Helper()
+	if n := querySQL(t, dsn, "SELECT COUNT(*)"+ourTables); n != "0" {
+		t.Errorf("%s has %s tables, want none", addrOf(t, dsn), n)
+	}
+}
+
+// awaitCharges waits until the primary has recorded n more charges.
+func (p ledgerPair) awaitCharges(t *testing.T, n int) {
+	t.Helper()
+	awaitSQL(t, p.primary, "SELECT COUNT(*) = 6"+ourTables)
+	table := querySQL(t, p.primary, "SELECT MIN(table_name)"+ourTables+" AND table_name LIKE '%charges'")
+	before := querySQL(t, p.primary, "SELECT COUNT(*) FROM "+table)
+	awaitSQL(t, p.primary, fmt.Sprintf("SELECT COUNT(*) >= %s + %d FROM %s", before, n, table))
+}
+
+// endpoint returns the data source name of an HAProxy that leads to the primary. After move, new
+// connections go to the replica and old ones stay, as when a DNS name changes.
+func (p ledgerPair) endpoint(t *testing.T) (dsn string, move func()) {
+	socket := filepath.Join(sharedDir(t), "admin")
+	addr := processtest.Serve(t, "haproxy", "haproxy", fmt.Sprintf(`global
+  maxconn 400
+  stats socket %s level admin
+listen ledger
+  bind 127.0.0.1:{port}
+  server old %s
+  server new %s backup
+`, socket, addrOf(t, p.primary), addrOf(t, p.replica)), "-db", "-f", "server.conf")
+	return withAddr(t, p.user, addr), func() {
+		conn := must(net.Dial("unix", socket))(t)
+		defer conn.Close()
+		fmt.Fprintln(conn, "disable server ledger/old")
+		must(conn.Read(make([]byte, 1)))(t)
+	}
+}
+
+// startRun starts a short run. Its function waits for it, checks the exit status and returns the summary.
+func startRun(t *testing.T, args ...string) (wait func(statuses ...int) string) {
+	var status int
+	var stdout, stderr string
+	done := make(chan struct{})
+	args = append([]string{
+		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--workers=16", "--op-timeout=5s",
+		"--ttl=30s", "--warmup=100ms", "--duration=500ms", "--rounds=5",
+	}, args...)
+	go func() {
+		defer close(done)
+		status, stdout, stderr = call(t, args...)
+	}()
+	t.Cleanup(func() {
+		<-done
+		t.Logf("\n%s%s", stderr, stdout)
+	})
+	return func(statuses ...int) string {
+		t.Helper()
+		if <-done; !slices.Contains(statuses, status) {
+			t.Fatalf("exit status = %d, want one of %v", status, statuses)
+		}
+		return stdout
+	}
+}
+
+// checkSays checks that text matches each pattern, wherever its lines were wrapped.
+func checkSays(t *testing.T, text string, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(strings.Join(strings.Fields(text), " ")) {
+			t.Errorf("got %q, want it to match %q", text, pattern)
+		}
+	}
+}
+
+func TestRun_LedgerSwitchover(t *testing.T) {
+	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		redis := processtest.Redis(t)
+		dsn, move := p.endpoint(t)
+		wait := startRun(t, "--redis", redis, "--ledger", dsn)
+		p.awaitCharges(t, 80)
+		execSQL(t, p.primary, p.demote...)
+		time.Sleep(time.Second) // the outage
+		p.catchUp()
+		execSQL(t, p.replica, p.promote...)
+		move()
+		checkSays(t, wait(exitOK, exitInconclusive), `ledger refused writes for [1-9][\d.]*m?s`,
+			`ledger failed over from \S+:`+portOf(t, p.primary)+` to \S+:`+portOf(t, p.replica), "lockcost clean")
+		checkNoTables(t, p.replica)
+		checkNoKeys(t, redis)
+	})
+}
+
+// The replica lags by several schedules, whose audits found all their charges.
+func TestRun_LedgerLosesCharges(t *testing.T) {
+	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		dsn, move := p.endpoint(t)
+		wait := startRun(t, "--redis", processtest.Redis(t), "--ledger", dsn, "--rounds=10")
+		p.awaitCharges(t, 10)
+		p.catchUp()
+		execSQL(t, p.replica, p.disconnect...)
+		p.awaitCharges(t, 350)
+		execSQL(t, p.replica, p.promote...)
+		move() // the old writer stays writable
+		checkSays(t, wait(exitViolation), `WRONG DATA: ([2-9]|1,?\d)\d\d acknowledged charges missing`, "ledger failed over")
+		checkNoTables(t, p.replica)
+	})
+}
+
+func TestDrill_LedgerLosesCharges(t *testing.T) {
+	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		s := processtest.Start(t, env.Spec{Replicas: 1})
+		dsn, move := p.endpoint(t)
+		d := startDrill(t, "--redis", processtest.HAProxy(t, s.Redis.Addrs()...), "--ledger", dsn, "--rate=50")
+		d.awaitReady()
+		p.catchUp()
+		execSQL(t, p.replica, p.disconnect...)
+		p.awaitCharges(t, 50)
+		execSQL(t, p.replica, p.promote...)
+		move()
+		execSQL(t, p.primary, p.demote...)
+		table := querySQL(t, p.primary, "SELECT MIN(table_name)"+ourTables+" AND table_name LIKE '%charges'")
+		before := querySQL(t, p.replica, "SELECT COUNT(*) FROM "+table)
+		awaitSQL(t, p.replica, "SELECT COUNT(*) > "+before+" FROM "+table) // the pool has reconnected
+		redisDo(t, s.Redis.Primary, "failover")
+
+		if lost := d.result(exitViolation).Paths[0].Events[results.LostCharge]; lost < 25 {
+			t.Errorf("got %d lost charges, want about 50", lost)
+		}
+		checkSays(t, d.stdout.String(), `ANOMALIES: the ledger, not Redis, lost \d+ acknowledged charges`,
+			"ledger failed over")
+		checkNoTables(t, p.replica)
+	})
+}
+
+func TestRun_LeftoversInSummary(t *testing.T) {
+	envtest.Long(t)
+	p, redis := mysqlPair(t), processtest.Redis(t)
+	wait := startRun(t, "--redis", redis, "--ledger", p.user, "--rounds=3")
+	p.awaitCharges(t, 10)
+	execSQL(t, p.primary, "REVOKE DROP ON lockcost.* FROM app")
+	summary := wait(exitFailed)
+	checkSays(t, summary, `the tables lockcost_\w{8}_\* and .* remain`)
+	id := regexp.MustCompile("`lockcost\\s+clean\\s+(\\w+)`").FindStringSubmatch(summary)
+	if id == nil {
+		t.Fatal("the summary does not say how to remove them")
+	}
+	callDone(t, "clean", id[1], "--redis", redis, "--ledger", p.primary)
+	checkNoTables(t, p.primary)
+	checkNoKeys(t, redis)
+}
+
+// pgpoolConfig takes a directory, the ports of the primary and the replica, and load_balance_mode.
+const pgpoolConfig = `backend_clustering_mode = 'streaming_replication'
+listen_addresses = '127.0.0.1'
+port = {port}
+pcp_listen_addresses = ''
+pcp_port = {other port}
+socket_dir = '%[1]s'
+unix_socket_directories = '%[1]s'
+pcp_socket_dir = '%[1]s'
+logdir = '%[1]s'
+pid_file_name = '%[1]s/pid'
+pool_passwd = ''
+num_init_children = 16
+sr_check_user = 'lockcost'
+backend_hostname0 = '127.0.0.1'
+backend_port0 = %[2]s
+backend_weight0 = 1
+backend_hostname1 = '127.0.0.1'
+backend_port1 = %[3]s
+backend_weight1 = 3
+load_balance_mode = %[4]s
+`
+
+func startPgpool(t *testing.T, p ledgerPair, balance string) (dsn string) {
+	dir := sharedDir(t)
+	config := fmt.Sprintf(pgpoolConfig, dir, portOf(t, p.primary), portOf(t, p.replica), balance)
+	addr := processtest.Serve(t, "pgpool", "pgpool2", config, "-n", "-f", "server.conf", "-F", os.DevNull)
+	dsn = withAddr(t, p.user, addr)
+	envtest.Eventually(t, "pgpool answers", func() error { return env.ExecLedger(t.Context(), dsn) })
+	t.Cleanup(func() { // a SIGKILL would leave its shared memory behind
+		pid := must(strconv.Atoi(strings.Trim(string(must(os.ReadFile(dir+"/pid"))(t)), "\x00\n")))(t)
+		_ = syscall.Kill(pid, syscall.SIGQUIT)
+		envtest.Eventually(t, "pgpool exits", func() error { return envtest.CheckExited(pid) })
+	})
+	return dsn
+}
+
+func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
+	p, redis := postgresPair(t), processtest.Redis(t)
+	execSQL(t, p.replica, "ALTER SYSTEM SET recovery_min_apply_delay = '500ms'", "SELECT pg_reload_conf()")
+	dsn := startPgpool(t, p, "on")
+	for _, command := range []string{"run", "sweep", "drill"} {
+		status, _, stderr := call(t, command, "--out", t.TempDir(), "--redis", redis, "--ledger", dsn, "--paths=fencing")
+		if status != exitFailed {
+			t.Errorf("%s: exit status = %d, want 1", command, status)
+		}
+		checkSays(t, stderr, "reads go to a replica that lags", "load_balance_mode = off")
+		checkNoTables(t, p.primary)
+		checkNoKeys(t, redis)
+	}
+	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--workers=4",
+		"--rounds=1")(exitOK, exitInconclusive)
+}
+
+func TestLedger_ReadsFromAnotherServer(t *testing.T) {
+	envtest.Long(t)
+	p := mysqlPair(t)
+	execSQL(t, p.replica, p.promote...)
+	config := fmt.Sprintf("global\n maxconn 400\nlisten ledger\n bind 127.0.0.1:{port}\n server a %s\n server b %s\n",
+		addrOf(t, p.primary), addrOf(t, p.replica))
+	dsn := withAddr(t, p.user, processtest.Serve(t, "haproxy", "haproxy", config, "-db", "-f", "server.conf"))
+	_, _, stderr := call(t, "run", "--out", t.TempDir(), "--redis", processtest.Redis(t), "--ledger", dsn)
+	checkSays(t, stderr, "a committed write could not be read back")
+	checkNoTables(t, p.primary)
+	checkNoTables(t, p.replica)
+}
+
+// pgbouncerConfig takes the server's port, and more settings.
+const pgbouncerConfig = `[databases]
+postgres = host=127.0.0.1 port=%s user=lockcost
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = {port}
+unix_socket_dir =
+auth_type = any
+default_pool_size = 24
+%s
+`
+
+func TestRun_PgBouncer(t *testing.T) {
+	server, redis := startPostgres(t), processtest.Redis(t)
+	for name, settings := range map[string]string{
+		"transaction": "pool_mode = transaction",
+		"round robin": "pool_mode = transaction\nserver_round_robin = 1",
+		"session":     "pool_mode = session",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if os.Getuid() == 0 { // PgBouncer refuses to run as root
+				settings += "\nuser = nobody"
+			}
+			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
+				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
+			dsn := withAddr(t, server, addr)
+			args := []string{"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--workers=4"}
+			paths := "--paths=fencing,postgres-advisory"
+			if name != "session" {
+				checkCleanPool(t, dsn) // this also opens all its sessions
+				status, _, stderr := call(t, append([]string{"run", "--out", t.TempDir(), paths}, args...)...)
+				if status != exitFailed || strings.Contains(stderr, "cleanup") {
+					t.Errorf("got exit status %d and %q, want 1 and a complete cleanup", status, stderr)
+				}
+				checkSays(t, stderr, "as PgBouncer does in transaction mode", "pool_mode = session")
+				paths = "--paths=fencing"
+			}
+			startRun(t, append(args, paths, "--rounds=1")...)(exitOK, exitInconclusive)
+			awaitSQL(t, server, "SELECT COUNT(*) = 0 FROM pg_locks WHERE locktype = 'advisory'")
+			checkCleanPool(t, dsn)
+			checkNoTables(t, server)
+			checkNoKeys(t, redis)
+		})
+	}
+}
+
+// checkCleanPool checks that no session of a PgBouncer has a setting or a prepared statement.
+func checkCleanPool(t *testing.T, dsn string) {
+	t.Helper()
+	const sessions = 24
+	// PgBouncer itself sets the two exceptions for each client.
+	const query = `SELECT coalesce(string_agg(name, ' '), '') FROM (SELECT name FROM pg_prepared_statements UNION
+		SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN ('application_name', 'client_encoding')) AS s`
+	db := must(env.OpenLedger(dsn))(t)
+	defer db.Close()
+	db.SetMaxOpenConns(sessions)
+	for range sessions {
+		tx := must(db.BeginTx(t.Context(), nil))(t)
+		defer func() { _ = tx.Rollback() }() // it keeps its session, so that the next one gets another
+		var left string
+		if err := tx.QueryRowContext(t.Context(), query).Scan(&left); err != nil || left != "" {
+			t.Errorf("a session has %q, error %v; want nothing", left, err)
+		}
+	}
+}
