@@ -101,7 +101,7 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 	}()
 	if settings.Ledger {
 		if open.ledger, err = workloads.OpenLedger(ctx, s.stack, settings,
-			ledger.WithRTT(c.RTT(results.LedgerRTT))); err != nil {
+			ledger.WithRTT(c.RTT(results.LedgerRTT)), s.namespace.Tables.Watch()); err != nil {
 			return nil, err
 		}
 	}

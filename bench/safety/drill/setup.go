@@ -78,7 +78,7 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	if err := d.namespace.CreateTables(ctx, false); err != nil {
 		return err
 	}
-	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings)
+	d.settings.DB, err = workloads.OpenLedger(ctx, d.stack, settings, d.namespace.Tables.Watch())
 	return err
 }
 
@@ -137,9 +137,8 @@ func (d *drill) connect(ctx context.Context) (err error) {
 	return nil
 }
 
-// cleanUp disconnects, and removes the drill's keys and tables. A failure is only a warning,
-// because it does not change the result.
-func (d *drill) cleanUp(ctx context.Context) {
+// cleanUp disconnects, and removes the drill's keys and tables.
+func (d *drill) cleanUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	errs := []error{d.payments.Close()}
@@ -152,7 +151,5 @@ func (d *drill) cleanUp(ctx context.Context) {
 	if d.settings.DB != nil {
 		errs = append(errs, d.settings.DB.Close())
 	}
-	if err := errors.Join(append(errs, d.namespace.Close(ctx, lockNames(d.paths...)))...); err != nil {
-		d.warnf("%v", err)
-	}
+	return errors.Join(append(errs, d.namespace.Close(ctx, lockNames(d.paths...)))...)
 }
