@@ -2,6 +2,7 @@ package env
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
@@ -18,15 +19,17 @@ type Budget struct {
 
 // NewBudget takes a third of the free connections, which leaves room even if one PostgreSQL is
 // both the lock service and the ledger. If allowed is not 0, it takes that many instead, but
-// at most four fifths.
+// leaves a fifth, and room for the connections that lockcost has outside its pools.
 func NewBudget(server string, l database.Limit, allowed int) Budget {
+	const unpooled = 4
 	free := l.Max - l.Used
-	if l.Name == "" || allowed > 0 && allowed <= free*4/5 {
+	most := max(free*4/5-unpooled, free/3, 1)
+	if l.Name == "" || allowed > 0 && allowed <= most {
 		return Budget{Connections: allowed, Reason: fmt.Sprintf("--max-connections is %d; raise it", allowed)}
 	}
 	reason := fmt.Sprintf("%s has %s %d, with %d in use; raise that limit", server, l.Name, l.Max, l.Used)
 	if allowed > 0 {
-		return Budget{Connections: max(free*4/5, 1), Reason: reason}
+		return Budget{Connections: most, Reason: reason}
 	}
 	return Budget{Connections: max(free/3, 1),
 		Reason: reason + ", or take more than a third of the rest with --max-connections"}
@@ -41,14 +44,17 @@ func (b Budget) Merge(o Budget) Budget {
 	return o
 }
 
-// Size returns the size of each of several equal pools: want, or what the budget allows. It
-// fails if that is less than need.
+// ErrBudget means that a load needs more connections than its Budget has.
+var ErrBudget = errors.New("too few connections")
+
+// Size returns the size of each of several equal pools: want, or what the budget allows. If
+// that is less than need, it returns an ErrBudget.
 func (b Budget) Size(pools, need, want int) (int, error) {
 	if b.Connections == 0 {
 		return want, nil
 	}
 	if need = pools * min(need, want); need > b.Connections {
-		return 0, fmt.Errorf("the load needs %d connections and may open %d: %s", need, b.Connections, b.Reason)
+		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, b.Reason)
 	}
 	return min(want, b.Connections/pools), nil
 }

@@ -65,7 +65,7 @@ func (r Redis) Credentials(context.Context) (username, password string, err erro
 	}
 	data, err := os.ReadFile(r.PasswordFile)
 	if password = strings.TrimRight(string(data), "\r\n"); err != nil || password == "" {
-		return "", "", fmt.Errorf("--redis-password-file: %w", cmp.Or(err, fmt.Errorf("%s is empty", r.PasswordFile)))
+		return "", "", fmt.Errorf("--redis-password-file: %w", cmp.Or(err, fmt.Errorf("%s is empty or a pipe", r.PasswordFile)))
 	}
 	return r.Username, password, nil
 }

@@ -26,23 +26,26 @@ const (
 // libraryPool is what a lock library may open to one Redis: Redisson's connectionPoolSize.
 const libraryPool = 64
 
-// LockPoolSize returns Settings.LockPool for paths that run at the same time in each of several
-// clients: from need to want, within the budget.
+// LockPoolSize returns Settings.LockPool for paths that each of several clients runs: from need
+// to want, within what the paths with pools of their own leave of the budget.
 func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int, error) {
-	pools := 0
-	for _, p := range paths {
-		own, _ := strconv.Atoi(p.value("pool"))
-		switch {
-		case p.client != nil && p.service == Redis:
-			own = libraryPool
+	redlocks, own := 0, 0
+	for i, p := range paths {
+		switch size, _ := strconv.Atoi(p.value("pool")); {
+		case size > 0:
+			own += size
+		case p.client != nil && p.service == Redis && !slices.ContainsFunc(paths[:i], p.SharesClient):
+			own += libraryPool
 		case p.service == RedlockNodes:
-			pools++
-		}
-		if _, err := budget.Size(clients, own, own); err != nil {
-			return 0, fmt.Errorf("path %s has a pool of its own, so %w", p.Label(), err)
+			redlocks++
 		}
 	}
-	return budget.Size(clients*max(pools, 1), need, min(want, redisPool))
+	pools := max(redlocks, 1)
+	size, err := budget.Size(clients, own+pools*min(need, redisPool), own+pools*min(want, redisPool))
+	if err != nil && own > 0 {
+		err = fmt.Errorf("%w; lock libraries and pool= count with their own pools of %d", err, own)
+	}
+	return (size - own) / pools, err
 }
 
 // sharesRedis reports whether the path can use Settings.Redis.

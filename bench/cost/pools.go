@@ -37,8 +37,15 @@ func (s servers) sizePools(settings *workloads.Settings, c results.Conditions, p
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
 		stall = max(stall, s.plan.WaitTimeout) // so that WAIT times out, and not the pool
 	}
-	settings.LockPool, err = workloads.LockPoolSize(budget, paths, drivers,
+	settings.LockPool, err = workloads.LockPoolSize(budget, s.plan.Paths, drivers,
 		minSpare+s.plan.inFlight(c, 2*busy), spareConnections+s.plan.inFlight(c, 2*busy+stall))
+	for _, service := range workloads.Services() {
+		if service.Limit != nil && s.plan.Uses(service) { // each holder keeps a connection
+			need := minSpare + s.plan.inFlight(c, s.plan.Hold*3/2)
+			_, tooFew := s.stack.Budgets[env.Kind(service.Name)].Size(drivers, need, need)
+			err = errors.Join(err, tooFew)
+		}
+	}
 	if !settings.Ledger {
 		return err
 	}

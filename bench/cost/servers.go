@@ -132,7 +132,8 @@ func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...work
 		if errors.Is(err, pool.ErrLimit) {
 			refusals++
 		}
-		if err == nil || refusals > 1 || time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
+		if err == nil || refusals > 1 || errors.Is(err, env.ErrBudget) ||
+			time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
 			return open, err
 		}
 	}

@@ -64,6 +64,12 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 }
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
+	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
+		c := t.plan.Conditions(network)
+		if err := t.sizePools(new(t.settings(c)), c, t.plan.Paths); err != nil {
+			return err
+		}
+	}
 	if t.plan.callsProvider() {
 		if t.provider, err = provider.Start(ctx, provider.Options{CPUs: t.stack.Pinned}); err != nil {
 			return err

@@ -132,7 +132,7 @@ func (d *DB) withConn(ctx context.Context, f func(*sql.Conn) error) error {
 // checkOut takes a connection from the pool, or opens one.
 func (d *DB) checkOut(ctx context.Context) (*sql.Conn, error) {
 	c, err := d.pool.Conn(ctx)
-	if isConnLost(err) {
+	if deadline, ok := ctx.Deadline(); isConnLost(err) && (!ok || time.Now().Before(deadline)) { // not our timeout
 		d.writer.refused()
 	}
 	return c, err

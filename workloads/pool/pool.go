@@ -125,5 +125,5 @@ func Fill(ctx context.Context, server string, n int, open func(context.Context) 
 	}
 	// The cause is not wrapped: callers would take it for a server that is down.
 	return fmt.Errorf("%s served only %d of %d connections (%s): %w; raise that limit, or try --max-connections %d",
-		server, opened, n, err.Error(), ErrLimit, max(opened/2, 1))
+		server, opened, n, err.Error(), ErrLimit, max(opened/2, min(opened, 4)))
 }

@@ -102,12 +102,12 @@ func TestRun_StaysWithinMaxclients(t *testing.T) {
 func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
 	t.Parallel()
 	addr := processtest.Redis(t, "maxclients 10")
-	refused(t, exitFailed, `needs \d+ connections and may open 3: Redis at \S+ has maxclients 10.*--max-connections`,
+	refused(t, exitFailed, `needs \d+ and may open 3: Redis at \S+ has maxclients 10.*--max-connections`,
 		"--redis", addr)
 	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
 	redisDo(t, addr, "config set maxclients 100")
-	refused(t, exitFailed, `setnx:pool=90 has a pool of its own.*maxclients 100`,
-		"--redis", addr, "--paths", "setnx:pool=90")
+	refused(t, exitFailed, `needs 44 .*maxclients 100.*own pools of 40`,
+		"--redis", addr, "--paths", "setnx:pool=21,setnx:pool=19")
 	checkNoKeys(t, addr)
 }
 

@@ -75,6 +75,8 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 	switch {
 	case adjustable(flag), slices.Equal(stored, now), stored == nil && flag.Value.String() == flag.DefValue:
 		return nil
+	case flag.Name == "max-connections": // a sweep may have stopped for lack of them
+		return nil
 	case sensitive(flag): // not validated yet, so redaction could miss a password
 		return fmt.Errorf("%s has changed: it was %s", origin(flag), was)
 	}
