@@ -126,7 +126,7 @@ var Metrics = []SpanName{SpanAcquire, SpanJob}
 
 // PooledSpans are the spans that Path.Summary has.
 var PooledSpans = []SpanName{
-	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait, SpanRefused,
+	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait,
 	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanIdealWait, SpanColdJob,
 }
 

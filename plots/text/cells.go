@@ -13,31 +13,6 @@ import (
 	"lockcost/results/units"
 )
 
-// Verdict summarizes the verdicts of a path's runs, the worst first: "valid",
-// "invalid" or "1 invalid of 7".
-func Verdict(p results.Path) string {
-	count := map[results.Verdict]int{}
-	for _, run := range p.Runs {
-		count[run.Verdict]++
-	}
-	var parts []string
-	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-		switch n := count[v]; {
-		case n == len(p.Runs) && n > 0:
-			return string(v)
-		case n > 0:
-			parts = append(parts, fmt.Sprintf("%d %s", n, v))
-		}
-	}
-	switch {
-	case len(p.Runs) == 0:
-		return absent
-	case parts == nil:
-		return string(results.Valid)
-	}
-	return fmt.Sprintf("%s of %d", strings.Join(parts, ", "), len(p.Runs))
-}
-
 // Cost formats a difference from the baseline with its 95 % confidence interval, such
 // as "+64 ± 2 µs". With too few rounds there is no interval. The zero Cost is "–".
 func Cost(c results.Cost) string {

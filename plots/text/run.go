@@ -12,35 +12,25 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteDetails writes all tables and notes of a summarized record.
+// WriteDetails writes the tables and notes that follow the summary of a summarized record.
 func WriteDetails(w io.Writer, r *results.Record) error {
 	sections := []Section{runHeader(r)}
 	for _, c := range results.Comparisons(r.Paths) {
 		sections = append(sections,
 			Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
-			latencies(c, "Acquire latency", results.SpanAcquire, results.SpanAcquireIntended),
-			latencies(c, "Job latency", results.SpanJob, results.SpanJobIntended),
-			outcomes(c), work(c))
+			latencies(c, "Acquire latency", results.SpanAcquire), latencies(c, "WAIT alone", results.SpanWait),
+			latencies(c, "Job latency", results.SpanJob), outcomes(c))
 	}
-	return Write(w, append(sections, Section{Title: "Not run", Notes: r.Plan.NotRun},
+	return Write(w, append(sections, work(r), Section{Title: "Not run", Notes: r.Plan.NotRun},
 		Section{Title: "Notes", Notes: notes(r)}))
 }
 
 const timeLayout = "2006-01-02 15:04 UTC"
 
 func runHeader(r *results.Record) Section {
-	plan, job := r.Plan, "acquire and release only"
-	if plan.Effect == results.EffectCharge {
-		job = "charging an order under the lock"
-	}
-	rate := units.Rate(plan.RatePerS) + "/s"
-	if plan.Utilizations != nil {
-		rate = "a rate for each utilization"
-	}
-	lead := []string{fmt.Sprintf("%s: %s, %s (%s arrivals) for %v per path and round, %s%s",
-		r.StartedAt.UTC().Format(timeLayout), job,
-		rate, plan.Arrivals, time.Duration(plan.DurationNS), units.Count(plan.Rounds, "round"),
-		contention(plan))}
+	plan := r.Plan
+	lead := []string{fmt.Sprintf("%s: %s arrivals for %v per path and round",
+		r.StartedAt.UTC().Format(timeLayout), plan.Arrivals, time.Duration(plan.DurationNS))}
 	if drivers := plan.Drivers(); drivers != "" {
 		lead = append(lead, "Sharded: "+drivers)
 	}
@@ -79,7 +69,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 }
 
 // latencies has a row for each path and percentile.
-func latencies(c results.Comparison, title string, span, intended results.SpanName) Section {
+func latencies(c results.Comparison, title string, span results.SpanName) Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
 	for _, p := range c.Paths {
 		name := p.Name()
@@ -88,15 +78,17 @@ func latencies(c results.Comparison, title string, span, intended results.SpanNa
 			if !ok || !p.Measures(span) {
 				continue
 			}
-			pooled, typical := Latency(l), absent
+			pooled, typical, intended := Latency(l), absent, absent
 			if l.Bound() == results.UpperBound {
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)
 			}
-			rows = append(rows, []string{name, at.Title(), pooled, typical, Latency(p.Summary[intended][at]),
-				Cost(p.Cost[span][at])})
+			if span.Intended() != span {
+				intended = Latency(p.Summary[span.Intended()][at])
+			}
+			rows = append(rows, []string{name, at.Title(), pooled, typical, intended, Cost(p.Cost[span][at])})
 			name = ""
 		}
 	}
@@ -104,19 +96,18 @@ func latencies(c results.Comparison, title string, span, intended results.SpanNa
 }
 
 func outcomes(c results.Comparison) Section {
-	rows := [][]string{{"path", "rounds", "operations", "granted", "held", "errors", "excluded", "refusal P50"}}
+	rows := [][]string{{"path", "operations", "granted", "held", "errors", "excluded"}}
 	for _, p := range c.Paths {
 		o := analysis.CountOutcomes(p)
-		row := []string{p.Name(), Verdict(*p)}
-		for _, n := range []int64{o.Offered, o.Granted, o.Held, o.Errors, o.Excluded} {
-			row = append(row, units.Int(n))
-		}
-		rows = append(rows, append(row, Latency(p.Summary[results.SpanRefused][results.P50])))
+		rows = append(rows, []string{
+			p.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors), units.Int(o.Excluded),
+		})
 	}
-	return Section{Title: "Outcomes", Rows: dropEmptyColumns(rows)}
+	return Section{Title: "Outcomes", Rows: rows}
 }
 
-func work(c results.Comparison) Section {
+// work has one row for each path, from its first comparison: the network does not change the counts.
+func work(r *results.Record) Section {
 	count := func(n *float64) string {
 		if n == nil {
 			return absent
@@ -124,31 +115,26 @@ func work(c results.Comparison) Section {
 		return fmt.Sprintf("%.0f", *n)
 	}
 	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
-	for _, p := range c.Subjects() {
-		w := analysis.WorkOf(*p)
+	for _, p := range r.Paths {
+		if p.Control || slices.ContainsFunc(rows, func(row []string) bool { return row[0] == p.Name() }) {
+			continue
+		}
+		w := analysis.WorkOf(p)
 		rows = append(rows, []string{p.Name(), p.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
 			count(w.LedgerRoundTrips), count(w.Commits)})
 	}
-	return Section{Title: "Work per operation", Rows: dropEmptyColumns(rows)}
+	return Section{Title: "Work per operation", Rows: rows}
 }
 
 // notes lists the verdicts, warnings and caveats of a record.
 func notes(r *results.Record) (notes []string) {
 	for _, p := range r.Paths {
-		for _, verdict := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-			if reason := analysis.FirstReason(p.Runs, results.SpanJob, verdict); reason != "" {
-				notes = append(notes, fmt.Sprintf("%s, %s: %s.", p.Label(), Verdict(p), reason))
-			}
-		}
-		notes = append(notes, warnings(p)...)
+		notes = append(notes, findings(p)...)
 		if o := analysis.CountOutcomes(&p); o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
 		}
 	}
-	notes = append(notes,
-		"A cost is the interquartile mean of the differences from the first path in the same round, "+
-			"not the difference of two percentiles.",
-		"From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
+	notes = append(notes, "From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 
@@ -160,21 +146,27 @@ func singleHostNote(env string) []string {
 	return []string{"All servers and the driver were on one machine. Trust the differences, not the absolute values."}
 }
 
-// warnings returns one warning of each kind, with the number of runs that had it.
-// The kind is the text before the colon.
-func warnings(p results.Path) (notes []string) {
-	runs := map[string]int{}
+// findings returns the first verdict or warning of each kind that a path's runs had, with the
+// number of those runs. The kind is the text before the colon.
+func findings(p results.Path) (notes []string) {
+	var kinds []string
+	byKind := map[string][]string{}
 	for _, run := range p.Runs {
-		for _, warning := range slices.Concat(run.Failovers, run.Warnings) {
-			kind, _, _ := strings.Cut(warning, ":")
-			if runs[kind]++; runs[kind] == 1 {
-				notes = append(notes, warning)
+		found := slices.Concat(run.Failovers, run.Warnings)
+		if len(run.Reasons) > 0 && !run.Interrupted {
+			found = append(found, string(run.Verdict)+": "+run.Reasons[0])
+		}
+		for _, finding := range found {
+			kind, _, _ := strings.Cut(finding, ":")
+			if byKind[kind] == nil {
+				kinds = append(kinds, kind)
 			}
+			byKind[kind] = append(byKind[kind], strings.TrimSuffix(finding, "."))
 		}
 	}
-	for i, warning := range notes {
-		kind, _, _ := strings.Cut(warning, ":")
-		notes[i] = fmt.Sprintf("%s, in %s: %s.", p.Label(), units.Count(runs[kind], "run"), strings.TrimSuffix(warning, "."))
+	for _, kind := range kinds {
+		all := byKind[kind]
+		notes = append(notes, fmt.Sprintf("%s, in %s: %s.", p.Label(), units.Count(len(all), "run"), all[0]))
 	}
 	return notes
 }

@@ -147,21 +147,6 @@ func Columns(rows [][]string) []string {
 	return lines
 }
 
-// dropEmptyColumns removes the columns that have only a header.
-func dropEmptyColumns(rows [][]string) [][]string {
-	out := make([][]string, len(rows))
-	for column := range rows[0] {
-		has := func(row []string) bool { return row[column] != "" && row[column] != absent }
-		if column > 0 && !slices.ContainsFunc(rows[1:], has) {
-			continue
-		}
-		for i, row := range rows {
-			out[i] = append(out[i], row[column])
-		}
-	}
-	return out
-}
-
 // width is the maximum line length, in columns.
 const width = 100
 
