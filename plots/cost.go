@@ -1,7 +1,6 @@
 package plots
 
 import (
-	"math"
 	"slices"
 
 	"lockcost/plots/internal/chart"
@@ -103,12 +102,4 @@ func (s *runPlotter) jobBar(p results.Path) chart.Cell {
 		cell.Parts[i].Length = float64(latency.ValueNS) * float64(medians[i]) / float64(sum)
 	}
 	return cell
-}
-
-// orNaN returns *n, or NaN if n is nil.
-func orNaN[N int64 | float64](n *N) float64 {
-	if n == nil {
-		return math.NaN()
-	}
-	return float64(*n)
 }

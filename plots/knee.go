@@ -1,6 +1,7 @@
 package plots
 
 import (
+	"math"
 	"slices"
 
 	"lockcost/plots/internal/chart"
@@ -60,8 +61,11 @@ func kneePanel(l results.Limit, s style) chart.Panel {
 	var rates []float64
 	for _, step := range l.Steps {
 		rates = append(rates, step.RatePerS)
-		steps.Points = append(steps.Points, chart.Point{X: step.RatePerS, Y: orNaN(step.ValueNS),
-			Hollow: step.Outcome != results.StepPassed})
+		point := chart.Point{X: step.RatePerS, Y: math.NaN(), Hollow: step.Outcome != results.StepPassed}
+		if step.ValueNS != nil {
+			point.Y = float64(*step.ValueNS)
+		}
+		steps.Points = append(steps.Points, point)
 		slo.Points = append(slo.Points, chart.Point{X: step.RatePerS, Y: float64(l.SLO.LimitNS)})
 	}
 	panel := chart.Panel{

@@ -25,7 +25,10 @@ func safety(r *results.Failover) chart.Page {
 		return failoverPage(r, text.SafetyTitle, "No trial has finished.", chart.Panels{})
 	}
 	classes := text.SafetyClasses(matrix)
-	grid := chart.Grid{Columns: text.ClassTitles(classes)}
+	var grid chart.Grid
+	for _, class := range classes {
+		grid.Columns = append(grid.Columns, class.Title())
+	}
 	for _, s := range matrix {
 		row := chart.GridRow{Name: strings.ReplaceAll(s.Path, ":", " ")}
 		for _, class := range classes {

@@ -131,11 +131,3 @@ func safeName(text string) string {
 	}
 	return strings.TrimLeft(strings.Map(safe, text), ".-")
 }
-
-// Rank is the position of the kind in figures and tables.
-func (k Kind) Rank() int {
-	if i := slices.Index(Kinds, k); i >= 0 {
-		return i
-	}
-	return len(Kinds)
-}

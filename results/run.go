@@ -142,23 +142,19 @@ type Span struct {
 	P99NS  *int64 `json:"p99_ns"`
 	P999NS *int64 `json:"p99_9_ns"`
 	MaxNS  int64  `json:"max_ns"`
-	Bounds
 
-	// Histogram holds the samples in HdrHistogram's compressed V2 encoding, so that runs
-	// can be merged. AdjustedHistogram has them without the driver stalls that they
-	// overlapped, if there were any. Both are set only for PooledSpans.
-	Histogram         string `json:"histogram,omitempty"`
-	AdjustedHistogram string `json:"adjusted_histogram,omitempty"`
-}
-
-// Bounds describes how exact the percentiles of a span are.
-type Bounds struct {
 	// AdjustedNS holds the percentiles with driver stalls subtracted from the operations that
 	// they overlapped, which gives lower bounds. Unchanged percentiles are absent.
 	AdjustedNS map[Percentile]int64 `json:"adjusted_ns,omitempty"`
 	// TimedOutNS is the shortest time after which an operation timed out, or 0 if
 	// none did. A percentile that is as long or longer is a lower bound.
 	TimedOutNS int64 `json:"timed_out_ns,omitempty"`
+
+	// Histogram holds the samples in HdrHistogram's compressed V2 encoding, so that runs
+	// can be merged. AdjustedHistogram has them without the driver stalls that they
+	// overlapped, if there were any. Both are set only for PooledSpans.
+	Histogram         string `json:"histogram,omitempty"`
+	AdjustedHistogram string `json:"adjusted_histogram,omitempty"`
 }
 
 // Percentile names a percentile of a span. It is a key in Summary and Cost.

@@ -1,10 +1,6 @@
 package results
 
-import (
-	"fmt"
-
-	"lockcost/results/units"
-)
+import "fmt"
 
 // Clock is the clock skew before a sharded run: for one shard, its offset from the Redis
 // primary; for a merged run, the largest offset between two drivers.
@@ -30,9 +26,4 @@ func (p Plan) Drivers() string {
 		return fmt.Sprintf("%d drivers", p.Shards)
 	}
 	return ""
-}
-
-// String describes the skew of a merged run.
-func (c Clock) String() string {
-	return fmt.Sprintf("%s apart (± %s)", units.Duration(c.OffsetNS), units.Duration(c.UncertaintyNS))
 }

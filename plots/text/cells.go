@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -19,10 +18,12 @@ func Cost(c results.Cost) string {
 	switch {
 	case c.Rounds == 0:
 		return absent
-	case c.MarginNS == nil:
-		return units.Signed(c.DiffNS)
+	case c.MarginNS != nil:
+		return units.PlusMinus(c.DiffNS, *c.MarginNS)
+	case c.DiffNS > 0:
+		return "+" + units.Duration(c.DiffNS)
 	}
-	return units.PlusMinus(c.DiffNS, *c.MarginNS)
+	return units.Duration(c.DiffNS)
 }
 
 // Latency formats a percentile. It has ≥ in front if it is a lower bound, and ≤ if
@@ -104,8 +105,7 @@ func pathTable(r *results.Record, rows [][]string, cells func(results.Path) []st
 		}
 	}
 	// The longest names get lines of their own until the table fits.
-	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
-	for length := width; length > 0 && slices.ContainsFunc(Columns(rows), tooWide); length-- {
+	for length := width; length > 0 && !fitsTerminal(rows); length-- {
 		for i, row := range rows {
 			if len(row[0]) >= length {
 				above[i] = append(above[i], "  "+row[0])

@@ -22,7 +22,7 @@ func hotKeyTables(r *results.Record) []string {
 		header = header[:len(header)-2]
 	}
 	causes := hotKeyTable(r, header, func(h *results.HotKey) []string {
-		handOver, requests := Latency(results.Latency{}), Latency(results.Latency{})
+		handOver, requests := absent, absent
 		if h.HandOverNS > 0 {
 			handOver = units.Duration(h.HandOverNS)
 		}
@@ -40,7 +40,7 @@ func hotKeyTables(r *results.Record) []string {
 func hotKeyTable(r *results.Record, header []string, cells func(*results.HotKey) []string) []string {
 	return pathTable(r, [][]string{header}, func(p results.Path) []string {
 		if p.HotKey == nil {
-			return slices.Repeat([]string{Latency(results.Latency{})}, len(header)-1)
+			return slices.Repeat([]string{absent}, len(header)-1)
 		}
 		return cells(p.HotKey)
 	})

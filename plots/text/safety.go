@@ -3,7 +3,6 @@ package text
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -128,16 +127,4 @@ func compactRows(matrix []analysis.Safety) [][]string {
 		}
 	}
 	return rows
-}
-
-func fitsTerminal(rows [][]string) bool {
-	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > width })
-}
-
-// ClassTitles returns the titles of the classes.
-func ClassTitles(classes []results.FaultClass) (titles []string) {
-	for _, class := range classes {
-		titles = append(titles, class.Title())
-	}
-	return titles
 }

@@ -150,6 +150,11 @@ func Columns(rows [][]string) []string {
 // width is the maximum line length, in columns.
 const width = 100
 
+// fitsTerminal reports whether no line of a table is wider than width.
+func fitsTerminal(rows [][]string) bool {
+	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > width })
+}
+
 // Wrap breaks text at spaces, but not between a number and its unit. The first line
 // starts with first, all others start with rest.
 func Wrap(first, rest, text string) []string {

@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -121,6 +120,7 @@ func scenariosByKind(records ...*results.Failover) []*results.Scenario {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *results.Scenario) int { return cmp.Compare(a.Kind.Rank(), b.Kind.Rank()) })
+	rank := func(s *results.Scenario) int { return slices.Index(results.Kinds, s.Kind) }
+	slices.SortStableFunc(all, func(a, b *results.Scenario) int { return rank(a) - rank(b) })
 	return all
 }

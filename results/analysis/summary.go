@@ -50,7 +50,6 @@ func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]resul
 				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())),
 				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: Typical(runs, span, p),
 			}
-
 		}
 		if len(latencies) > 0 {
 			summary[span] = latencies

@@ -82,19 +82,15 @@ func (c *classifier) saturatedIf(cond bool, format string, args ...any) {
 }
 
 // latencySpan returns the span to compare the pool wait with: acquire, or the next span
-// with enough samples.
-func (c *classifier) latencySpan() (results.SpanName, results.Span, bool) {
-	for _, name := range []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused,
-		results.SpanFailed} {
-		if name == results.SpanAcquire && c.lockless {
-			continue
-		}
-		span := c.run.Spans[name]
-		if span.P50NS != nil {
-			return name, span, true
+// with enough samples. It returns "" if there is none.
+func (c *classifier) latencySpan() results.SpanName {
+	names := []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused, results.SpanFailed}
+	for _, name := range names {
+		if c.run.Spans[name].P50NS != nil && (name != results.SpanAcquire || !c.lockless) {
+			return name
 		}
 	}
-	return "", results.Span{}, false
+	return ""
 }
 
 // checkRate compares the achieved rate with the target. A shortfall makes the run invalid
@@ -177,7 +173,7 @@ func (c *classifier) checkRedisCPU() {
 // checkPools checks whether the connection pool with the longest wait was too small.
 func (c *classifier) checkPools() {
 	const at = results.P50 // every long stall of a server exhausts the pool
-	name, span, ok := c.latencySpan()
+	name := c.latencySpan()
 	stats := c.run.Driver
 	pool, size := "lock client", stats.PoolSize
 	if stats.LedgerPoolWaitNS > stats.PoolWaitNS {
@@ -185,13 +181,13 @@ func (c *classifier) checkPools() {
 			return
 		}
 		pool, size = "ledger", stats.LedgerPoolSize
-		if total, found := c.run.Spans[results.SpanJob]; found {
-			name, span = results.SpanJob, total
+		if _, found := c.run.Spans[results.SpanJob]; found {
+			name = results.SpanJob
 		}
 	}
 	wait, okWait := c.run.Spans[results.SpanPoolWait].At(at)
-	latency, okLatency := span.At(at)
-	if !ok || !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(latency) {
+	latency, okLatency := c.run.Spans[name].At(at)
+	if !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(latency) {
 		return
 	}
 	advice := ""

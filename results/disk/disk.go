@@ -64,14 +64,6 @@ func CreateExclusive(path string) error {
 	return WrapError("write to", path, err)
 }
 
-// Remove removes a file if it exists.
-func Remove(path string) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return WrapError("remove", path, err)
-	}
-	return nil
-}
-
 // pathError is a one-line error with a hint for the user.
 type pathError struct {
 	message string

@@ -236,7 +236,7 @@ func TestMerge_PropagatesBounds(t *testing.T) {
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
-	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 ||
+	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire]; got.TimedOutNS != 5e8 ||
 		got.AdjustedNS[results.P50] != 1000 {
 		t.Errorf("%+v, want the timeout and the short half of shard 2", got)
 	}

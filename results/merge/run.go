@@ -42,19 +42,17 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		}
 		mergeDriverStats(&sum.Driver, run.Driver)
 	}
-	pooled := map[results.SpanName]*hlog.Histogram{}
-	for _, i := range log {
-		if pooled[i.Span] == nil {
-			pooled[i.Span] = hlog.NewHistogram()
+	for _, first := range log {
+		name := first.Span
+		if _, done := sum.Spans[name]; done {
+			continue
 		}
-		pooled[i.Span].Add(i.Samples)
-	}
-	for name, h := range pooled {
 		_, adjusted, err := hlog.MergeRuns(runs, name)
 		if err != nil {
 			return sum, err
 		}
-		sum.Spans[name] = mergeSpan(runs, name, h, adjusted)
+		pooled := hlog.Pool(log, func(i hlog.Interval) bool { return i.Span == name })
+		sum.Spans[name] = mergeSpan(runs, name, pooled, adjusted)
 	}
 	return sum, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/units"
 )
 
 // clockSkew returns the largest difference between two drivers' clocks, or nil if
@@ -43,8 +44,9 @@ func verdictOf(r results.Run, shards []results.Run, path results.Path, plan resu
 	verdict, reasons := analysis.Classify(r, path, plan, span)
 	if c := r.Clock; c != nil && float64(c.OffsetNS-c.UncertaintyNS) > maxSkewRatio*float64(plan.DurationNS) {
 		verdict = results.Invalid
-		reasons = append(reasons, fmt.Sprintf("drivers started %s, over 1 %% of the window: synchronize their clocks",
-			c.String()))
+		reasons = append(reasons, fmt.Sprintf(
+			"drivers started %s apart (± %s), over 1 %% of the window: synchronize their clocks",
+			units.Duration(c.OffsetNS), units.Duration(c.UncertaintyNS)))
 	}
 	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
 		reason := shardReason(shards, span, v)

@@ -57,32 +57,19 @@ func writeBench(w io.Writer, r *results.Record) error {
 	return out.Flush()
 }
 
-// benchLines returns the lines of all runs with this verdict.
+// benchLines returns the lines of all runs with this verdict, those of the controls last.
 func benchLines(r *results.Record, verdict results.Verdict) []string {
-	var lines []string
-	for _, p := range controlsLast(r) {
+	lines := map[bool][]string{} // by Control
+	for _, p := range r.Paths {
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {
 				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && p.Measures(span) {
-					lines = append(lines, benchLine(span, p, run))
+					lines[p.Control] = append(lines[p.Control], benchLine(span, p, run))
 				}
 			}
 		}
 	}
-	return lines
-}
-
-// controlsLast returns the paths with the controls moved to the end.
-func controlsLast(r *results.Record) []results.Path {
-	var paths, controls []results.Path
-	for _, p := range r.Paths {
-		if p.Control {
-			controls = append(controls, p)
-		} else {
-			paths = append(paths, p)
-		}
-	}
-	return append(paths, controls...)
+	return append(lines[false], lines[true]...)
 }
 
 func benchLine(span results.SpanName, p results.Path, run results.Run) string {
@@ -94,18 +81,15 @@ func benchLine(span results.SpanName, p results.Path, run results.Run) string {
 		}
 	}
 	line := fmt.Sprintf("Benchmark%s/path=%s/rate=%s\t%d", name, benchLabel(p), formatFloat(p.RatePerS), run.Completed)
-	for _, metric := range []struct {
-		span results.SpanName
-		p    results.Percentile
-		unit string
-	}{
-		{span, results.P50, "p50-ns"}, {span, results.P99, "p99-ns"}, {span, results.P999, "p99.9-ns"},
-		{results.SpanLag, results.P99, "lag-p99-ns"},
-	} {
-		if ns, ok := run.Spans[metric.span].At(metric.p); ok {
-			line += fmt.Sprintf("\t%d %s", ns, metric.unit)
+	add := func(span results.SpanName, at results.Percentile, unit string) {
+		if ns, ok := run.Spans[span].At(at); ok {
+			line += fmt.Sprintf("\t%d %s", ns, unit)
 		}
 	}
+	add(span, results.P50, "p50-ns")
+	add(span, results.P99, "p99-ns")
+	add(span, results.P999, "p99.9-ns")
+	add(results.SpanLag, results.P99, "lag-p99-ns")
 	return line + fmt.Sprintf("\t%s granted/op", formatFloat(float64(run.Granted)/float64(run.Completed)))
 }
 

@@ -2,7 +2,6 @@
 package store
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -176,11 +175,7 @@ func (f *Dir[R]) Save(r *R) error {
 		return err
 	}
 	for name, write := range f.kind.views {
-		var view bytes.Buffer
-		if err := write(&view, r); err != nil {
-			return fmt.Errorf("write %s: %w", name, err)
-		}
-		if err := disk.WriteFile(f.Path(name), view.Bytes()); err != nil {
+		if err := disk.Replace(f.Path(name), func(w io.Writer) error { return write(w, r) }); err != nil {
 			return err
 		}
 	}
@@ -190,9 +185,9 @@ func (f *Dir[R]) Save(r *R) error {
 // Discard removes a directory in which nothing was measured. It keeps the directory if
 // other files are in it.
 func (f *Dir[R]) Discard() error {
-	err := disk.Remove(filepath.Join(f.dir, f.kind.file))
+	err := os.RemoveAll(f.Path(f.kind.file)) // unlike Remove, it accepts a missing file
 	for name := range f.kind.views {
-		err = errors.Join(err, disk.Remove(f.Path(name)))
+		err = errors.Join(err, os.RemoveAll(f.Path(name)))
 	}
 	_ = os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
 	_ = os.Remove(f.dir)

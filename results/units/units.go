@@ -38,14 +38,6 @@ func threeDigits(x float64) string {
 	return fmt.Sprintf("%.2f", x)
 }
 
-// Signed is like Duration, with an explicit sign.
-func Signed(ns int64) string {
-	if ns > 0 {
-		return "+" + Duration(ns)
-	}
-	return Duration(ns)
-}
-
 // Percent formats a ratio as a percentage, with fewer decimals for larger ones.
 func Percent(ratio float64) string {
 	switch p := ratio * 100; {
