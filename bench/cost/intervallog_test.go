@@ -54,9 +54,9 @@ func TestLogWriter_WritesEveryInterval(t *testing.T) {
 		}
 		intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir)
 		h := hlog.Pool(intervals, func(hlog.Interval) bool { return true })
-		if n := int64(seconds); err != nil || h.Count() != 10*n || h.Min() != 1000 || h.Max() != 1000*n {
+		if n := int64(seconds); err != nil || h.Count() != 10*n || h.Span().MinNS != 1000 || h.Span().MaxNS != 1000*n {
 			t.Errorf("got %d operations of %d to %d ns, %v; want %d of 1000 to %d",
-				h.Count(), h.Min(), h.Max(), err, 10*n, 1000*n)
+				h.Count(), h.Span().MinNS, h.Span().MaxNS, err, 10*n, 1000*n)
 		}
 	}
 }

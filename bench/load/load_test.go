@@ -148,8 +148,8 @@ func TestRun_EarlyTimer(t *testing.T) {
 	}
 	r := mustRun(t, p, func(_ context.Context, o *Op) error { o.End(0); return nil })
 	for name, h := range r.Spans {
-		if h.Min() < 0 || h.Overflow() > 0 {
-			t.Errorf("span %s: minimum %d ns, %d samples out of range", name, h.Min(), h.Overflow())
+		if h.Span().MinNS < 0 || h.Overflow() > 0 {
+			t.Errorf("span %s: minimum %d ns, %d samples out of range", name, h.Span().MinNS, h.Overflow())
 		}
 	}
 	if r.Completed != 100 {
@@ -301,7 +301,7 @@ func TestRun_Timeout(t *testing.T) {
 		t.Errorf("failures %v and %d expired, want 200 of kind deadline", r.Failed, r.Expired)
 	}
 	// The timeout runs from the intended start, so a late operation has less time.
-	if got := r.Spans[results.SpanFailed].Max(); got < int64(150*time.Millisecond) {
+	if got := r.Spans[results.SpanFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
 		t.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
 	}
 	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
@@ -383,7 +383,7 @@ func TestRun_HoldOutsideStages(t *testing.T) {
 		o.End(1)
 		return nil
 	})
-	if got := r.Spans[results.SpanJob].Min(); got < int64(p.Hold) {
+	if got := r.Spans[results.SpanJob].Span().MinNS; got < int64(p.Hold) {
 		t.Errorf("total is %v, less than the hold", time.Duration(got))
 	}
 	if got := r.Spans[results.SpanRelease].Quantile(0.5); got > int64(p.Hold)/2 {

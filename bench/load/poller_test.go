@@ -12,7 +12,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/results"
-	"lockcost/results/hlog"
+	"lockcost/results/analysis"
 )
 
 // Like the real driver, the tests run on a dedicated CPU if there is one.
@@ -75,22 +75,20 @@ func TestPoller_ReducesLag(t *testing.T) {
 		}
 		return r
 	}
-	lag, reply := [2]*hlog.Histogram{}, [2]*hlog.Histogram{}
-	for i := range lag {
-		lag[i], reply[i] = hlog.NewHistogram(), hlog.NewHistogram()
-	}
+	var lag, reply [2][]int64 // the P50 of each run
 	add := func(i int, r *Recording) {
-		lag[i].Merge(r.Spans[results.SpanLag])
-		reply[i].Merge(r.Spans[results.SpanAcquire])
+		lagNS, _ := r.Recorded[results.SpanLag].At(results.P50)
+		replyNS, _ := r.Recorded[results.SpanAcquire].At(results.P50)
+		lag[i], reply[i] = append(lag[i], lagNS), append(reply[i], replyNS)
 	}
 	for range 3 {
 		add(0, measure(true))
 		add(1, measure(false))
 	}
-	if polled, asleep := lag[0].Quantile(0.5), lag[1].Quantile(0.5); polled >= asleep {
+	if polled, asleep := analysis.Median(lag[0]), analysis.Median(lag[1]); polled >= asleep {
 		t.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
-	if polled, asleep := reply[0].Quantile(0.5), reply[1].Quantile(0.5); polled > 2*asleep {
+	if polled, asleep := analysis.Median(reply[0]), analysis.Median(reply[1]); polled > 2*asleep {
 		t.Errorf("a round trip at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 }

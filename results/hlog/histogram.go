@@ -82,21 +82,8 @@ func (h *Histogram) Record(ns int64) {
 	_ = h.hdr.RecordValue(ns) // it is in range
 }
 
-// Merge adds all samples of o, which may be nil. To get a percentile of several
-// histograms, merge them first: the average of their percentiles is wrong.
-func (h *Histogram) Merge(o *Histogram) {
-	if o == nil {
-		return
-	}
-	h.overflow += o.overflow
-	if o.Count() > 0 {
-		h.include(o.min, o.max, o.sum)
-		h.overflow += h.hdr.Merge(o.hdr) // Merge returns the number of samples that did not fit
-	}
-}
-
-// Add adds the samples of an interval. Their minimum and sum are only as exact as
-// the buckets.
+// Add adds the samples of an interval. Their minimum and sum are only as exact as the buckets.
+// To get a percentile of several intervals, add them first: the average of their percentiles is wrong.
 func (h *Histogram) Add(s *Samples) {
 	if n := s.packed.TotalCount(); n > 0 {
 		h.include(s.packed.Min(), s.maxNS, s.packed.Mean()*float64(n))
@@ -114,14 +101,6 @@ func (h *Histogram) Count() int64 {
 
 // Overflow is the number of samples outside the range.
 func (h *Histogram) Overflow() int64 { return h.overflow }
-
-// Min is the smallest sample in nanoseconds, or 0 without samples. It is exact,
-// unless the histogram was read from an interval log: then it is the lower edge of
-// its bucket.
-func (h *Histogram) Min() int64 { return h.min }
-
-// Max is the largest sample in nanoseconds, or 0 without samples. It is exact.
-func (h *Histogram) Max() int64 { return h.max }
 
 // Mean is the mean in nanoseconds, or 0 without samples.
 func (h *Histogram) Mean() float64 {
@@ -145,7 +124,7 @@ func (h *Histogram) Quantile(q float64) int64 {
 // At returns percentile p in nanoseconds. ok is false if there are fewer samples
 // than MinSamples(p), because the number would be noise.
 func (h *Histogram) At(p results.Percentile) (ns int64, ok bool) {
-	if !p.Valid() || h.Count() < results.MinSamples(p) {
+	if h.Count() < results.MinSamples(p) {
 		return 0, false
 	}
 	return h.Quantile(p.Quantile()), true

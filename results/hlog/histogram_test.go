@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,6 +23,12 @@ func histogramOf(samples map[int64]int) *Histogram {
 	return h
 }
 
+func samplesOf(ns ...int64) *Samples {
+	s := newSamples()
+	s.record(ns)
+	return s
+}
+
 // near reports whether got is within the histogram's precision of want.
 func near(got, want int64) bool {
 	return math.Abs(float64(got-want)) <= float64(want)/1000
@@ -32,12 +39,14 @@ func TestHistogram_MergedPercentiles(t *testing.T) {
 	merged := NewHistogram()
 	var sum int64
 	for run := range 10 { // 1000 samples in all, 11 of them slow, all in the last run
-		one := histogramOf(map[int64]int{fast: 100})
+		ns := slices.Repeat([]int64{fast}, 100)
 		if run == 9 {
-			one = histogramOf(map[int64]int{fast: 89, slow: 11})
+			copy(ns, slices.Repeat([]int64{slow}, 11))
 		}
+		one := NewHistogram()
+		one.Add(samplesOf(ns...))
 		sum += one.Quantile(0.99)
-		merged.Merge(one)
+		merged.Add(samplesOf(ns...))
 	}
 	got, ok := merged.At(results.P99)
 	if !ok || !near(got, slow) {
@@ -91,40 +100,33 @@ func TestHistogram_SpanOmitsUndersampledPercentiles(t *testing.T) {
 
 func TestHistogram_ExactMinMax(t *testing.T) {
 	h := histogramOf(map[int64]int{1_234_567: 1, 7_654_321: 1})
-	if h.Min() != 1_234_567 || h.Max() != 7_654_321 || h.Mean() != 4_444_444 {
-		t.Errorf("got min %d, max %d, mean %v; want exact values", h.Min(), h.Max(), h.Mean())
+	if h.min != 1_234_567 || h.max != 7_654_321 || h.Mean() != 4_444_444 {
+		t.Errorf("got min %d, max %d, mean %v; want exact values", h.min, h.max, h.Mean())
 	}
-	if h.Quantile(0) != h.Min() || h.Quantile(1) != h.Max() {
+	if h.Quantile(0) != h.min || h.Quantile(1) != h.max {
 		t.Errorf("quantiles 0 and 1 are %d and %d, want min and max", h.Quantile(0), h.Quantile(1))
 	}
-	if got := histogramOf(map[int64]int{0: 3}); got.Count() != 3 || got.Max() != 0 || got.Overflow() != 0 {
+	if got := histogramOf(map[int64]int{0: 3}); got.Count() != 3 || got.max != 0 || got.Overflow() != 0 {
 		t.Error("zero samples were not recorded")
 	}
 }
 
 func TestHistogram_Overflow(t *testing.T) {
 	h := histogramOf(map[int64]int{-1: 2, math.MaxInt64: 3, 1000: 4})
-	if h.Count() != 4 || h.Overflow() != 5 || h.Max() != 1000 || h.Min() != 1000 {
+	if h.Count() != 4 || h.Overflow() != 5 || h.max != 1000 || h.min != 1000 {
 		t.Errorf("got count %d, overflow %d, min %d, max %d; want 4, 5, 1000, 1000",
-			h.Count(), h.Overflow(), h.Min(), h.Max())
-	}
-	var sum Histogram
-	sum.Merge(h)
-	sum.Merge(h)
-	sum.Merge(nil)
-	if sum.Count() != 8 || sum.Overflow() != 10 {
-		t.Errorf("merged: count %d, overflow %d; want 8, 10", sum.Count(), sum.Overflow())
+			h.Count(), h.Overflow(), h.min, h.max)
 	}
 }
 
-func TestHistogram_MergeMinMax(t *testing.T) {
-	a := histogramOf(map[int64]int{2000: 1})
-	a.Merge(histogramOf(map[int64]int{1000: 1, 3000: 1}))
-	if a.Min() != 1000 || a.Max() != 3000 || a.Mean() != 2000 {
-		t.Errorf("got min %d, max %d, mean %v; want 1000, 3000, 2000", a.Min(), a.Max(), a.Mean())
+func TestHistogram_AddMinMax(t *testing.T) {
+	a := histogramOf(map[int64]int{1500: 1})
+	a.Add(samplesOf(1000, 2000))
+	if a.min != 1000 || a.max != 2000 || a.Mean() != 1500 {
+		t.Errorf("got min %d, max %d, mean %v; want 1000, 2000, 1500", a.min, a.max, a.Mean())
 	}
-	a.Merge(NewHistogram())
-	if a.Min() != 1000 {
-		t.Error("merging an empty histogram changed the minimum")
+	a.Add(samplesOf())
+	if a.min != 1000 {
+		t.Error("adding no samples changed the minimum")
 	}
 }

@@ -69,8 +69,8 @@ func TestLog_RoundTrip(t *testing.T) {
 		last.LengthNS != 1_000_000_000 {
 		t.Errorf("got %+v; want a second of acquire, to the nanosecond", last)
 	}
-	if h := Pool(remote[2:3], all); h.Count() != 4 || h.Max() != 1_000_000 || h.Min() != 1001 {
-		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.Min(), h.Max())
+	if h := Pool(remote[2:3], all); h.Count() != 4 || h.max != 1_000_000 || h.min != 1001 {
+		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.min, h.max)
 	}
 	near, err := Read(results.Path{Path: "setnx-wait"}, dir)
 	if err != nil || len(near) != 4 || near[0].Round != 0 {

@@ -169,9 +169,9 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 	for _, i := range intervals {
 		samples, logged := load.samples(i.Round, int(i.StartNS/1e9)), hlog.NewHistogram()
 		logged.Add(i.Samples)
-		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
+		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Span().MaxNS != slices.Max(samples) {
 			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS,
-				logged.Max())
+				logged.Span().MaxNS)
 		}
 	}
 }
