@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -13,41 +12,18 @@ import (
 	"lockcost/results/units"
 )
 
-// Verdict summarizes the verdicts of a path's runs, the worst first: "valid",
-// "invalid" or "1 invalid of 7".
-func Verdict(p results.Path) string {
-	count := map[results.Verdict]int{}
-	for _, run := range p.Runs {
-		count[run.Verdict]++
-	}
-	var parts []string
-	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
-		switch n := count[v]; {
-		case n == len(p.Runs) && n > 0:
-			return string(v)
-		case n > 0:
-			parts = append(parts, fmt.Sprintf("%d %s", n, v))
-		}
-	}
-	switch {
-	case len(p.Runs) == 0:
-		return absent
-	case parts == nil:
-		return string(results.Valid)
-	}
-	return fmt.Sprintf("%s of %d", strings.Join(parts, ", "), len(p.Runs))
-}
-
 // Cost formats a difference from the baseline with its 95 % confidence interval, such
 // as "+64 ± 2 µs". With too few rounds there is no interval. The zero Cost is "–".
 func Cost(c results.Cost) string {
 	switch {
 	case c.Rounds == 0:
 		return absent
-	case c.MarginNS == nil:
-		return units.Signed(c.DiffNS)
+	case c.MarginNS != nil:
+		return units.PlusMinus(c.DiffNS, *c.MarginNS)
+	case c.DiffNS > 0:
+		return "+" + units.Duration(c.DiffNS)
 	}
-	return units.PlusMinus(c.DiffNS, *c.MarginNS)
+	return units.Duration(c.DiffNS)
 }
 
 // Latency formats a percentile. It has ≥ in front if it is a lower bound, and ≤ if
@@ -129,8 +105,7 @@ func pathTable(r *results.Record, rows [][]string, cells func(results.Path) []st
 		}
 	}
 	// The longest names get lines of their own until the table fits.
-	tooWide := func(line string) bool { return utf8.RuneCountInString(line) > width }
-	for length := width; length > 0 && slices.ContainsFunc(Columns(rows), tooWide); length-- {
+	for length := width; length > 0 && !fitsTerminal(rows); length-- {
 		for i, row := range rows {
 			if len(row[0]) >= length {
 				above[i] = append(above[i], "  "+row[0])

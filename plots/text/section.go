@@ -147,23 +147,13 @@ func Columns(rows [][]string) []string {
 	return lines
 }
 
-// dropEmptyColumns removes the columns that have only a header.
-func dropEmptyColumns(rows [][]string) [][]string {
-	out := make([][]string, len(rows))
-	for column := range rows[0] {
-		has := func(row []string) bool { return row[column] != "" && row[column] != absent }
-		if column > 0 && !slices.ContainsFunc(rows[1:], has) {
-			continue
-		}
-		for i, row := range rows {
-			out[i] = append(out[i], row[column])
-		}
-	}
-	return out
-}
-
 // width is the maximum line length, in columns.
 const width = 100
+
+// fitsTerminal reports whether no line of a table is wider than width.
+func fitsTerminal(rows [][]string) bool {
+	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > width })
+}
 
 // Wrap breaks text at spaces, but not between a number and its unit. The first line
 // starts with first, all others start with rest.

@@ -169,9 +169,9 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 	for _, i := range intervals {
 		samples, logged := load.samples(i.Round, int(i.StartNS/1e9)), hlog.NewHistogram()
 		logged.Add(i.Samples)
-		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Max() != slices.Max(samples) {
+		if logged.Count() != testRate || i.LengthNS != 1e9 || logged.Span().MaxNS != slices.Max(samples) {
 			t.Errorf("run %d, from %d ns: %d samples in %d ns, up to %d", i.Round, i.StartNS, logged.Count(), i.LengthNS,
-				logged.Max())
+				logged.Span().MaxNS)
 		}
 	}
 }
@@ -236,7 +236,7 @@ func TestMerge_PropagatesBounds(t *testing.T) {
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
-	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire].Bounds; got.TimedOutNS != 5e8 ||
+	if got := merged.Paths[0].Runs[0].Spans[results.SpanAcquire]; got.TimedOutNS != 5e8 ||
 		got.AdjustedNS[results.P50] != 1000 {
 		t.Errorf("%+v, want the timeout and the short half of shard 2", got)
 	}
