@@ -38,7 +38,8 @@ func wrapProgram(t *testing.T, name, script string) {
 // all of want, and that nothing is left.
 func wantStartError(ctx context.Context, t *testing.T, dir string, spec env.Spec, want ...string) {
 	t.Helper()
-	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
+	t.Setenv("TMPDIR", dir)
+	s, err := process.Provider{}.Start(ctx, spec)
 	if processtest.SkipIfMissing(t, err); err == nil {
 		t.Fatalf("Start succeeded, want an error (Close: %v)", s.Close())
 	}
@@ -84,7 +85,8 @@ func TestStart_NeverReady(t *testing.T) {
 
 func TestStart_UnusableDir(t *testing.T) {
 	dir := t.TempDir()
-	_, err := process.Provider{Dir: filepath.Join(dir, "missing")}.Start(t.Context(), env.Spec{})
+	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
+	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
 	if processtest.SkipIfMissing(t, err); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
 		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}

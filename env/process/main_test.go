@@ -22,17 +22,16 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-// With driverDir set, the test binary starts a stack with added RTTs in that directory,
+// With driverMode set, the test binary starts a stack with added RTTs,
 // prints it, and waits to be killed.
-const driverDir = "PROCESS_TEST_DRIVER_IN"
+const driverMode = "PROCESS_TEST_DRIVER"
 
 func TestMain(m *testing.M) {
 	reexec.Main(proxy.Worker())
-	dir := os.Getenv(driverDir)
-	if dir == "" {
+	if os.Getenv(driverMode) == "" {
 		os.Exit(m.Run())
 	}
-	if err := drive(dir); err != nil {
+	if err := drive(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -48,14 +47,14 @@ type driverState struct {
 	NATMap map[string]string
 }
 
-func drive(dir string) error {
+func drive() error {
 	ctx := context.Background()
 	spec := fullSpec
 	spec.Delays = true
-	if os.Args[1] == "services" {
+	if os.Getenv(driverMode) == "services" {
 		spec.Services = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}
 	}
-	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
+	s, err := process.Provider{}.Start(ctx, spec)
 	if err != nil {
 		return err
 	}

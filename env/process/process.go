@@ -7,7 +7,6 @@
 package process
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,10 +27,6 @@ const readyTimeout = 30 * time.Second
 
 // Provider starts stacks as child processes. The zero value is ready.
 type Provider struct {
-	// Dir is the parent of the stacks' directories. "" means the system's temporary
-	// directory. If that is in memory, where a durable commit costs nothing, it
-	// means /var/tmp.
-	Dir string
 	// RedisServer is the program to run instead of redis-server, for Sentinels
 	// too: a path or a name. "" means $LOCKCOST_REDIS_SERVER, or else the
 	// installed redis-server.
@@ -46,7 +41,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err := spec.Check(); err != nil {
 		return nil, err
 	}
-	dir, err := filepath.Abs(cmp.Or(p.Dir, diskTempDir()))
+	dir, err := filepath.Abs(diskTempDir())
 	if err != nil {
 		return nil, err
 	}

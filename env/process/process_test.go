@@ -29,8 +29,9 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 	}
 	_ = processtest.Start(t, installed).Close() // skips the test if something is missing
 	dir := publicTempDir(t)
-	driver := exec.Command(os.Args[0], with)
-	driver.Env = append(os.Environ(), driverDir+"="+dir)
+	t.Setenv("TMPDIR", dir)
+	driver := exec.Command(os.Args[0])
+	driver.Env = append(os.Environ(), driverMode+"="+with)
 	driver.Stderr = os.Stderr
 	out, err := driver.StdoutPipe()
 	if err != nil {
@@ -58,7 +59,7 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 	if checkEmpty(dir) == nil {
 		t.Fatal("the killed driver has left no directory to prune")
 	}
-	if err := processtest.StartWith(t, process.Provider{Dir: dir}, env.Spec{}).Close(); err != nil {
+	if err := processtest.Start(t, env.Spec{}).Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := checkEmpty(dir); err != nil {
@@ -68,7 +69,8 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 
 func TestStart_CanceledCleansUp(t *testing.T) {
 	dir := publicTempDir(t)
-	p := process.Provider{Dir: dir}
+	t.Setenv("TMPDIR", dir)
+	p := process.Provider{}
 	start := time.Now()
 	if err := processtest.StartWith(t, p, fullSpec).Close(); err != nil {
 		t.Fatal(err)
