@@ -28,8 +28,8 @@ type Spec struct {
 	// only once a second, because on some machines a sync stops every CPU for
 	// milliseconds.
 	RelaxedLedger bool
-	// MinSession is the shortest session that the lock services must allow,
-	// at least 400 ms. Their ticks and timeouts follow from it. 0 keeps their
+	// MinSession is the shortest session that the lock services must allow.
+	// Their ticks and timeouts follow from it. 0 keeps their
 	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
 	MinSession time.Duration
 	// DownAfter is how long a primary must be silent before a Sentinel
@@ -80,15 +80,9 @@ const (
 	MaxRedlockNodes = 9
 )
 
-// minSession is the lowest Spec.MinSession that a busy machine can keep alive.
-const minSession = 400 * time.Millisecond
-
-// Check returns an error if no stack can satisfy s.
+// Check returns an error if no stack can satisfy s. The commands check the topology, the
+// durability, and the numbers of replicas and Sentinels in terms of their flags.
 func (s Spec) Check() error {
-	if s.Replicas < 0 || s.Replicas > MaxReplicas || s.Sentinels < 0 || s.Sentinels > MaxSentinels {
-		return fmt.Errorf("cannot start %d replicas and %d Sentinels: at most %d and %d",
-			s.Replicas, s.Sentinels, MaxReplicas, MaxSentinels)
-	}
 	if s.RedlockNodes < 0 || s.RedlockNodes > MaxRedlockNodes {
 		return fmt.Errorf("cannot start %d Redlock nodes: at most %d", s.RedlockNodes, MaxRedlockNodes)
 	}
@@ -96,19 +90,6 @@ func (s Spec) Check() error {
 		if err := service.CheckCount(n); err != nil {
 			return err
 		}
-	}
-	switch t := s.Topology; t {
-	case "", TopologySentinel, TopologyCluster:
-	default:
-		return fmt.Errorf("unknown topology %q: want %s or %s", t, TopologySentinel, TopologyCluster)
-	}
-	switch d := s.Durability; d {
-	case "", Relaxed, Strict:
-	default:
-		return fmt.Errorf("unknown durability %q: want %s or %s", d, Relaxed, Strict)
-	}
-	if session := s.MinSession; session != 0 && session < minSession {
-		return fmt.Errorf("session timeout %v is too short: want at least %v", session, minSession)
 	}
 	if s.LedgerReplica && (!s.Ledger || s.LedgerService != nil) {
 		return errors.New("only a MySQL or MariaDB ledger can have a replica")

@@ -97,15 +97,13 @@ func TestStart_UnusableDir(t *testing.T) {
 
 func TestStart_InvalidSpec(t *testing.T) {
 	for want, spec := range map[string]env.Spec{
-		"2 etcd nodes":        {Services: env.Services{etcd.Servers: 2}},
-		"9 etcd nodes":        {Services: env.Services{etcd.Servers: 9}},
-		"-1 etcd nodes":       {Services: env.Services{etcd.Servers: -1}},
-		"10 Redlock nodes":    {RedlockNodes: 10},
-		"-1 Redlock nodes":    {RedlockNodes: -1},
-		"unknown durability":  {Durability: "some"},
-		"session timeout 1ms": {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond},
-		"need Redis":          {NoRedis: true, Network: true},
-		"mutually exclusive":  {Delays: true, Network: true},
+		"2 etcd nodes":       {Services: env.Services{etcd.Servers: 2}},
+		"9 etcd nodes":       {Services: env.Services{etcd.Servers: 9}},
+		"-1 etcd nodes":      {Services: env.Services{etcd.Servers: -1}},
+		"10 Redlock nodes":   {RedlockNodes: 10},
+		"-1 Redlock nodes":   {RedlockNodes: -1},
+		"need Redis":         {NoRedis: true, Network: true},
+		"mutually exclusive": {Delays: true, Network: true},
 	} {
 		wantStartError(t.Context(), t, t.TempDir(), spec, want)
 	}
