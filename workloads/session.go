@@ -98,7 +98,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	}
 	switch service := p.minter(); {
 	case service != nil:
-		session.Locker = lock.WithMinter(session.Locker, session.services[service].Minter())
+		session.Locker = lock.WithMinter(session.Locker, session.services[service].(lock.Minter))
 	case p.value("token") == "ledger" && session.db == nil:
 		return errors.New("token=ledger needs a ledger")
 	case p.value("token") == "ledger":

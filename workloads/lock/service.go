@@ -21,7 +21,7 @@ type Service struct {
 	Open func(ctx context.Context, access env.Access, o Options) (Client, error)
 	// Sessions is set if locks are tied to a session, whose timeout is the TTL.
 	Sessions bool
-	// Tokens is set if leases carry fencing tokens and Client.Minter is available.
+	// Tokens is set if leases carry fencing tokens and the Client is a Minter.
 	Tokens bool
 	// InMemory is set if locks are never persisted, whatever the servers' durability settings.
 	InMemory bool
@@ -57,12 +57,9 @@ func (o Options) CountRequest() {
 	}
 }
 
-// Client is a connection to a lock service. It may also implement Queuer.
+// Client is a connection to a lock service. It may also implement Queuer and Minter.
 type Client interface {
 	Locker
-	// Minter returns a minter of tokens for other locks; nil if the service has
-	// none.
-	Minter() Minter
 	// Check returns an actionable error if the servers cannot serve locks.
 	Check(ctx context.Context) error
 	// RemoveAll deletes everything below the prefix, including locks that are

@@ -119,11 +119,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Minter returns a minter that costs one quorum write per token. Its key persists until
-// RemoveAll.
-func (c *Client) Minter() lock.Minter { return c }
-
-// Mint returns the revision of a write to the counter. A lost reply leaves a gap in the sequence.
+// Mint returns the revision of a quorum write to the counter, which persists until RemoveAll.
+// A lost reply leaves a gap in the sequence.
 func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()

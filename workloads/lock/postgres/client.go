@@ -199,10 +199,6 @@ func classify(err error) error {
 	return &lock.Error{Service: "postgres", Class: class, Err: err}
 }
 
-// Minter returns nil. PostgreSQL could mint tokens with a sequence, but
-// lockcost does not do that.
-func (c *Client) Minter() lock.Minter { return nil }
-
 // Check takes a lock and releases it.
 func (c *Client) Check(ctx context.Context) error {
 	err := lock.Probe(ctx, c, "lockcost check "+c.name)

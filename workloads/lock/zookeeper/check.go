@@ -12,11 +12,8 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// Minter returns a minter that costs one quorum write per token. Its znode persists until
-// RemoveAll.
-func (c *Client) Minter() lock.Minter { return c }
-
-// Mint returns the zxid of a write to the counter. A lost reply leaves a gap in the sequence.
+// Mint returns the zxid of a quorum write to the counter, which persists until RemoveAll.
+// A lost reply leaves a gap in the sequence.
 func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()

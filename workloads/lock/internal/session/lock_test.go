@@ -201,7 +201,7 @@ func testCanceledMidAttempt(t *testing.T, s *fixture) {
 }
 
 func testMinter(t *testing.T, s *fixture) {
-	minters := []lock.Minter{s.open(t, longSession).Minter(), s.open(t, longSession).Minter()}
+	minters := []lock.Minter{s.open(t, longSession).(lock.Minter), s.open(t, longSession).(lock.Minter)}
 	var last uint64
 	for i := range 10 {
 		token := must(minters[i%2].Mint(testContext(t)))(t)
@@ -237,7 +237,7 @@ func testCheckAndRemoveAll(t *testing.T, s *fixture) {
 	for _, key := range []string{t.Name() + "/1", t.Name() + "/2"} {
 		leases = append(leases, must(client.TryLock(testContext(t), key, 0))(t))
 	}
-	must(client.Minter().Mint(testContext(t)))(t)
+	must(client.(lock.Minter).Mint(testContext(t)))(t)
 	noError(t, client.RemoveAll(testContext(t)))
 	for _, lease := range leases {
 		wantKind(t, lease.Unlock(testContext(t)), "lost")
