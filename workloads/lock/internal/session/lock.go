@@ -30,40 +30,16 @@ type Service struct {
 // session ends.
 type Client struct {
 	Service
+	*manager
 	entries atomic.Uint64
-	manager *manager
 	undoing chan struct{} // a semaphore
-	close   context.CancelFunc
 }
 
 var _ lock.Queuer = (*Client)(nil)
 
 // New returns a client whose first session is already open.
 func New(first Session, s Service) *Client {
-	ctx, cancel := context.WithCancel(context.Background())
-	return &Client{
-		Service: s, manager: startManager(ctx, first, s.Open), undoing: make(chan struct{}, maxUndos), close: cancel,
-	}
-}
-
-// Session returns the current session. If it is being replaced, Session waits
-// for the new one.
-func (c *Client) Session(ctx context.Context) (Session, error) {
-	return c.manager.get(ctx)
-}
-
-// SessionsLost returns the number of sessions that have expired.
-func (c *Client) SessionsLost() int64 { return c.manager.lost.Load() }
-
-// Stop ends the current session and returns it. alive reports whether it was
-// still alive.
-func (c *Client) Stop() (last Session, alive bool) {
-	c.close()
-	<-c.manager.done // so that it opens no other session
-	last, _, _ = c.manager.state()
-	alive = !last.Expired()
-	last.Expire(lock.ErrClosed)
-	return last, alive
+	return &Client{Service: s, manager: startManager(first, s.Open), undoing: make(chan struct{}, maxUndos)}
 }
 
 // TryLock makes one attempt. It ignores the ttl, because the lock ends with the

@@ -14,8 +14,9 @@ import (
 
 // manager maintains one session and replaces it in the background when it expires.
 type manager struct {
-	open func(context.Context) (Session, error)
-	lost atomic.Int64 // expired sessions
+	open   func(context.Context) (Session, error)
+	cancel context.CancelFunc
+	lost   atomic.Int64 // expired sessions
 
 	mu      sync.Mutex
 	current Session
@@ -29,9 +30,10 @@ const (
 	maxReopenBackoff = time.Second
 )
 
-// startManager manages first and its successors until ctx is done.
-func startManager(ctx context.Context, first Session, open func(context.Context) (Session, error)) *manager {
-	m := &manager{open: open, current: first, changed: make(chan struct{}), done: make(chan struct{})}
+// startManager manages first and its successors until Stop.
+func startManager(first Session, open func(context.Context) (Session, error)) *manager {
+	ctx, cancel := context.WithCancel(context.Background())
+	m := &manager{open: open, cancel: cancel, current: first, changed: make(chan struct{}), done: make(chan struct{})}
 	go m.run(ctx)
 	return m
 }
@@ -67,9 +69,9 @@ func (m *manager) replace(ctx context.Context) bool {
 	return true
 }
 
-// get returns the session. If it is just being replaced, get waits for the new
+// Session returns the current session. If it is being replaced, Session waits for the new
 // one, for at most the DialTimeout.
-func (m *manager) get(ctx context.Context) (Session, error) {
+func (m *manager) Session(ctx context.Context) (Session, error) {
 	current, changed, _ := m.state()
 	if !current.Expired() {
 		return current, nil
@@ -89,6 +91,18 @@ func (m *manager) get(ctx context.Context) (Session, error) {
 			return current, nil
 		}
 	}
+}
+
+// SessionsLost returns the number of sessions that have expired.
+func (m *manager) SessionsLost() int64 { return m.lost.Load() }
+
+// Stop ends the current session and returns it. alive reports whether it was still alive.
+func (m *manager) Stop() (last Session, alive bool) {
+	m.cancel()
+	<-m.done // so that it opens no other session
+	alive = !m.current.Expired()
+	m.current.Expire(lock.ErrClosed)
+	return m.current, alive
 }
 
 func (m *manager) state() (current Session, changed <-chan struct{}, failure error) {
