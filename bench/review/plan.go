@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 	"time"
 
@@ -90,8 +89,7 @@ const (
 // Validate returns an error, in terms of the command's flags, if the plan is invalid.
 func (p Plan) Validate() error {
 	within := func(flag string, ns int64, lower, upper time.Duration) error {
-		d := time.Duration(ns)
-		return experiment.ErrorIf(d < lower || d > upper, "--%s %v: must be from %v to %v", flag, d, lower, upper)
+		return experiment.CheckRange("--"+flag, time.Duration(ns), lower, upper)
 	}
 	count := func(flag string, n float64) error {
 		return experiment.ErrorIf(!(n >= 0 && n <= 1e4), "--%s %v: must be from 0 to 10000", flag, n)
@@ -146,14 +144,6 @@ func (p Plan) lockSettings() workloads.LockSettings {
 	s.WaitTimeout = max(s.WaitTimeout, 2*time.Duration(p.ReplicaRTTNS).Truncate(time.Millisecond))
 	s.OpTimeout += 10 * time.Duration(max(p.ClientRTTNS, p.ReplicaRTTNS, p.LedgerRTTNS))
 	return s
-}
-
-// cpus returns the machine's CPUs. This process may be pinned to some of them.
-func cpus() int {
-	if placed := placement.Current(); placed.Pinned {
-		return len(placed.Driver) + len(placed.Servers)
-	}
-	return runtime.NumCPU()
 }
 
 func (p Plan) library() bool { return p.Candidates[0].Client() != nil }
@@ -224,7 +214,7 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
-	f.Parallel = min(8*cpus(), 64) // two trials of a library for each CPU
+	f.Parallel = min(8*placement.Current().CPUs(), 64) // two trials of a library for each CPU
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
@@ -247,10 +237,11 @@ func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), []workloads.Path{path}, &p.Service
 	f.Trials, f.Replicas, f.Seed = trials, p.Replicas, p.Seed
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
-	f.Rate, f.Parallel = 120, 2*cpus()
+	cpus := placement.Current().CPUs()
+	f.Rate, f.Parallel = 120, 2*cpus
 	maxInFlight := 1000.0
 	if p.library() { // each job in progress has a thread, and a JVM that starts takes a CPU
-		f.Rate, f.Parallel, maxInFlight = 50, cpus(), 200
+		f.Rate, f.Parallel, maxInFlight = 50, cpus, 200
 	}
 	if path.Guard().HoldsTransaction { // or a connection
 		maxInFlight = 40

@@ -8,6 +8,7 @@ package placement
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,9 @@ func (p Placement) Pin() []int {
 	}
 	return p.Servers
 }
+
+// CPUs returns the number of CPUs of the driver and the servers together.
+func (p Placement) CPUs() int { return max(len(p.Driver)+len(p.Pin()), runtime.NumCPU()) }
 
 // Policy is a thread's scheduling policy.
 type Policy int

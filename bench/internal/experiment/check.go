@@ -19,6 +19,11 @@ func ErrorIf(cond bool, format string, args ...any) error {
 	return fmt.Errorf(format, args...)
 }
 
+// CheckRange returns an error unless a flag's duration is from lower to upper.
+func CheckRange(flag string, d, lower, upper time.Duration) error {
+	return ErrorIf(d < lower || d > upper, "%s %v: must be from %v to %v", flag, d, lower, upper)
+}
+
 // CheckPaths returns an error if --paths is empty or repeats a path.
 func CheckPaths(paths []workloads.Path) error {
 	seen := map[string]bool{}

@@ -133,9 +133,9 @@ func (p Plan) HasSteadyCrash() bool {
 func (p Plan) validateDurations() error {
 	outlasting := p.outlastingHold(p.DownAfter)
 	if err := cmp.Or(
-		checkRange("--down-after", p.DownAfter, minDownAfter, maxDownAfter),
-		checkRange("--replica-rtt", p.ReplicaRTT, 0, time.Second),
-		checkRange("--hold", p.Hold, 0, maxHold),
+		experiment.CheckRange("--down-after", p.DownAfter, minDownAfter, maxDownAfter),
+		experiment.CheckRange("--replica-rtt", p.ReplicaRTT, 0, time.Second),
+		experiment.CheckRange("--hold", p.Hold, 0, maxHold),
 		experiment.ErrorIf(p.Hold != 0 && p.Hold < outlasting && !p.HasSteadyCrash(),
 			"--hold: only crash-steady runs with less than %v", outlasting),
 	); err != nil {
@@ -148,10 +148,6 @@ func (p Plan) validateDurations() error {
 		}
 	}
 	return p.validateHolds()
-}
-
-func checkRange(flag string, d, lower, upper time.Duration) error {
-	return experiment.ErrorIf(d < lower || d > upper, "%s %v: must be from %v to %v", flag, d, lower, upper)
 }
 
 // validateHolds checks the hold times that scenarios and paths derive from the flags.
@@ -195,17 +191,7 @@ func (p Plan) clusterMargin(nodeTimeout time.Duration) time.Duration {
 const trialsPerCPU = 7
 
 // parallelism returns how many trials run at once.
-func (p Plan) parallelism() int {
-	if p.Parallel > 0 {
-		return p.Parallel
-	}
-	placed := placement.Current()
-	cpus := len(placed.Driver)
-	if placed.Pinned {
-		cpus += len(placed.Servers) // this process is pinned, and sees only its own CPUs
-	}
-	return max(1, trialsPerCPU*cpus)
-}
+func (p Plan) parallelism() int { return cmp.Or(p.Parallel, trialsPerCPU*placement.Current().CPUs()) }
 
 // tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the
 // ledger is temporary.
