@@ -75,7 +75,7 @@ func crashes() []Scenario {
 			// Without a replica no lock is granted at all, which would mask a double grant. An
 			// operator would restore the replica too.
 			After: []step{
-				awaitWrite(firstReplica), recordLost, restoreReplica(replicaTwo),
+				awaitWrite(firstReplica), recordLost, restoreSecondReplica,
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement,
 			},
 		},

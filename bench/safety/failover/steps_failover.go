@@ -7,6 +7,7 @@ import (
 
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
+	"lockcost/env"
 )
 
 // maxFailover is how much longer than down-after a failover may take. That is
@@ -80,7 +81,7 @@ func requireOneSwitch(_ context.Context, t *trial) error {
 // 10 s.
 func awaitDemotion(ctx context.Context, t *trial) error {
 	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
-		info, err := t.servers.Replication(ctx, t.servers.Primary())
+		info, err := env.ReadInfo(ctx, t.servers.Redis(t.servers.Primary()), "replication")
 		if err != nil || info["role"] != "master" {
 			return err // the server closes its connections when it is demoted
 		}

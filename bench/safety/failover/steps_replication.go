@@ -103,24 +103,16 @@ func restoreOldPrimary(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// restoreReplica restarts a node as a replica of the new primary.
-func restoreReplica(node string) step {
-	return func(ctx context.Context, t *trial) error {
-		host, port, err := net.SplitHostPort(t.servers.Addr(t.topology.Leader()))
-		if err != nil {
-			return err
-		}
-		if err := restart(named(node))(ctx, t); err != nil {
-			return err
-		}
-		if t.stack.Redis.IsCluster() {
-			return nil // it learns of the new primary by gossip
-		}
-		if err := t.servers.Redis(node).ReplicaOf(ctx, host, port).Err(); err != nil {
-			return fmt.Errorf("REPLICAOF on %s: %w", node, err)
-		}
-		return nil
+// restoreSecondReplica restarts it as a replica of the new primary.
+func restoreSecondReplica(ctx context.Context, t *trial) error {
+	if err := restart(secondReplica)(ctx, t); err != nil || t.stack.Redis.IsCluster() {
+		return err // in a cluster it learns of the new primary by gossip
 	}
+	host, port, _ := net.SplitHostPort(t.servers.Addr(t.topology.Leader()))
+	if err := t.servers.Redis(replicaTwo).ReplicaOf(ctx, host, port).Err(); err != nil {
+		return fmt.Errorf("REPLICAOF on %s: %w", replicaTwo, err)
+	}
+	return nil
 }
 
 // pastTokens is about a day of grants at 1000 per second.

@@ -139,7 +139,7 @@ func (r *Replicated) AwaitHealthy(ctx context.Context, timeout time.Duration) er
 // AwaitReplicas waits until the Leader has n replicas online.
 func (r *Replicated) AwaitReplicas(ctx context.Context, n int, timeout time.Duration) error {
 	return poll.Until(ctx, timeout, func() error {
-		info, err := r.servers.Replication(ctx, r.primary)
+		info, err := env.ReadInfo(ctx, r.servers.Redis(r.primary), "replication")
 		if online := env.OnlineReplicas(info); err == nil && online < n {
 			return fmt.Errorf("%d of %d replicas are online", online, n)
 		}

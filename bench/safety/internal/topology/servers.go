@@ -95,15 +95,6 @@ func (s *Servers) Redis(node string) *redis.Client {
 	return s.admins[node]
 }
 
-// Replication returns the replication section of a node's INFO.
-func (s *Servers) Replication(ctx context.Context, node string) (map[string]string, error) {
-	text, err := s.Redis(node).Info(ctx, "replication").Result()
-	if err != nil {
-		return nil, fmt.Errorf("INFO of %s: %w", node, err)
-	}
-	return env.ParseInfo(text), nil
-}
-
 // write returns an error unless a Redis node accepts a write.
 func (s *Servers) write(ctx context.Context, node string) error {
 	return s.Redis(node).Set(ctx, s.prefix+"probe", 1, time.Second).Err()
