@@ -7,7 +7,6 @@ import (
 	"context"
 	"net"
 	"slices"
-	"time"
 )
 
 // Stack is a running stack. Its addresses are host:port.
@@ -22,10 +21,8 @@ type Stack struct {
 	// RedlockNodes share the credentials and TLS settings of Redis.
 	RedlockNodes []string
 	Services     map[string]Access // by the service's name
-	// Durability and MinSession are those of the Spec, for servers that
-	// lockcost started.
+	// Durability is that of the Spec, for servers that lockcost started.
 	Durability Durability
-	MinSession time.Duration
 	Nodes      []Node
 	// Pinned lists the CPUs that the servers really have. It is empty if they
 	// are not pinned, or not started by lockcost.

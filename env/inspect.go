@@ -129,9 +129,6 @@ func (v *Server) inspectService(ctx context.Context, s *Stack, n Node) error {
 	v.Kind, v.Version = n.Service.Title, version
 	maps.Copy(v.Settings, settings)
 	maps.DeleteFunc(v.Settings, func(_, value string) bool { return value == "" })
-	if s.Owned && n.Service.Timeouts != nil {
-		maps.Copy(v.Settings, n.Service.Timeouts(s.MinSession))
-	}
 	switch {
 	case !s.Owned: // we know whether it syncs its log only if we started it
 	case s.Durability == Relaxed:

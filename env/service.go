@@ -76,9 +76,6 @@ type Service struct {
 	// Inspect returns a server's version and the settings that decide what a
 	// lock costs.
 	Inspect func(ctx context.Context, at Access, addr string) (version string, settings map[string]string, err error)
-	// Timeouts, if set, returns the settings that Config derives from Ensemble.MinSession, for a
-	// server that does not report them.
-	Timeouts func(minSession time.Duration) map[string]string
 }
 
 // Variable names the environment variable with the addresses of its servers,

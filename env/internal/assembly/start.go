@@ -98,7 +98,6 @@ func (b *builder) describe() *env.Stack {
 		RedlockNodes: addrs(b.redlockNodes),
 		Services:     map[string]env.Access{},
 		Durability:   b.spec.Durability,
-		MinSession:   b.spec.MinSession,
 	}
 	for _, c := range b.ensembles {
 		a := env.Access{Addrs: addrs(c.servers)}

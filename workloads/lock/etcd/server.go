@@ -28,7 +28,7 @@ var Servers = &env.Service{
 	Program: program, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:" + release, Volume: "/var/lib/etcd",
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
-	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect, Timeouts: timeouts,
+	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect,
 	Hints: map[string]string{
 		"user name is empty":                             "requires authentication: use http://user:password@host:port",
 		"authentication failed":                          "rejected the username or password",
@@ -147,20 +147,11 @@ func checkHealth(ctx context.Context, access env.Access, addr string) error {
 	return nil
 }
 
-// inspect asks a member for its version. A member does not report its
-// configuration, so we know that only if we started it.
+// inspect asks a member for its version. A member does not report its configuration.
 func inspect(ctx context.Context, at env.Access, addr string) (version string, _ map[string]string, err error) {
 	var reply struct{ EtcdServer string }
 	err = Call(ctx, at, addr, "/version", nil, &reply)
 	return reply.EtcdServer, nil, err
-}
-
-func timeouts(minSession time.Duration) map[string]string {
-	heartbeat, election := raftTimeouts(minSession)
-	return map[string]string{
-		"heartbeat-interval": strconv.FormatInt(heartbeat.Milliseconds(), 10),
-		"election-timeout":   strconv.FormatInt(election.Milliseconds(), 10),
-	}
 }
 
 const (
