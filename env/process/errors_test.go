@@ -38,7 +38,8 @@ func wrapProgram(t *testing.T, name, script string) {
 // all of want, and that nothing is left.
 func wantStartError(ctx context.Context, t *testing.T, dir string, spec env.Spec, want ...string) {
 	t.Helper()
-	s, err := process.Provider{Dir: dir}.Start(ctx, spec)
+	t.Setenv("TMPDIR", dir)
+	s, err := process.Provider{}.Start(ctx, spec)
 	if processtest.SkipIfMissing(t, err); err == nil {
 		t.Fatalf("Start succeeded, want an error (Close: %v)", s.Close())
 	}
@@ -84,7 +85,8 @@ func TestStart_NeverReady(t *testing.T) {
 
 func TestStart_UnusableDir(t *testing.T) {
 	dir := t.TempDir()
-	_, err := process.Provider{Dir: filepath.Join(dir, "missing")}.Start(t.Context(), env.Spec{})
+	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
+	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
 	if processtest.SkipIfMissing(t, err); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
 		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}
@@ -95,15 +97,13 @@ func TestStart_UnusableDir(t *testing.T) {
 
 func TestStart_InvalidSpec(t *testing.T) {
 	for want, spec := range map[string]env.Spec{
-		"2 etcd nodes":        {Services: env.Services{etcd.Servers: 2}},
-		"9 etcd nodes":        {Services: env.Services{etcd.Servers: 9}},
-		"-1 etcd nodes":       {Services: env.Services{etcd.Servers: -1}},
-		"10 Redlock nodes":    {RedlockNodes: 10},
-		"-1 Redlock nodes":    {RedlockNodes: -1},
-		"unknown durability":  {Durability: "some"},
-		"session timeout 1ms": {Services: env.Services{etcd.Servers: 1}, MinSession: time.Millisecond},
-		"need Redis":          {NoRedis: true, Network: true},
-		"mutually exclusive":  {Delays: true, Network: true},
+		"2 etcd nodes":       {Services: env.Services{etcd.Servers: 2}},
+		"9 etcd nodes":       {Services: env.Services{etcd.Servers: 9}},
+		"-1 etcd nodes":      {Services: env.Services{etcd.Servers: -1}},
+		"10 Redlock nodes":   {RedlockNodes: 10},
+		"-1 Redlock nodes":   {RedlockNodes: -1},
+		"need Redis":         {NoRedis: true, Network: true},
+		"mutually exclusive": {Delays: true, Network: true},
 	} {
 		wantStartError(t.Context(), t, t.TempDir(), spec, want)
 	}
