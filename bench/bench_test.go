@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -148,8 +149,9 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
+	maxConnections, _ := strconv.Atoi(os.Getenv("LOCKCOST_MAX_CONNECTIONS"))
 	provider := external.Provider{
-		Redis: os.Getenv("LOCKCOST_REDIS"), ReplicaAddrs: getenvList("LOCKCOST_REPLICAS"),
+		Redis: os.Getenv("LOCKCOST_REDIS"), MaxConnections: maxConnections,
 		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
 		NATMap:       getenvList("LOCKCOST_VIA"),

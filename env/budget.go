@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"lockcost/env/database"
@@ -57,4 +58,17 @@ func (b Budget) Size(pools, need, want int) (int, error) {
 		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, b.Reason)
 	}
 	return min(want, b.Connections/pools), nil
+}
+
+// MinRTT returns the shortest of a few pings, or 0 if one fails.
+func MinRTT(ping func() error) time.Duration {
+	rtts := make([]time.Duration, 4)
+	for i := range rtts {
+		start := time.Now()
+		if ping() != nil {
+			return 0
+		}
+		rtts[i] = time.Since(start)
+	}
+	return slices.Min(rtts)
 }

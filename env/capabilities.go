@@ -19,7 +19,6 @@ const (
 	CmdConfig Command = "CONFIG GET"
 	CmdHello  Command = "HELLO"
 	CmdInfo   Command = "INFO"
-	CmdRole   Command = "ROLE"
 	CmdScript Command = "SCRIPT LOAD"
 	CmdWait   Command = "WAIT"
 )
@@ -29,7 +28,6 @@ var probeCalls = map[Command][]any{
 	CmdConfig: {"config", "get", "appendonly"},
 	CmdHello:  {"hello", 2},
 	CmdInfo:   {"info"},
-	CmdRole:   {"role"},
 	CmdScript: {"script", "load", "return 1"},
 	CmdWait:   {"wait", 0, 1},
 }

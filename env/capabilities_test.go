@@ -34,7 +34,7 @@ func TestProbe(t *testing.T) {
 	})
 	t.Run("twemproxy", func(t *testing.T) {
 		check(t, processtest.Twemproxy(t, processtest.Redis(t)), env.Disconnects,
-			env.CmdConfig, env.CmdHello, env.CmdInfo, env.CmdRole, env.CmdScript, env.CmdWait)
+			env.CmdConfig, env.CmdHello, env.CmdInfo, env.CmdScript, env.CmdWait)
 	})
 	t.Run("HAProxy", func(t *testing.T) {
 		r := processtest.Start(t, env.Spec{Replicas: 1}).Redis

@@ -9,15 +9,15 @@ import (
 // concurrent use.
 type Delayer interface {
 	// Set adds the given RTTs between replicas and their primary, and between clients and all
-	// lock servers. Traffic within an etcd or ZooKeeper ensemble is not delayed. Each one-way
-	// delay varies by ±jitter/2. An RTT of 0 adds no delay.
+	// lock servers. Traffic within an etcd or ZooKeeper ensemble is not delayed. An RTT of 0
+	// adds no delay.
 	//
 	// Calibration takes a second or two. Set returns when all replicas are online again. If an
-	// RTT is too short or the jitter too large, the error states the limit. After an error the
-	// RTTs are undefined until the next Set.
+	// RTT is too short, the error states the limit. After an error the RTTs are undefined
+	// until the next Set.
 	//
 	// Clients must then reconnect, using NATMap.
-	Set(ctx context.Context, replica, client, jitter time.Duration) error
+	Set(ctx context.Context, replica, client time.Duration) error
 	// NATMap maps the real and announced addresses of servers to the addresses that clients must
 	// dial, as in Redis.NATMap. It is nil if no mapping is needed.
 	NATMap() map[string]string

@@ -65,7 +65,8 @@ func (r Redis) Credentials(context.Context) (username, password string, err erro
 	}
 	data, err := os.ReadFile(r.PasswordFile)
 	if password = strings.TrimRight(string(data), "\r\n"); err != nil || password == "" {
-		return "", "", fmt.Errorf("--redis-password-file: %w", cmp.Or(err, fmt.Errorf("%s is empty or a pipe", r.PasswordFile)))
+		err = cmp.Or(err, fmt.Errorf("%s is empty or a pipe", r.PasswordFile))
+		return "", "", fmt.Errorf("--redis-password-file: %w", err)
 	}
 	return r.Username, password, nil
 }

@@ -74,7 +74,6 @@ type Plan struct {
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
 	Networks         []Network `json:"networks"`
 	LedgerSync       bool      `json:"ledger_sync,omitempty"` // the first network is repeated with synced commits
-	RTTJitterNS      int64     `json:"rtt_jitter_ns"`
 	Env              string    `json:"env"`
 	Replicas         *int      `json:"replicas"` // nil if the server does not report them
 	Sentinels        int       `json:"sentinels"`

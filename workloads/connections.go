@@ -43,7 +43,7 @@ func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int
 	pools := max(redlocks, 1)
 	size, err := budget.Size(clients, own+pools*min(need, redisPool), own+pools*min(want, redisPool))
 	if err != nil && own > 0 {
-		err = fmt.Errorf("%w; lock libraries and pool= count with their own pools of %d", err, own)
+		err = fmt.Errorf("%w; or run fewer --paths: libraries and pool= have own pools of %d", err, clients*own)
 	}
 	return (size - own) / pools, err
 }

@@ -72,7 +72,7 @@ func startExternalServers(t *testing.T, v processtest.Version) (provider externa
 		"user watcher on >of-watcher resetchannels "+sentinelACL)...)
 	cert, key := ca.Issue(t, time.Now().Add(time.Hour))
 	provider = external.Provider{
-		Redis: "rediss://app:of-app@" + primary, ReplicaAddrs: []string{replica},
+		Redis:     "rediss://app:of-app@" + primary,
 		Sentinels: []string{"rediss://watcher:of-watcher@" + sentinel},
 		TLS:       env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 	}

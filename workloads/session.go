@@ -144,20 +144,11 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	if given := p.value("pool"); given != "" {
 		size, _ = strconv.Atoi(given) // checked when the option was parsed
 	}
-	var cluster []string
+	config := redis.Config{Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin}
 	if r.IsCluster() {
-		cluster = r.Addrs()
+		config.Cluster = r.Addrs()
 	}
-	return redis.Config{
-		Primary: r.Primary, Sentinels: r.Sentinels, MasterName: r.MasterName,
-		Cluster: cluster,
-		NATMap:  r.NATMap, Unavailable: r.Unavailable,
-		Username: r.Username, Password: r.Password, PasswordFile: r.PasswordFile, DB: r.DB,
-		SentinelUsername: r.SentinelUsername, SentinelPassword: r.SentinelPassword,
-		PoolSize:    size,
-		ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin,
-		TLS:         r.TLS,
-	}
+	return config
 }
 
 // Check verifies that the servers have the features and permissions that the path needs.

@@ -118,9 +118,6 @@ func (p Plan) checkNetworks() error {
 				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && hop != results.LedgerRTT,
 					"--%s %v: is below a proxy's overhead: use 0, or about 200us or more", hop, rtt),
 				experiment.ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
-				experiment.ErrorIf(rtt > 0 && p.RTTJitter > rtt && hop != results.LedgerRTT,
-					"--rtt-jitter %v: must not exceed --%s %v",
-					p.RTTJitter, hop, rtt),
 			); err != nil {
 				return err
 			}
@@ -144,12 +141,7 @@ func (p Plan) checkNetworks() error {
 			return err
 		}
 	}
-	return cmp.Or(
-		experiment.ErrorIf(p.RTTJitter < 0, "--rtt-jitter %v: must not be negative", p.RTTJitter),
-		experiment.ErrorIf(p.RTTJitter > 0 && !p.proxied(),
-			"--rtt-jitter %v: there is no --replica-rtt or --client-rtt above 0 to vary",
-			p.RTTJitter),
-	)
+	return nil
 }
 
 // checkShard checks the flags for several drivers.

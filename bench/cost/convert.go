@@ -46,7 +46,7 @@ func (p Plan) record() results.Plan {
 		Durability:       string(p.Durability),
 		AcquireTimeoutNS: int64(p.AcquireTimeout),
 		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
-		Networks: p.Networks(), RTTJitterNS: int64(p.RTTJitter), LedgerSync: p.LedgerSync,
+		Networks: p.Networks(), LedgerSync: p.LedgerSync,
 		CallsProvider: p.callsProvider(),
 	}
 	if p.Ledger {

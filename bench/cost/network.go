@@ -43,13 +43,13 @@ func (p Plan) proxied() bool {
 }
 
 // setProxies sets the replica's and the client's RTT. The ledger's is added by its pool.
-func setProxies(ctx context.Context, stack *env.Stack, n results.Network, jitter time.Duration) error {
+func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error {
 	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
 	if stack.Delayer == nil {
 		return experiment.ErrorIf(replica > 0 || client > 0,
 			"--replica-rtt and --client-rtt need servers that lockcost starts")
 	}
-	if err := stack.Delayer.Set(ctx, replica, client, jitter); err != nil {
+	if err := stack.Delayer.Set(ctx, replica, client); err != nil {
 		return err
 	}
 	stack.Redis.NATMap = stack.Delayer.NATMap()
@@ -68,7 +68,7 @@ func checkProxyOverhead(ctx context.Context, stack *env.Stack, plan Plan) error 
 	short := func(rtt time.Duration) bool { return rtt > 0 && rtt < safeProxyRTT }
 	for _, n := range plan.Networks() {
 		if short(n.RTT(results.ReplicaRTT)) || short(n.RTT(results.ClientRTT)) {
-			if err := setProxies(ctx, stack, n, plan.RTTJitter); err != nil {
+			if err := setProxies(ctx, stack, n); err != nil {
 				return err
 			}
 		}

@@ -64,7 +64,7 @@ func TestMeasure_ProxyBypassed(t *testing.T) {
 }
 
 func TestSetProxies_NoProxy(t *testing.T) {
-	if err := setProxies(t.Context(), &env.Stack{}, results.Network{ClientRTTNS: 1}, 0); err == nil {
+	if err := setProxies(t.Context(), &env.Stack{}, results.Network{ClientRTTNS: 1}); err == nil {
 		t.Error("got no error")
 	}
 }
@@ -86,7 +86,6 @@ func TestPlanCheck_InvalidRTT(t *testing.T) {
 			p.ReplicaRTTs = []time.Duration{100 * time.Millisecond}
 		},
 		"below a proxy's overhead": func(p *Plan) { p.ReplicaRTTs = []time.Duration{time.Microsecond} },
-		"--rtt-jitter -1ns":        func(p *Plan) { p.RTTJitter = -1 },
 		"--replica-rtt -2ns": func(p *Plan) { // the first error is deterministic
 			p.ReplicaRTTs, p.ClientRTTs = []time.Duration{-2}, []time.Duration{-2}
 		},

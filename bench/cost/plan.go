@@ -50,8 +50,7 @@ type Plan struct {
 	// all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
 
-	RTTJitter time.Duration // width of the range in which one-way delays vary, half on either side
-	Ledger    bool          // whether there is a ledger; without one, paths only acquire and release
+	Ledger bool // whether there is a ledger; without one, paths only acquire and release
 	// Durability is passed to the servers: see env.Spec.
 	Durability env.Durability
 	// RelaxedLedger is passed to the servers: see env.Spec.

@@ -35,6 +35,7 @@ func (s servers) sizePools(settings *workloads.Settings, c results.Conditions, p
 	busy := 2*(budget.RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
 	stall := allowedStall
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
+		busy = max(busy, s.replicaWait)
 		stall = max(stall, s.plan.WaitTimeout) // so that WAIT times out, and not the pool
 	}
 	settings.LockPool, err = workloads.LockPoolSize(budget, s.plan.Paths, drivers,

@@ -34,15 +34,14 @@ func Run(
 	}
 	defer func() {
 		err = errors.Join(err, t.Close(ctx))
-		if left := t.TakeIncidents(); left != nil && record.Count() > 0 {
-			record.Environment.Incidents = append(record.Environment.Incidents, left...)
+		if t.Report(&record.Anomalies, &record.Environment) && record.Count() > 0 {
 			err = errors.Join(err, dir.Save(record))
 		}
 	}()
 
 	if record = previous; record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
-			return &results.Record{Anomalies: t.TakeAnomalies()}, err
+			return new(results.Record), err // for the anomalies
 		}
 	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
@@ -51,8 +50,7 @@ func Run(
 
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
-		record.Anomalies = append(record.Anomalies, t.TakeAnomalies()...)
-		record.Environment.Incidents = append(record.Environment.Incidents, t.TakeIncidents()...)
+		t.Report(&record.Anomalies, &record.Environment)
 		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
 			return fmt.Errorf("saving the results: %w", err)
 		}

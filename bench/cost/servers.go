@@ -26,6 +26,8 @@ type servers struct {
 	stack     *env.Stack
 	namespace *namespace
 	provider  *provider.Process // nil unless Plan.callsProvider
+	// replicaWait is what an acquire with WAIT and its release took on the user's servers.
+	replicaWait time.Duration
 }
 
 // sessions are the open connections of a schedule. Its paths share one pool to Redis and one
@@ -70,7 +72,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 // configure sets up the network. It makes Redis sync every write if one of the paths needs
 // that, and otherwise restores the setting that Redis was started with.
 func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {
-	if err := setProxies(ctx, s.stack, n, s.plan.RTTJitter); err != nil {
+	if err := setProxies(ctx, s.stack, n); err != nil {
 		return err
 	}
 	if !s.stack.Owned || s.stack.Redis.Primary == "" || !slices.ContainsFunc(s.plan.Paths, workloads.Path.Synced) {
@@ -144,10 +146,11 @@ const firstAckTimeout = 3 * time.Second
 
 // check verifies that the servers have what the path needs, and does one operation, so that
 // a path that cannot work is refused before any load.
-func (s servers) check(ctx context.Context, path workloads.Path) error {
+func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	if path.Synced() {
+		defer func(timeout time.Duration) { s.plan.WaitTimeout = timeout }(s.plan.WaitTimeout)
 		// Without load, a replica reports what it has synced only once a second.
-		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout) // s is a copy
+		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout)
 	}
 	conditions := s.plan.Conditions(results.Network{})
 	open, err := s.open(ctx, conditions, path)
@@ -182,6 +185,8 @@ func (s servers) check(ctx context.Context, path workloads.Path) error {
 		return fmt.Errorf("path %s: %w: it expired before one job was done; raise --ttl %v", path.Label(), err, s.plan.TTL)
 	case err != nil:
 		return fmt.Errorf("path %s: %w", path.Label(), err)
+	case path.WaitsForReplicas() && !path.Synced() && path.Client() == nil && !s.stack.Owned:
+		s.replicaWait = env.MinRTT(func() error { return lock.Probe(ctx, t.session.Locker, t.key(0)) })
 	}
 	return nil
 }

@@ -64,12 +64,6 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 }
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
-	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
-		c := t.plan.Conditions(network)
-		if err := t.sizePools(new(t.settings(c)), c, t.plan.Paths); err != nil {
-			return err
-		}
-	}
 	if t.plan.callsProvider() {
 		if t.provider, err = provider.Start(ctx, provider.Options{CPUs: t.stack.Pinned}); err != nil {
 			return err
@@ -87,6 +81,12 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, func(p workloads.Path) bool { return !p.Control }) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
+	}
+	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
+		c := t.plan.Conditions(network)
+		if err := t.sizePools(new(t.settings(c)), c, t.Paths); err != nil {
+			return err
+		}
 	}
 	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
 		return err
@@ -252,16 +252,11 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	return runs, err
 }
 
-// TakeAnomalies returns the anomalies that Measure has found since the last call.
-func (t *Testbed) TakeAnomalies() []results.Anomaly {
-	found := t.anomalies
-	t.anomalies = nil
-	return found
-}
-
-// TakeIncidents returns the results.Environment.Incidents since the last call, also those of Close.
-func (t *Testbed) TakeIncidents() []string {
-	found := t.namespace.incidents
-	t.namespace.incidents = nil
+// Report moves the anomalies and incidents that Measure and Close have found to a record, and
+// reports whether there were any.
+func (t *Testbed) Report(anomalies *[]results.Anomaly, e *results.Environment) (found bool) {
+	found = t.anomalies != nil || t.namespace.incidents != nil
+	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil
+	e.Incidents, t.namespace.incidents = append(e.Incidents, t.namespace.incidents...), nil
 	return found
 }

@@ -2,7 +2,6 @@ package external
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"time"
 
@@ -10,8 +9,7 @@ import (
 	"lockcost/env/database"
 )
 
-// addBudgets reads the connection limit of each server. Replicas count too, because a
-// failover moves the connections to them.
+// addBudgets reads the connection limit of each server.
 func (p Provider) addBudgets(ctx context.Context, s *env.Stack) error {
 	s.Budgets = map[env.Kind]env.Budget{}
 	for _, n := range s.Nodes {
@@ -28,7 +26,7 @@ func (p Provider) addBudgets(ctx context.Context, s *env.Stack) error {
 				return err
 			}
 			server, limit = "the ledger", db.Address.ReadLimit(ctx, db.DB)
-			rtt = minRTT(func() error { return db.PingContext(ctx) })
+			rtt = env.MinRTT(func() error { return db.PingContext(ctx) })
 			_ = db.Close()
 		case n.Service != nil && n.Service.Limit != nil:
 			server, limit = n.Service.Title, n.Service.Limit(ctx, s.Services[n.Service.Name], n.Addr)
@@ -44,7 +42,7 @@ func (p Provider) addBudgets(ctx context.Context, s *env.Stack) error {
 func redisLimit(ctx context.Context, r env.Redis, addr string) (l database.Limit, rtt time.Duration) {
 	c := r.Client(addr)
 	defer c.Close()
-	rtt = minRTT(func() error { return c.Ping(ctx).Err() })
+	rtt = env.MinRTT(func() error { return c.Ping(ctx).Err() })
 	var info map[string]string
 	if r.Supports(env.CmdInfo) {
 		info, _ = env.ReadInfo(ctx, c)
@@ -58,17 +56,4 @@ func redisLimit(ctx context.Context, r env.Redis, addr string) (l database.Limit
 		l.Name = "maxclients"
 	}
 	return l, rtt
-}
-
-// minRTT returns the shortest of a few pings, or 0 if one fails.
-func minRTT(ping func() error) time.Duration {
-	rtts := make([]time.Duration, 4)
-	for i := range rtts {
-		start := time.Now()
-		if ping() != nil {
-			return 0
-		}
-		rtts[i] = time.Since(start)
-	}
-	return slices.Min(rtts)
 }

@@ -26,9 +26,6 @@ type Provider struct {
 	// Redis is the primary, or any node of a Redis Cluster. With Sentinels it supplies only
 	// the credentials, and may be "".
 	Redis string
-	// ReplicaAddrs lists replicas to inspect. They share the primary's credentials and TLS
-	// settings.
-	ReplicaAddrs []string
 	// Sentinels monitor the primary. If they need a password, give it in their
 	// URLs.
 	Sentinels []string
@@ -127,7 +124,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return s, nil
 }
 
-// addReplicated checks the primary, replicas and Sentinels, if any, and adds their nodes.
+// addReplicated checks the primary and the Sentinels, if any, and adds their nodes.
 func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) {
 	if s.Redis.Primary == "" && len(s.Redis.Sentinels) == 0 {
 		return nil
@@ -189,25 +186,18 @@ func (p Provider) checkRequired(spec env.Spec) error {
 	return nil
 }
 
-// checkRedis checks the primary, the replicas and the Sentinels, and adds their
-// nodes.
+// checkRedis checks the primary and the Sentinels, and adds their nodes.
 func checkRedis(ctx context.Context, s *env.Stack, required int) error {
 	r := s.Redis
 	primary, err := checkPrimary(ctx, r, required)
 	if err != nil {
 		return err
 	}
-	for _, addr := range r.Replicas {
-		if err := checkReplica(ctx, r, addr, primary); err != nil {
-			return err
-		}
-	}
 	up, err := checkQuorum(s, r.Sentinels, func(addr string) error { return checkSentinel(ctx, r, addr, primary) })
 	if err != nil {
 		return err
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "primary", Kind: env.KindRedis, Addr: r.Primary})
-	addNodes(s, "replica", env.Node{Kind: env.KindRedis}, r.Replicas, r.Replicas)
 	addNodes(s, "sentinel", env.Node{Kind: env.KindSentinel}, r.Sentinels, up)
 	s.Redis.Sentinels = up
 	return nil
@@ -255,9 +245,6 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 		r.Primary = data.Addrs[0]
 	}
 	password := data.Password
-	if r.Replicas, err = data.addAll("replica", format, p.ReplicaAddrs); err != nil {
-		return r, nil, err
-	}
 	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
 	if r.Sentinels, err = sentinels.addAll("Sentinel", sentinelFormat, p.Sentinels); err != nil {
 		return r, nil, err

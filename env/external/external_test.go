@@ -78,7 +78,7 @@ func TestStart_FullStack(t *testing.T) {
 	stack := processtest.Start(t, spec)
 	r := stack.Redis
 	for _, primary := range []string{r.Primary, ""} {
-		p := external.Provider{Redis: primary, ReplicaAddrs: r.Replicas, Sentinels: r.Sentinels, Ledger: stack.Ledger}
+		p := external.Provider{Redis: primary, Sentinels: r.Sentinels, Ledger: stack.Ledger}
 		s := start(t, p, spec)
 		if fmt.Sprint(s.Redis) != fmt.Sprint(r) || s.Ledger != stack.Ledger || !slices.EqualFunc(s.Nodes, stack.Nodes,
 			func(n, want env.Node) bool { want.PID = 0; return n == want }) {
@@ -105,7 +105,7 @@ func TestCheck_MalformedAddress(t *testing.T) {
 		{"want host:port", external.Provider{Redis: user + "h:1/first"}},
 		{"rediss://:password@", external.Provider{Redis: "rediss://" + escaped + "@h:1"}},
 		{"parameters are not supported", external.Provider{Redis: user + "h:1?pool=sss"}},
-		{"put it in the primary's address", external.Provider{Redis: "h:1", ReplicaAddrs: []string{user + "h:2"}}},
+		{"put it in the primary's address", external.Provider{Redis: "h:1", RedlockNodes: []string{user + "h:2"}}},
 		{"Sentinel 2: all servers must have the same user and password",
 			external.Provider{Sentinels: []string{user + "h:2", "redis://:x" + escaped + "@h:3"}}},
 		{"Sentinel 2: missing host", external.Provider{Sentinels: []string{"h:1", ""}}},
@@ -116,11 +116,11 @@ func TestCheck_MalformedAddress(t *testing.T) {
 
 func TestCheck_SharedCredentials(t *testing.T) {
 	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1",
-		ReplicaAddrs: []string{"redis://:" + escaped + "@h:2", "h:3"}}
+		RedlockNodes: []string{"redis://:" + escaped + "@h:2", "h:3"}}
 	if err := p.Check(); err != nil {
 		t.Error(err)
 	}
-	p.ReplicaAddrs = append(p.ReplicaAddrs, "redis://other:"+escaped+"@h:4")
+	p.RedlockNodes = append(p.RedlockNodes, "redis://other:"+escaped+"@h:4")
 	wantError(t, p, env.Spec{}, "replica 3", "the same user and password")
 }
 
@@ -175,18 +175,11 @@ func TestStart_WrongRole(t *testing.T) {
 	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
 	wantError(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
 	wantError(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
-	wantError(t, external.Provider{Redis: primary, ReplicaAddrs: []string{primary}}, env.Spec{},
-		"replica at "+primary, "is a primary")
-	wantError(t, external.Provider{Redis: primary, ReplicaAddrs: other.Redis.Replicas}, env.Spec{},
-		other.Redis.Replicas[0], other.Redis.Primary, "not of "+primary)
 	wantError(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
 		other.Redis.Sentinels[0], ", not "+primary)
 	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is not a Sentinel")
 	wantError(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
 		sentinel, "no primary named orders", "--master-name")
-	do(t, other.Redis.Replicas[0], "REPLICAOF", "127.0.0.1", strings.Split(unusedAddr(t), ":")[1])
-	wantError(t, external.Provider{Redis: other.Redis.Primary, ReplicaAddrs: other.Redis.Replicas}, env.Spec{},
-		other.Redis.Replicas[0], "has lost its primary")
 }
 
 func TestStart_LedgerErrors(t *testing.T) {

@@ -48,28 +48,6 @@ func checkPrimary(ctx context.Context, r env.Redis, online int) (map[string]stri
 	return info, nil
 }
 
-// checkReplica checks that addr is a replica of the primary with that INFO, and has its data.
-// It compares their replication history, because the replica may reach the primary at another
-// address than we do.
-func checkReplica(ctx context.Context, r env.Redis, addr string, primary map[string]string) error {
-	server := "replica at " + addr
-	info, err := serverInfo(ctx, r, server, addr)
-	if err != nil || info["role"] == "" {
-		return err
-	}
-	upstream := info["master_host"] + ":" + info["master_port"]
-	switch {
-	case info["role"] != "slave":
-		return fmt.Errorf("%s is a primary: give the address of a replica of %s", server, r.Primary)
-	case info["master_link_status"] != "up":
-		return fmt.Errorf("%s has lost its primary %s (master_link_status is %s)",
-			server, upstream, info["master_link_status"])
-	case info["master_replid"] != primary["master_replid"]:
-		return fmt.Errorf("%s is a replica of %s, not of %s", server, upstream, r.Primary)
-	}
-	return nil
-}
-
 // serverInfo returns the parsed INFO of a Redis, or nil if INFO is unavailable.
 // It fails for a Sentinel.
 func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[string]string, error) {

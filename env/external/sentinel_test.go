@@ -28,7 +28,7 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			"user app on >" + secret + " ~lockcost:* -@all +info",
 		}
 		primary := processtest.RedisOf(t, v, append(tlsConfig, users...)...)
-		replica := processtest.RedisOf(t, v,
+		processtest.RedisOf(t, v,
 			slices.Concat(tlsConfig, users, []string{"replicaof " + configAddr(primary)})...)
 		watch := append(tlsConfig, "sentinel monitor orders "+configAddr(primary)+" 1",
 			"sentinel auth-pass orders "+secret)
@@ -36,20 +36,20 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			"user watcher on >sss-Sentinel resetchannels -@all "+sentinelACL, "user default off")...)
 		cert, key := ca.Issue(t, certExpiry())
 		provider := external.Provider{
-			Redis: "rediss://app:" + escaped + "@" + primary, ReplicaAddrs: []string{replica},
+			Redis:     "rediss://app:" + escaped + "@" + primary,
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
 			TLS: env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 		}
 		s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 		servers := envtest.Inspect(t, s)
 		kind, version, _ := strings.Cut(v.Name, "-")
-		for _, server := range servers[:2] {
+		for _, server := range servers[:1] {
 			if strings.ToLower(server.Kind) != kind || !strings.HasPrefix(server.Version, version) {
 				t.Errorf("got %s %s, want %s", server.Kind, server.Version, v.Name)
 			}
 		}
-		if servers[2].Settings["quorum"] != "1" {
-			t.Errorf("Sentinel = %+v, want quorum 1", servers[2])
+		if servers[1].Settings["quorum"] != "1" {
+			t.Errorf("Sentinel = %+v, want quorum 1", servers[1])
 		}
 	})
 }
@@ -142,7 +142,7 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 // Sentinel has its own password, either for its default user or for an ACL user.
 func TestSentinel_SeparatePassword(t *testing.T) {
 	primary := processtest.Redis(t, "requirepass "+secret, "repl-diskless-sync-delay 0")
-	replica := processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+configAddr(primary))
+	processtest.Redis(t, "requirepass "+secret, "masterauth "+secret, "replicaof "+configAddr(primary))
 	watch := []string{"sentinel monitor mymaster " + configAddr(primary) + " 1",
 		"sentinel auth-pass mymaster " + secret}
 	for name, c := range map[string]struct {
@@ -154,16 +154,15 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sentinel := processtest.Sentinel(t, append(watch, c.setting)...)
 			provider := external.Provider{
-				Redis:        "redis://:" + escaped + "@" + primary,
-				ReplicaAddrs: []string{replica},
-				Sentinels:    []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
+				Redis:     "redis://:" + escaped + "@" + primary,
+				Sentinels: []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
 			}
 			s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
 				t.Errorf("found %+v, want both passwords and the Sentinel user %q", r, c.user)
 			}
-			if servers := envtest.Inspect(t, s); len(servers) != 3 || servers[2].Settings["quorum"] != "1" {
-				t.Errorf("inspected %+v, want 3 servers and quorum 1", servers)
+			if servers := envtest.Inspect(t, s); len(servers) != 2 || servers[1].Settings["quorum"] != "1" {
+				t.Errorf("inspected %+v, want 2 servers and quorum 1", servers)
 			}
 
 			without, wrong := provider, provider

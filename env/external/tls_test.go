@@ -71,8 +71,8 @@ func TestTLS_InvalidFiles(t *testing.T) {
 	for _, p := range []external.Provider{
 		{Redis: "rediss://h:1", Sentinels: []string{"redis://h:2"}},
 		{Redis: "redis://h:1", Sentinels: []string{"rediss://h:2"}},
-		{Redis: "rediss://h:1", ReplicaAddrs: []string{"redis://h:2"}},
-		{Redis: "h:1", ReplicaAddrs: []string{"rediss://h:2"}},
+		{Redis: "rediss://h:1", RedlockNodes: []string{"redis://h:2"}},
+		{Redis: "h:1", RedlockNodes: []string{"rediss://h:2"}},
 		{Sentinels: []string{"rediss://h:1", "redis://h:2"}},
 	} {
 		wantError(t, p, env.Spec{}, "with every server or with none")

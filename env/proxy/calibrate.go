@@ -40,7 +40,7 @@ type controller struct {
 // the first target.
 func (ctl *controller) calibrate(ctx context.Context, rtt time.Duration) (Calibration, error) {
 	c := Calibration{RTT: rtt}
-	ctl.relay.SetDelay(0, 0)
+	ctl.relay.SetDelay(0)
 	var err error
 	if c.Overhead, err = ctl.measure(ctx, 0); err != nil {
 		return c, err
@@ -55,7 +55,7 @@ func (ctl *controller) calibrate(ctx context.Context, rtt time.Duration) (Calibr
 	if rtt < minimum {
 		return c, ctl.tooShort(rtt, minimum)
 	}
-	ctl.relay.SetDelay(c.OneWay, 0)
+	ctl.relay.SetDelay(c.OneWay)
 	return c, nil
 }
 
@@ -65,7 +65,7 @@ func (ctl *controller) calibrate(ctx context.Context, rtt time.Duration) (Calibr
 func (ctl *controller) converge(ctx context.Context, c *Calibration) (minimum time.Duration, err error) {
 	oneWay := (c.RTT - c.Overhead) / 2
 	for round := range maxCalibrationRounds {
-		ctl.relay.SetDelay(oneWay, 0)
+		ctl.relay.SetDelay(oneWay)
 		seen, err := ctl.measure(ctx, c.RTT)
 		if err != nil {
 			return 0, err

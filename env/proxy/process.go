@@ -45,10 +45,10 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 // Addr returns the host:port that clients of the i-th target dial.
 func (p *Process) Addr(i int) string { return p.addrs[i] }
 
-// SetDelay delays all data that is read from now on by oneWay ± jitter/2 (uniform, clamped
-// at 0) in each direction. Order is preserved and throughput is not limited.
-func (p *Process) SetDelay(ctx context.Context, oneWay, jitter time.Duration) error {
-	return p.Call(ctx, command{Op: opDelay, OneWay: oneWay, Jitter: jitter}, nil)
+// SetDelay delays all data that is read from now on by oneWay in each direction.
+// Order is preserved and throughput is not limited.
+func (p *Process) SetDelay(ctx context.Context, oneWay time.Duration) error {
+	return p.Call(ctx, command{Op: opDelay, OneWay: oneWay}, nil)
 }
 
 const stateTimeout = 10 * time.Second
@@ -69,12 +69,9 @@ func (p *Process) SetState(ctx context.Context, target int, s State) error {
 const maxCachedDeviation = 50 * time.Microsecond
 
 // Calibrate sets the delay of all targets so that the proxy adds rtt to the median round
-// trip to the first one. jitter is as for SetDelay. It takes one or two seconds; results
-// that are within 50 µs are cached.
-//
-// It fails if rtt is below the proxy's overhead or if jitter would require negative
-// delays.
-func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Calibration, error) {
+// trip to the first one. It takes one or two seconds; results that are within 50 µs are
+// cached. It fails if rtt is below the proxy's overhead.
+func (p *Process) Calibrate(ctx context.Context, rtt time.Duration) (Calibration, error) {
 	c, known := p.calibrated[rtt]
 	if !known {
 		if err := p.Call(ctx, command{Op: opCalibrate, RTT: rtt}, &c); err != nil {
@@ -84,11 +81,7 @@ func (p *Process) Calibrate(ctx context.Context, rtt, jitter time.Duration) (Cal
 			p.calibrated[rtt] = c
 		}
 	}
-	if limit := 2 * c.OneWay; jitter > limit {
-		return c, fmt.Errorf("RTT %v (one-way delay %v): jitter %v exceeds the maximum of %v",
-			rtt, c.OneWay, jitter, limit)
-	}
-	return c, p.SetDelay(ctx, c.OneWay, jitter)
+	return c, p.SetDelay(ctx, c.OneWay)
 }
 
 // StartWatch starts sampling the RTT to the first target: up to 40 times a second through

@@ -38,7 +38,7 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 	p := startProcess(t, startEcho(t).addr)
 	seen := map[time.Duration]time.Duration{}
 	for _, rtt := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
-		c, err := p.Calibrate(t.Context(), rtt, 0)
+		c, err := p.Calibrate(t.Context(), rtt)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,18 +82,18 @@ func TestCalibrate_Cached(t *testing.T) {
 	envtest.Long(t)
 	server := startEcho(t)
 	p := startProcess(t, server.addr)
-	const rtt, jitter = 10 * time.Millisecond, 4 * time.Millisecond
+	const rtt = 10 * time.Millisecond
 	known := false
 	for range 10 { // noisy results are not cached
-		first, err := p.Calibrate(t.Context(), rtt, 0)
+		first, err := p.Calibrate(t.Context(), rtt)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := p.SetDelay(t.Context(), 0, 0); err != nil {
+		if err := p.SetDelay(t.Context(), 0); err != nil {
 			t.Fatal(err)
 		}
 		connections := server.accepted.Load()
-		again, err := p.Calibrate(t.Context(), rtt, jitter)
+		again, err := p.Calibrate(t.Context(), rtt)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,7 +16,7 @@ import (
 
 func TestRelay_FlushesBeforeEOF(t *testing.T) {
 	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
-		f.relay.SetDelay(20*time.Millisecond, 0)
+		f.relay.SetDelay(20 * time.Millisecond)
 		send(t, from, "bye")
 		from.Close()
 		expect(t, to, "bye")
@@ -41,7 +41,7 @@ func TestRelay_HalfClose(t *testing.T) {
 
 func TestRelay_SlowReceiver(t *testing.T) {
 	r := startRelay(t, startEcho(t).addr)
-	r.SetDelay(time.Millisecond, 0)
+	r.SetDelay(time.Millisecond)
 	conn := dial(t, r.Addrs()[0])
 	// Fill the queues and the socket buffers, until a write makes no progress.
 	chunk, sent := make([]byte, 1<<20), 0
@@ -100,7 +100,7 @@ func TestRelay_ReleasesDescriptors(t *testing.T) {
 
 	conn = dial(t, r.Addrs()[0])
 	echo(t, conn, "two")
-	r.SetDelay(time.Hour, 0)
+	r.SetDelay(time.Hour)
 	send(t, conn, "in flight")
 	if err := cmp.Or(r.Close(), envtest.CheckNotListening(r.Addrs()[0])); err != nil {
 		t.Error(err)

@@ -21,8 +21,8 @@ var errClosed = errors.New("proxy is closed")
 // relay is the proxy's event loop. It is single-threaded to minimize the CPU that it takes
 // from the servers: two wake-ups, a read and a write per chunk.
 type relay struct {
-	addrs []string // what the clients of each target dial
-	delay atomic.Pointer[delay]
+	addrs []string     // what the clients of each target dial
+	delay atomic.Int64 // one way, in nanoseconds
 
 	mu     sync.Mutex    // one task at a time
 	wakeFD int           // eventfd that announces a task; none after Close
@@ -53,7 +53,6 @@ type watcher interface {
 // connection.
 func newRelay(o Options) (*relay, error) {
 	r := &relay{done: make(chan struct{}), tasks: make(chan func(), 1), clock: timer.NewClock(), wakeFD: none}
-	r.SetDelay(0, 0)
 	err := r.open(o)
 	if err != nil {
 		r.release()
@@ -98,9 +97,7 @@ func (r *relay) open(o Options) (err error) {
 }
 
 // SetDelay is Process.SetDelay.
-func (r *relay) SetDelay(oneWay, jitter time.Duration) {
-	r.delay.Store(&delay{max(oneWay, 0), max(jitter, 0)})
-}
+func (r *relay) SetDelay(oneWay time.Duration) { r.delay.Store(int64(max(oneWay))) }
 
 // Close closes all sockets, discards in-flight data and returns the loop's error, if any.
 // It is idempotent.

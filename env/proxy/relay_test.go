@@ -6,7 +6,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -53,7 +52,7 @@ func TestRelay_Delay(t *testing.T) {
 	before := medianRTT(t, proxied) - medianRTT(t, direct)
 	rtts := map[time.Duration]time.Duration{}
 	for _, oneWay := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
-		r.SetDelay(oneWay, 0)
+		r.SetDelay(oneWay)
 		rtts[oneWay] = medianRTT(t, proxied)
 		if rtts[oneWay] < 2*oneWay {
 			t.Errorf("one-way delay %v: RTT = %v, want at least twice that", oneWay, rtts[oneWay])
@@ -62,28 +61,10 @@ func TestRelay_Delay(t *testing.T) {
 	if ratio := float64(rtts[20*time.Millisecond]) / float64(rtts[10*time.Millisecond]); ratio < 1.6 || ratio > 2.2 {
 		t.Errorf("RTT ratio = %.2f, want about 2: %v", ratio, rtts)
 	}
-	r.SetDelay(0, 0)
+	r.SetDelay(0)
 	if after := medianRTT(t, proxied) - medianRTT(t, direct); after > 5*time.Millisecond+2*before {
 		t.Errorf("overhead after removing the delay = %v, want about %v", after, before)
 	}
-}
-
-func TestRelay_Jitter(t *testing.T) {
-	const oneWay, jitter = 6 * time.Millisecond, 8 * time.Millisecond
-	eachDirection(t, func(t *testing.T, f *fixture, _ direction, from, to *net.TCPConn) {
-		f.relay.SetDelay(oneWay, jitter)
-		var delays []time.Duration
-		for range 50 {
-			start := time.Now()
-			send(t, from, "x")
-			expect(t, to, "x")
-			delays = append(delays, time.Since(start))
-		}
-		slices.Sort(delays)
-		if p10, p90 := delays[4], delays[44]; p10 < oneWay-jitter/2 || p10 > oneWay || p90 < oneWay || p90-p10 < jitter/4 {
-			t.Errorf("got %v, want %v ± %v", delays, oneWay, jitter/2)
-		}
-	})
 }
 
 // echoBytes round-trips size random bytes through an echo server and returns the elapsed
@@ -112,16 +93,16 @@ func echoBytes(t *testing.T, addr string, size int) time.Duration {
 	return elapsed
 }
 
-func TestRelay_JitterPreservesOrder(t *testing.T) {
+func TestRelay_DelayPreservesOrder(t *testing.T) {
 	r := startRelay(t, startEcho(t).addr)
-	r.SetDelay(time.Millisecond, 2*time.Millisecond)
+	r.SetDelay(time.Millisecond)
 	echoBytes(t, r.Addrs()[0], 20<<20) // exceeds the queue
 }
 
 func TestRelay_DelayPreservesThroughput(t *testing.T) {
 	const oneWay, size, chunk = 50 * time.Millisecond, 4 << 20, 32 << 10
 	r := startRelay(t, startEcho(t).addr)
-	r.SetDelay(oneWay, 0)
+	r.SetDelay(oneWay)
 	serial := size / chunk * oneWay
 	if elapsed := echoBytes(t, r.Addrs()[0], size); elapsed < 2*oneWay || elapsed > serial/2 {
 		t.Errorf("took %v, want far less than the %v of serial delays", elapsed, serial)

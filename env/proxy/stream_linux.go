@@ -3,7 +3,6 @@ package proxy
 import (
 	"bytes"
 	"container/heap"
-	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,17 +24,6 @@ const (
 	request direction = iota // from the client to the server
 	reply                    // from the server to the client
 )
-
-// delay is uniformly distributed in oneWay ± jitter/2, clamped at 0.
-type delay struct{ oneWay, jitter time.Duration }
-
-// sendAt returns when to forward a chunk that was read at the given time.
-func (d delay) sendAt(read time.Duration) time.Duration {
-	if d.jitter > 0 {
-		d.oneWay += rand.N(d.jitter+1) - d.jitter/2
-	}
-	return read + max(d.oneWay, 0)
-}
 
 // chunk is what one read returned.
 type chunk struct {
@@ -87,7 +75,7 @@ func (s *stream) read(at time.Duration) {
 		s.conn.watch()
 		return
 	}
-	c := chunk{sendAt: r.delay.Load().sendAt(at), eof: s.eof}
+	c := chunk{sendAt: at + time.Duration(r.delay.Load()), eof: s.eof}
 	if !s.eof {
 		c.bytes = n
 		s.bytes.Write(r.buffer[:n])

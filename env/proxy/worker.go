@@ -30,10 +30,10 @@ const (
 )
 
 type command struct {
-	Op                  string
-	OneWay, Jitter, RTT time.Duration
-	Target              int
-	State               State
+	Op          string
+	OneWay, RTT time.Duration
+	Target      int
+	State       State
 }
 
 func run(ctx context.Context, o Options, c *reexec.Child) error {
@@ -66,7 +66,7 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 func (ctl *controller) handle(ctx context.Context, o command) (any, error) {
 	switch o.Op {
 	case opDelay:
-		ctl.relay.SetDelay(o.OneWay, o.Jitter)
+		ctl.relay.SetDelay(o.OneWay)
 		return nil, nil
 	case opState:
 		return nil, ctl.relay.SetState(o.Target, o.State)

@@ -66,7 +66,9 @@ func extraWork(r *results.Record) string {
 				parts = append(parts, p.Name()+" "+extra)
 			}
 		}
-		if parts != nil {
+		if parts != nil && r.Plan.Env == "external" {
+			return "Extra round trips (commits are not counted on your ledger): " + strings.Join(parts, "; ") + "."
+		} else if parts != nil {
 			return "Extra round trips and commits: " + strings.Join(parts, "; ") + "."
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"lockcost/env/database"
@@ -62,22 +63,28 @@ const ioTimeout = 30 * time.Second
 // Fill opens all connections, so that no operation waits for a handshake or, in
 // PostgreSQL, for a new backend to read the system catalogs.
 func (d *DB) Fill(ctx context.Context) error {
-	return pool.Fill(ctx, "the ledger", d.sem.Size(), func(ctx context.Context) (func(), error) {
+	var otherServer atomic.Bool
+	err := pool.Fill(ctx, "the ledger", d.sem.Size(), func(ctx context.Context) (func(), error) {
 		conn, err := d.pool.Conn(ctx)
 		if err != nil {
 			return nil, d.address.Explain(err)
 		}
 		for _, table := range d.tables.all() {
-			if d.dialect.warmUp == "" {
-				break
+			if err == nil && d.dialect.warmUp != "" {
+				_, err = conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table))
 			}
-			if _, err := conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table)); err != nil {
-				_ = conn.Close()
-				return nil, d.address.Explain(err)
-			}
+		}
+		if err != nil {
+			_ = conn.Close()
+			otherServer.CompareAndSwap(false, database.Classify(err) == database.MissingTable)
+			return nil, d.address.Explain(err)
 		}
 		return func() { _ = conn.Close() }, nil
 	})
+	if otherServer.Load() {
+		return errStaleRead
+	}
+	return err
 }
 
 // Close closes all connections.

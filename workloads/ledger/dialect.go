@@ -18,7 +18,7 @@ type dialect struct {
 
 	insertIgnore string // format of an INSERT that skips existing rows
 	nowMicros    string // the server's clock, in microseconds since 1970
-	serverName   string // the server's own idea of its address
+	serverName   string // the server's own idea of its address, and more, since two may share that
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// updateAndRead runs an UPDATE of one row, given as its SET and WHERE clauses, and returns
 	// a column that is not negative in the same round trip. The error is sql.ErrNoRows
@@ -37,7 +37,7 @@ var dialects = map[database.Engine]dialect{
 		ddl:          strings.NewReplacer(),
 		insertIgnore: "INSERT IGNORE INTO %s",
 		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
-		serverName:   "CONCAT(@@hostname, ':', @@port)",
+		serverName:   "CONCAT(@@hostname, ':', @@port, ' (server_id ', @@server_id, ')')",
 		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
 		// It carries 0 if no row matched, and also if the table has a trigger.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error) {
@@ -72,8 +72,9 @@ var dialects = map[database.Engine]dialect{
 		),
 		insertIgnore: "INSERT INTO %s ON CONFLICT DO NOTHING",
 		nowMicros:    "(extract(epoch FROM now()) * 1000000)::bigint",
-		serverName:   "concat(host(inet_server_addr()), ':', inet_server_port())",
-		warmUp:       "SELECT * FROM %s ORDER BY 1 LIMIT 1",
+		serverName: `concat(coalesce(host(inet_server_addr()), 'localhost'), ':', current_setting('port'),
+			to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', '" (started "HH24:MI:SS.MS")"'))`,
+		warmUp: "SELECT * FROM %s ORDER BY 1 LIMIT 1",
 		// Unlike MySQL, PostgreSQL can skip the fsync for one transaction.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (n int64, err error) {
 			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+

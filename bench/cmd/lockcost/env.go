@@ -138,7 +138,7 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 		return nil, err
 	}
 	if f.replicaRTT > 0 {
-		err = stack.Delayer.Set(ctx, f.replicaRTT, 0, 0)
+		err = stack.Delayer.Set(ctx, f.replicaRTT, 0)
 		stack.Redis.NATMap = stack.Delayer.NATMap()
 	}
 	if err := cmp.Or(err, ctx.Err()); err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -20,7 +19,7 @@ const noLedger = "none"
 
 // redisAddressFlags together locate one replicated Redis. Its password must not be sent to
 // another, nor its exemption from verification apply to one.
-var redisAddressFlags = []string{"redis", "sentinel", "replica-addrs", "nat-map",
+var redisAddressFlags = []string{"redis", "sentinel", "nat-map",
 	"redis-password-file", "tls-server-name", "tls-skip-verify"}
 
 // externalFlags name servers that the user runs. Each flag can also be set by an
@@ -42,7 +41,6 @@ func (f *externalFlags) flags(c *cobra.Command) {
 			"ledger `URL` (postgres://… or mysql://…); postgres or mysql to start one; none to measure only the locks")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
-		set.StringSliceVar(&s.ReplicaAddrs, "replica-addrs", nil, "`list` of replicas whose settings to record")
 		set.StringSliceVar(&s.NATMap, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
 		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
@@ -62,8 +60,7 @@ func (f *externalFlags) flags(c *cobra.Command) {
 
 // bindVariable ties a flag to the variable that `lockcost env` sets for it.
 func bindVariable(flag *pflag.Flag) {
-	irregular := map[string]string{"replica-addrs": "replicas", "nat-map": "via"}
-	name := "LOCKCOST_" + strings.ToUpper(strings.ReplaceAll(cmp.Or(irregular[flag.Name], flag.Name), "-", "_"))
+	name := "LOCKCOST_" + strings.ToUpper(strings.NewReplacer("nat-map", "via", "-", "_").Replace(flag.Name))
 	annotate(flag, keyVariable, name)
 	flag.Usage += " [$" + name + "]"
 }

@@ -245,7 +245,7 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 		execSQL(t, p.replica, p.promote...)
 		move()
 		checkSays(t, wait(exitOK, exitInconclusive), `ledger refused writes for [1-9][\d.]*m?s`,
-			`ledger failed over from \S+:`+portOf(t, p.primary)+` to \S+:`+portOf(t, p.replica), "lockcost clean")
+			`ledger failed over from \S+:`+portOf(t, p.primary)+` \(.*?\) to \S+:`+portOf(t, p.replica), "lockcost clean")
 		checkNoTables(t, p.replica)
 		checkNoKeys(t, redis)
 	})

@@ -205,6 +205,10 @@ func TestRun_RefusesALockThatExcludesNobody(t *testing.T) {
 	refused(t, exitViolation, want, "--redis", both, "--slo", "p99=1s")
 	refused(t, exitViolation, want, "--redis", processtest.Redis(t), "--paths", "redlock",
 		"--redlock", strings.Join([]string{both, processtest.Redis(t), processtest.Redis(t)}, ","))
+	first, second := startPostgres(t), startPostgres(t)
+	refused(t, exitViolation, "the lock excludes nobody: .* 2 PostgreSQL servers", "--redis", a,
+		"--paths", "postgres-advisory",
+		"--postgres", "postgres://lockcost:any@"+tcpProxy(t, 400, addrOf(t, first), addrOf(t, second)))
 	for _, command := range [][]string{{"drill"}, {"sweep"}} {
 		status, _, stderr := call(t, append(command, "--redis", both, "--out", t.TempDir())...)
 		if status != exitViolation || !regexp.MustCompile(want).MatchString(stderr) {

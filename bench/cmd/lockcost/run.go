@@ -96,7 +96,6 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs to inject between primary and replicas")
 		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs to inject between client and ledger")
 		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock")
-		set.DurationVar(&p.RTTJitter, "rtt-jitter", 0, "jitter of each one-way delay of --replica-rtt and --client-rtt")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL")

@@ -157,7 +157,6 @@ func TestRun_JSON(t *testing.T) {
 func TestRun_ExternalServersUnchanged(t *testing.T) {
 	t.Parallel()
 	d := deploy(t, env.Spec{})
-	d.flags = append(d.flags, "--replica-addrs", d.stack.Redis.Replicas[0])
 	d.testComplete(t, defaultPaths)
 }
 

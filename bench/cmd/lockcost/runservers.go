@@ -62,7 +62,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	startedOnly := []string{"replica-rtt", "client-rtt", "rtt-jitter"}
+	startedOnly := []string{"replica-rtt", "client-rtt"}
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if annotation(flag, keyGroup) == groupStarted && flag.Name != "env" {
 			startedOnly = append(startedOnly, flag.Name)

@@ -36,8 +36,7 @@ func Sweep(
 	}
 	defer func() {
 		err = errors.Join(err, t.Close(ctx))
-		if left := t.TakeIncidents(); left != nil {
-			record.Environment.Incidents = append(record.Environment.Incidents, left...)
+		if t.Report(&record.Anomalies, &record.Environment) {
 			err = errors.Join(err, dir.Save(record))
 		}
 	}()
@@ -82,8 +81,7 @@ type sweep struct {
 
 func (s *sweep) save() error {
 	s.record.EndedAt = time.Now().UTC()
-	s.record.Anomalies = append(s.record.Anomalies, s.testbed.TakeAnomalies()...)
-	s.record.Environment.Incidents = append(s.record.Environment.Incidents, s.testbed.TakeIncidents()...)
+	s.testbed.Report(&s.record.Anomalies, &s.record.Environment)
 	analysis.SummarizeSweep(s.record)
 	if err := s.dir.Save(s.record); err != nil {
 		return fmt.Errorf("saving the results: %w", err)

@@ -55,7 +55,7 @@ func (t *trial) startServers(ctx context.Context, servers env.Provider) (err err
 	t.evidence.Trial.StartedAt = t.clock.Start.UTC()
 	t.servers = topology.NewServers(t.stack, c.path, t.prefix)
 	if c.rtt > 0 {
-		if err := t.stack.Delayer.Set(ctx, c.rtt, 0, 0); err != nil {
+		if err := t.stack.Delayer.Set(ctx, c.rtt, 0); err != nil {
 			return err
 		}
 		t.stack.Redis.NATMap = t.stack.Delayer.NATMap() // a cluster announces its replicas' proxies to clients too

@@ -44,7 +44,7 @@ func (b *builder) delayer() *delayer {
 }
 
 // set calibrates the proxies to rtt. An rtt of 0, or an error, takes them out of the path.
-func (h *hop) set(ctx context.Context, rtt, jitter time.Duration) error {
+func (h *hop) set(ctx context.Context, rtt time.Duration) error {
 	h.Calibration = proxy.Calibration{}
 	if rtt == 0 {
 		return nil
@@ -52,7 +52,7 @@ func (h *hop) set(ctx context.Context, rtt, jitter time.Duration) error {
 	if err := h.start(ctx); err != nil {
 		return err
 	}
-	c, err := h.Calibrate(ctx, rtt, jitter)
+	c, err := h.Calibrate(ctx, rtt)
 	if err != nil {
 		return fmt.Errorf("for %s: %w", h.name, err)
 	}
@@ -70,18 +70,18 @@ func (d *delayer) inUse(fn func(*hop) error) (err error) {
 	return err
 }
 
-func (d *delayer) Set(ctx context.Context, replica, client, jitter time.Duration) error {
+func (d *delayer) Set(ctx context.Context, replica, client time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, setRTTTimeout, fmt.Errorf("not ready after %v", setRTTTimeout))
 	defer cancel()
-	if err := d.set(ctx, replica, client, jitter); err != nil {
+	if err := d.set(ctx, replica, client); err != nil {
 		return fmt.Errorf("setting an RTT of %v for replicas and %v for clients: %w", replica, client, err)
 	}
 	return nil
 }
 
-func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration) error {
+func (d *delayer) set(ctx context.Context, replica, client time.Duration) error {
 	switch {
-	case min(replica, client, jitter) < 0:
+	case min(replica, client) < 0:
 		return errors.New("negative duration")
 	case replica > 0 && len(d.replicas) == 0:
 		return errors.New("the stack has no replicas")
@@ -94,10 +94,10 @@ func (d *delayer) set(ctx context.Context, replica, client, jitter time.Duration
 	if err != nil {
 		return err
 	}
-	if err := d.replication.set(ctx, replica, jitter); err != nil {
+	if err := d.replication.set(ctx, replica); err != nil {
 		return err
 	}
-	if err := d.clients.set(ctx, client, jitter); err != nil || len(d.replicas) == 0 {
+	if err := d.clients.set(ctx, client); err != nil || len(d.replicas) == 0 {
 		return err
 	}
 	return d.routeReplicas(ctx)

@@ -109,7 +109,7 @@ func testDelayerClosed(t *testing.T, s *env.Stack) {
 // setRTT sets the RTTs and checks that they took effect.
 func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 	t.Helper()
-	if err := s.Delayer.Set(t.Context(), replica, client, 0); err != nil {
+	if err := s.Delayer.Set(t.Context(), replica, client); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Delayer.Check(t.Context()); err != nil {
@@ -127,15 +127,6 @@ func TestDelayer_Watch(t *testing.T) {
 		replica, client := watchFor(t, s, 500*time.Millisecond)
 		checkRTT(t, "replicas", replica, c.replica)
 		checkRTT(t, "clients", client, c.client)
-	}
-	const jitter = 8 * time.Millisecond
-	if err := s.Delayer.Set(t.Context(), 0, 10*time.Millisecond, jitter); err != nil {
-		t.Fatal(err)
-	}
-	_, client := watchFor(t, s, 3*time.Second)
-	checkRTT(t, "clients", client, 10*time.Millisecond)
-	if client.P99-client.P50 < jitter/4 {
-		t.Errorf("a jitter of %v: %+v", jitter, client)
 	}
 }
 
@@ -220,13 +211,12 @@ func TestDelayer_DetectsSentinelReconfiguration(t *testing.T) {
 
 func TestDelayer_InvalidRTT(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Delays: true})
-	for name, c := range map[string]struct{ replica, client, jitter time.Duration }{
-		"no replicas":         {time.Millisecond, 0, 0},
-		"negative":            {0, -1, 0},
-		"is below":            {0, 1, 0},
-		"exceeds the maximum": {0, 10 * time.Millisecond, time.Second},
+	for name, c := range map[string]struct{ replica, client time.Duration }{
+		"no replicas": {time.Millisecond, 0},
+		"negative":    {0, -1},
+		"is below":    {0, 1},
 	} {
-		err := s.Delayer.Set(t.Context(), c.replica, c.client, c.jitter)
+		err := s.Delayer.Set(t.Context(), c.replica, c.client)
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%+v: %v, want %q", c, err, name)
 		}

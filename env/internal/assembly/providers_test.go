@@ -240,7 +240,7 @@ func testPausedReplica(t *testing.T, start starter) {
 // Proxies run as processes even if the servers are containers.
 func TestContainers_Proxies(t *testing.T) {
 	remote := containertest.Start(t, env.Spec{Replicas: 1, Delays: true})
-	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond, 0); err != nil {
+	if err := remote.Delayer.Set(t.Context(), 20*time.Millisecond, 20*time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
 	if err := remote.Delayer.Check(t.Context()); err != nil {

@@ -95,7 +95,7 @@ func TestDelayer_Services(t *testing.T) {
 					t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
 				}
 			}
-			if err := s.Delayer.Set(t.Context(), testRTT, 0, 0); err == nil {
+			if err := s.Delayer.Set(t.Context(), testRTT, 0); err == nil {
 				t.Error("setting a replica RTT without replicas succeeded, want an error")
 			}
 		})

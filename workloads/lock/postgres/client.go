@@ -3,7 +3,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strconv"
@@ -230,9 +232,26 @@ func classify(err error) error {
 	return &lock.Error{Service: "postgres", Class: class, Err: err}
 }
 
-// Check takes a lock and releases it.
+// Check asks for one key on every connection, and then takes a lock and releases it.
 func (c *Client) Check(ctx context.Context) error {
-	err := lock.Probe(ctx, c, "lockcost check "+c.name)
+	var grants atomic.Int64
+	key := "lockcost check " + rand.Text()
+	err := pool.Fill(ctx, "PostgreSQL at "+c.name, c.PoolSize(), func(attempt context.Context) (func(), error) {
+		conn, err := c.pool.Acquire(attempt)
+		if err != nil {
+			return nil, err
+		}
+		granted := false
+		_ = conn.QueryRow(attempt, "SELECT pg_try_advisory_lock(hashtext($1))", pgx.QueryExecModeExec, key).Scan(&granted)
+		if granted {
+			grants.Add(1)
+		}
+		return func() { _, _ = conn.Exec(ctx, "SELECT pg_advisory_unlock_all()"); conn.Release() }, nil
+	})
+	if n := grants.Load(); n > 1 {
+		return fmt.Errorf("%w: %s leads to %d PostgreSQL servers, and each granted it", lock.ErrNotExclusive, c.name, n)
+	}
+	err = cmp.Or(err, lock.Probe(ctx, c, key))
 	if pgErr := (*pgconn.PgError)(nil); errors.As(err, &pgErr) && pgErr.Code == undefinedObject {
 		return fmt.Errorf("PostgreSQL at %s has no idle_session_timeout: version 14 or later is required: %w", c.name, err)
 	}

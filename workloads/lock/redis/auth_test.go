@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/redis"
 )
@@ -25,7 +26,9 @@ func TestOpen_SentinelAuth(t *testing.T) {
 		"ACL users": {
 			redis:    []string{"user app on >of-redis ~* &* +@all", "user default off"},
 			sentinel: []string{"user watcher on >of-sentinel &* +@all", "user default off"},
-			config:   redis.Config{Username: "app", SentinelUsername: "watcher"},
+			config: redis.Config{
+				Redis: env.Redis{Username: "app", SentinelUsername: "watcher"},
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +76,10 @@ func TestOpen_TLS(t *testing.T) {
 	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
 	addr := processtest.Redis(t, ca.Redis(t, "no", "127.0.0.1")...)
 	roots := x509.NewCertPool()
-	config := redis.Config{Primary: addr, PoolSize: 2, TLS: &tls.Config{RootCAs: roots}}
+	config := redis.Config{
+		Redis:    env.Redis{Primary: addr, TLS: &tls.Config{RootCAs: roots}},
+		PoolSize: 2,
+	}
 	_, err := redis.Open(t.Context(), config)
 	wantKind(t, err, "redis-connection")
 	wantError(t, err, "...unknown authority...")

@@ -17,7 +17,7 @@ const (
 func TestCheck_Replicas(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{Replicas: 1})
-	primary := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
+	primary := open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Primary}, PoolSize: 2})
 	needs := redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}
 	noError(t, redis.Check(t.Context(), primary, needs))
 	needs.Replicas = 3
@@ -26,7 +26,7 @@ func TestCheck_Replicas(t *testing.T) {
 		t.Errorf("left keys %q", keys)
 	}
 
-	replica := open(t, redis.Config{Primary: s.Redis.Replicas[0], PoolSize: 2})
+	replica := open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Replicas[0]}, PoolSize: 2})
 	wantError(t, redis.Check(t.Context(), replica, redis.Requirements{Path: "setnx", Prefix: prefix}),
 		"%s cannot run SET: it is a read-only replica: give its primary's address...", s.Redis.Replicas[0])
 

@@ -18,7 +18,7 @@ import (
 func TestFill_OpensAllConnections(t *testing.T) {
 	t.Parallel()
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{PoolSize: 100, Primary: s.Redis.Primary})
+	client := s.open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Primary}, PoolSize: 100})
 	before := s.infoField(t, "total_connections_received")
 	for range 2 { // Fill is idempotent
 		noError(t, client.Fill(t.Context()))
@@ -80,8 +80,11 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 func TestClient_NoGoroutineLeak(t *testing.T) {
 	s := start(t, env.Spec{Replicas: 1, Sentinels: 3})
 	for name, config := range map[string]redis.Config{
-		"direct":    {Primary: s.Redis.Primary, PoolSize: 20},
-		"sentinels": {Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, PoolSize: 20},
+		"direct": {Redis: env.Redis{Primary: s.Redis.Primary}, PoolSize: 20},
+		"sentinels": {
+			Redis:    env.Redis{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName},
+			PoolSize: 20,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := runtime.NumGoroutine()
@@ -97,10 +100,10 @@ func TestOpen_InvalidConfig(t *testing.T) {
 	const down = "127.0.0.1:1"
 	for want, config := range map[string]redis.Config{
 		"no Redis address":                {},
-		"Sentinels require a master name": {Sentinels: []string{down}},
-		"only database 0":                 {Cluster: []string{down}, DB: 1},
-		"connection refused":              {Primary: down},
-		"from Sentinels " + down:          {Sentinels: []string{down}, MasterName: "mymaster"},
+		"Sentinels require a master name": {Redis: env.Redis{Sentinels: []string{down}}},
+		"only database 0":                 {Redis: env.Redis{DB: 1}, Cluster: []string{down}},
+		"connection refused":              {Redis: env.Redis{Primary: down}},
+		"from Sentinels " + down:          {Redis: env.Redis{Sentinels: []string{down}, MasterName: "mymaster"}},
 	} {
 		_, err := redis.Open(t.Context(), config)
 		wantError(t, err, "...%s...", want)

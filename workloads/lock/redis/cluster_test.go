@@ -127,7 +127,11 @@ func (c *testCluster) testMinimalACL(t *testing.T) {
 			noError(t, rawClient(t, addr).Do(t.Context(), commandArgs("acl setuser app "+rules)...).Err())
 		}
 	}
-	config := redis.Config{Cluster: c.shards[1].Replicas, Username: "app", Password: "secret", PoolSize: 2}
+	config := redis.Config{
+		Redis:    env.Redis{Username: "app", Password: "secret"},
+		Cluster:  c.shards[1].Replicas,
+		PoolSize: 2,
+	}
 	needs := redis.Requirements{Path: "combined", Replicas: 1, Tokens: true, Prefix: prefix}
 	setUser("on >secret ~lockcost:* "+minimalACL, c.Redis.Addrs()...)
 	_, err := redis.Open(t.Context(), config)
@@ -280,7 +284,10 @@ func TestCluster_Overhead(t *testing.T) {
 	envtest.Long(t)
 	var lockers []lock.Locker
 	for _, config := range []redis.Config{
-		{Primary: startWithReplica(t).Redis.Primary, PoolSize: 1},
+		{
+			Redis:    env.Redis{Primary: startWithReplica(t).Redis.Primary},
+			PoolSize: 1,
+		},
 		{Cluster: startCluster(t, processtest.Installed, 0).Redis.Addrs(), PoolSize: 1},
 	} {
 		client := must(redis.OpenWarm(t.Context(), config))(t)

@@ -16,7 +16,7 @@ import (
 func exampleClient(ctx context.Context) (client *redis.Client, stop func()) {
 	stack, err := process.Provider{}.Start(ctx, env.Spec{})
 	check(err)
-	client, err = redis.Open(ctx, redis.Config{Primary: stack.Redis.Primary})
+	client, err = redis.Open(ctx, redis.Config{Redis: env.Redis{Primary: stack.Redis.Primary}})
 	check(err)
 	return client, func() { check(errors.Join(client.Close(), stack.Close())) }
 }

@@ -37,7 +37,7 @@ func TestLockers(t *testing.T) {
 		t.Run(name, func(t *testing.T) { forEachLocker(t, client, test) })
 	}
 	t.Run("OnReplica", func(t *testing.T) {
-		forEachLocker(t, open(t, redis.Config{Primary: s.Redis.Replicas[0]}), s.failsWith("redis-readonly"))
+		forEachLocker(t, open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Replicas[0]}}), s.failsWith("redis-readonly"))
 	})
 }
 

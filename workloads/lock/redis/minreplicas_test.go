@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
@@ -35,7 +36,7 @@ func TestMinReplicas_AfterPromotion(t *testing.T) {
 	noError(t, promoted.ConfigSet(t.Context(), "min-replicas-to-write", "1").Err())
 	noError(t, s.Faults.Kill("primary"))
 	noError(t, promoted.ReplicaOf(t.Context(), "NO", "ONE").Err())
-	locker := redis.NewSetNX(s.open(t, redis.Config{Primary: s.Redis.Replicas[0]}))
+	locker := redis.NewSetNX(s.open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Replicas[0]}}))
 	wantLock(t, locker, prefix+"order", "redis-noreplicas")
 
 	noError(t, promoted.ConfigSet(t.Context(), "min-replicas-to-write", "0").Err())

@@ -14,7 +14,9 @@ import (
 
 func TestNATMap_DialsProxy(t *testing.T) {
 	s := start(t, env.Spec{})
-	client := open(t, redis.Config{Primary: s.Redis.Primary, NATMap: map[string]string{s.Redis.Primary: s.proxy.Addr()}})
+	client := open(t, redis.Config{
+		Redis: env.Redis{Primary: s.Redis.Primary, NATMap: map[string]string{s.Redis.Primary: s.proxy.Addr()}},
+	})
 	s.proxy.CutReply(1)
 	wantLock(t, redis.NewSetNX(client), prefix, "redis-connection")
 	s.proxy.Close()
@@ -35,7 +37,8 @@ func TestClient_SentinelFailover(t *testing.T) {
 		natMap[addr], promoted = p.Addr(), append(promoted, p.CutReply(1))
 	}
 	client := open(t, redis.Config{
-		Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, NATMap: natMap, PoolSize: 4,
+		Redis:          env.Redis{Sentinels: s.Redis.Sentinels, MasterName: s.Redis.MasterName, NATMap: natMap},
+		PoolSize:       4,
 		ResolveTimeout: 50 * time.Millisecond,
 	})
 	noError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}))

@@ -3,7 +3,6 @@ package redis
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"sync/atomic"
 	"time"
 
@@ -28,25 +27,11 @@ const bufferBytes = 4 << 10
 
 // Config holds a Client's addresses, credentials and limits.
 type Config struct {
-	// Primary is the host:port of the primary. With Sentinels it is ignored:
-	// each new connection asks them for the primary.
-	Primary    string
-	Sentinels  []string // host:port
-	MasterName string   // the Sentinels' name for the primary
+	// With Sentinels, Primary is ignored: each new connection asks them for the primary.
+	env.Redis
 	// Cluster lists one or more nodes of a Redis Cluster, from which the others are
 	// discovered. It takes the place of Primary and Sentinels.
 	Cluster []string
-	// NATMap maps addresses of Redis servers to the addresses to dial instead.
-	// Everything else uses the original addresses.
-	NATMap map[string]string
-	// Unavailable lists the optional commands that the client must not send.
-	Unavailable env.Unavailable
-
-	Username, Password                 string // for the data nodes
-	PasswordFile                       string // see env.Redis
-	SentinelUsername, SentinelPassword string // for the Sentinels
-	DB                                 int
-	TLS                                *tls.Config // for all connections; nil disables TLS
 
 	// PoolSize limits concurrent operations, and is the number of connections to each
 	// primary; 0 means defaultPoolSize. Further callers wait, which the pool.Trace in their
@@ -139,8 +124,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 			Mode: maintnotifications.ModeDisabled,
 		},
 	}
-	login := env.Redis{Username: config.Username, Password: config.Password, PasswordFile: config.PasswordFile}
-	options.CredentialsProviderContext = login.Credentials
+	options.CredentialsProviderContext = config.Credentials
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}

@@ -46,7 +46,10 @@ func TestRemove(t *testing.T) {
 
 func TestRemove_Errors(t *testing.T) {
 	addr := processtest.Redis(t, "user app on >secret ~* +@all -unlink")
-	client := open(t, redis.Config{Primary: addr, Username: "app", Password: "secret", PoolSize: 1})
+	client := open(t, redis.Config{
+		Redis:    env.Redis{Primary: addr, Username: "app", Password: "secret"},
+		PoolSize: 1,
+	})
 	_, err := client.Remove(t.Context(), []string{"a"})
 	wantError(t, err, "removing keys from %s: "+noPermission, addr, "UNLINK", addr, "+unlink")
 

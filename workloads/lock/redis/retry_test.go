@@ -109,7 +109,11 @@ func TestRetry_ContextDone(t *testing.T) {
 // A timeout from a paused server must not be reported as ErrHeld.
 func TestRetry_UnresponsiveServer(t *testing.T) {
 	s, _, _, key := contended(t)
-	client := s.open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 1, ResolveTimeout: 10 * time.Millisecond})
+	client := s.open(t, redis.Config{
+		Redis:          env.Redis{Primary: s.Redis.Primary},
+		PoolSize:       1,
+		ResolveTimeout: 10 * time.Millisecond,
+	})
 	w := &countingLocker{Locker: redis.NewSetNX(client)}
 	// On a busy machine the deadline may pass before a second attempt is on its way.
 	eventually(t, "a retry times out on the paused server", func() bool {

@@ -65,7 +65,10 @@ func (s *server) testUnlockRetries(t *testing.T, locker lock.Locker, key string)
 func TestTryLock_RollbackAfterDeadline(t *testing.T) {
 	t.Parallel()
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{Primary: s.Redis.Primary, ResolveTimeout: testTimeout})
+	client := s.open(t, redis.Config{
+		Redis:          env.Redis{Primary: s.Redis.Primary},
+		ResolveTimeout: testTimeout,
+	})
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		noError(t, client.Fill(t.Context()))
 		err := s.lockWhilePaused(t, locker, key)
@@ -150,8 +153,11 @@ func TestTryLock_HandshakeError(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{})
 	must(s.openAs(t, "~* +@all"))(t)
-	client := open(t, redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret", PoolSize: 4,
-		ResolveTimeout: 100 * time.Millisecond})
+	client := open(t, redis.Config{
+		Redis:          env.Redis{Primary: s.Redis.Primary, Username: "app", Password: "secret"},
+		PoolSize:       4,
+		ResolveTimeout: 100 * time.Millisecond,
+	})
 	noError(t, s.raw.Do(t.Context(), commandArgs("acl setuser app resetpass >changed")...).Err())
 	forEachLocker(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		noError(t, s.raw.Do(t.Context(), "client", "kill", "user", "app").Err())

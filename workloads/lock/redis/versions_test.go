@@ -37,8 +37,10 @@ func (s *server) awaitReplica(t *testing.T) {
 func (s *server) openAs(t *testing.T, rules string) (*redis.Client, error) {
 	t.Helper()
 	noError(t, s.raw.Do(t.Context(), commandArgs("acl setuser app reset on >secret "+rules)...).Err())
-	client, err := redis.Open(t.Context(), redis.Config{Primary: s.Redis.Primary, Username: "app", Password: "secret",
-		PoolSize: 2})
+	client, err := redis.Open(t.Context(), redis.Config{
+		Redis:    env.Redis{Primary: s.Redis.Primary, Username: "app", Password: "secret"},
+		PoolSize: 2,
+	})
 	if err == nil {
 		t.Cleanup(func() { client.Close() })
 	}
@@ -135,7 +137,7 @@ func TestCheck_UnusableServer(t *testing.T) {
 		} {
 			t.Run(name, func(t *testing.T) {
 				addr := processtest.RedisOf(t, v, c.setting)
-				client := open(t, redis.Config{Primary: addr, PoolSize: 1})
+				client := open(t, redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: 1})
 				wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}),
 					c.want, addr)
 			})

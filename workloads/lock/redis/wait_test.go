@@ -73,7 +73,10 @@ func TestWait_ReplicaRestart(t *testing.T) {
 
 // Each case has one fault, which the error must name.
 func TestWait_InvalidOptions(t *testing.T) {
-	client := must(redis.New(redis.Config{Primary: "127.0.0.1:1", ReadTimeout: time.Second}))(t)
+	client := must(redis.New(redis.Config{
+		Redis:       env.Redis{Primary: "127.0.0.1:1"},
+		ReadTimeout: time.Second,
+	}))(t)
 	defer client.Close()
 	const valid = 10 * time.Millisecond
 	for want, options := range map[string]redis.WaitOptions{

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
@@ -16,7 +17,7 @@ func TestWaitAOF(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v)
 		s := &server{raw: rawClient(t, addr)}
-		client := open(t, redis.Config{Primary: addr, PoolSize: 1})
+		client := open(t, redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: 1})
 		err := redis.Check(t.Context(), client, needsAOF)
 		if sent := s.infoField(t, "cmdstat_set"); sent != "" {
 			t.Errorf("Check sent SET to a server that cannot be used: %s", sent)
@@ -47,10 +48,10 @@ func waitAOF(t *testing.T, client *redis.Client, timeout time.Duration) lock.Loc
 
 func testCheckAOF(t *testing.T, v processtest.Version) {
 	addr := processtest.RedisOf(t, v, "appendonly yes", `rename-command WAITAOF ""`)
-	wantError(t, redis.Check(t.Context(), open(t, redis.Config{Primary: addr}), needsAOF),
+	wantError(t, redis.Check(t.Context(), open(t, redis.Config{Redis: env.Redis{Primary: addr}}), needsAOF),
 		"waitaof needs WAITAOF, which %s lacks (unknown command)", addr)
 	addr = processtest.RedisOf(t, v, "appendonly yes")
-	wantError(t, redis.Check(t.Context(), open(t, redis.Config{Primary: addr}), needsAOF),
+	wantError(t, redis.Check(t.Context(), open(t, redis.Config{Redis: env.Redis{Primary: addr}}), needsAOF),
 		tooFewReplicas, "waitaof", 1, addr, 0)
 }
 
@@ -71,7 +72,7 @@ func (s *server) testAOFReplicaStopped(t *testing.T) {
 	pid := must(strconv.Atoi(replica.infoField(t, "process_id")))(t)
 	noError(t, syscall.Kill(pid, syscall.SIGSTOP))
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGCONT) })
-	client := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
+	client := open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Primary}, PoolSize: 2})
 	locker := waitAOF(t, client, 20*time.Millisecond)
 	for range 3 {
 		_, err := locker.TryLock(t.Context(), prefix, 30*time.Second)
@@ -84,7 +85,7 @@ func (s *server) testAOFReplicaStopped(t *testing.T) {
 
 // With appendfsync everysec, a lock waits for the next periodic fsync.
 func (s *server) testAOFEverysec(t *testing.T) {
-	client := open(t, redis.Config{Primary: s.Redis.Primary, PoolSize: 2})
+	client := open(t, redis.Config{Redis: env.Redis{Primary: s.Redis.Primary}, PoolSize: 2})
 	wantLock(t, waitAOF(t, client, waitTimeout), prefix, "")
 	eventually(t, "a lock is not on disk within 1ms", func() bool {
 		_, err := waitAOF(t, client, time.Millisecond).TryLock(t.Context(), prefix, time.Millisecond)

@@ -16,8 +16,8 @@ import (
 func TestReplicationWindow(t *testing.T) {
 	const rtt = 100 * time.Millisecond
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Delays: true})
-	noError(t, stack.Delayer.Set(t.Context(), rtt, 0, 0))
-	locker := redis.NewSetNX(open(t, redis.Config{Primary: stack.Redis.Primary, PoolSize: 1}))
+	noError(t, stack.Delayer.Set(t.Context(), rtt, 0))
+	locker := redis.NewSetNX(open(t, redis.Config{Redis: env.Redis{Primary: stack.Redis.Primary}, PoolSize: 1}))
 	replica := rawClient(t, stack.Redis.Replicas[0])
 
 	n := 0

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
@@ -50,7 +51,7 @@ func Start(ctx context.Context, cpus []int, delay time.Duration) (*Server, error
 	if err != nil {
 		return nil, err
 	}
-	client, err := redis.Open(ctx, redis.Config{Primary: addr, PoolSize: connections})
+	client, err := redis.Open(ctx, redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: connections})
 	if err != nil {
 		_ = process.Close()
 		return nil, fmt.Errorf("%s: %w", name, err)

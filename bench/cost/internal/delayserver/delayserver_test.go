@@ -62,7 +62,7 @@ func TestLoad_Resolves100Microseconds(t *testing.T) {
 func BenchmarkPing(b *testing.B) {
 	addr := processtest.Start(b, env.Spec{Pin: placement.Current().Pin()}).Redis.Primary
 	b.Run("driver=lockcost", func(b *testing.B) {
-		client, err := redis.Open(b.Context(), redis.Config{Primary: addr, PoolSize: connections})
+		client, err := redis.Open(b.Context(), redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: connections})
 		if err != nil {
 			b.Fatal(err)
 		}
