@@ -77,6 +77,10 @@ func TestStart_FullStack(t *testing.T) {
 	spec := env.Spec{Replicas: 2, Sentinels: 3, Ledger: true}
 	stack := processtest.Start(t, spec)
 	r := stack.Redis
+	r.Replicas = nil // only a cluster names them
+	stack.Nodes = slices.DeleteFunc(slices.Clone(stack.Nodes), func(n env.Node) bool {
+		return strings.HasPrefix(n.Name, "replica")
+	})
 	for _, primary := range []string{r.Primary, ""} {
 		p := external.Provider{Redis: primary, Sentinels: r.Sentinels, Ledger: stack.Ledger}
 		s := start(t, p, spec)
@@ -121,7 +125,7 @@ func TestCheck_SharedCredentials(t *testing.T) {
 		t.Error(err)
 	}
 	p.RedlockNodes = append(p.RedlockNodes, "redis://other:"+escaped+"@h:4")
-	wantError(t, p, env.Spec{}, "replica 3", "the same user and password")
+	wantError(t, p, env.Spec{}, "Redlock node 3", "the same user and password")
 }
 
 func TestStart_UnescapedPassword(t *testing.T) {
