@@ -164,8 +164,8 @@ func TestRun_MissingReplica(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{})
 	t.Chdir(t.TempDir())
 	status, _, stderr := call(t, "run", "--redis", stack.Redis.Primary, "--paths", "setnx-wait", "--quiet")
-	want := "lockcost: Redis at " + stack.Redis.Primary + " has 0 replicas online and needs 1: " +
-		"attach one with REPLICAOF, or wait until those it has are synchronized\n"
+	want := "lockcost: too few replicas are online: setnx-wait needs 1, and " + stack.Redis.Primary +
+		" has 0; start more\n"
 	if status != exitFailed || stderr != want {
 		t.Errorf("got status %d and %q, want status 1 and %q", status, stderr, want)
 	}
