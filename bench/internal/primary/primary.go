@@ -185,10 +185,23 @@ func (o *Observer) listen(ctx context.Context, addr string) {
 			_ = poll.Sleep(ctx, time.Second)
 		} else if m.Channel == tried {
 			o.attempts.Add(1)
-		} else if name, _, to := env.ParseSwitch(m.Payload); name == o.redis.MasterName {
-			o.shards[0].observe(ctx, to)
+		} else if name, from, to := env.ParseSwitch(m.Payload); name == o.redis.MasterName {
+			o.shards[0].switched(ctx, from, to)
 		}
 	}
+}
+
+// switched handles a Sentinel's announcement. If that replaces the current primary by a former
+// one, the Sentinels have failed back, and observe must not take it for a stale answer.
+func (s *shard) switched(ctx context.Context, from, to string) {
+	s.observing.Lock()
+	for i, former := range s.former {
+		if s.current.Addr == s.redis.DialAddr(from) && former.Addr == s.redis.DialAddr(to) {
+			s.forget(i, s.now())
+		}
+	}
+	s.observing.Unlock()
+	s.observe(ctx, to)
 }
 
 func (s *shard) poll(ctx context.Context) {
@@ -244,12 +257,17 @@ func (s *shard) observeFormer(ctx context.Context) {
 		if ctx.Err() != nil || err == nil && (now.primary || now.RunID != "") && now.is(former) {
 			continue
 		}
-		_ = former.conn.Close()
-		delete(s.former, i)
-		s.mu.Lock()
-		s.changes[i].DemotedNS = now.invokedNS
-		s.mu.Unlock()
+		s.forget(i, now.invokedNS)
 	}
+}
+
+// forget records that the primary which a change replaced no longer competes with its successor.
+func (s *shard) forget(change int, ns int64) {
+	_ = s.former[change].conn.Close()
+	delete(s.former, change)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changes[change].DemotedNS = ns
 }
 
 // is reports whether two observations are of the same process.

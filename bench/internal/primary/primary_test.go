@@ -37,3 +37,19 @@ func TestObserver_StalledPrimaryIsNotDemoted(t *testing.T) {
 		t.Error("a dead primary does not count as demoted")
 	}
 }
+
+// Each Sentinel announces a switch, so one may be heard twice. A switch back is a new one.
+func TestObserver_SwitchBack(t *testing.T) {
+	first, second := processtest.Redis(t), processtest.Redis(t)
+	m, err := Observe(t.Context(), env.Redis{Primary: first}, time.Now(), envtest.Timeout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	for _, s := range [][2]string{{first, second}, {first, second}, {second, first}, {second, first}} {
+		m.shards[0].switched(t.Context(), s[0], s[1])
+	}
+	if changes := m.Changes(); len(changes) != 2 || changes[1].To.Addr != first {
+		t.Errorf("changes = %+v, want one to %s and one back", changes, second)
+	}
+}
