@@ -7,7 +7,7 @@ import (
 
 // Network injects network faults through proxies. There is a route from each replica to
 // its primary, from the Sentinels to the primary, to each etcd member from its peers, and
-// from each of the Clients to every lock server.
+// from each of the Clients to every lock server and Sentinel.
 //
 // In a cluster and in ZooKeeper every node has two routes to every other node: see Route.Bus.
 //
@@ -20,7 +20,7 @@ type Network interface {
 	// Heal resets all routes to the zero state.
 	Heal(ctx context.Context) error
 	// Redis returns the stack's Redis with a NATMap that sends one of the Clients through its own
-	// proxies. Sentinels are always dialed directly.
+	// proxies. It dials the Sentinels directly.
 	Redis(client string) Redis
 	// Address returns the address of a client's proxy to a node, or "" if there is no such
 	// route.

@@ -54,6 +54,9 @@ type Topology string
 const (
 	TopologySentinel Topology = "sentinel" // one primary, monitored by Spec.Sentinels
 	TopologyCluster  Topology = "cluster"  // Redis Cluster with ClusterShards primaries
+	// TopologyEndpoint has the servers of TopologySentinel. Its clients know only one address,
+	// which fault trials put in front of the primary, as a managed service does.
+	TopologyEndpoint Topology = "endpoint"
 )
 
 // ClusterShards is the size of the smallest cluster that can fail over.

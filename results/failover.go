@@ -28,6 +28,8 @@ type FailoverPlan struct {
 	Cluster  bool    `json:"cluster,omitempty"` // Redis Cluster instead of Sentinel
 	Seed     uint64  `json:"seed"`              // shuffles the trials
 	Env      string  `json:"env"`               // process or container
+	// Endpoint means that the clients knew only one address, which followed the primary.
+	Endpoint bool `json:"endpoint,omitempty"`
 	// NotRun lists the paths and scenarios that the servers could not run, each with the reason.
 	NotRun []string `json:"not_run,omitempty"`
 	// Service is set if the trials ran the traffic of a service, on its network.

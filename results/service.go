@@ -8,6 +8,10 @@ type Service struct {
 	ClientConfig string `json:"client_config,omitempty"` // base name of the lock library's file
 	// ClientConfigSHA256 is the hash of that file, which must not change before a resume.
 	ClientConfigSHA256 string `json:"client_config_sha256,omitempty"`
+	// ClientConfigNotes are sentences about its settings that were translated, replaced or ignored.
+	ClientConfigNotes []string `json:"client_config_notes,omitempty"`
+	// Endpoint means that the service knows only one address of Redis, which follows the primary.
+	Endpoint bool `json:"endpoint,omitempty"`
 	// DatabaseOnly means that a job has no effect but its write to the ledger.
 	DatabaseOnly bool `json:"database_only,omitempty"`
 

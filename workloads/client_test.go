@@ -127,7 +127,7 @@ func TestRedisson_BehindTwemproxy(t *testing.T) {
 // A config file applies, except for its server addresses.
 func TestLibraries_ConfigFile(t *testing.T) {
 	envtest.Long(t)
-	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3})
 	settings := Settings{
 		Prefix: "lockcost:settings:", Workers: 1,
 		LockSettings: LockSettings{OpTimeout: 10 * time.Second, TTL: 30 * time.Second, WaitTimeout: 5 * time.Second},
@@ -136,8 +136,8 @@ func TestLibraries_ConfigFile(t *testing.T) {
 		text string
 		ttl  time.Duration
 	}{
-		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n  password: theirs\n",
-			20 * time.Second},
+		"redisson": {"lockWatchdogTimeout: 20000\nsingleServerConfig:\n  address: redis://192.0.2.1:1\n  password: theirs\n" +
+			"  retryInterval: 1500\n  pingTimeout: 1000\ncodec: !<org.redisson.codec.JsonJacksonCodec> {}\n", 20 * time.Second},
 		"redisson:lease=fixed": {"lockWatchdogTimeout: 20000\nsentinelServersConfig:\n  masterName: theirs\n" +
 			"  sentinelAddresses: [redis://192.0.2.1:1]\n  password: theirs\n  timeout: 2000\n", 20 * time.Second},
 		"redis-py":     {`{"client": {"host": "192.0.2.1", "port": 1}, "lock": {"timeout": 20}}`, 20 * time.Second},

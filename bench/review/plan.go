@@ -148,10 +148,26 @@ func (p Plan) lockSettings() workloads.LockSettings {
 
 func (p Plan) library() bool { return p.Candidates[0].Client() != nil }
 
+func (p Plan) topology() env.Topology {
+	if p.Endpoint {
+		return env.TopologyEndpoint
+	}
+	return env.TopologySentinel
+}
+
+// sentinels returns how many Sentinels a client knows. Without faults, an endpoint is the
+// primary's own address.
+func (p Plan) sentinels() int {
+	if p.Endpoint {
+		return 0
+	}
+	return failover.DefaultPlan().Sentinels
+}
+
 // spec returns the servers of the runs without faults. The ledger syncs its commits.
 func (p Plan) spec(plan cost.Plan) env.Spec {
 	spec := plan.Spec()
-	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, failover.DefaultPlan().Sentinels, placement.Current().Pin()
+	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, p.sentinels(), placement.Current().Pin()
 	return spec
 }
 
@@ -211,6 +227,7 @@ func (p Plan) headroom(path workloads.Path) sweep.Plan {
 func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
+	f.Topology = p.topology()
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
@@ -235,7 +252,7 @@ func (p Plan) screening() failover.Plan {
 func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), []workloads.Path{path}, &p.Service
-	f.Trials, f.Replicas, f.Seed = trials, p.Replicas, p.Seed
+	f.Trials, f.Topology, f.Replicas, f.Seed = trials, p.topology(), p.Replicas, p.Seed
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
 	cpus := placement.Current().CPUs()
 	f.Rate, f.Parallel = 120, 2*cpus

@@ -107,7 +107,7 @@ func newRecord(plan Plan) *analysis.Review {
 // checkLock takes today's lock once, so that a missing library or a mistake in its file shows
 // before anything is measured.
 func checkLock(ctx context.Context, plan Plan, servers env.Provider) (err error) {
-	stack, err := servers.Start(ctx, env.Spec{Replicas: 1, Sentinels: failover.DefaultPlan().Sentinels})
+	stack, err := servers.Start(ctx, env.Spec{Replicas: 1, Sentinels: plan.sentinels()})
 	if err != nil {
 		return err
 	}

@@ -58,14 +58,34 @@ func (l *listener) owner(client unix.Sockaddr) *listener {
 
 // SetState is Process.SetState.
 func (r *relay) SetState(target int, s State) error {
-	if target < 0 || target >= len(r.addrs) {
-		return fmt.Errorf("proxy target %d out of range [0, %d]", target, len(r.addrs)-1)
-	}
 	if s.Delay < 0 {
 		return fmt.Errorf("negative delay %v", s.Delay)
 	}
+	return r.change(target, func(l *listener) error { return l.set(s) })
+}
+
+// Redirect is Process.Redirect.
+func (r *relay) Redirect(target int, addr string) error {
+	upstream, err := parseTarget(addr)
+	if err != nil {
+		return err
+	}
+	return r.change(target, func(l *listener) error {
+		l.target = upstream
+		for c := range l.conns {
+			c.reset()
+		}
+		return nil
+	})
+}
+
+// change applies a function to a target's listener, on the event loop.
+func (r *relay) change(target int, apply func(*listener) error) error {
+	if target < 0 || target >= len(r.addrs) {
+		return fmt.Errorf("proxy target %d out of range [0, %d]", target, len(r.addrs)-1)
+	}
 	var failed error
-	err := r.do(func() { failed = r.listeners[target].set(s) })
+	err := r.do(func() { failed = apply(r.listeners[target]) })
 	return errors.Join(err, failed)
 }
 

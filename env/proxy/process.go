@@ -56,13 +56,23 @@ const stateTimeout = 10 * time.Second
 // SetState sets the faults for the target with this index. When it returns, they apply to
 // open connections and in-flight data too. ctx is checked only on entry.
 func (p *Process) SetState(ctx context.Context, target int, s State) error {
+	return p.change(ctx, command{Op: opState, Target: target, State: s})
+}
+
+// Redirect resets the open connections of the target with this index, and forwards new ones to
+// addr. ctx is checked only on entry.
+func (p *Process) Redirect(ctx context.Context, target int, addr string) error {
+	return p.change(ctx, command{Op: opRedirect, Target: target, Addr: addr})
+}
+
+func (p *Process) change(ctx context.Context, c command) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	// Detach from ctx, because a canceled call kills the process.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateTimeout)
 	defer cancel()
-	return p.Call(ctx, command{Op: opState, Target: target, State: s}, nil)
+	return p.Call(ctx, c, nil)
 }
 
 // maxCachedDeviation keeps a noisy calibration out of the cache.

@@ -79,8 +79,8 @@ func (r *relay) open(o Options) (err error) {
 	}
 	for i, target := range o.Targets {
 		d := &listener{relay: r, source: o.Sources[i], redial: slices.Contains(o.Redial, i), conns: map[*conn]struct{}{}}
-		if d.target, err = netip.ParseAddrPort(target); err != nil || !d.target.Addr().Is4() {
-			return fmt.Errorf("proxy to %q: want an IPv4 address and a port", target)
+		if d.target, err = parseTarget(target); err != nil {
+			return err
 		}
 		var addr string
 		if d.fd, addr, err = listen(); err != nil {
@@ -94,6 +94,14 @@ func (r *relay) open(o Options) (err error) {
 		}
 	}
 	return nil
+}
+
+func parseTarget(addr string) (netip.AddrPort, error) {
+	target, err := netip.ParseAddrPort(addr)
+	if err != nil || !target.Addr().Is4() {
+		return target, fmt.Errorf("proxy to %q: want an IPv4 address and a port", addr)
+	}
+	return target, nil
 }
 
 // SetDelay is Process.SetDelay.

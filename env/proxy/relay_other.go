@@ -13,7 +13,8 @@ type relay struct {
 	done  chan struct{}
 }
 
-func newRelay(Options) (*relay, error)   { return nil, errors.ErrUnsupported }
-func (*relay) SetDelay(time.Duration)    {}
-func (*relay) SetState(int, State) error { return errors.ErrUnsupported }
-func (*relay) Close() error              { return nil }
+func newRelay(Options) (*relay, error)    { return nil, errors.ErrUnsupported }
+func (*relay) SetDelay(time.Duration)     {}
+func (*relay) SetState(int, State) error  { return errors.ErrUnsupported }
+func (*relay) Redirect(int, string) error { return errors.ErrUnsupported }
+func (*relay) Close() error               { return nil }

@@ -175,3 +175,15 @@ func TestSetState_Invalid(t *testing.T) {
 }
 
 func isReset(err error) bool { return errors.Is(err, syscall.ECONNRESET) }
+
+func TestRedirect(t *testing.T) {
+	f := newFixture(t)
+	client, server := f.connect(t)
+	if err := f.relay.Redirect(0, startEcho(t).addr); err != nil {
+		t.Fatal(err)
+	}
+	expectClosed(t, client)
+	expectClosed(t, server)
+	echo(t, dial(t, f.relay.Addrs()[0]), "to the new server")
+	echo(t, f.control, "another target keeps its connections")
+}

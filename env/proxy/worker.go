@@ -24,6 +24,7 @@ func Worker() reexec.Worker { return reexec.NewWorker(workerName, run) }
 const (
 	opDelay     = "delay"
 	opState     = "state"
+	opRedirect  = "redirect"
 	opCalibrate = "calibrate"
 	opWatch     = "watch"
 	opStop      = "stop"
@@ -34,6 +35,7 @@ type command struct {
 	OneWay, RTT time.Duration
 	Target      int
 	State       State
+	Addr        string
 }
 
 func run(ctx context.Context, o Options, c *reexec.Child) error {
@@ -70,6 +72,8 @@ func (ctl *controller) handle(ctx context.Context, o command) (any, error) {
 		return nil, nil
 	case opState:
 		return nil, ctl.relay.SetState(o.Target, o.State)
+	case opRedirect:
+		return nil, ctl.relay.Redirect(o.Target, o.Addr)
 	case opCalibrate:
 		runtime.GC()
 		return ctl.calibrate(ctx, o.RTT)

@@ -60,9 +60,13 @@ func (r review) service() string {
 		retries = fmt.Sprintf("an unfinished order is retried every %s, up to %s",
 			setting(s.RetryDelayNS), units.Count(s.Retries, "time"))
 	}
-	return fmt.Sprintf("Our service locks each order with %s. Redis has %s %s away; the database is %s away. "+
+	redis := "Redis"
+	if s.Endpoint {
+		redis = "Redis is behind one address and"
+	}
+	return fmt.Sprintf("Our service locks each order with %s. %s has %s %s away; the database is %s away. "+
 		"It takes %s orders a second, each with %s %s%s. %s are requested twice, %s apart, and %s.",
-		lock, units.Count(s.Replicas, "replica"), setting(s.ReplicaRTTNS), setting(s.LedgerRTTNS),
+		lock, redis, units.Count(s.Replicas, "replica"), setting(s.ReplicaRTTNS), setting(s.LedgerRTTNS),
 		units.Rate(s.RatePerS), setting(s.HoldNS), work, slow, share(s.DuplicateRatio), setting(s.DuplicateGapNS), retries)
 }
 

@@ -286,6 +286,13 @@ func (r review) method() text.Section {
 		"Orders start on a schedule, whether or not earlier ones have finished, so a stall shows in full. " +
 			"The changes take turns in random order, and see the same machine.",
 	}}
+	if s.Endpoint {
+		section.Notes = append(section.Notes, "The clients knew only one address. When Sentinel announced a new primary, "+
+			"that address reset its open connections and led new ones there. A managed service may do otherwise.")
+	}
+	for _, note := range s.ClientConfigNotes {
+		section.Notes = append(section.Notes, s.ClientConfig+": "+note)
+	}
 	if len(r.Arguments) > 0 {
 		section.Code = "lockcost review " + strings.Join(r.Arguments, " ")
 	}

@@ -103,6 +103,8 @@ func FailoverHeadline(f *results.Failover) string {
 	switch replicas := units.Count(f.Plan.Replicas, "replica"); {
 	case f.Plan.Cluster:
 		topology = "Redis Cluster with " + replicas + " per shard, all locks on the faulty shard"
+	case f.Plan.Endpoint:
+		topology = "one address for a primary with " + replicas
 	case f.Plan.Replicas > 0:
 		topology = "Sentinel with " + replicas
 	}

@@ -39,6 +39,8 @@ type Client struct {
 	Config string
 	// Configurable reports whether the adapter supports Config.
 	Configurable bool
+	// Modal reports whether the library locks differently with Sentinels than with one address.
+	Modal bool
 	// Cluster reports whether the adapter supports Redis Cluster.
 	Cluster bool
 }
@@ -62,6 +64,7 @@ func Catalog() []Client {
 				{"lock", []string{"plain", "fenced", "fair"}, "RLock; RFencedLock, which issues tokens; or the FIFO lock"},
 				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
 			},
+			Modal: true,
 		},
 		{
 			Name: "spring", Summary: "Spring Integration's RedisLockRegistry (Java, Lettuce)",
@@ -107,9 +110,6 @@ type Target struct {
 // environment returns the environment variables for an adapter. README.md lists
 // them.
 func (c Client) environment(ctx context.Context, target Target) ([]string, error) {
-	if c.Config != "" && !c.Configurable {
-		return nil, fmt.Errorf("lock client %s does not support --client-config", c.Name)
-	}
 	r, natMap := target.Redis, []string{}
 	for announced, dialAddr := range r.NATMap {
 		natMap = append(natMap, announced+"="+dialAddr)
@@ -157,17 +157,22 @@ func (c Client) Open(ctx context.Context, target Target, arguments []string, o O
 	if o.Env, err = c.environment(ctx, target); err != nil {
 		return nil, err
 	}
-	o.Name, o.Command = c.Name, slices.Concat(c.Command, arguments)
-	if o.ShortLived && c.Language == "java" {
-		// The optimizing compiler would take more CPU than it saves, from the servers of other trials.
-		o.Command = slices.Insert(o.Command, 1, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
-	}
+	o.Name, o.Command = c.Name, slices.Concat(c.command(o.ShortLived), arguments)
 	if c.Language != "" {
 		if o.Dir, err = c.InstallDir(); err != nil {
 			return nil, err
 		}
 	}
 	return Start(ctx, o)
+}
+
+// command returns the adapter's command line, without its options.
+func (c Client) command(shortLived bool) []string {
+	if !shortLived || c.Language != "java" {
+		return c.Command
+	}
+	// The optimizing compiler would take more CPU than it saves, from the servers of other trials.
+	return slices.Insert(slices.Clone(c.Command), 1, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 }
 
 // sources is used to detect an outdated installation.

@@ -132,13 +132,17 @@ func newAdapter(o Options) *Adapter {
 	}
 }
 
+// inheritedEnv returns the variables that an adapter gets from this process.
+func inheritedEnv() []string {
+	return slices.DeleteFunc(placement.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "LOCKCOST_") // these may name other servers, or hold their passwords
+	})
+}
+
 func (a *Adapter) launch() (err error) {
 	a.cmd = exec.Command(a.options.Command[0], a.options.Command[1:]...)
 	a.cmd.Dir = a.options.Dir
-	a.cmd.Env = slices.DeleteFunc(placement.Environ(), func(v string) bool {
-		return strings.HasPrefix(v, "LOCKCOST_") // these may name other servers, or hold their passwords
-	})
-	a.cmd.Env = append(a.cmd.Env, a.options.Env...)
+	a.cmd.Env = append(inheritedEnv(), a.options.Env...)
 	a.cmd.Stderr = a.stderr
 	a.cmd.WaitDelay = 100 * time.Millisecond // its child processes may keep its standard error open
 	// The adapter runs on the driver's CPUs, since a production client does not share the
@@ -278,30 +282,4 @@ func (a *Adapter) Close() error {
 		return fmt.Errorf("lock client %s (pid %d) did not exit", a.options.Name, a.cmd.Process.Pid)
 	}
 	return nil
-}
-
-// tailBuffer retains the end of an adapter's stderr.
-type tailBuffer struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-const maxTailBytes = 2000
-
-func (w *tailBuffer) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text = append(w.text, p...)
-	w.text = w.text[max(0, len(w.text)-maxTailBytes):]
-	return len(p), nil
-}
-
-// String returns the text to append to an error.
-func (w *tailBuffer) String() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if text := strings.TrimSpace(string(w.text)); text != "" {
-		return "; stderr:\n" + text
-	}
-	return " (stderr is empty)"
 }

@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/env"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 )
@@ -22,6 +24,7 @@ const clientsRate = 200
 type clientFlags struct {
 	custom []string
 	config string
+	file   clients.Description // of config; set by describe
 }
 
 func (f *clientFlags) flags(set *pflag.FlagSet) {
@@ -89,4 +92,49 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 		return errors.New("--client-config: --paths has no lock client, such as redisson")
 	}
 	return nil
+}
+
+// describe has the library among paths read --client-config, and lists the settings that will not
+// apply as they are written. It does so even with --quiet, since they may matter to the results.
+func (f *clientFlags) describe(c *cobra.Command, paths []workloads.Path) (err error) {
+	i := slices.IndexFunc(paths, func(p workloads.Path) bool { return p.Client() != nil && p.Client().Config != "" })
+	if i < 0 {
+		return nil
+	}
+	if f.file, err = paths[i].Client().Describe(c.Context()); err != nil {
+		return f.wrap(err)
+	}
+	for _, note := range f.file.Notes {
+		fmt.Fprintf(c.ErrOrStderr(), "%s: %s\n", f.config, note)
+	}
+	return nil
+}
+
+// selectTopology changes the default of --topology to that of the file, and refuses any other.
+func (f *clientFlags) selectTopology(c *cobra.Command, servers *serverFlags) error {
+	want, offered := f.file.Topology, servers.topologies
+	if want == env.TopologyEndpoint && !slices.Contains(offered, want) {
+		want = env.TopologySentinel // without faults, the primary's own address will do
+	}
+	switch {
+	case want == "" || want == servers.topology:
+	case !slices.Contains(offered, want):
+		return f.wrap(fmt.Errorf("its %s needs the topology %s, which %s does not have", f.file.Setting, want, c.Name()))
+	case c.Flags().Changed("topology"):
+		return f.wrap(fmt.Errorf("its %s needs --topology %s, not %s", f.file.Setting, want, servers.topology))
+	default:
+		servers.topology = want
+	}
+	return nil
+}
+
+// checkServers returns a usage error if the library cannot use the servers in the file's mode.
+func (f *clientFlags) checkServers(r env.Redis) error { return usage(f.wrap(f.file.CheckServers(r))) }
+
+// wrap names the file in an error; nil stays nil.
+func (f *clientFlags) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("--client-config %s: %w", f.config, err)
 }

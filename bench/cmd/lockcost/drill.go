@@ -93,6 +93,13 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 	if p.Paths, all, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
+	if err := f.clients.describe(c, p.Paths); err != nil {
+		return err
+	}
+	if file := f.clients.file; file.Topology == env.TopologyEndpoint && len(f.provider.Sentinels) > 0 {
+		return f.clients.wrap(fmt.Errorf("with its %s the library does not ask the Sentinels, and would never find the "+
+			"new primary: give the address that follows the primary in --redis, without --sentinel", file.Setting))
+	}
 	if all {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return p.CheckPath(path) != nil })
 	}
@@ -139,6 +146,9 @@ func (f *drillFlags) drill(c *cobra.Command, m *measurement[results.Drill]) (*re
 	stack, err := f.provider.Start(c.Context(), env.Spec{})
 	if err != nil {
 		return nil, err
+	}
+	if err := f.clients.checkServers(stack.Redis); err != nil {
+		return nil, errors.Join(err, stack.Close())
 	}
 	ready := func() { // even with --quiet: someone is waiting for it
 		fmt.Fprintf(c.ErrOrStderr(), "Ready: cause the failover now. The drill ends in %v at the latest.\n", f.plan.Timeout)

@@ -82,7 +82,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
-		f.topologyFlag(set)
+		f.topologyFlag(set, env.TopologyEndpoint, env.TopologyCluster)
 		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary")
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationVar(&p.DownAfter, "down-after", p.DownAfter,
@@ -97,10 +97,19 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 }
 
 // check validates the flags and completes the plan.
-func (f *failoverFlags) check(c *cobra.Command) error {
+func (f *failoverFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
 	if !isLedgerEngine(f.ledger) {
 		return errors.New("--ledger: must be mysql or postgres")
+	}
+	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
+		return err
+	}
+	if err := f.clients.describe(c, p.Paths); err != nil {
+		return err
+	}
+	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
+		return err
 	}
 	if err := f.serverFlags.check(c); err != nil {
 		return err
@@ -141,12 +150,9 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	return nil
 }
 
-// parseSelection parses --paths and --scenario.
-func (f *failoverFlags) parseSelection() (err error) {
+// parseSelection parses --scenario, and narrows --paths all to the paths that it applies to.
+func (f *failoverFlags) parseSelection() error {
 	p := &f.plan
-	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
-		return err
-	}
 	if p.SkipUnsupported && p.Topology == env.TopologyCluster {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return path.Service() != workloads.Redis })
 	}

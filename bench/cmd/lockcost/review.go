@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/review"
+	"lockcost/env"
 	"lockcost/plots/page"
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -94,6 +95,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
+		f.topologyFlag(set, env.TopologyEndpoint)
 		duration(set, &p.DownAfterNS, "down-after", "Sentinel's down-after time")
 		redisServerFlag(set, &f.processes)
 		f.imageFlags(set)
@@ -131,6 +133,13 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 		return err
 	}
 	p.Path, p.Seed = p.Candidates[0].Label(), seedOrRandom(0)
+	if err := f.clients.describe(c, p.Candidates); err != nil {
+		return err
+	}
+	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
+		return err
+	}
+	p.Endpoint, p.ClientConfigNotes = f.topology == env.TopologyEndpoint, f.clients.file.Notes
 	if f.clients.config != "" {
 		config, err := os.ReadFile(f.clients.config)
 		if err != nil {

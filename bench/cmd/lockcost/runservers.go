@@ -23,6 +23,12 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	if named != "" && !c.Flags().Changed("env") {
 		f.env = envExternal
 	}
+	if err := f.clients.describe(c, f.plan.Paths); err != nil {
+		return err
+	}
+	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
+		return err
+	}
 	if err := f.serverFlags.check(c); err != nil {
 		return err
 	}
@@ -136,6 +142,9 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	}
 	if err != nil {
 		return nil, err
+	}
+	if err := f.clients.checkServers(stack.Redis); err != nil {
+		return nil, errors.Join(err, stack.Close())
 	}
 	for _, warning := range append(stack.Warnings, f.plan.UnguardedNote()) {
 		if warning != "" {

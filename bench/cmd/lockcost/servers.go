@@ -31,6 +31,7 @@ const defaultPaths = "setnx,setnx-wait,fencing,idempotent"
 type serverFlags struct {
 	env                 string
 	topology            env.Topology
+	topologies          []env.Topology // those that the command has
 	replicas, sentinels int
 	nodes               map[string]*int // by lock service name
 	processes           process.Provider
@@ -46,15 +47,27 @@ func (s *serverFlags) envFlag(set *pflag.FlagSet, more ...string) {
 	oneOf(set, "env", providers...)
 }
 
-func (s *serverFlags) topologyFlag(set *pflag.FlagSet) {
-	set.StringVar((*string)(&s.topology), "topology", string(env.TopologySentinel),
-		"Redis `topology`: sentinel (one primary) or cluster (three shards)")
-	oneOf(set, "topology", string(env.TopologySentinel), string(env.TopologyCluster))
+var topologyHelp = map[env.Topology]string{
+	env.TopologySentinel: "one primary",
+	env.TopologyEndpoint: "one address for it, as in a managed Redis",
+	env.TopologyCluster:  "three shards",
+}
+
+// topologyFlag defines --topology. more are its values besides sentinel.
+func (s *serverFlags) topologyFlag(set *pflag.FlagSet, more ...env.Topology) {
+	s.topologies = append([]env.Topology{env.TopologySentinel}, more...)
+	var names, help []string
+	for _, topology := range s.topologies {
+		names = append(names, string(topology))
+		help = append(help, fmt.Sprintf("%s (%s)", topology, topologyHelp[topology]))
+	}
+	set.StringVar((*string)(&s.topology), "topology", names[0], "Redis `topology`: "+text.List(help, "or"))
+	oneOf(set, "topology", names...)
 }
 
 // stackFlags defines the flags that run, sweep and env share.
 func (s *serverFlags) stackFlags(set *pflag.FlagSet, durability *env.Durability, defaultNodes func(*lock.Service) int) {
-	s.topologyFlag(set)
+	s.topologyFlag(set, env.TopologyCluster)
 	set.IntVar(&s.replicas, "replicas", 1, "number of replicas of each primary")
 	set.IntVar(&s.sentinels, "sentinels", 3, "number of Sentinels")
 	s.nodes = map[string]*int{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultNodes(workloads.RedlockNodes),

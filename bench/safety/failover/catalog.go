@@ -100,6 +100,7 @@ func partitions() []Scenario {
 			network(blackHole, replicas, primary),
 			network(blackHole, sentinels, primary),
 			network(blackHole, secondClient, primary),
+			cutOffSentinels,
 		},
 		After: []step{awaitFailover, wait(time.Second), heal, awaitDemotion, awaitAgreement},
 	}

@@ -136,6 +136,12 @@ func (c *cell) usesSessions() bool {
 	return s != nil && s.Sessions
 }
 
+// needsSentinels reports whether the path would lock differently if it were not given Sentinels.
+func (c *cell) needsSentinels() bool {
+	library := c.path.Client()
+	return c.plan.Topology == env.TopologySentinel && library != nil && library.Modal
+}
+
 // idleFsyncDelay is the extra latency of WAITAOF without load: an idle replica reports its
 // fsynced offset only once a second.
 const idleFsyncDelay = 2 * time.Second

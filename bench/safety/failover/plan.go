@@ -177,6 +177,8 @@ func (p Plan) outlastingHold(downAfter time.Duration) time.Duration {
 
 func (p Plan) cluster() bool { return p.Topology == env.TopologyCluster }
 
+func (p Plan) endpoint() bool { return p.Topology == env.TopologyEndpoint && p.Uses(workloads.Redis) }
+
 // clusterMargin is how much longer than Sentinel a cluster may take to recover. Failure
 // reports spread by gossip within another node timeout, a lagging replica delays its
 // election by a second, and a restarted primary rejects writes for two.

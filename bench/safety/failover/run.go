@@ -55,8 +55,8 @@ func Run(
 	r.record = &results.Failover{
 		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
 		Plan: results.FailoverPlan{
-			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Seed: plan.Seed,
-			Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
+			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Endpoint: plan.endpoint(),
+			Seed: plan.Seed, Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
 		},
 		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
 		Interrupted: true, // until the end: a driver that is killed cannot write it
@@ -94,6 +94,9 @@ func (r *runner) resume(previous *results.Failover) error {
 	was, now := previous.Plan, r.record.Plan
 	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
 		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
+	}
+	if was.Cluster != now.Cluster || was.Endpoint != now.Endpoint { // a library's file can select it
+		return errors.New("its first run had another topology")
 	}
 	if len(previous.Scenarios) != len(r.record.Scenarios) {
 		return errors.New("its first run had other scenarios or paths")

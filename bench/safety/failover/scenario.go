@@ -93,7 +93,7 @@ type Needs struct {
 	// NoLoad means that only the scenario's steps ask for locks.
 	NoLoad bool
 	// Pinned makes the first client stay with the original primary, without
-	// asking Sentinels.
+	// asking Sentinels or an endpoint. The scenario's Fault must include cutOffSentinels.
 	Pinned bool
 	// DownAfter is the lowest down-after at which the scenario works; 0 for
 	// any.
@@ -133,5 +133,8 @@ func (s Scenario) applies(p workloads.Path) bool {
 
 // runsOn reports whether the scenario is possible on a topology.
 func (s Scenario) runsOn(topology env.Topology) bool {
+	if topology == env.TopologyEndpoint { // Sentinels manage the servers behind it
+		topology = env.TopologySentinel
+	}
 	return s.Topology == "" || s.Topology == topology
 }

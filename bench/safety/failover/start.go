@@ -24,6 +24,9 @@ func (p Plan) spec() env.Spec {
 	if p.Uses(workloads.Redis) {
 		spec = spec.Merge(env.Spec{Topology: p.Topology, Replicas: 1, Sentinels: p.Sentinels, DownAfter: p.DownAfter})
 	}
+	if p.endpoint() {
+		spec.Sentinels = 0 // the paths are checked as they will connect
+	}
 	spec.Ledger, spec.Pin = true, placement.Current().Pin()
 	spec.RelaxedLedger = p.Service != nil // parallel trials would saturate a ledger that syncs
 	return spec

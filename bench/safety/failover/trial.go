@@ -32,6 +32,7 @@ type trial struct {
 	stack     *env.Stack
 	tables    *ledger.Tables // of the ledger that is audited
 	payments  *provider.Process
+	endpoint  *endpoint // nil unless the clients know only one address
 
 	servers  *topology.Servers
 	topology topology.Topology
@@ -96,13 +97,18 @@ func (t *trial) connectClients(ctx context.Context, common *shared) (err error) 
 		config.Stacks[i] = t.clientStack(name)
 		config.Stacks[i].Ledger, config.Providers[i] = ledgers[i], common.payments.Addr
 	}
+	following := config.Stacks[:] // the clients that follow a failover
 	switch first, needs := config.Stacks[0], c.scenario.Needs; {
 	case needs.Pinned:
-		first.Redis.Sentinels, first.Redis.MasterName = nil, ""
+		t.pin(&first.Redis)
+		following = following[1:]
 	case needs.LedgerProxy:
 		first.Ledger, err = t.proxyLedger(ctx, first.Ledger)
 	case needs.ProviderProxy:
 		config.Providers[0], err = t.startProxy(ctx, config.Providers[0])
+	}
+	if err == nil && c.plan.endpoint() && c.path.Service() == workloads.Redis {
+		err = t.startEndpoint(ctx, following)
 	}
 	if err != nil {
 		return err
@@ -171,6 +177,18 @@ func (t *trial) clientStack(client string) *env.Stack {
 	return &stack
 }
 
+// pin keeps the first client from learning of a failover: see Needs.Pinned.
+func (t *trial) pin(r *env.Redis) {
+	if !t.cell.needsSentinels() {
+		r.Sentinels, r.MasterName = nil, ""
+		return
+	}
+	for i, addr := range r.Sentinels {
+		r.NATMap[addr] = t.stack.Network.Address(env.Clients[0], t.stack.NodeAt(addr).Name)
+		r.Sentinels[i] = r.NATMap[addr]
+	}
+}
+
 // collect updates the evidence from the clients, the ledger and the provider.
 func (t *trial) collect(ctx context.Context) error {
 	e := t.evidence
@@ -195,6 +213,9 @@ func (t *trial) close() (err error) {
 	}
 	if t.traffic != nil {
 		err = t.traffic.Close()
+	}
+	if t.endpoint != nil {
+		err = errors.Join(err, t.endpoint.close())
 	}
 	if t.stack.LedgerReplica != nil {
 		err = errors.Join(err, t.tables.Close())

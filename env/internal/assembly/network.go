@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"lockcost/env"
 	"lockcost/env/proxy"
@@ -54,7 +55,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 		}
 	}
 	for _, client := range env.Clients {
-		for _, srv := range b.lockServers() {
+		for _, srv := range slices.Concat(b.lockServers(), b.sentinels) {
 			n.add(client, srv)
 		}
 	}

@@ -42,6 +42,19 @@ final class Adapter {
 		this.leaseMillis = leaseMillis;
 	}
 
+	/**
+	 * Makes an exception in the calling thread end the process with its messages. The library's threads would
+	 * keep it alive.
+	 */
+	static void exitOnFailure() {
+		Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> {
+			for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+				System.err.println(cause.getMessage() == null ? cause : cause.getMessage());
+			}
+			System.exit(1);
+		});
+	}
+
 	/** Serves requests until the input ends. A lock lasts for leaseMillis if nobody renews it. */
 	static void serve(Library library, long leaseMillis) throws Exception {
 		System.setOut(System.err); // keep library output out of the protocol

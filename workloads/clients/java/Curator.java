@@ -19,6 +19,7 @@ final class Curator implements Adapter.Library {
 	}
 
 	public static void main(String[] options) throws Exception {
+		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
 		int session = Integer.parseInt(env.get("LOCKCOST_TTL_MS"));
 		var client = CuratorFrameworkFactory.newClient(env.get("LOCKCOST_SERVERS"), session, 15_000, new ExponentialBackoffRetry(1000, 3));

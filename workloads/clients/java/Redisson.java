@@ -1,18 +1,12 @@
-import java.io.File;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -21,7 +15,6 @@ import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.DefaultNettyHook;
 import org.redisson.client.codec.StringCodec;
-import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
 import org.redisson.config.Credentials;
 import org.redisson.config.CredentialsResolver;
@@ -42,43 +35,50 @@ final class Redisson implements Adapter.Library {
 	}
 
 	public static void main(String[] options) throws Exception {
+		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
-		Config config;
-		try {
-			config = config(env);
-		} catch (RuntimeException e) { // a stack trace would not help with a mistake in the file
-			Throwable cause = e;
-			while (cause.getCause() != null) {
-				cause = cause.getCause();
-			}
-			// The indented lines quote the file, which may have a password.
-			String message = String.valueOf(cause.getMessage()).replaceAll("(?m)^    .*$", "");
-			System.err.println(env.get("LOCKCOST_CONFIG") + ": " + message.replaceAll("\\s+", " "));
-			System.exit(1);
+		String name = env.get("LOCKCOST_CONFIG");
+		if (env.containsKey("LOCKCOST_DESCRIBE")) {
+			describe(name);
 			return;
 		}
+		Config config = config(env, name == null ? null : new RedissonFile(name));
 		long lease = config.getLockWatchdogTimeout();
 		Adapter.serve(new Redisson(config, Arrays.asList(options), lease), lease);
 	}
 
-	/** Returns the settings in the team's own file, or the recommended ones. The servers are always lockcost's. */
-	private static Config config(Map<String, String> env) throws Exception {
-		String file = env.get("LOCKCOST_CONFIG");
-		var config = new Settings(file == null ? new Config() : Config.fromYAML(new File(file)));
-		if (file == null || env.containsKey("LOCKCOST_FORCE_TTL") || !Files.readString(Path.of(file)).contains("lockWatchdogTimeout")) {
+	private static void describe(String name) throws Exception {
+		try {
+			var file = new RedissonFile(name);
+			if (file.mode != null) {
+				Adapter.send("mode " + file.mode.topology() + " " + file.mode.key());
+			}
+			file.notes().forEach(note -> Adapter.send("note " + note));
+		} catch (RedissonFile.Invalid e) {
+			Adapter.send("invalid " + e.getMessage());
+		}
+	}
+
+	/**
+	 * Returns the settings in the team's own file, or the recommended ones if that is null. The servers are always
+	 * lockcost's. They decide the mode only if the file does not.
+	 */
+	private static Config config(Map<String, String> env, RedissonFile file) throws Exception {
+		Config config = file == null ? new Config() : file.config;
+		if (file == null || !file.setsLease || env.containsKey("LOCKCOST_FORCE_TTL")) {
 			config.setLockWatchdogTimeout(Long.parseLong(env.get("LOCKCOST_TTL_MS")));
 		}
 		config.setUsername(env.get("LOCKCOST_USERNAME")).setPassword(env.get("LOCKCOST_PASSWORD"));
-		String sentinels = env.get("LOCKCOST_SENTINELS");
+		String sentinels = config.isSingleConfig() ? null : env.get("LOCKCOST_SENTINELS");
 		String cluster = env.get("LOCKCOST_CLUSTER");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
+		// Each of the three fails if the file has another mode.
 		if (cluster != null) {
-			config.use(config.isClusterConfig(), config::useClusterServers).setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
+			config.useClusterServers().setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
 		} else if (sentinels == null) {
-			config.use(config.isSingleConfig(), config::useSingleServer)
-				.setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);
+			config.useSingleServer().setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);
 		} else {
-			config.use(config.isSentinelConfig(), config::useSentinelServers)
+			config.useSentinelServers()
 				.setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
@@ -96,8 +96,7 @@ final class Redisson implements Adapter.Library {
 	}
 
 	private static void secure(Config config) throws Exception {
-		config.setSslTruststore(null).setSslKeystore(null) // those of the team's own servers
-			.setSslTrustManagerFactory(Security.trust()).setSslKeyManagerFactory(Security.keys())
+		config.setSslTrustManagerFactory(Security.trust()).setSslKeyManagerFactory(Security.keys())
 			.setSslVerificationMode(Security.SKIP_VERIFY ? SslVerificationMode.NONE : SslVerificationMode.STRICT);
 		config.setNettyHook(new DefaultNettyHook() {
 			@Override
@@ -119,32 +118,6 @@ final class Redisson implements Adapter.Library {
 		}
 		// For null, Redisson uses what is configured.
 		return server -> CompletableFuture.completedFuture(new Credentials(null, known.contains(server) ? null : Security.password()));
-	}
-
-	/** A Config that can change its kind of servers. */
-	private static final class Settings extends Config {
-		Settings(Config config) { super(config); }
-
-		/** Returns the file's servers if they are of the right kind, or else new ones with their timeouts and retries. */
-		<T extends BaseConfig<T>> T use(boolean rightKind, Supplier<T> kind) {
-			BaseConfig<?> old = Stream.<BaseConfig<?>>of(getSingleServerConfig(), getSentinelServersConfig(), getClusterServersConfig(),
-				getReplicatedServersConfig(), getMasterSlaveServersConfig()).filter(Objects::nonNull).findFirst().orElse(null);
-			if (old == null) {
-				return kind.get();
-			}
-			if (rightKind) {
-				// Those of the team's own servers.
-				return kind.get().setUsername(null).setPassword(null).setSslTruststore(null).setSslKeystore(null);
-			}
-			setSingleServerConfig(null);
-			setSentinelServersConfig(null);
-			setClusterServersConfig(null);
-			setReplicatedServersConfig(null);
-			setMasterSlaveServersConfig(null);
-			return kind.get().setTimeout(old.getTimeout()).setConnectTimeout(old.getConnectTimeout())
-				.setRetryAttempts(old.getRetryAttempts()).setRetryDelay(old.getRetryDelay()).setReconnectionDelay(old.getReconnectionDelay())
-				.setPingConnectionInterval(old.getPingConnectionInterval());
-		}
 	}
 
 	private static String url(String address) { return (Security.TLS ? "rediss://" : "redis://") + address; }

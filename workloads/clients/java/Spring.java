@@ -37,6 +37,7 @@ final class Spring implements Adapter.Library {
 	}
 
 	public static void main(String[] options) throws Exception {
+		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
 		Map<String, String> via = Adapter.via();
 		var addresses = MappingSocketAddressResolver.create((HostAndPort announced) -> {

@@ -6,9 +6,40 @@ import { createInterface } from "node:readline";
 import { Redis } from "ioredis";
 import { ExecutionError, ResourceLockedError, Redlock } from "@sesamecare-oss/redlock";
 
+process.on("uncaughtException", (e) => {
+	console.error(`${e.name}: ${e.message}`);
+	process.exit(1);
+});
+
 const env = process.env;
+const send = (...fields) => writeSync(1, fields.join(" ").replaceAll("\n", " ") + "\n"); // an error may have several lines
+const readConfig = () => JSON.parse(readFileSync(env.LOCKCOST_CONFIG, "utf8"));
+
+function describe() {
+	let config;
+	try {
+		config = readConfig();
+	} catch (e) { // the rest of its message may quote a password
+		return send("invalid", "not valid JSON", e.message.match(/at position \d+.*/)?.[0] ?? "");
+	}
+	if (!config || Object.keys(config).some((key) => key !== "client" && key !== "lock")) {
+		return send("invalid", 'want an object whose only keys are "client" and "lock"');
+	}
+	if (config.client?.sentinels) send("mode", "sentinel", "client.sentinels");
+	else if (config.client?.host) send("mode", "endpoint", "client.host");
+	const ofServers = /^(host|port|db|name|natMap|username|password|tls|sentinel(s|Username|Password|TLS))$/;
+	const replaced = Object.keys(config.client ?? {}).filter((key) => ofServers.test(key));
+	if (replaced.length > 0) send("note", `Replaced by those of the servers under test: ${replaced.join(", ")}.`);
+}
+
+if (env.LOCKCOST_DESCRIBE) {
+	describe();
+	process.exit(0);
+}
+
 const ttl = Number(env.LOCKCOST_TTL_MS);
-const config = env.LOCKCOST_CONFIG ? JSON.parse(readFileSync(env.LOCKCOST_CONFIG, "utf8")) : {};
+const config = env.LOCKCOST_CONFIG ? readConfig() : {};
+const oneAddress = config.client?.host && !config.client.sentinels;
 const address = (text) => ({ host: text.slice(0, text.lastIndexOf(":")), port: Number(text.slice(text.lastIndexOf(":") + 1)) });
 const via = Object.fromEntries((env.LOCKCOST_VIA ?? "").split(",").filter(Boolean).map((pair) => {
 	const [announced, dialed] = pair.split("=");
@@ -22,7 +53,7 @@ const tls = env.LOCKCOST_TLS && {
 
 const client = new Redis({
 	...config.client,
-	...(env.LOCKCOST_SENTINELS
+	...(env.LOCKCOST_SENTINELS && !oneAddress
 		? { sentinels: env.LOCKCOST_SENTINELS.split(",").map(address), name: env.LOCKCOST_MASTER, natMap: via }
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
 	db: Number(env.LOCKCOST_DB), username: env.LOCKCOST_USERNAME, password: env.LOCKCOST_PASSWORD,
@@ -39,7 +70,6 @@ const redlock = new Redlock([client], {
 });
 redlock.on("error", (e) => e instanceof ResourceLockedError || console.error(e.message));
 
-const send = (...fields) => writeSync(1, fields.join(" ").replaceAll("\n", " ") + "\n"); // an error may have several lines
 const since = (start) => process.hrtime.bigint() - start;
 const held = new Map(); // by worker: the function that ends the routine that holds its lock
 

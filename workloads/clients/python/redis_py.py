@@ -17,9 +17,13 @@ from redis.exceptions import LockNotOwnedError
 from redis.sentinel import Sentinel
 
 env = os.environ
-ttl = int(env["LOCKCOST_TTL_MS"]) / 1000
 via = dict(pair.split("=") for pair in env.get("LOCKCOST_VIA", "").split(",") if pair)
 sys.stdout = sys.stderr  # keep library output out of the protocol
+sys.excepthook = lambda kind, error, _: print(f"{kind.__name__}: {error}")
+
+
+def send(line):
+    os.write(1, f"{line}\n".encode())  # one unbuffered write, so that threads do not interleave
 
 
 def address(text):
@@ -60,15 +64,43 @@ def tls_options():
     }
 
 
+def read_config():
+    """Returns the team's own file, if there is one."""
+    if "LOCKCOST_CONFIG" not in env:
+        return {}
+    with open(env["LOCKCOST_CONFIG"]) as file:
+        return json.load(file)
+
+
+def replaced(name):
+    """Reports whether an argument of Redis() describes the team's own servers."""
+    return name in ("host", "port", "unix_socket_path", "db", "username", "password") or name.startswith("ssl")
+
+
+def describe():
+    try:
+        config = read_config()
+        if not isinstance(config, dict) or config.keys() - {"client", "lock"}:
+            raise ValueError('want an object whose only keys are "client" and "lock"')
+        client = config.get("client", {})
+        options = {name: value for name, value in client.items() if not replaced(name)}
+        redis.Redis(**options).lock("name", **config.get("lock", {}))  # neither connects
+    except Exception as e:
+        send(f"invalid {e}")
+        return
+    if "host" in client:
+        send("mode endpoint client.host")
+    if names := list(filter(replaced, client)):
+        send(f"note Replaced by those of the servers under test: {', '.join(names)}.")
+
+
 def connect():
-    """Returns the client and the lock's options, from the team's own file if there is one."""
-    config = {}
-    if "LOCKCOST_CONFIG" in env:
-        with open(env["LOCKCOST_CONFIG"]) as file:
-            config = json.load(file)
+    """Returns the client and the lock's options."""
+    config = read_config()
+    ttl = int(env["LOCKCOST_TTL_MS"]) / 1000
     tls = tls_options()
     options = {
-        **{name: value for name, value in config.get("client", {}).items() if not name.startswith("ssl")},
+        **{name: value for name, value in config.get("client", {}).items() if not replaced(name)},
         **tls, "db": int(env["LOCKCOST_DB"]),
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
@@ -78,11 +110,10 @@ def connect():
     if "LOCKCOST_FORCE_TTL" in env:
         lock["timeout"] = ttl
     if "LOCKCOST_CLUSTER" in env:
-        for name in "db", "host", "port", "url":
-            options.pop(name, None)
+        del options["db"]
         nodes = [ClusterNode(*address(node)) for node in env["LOCKCOST_CLUSTER"].split(",")]
         return RedisCluster(startup_nodes=nodes, address_remap=remap, **options), lock
-    if "LOCKCOST_SENTINELS" not in env:
+    if "LOCKCOST_SENTINELS" not in env or "host" in config.get("client", {}):
         options["host"], options["port"] = address(env["LOCKCOST_REDIS"])
         return redis.Redis(**options), lock
     sentinels = [address(at) for at in env["LOCKCOST_SENTINELS"].split(",")]
@@ -91,12 +122,11 @@ def connect():
     return sentinel.master_for(env["LOCKCOST_MASTER"]), lock
 
 
+if "LOCKCOST_DESCRIBE" in env:
+    describe()
+    sys.exit()
 client, lock_options = connect()
 client.ping()
-
-
-def send(line):
-    os.write(1, f"{line}\n".encode())  # one unbuffered write, so that threads do not interleave
 
 
 def work(requests):
