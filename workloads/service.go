@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"cmp"
+	"slices"
 
 	"lockcost/env"
 	"lockcost/workloads/lock"
@@ -41,6 +42,13 @@ func (p Path) Services() []*lock.Service {
 		all = append(all, minter)
 	}
 	return all
+}
+
+// NeedsProxy reports whether only a proxy can add an RTT to the path's lock, because
+// Settings.RedisRTT does not reach all its connections.
+func (p Path) NeedsProxy() bool {
+	return p.client != nil ||
+		slices.ContainsFunc(p.Services(), func(s *lock.Service) bool { return s != Redis && s != RedlockNodes })
 }
 
 // minter returns the service that mints the tokens; nil if they come with the

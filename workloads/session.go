@@ -144,7 +144,9 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	if given := p.value("pool"); given != "" {
 		size, _ = strconv.Atoi(given) // checked when the option was parsed
 	}
-	config := redis.Config{Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin}
+	config := redis.Config{
+		Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin, RTT: s.RedisRTT,
+	}
 	if r.IsCluster() {
 		config.Cluster = r.Addrs()
 	}

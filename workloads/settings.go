@@ -33,6 +33,7 @@ type Settings struct {
 	Tables     string        // prefix of the ledger's tables
 	LedgerPool int           // connections to the ledger; 0 for the default
 	ForceTTL   bool          // the TTL overrides that in a lock library's configuration file
+	RedisRTT   time.Duration // added to each round trip of a built-in Redis lock, unless Redis is set
 	LedgerRTT  time.Duration // added to each round trip, unless DB is set
 	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL

@@ -3,10 +3,25 @@ package redis
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
+
+	"lockcost/env/delay"
 )
 
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// dialDelayed adds an RTT to all connections but those to the Sentinels. go-redis asks them for
+// each new connection, one at a time, so their RTTs would add up while the pool is filled.
+func dialDelayed(dial dialer, rtt time.Duration, sentinels []string) dialer {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil || slices.Contains(sentinels, addr) {
+			return conn, err
+		}
+		return delay.Writes(conn, rtt)
+	}
+}
 
 // dialMapped dials the address that natMap gives for a server, but makes the
 // connection report the original address. Otherwise go-redis would close it
@@ -25,22 +40,20 @@ func dialMapped(dial dialer, natMap map[string]string) dialer {
 		if err != nil {
 			return nil, err
 		}
-		if tcp, ok := conn.(*net.TCPConn); ok {
-			return proxiedTCPConn{tcp, address{network, addr}}, nil
+		if socket, ok := conn.(delay.Socket); ok {
+			return proxiedSocket{socket, address{network, addr}}, nil
 		}
 		return proxiedConn{conn, address{network, addr}}, nil
 	}
 }
 
-// proxiedTCPConn is a TCP connection that reports another remote address. It keeps
-// the methods of a TCP connection, because go-redis uses them to check
-// whether the other side has closed an idle one.
-type proxiedTCPConn struct {
-	*net.TCPConn
+// proxiedSocket is a socket that reports another remote address.
+type proxiedSocket struct {
+	delay.Socket
 	remote address
 }
 
-func (d proxiedTCPConn) RemoteAddr() net.Addr { return d.remote }
+func (d proxiedSocket) RemoteAddr() net.Addr { return d.remote }
 
 // proxiedConn is the same for other connections, such as TLS.
 type proxiedConn struct {

@@ -44,6 +44,8 @@ type Config struct {
 	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
 	// defaultResolveTimeout. The rollback runs even if the operation's context is done.
 	ResolveTimeout time.Duration
+	// RTT is added to every round trip to a Redis server. It cannot be combined with TLS.
+	RTT time.Duration
 
 	dialTimeout time.Duration     // 0 means defaultDialTimeout
 	roundTrips  *roundTripCounter // set by New
@@ -128,6 +130,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
-	options.Dialer = deferDialErrors(dialMapped(redis.NewDialer(options.Simple()), config.NATMap))
+	dial := dialDelayed(redis.NewDialer(options.Simple()), config.RTT, config.Sentinels)
+	options.Dialer = deferDialErrors(dialMapped(dial, config.NATMap))
 	return options
 }
