@@ -27,11 +27,12 @@ help:
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 
-# Every server 1 ms away; then loopback; then the first network with a ledger that syncs.
+# Every server 1 ms away; then loopback; then the first network with a ledger that syncs. The
+# rounds leave time to measure the acquire and the job apart, if the machine is slow.
 RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-	$(if $(QUICK),--rounds 6 --duration 400ms,--rounds 11)
+	$(if $(QUICK),--rounds 6 --duration 400ms,--rounds 9 --duration 450ms)
 
-plots: core-deps build ## latency of the four paths, with figures (2.5 min; RUN_FLAGS='--rate 2000')
+plots: core-deps build ## latency of the four paths, with figures (2 min; RUN_FLAGS='--rate 2000')
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"

@@ -63,10 +63,38 @@ func BenchmarkCharge(b *testing.B) { benchmark(b, results.SpanJob) }
 
 // records holds a run of all paths for each repetition of -count. Sub-benchmarks that ran
 // one after the other would differ by the drift of the machine more than by their paths.
-// So the first one measures all paths interleaved, and each reports its share.
+// So all paths are measured interleaved, and each sub-benchmark reports its share.
 var records []*results.Record
 
 func benchmark(b *testing.B, metric results.SpanName) {
+	plan := benchPlan(b)
+	if records == nil { // now, because the names of the sub-benchmarks have the measured rates
+		records = append(records, measure(b, plan))
+	}
+	plan.JobRate = results.Tables(records[0].Paths)[0].Job.RatePerS // so that the names hold for every repetition
+	for _, path := range plan.Paths {
+		entry := results.Path{Path: path.Name, Conditions: plan.Conditions(results.Network{})}
+		if !entry.Measures(metric) {
+			continue
+		}
+		if measured := find(records[0], path.Label(), metric); measured != nil {
+			entry = *measured
+		}
+		repetition := 0
+		b.Run(fmt.Sprintf("path=%s/rate=%v", path.Label(), entry.RatePerS), func(b *testing.B) {
+			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
+			}
+			if repetition == len(records) {
+				records = append(records, measure(b, plan))
+			}
+			report(b, records[repetition], path.Label(), metric)
+			repetition++
+		})
+	}
+}
+
+// benchPlan plans as many arrivals of each path as -benchtime has iterations.
+func benchPlan(b *testing.B) cost.Plan {
 	plan := cost.DefaultPlan()
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
 	plan.Ledger = os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") == "" || os.Getenv("LOCKCOST_LEDGER") != ""
@@ -77,29 +105,15 @@ func benchmark(b *testing.B, metric results.SpanName) {
 		}
 		plan.Paths = append(plan.Paths, path)
 	}
-	for _, path := range plan.Paths {
-		entry := results.Path{Path: path.Name, Conditions: plan.Conditions(results.Network{})}
-		if !entry.Measures(metric) {
-			continue
-		}
-		repetition := 0
-		b.Run(fmt.Sprintf("path=%s/rate=%v", path.Label(), plan.Rate), func(b *testing.B) {
-			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
-			}
-			if repetition == len(records) {
-				records = append(records, measureArrivals(b, plan))
-			}
-			report(b, records[repetition], path.Label(), metric)
-			repetition++
-		})
-	}
-}
-
-// measureArrivals measures b.N arrivals of each path on fresh servers, as lockcost run does.
-func measureArrivals(b *testing.B, plan cost.Plan) *results.Record {
-	total := time.Duration(float64(b.N) / plan.Rate * float64(time.Second))
+	arrivals, _ := strconv.Atoi(strings.TrimSuffix(flag.Lookup("test.benchtime").Value.String(), "x"))
+	total := time.Duration(float64(arrivals) / plan.Rate * float64(time.Second))
 	plan.Rounds = max(1, int(total/plan.Duration))
 	plan.Duration = total / time.Duration(plan.Rounds)
+	return plan
+}
+
+// measure runs the plan on fresh servers, as lockcost run does.
+func measure(b *testing.B, plan cost.Plan) *results.Record {
 	plan.Seed = rand.Uint64()
 	if err := plan.Check(); err != nil {
 		b.Fatal(err)
@@ -123,14 +137,21 @@ func measureArrivals(b *testing.B, plan cost.Plan) *results.Record {
 	return record
 }
 
-func report(b *testing.B, record *results.Record, name string, metric results.SpanName) {
-	i := slices.IndexFunc(record.Paths, func(p results.Path) bool { return p.Name() == name && p.Measures(metric) })
-	if i < 0 {
-		envtest.Missing(b, record.Plan.NotRun)
+// find returns the entry that has a metric of the named path, or nil if the path was skipped.
+func find(record *results.Record, name string, metric results.SpanName) *results.Path {
+	for i, p := range record.Paths {
+		if p.Name() == name && p.Measures(metric) {
+			return &record.Paths[i]
+		}
 	}
-	path := record.Paths[i]
-	if path.RatePerS != record.Plan.RatePerS {
-		b.Fatalf("the servers sustained the job only at %v/s", path.RatePerS)
+	return nil
+}
+
+func report(b *testing.B, record *results.Record, name string, metric results.SpanName) {
+	path := find(record, name, metric)
+	if path == nil {
+		envtest.Missing(b, record.Plan.NotRun)
+		return
 	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
 	for _, p := range []results.Percentile{results.P50, results.P99, results.P999} {
@@ -138,9 +159,9 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 			b.ReportMetric(float64(latency.ValueNS), strings.ToLower(p.Title())+"-ns")
 		}
 	}
-	outcomes := analysis.CountOutcomes(&path)
+	outcomes := analysis.CountOutcomes(path)
 	b.ReportMetric(outcomes.Ratio(outcomes.Granted), "granted/op")
-	if problem := analysis.Problem(path, metric); problem != "" && int64(b.N) >= results.MinSamples(results.P99) {
+	if problem := analysis.Problem(*path, metric); problem != "" && int64(b.N) >= results.MinSamples(results.P99) {
 		b.ReportMetric(1, "INCONCLUSIVE")
 		b.Log(problem)
 	}
@@ -198,14 +219,17 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	var got, want []string
 	for _, name := range []string{"Acquire", "Charge"} {
 		for _, path := range []string{"setnx", "setnx-wait", "fencing", "idempotent"} {
-			want = append(want, slices.Repeat([]string{"Benchmark" + name + "/path=" + path + "/rate=1000"}, 2)...)
+			want = append(want, slices.Repeat([]string{"Benchmark" + name + "/path=" + path}, 2)...)
 		}
 	}
 	var p50s [2][]string
-	result := regexp.MustCompile(`(?m)^(Benchmark\S+=1000)\S*\s+100\s(.*)`)
+	result := regexp.MustCompile(`(?m)^(Benchmark\S+)/rate=(\d+)\S*\s+100\s(.*)`)
 	for i, line := range result.FindAllStringSubmatch(string(out), -1) {
 		got = append(got, line[1])
-		p50s[i%2] = append(p50s[i%2], line[2])
+		p50s[i%2] = append(p50s[i%2], line[3])
+		if strings.HasPrefix(line[1], "BenchmarkAcquire") && line[2] != "1000" {
+			t.Errorf("%s has a rate of %s, want 1000", line[1], line[2])
+		}
 	}
 	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
 		t.Errorf("got\n%s\nwant %q, each with 100 arrivals, and with new values in the second repetition", out, want)

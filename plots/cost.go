@@ -1,70 +1,84 @@
 package plots
 
 import (
+	"cmp"
+	"image/color"
 	"slices"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/units"
 )
 
-// cost draws a panel of bars for each network: the acquire's P50 and P99, and the job's P50.
+// cost draws a panel of bars for each network: the P50 and P99 of the acquire and of the job.
 func (s *runPlotter) cost() chart.Page {
 	var panels chart.Stack
-	var networks []results.Network
-	for _, c := range s.comparisons {
-		if !slices.Contains(networks, c.Network) {
-			networks = append(networks, c.Network)
-			panels = append(panels, s.costPanel(c))
-		}
+	for _, t := range results.Tables(s.record.Paths) {
+		panels = append(panels, s.costPanel(t))
 	}
 	page := s.page("What each remedy costs", "", panels)
 	caption := "ping: a PING in place of the lock."
 	if s.hasJob() {
-		caption += " Job: P50, divided in the proportions of its stages' medians; " +
+		page.Wide = true
+		caption += " The job's P50 is divided in the proportions of its stages' medians. " +
 			"± is a difference from " + text.BaselineName(s.record) + " with its 95 % confidence interval."
 	}
 	page.Notes = slices.Concat([]string{caption}, page.Notes)
 	return page
 }
 
-// costPanel draws all comparisons on the network of first, on the same axes.
-func (s *runPlotter) costPanel(first results.Comparison) chart.Titled {
-	body := chart.Rows{Columns: []chart.Column{
-		{Title: "acquire P50"}, {Title: "acquire P99"},
-	}}
+func (s *runPlotter) costPanel(t results.Table) chart.Titled {
+	body := chart.Rows{Columns: []chart.Column{{Title: "acquire P50"}, {Title: "acquire P99"}}}
 	if s.hasJob() {
-		body.Columns = append(body.Columns, chart.Column{Title: "job P50", Weight: 2.3, Legend: s.stages()})
+		body.Columns = append(body.Columns,
+			chart.Column{Title: "job P50", Weight: 1.7, Legend: s.stages()},
+			chart.Column{Title: "job P99", Weight: 1.5, Legend: tailParts()})
 	}
-	for _, c := range s.comparisons {
-		if c.Network != first.Network {
-			continue
-		}
-		for i, p := range c.Paths {
-			row := rowOf(*p)
-			if i == 0 && c.Conditions != first.Conditions {
-				row.Heading = text.Conditions(s.record.Plan, c.Conditions)
-			}
-			if row.Placeholder = skipReason(*p); row.Placeholder == "" {
-				row.Cells = []chart.Cell{s.acquireBar(*p, results.P50), s.acquireBar(*p, results.P99), s.jobBar(*p)}
-			}
-			body.Rows = append(body.Rows, row)
-		}
+	if t.Synced.Paths != nil {
+		title := "job P50, synced, at " + units.Rate(t.Synced.RatePerS) + " jobs/s"
+		body.Columns = append(body.Columns, chart.Column{Title: title, Weight: 1.7})
 	}
-	return chart.Titled{Title: text.Conditions(s.record.Plan, first.Conditions), Body: body}
+	for _, job := range t.Job.Paths {
+		row, acquire := rowOf(*job), t.Acquire.Find(job.Name())
+		if row.Placeholder = skipReason(*cmp.Or(acquire, job)); row.Placeholder == "" {
+			row.Cells = []chart.Cell{
+				bar(acquire, results.SpanAcquire, results.P50, chart.Blue),
+				bar(acquire, results.SpanAcquire, results.P99, chart.Blue),
+				s.jobBar(job), tailBar(job), s.jobBar(t.Synced.Find(job.Name())),
+			}
+		}
+		body.Rows = append(body.Rows, row)
+	}
+	return chart.Titled{Title: text.Heading(s.record.Plan, t), Body: body}
 }
 
-func (s *runPlotter) acquireBar(p results.Path, at results.Percentile) chart.Cell {
-	if !p.Measures(results.SpanAcquire) {
+// bar draws a percentile of a path, which may be nil.
+func bar(p *results.Path, metric results.SpanName, at results.Percentile, fill color.Color) chart.Cell {
+	if p == nil || !p.Measures(metric) {
 		return chart.Cell{}
 	}
-	if w := warning(p, results.SpanAcquire); w != "" {
+	if w := warning(*p, metric); w != "" {
 		return chart.Cell{Text: w}
 	}
-	latency := p.Summary[results.SpanAcquire][at]
-	bar := chart.Part{Length: float64(latency.ValueNS), Fill: chart.Blue}
-	return chart.Cell{Text: text.Latency(latency), Parts: []chart.Part{bar}}
+	latency := p.Summary[metric][at]
+	return chart.Cell{Text: text.Latency(latency), Parts: []chart.Part{{Length: float64(latency.ValueNS), Fill: fill}}}
+}
+
+func tailParts() []chart.Part {
+	return []chart.Part{{Name: "typical round", Fill: chart.LightGray}, {Name: "stalls", Fill: color.White}}
+}
+
+// tailBar is as long as the job's P99. It sets apart what a few rounds add to it, because a stall of
+// the ledger hits whichever path has its turn.
+func tailBar(p *results.Path) chart.Cell {
+	cell := bar(p, results.SpanJob, results.P99, chart.LightGray)
+	if p99 := p.Summary[results.SpanJob][results.P99]; cell.Parts != nil && 0 < p99.TypicalNS && p99.TypicalNS < p99.ValueNS {
+		cell.Parts = tailParts()
+		cell.Parts[0].Length, cell.Parts[1].Length = float64(p99.TypicalNS), float64(p99.ValueNS-p99.TypicalNS)
+	}
+	return cell
 }
 
 // stages returns the parts of a job, without lengths. A hold is the fourth.
@@ -80,15 +94,13 @@ func (s *runPlotter) stages() []chart.Part {
 
 // jobBar is as long as the job's P50. Medians do not add up, so those of the stages only
 // set the proportions.
-func (s *runPlotter) jobBar(p results.Path) chart.Cell {
-	if !p.Measures(results.SpanJob) {
-		return chart.Cell{}
+func (s *runPlotter) jobBar(p *results.Path) chart.Cell {
+	cell := bar(p, results.SpanJob, results.P50, nil)
+	if cell.Parts == nil {
+		return cell
 	}
-	if w := warning(p, results.SpanJob); w != "" {
-		return chart.Cell{Text: w}
-	}
-	latency := p.Summary[results.SpanJob][results.P50]
-	cell := chart.Cell{Text: text.Latency(latency), Parts: s.stages()}
+	length := cell.Parts[0].Length
+	cell.Parts = s.stages()
 	if cost := p.Cost[results.SpanJob][results.P50]; cost.MarginNS != nil {
 		cell.Text = text.Cost(cost)
 	}
@@ -99,7 +111,7 @@ func (s *runPlotter) jobBar(p results.Path) chart.Cell {
 	medians = append(medians, s.record.Plan.HoldNS)
 	sum := max(medians[0]+medians[1]+medians[2]+medians[3], 1)
 	for i := range cell.Parts {
-		cell.Parts[i].Length = float64(latency.ValueNS) * float64(medians[i]) / float64(sum)
+		cell.Parts[i].Length = length * float64(medians[i]) / float64(sum)
 	}
 	return cell
 }

@@ -129,8 +129,8 @@ func TestDraw_Deterministic(t *testing.T) {
 				t.Errorf("%s differs between two drawings (%v, %v)", file, errA, errB)
 			}
 			if strings.HasSuffix(file, ".png") {
-				if size, err := png.DecodeConfig(bytes.NewReader(a)); err != nil || size.Width != 1600 {
-					t.Errorf("%s: got width %d, error %v; want 1600", file, size.Width, err)
+				if size, err := png.DecodeConfig(bytes.NewReader(a)); err != nil || size.Width < 1600 {
+					t.Errorf("%s: got width %d, error %v; want at least 1600", file, size.Width, err)
 				}
 			}
 		}

@@ -11,7 +11,7 @@ type Conditions struct {
 	Effect   Effect  `json:"effect"`
 	Network
 	// LedgerSync marks the repetition of a network with a ledger that was switched to sync
-	// each commit. It reports only the job.
+	// each commit. It has a rate of its own, and reports only the job.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
 }
 

@@ -15,6 +15,12 @@ type Path struct {
 	// Control marks null and ping. They take no lock and have no cost.
 	Control bool `json:"control"`
 	Kind    Kind `json:"kind"`
+	// NeedsHeadroom is set if a queue at the ledger would be an artifact of the machine that runs
+	// all servers. In a sweep, on a hot key and on the user's servers, a queue is a result.
+	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
+	// JobOnly is set if the rate was lowered for the job, and another entry has the acquire at the
+	// planned rate.
+	JobOnly bool `json:"job_only,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
@@ -25,7 +31,7 @@ type Path struct {
 	// Summary holds the percentiles of all operations, for each of PooledSpans.
 	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. It lacks those
-	// for which either side is only a lower bound.
+	// for which either side is only a lower bound, or queued because the machine was too busy.
 	Cost   map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
 	HotKey *HotKey                          `json:"hot_key,omitempty"` // nil unless a job had a hot key
 }
@@ -87,7 +93,7 @@ func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
 func (p Path) Measures(span SpanName) bool {
 	switch span {
 	case SpanAcquire, SpanAcquireIntended:
-		return !p.Lockless() && !p.LedgerSync
+		return !p.Lockless() && !p.LedgerSync && !p.JobOnly
 	case SpanJob, SpanJobIntended, SpanEffect:
 		return p.Effect == EffectCharge
 	}

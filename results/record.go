@@ -74,10 +74,12 @@ type Plan struct {
 	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
 	Networks         []Network `json:"networks"`
 	LedgerSync       bool      `json:"ledger_sync,omitempty"` // the first network is repeated with synced commits
-	Env              string    `json:"env"`
-	Replicas         *int      `json:"replicas"` // nil if the server does not report them
-	Sentinels        int       `json:"sentinels"`
-	Durability       string    `json:"durability"` // relaxed or strict; "": the servers' own defaults
+	// ClientDelay says what added the client's RTT: "timer", "proxy", or "" if there is none.
+	ClientDelay string `json:"client_delay,omitempty"`
+	Env         string `json:"env"`
+	Replicas    *int   `json:"replicas"` // nil if the server does not report them
+	Sentinels   int    `json:"sentinels"`
+	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
 	// In a sharded run, this record is shard Shard of Shards, or 0 once merged, and RatePerS
 	// is the total rate. All drivers start their first warm-up at StartAt, and each later one
 	// GapNS after the previous window.

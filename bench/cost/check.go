@@ -39,6 +39,8 @@ func (p Plan) Check() error {
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
+		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return !path.Control }),
+			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
@@ -115,7 +117,7 @@ func (p Plan) checkNetworks() error {
 		for _, rtt := range rtts {
 			if err := cmp.Or(
 				experiment.ErrorIf(rtt < 0, "--%s %v: must not be negative", hop, rtt),
-				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && hop != results.LedgerRTT,
+				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && p.proxyRTTs(results.Network{}.WithRTT(hop, rtt)).RTT(hop) > 0,
 					"--%s %v: is below a proxy's overhead: use 0, or about 200us or more", hop, rtt),
 				experiment.ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
 			); err != nil {

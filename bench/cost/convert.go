@@ -2,6 +2,8 @@ package cost
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
 	"lockcost/bench/load"
 	"lockcost/results"
@@ -51,6 +53,12 @@ func (p Plan) record() results.Plan {
 	}
 	if p.Ledger {
 		plan.Effect = results.EffectCharge
+	}
+	if slices.ContainsFunc(p.ClientRTTs, func(rtt time.Duration) bool { return rtt > 0 }) {
+		plan.ClientDelay = "timer"
+		if p.clientProxy() {
+			plan.ClientDelay = "proxy"
+		}
 	}
 	if p.Keys > 0 {
 		plan.Keys, plan.HotShare, plan.Utilizations = p.Keys, p.HotShare, p.Utilizations

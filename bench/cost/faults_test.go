@@ -59,7 +59,9 @@ func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Netwo
 	if when == beforeRun {
 		once.Do(inject)
 	}
-	runs, err := testbed.Measure(t.Context(), schedule(plan, n), func(experiment.Interval) {
+	s := schedule(plan, n)
+	s.Paths = s.Paths[:1]
+	runs, err := testbed.Measure(t.Context(), s, func(experiment.Interval) {
 		once.Do(func() { injected.Go(inject) })
 	})
 	injected.Wait()

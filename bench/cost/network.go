@@ -9,6 +9,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/workloads"
 )
 
 // RTTs returns the plan's field for a hop.
@@ -35,14 +36,25 @@ func (p Plan) Networks() []results.Network {
 	return networks
 }
 
-// proxied reports whether any network needs a proxy.
-func (p Plan) proxied() bool {
-	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool {
-		return n.ReplicaRTTNS > 0 || n.ClientRTTNS > 0
-	})
+// clientProxy reports whether the client's RTT comes from a proxy. A timer in the client leaves
+// the servers more CPU time, but paths that are compared must get their RTT in the same way.
+func (p Plan) clientProxy() bool { return slices.ContainsFunc(p.Paths, workloads.Path.NeedsProxy) }
+
+// proxyRTTs returns the RTTs of a network that proxies add. Timers in the client add the others.
+func (p Plan) proxyRTTs(n results.Network) results.Network {
+	byProxy := results.Network{ReplicaRTTNS: n.ReplicaRTTNS}
+	if p.clientProxy() {
+		byProxy.ClientRTTNS = n.ClientRTTNS
+	}
+	return byProxy
 }
 
-// setProxies sets the replica's and the client's RTT. The ledger's is added by its pool.
+// proxied reports whether any network needs a proxy.
+func (p Plan) proxied() bool {
+	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} })
+}
+
+// setProxies sets the RTTs of Plan.proxyRTTs.
 func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error {
 	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
 	if stack.Delayer == nil {
@@ -67,6 +79,7 @@ const (
 func checkProxyOverhead(ctx context.Context, stack *env.Stack, plan Plan) error {
 	short := func(rtt time.Duration) bool { return rtt > 0 && rtt < safeProxyRTT }
 	for _, n := range plan.Networks() {
+		n = plan.proxyRTTs(n)
 		if short(n.RTT(results.ReplicaRTT)) || short(n.RTT(results.ClientRTT)) {
 			if err := setProxies(ctx, stack, n); err != nil {
 				return err

@@ -23,24 +23,35 @@ func rttPlan(t *testing.T) Plan {
 	return plan
 }
 
-func TestMeasure_ProxyRTTs(t *testing.T) {
+// The client's RTT comes from a timer, unless any path of the plan needs the proxy.
+func TestMeasure_RTTs(t *testing.T) {
 	envtest.Long(t)
-	plan := rttPlan(t)
-	stack := processtest.Start(t, plan.Spec())
-	for _, n := range plan.Networks() {
-		run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
-		added := n.ReplicaRTTNS + n.ClientRTTNS
-		if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT) {
-			t.Errorf("%+v: acquire P50 = %v, want just over %v", n, time.Duration(p50), time.Duration(added))
+	for name, others := range map[string][]workloads.Path{"timer": nil, "proxy": {mustFind(t, "redis-py")}} {
+		plan := rttPlan(t)
+		plan.Paths, plan.Duration = append(plan.Paths, others...), 500*time.Millisecond
+		if got := plan.record().ClientDelay; got != name {
+			t.Errorf("the record says %q, want %q", got, name)
 		}
-		for hop, got := range map[results.Hop]*results.MeasuredRTT{results.ReplicaRTT: run.ReplicaRTT,
-			results.ClientRTT: run.ClientRTT} {
-			if want := int64(n.RTT(hop)); (got != nil) != (want > 0) ||
-				got != nil && (got.TargetNS != want || got.P50NS < want/2) {
-				t.Errorf("%+v: measured %s = %+v, want a target of %d ns and a P50 of at least half that, or nil for 0",
-					n, hop, got, want)
+		stack := processtest.Start(t, plan.Spec())
+		for _, n := range plan.Networks() {
+			run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
+			added := n.ReplicaRTTNS + n.ClientRTTNS
+			if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
+				t.Errorf("%s, %+v: acquire P50 = %v, want just over %v", name, n, time.Duration(p50), time.Duration(added))
 			}
+			if name == "timer" {
+				n.ClientRTTNS = 0
+			}
+			checkProxy(t, run.ReplicaRTT, n.ReplicaRTTNS)
+			checkProxy(t, run.ClientRTT, n.ClientRTTNS)
 		}
+	}
+}
+
+func checkProxy(t *testing.T, got *results.MeasuredRTT, wantNS int64) {
+	t.Helper()
+	if (got != nil) != (wantNS > 0) || got != nil && (got.TargetNS != wantNS || got.P50NS < wantNS/2) {
+		t.Errorf("measured %+v, want a target of %d ns and a P50 of at least half that, or nil for 0", got, wantNS)
 	}
 }
 

@@ -29,8 +29,14 @@ const (
 type Plan struct {
 	workloads.LockSettings
 
-	Paths    []workloads.Path // without ping, which is always measured as well
-	Rate     float64
+	Paths []workloads.Path // without ping, which is always measured as well
+	Rate  float64
+	// JobRate, if not 0, is the rate of the job. Otherwise that is Rate, halved as often as the
+	// ledger requires. The acquire is then measured apart, at Rate and without the ledger.
+	JobRate float64
+	// OneRate measures the acquire at the job's rate instead, and makes the rounds longer if that is
+	// lowered, so that each keeps a P99.
+	OneRate  bool
 	Duration time.Duration // measured time of each path in a round
 	Slice    time.Duration // minimum length of a path's turn
 	Warmup   time.Duration // before each schedule
@@ -55,7 +61,8 @@ type Plan struct {
 	Durability env.Durability
 	// RelaxedLedger is passed to the servers: see env.Spec.
 	RelaxedLedger bool
-	// LedgerSync repeats the first network with a ledger that syncs each commit.
+	// LedgerSync repeats the first network with a ledger that syncs each commit, at a rate that leaves
+	// the disk headroom.
 	LedgerSync bool
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
@@ -84,17 +91,20 @@ func (p Plan) workers(rate float64) int {
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
 
+// roundSamples is enough for a P99.
+const roundSamples = 500
+
 // DefaultDuration is long enough for each round to have a P99 of its own, from 200
 // arrivals a second. Several drivers pause between runs, so theirs are longer.
 func (p Plan) DefaultDuration() time.Duration {
-	const samples, maxDuration = 500, 2500 * time.Millisecond
+	const maxDuration = roundSamples * time.Second / LowRate
 	if p.Keys > 0 {
 		return p.hotDuration()
 	}
-	if p.Shard.Count > 0 || !(p.Rate > samples/maxDuration.Seconds()) {
+	if p.Shard.Count > 0 || !(p.Rate > LowRate) {
 		return maxDuration
 	}
-	return max(DefaultPlan().Duration, time.Duration(samples/p.Rate*float64(time.Second)).Round(time.Millisecond))
+	return max(DefaultPlan().Duration, time.Duration(roundSamples/p.Rate*float64(time.Second)).Round(time.Millisecond))
 }
 
 // DefaultRounds gives each path about as much time as the default plan. With nine rounds

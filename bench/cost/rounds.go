@@ -10,6 +10,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -32,16 +33,25 @@ func (p Plan) slice(c results.Conditions) time.Duration {
 	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
+// duration returns the measured time of each path in a round under the conditions.
+func (p Plan) duration(c results.Conditions) time.Duration {
+	if !p.OneRate || c.RatePerS == p.Rate {
+		return p.Duration
+	}
+	jobs := min(p.Rate*p.Duration.Seconds(), roundSamples*5/4)
+	return max(p.Duration, time.Duration(jobs/max(c.RatePerS, LowRate)*float64(time.Second)))
+}
+
 // isolated reports whether a path would disturb its neighbors. It then gets one long
 // slice in each round, with a warm-up before it and a drain after it.
 func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs other server settings
-		saturated(entry) || // would leave a backlog
+		analysis.Saturated(entry) || // would leave a backlog
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
-		p.slice(entry.Conditions) > p.Duration
+		p.slice(entry.Conditions) > p.duration(entry.Conditions)
 }
 
 // Rounds measures comparisons on a testbed, round by round.
@@ -61,7 +71,7 @@ func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 	progress := func() experiment.Progress {
 		p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 		for _, c := range comparisons {
-			each := plan.Warmup + time.Duration(len(c.Paths))*plan.Duration
+			each := plan.Warmup + time.Duration(len(c.Paths))*plan.duration(c.Conditions)
 			if measured > 0 {
 				each = time.Since(start) / time.Duration(measured)
 			}
@@ -112,7 +122,7 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress experi
 		if len(group) == 0 {
 			continue
 		}
-		s := Schedule{Conditions: c.Conditions, Duration: t.plan.Duration, Round: number, LogDir: r.LogDir}
+		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c.Conditions), Round: number, LogDir: r.LogDir}
 		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))

@@ -73,32 +73,9 @@ func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
 		Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
 		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
 	}
-	var all []results.Conditions
-	for _, network := range record.Plan.Networks {
-		all = append(all, t.plan.Conditions(network))
-	}
-	if t.plan.LedgerSync { // last, because its disk writes can disturb what follows
-		synced := all[0]
-		synced.LedgerSync = true
-		all = append(all, synced)
-	}
-	for _, conditions := range all {
-		rates, err := planRates(ctx, t, conditions)
-		if err != nil {
-			return nil, err
-		}
-		for _, conditions.RatePerS = range rates {
-			entries, err := planComparison(ctx, t, conditions)
-			if err != nil {
-				return nil, err
-			}
-			// Two rates may have been lowered to the same one.
-			if !slices.ContainsFunc(record.Paths, func(p results.Path) bool { return p.Conditions == entries[0].Conditions }) {
-				record.Paths = append(record.Paths, entries...)
-			}
-		}
-	}
-	return record, nil
+	var err error
+	record.Paths, err = planEntries(ctx, t)
+	return record, err
 }
 
 // ResumeConflict describes the change of plan or environment that prevents resuming a

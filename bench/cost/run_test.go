@@ -247,26 +247,6 @@ func TestRun_LedgerSync(t *testing.T) {
 	}
 }
 
-// A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
-func TestRun_JobAtLowerRate(t *testing.T) {
-	envtest.Long(t)
-	plan := runPlan(t, "setnx")
-	plan.Rate = 300
-	plan.Rounds = 1
-	plan.Ledger = true
-	plan.Workers = 12
-	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
-	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := results.Comparisons(record.Paths)
-	if len(c) != 1 || c[0].RatePerS > 150 || c[0].Effect != results.EffectCharge || text.LowerRate(record) == "" {
-		t.Errorf("comparisons = %+v, want the job at half the rate or less, and a note", c)
-	}
-}
-
 func TestPlan_Isolated(t *testing.T) {
 	plan := DefaultPlan()
 	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}

@@ -63,6 +63,9 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings := s.namespace.settings(s.plan)
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
+	if !s.plan.clientProxy() {
+		settings.RedisRTT = c.RTT(results.ClientRTT)
+	}
 	if s.provider != nil && settings.Ledger {
 		settings.Provider = s.provider.Addr
 	}
@@ -72,7 +75,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 // configure sets up the network. It makes Redis sync every write if one of the paths needs
 // that, and otherwise restores the setting that Redis was started with.
 func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {
-	if err := setProxies(ctx, s.stack, n); err != nil {
+	if err := setProxies(ctx, s.stack, s.plan.proxyRTTs(n)); err != nil {
 		return err
 	}
 	if !s.stack.Owned || s.stack.Redis.Primary == "" || !slices.ContainsFunc(s.plan.Paths, workloads.Path.Synced) {

@@ -178,15 +178,16 @@ func (t *Testbed) Plan() results.Plan {
 // Entries returns an empty record for each path that can run under the conditions.
 func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 	for _, path := range t.Paths {
-		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
-			entry := toPath(path)
-			entry.Conditions = c
-			entry.Durability = durability(path, t.Environment, t.settings(c))
-			if c.LedgerSync && entry.Durability != nil {
-				entry.Durability.Ledger = string(env.CommitSynced)
-			}
-			entries = append(entries, entry)
+		if path.NeedsLedger() && c.Effect != results.EffectCharge || path.Control && c.LedgerSync {
+			continue
 		}
+		entry := toPath(path)
+		entry.Conditions = c
+		entry.Durability = durability(path, t.Environment, t.settings(c))
+		if c.LedgerSync && entry.Durability != nil {
+			entry.Durability.Ledger = string(env.CommitSynced)
+		}
+		entries = append(entries, entry)
 	}
 	return entries
 }

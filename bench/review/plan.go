@@ -113,7 +113,7 @@ func (p Plan) Validate() error {
 	); err != nil {
 		return err
 	}
-	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(minCostRate).Check())
+	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(cost.LowRate).Check())
 }
 
 // checkHotKeys refuses keys that no lock could serve.
@@ -155,23 +155,14 @@ func (p Plan) spec(plan cost.Plan) env.Spec {
 	return spec
 }
 
-// minCostRate is the lowest rate of the runs without faults. A slower service is measured at this
-// one, so that it has a P99 within minutes.
-const minCostRate = 200
-
-// costRate returns the service's rate, halved until it leaves this machine a third of the highest
-// rate that it sustains. Near that limit the latency would be the machine's.
-func (p Plan) costRate(sustained float64) float64 {
-	rate := p.RatePerS
-	for rate > 2*sustained/3 && rate > minCostRate {
-		rate /= 2
-	}
-	return max(rate, minCostRate)
-}
+// costRate returns the rate that is planned for the runs without faults. A slow service is measured
+// at a higher one, so that it has a P99 within minutes. No machine that runs all servers and the
+// driver has headroom above the upper limit.
+func (p Plan) costRate() float64 { return min(max(p.RatePerS, cost.LowRate), 16_000) }
 
 func (p Plan) cost(rate float64) cost.Plan {
 	c := cost.DefaultPlan()
-	c.Paths, c.Rate, c.Seed = p.Candidates, rate, p.Seed
+	c.Paths, c.Rate, c.OneRate, c.Seed = p.Candidates, rate, true, p.Seed
 	c.LockSettings, c.Hold = p.lockSettings(), time.Duration(p.HoldNS)
 	c.AcquireTimeout = min(c.AcquireTimeout, c.OpTimeout/10) // nobody waits: every order has its own lock
 	c.Warmup, c.Rounds = max(c.Warmup, c.Hold), 7
@@ -199,9 +190,9 @@ func (p Plan) hotKeys() cost.Plan {
 // headroom plans a short search for the rate at which a path's job P99 exceeds the payment by
 // slack.
 func (p Plan) headroom(path workloads.Path) sweep.Plan {
-	const slack, start = 100 * time.Millisecond, 2 * minCostRate
+	const slack, start = 100 * time.Millisecond, 2 * cost.LowRate
 	s := sweep.DefaultPlan()
-	s.Plan, s.StartRate, s.MinRate, s.Step, s.Repeat = p.cost(start), start, minCostRate, 2*time.Second, 1
+	s.Plan, s.StartRate, s.MinRate, s.Step, s.Repeat = p.cost(start), start, cost.LowRate, 2*time.Second, 1
 	s.Paths, s.OpTimeout = []workloads.Path{path}, s.OpTimeout+s.Hold
 	s.SLOs = []results.SLO{{Span: results.SpanJob, Percentile: results.P99, LimitNS: int64(s.Hold + slack)}}
 	return s

@@ -29,18 +29,6 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-func TestPlan_CostRate(t *testing.T) {
-	for _, c := range []struct{ rate, sustained, want float64 }{
-		{1000, 1600, 1000}, {1000, 1200, 500}, {100_000, 1200, 781.25}, {1000, 0, minCostRate}, {3, 1600, minCostRate},
-	} {
-		p := DefaultPlan()
-		p.RatePerS = c.rate
-		if got := p.costRate(c.sustained); got != c.want {
-			t.Errorf("%v/s on a machine that sustains %v/s: measured at %v/s, want %v/s", c.rate, c.sustained, got, c.want)
-		}
-	}
-}
-
 func TestPlan_HotKeys(t *testing.T) {
 	p := DefaultPlan()
 	p.Candidates, p.Keys, p.HotShare = workloads.All()[:2], 2, 0.01

@@ -202,7 +202,7 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 }
 
 func (r *review) measureCost(ctx context.Context) error {
-	run, err := r.run(ctx, "cost", r.plan.cost(r.plan.costRate(*cmp.Or(r.record.Headroom.LowPerS, new(float64)))))
+	run, err := r.run(ctx, "cost", r.plan.cost(r.plan.costRate()))
 	if err != nil {
 		return err
 	}

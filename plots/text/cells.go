@@ -95,14 +95,27 @@ func JoinNonEmpty(sep string, texts ...string) string {
 // List formats names as "a, b or c".
 func List(names []string, conjunction string) string { return english.WordSeries(names, conjunction) }
 
-// pathTable adds a row for each path to the rows of a header, with a heading for each comparison.
-func pathTable(r *results.Record, rows [][]string, cells func(results.Path) []string) []string {
+// Heading describes the rates and the network of a table, such as "1,000 jobs/s, loopback".
+func Heading(plan results.Plan, t results.Table) string {
+	if !t.Lowered() {
+		return Conditions(plan, t.Job.Conditions)
+	}
+	return fmt.Sprintf("%s acquires/s without a job, %s jobs/s, %s",
+		units.Rate(t.Acquire.RatePerS), units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
+}
+
+// rowGroup is a part of a table below a heading. Each row begins with the name of a path.
+type rowGroup struct {
+	heading string
+	rows    [][]string
+}
+
+// pathTable aligns the rows of a header with those of the groups.
+func pathTable(rows [][]string, groups []rowGroup) []string {
 	above := map[int][]string{} // lines to insert, by row
-	for _, c := range results.Comparisons(r.Paths) {
-		above[len(rows)] = []string{Conditions(r.Plan, c.Conditions)}
-		for _, p := range c.Paths {
-			rows = append(rows, append([]string{p.Name()}, cells(*p)...))
-		}
+	for _, g := range groups {
+		above[len(rows)] = []string{g.heading}
+		rows = append(rows, g.rows...)
 	}
 	// The longest names get lines of their own until the table fits.
 	for length := width; length > 0 && !fitsTerminal(rows); length-- {

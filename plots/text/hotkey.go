@@ -38,12 +38,19 @@ func hotKeyTables(r *results.Record) []string {
 }
 
 func hotKeyTable(r *results.Record, header []string, cells func(*results.HotKey) []string) []string {
-	return pathTable(r, [][]string{header}, func(p results.Path) []string {
-		if p.HotKey == nil {
-			return slices.Repeat([]string{absent}, len(header)-1)
+	var groups []rowGroup
+	for _, c := range results.Comparisons(r.Paths) {
+		g := rowGroup{heading: Conditions(r.Plan, c.Conditions)}
+		for _, p := range c.Paths {
+			values := slices.Repeat([]string{absent}, len(header)-1)
+			if p.HotKey != nil {
+				values = cells(p.HotKey)
+			}
+			g.rows = append(g.rows, append([]string{p.Name()}, values...))
 		}
-		return cells(p.HotKey)
-	})
+		groups = append(groups, g)
+	}
+	return pathTable([][]string{header}, groups)
 }
 
 // hotKeyNotes says what limits each path, and explains the columns.

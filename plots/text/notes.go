@@ -12,7 +12,7 @@ import (
 )
 
 // Notes returns the sentences below the summary table, warnings first. A calm run has at
-// most four, of one line each.
+// most five lines of them.
 func Notes(r *results.Record) []string {
 	if r.Plan.Keys > 0 {
 		return nonEmpty(append(Warnings(r), hotKeyNotes(r)...))
@@ -28,6 +28,9 @@ func ranking(r *results.Record) string {
 	var cheapest []string
 	ranked := 0
 	for _, c := range results.Comparisons(r.Paths) {
+		if c.Effect != results.EffectCharge {
+			continue
+		}
 		here := names(analysis.CheapestRemedies(c))
 		if len(here) == 0 {
 			return ""
@@ -43,7 +46,19 @@ func ranking(r *results.Record) string {
 	case len(cheapest) == 0:
 		return "Which remedy is the cheapest depends on the network."
 	}
-	return "Cheapest remedy at P50: " + List(cheapest, "or") + "."
+	return "Cheapest remedy at P50: " + List(cheapest, "or") + limitOf(cheapest) + "."
+}
+
+// limitOf keeps a reader from taking the cheapest remedy for a sufficient one.
+func limitOf(cheapest []string) string {
+	const limit = "stops a second record but not a second payment"
+	switch {
+	case !slices.Contains(cheapest, "idempotent"):
+		return ""
+	case len(cheapest) == 1:
+		return ", which " + limit
+	}
+	return "; idempotent " + limit
 }
 
 // syncHint points to the flag that measures what an unsynced ledger hides.
@@ -56,7 +71,8 @@ func syncHint(r *results.Record) string {
 
 // extraWork lists each path's extra work, which is the same on every network.
 func extraWork(r *results.Record) string {
-	for _, c := range results.Comparisons(r.Paths) {
+	for _, t := range results.Tables(r.Paths) {
+		c := t.Job
 		if c.Baseline() == nil {
 			continue
 		}
@@ -118,10 +134,10 @@ func legend(r *results.Record) string {
 		if p.Path == "ping" {
 			control = "ping: a PING in place of the lock."
 		}
-		for _, c := range summaryColumns {
+		for _, c := range summaryColumns(r) {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
-			case !p.Measures(c.span):
+			case !p.Measures(c.span), c.synced != p.LedgerSync:
 			case !c.cost && latency.LowerBound:
 				lower = "≥: timeouts or a growing backlog."
 			case !c.cost && latency.Bound() == results.UpperBound:

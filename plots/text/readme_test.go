@@ -15,19 +15,24 @@ func TestREADME_CostTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	comparisons := results.Comparisons(record.Paths)
-	network, synced := comparisons[0], comparisons[len(comparisons)-1]
-	job := func(p *results.Path) string {
-		if p.Cost == nil {
-			return Latency(p.Summary[results.SpanJob][results.P50])
+	network := results.Tables(record.Paths)[0]
+	level := func(p *results.Path, span results.SpanName, at results.Percentile) string {
+		return Latency(p.Summary[span][at])
+	}
+	jobCost := func(p *results.Path) string {
+		if p == nil || p.Cost == nil {
+			return ""
 		}
 		return Cost(p.Cost[results.SpanJob][results.P50])
 	}
 	var table string
-	for i, p := range network.Paths {
-		acquire := p.Summary[results.SpanAcquire]
+	for _, job := range network.Job.Paths {
+		acquire := network.Acquire.Find(job.Name())
 		cells := []string{
-			Code(p.Name()), Latency(acquire[results.P50]), Latency(acquire[results.P99]), job(p), job(synced.Paths[i]),
+			Code(job.Name()),
+			level(acquire, results.SpanAcquire, results.P50), level(acquire, results.SpanAcquire, results.P99),
+			level(job, results.SpanJob, results.P50), level(job, results.SpanJob, results.P99),
+			jobCost(job), jobCost(network.Synced.Find(job.Name())),
 		}
 		table += "| " + strings.Join(cells, " | ") + " |\n"
 	}

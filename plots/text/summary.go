@@ -87,52 +87,88 @@ func replication(r *results.Record) string {
 
 // column is a column of the summary.
 type column struct {
-	span results.SpanName
-	at   results.Percentile
-	cost bool
+	span   results.SpanName
+	at     results.Percentile
+	cost   bool
+	synced bool
 }
 
-// summaryColumns omits the difference in job P99, which rare stalls decide. It is
-// in the details and in summary.csv.
-var summaryColumns = []column{
-	{results.SpanAcquire, results.P50, false}, {results.SpanAcquire, results.P99, false},
-	{results.SpanJob, results.P50, false}, {results.SpanJob, results.P99, false},
-	{results.SpanAcquire, results.P50, true}, {results.SpanAcquire, results.P99, true},
-	{results.SpanJob, results.P50, true},
-}
-
-func (c column) cell(p results.Path) string {
-	switch {
-	case !p.Measures(c.span), c.cost && p.Cost == nil:
-		return ""
-	case c.cost:
-		return Cost(p.Cost[c.span][c.at])
+// summaryColumns omits the difference in job P99, which rare stalls decide. That in acquire P99
+// makes way for synced commits. Both are in the details and in summary.csv.
+func summaryColumns(r *results.Record) []column {
+	acquire, job := results.SpanAcquire, results.SpanJob
+	columns := []column{
+		{span: acquire, at: results.P50}, {span: acquire, at: results.P99},
+		{span: job, at: results.P50}, {span: job, at: results.P99},
+		{span: acquire, at: results.P50, cost: true},
 	}
-	return Latency(p.Summary[c.span][c.at])
+	jobCost := column{span: job, at: results.P50, cost: true}
+	if r.Plan.LedgerSync {
+		return append(columns, jobCost, column{span: job, at: results.P50, cost: true, synced: true})
+	}
+	return append(columns, column{span: acquire, at: results.P99, cost: true}, jobCost)
+}
+
+// path returns the entry that has the column's value for the named path, or nil.
+func (c column) path(t results.Table, name string) *results.Path {
+	switch {
+	case c.synced:
+		return t.Synced.Find(name)
+	case c.span == results.SpanAcquire:
+		return t.Acquire.Find(name)
+	}
+	return t.Job.Find(name)
+}
+
+func (c column) cell(t results.Table, name string) string {
+	p := c.path(t, name)
+	switch {
+	case p == nil || !p.Measures(c.span):
+		return ""
+	case !c.cost, c.synced && p == t.Synced.Baseline(): // no other column has that level
+		return Latency(p.Summary[c.span][c.at])
+	case p.Cost == nil:
+		return ""
+	}
+	return Cost(p.Cost[c.span][c.at])
+}
+
+func (c column) header(r *results.Record, first results.Table) (top, bottom string) {
+	switch {
+	case c.synced:
+		return "job P50, synced", "at " + units.Rate(first.Synced.RatePerS) + " jobs/s"
+	case c.cost:
+		return string(c.span) + " " + c.at.Title(), "vs " + baselineHeader(r)
+	}
+	return string(c.span), c.at.Title()
 }
 
 // summaryTable returns one table with a heading for each network.
 func summaryTable(r *results.Record) []string {
-	rows := [][]string{{""}, {""}}
-	var columns []column
-	for _, c := range summaryColumns {
-		if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return c.cell(p) != "" }) {
-			continue
-		}
-		columns = append(columns, c)
-		top, bottom := string(c.span), c.at.Title()
-		if c.cost {
-			top, bottom = top+" "+bottom, "vs "+baselineHeader(r)
-		}
-		rows[0] = append(rows[0], top)
-		rows[1] = append(rows[1], bottom)
-	}
-	return pathTable(r, rows, func(p results.Path) (cells []string) {
-		for _, column := range columns {
-			cells = append(cells, column.cell(p))
-		}
-		return cells
+	tables := results.Tables(r.Paths)
+	columns := slices.DeleteFunc(summaryColumns(r), func(c column) bool {
+		return !slices.ContainsFunc(tables, func(t results.Table) bool {
+			return slices.ContainsFunc(t.Job.Paths, func(p *results.Path) bool { return c.cell(t, p.Name()) != "" })
+		})
 	})
+	header := [][]string{{""}, {""}}
+	for _, c := range columns {
+		top, bottom := c.header(r, tables[0])
+		header[0], header[1] = append(header[0], top), append(header[1], bottom)
+	}
+	var groups []rowGroup
+	for _, t := range tables {
+		g := rowGroup{heading: Heading(r.Plan, t)}
+		for _, p := range t.Job.Paths {
+			row := []string{p.Name()}
+			for _, c := range columns {
+				row = append(row, c.cell(t, p.Name()))
+			}
+			g.rows = append(g.rows, row)
+		}
+		groups = append(groups, g)
+	}
+	return pathTable(header, groups)
 }
 
 // clientTable splits the acquire of lock clients into its parts. It returns nil if

@@ -48,7 +48,8 @@ func TestSummary_Golden(t *testing.T) {
 		},
 		"synced": func(r *results.Record) {
 			synced := fourPaths()
-			eachPath(synced, func(p *results.Path) { p.LedgerSync = true })
+			eachPath(synced, func(p *results.Path) { p.LedgerSync, p.RatePerS = true, 250 })
+			r.Plan.LedgerSync = true
 			r.Paths = append(r.Paths, synced.Paths...)
 		},
 		"two-rounds": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.Runs = p.Runs[:2] }) },
@@ -56,7 +57,12 @@ func TestSummary_Golden(t *testing.T) {
 			r.Plan.Effect = results.EffectNone
 			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
 		},
-		"lower-rate": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.RatePerS = 500 }) },
+		"lower-rate": func(r *results.Record) {
+			jobs := fourPaths()
+			eachPath(r, func(p *results.Path) { p.Effect = results.EffectNone })
+			eachPath(jobs, func(p *results.Path) { p.RatePerS, p.JobOnly, p.NeedsHeadroom = 500, true, true })
+			r.Paths = append(r.Paths, jobs.Paths...)
+		},
 		"client": func(r *results.Record) {
 			r.Paths[1].Path = "redisson"
 			r.Paths[1].Options = map[string]string{"lease": "fixed", "lock": "fenced"}
@@ -94,7 +100,7 @@ func TestSummary_Golden(t *testing.T) {
 	}
 }
 
-func TestSummary_CalmRunHasFiveLines(t *testing.T) {
+func TestSummary_CalmRunHasSixLines(t *testing.T) {
 	r := fourPaths()
 	ping := resultstest.Path("ping", 90, 90, 90, 90, 90, 90)
 	ping.Control = true
@@ -114,8 +120,8 @@ func TestSummary_CalmRunHasFiveLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	parts := strings.Split(strings.TrimSpace(summary.String()), "\n\n") // headline, table, notes
-	if lines := strings.Count(parts[0]+parts[2], "\n") + 2; lines > 5 {
-		t.Errorf("got %d lines besides the table, want at most 5:\n%s", lines, &summary)
+	if lines := strings.Count(parts[0]+parts[2], "\n") + 2; lines > 6 {
+		t.Errorf("got %d lines besides the table, want at most 6:\n%s", lines, &summary)
 	}
 	resultstest.Golden(t, "calm.txt", summary.String())
 }

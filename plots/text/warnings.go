@@ -94,31 +94,37 @@ func failoverNote(r *results.Record) string {
 	return ""
 }
 
-// LowerRate says that the ledger did not sustain the planned rate, or returns "". Synced
-// commits are not part of that plan.
+// LowerRate says why the job was measured below the planned rate, or returns "". Synced commits
+// have a rate of their own.
 func LowerRate(r *results.Record) string {
-	if !slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync }) {
+	i := slices.IndexFunc(r.Paths, func(p results.Path) bool {
+		return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync && !p.Control
+	})
+	switch {
+	case i < 0:
 		return ""
+	case r.Paths[i].NeedsHeadroom:
+		return fmt.Sprintf("this machine has no headroom at %s jobs/s", units.Rate(r.Plan.RatePerS))
 	}
 	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
 }
 
 func lowerRateNote(r *results.Record) string {
-	switch {
-	case LowerRate(r) != "":
-		return "The rate is lower because " + LowerRate(r) + "; --ledger none measures the locks alone."
-	case slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.RatePerS < r.Plan.RatePerS }):
-		return fmt.Sprintf("With synced commits, the ledger did not sustain %s jobs/s.", units.Rate(r.Plan.RatePerS))
+	if reason := LowerRate(r); reason != "" {
+		return "The job was measured at a lower rate because " + reason + "."
 	}
 	return ""
 }
 
-// utilizationNote warns if the servers were busy enough for jobs to queue for their CPUs.
+// utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs.
+// A queue of jobs shows at the ledger: see analysis.Queued.
 func utilizationNote(r *results.Record, paths []*results.Path) string {
 	const busy = 0.7
 	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
 	for _, p := range paths {
-		highest = max(highest, analysis.ServerCPUs(*p))
+		if !p.NeedsHeadroom {
+			highest = max(highest, analysis.ServerCPUs(*p))
+		}
 	}
 	if cpus == 0 || highest < busy*cpus {
 		return ""

@@ -82,6 +82,10 @@ func Problem(p results.Path, metric results.SpanName) string {
 	outcomes := CountOutcomes(&p)
 	invalid := FirstReason(p.Runs, metric, results.Invalid)
 	unaudited := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
+	needed := results.P99
+	if p.LedgerSync { // the summary has only its P50, and a slow disk allows few jobs
+		needed = results.P50
+	}
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
@@ -89,12 +93,14 @@ func Problem(p results.Path, metric results.SpanName) string {
 		return overload(p, metric)
 	case unaudited >= 0 && metric == results.SpanJob:
 		return usable[unaudited].AuditFailure
+	case metric == results.SpanJob && Queued(p) != "":
+		return Queued(p)
 	case p.Summary[results.SpanKeyWait] != nil: // it has the jobs that gave up, and excludes none
 		if p.Summary[results.SpanKeyWait][results.P99].Samples == 0 {
 			return fmt.Sprintf("a P99 needs %d jobs on a hot key: raise --duration", results.MinSamples(results.P99))
 		}
-	case p.Summary[metric][results.P99].Samples == 0:
-		return cmp.Or(invalid, fmt.Sprintf("a P99 needs %d samples", results.MinSamples(results.P99)))
+	case p.Summary[metric][needed].Samples == 0:
+		return cmp.Or(invalid, fmt.Sprintf("a %s needs %d samples", needed.Title(), results.MinSamples(needed)))
 	case outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio:
 		return cmp.Or(invalid, "too many driver stalls")
 	}

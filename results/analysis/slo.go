@@ -61,6 +61,8 @@ func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 		return SLOMissed, overload(p, span)
 	case failed+timedOut > MaxErrorRatio:
 		return SLOMissed, units.Percent(failed+timedOut) + " of the operations failed or timed out"
+	case span == results.SpanJob && Queued(p) != "":
+		return SLOUnknown, Queued(p)
 	case latency.Samples == 0:
 		return SLOUnknown, fmt.Sprintf("a %s needs %d samples", slo.Percentile.Title(), results.MinSamples(slo.Percentile))
 	case latency.LowNS > slo.LimitNS:

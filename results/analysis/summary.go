@@ -78,6 +78,9 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 		if !p.Measures(span) || !base.Measures(span) {
 			continue
 		}
+		if span == results.SpanJob && Queued(*p)+Queued(*base) != "" {
+			continue
+		}
 		all[span] = map[results.Percentile]results.Cost{}
 		for _, at := range results.Percentiles {
 			if c, ok := cost(p.Usable(), base.Usable(), span, at); ok {

@@ -9,16 +9,20 @@ import (
 // soloRun returns a complete run in which the path had the servers to itself and nearly
 // every job succeeded, or the zero Run. Driver stalls invalidate its times, but not its counts.
 func soloRun(p results.Path) results.Run {
-	runs := p.Runs
-	if p.Solo != nil {
-		runs = append(slices.Clip(runs), *p.Solo)
-	}
-	for _, run := range runs {
+	for _, run := range withSolo(p) {
 		if run.Interleaved <= 1 && !run.Interrupted && float64(run.Granted) >= minAchievedRatio*float64(run.Offered) {
 			return run
 		}
 	}
 	return results.Run{}
+}
+
+// withSolo returns the runs of a path's rounds, followed by its solo run if it has one.
+func withSolo(p results.Path) []results.Run {
+	if p.Solo == nil {
+		return p.Runs
+	}
+	return append(slices.Clip(p.Runs), *p.Solo)
 }
 
 // WorkOf returns the round trips and commits of one job.

@@ -9,11 +9,15 @@ import (
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/analysis"
 )
 
 // benchPackage is the package of the Go benchmarks with the same names. With it,
 // benchstat can compare a run of lockcost with one of go test.
 const benchPackage = "lockcost/bench"
+
+// queued replaces the verdict of jobs that were valid, but waited in this machine's queue.
+const queued results.Verdict = "queued"
 
 // writeBench writes the record in the Go benchmark format
 // (https://go.dev/design/14313-benchmark-format). Each run of a path has up to two
@@ -48,7 +52,7 @@ func writeBench(w io.Writer, r *results.Record) error {
 	if r.Plan.HoldNS > 0 {
 		config("hold", time.Duration(r.Plan.HoldNS).String())
 	}
-	for _, verdict := range []results.Verdict{results.Valid, results.Saturated, results.Failing, results.Invalid} {
+	for _, verdict := range []results.Verdict{results.Valid, queued, results.Saturated, results.Failing, results.Invalid} {
 		if lines := benchLines(r, verdict); len(lines) > 0 {
 			config("verdict", string(verdict))
 			fmt.Fprintln(out, strings.Join(lines, "\n"))
@@ -61,9 +65,14 @@ func writeBench(w io.Writer, r *results.Record) error {
 func benchLines(r *results.Record, verdict results.Verdict) []string {
 	lines := map[bool][]string{} // by Control
 	for _, p := range r.Paths {
+		jobsQueued := analysis.Queued(p) != ""
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {
-				if v, _ := run.VerdictOf(span); v == verdict && run.Completed > 0 && p.Measures(span) {
+				v, _ := run.VerdictOf(span)
+				if v == results.Valid && span == results.SpanJob && jobsQueued {
+					v = queued
+				}
+				if v == verdict && run.Completed > 0 && p.Measures(span) {
 					lines[p.Control] = append(lines[p.Control], benchLine(span, p, run))
 				}
 			}

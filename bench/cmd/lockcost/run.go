@@ -76,7 +76,8 @@ A path is any lock with any guard: see "lockcost list paths" and "lockcost list 
 	c.Flag("acquire-timeout").Usage = "how long to wait for a held lock (default 1s with --keys, else one attempt)"
 	group(c, "Multiple drivers", f.shardFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		set.BoolVar(&plan.LedgerSync, "ledger-sync", false, "repeat the first network with a ledger that syncs each commit")
+		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
+			"repeat the first network with a ledger that syncs each commit, at a rate that the disk allows")
 	})
 	c.Flag("durability").Usage += ", except that the ledger does not fsync"
 	detailsFlag(c, &f.details)
@@ -217,7 +218,10 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
 			}
-			return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
+			if r.Plan.Env == envExternal { // the limit of the user's ledger is news, unlike that of this machine
+				return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
+			}
+			return analysis.Problems(r.Paths)
 		},
 	})
 }

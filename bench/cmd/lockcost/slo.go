@@ -32,6 +32,8 @@ func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 		if err := cmp.Or(
 			experiment.ErrorIf(p.Shard.Count > 0, "--slo cannot be used with --shard: one driver sees only part of the load"),
 			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
+			experiment.ErrorIf(slo.Span == results.SpanJob && p.LedgerSync && p.Rate > cost.MaxSyncedRate && p.Keys == 0,
+				"--slo %s: --ledger-sync measures at a lower rate; use --durability strict to sync at --rate", slo),
 			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),
 		); err != nil {

@@ -14,6 +14,7 @@ import (
 // Sizes of a page, in points. Its height depends on the content.
 const (
 	pageWidth  vg.Length = 576
+	wideWidth  vg.Length = 720
 	pageMargin vg.Length = 14
 	pageGap    vg.Length = 8 // above and below the body
 	bodyWidth            = pageWidth - 2*pageMargin
@@ -30,7 +31,17 @@ type Page struct {
 	Caption []string // paragraphs below the title
 	Notes   []string // paragraphs below the body
 	Body    Body
+	Wide    bool // for a body with many columns
 }
+
+func (p Page) width() vg.Length {
+	if p.Wide {
+		return wideWidth
+	}
+	return pageWidth
+}
+
+func (p Page) bodyWidth() vg.Length { return p.width() - 2*pageMargin }
 
 // Body is what a page shows: Rows, Panels, a Grid, or a Stack of them.
 type Body interface {
@@ -39,14 +50,14 @@ type Body interface {
 }
 
 func (p Page) header() block {
-	b := block{}.add(bold(textStyle(13.5, textColor)), bodyWidth, p.Title)
+	b := block{}.add(bold(textStyle(13.5, textColor)), p.bodyWidth(), p.Title)
 	if p.Warning != "" {
-		b = b.add(bold(textStyle(8.5, Vermillion)), bodyWidth, p.Warning)
+		b = b.add(bold(textStyle(8.5, Vermillion)), p.bodyWidth(), p.Warning)
 	}
-	return b.add(textStyle(8.5, mutedColor), bodyWidth, p.Caption...)
+	return b.add(textStyle(8.5, mutedColor), p.bodyWidth(), p.Caption...)
 }
 
-func (p Page) footer() block { return block{}.add(textStyle(8, mutedColor), bodyWidth, p.Notes...) }
+func (p Page) footer() block { return block{}.add(textStyle(8, mutedColor), p.bodyWidth(), p.Notes...) }
 
 // height returns whole points, so that the height in pixels is a whole number too.
 func (p Page) height() vg.Length {
@@ -57,7 +68,7 @@ func (p Page) draw(c draw.Canvas) {
 	fill(c, color.White, c.Rectangle)
 	p.header().draw(c, pageMargin, c.Max.Y-pageMargin)
 	top := c.Max.Y - pageMargin - p.header().height - pageGap
-	c.Rectangle = box(pageMargin, top-p.Body.height(), pageMargin+bodyWidth, top)
+	c.Rectangle = box(pageMargin, top-p.Body.height(), pageMargin+p.bodyWidth(), top)
 	p.Body.draw(c)
 	p.footer().draw(c, pageMargin, c.Min.Y-pageGap)
 }
@@ -65,8 +76,8 @@ func (p Page) draw(c draw.Canvas) {
 // PNG returns the page as a PNG image.
 func (p Page) PNG() ([]byte, error) {
 	height := p.height()
-	canvas := vgimg.NewWith(vgimg.UseWH(pageWidth, height), vgimg.UseDPI(pngDPI))
-	p.draw(draw.NewCanvas(canvas, pageWidth, height))
+	canvas := vgimg.NewWith(vgimg.UseWH(p.width(), height), vgimg.UseDPI(pngDPI))
+	p.draw(draw.NewCanvas(canvas, p.width(), height))
 	var b bytes.Buffer
 	_, err := vgimg.PngCanvas{Canvas: canvas}.WriteTo(&b)
 	return b.Bytes(), err
@@ -74,7 +85,7 @@ func (p Page) PNG() ([]byte, error) {
 
 // SVG returns the page as SVG. Text stays text.
 func (p Page) SVG() ([]byte, error) {
-	return svg(pageWidth, p.height(), p.Title, p.draw)
+	return svg(p.width(), p.height(), p.Title, p.draw)
 }
 
 // BodySVG returns only the body as SVG, for a document that writes the text itself.

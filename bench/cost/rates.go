@@ -1,0 +1,175 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/workloads"
+)
+
+const (
+	minSolo = 500 * time.Millisecond
+	maxSolo = 5 * time.Second
+	// soloAttempts is how often a path may try a rate: one stall fails an attempt.
+	soloAttempts = 2
+	// maxHalvings limits how far the job's rate is lowered.
+	maxHalvings = 6
+)
+
+// LowRate, per second, is too little load to cause a queue on any machine that can run the servers,
+// and enough for a P99 within seconds.
+const LowRate = 200
+
+// MaxSyncedRate is the highest rate, per second, at which Plan.LedgerSync measures.
+const MaxSyncedRate = 250
+
+// On a slow disk that rate is halved, down to minSyncedRate, until the disk is idle half of the time.
+const (
+	minSyncedRate      = 25
+	maxDiskUtilization = 0.5
+)
+
+// planEntries returns the entries of a record, in the order in which they are measured.
+func planEntries(ctx context.Context, t *Testbed) (all []results.Path, err error) {
+	var planned []results.Conditions
+	for _, network := range t.plan.Networks() {
+		planned = append(planned, t.plan.Conditions(network))
+	}
+	if t.plan.LedgerSync { // last, because its disk writes can disturb what follows
+		synced := planned[0]
+		synced.LedgerSync = true
+		if t.plan.Keys == 0 {
+			synced.RatePerS = min(synced.RatePerS, MaxSyncedRate)
+		}
+		planned = append(planned, synced)
+	}
+	for _, c := range planned {
+		rates, err := planRates(ctx, t, c)
+		if err != nil {
+			return nil, err
+		}
+		for _, rate := range rates {
+			c.RatePerS = rate
+			entries, err := planComparisons(ctx, t, c)
+			if err != nil {
+				return nil, err
+			}
+			// Two rates may have been lowered to the same one.
+			if !slices.ContainsFunc(all, func(p results.Path) bool { return p.Conditions == entries[0].Conditions }) {
+				all = append(all, entries...)
+			}
+		}
+	}
+	return all, nil
+}
+
+// planRates returns the rate of the conditions, or one for each utilization of the plan.
+func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []float64, err error) {
+	if t.plan.Utilizations == nil {
+		return []float64{c.RatePerS}, nil
+	}
+	const jobs, minRate = 100, 50
+	c.RatePerS, _ = t.plan.rateRange()
+	c.RatePerS = max(c.RatePerS, minRate)
+	s := Schedule{Paths: t.Paths[:1], Conditions: c, Duration: time.Duration(jobs / c.RatePerS * float64(time.Second))}
+	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	job, _ := runs[0].Spans[results.SpanJob].At(results.P50) // one stall would double a mean
+	acquire, _ := runs[0].Spans[results.SpanAcquire].At(results.P50)
+	service := max(time.Duration(job-acquire), t.plan.Hold, 100*time.Microsecond)
+	for _, utilization := range t.plan.Utilizations {
+		rate := t.plan.rateFor(utilization, service)
+		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // two significant ones
+		rates = append(rates, math.Round(rate*digits)/digits)
+	}
+	return rates, nil
+}
+
+// planComparisons returns the entries to measure for the planned conditions. If the job's rate has
+// to be lowered, they begin with the acquire at the planned rate, without the ledger.
+func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
+	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
+		return t.Entries(c), nil
+	}
+	jobs, err := chooseRate(ctx, t, c)
+	if err != nil || jobs[0].RatePerS == c.RatePerS || c.LedgerSync || t.plan.Keys > 0 || t.plan.OneRate {
+		return jobs, err
+	}
+	c.Effect = results.EffectNone
+	acquires, _, err := trySolo(ctx, t, c, true)
+	for i, job := range jobs {
+		jobs[i].JobOnly = slices.ContainsFunc(acquires, func(p results.Path) bool { return p.Name() == job.Name() })
+	}
+	return append(acquires, jobs...), err
+}
+
+// chooseRate halves the rate of a job until it is not too high for any path, and returns the
+// entries at that rate.
+func chooseRate(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
+	fixed := c.Effect != results.EffectCharge
+	if t.plan.JobRate > 0 {
+		c.RatePerS, fixed = t.plan.JobRate, true
+	}
+	for halvings := 0; ; halvings++ {
+		last := fixed || halvings == maxHalvings || c.RatePerS/2*t.plan.Duration.Seconds() < 1
+		entries, ok, err := trySolo(ctx, t, c, last)
+		if ok || err != nil {
+			return entries, err
+		}
+		c.RatePerS /= 2
+	}
+}
+
+// trySolo runs each path alone, without hot keys, because short slices would hide that one cannot
+// keep up. Unless this is the last rate to try, it gives up at the first path for which it is too high.
+func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (_ []results.Path, ok bool, _ error) {
+	total := time.Duration(t.plan.Rounds) * t.plan.Duration
+	length := min(max(total/10, minSolo), maxSolo)
+	if t.plan.Keys > 0 { // the rounds are long enough to show an overload
+		length = min(length, time.Second)
+	}
+	entries := t.Entries(c)
+	for i := range entries {
+		entry := &entries[i]
+		if entry.Control {
+			continue
+		}
+		entry.NeedsHeadroom = t.stack.Owned && t.plan.Keys == 0 && c.Effect == results.EffectCharge
+		s := Schedule{Paths: []workloads.Path{t.Path(*entry)}, Conditions: c, Duration: length}
+		for range soloAttempts {
+			runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return nil, false, err
+			}
+			if entry.Solo = &runs[0]; entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
+				break
+			}
+		}
+		if !last && rateTooHigh(*entry) {
+			return nil, false, nil
+		}
+	}
+	return entries, true, nil
+}
+
+// rateTooHigh reports whether a path's solo run calls for a lower rate.
+func rateTooHigh(p results.Path) bool {
+	switch {
+	case analysis.Saturated(p): // on the user's servers, a lock that is the limit is the result
+		return p.NeedsHeadroom || p.Solo.AcquireVerdict == results.Valid ||
+			p.Solo.Spans[results.SpanEffect].MeanNS > p.Solo.Spans[results.SpanAcquireService].MeanNS
+	case !p.NeedsHeadroom:
+		return false
+	case p.LedgerSync: // group commit keeps the queue short even if the disk is never idle
+		return p.RatePerS/2 >= minSyncedRate && p.RatePerS*analysis.ServiceTime(p).Seconds() > maxDiskUtilization
+	}
+	return p.RatePerS/2 >= LowRate && analysis.NearLimit(p)
+}

@@ -1,0 +1,98 @@
+package cost
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
+func TestRun_JobAtLowerRate(t *testing.T) {
+	envtest.Long(t)
+	plan := runPlan(t, "setnx")
+	plan.Rate = 300
+	plan.Rounds = 1
+	plan.Ledger = true
+	plan.Workers = 12
+	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
+	stack := processtest.Start(t, plan.Spec())
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := results.Tables(record.Paths)[0]
+	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
+	if acquire.RatePerS != 300 || acquire.Effect != results.EffectNone || acquire.Runs[0].Granted != 150 {
+		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job", acquire.Conditions, acquire.Runs[0].Granted)
+	}
+	if job.RatePerS > 150 || job.Measures(results.SpanAcquire) || text.LowerRate(record) == "" {
+		t.Errorf("job: %+v, want it alone at half the rate or less, and a note", job.Conditions)
+	}
+}
+
+// crowdOut takes half of the ledger's time, as another process on its CPU would, until the test ends.
+// It does so only while on is set.
+func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
+	const turn = 8 * time.Millisecond
+	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait)
+	wg.Go(func() {
+		for ; t.Context().Err() == nil; time.Sleep(turn) {
+			if !on.Load() {
+				continue
+			}
+			err := stack.Faults.Pause("ledger")
+			time.Sleep(turn)
+			if err := errors.Join(err, stack.Faults.Resume("ledger")); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+}
+
+func TestRun_BusyMachine(t *testing.T) {
+	envtest.Long(t)
+	for name, beforeRounds := range map[string]bool{"before the rounds": true, "during the rounds": false} {
+		t.Run(name, func(t *testing.T) {
+			plan := runPlan(t, "setnx", "setnx-wait")
+			plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 250*time.Millisecond, true
+			plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
+			stack := processtest.Start(t, plan.Spec())
+			var busy atomic.Bool
+			busy.Store(beforeRounds)
+			crowdOut(t, stack, &busy)
+			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+				if p.Unit == "rounds" {
+					busy.Store(true)
+				}
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			table := results.Tables(record.Paths)[0]
+			if table.Lowered() != beforeRounds || table.Acquire.RatePerS != plan.Rate {
+				t.Errorf("acquire at %v/s, job at %v/s; want 400/s, and a lower rate for the job = %v",
+					table.Acquire.RatePerS, table.Job.RatePerS, beforeRounds)
+			}
+			acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
+			if acquire.Cost[results.SpanAcquire] == nil {
+				t.Error("the acquire has no cost")
+			}
+			if reason := analysis.Queued(*job); job.Cost[results.SpanJob] != nil || !strings.Contains(reason, "too busy") {
+				t.Errorf("job: costs %v, reason %q; want none, because the machine was too busy", job.Cost, reason)
+			}
+		})
+	}
+}

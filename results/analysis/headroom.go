@@ -1,0 +1,98 @@
+package analysis
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// A machine can sustain a rate and still be too close to its limit. Jobs then queue at the ledger
+// for a CPU or for the disk, and a remedy that needs a little more of either seems to cost
+// milliseconds. This file has the one rule that detects it.
+//
+// The rule looks at the waiting itself, because a CPU's utilization misses the disk, the driver
+// and other guests of a hypervisor. A path's fastest job has met no queue, so its time at the
+// ledger, without the injected RTTs, is the service time. What the median job takes beyond that
+// is queueing. A stall does not move a median, so it is no queue, and stays in the P99.
+
+// How many service times the median job may wait. The limit before the rounds is lower, so that a
+// rate that passes leaves room for the drift of the machine.
+const (
+	maxSoloWait  = 1
+	maxRoundWait = 2
+)
+
+// minServiceTime keeps the wake-up latency of an idle machine from passing for a queue.
+const minServiceTime = 300 * time.Microsecond
+
+// NearLimit reports whether the jobs of a path's solo run queued, so that its rate is too high to
+// measure a cost.
+func NearLimit(p results.Path) bool {
+	return p.Solo != nil && queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p)
+}
+
+// Saturated reports whether the path did not sustain the rate alone. An overload that
+// makes operations time out can also swamp the driver, and so invalidate the run.
+func Saturated(p results.Path) bool {
+	return p.Solo != nil && (p.Solo.Verdict == results.Saturated || p.Solo.Verdict == results.Invalid &&
+		p.Solo.Censored() > 0)
+}
+
+// Queued explains why the times of a path's jobs are those of this machine's queue, or returns "".
+// It tolerates as many rounds with a queue as a cost ignores.
+func Queued(p results.Path) string {
+	if !p.NeedsHeadroom {
+		return ""
+	}
+	var waits []time.Duration
+	usable, service := p.Usable(), ServiceTime(p)
+	for _, run := range usable {
+		if wait := queueing(p, run); wait > maxRoundWait*service {
+			waits = append(waits, wait)
+		}
+	}
+	if len(waits) <= trimCount(len(usable)) {
+		return ""
+	}
+	return fmt.Sprintf("this machine was too busy: in %d of %s, jobs queued at the ledger for about %s",
+		len(waits), units.Count(len(usable), "round"), units.Duration(int64(Median(waits))))
+}
+
+// ServiceTime returns how long the ledger takes for one job of a path if there is no queue,
+// without the injected RTTs. It is at least 300 µs.
+func ServiceTime(p results.Path) time.Duration {
+	fastest, rtt := fastestAtLedger(p), p.RTT(results.LedgerRTT)
+	if rtt > 0 {
+		trips := fastest / rtt // an upper bound, for a path whose round trips were not counted
+		if counted := WorkOf(p).LedgerRoundTrips; counted != nil {
+			trips = min(trips, time.Duration(math.Round(*counted)))
+		}
+		fastest -= trips * rtt
+	}
+	return max(fastest, minServiceTime)
+}
+
+// queueing returns how much longer the median job of a run was at the ledger than the path's fastest.
+func queueing(p results.Path, run results.Run) time.Duration {
+	median, ok := valueOf(run, results.SpanEffect, results.P50)
+	fastest := fastestAtLedger(p)
+	if !ok || fastest == 0 {
+		return 0
+	}
+	return time.Duration(median.low) - fastest
+}
+
+// fastestAtLedger returns the shortest time that any job of a path spent at the ledger, or 0.
+func fastestAtLedger(p results.Path) (fastest time.Duration) {
+	for _, run := range withSolo(p) {
+		span := run.Spans[results.SpanEffect]
+		// A job that failed may have ended after its first statement.
+		if span.Count > 0 && run.FailedAfterAcquire == 0 && (fastest == 0 || time.Duration(span.MinNS) < fastest) {
+			fastest = time.Duration(span.MinNS)
+		}
+	}
+	return fastest
+}

@@ -1,0 +1,87 @@
+package analysis
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/resultstest"
+)
+
+// ledgerPath returns a path whose jobs make five round trips of 1 ms to a ledger that serves them in
+// 500 µs. In each round, all jobs but one queue for the given time, in microseconds.
+func ledgerPath(name string, waits ...int64) results.Path {
+	const fastest = 5500 * time.Microsecond
+	p := resultstest.Path(name)
+	p.NeedsHeadroom, p.LedgerRTTNS = true, int64(time.Millisecond)
+	for round, us := range waits {
+		run := resultstest.Run(round, append(slices.Repeat([]int64{int64(fastest) + us*1000}, 499), int64(fastest))...)
+		h, _, _ := hlog.MergeRuns([]results.Run{run}, results.SpanJob)
+		run.Spans[results.SpanEffect] = hlog.Record(results.SpanEffect, h, h)
+		run.Work.LedgerRoundTrips = new(5.0)
+		p.Runs = append(p.Runs, run)
+	}
+	return p
+}
+
+func TestQueued(t *testing.T) {
+	calm := ledgerPath("setnx", 300, 300, 300, 300, 300, 300, 300, 300)
+	busy := ledgerPath("setnx-wait", 300, 4000, 300, 4000, 300, 4000, 300, 300)
+	usersServers := busy
+	usersServers.NeedsHeadroom = false
+	for name, c := range map[string]struct {
+		base, remedy results.Path
+		withheld     bool
+	}{
+		"calm":                 {calm, ledgerPath("setnx-wait", 700, 700, 700, 700, 700, 700, 700, 700), false},
+		"stalls in two rounds": {calm, ledgerPath("setnx-wait", 300, 300e3, 300, 300e3, 300, 300, 300, 300), false},
+		"remedy queues":        {calm, busy, true},
+		"baseline queues":      {busy, calm, true},
+		"the user's servers":   {calm, usersServers, false},
+	} {
+		r := &results.Record{Plan: results.Plan{RatePerS: 1000}, Paths: []results.Path{c.base, c.remedy}}
+		if err := Summarize(r.Paths); err != nil {
+			t.Fatal(err)
+		}
+		costs, problems := r.Paths[1].Cost, Problems(r.Paths)
+		if (costs[results.SpanJob] == nil) != c.withheld || strings.Contains(problems, "too busy") != c.withheld {
+			t.Errorf("%s: job costs %v and problems %q, want withheld = %v", name, costs[results.SpanJob], problems, c.withheld)
+		}
+		if costs[results.SpanAcquire] == nil {
+			t.Errorf("%s: the acquire has no cost", name)
+		}
+		checks := CheckSLO(r, results.SLO{Span: results.SpanJob, Percentile: results.P50, LimitNS: int64(time.Second)})
+		if unknown := slices.ContainsFunc(checks, func(c SLOCheck) bool { return c.Outcome != SLOMet }); unknown != c.withheld {
+			t.Errorf("%s: SLO checks %v, want one that is not met = %v", name, checks, c.withheld)
+		}
+	}
+}
+
+// The injected RTTs are most of a job's time at the ledger, and must not hide a queue.
+func TestNearLimit(t *testing.T) {
+	for wait, want := range map[int64]bool{300: false, 700: true} {
+		p := ledgerPath("setnx", wait)
+		p.Solo, p.Runs = &p.Runs[0], nil
+		if got := NearLimit(p); got != want {
+			t.Errorf("a wait of %d µs for a service time of %v: NearLimit = %v, want %v", wait, ServiceTime(p), got, want)
+		}
+	}
+}
+
+func TestCheckSLO_LoweredJob(t *testing.T) {
+	acquire, job := resultstest.Path("setnx", 100), resultstest.Path("setnx", 100)
+	acquire.Effect, job.RatePerS, job.JobOnly = results.EffectNone, 500, true
+	r := &results.Record{Plan: results.Plan{RatePerS: 1000}, Paths: []results.Path{acquire, job}}
+	if err := Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	for span, want := range map[results.SpanName]SLOOutcome{results.SpanAcquire: SLOMet, results.SpanJob: SLOUnknown} {
+		checks := CheckSLO(r, results.SLO{Span: span, Percentile: results.P99, LimitNS: int64(time.Second)})
+		if len(checks) != 1 || checks[0].Outcome != want {
+			t.Errorf("%s: got %v, want one check with outcome %d", span, checks, want)
+		}
+	}
+}

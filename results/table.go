@@ -1,0 +1,40 @@
+package results
+
+import "slices"
+
+// Table is what readers see of one network: a row for each path. It joins up to three
+// comparisons, which may differ in their rates.
+type Table struct {
+	// Acquire and Job are the same comparison, unless the job was measured at a lower rate.
+	Acquire, Job Comparison
+	Synced       Comparison // the job with synced commits; it has no paths if that was not measured
+}
+
+// Tables groups the comparisons of a run without hot keys by their network.
+func Tables(paths []Path) (tables []Table) {
+	for _, c := range Comparisons(paths) {
+		i := slices.IndexFunc(tables, func(t Table) bool { return t.Job.Network == c.Network })
+		switch {
+		case i < 0:
+			tables = append(tables, Table{Acquire: c, Job: c})
+		case c.LedgerSync:
+			tables[i].Synced = c
+		default:
+			tables[i].Job = c
+		}
+	}
+	return tables
+}
+
+// Lowered reports whether the job was measured at a lower rate than the acquire.
+func (t Table) Lowered() bool { return t.Job.RatePerS < t.Acquire.RatePerS }
+
+// Find returns the path with the given Name, or nil if the comparison lacks it.
+func (c Comparison) Find(name string) *Path {
+	for _, p := range c.Paths {
+		if p.Name() == name {
+			return p
+		}
+	}
+	return nil
+}
