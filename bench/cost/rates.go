@@ -17,7 +17,7 @@ const (
 	minSolo = 500 * time.Millisecond
 	maxSolo = 5 * time.Second
 	// soloAttempts is how often a path may try a rate: one stall fails an attempt.
-	soloAttempts = 2
+	soloAttempts = 3
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
 )
