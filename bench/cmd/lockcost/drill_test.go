@@ -294,7 +294,7 @@ func TestDrill_NoFailover(t *testing.T) {
 		{"no-op trigger", "true", exitInconclusive, "no failover was observed"},
 		{"dropped connections", redisCLI("ADDR", "client kill type normal"), exitInconclusive, "no failover was observed"},
 		{"failing trigger", "echo hunter2 denied; exit 7", exitFailed, `exit status 7, last output "hunter2 denied"`},
-		{"hanging trigger", "echo hunter2; sleep 600", exitFailed, `ended (signal: killed), last output "hunter2"`},
+		{"hanging trigger", "echo hunter2; sleep 600", exitFailed, `stopped with SIGTERM, last output "hunter2`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -343,7 +343,7 @@ func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr := processtest.Redis(t)
-	d := startDrill(t, "--redis", addr, "--hold=2s", "--baseline=4s", "--settle=2s")
+	d := startDrill(t, "--redis", addr, "--hold=2s", "--baseline=4s", "--settle=30s")
 	d.awaitReady()
 	redisDo(t, addr, "flushall")
 	time.Sleep(3 * time.Second) // until the holders have found their locks gone
@@ -353,14 +353,29 @@ func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
 	}
 }
 
+func TestDrill_EndsAfterLosingLocksWithoutAFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Redis(t)
+	record := startDrill(t, "--redis", addr, "--trigger", redisCLI(addr, "flushdb")).result(exitViolation)
+	if took := time.Duration(record.EndNS - record.TriggerNS); record.RecoveredNS == 0 || took > 30*time.Second {
+		t.Errorf("ended %v after the trigger, recovered at %d; want a recovery long before --timeout",
+			took, record.RecoveredNS)
+	}
+}
+
 func TestDrill_Interrupted(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr, started := processtest.Redis(t), filepath.Join(t.TempDir(), "started")
-	d := startDrill(t, "--redis", addr, "--paths=fencing", "--trigger", "touch '"+started+"'; sleep 600")
+	d := startDrill(t, "--redis", addr, "--paths=fencing", "--trigger",
+		`trap "rm '`+started+`'" EXIT; sh -c "touch '`+started+`'; exec sleep 600"`)
 	envtest.Eventually(t, "the trigger", func() error { _, err := os.Stat(started); return err })
 	d.interrupt()
 	p := d.result(exitInterrupted).Paths[0]
+	if _, err := os.Stat(started); err == nil {
+		t.Error("the trigger's trap did not run")
+	}
 	if got := history.Count(d.history(p), history.Granted); got == 0 || got != p.Granted {
 		t.Errorf("the history has %d grants, want %d", got, p.Granted)
 	}

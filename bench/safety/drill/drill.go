@@ -47,6 +47,7 @@ type drill struct {
 	clock     history.Clock
 	observer  *primary.Observer
 	paths     []*pathRun
+	trigger   *trigger // nil until it runs
 	record    *results.Drill
 }
 
@@ -91,13 +92,15 @@ func (d *drill) run(ctx context.Context) error {
 	err := d.script(running)
 	d.record.EndNS = d.clock.Now()
 	d.record.Interrupted = ctx.Err() != nil
+	cutShort := running.Err() != nil
 	stop()
+	err = errors.Join(err, d.stopTrigger(cutShort))
 	d.logf("checking and cleaning up")
 	return errors.Join(err, g.Wait())
 }
 
 // script takes the baseline, runs the trigger and waits for the recovery.
-func (d *drill) script(ctx context.Context) error {
+func (d *drill) script(ctx context.Context) (err error) {
 	d.logf("taking a baseline for %v", d.plan.Baseline)
 	if poll.Sleep(ctx, d.plan.Baseline) != nil {
 		return nil
@@ -114,14 +117,33 @@ func (d *drill) script(ctx context.Context) error {
 		return nil
 	}
 	d.logf("running the trigger, then waiting up to %v for a failover and %v of health", d.plan.Timeout, d.plan.Settle)
-	t := startTrigger(ctx, d.plan.Trigger)
-	d.record.RecoveredNS = d.awaitRecovery(ctx, t)
-	t.stop()
-	d.record.TriggerStatus = t.status
-	if t.killed && errors.Is(ctx.Err(), context.Canceled) {
-		return nil // the drill was cut short, so the trigger did not get its time
+	if d.trigger, err = startTrigger(d.plan.Trigger); err != nil {
+		return fmt.Errorf("starting the trigger: %w", err)
 	}
-	return experiment.ErrorIf(t.failed, "the trigger failed: %v", t)
+	d.record.RecoveredNS = d.awaitRecovery(ctx, d.trigger)
+	return nil
+}
+
+// stopTrigger lets a trigger that is still running clean up, and records how it ended.
+func (d *drill) stopTrigger(cutShort bool) error {
+	t := d.trigger
+	if t == nil {
+		return nil
+	}
+	if running, _ := t.state(); running {
+		d.logf("sending SIGTERM to the trigger, which has %v to clean up", triggerGrace)
+	}
+	t.stop(triggerGrace)
+	d.record.TriggerStatus = t.status()
+	if t.killed {
+		d.record.Environment.Incidents = append(d.record.Environment.Incidents, fmt.Sprintf(
+			"the trigger was killed %v after SIGTERM, so its fault may still be on your servers", triggerGrace))
+	}
+	if t.stopped && cutShort {
+		return nil // it did not get its time
+	}
+	_, failed := t.state()
+	return experiment.ErrorIf(failed, "the trigger failed: %v", t)
 }
 
 // finish completes the record and saves it.
@@ -142,7 +164,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 	// Save before the audit too: it may wait for a dead server until the user gives up.
 	err = errors.Join(err, dir.Save(r))
 
-	r.Environment.Incidents = d.namespace.LedgerFailover(ctx)
+	r.Environment.Incidents = append(r.Environment.Incidents, d.namespace.LedgerFailover(ctx)...)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	var audits errgroup.Group

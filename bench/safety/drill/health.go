@@ -84,9 +84,9 @@ func (d *drill) disturbance(from, to snapshot) string {
 	return ""
 }
 
-// awaitRecovery waits until the service has been healthy for Plan.Settle after a failover,
-// and returns when that period began. It returns 0 if ctx ends first. A trigger that is still
-// running prolongs the wait, because it may cause more.
+// awaitRecovery waits until the service has been healthy for Plan.Settle after a failover or
+// a loss of locks, and returns when that period began. It returns 0 if ctx ends first. A trigger
+// that is still running prolongs the wait, because it may cause more.
 func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int64) {
 	since := d.snapshot()
 	reported := map[string]bool{}
@@ -108,8 +108,9 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 			reported[reason] = true
 		}
 		// A cloud's trigger returns long before the failover begins, so its success is no
-		// reason to stop waiting.
-		over := len(now.changes) > 0 || failed || !d.record.Observable && len(reported) > 0
+		// reason to stop waiting. A lost lock is one: no later failover could change the verdict.
+		lost := slices.ContainsFunc(now.counts, func(c counts) bool { return c.lost > 0 })
+		over := len(now.changes) > 0 || failed || lost || !d.record.Observable && len(reported) > 0
 		recoveredNS = 0
 		if over && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
 			if recoveredNS = since.ns; !running {

@@ -1,26 +1,33 @@
 package drill
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
+
+	"lockcost/env/child"
 )
+
+// triggerGrace is how long a trigger may take to clean up. It is enough for a call to a cloud's API.
+const triggerGrace = 30 * time.Second
 
 // trigger is a running shell command. Its text and its output may contain secrets, so only
 // its status goes into the record.
 type trigger struct {
-	cancel context.CancelFunc
-	done   chan struct{}
-
-	// Valid once done is closed:
-	status string
-	failed bool
-	killed bool // it was still running when the drill ended
+	group  int           // its process group
+	done   chan struct{} // closed when the shell has exited
+	gone   chan struct{} // closed when its children have exited too
+	err    error         // of the shell; valid once done is closed
 	output tail
+
+	stopped bool // it was still running when the drill ended
+	killed  bool // and also after the grace period
 }
 
 // checkTrigger checks the syntax of a command without running it.
@@ -34,31 +41,37 @@ func checkTrigger(command string) error {
 	return nil
 }
 
-func startTrigger(ctx context.Context, command string) *trigger {
-	ctx, cancel := context.WithCancel(ctx)
-	t := &trigger{cancel: cancel, done: make(chan struct{})}
-	cmd := exec.CommandContext(ctx, "sh", "-c", command)
-	cmd.Stdout, cmd.Stderr = &t.output, &t.output
-	// A session of its own lets us kill the command's children too, and makes a password
+// exitOnTerm precedes the command, because dash runs no EXIT trap when a signal kills it.
+const exitOnTerm = "trap 'exit 143' TERM; "
+
+func startTrigger(command string) (*trigger, error) {
+	output, input, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer input.Close()
+	cmd := exec.Command("sh", "-c", exitOnTerm+command)
+	// The pipe ends when the command's last process does. Those that redirect their output
+	// still inherit the extra file.
+	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = input, input, []*os.File{input}
+	// A session of its own lets us signal the command's children too, and makes a password
 	// prompt fail instead of hang.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // a background child may keep the output open
+	if err := cmd.Start(); err != nil {
+		return nil, errors.Join(err, output.Close())
+	}
+	t := &trigger{group: cmd.Process.Pid, done: make(chan struct{}), gone: make(chan struct{})}
+	go func() {
+		defer close(t.gone)
+		defer output.Close()
+		_, _ = io.Copy(&t.output, output)
+	}()
 	go func() {
 		defer close(t.done)
-		err := cmd.Run()
-		t.failed = err != nil && !errors.Is(err, exec.ErrWaitDelay)
-		switch {
-		case !t.failed:
-			t.status = "exit status 0"
-		case ctx.Err() != nil:
-			t.killed = true
-			t.status = fmt.Sprintf("still running when the drill ended (%v)", err)
-		default:
-			t.status = err.Error()
-		}
+		t.err = cmd.Wait()
+		child.Wait(t.gone, time.Second) // for its last output; a background child may keep the pipe open
 	}()
-	return t
+	return t, nil
 }
 
 // state reports whether the command is running, and whether it has failed. A nil trigger
@@ -69,32 +82,65 @@ func (t *trigger) state() (running, failed bool) {
 	}
 	select {
 	case <-t.done:
-		return false, t.failed
+		return false, t.err != nil || t.stopped
 	default:
 		return true, false
 	}
 }
 
-// stop kills the command if it is still running, and waits for it.
-func (t *trigger) stop() {
-	t.cancel()
+// stop ends a command that is still running. Its processes get SIGTERM, so that they can undo
+// their fault, and SIGKILL if they are still there after the grace period.
+func (t *trigger) stop(grace time.Duration) {
+	if running, _ := t.state(); !running {
+		return
+	}
+	t.stopped = true
+	deadline := time.Now().Add(grace)
+	_ = syscall.Kill(-t.group, syscall.SIGTERM)
+	if !child.Wait(t.done, grace) || !child.Wait(t.gone, time.Until(deadline)) {
+		t.killed = syscall.Kill(-t.group, syscall.SIGKILL) == nil
+	}
 	<-t.done
 }
 
-// String describes how the command ended.
-func (t *trigger) String() string {
-	if output := strings.TrimSpace(strings.ToValidUTF8(string(t.output), "")); output != "" {
-		return fmt.Sprintf("%s, last output %q", t.status, output)
+// status says how the command ended.
+func (t *trigger) status() string {
+	switch {
+	case t.killed:
+		return "still running when the drill ended, and killed"
+	case t.stopped:
+		return "still running when the drill ended, and stopped with SIGTERM"
+	case t.err != nil:
+		return t.err.Error()
 	}
-	return t.status + ", no output"
+	return "exit status 0"
+}
+
+// String returns the status with the last output.
+func (t *trigger) String() string {
+	if output := t.output.String(); output != "" {
+		return fmt.Sprintf("%s, last output %q", t.status(), output)
+	}
+	return t.status() + ", no output"
 }
 
 // tail is a writer that keeps the last bytes.
-type tail []byte
+type tail struct {
+	mu   sync.Mutex
+	text []byte
+}
 
 func (t *tail) Write(p []byte) (int, error) {
 	const size = 400
-	*t = append(*t, p...)
-	*t = (*t)[max(0, len(*t)-size):]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.text = append(t.text, p...)
+	t.text = t.text[max(0, len(t.text)-size):]
 	return len(p), nil
+}
+
+func (t *tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return strings.TrimSpace(strings.ToValidUTF8(string(t.text), ""))
 }
