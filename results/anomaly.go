@@ -6,6 +6,7 @@ type Anomaly struct {
 	Count int64       `json:"count"`
 	// Paths names the paths that can have caused it. Interleaved paths share their orders.
 	Paths []string `json:"paths"`
+	Cause string   `json:"cause,omitempty"` // if it is known
 }
 
 // AnomalyKind says what an Anomaly counts.

@@ -104,6 +104,7 @@ type Environment struct {
 	Placement   Placement `json:"placement"`
 	Topology    string    `json:"topology"` // one line, for the subtitle of a figure
 	Servers     []Server  `json:"servers"`
+	Clients     []Client  `json:"clients,omitempty"` // the lock libraries and custom clients on Redis
 	// TLS says how the certificates of Redis were checked; "" for plaintext.
 	TLS string `json:"tls,omitempty"`
 	// Unavailable lists the optional commands that the Redis endpoint lacks.

@@ -18,14 +18,13 @@ import (
 
 // clientPath returns the path that locks with a library's own client.
 func clientPath(c clients.Client) Path {
-	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis,
-		waitsForReplicas: c.Waits, renews: c.Renews, client: &c}
+	p := Path{Name: c.Name, Kind: KindSingleNode, Summary: c.Summary, service: Redis, client: &c}
 	for _, service := range Services() {
 		if service.Name == c.Service {
 			p.service = service
 		}
 	}
-	if c.Waits || p.service != Redis {
+	if p.service != Redis {
 		p.Kind = KindReplicated
 	}
 	for _, o := range c.Options {
@@ -115,11 +114,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		return a, err
 	}
 	if s.Clients == nil {
-		a, err := start()
-		if err == nil {
-			warmUp(ctx, a, s.Prefix)
-		}
-		return a, err
+		return start()
 	}
 	// Paths that differ only in their guard share an adapter.
 	return s.Clients.getOrStart(fmt.Sprint(p.Name, arguments, stack.Redis.DialAddr(stack.Redis.Primary), target.Servers),

@@ -32,6 +32,7 @@ type Path struct {
 	tokens           bool // its lock can issue fencing tokens
 	locker           func(lockerDeps) (lock.Locker, error)
 	client           *clients.Client // nil for a built-in locker
+	behavior         *Behavior       // of that client, once it has been observed
 }
 
 // Kind classifies paths by what their safety rests on.
@@ -156,7 +157,7 @@ func (p Path) SendsProviderKey() bool { return p.value(providerKeyOption.name) =
 
 // Renews reports whether the path keeps its lock beyond the TTL by renewing a lease or a session.
 func (p Path) Renews() bool {
-	return p.renews && p.value("lease") != "fixed" || p.service != nil && p.service.Sessions
+	return p.renews || p.service != nil && p.service.Sessions
 }
 
 // NeedsLedger reports whether the path cannot run without a ledger, because it has no lock

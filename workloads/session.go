@@ -77,6 +77,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
 		session.adapter, err = p.openClient(ctx, stack, s)
+		if err == nil && s.Clients == nil {
+			warmUp(ctx, session.adapter, s.Prefix)
+		}
 		session.Locker = session.adapter
 		session.sharedAdapter = s.Clients != nil
 	} else {

@@ -124,12 +124,13 @@ func (p Plan) checkNetworks() error {
 		}
 	}
 	waits := slices.ContainsFunc(p.Paths, workloads.Path.Replicated)
+	mayWait := waits || slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
 			experiment.ErrorIf(slices.Contains(networks[:i], n),
 				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
-			experiment.ErrorIf(replica > 0 && ledger == 0 && !waits,
+			experiment.ErrorIf(replica > 0 && ledger == 0 && !mayWait,
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
 			experiment.ErrorIf(replica >= p.WaitTimeout && waits, "--replica-rtt %v: must be below --wait-timeout %v",
 				replica, p.WaitTimeout),

@@ -16,11 +16,13 @@ import (
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
+	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
 
 // measurement runs the load of one schedule and watches the servers meanwhile.
 type measurement struct {
+	plan      Plan
 	schedule  Schedule
 	stack     *env.Stack
 	meter     *usage.Meter
@@ -114,16 +116,19 @@ func (m *measurement) observe(in load.Interval) error {
 
 // audit looks for wrong data and lost locks.
 func (m *measurement) audit(ctx context.Context, runs []results.Run) {
-	add := func(kind results.AnomalyKind, n int64, paths ...string) {
-		if n > 0 {
-			m.anomalies = append(m.anomalies, results.Anomaly{Kind: kind, Count: n, Paths: paths})
+	add := func(a results.Anomaly) {
+		if a.Count > 0 {
+			m.anomalies = append(m.anomalies, a)
 		}
 	}
 	var done int64
 	var subjects []string
 	for i, path := range m.schedule.Paths {
 		done += runs[i].Granted
-		add(results.LostLock, runs[i].Errors[lock.Kind(lock.ErrLost)], path.Label())
+		add(results.Anomaly{
+			Kind: results.LostLock, Count: runs[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
+			Cause: m.plan.causeOfLoss(path),
+		})
 		if !path.Control {
 			subjects = append(subjects, path.Label())
 		}
@@ -135,13 +140,21 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 	m.anomalies = append(m.anomalies, earlier...)
 	wrong, err := m.data.audit(ctx, done)
 	for _, kind := range slices.Sorted(maps.Keys(wrong)) {
-		add(kind, wrong[kind], subjects...)
+		add(results.Anomaly{Kind: kind, Count: wrong[kind], Paths: subjects})
 	}
 	if err = cmp.Or(err, earlierErr); err != nil {
 		for i := range runs {
 			runs[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)
 		}
 	}
+}
+
+// causeOfLoss returns why the path loses locks even on healthy servers, or "".
+func (p Plan) causeOfLoss(path workloads.Path) string {
+	if ttl := path.Lease(p.TTL); !path.Renews() && ttl > 0 && p.Hold >= ttl {
+		return fmt.Sprintf("a job with --hold %v outlasts the TTL of %v", p.Hold, ttl)
+	}
+	return ""
 }
 
 // annotate adds what the sessions know about the runs.

@@ -181,6 +181,8 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	case errors.Is(err, lock.ErrUnreplicated) && !s.stack.Redis.Supports(env.CmdInfo):
 		return lock.Unsupportedf("%s needs replicas, but fewer than %d acknowledged a lock within --wait-timeout %v",
 			path.Label(), s.plan.WaitReplicas, s.plan.WaitTimeout)
+	case errors.Is(err, lock.ErrUnreplicated):
+		return fmt.Errorf("path %s: %w; if the replicas are healthy, raise --wait-timeout", path.Label(), err)
 	case errors.Is(err, lock.ErrLost):
 		return fmt.Errorf("path %s: %w: it expired before one job was done; raise --ttl %v", path.Label(), err, s.plan.TTL)
 	case err != nil:

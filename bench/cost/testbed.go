@@ -82,6 +82,9 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, func(p workloads.Path) bool { return !p.Control }) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
+	if t.Paths, err = workloads.Observe(ctx, t.stack, t.namespace.settings(t.plan), t.Paths); err != nil {
+		return err
+	}
 	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
 		c := t.plan.Conditions(network)
 		if err := t.sizePools(new(t.settings(c)), c, t.Paths); err != nil {
@@ -112,6 +115,7 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	if t.Environment, err = experiment.Describe(ctx, t.stack); err != nil {
 		return err
 	}
+	t.Environment.Clients = experiment.Clients(t.Paths)
 	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
 	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
 		t.Environment.Notes = append(t.Environment.Notes, unguarded)
@@ -181,14 +185,30 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 		if c.Effect == results.EffectCharge || !path.NeedsLedger() {
 			entry := toPath(path)
 			entry.Conditions = c
-			entry.Durability = durability(path, t.Environment, t.settings(c))
-			if c.LedgerSync && entry.Durability != nil {
-				entry.Durability.Ledger = string(env.CommitSynced)
-			}
+			entry.Durability = t.durability(path, c)
 			entries = append(entries, entry)
 		}
 	}
 	return entries
+}
+
+// durability returns where the path's locks and commits are under the conditions, or nil.
+func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results.Durability {
+	settings, replicas := t.settings(c), 0
+	if t.replicas != nil {
+		replicas = *t.replicas
+	}
+	if path.Client() != nil { // its WAIT can be seen, but not for how many replicas it asks
+		settings.WaitReplicas = min(1, replicas)
+	}
+	d := durability(path, t.Environment, settings)
+	if d != nil && path.Service() == workloads.Redis { // the environment lacks the replicas of a user's servers
+		d.Nodes = max(d.Nodes, 1+replicas)
+	}
+	if d != nil && c.LedgerSync {
+		d.Ledger = string(env.CommitSynced)
+	}
+	return d
 }
 
 // Path returns the path that one of Entries stands for.
@@ -237,7 +257,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	}
 
 	m := measurement{
-		schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
+		plan: t.plan, schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
 		sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
 	runs, err := m.run(ctx)

@@ -7,6 +7,7 @@ package review
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -109,7 +110,7 @@ func (p Plan) Validate() error {
 		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
 		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
-		p.checkTTL("--ttl", time.Duration(p.TTLNS)), p.checkHotKeys(),
+		p.checkTTL(), p.checkHotKeys(),
 	); err != nil {
 		return err
 	}
@@ -129,12 +130,19 @@ func (p Plan) checkHotKeys() error {
 	)
 }
 
-// checkTTL refuses a service whose payments outlast a lock that is not renewed. It would charge
+// ErrShortTTL means that a service's payments outlast a lock that is not renewed. It would charge
 // customers twice all the time, which the trials would blame on their failover.
-func (p Plan) checkTTL(name string, ttl time.Duration) error {
-	return experiment.ErrorIf(!p.Candidates[0].Renews() && p.LongestHold() >= ttl,
-		"%s %v: a payment of %v outlasts it, so the lock is lost without any failover; raise the TTL first",
-		name, ttl, p.LongestHold())
+var ErrShortTTL = errors.New("the lock is lost without any failover; raise the TTL first")
+
+// checkTTL returns an ErrShortTTL, or nil. For a lock client it can tell only after observe.
+func (p Plan) checkTTL() error {
+	today, given := p.Candidates[0], time.Duration(p.TTLNS)
+	name, ttl := "--ttl", today.Lease(given)
+	if ttl != given {
+		name = "the client sets a TTL of"
+	}
+	return experiment.ErrorIf(!today.Unobserved() && !today.Renews() && ttl > 0 && p.LongestHold() >= ttl,
+		"%s %v: a payment of %v outlasts it, so %w", name, ttl, p.LongestHold(), ErrShortTTL)
 }
 
 // lockSettings returns the service's settings, with timeouts that suit its network.

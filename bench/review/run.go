@@ -17,7 +17,6 @@ import (
 	"lockcost/results/analysis"
 	"lockcost/results/store"
 	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
 
 // afterTrials is the number of trials of each event with the recommended path. Its safety rests
@@ -64,7 +63,7 @@ func Run(
 		return nil, fmt.Errorf("cannot resume %s: %s has changed", dir.Name(), plan.ClientConfig)
 	}
 	watch(experiment.Progress{Step: "checking the lock and its settings"})
-	if err := checkLock(ctx, plan, servers); err != nil {
+	if err := plan.observe(ctx, servers); err != nil {
 		return nil, err
 	}
 	r := &review{plan: plan, servers: servers, dir: dir, watch: watch, record: newRecord(plan)}
@@ -104,32 +103,22 @@ func newRecord(plan Plan) *analysis.Review {
 	return r
 }
 
-// checkLock takes today's lock once, so that a missing library or a mistake in its file shows
-// before anything is measured.
-func checkLock(ctx context.Context, plan Plan, servers env.Provider) (err error) {
+// observe finds out what today's lock client does, so that a missing library, a mistake in its
+// file or a short lease shows before anything is measured.
+func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
+	if !p.library() {
+		return nil
+	}
 	stack, err := servers.Start(ctx, env.Spec{Replicas: 1, Sentinels: failover.DefaultPlan().Sentinels})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	path := plan.Candidates[len(plan.Candidates)-1] // its guard needs no tokens from the ledger
-	settings := workloads.Settings{LockSettings: plan.lockSettings(), Prefix: "lockcost:check:", Workers: 1}
-	settings.WaitTimeout = 3 * time.Second // a new replica acknowledges late
-	session, err := path.Open(ctx, stack, settings)
-	if err != nil {
+	settings := workloads.Settings{LockSettings: p.lockSettings(), Prefix: "lockcost:check:"}
+	if p.Candidates, err = workloads.Observe(ctx, stack, settings, p.Candidates); err != nil {
 		return err
 	}
-	defer session.Close()
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	lease, err := session.Locker.TryLock(ctx, settings.Prefix+"lock", settings.TTL)
-	if err != nil {
-		return err
-	}
-	if ttl := lock.LeaseTime(lease); ttl > 0 {
-		err = plan.checkTTL("--client-config sets the TTL", ttl)
-	}
-	return errors.Join(err, lease.Unlock(ctx))
+	return p.checkTTL()
 }
 
 func (r *review) estimate(stages []stage) (d time.Duration) {

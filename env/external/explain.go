@@ -46,7 +46,13 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	}
 	s := tls.Client(c, o.TLSConfig)
 	err = s.HandshakeContext(ctx)
-	if isTimeout(err) || env.IsDisconnect(err) || errors.As(err, new(tls.RecordHeaderError)) {
+	// Redis writes its refusal of one client too many before the handshake, or just closes the connection.
+	header, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	if env.IsDisconnect(err) || notTLS && header.RecordHeader[0] == '-' {
+		return fmt.Errorf("%s closed the connection during the TLS handshake: it may have reached maxclients; "+
+			"for plaintext, use redis://", server)
+	}
+	if isTimeout(err) || notTLS {
 		return fmt.Errorf("%s did not answer the TLS handshake: for plaintext, use redis://", server)
 	}
 	if errors.As(err, new(*tls.CertificateVerificationError)) {

@@ -1,6 +1,7 @@
 package external_test
 
 import (
+	"crypto/tls"
 	"testing"
 	"time"
 
@@ -51,6 +52,17 @@ func TestTLS_Certificates(t *testing.T) {
 		plain := processtest.RedisOf(t, v)
 		wantError(t, provider(plain, env.TLSOptions{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
+}
+
+func TestTLS_Maxclients(t *testing.T) {
+	t.Parallel()
+	ca := processtest.NewAuthority(t, certExpiry())
+	addr := processtest.Redis(t, append(ca.Redis(t, "no", "127.0.0.1"), "maxclients 1")...)
+	only := env.Redis{TLS: &tls.Config{InsecureSkipVerify: true}}.Client(addr)
+	defer only.Close()
+	envtest.Eventually(t, "the only client", func() error { return only.Ping(t.Context()).Err() })
+	wantError(t, external.Provider{Redis: "rediss://" + addr, TLS: env.TLSOptions{CA: ca.File}}, env.Spec{},
+		addr, "maxclients")
 }
 
 // The files are validated before connecting, so no server is needed.

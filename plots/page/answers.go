@@ -37,7 +37,7 @@ func harmedIn(c *analysis.Candidate, class results.FaultClass) bool {
 	return slices.ContainsFunc(c.Risks, func(risk analysis.Risk) bool { return risk.Class == class && harmed(risk) })
 }
 
-// service restates what the user has said about the service.
+// service restates what the user has said about the service, and adds what its lock client was seen to do.
 func (r review) service() string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
@@ -60,10 +60,11 @@ func (r review) service() string {
 		retries = fmt.Sprintf("an unfinished order is retried every %s, up to %s",
 			setting(s.RetryDelayNS), units.Count(s.Retries, "time"))
 	}
-	return fmt.Sprintf("Our service locks each order with %s. Redis has %s %s away; the database is %s away. "+
+	stated := fmt.Sprintf("Our service locks each order with %s. Redis has %s %s away; the database is %s away. "+
 		"It takes %s orders a second, each with %s %s%s. %s are requested twice, %s apart, and %s.",
 		lock, units.Count(s.Replicas, "replica"), setting(s.ReplicaRTTNS), setting(s.LedgerRTTNS),
 		units.Rate(s.RatePerS), setting(s.HoldNS), work, slow, share(s.DuplicateRatio), setting(s.DuplicateGapNS), retries)
+	return strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " ")
 }
 
 // answer is one of the four questions of a review, with its answer in a sentence.

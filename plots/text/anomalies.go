@@ -14,18 +14,21 @@ import (
 func Anomalies(all []results.Anomaly) string {
 	describe := func(kind results.AnomalyKind, format, noun string) string {
 		var count int64
-		var paths []string
+		var paths, causes []string
 		for _, a := range all {
 			if a.Kind == kind {
 				count += a.Count
 				paths = append(paths, a.Paths...)
+				causes = append(causes, a.Cause)
 			}
 		}
 		if count == 0 {
 			return ""
 		}
 		slices.Sort(paths)
-		return fmt.Sprintf(format, units.Count(int(count), noun)) + " (" + List(slices.Compact(paths), "and") + ")"
+		slices.Sort(causes)
+		found := fmt.Sprintf(format, units.Count(int(count), noun)) + " (" + List(slices.Compact(paths), "and") + ")"
+		return JoinNonEmpty(", because ", found, JoinNonEmpty(" and ", slices.Compact(causes)...))
 	}
 	wrong := JoinNonEmpty("; ",
 		describe(results.DuplicateCharge, "%s charged more than once", "order"),

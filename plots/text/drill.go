@@ -162,6 +162,7 @@ func drillTable(d *results.Drill) Section {
 	if d.Unsafe() && d.Plan.Sentinels > 1 && len(d.Paths) > 1 {
 		s.Notes = append(s.Notes, "Counts also differ by chance: the Sentinels notify their clients at different times.")
 	}
+	s.Notes = append(s.Notes, Clients(d.Environment)...)
 	for _, skipped := range d.Plan.Skipped {
 		s.Notes = append(s.Notes, "Skipped: "+skipped+".")
 	}

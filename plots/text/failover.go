@@ -16,7 +16,7 @@ import (
 // if there are too few scenarios to fill the matrix, it also writes each scenario. The record
 // must be summarized.
 func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
-	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: lowerRates(f)}
+	header := Section{Lead: []string{FailoverHeadline(f)}, Notes: append(Clients(f.Environment), lowerRates(f)...)}
 	for _, reason := range f.Plan.NotRun {
 		header.Notes = append(header.Notes, "Not run: "+reason+".")
 	}

@@ -14,10 +14,11 @@ import (
 // Notes returns the sentences below the summary table, warnings first. A calm run has at
 // most four, of one line each.
 func Notes(r *results.Record) []string {
+	notes := append(Warnings(r), Clients(r.Environment)...)
 	if r.Plan.Keys > 0 {
-		return nonEmpty(append(Warnings(r), hotKeyNotes(r)...))
+		return nonEmpty(append(notes, hotKeyNotes(r)...))
 	}
-	return nonEmpty(append(Warnings(r), extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
+	return nonEmpty(append(notes, extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
 }
 
 // ranking names the remedies that no other one beats in any comparison.

@@ -27,7 +27,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
 	sections := append([]Section{anomalySection(c.Anomalies, c.Environment), header}, LimitTables(c)...)
-	var notes []string
+	notes := Clients(c.Environment)
 	for _, problem := range analysis.SweepProblems(c) {
 		notes = append(notes, problem+".")
 	}

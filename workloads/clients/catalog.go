@@ -24,10 +24,6 @@ type Client struct {
 	Name    string
 	Summary string // one line
 	Service string // the lock service: redis or zookeeper
-	// Waits reports whether the library itself waits for replicas.
-	Waits bool
-	// Renews reports whether the library renews its lease. A custom client is assumed to.
-	Renews  bool
 	Options []Option
 	// Infix is what the library inserts into Redis keys after the common prefix.
 	Infix string
@@ -55,9 +51,9 @@ func Catalog() []Client {
 	java := func(class string) []string { return []string{"java", "-cp", "lib/*:classes", class} }
 	return []Client{
 		{
-			Name: "redisson", Summary: "Redisson's RLock (Java): waits for replicas and renews the lease",
+			Name: "redisson", Summary: "Redisson's RLock (Java)",
 			Service: "redis", Language: "java", Command: java("Redisson"),
-			Waits: true, Renews: true, Configurable: true, Cluster: true,
+			Configurable: true, Cluster: true,
 			Options: []Option{
 				{"lock", []string{"plain", "fenced", "fair"}, "RLock; RFencedLock, which issues tokens; or the FIFO lock"},
 				{"lease", []string{"watchdog", "fixed"}, "renew the lease while the lock is held, or expire after --ttl"},
@@ -77,13 +73,13 @@ func Catalog() []Client {
 			Configurable: true, Cluster: true,
 		},
 		{
-			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis: renews the lease",
+			Name: "node-redlock", Summary: "node-redlock (Node.js) on a single Redis",
 			Service: "redis", Language: "node", Command: []string{"node", "node_redlock.mjs"},
-			Renews: true, Configurable: true,
+			Configurable: true,
 		},
 		{
-			Name: "rueidislock", Summary: "rueidislock (Go): renews the lease and notifies the holder of a lost lock",
-			Service: "redis", Infix: "0:", Language: "go", Command: []string{"./rueidislock"}, Renews: true,
+			Name: "rueidislock", Summary: "rueidislock (Go): notifies the holder of a lost lock",
+			Service: "redis", Infix: "0:", Language: "go", Command: []string{"./rueidislock"},
 		},
 	}
 }
@@ -91,7 +87,7 @@ func Catalog() []Client {
 // Custom returns a client whose adapter is a user's shell command.
 func Custom(name, command string) Client {
 	return Client{Name: name, Summary: "custom lock client: " + command, Service: "redis",
-		Command: []string{"sh", "-c", command}, Renews: true, Cluster: true}
+		Command: []string{"sh", "-c", command}, Cluster: true}
 }
 
 // Target is an adapter's servers and lock settings.

@@ -15,6 +15,9 @@ var ErrMint = errors.New("no fencing token for the lock")
 // ErrNotExclusive means that a check before the load got one lock twice.
 var ErrNotExclusive = errors.New("the lock excludes nobody")
 
+// ErrUnsafeRelease means that a check before the load saw a client release another holder's lock.
+var ErrUnsafeRelease = errors.New("the release does not check the owner")
+
 // Class is a category of errors. Besides the constants, a service may use its own error
 // codes, such as Redis's "readonly". The values appear in stored results.
 type Class string

@@ -84,7 +84,7 @@ func (m *measurement[R]) end(record *R, err error, a summarizer[R]) error {
 	m.close()
 	record = cmp.Or(record, m.previous)
 	err = m.report(record, err, a)
-	if errors.Is(err, lock.ErrNotExclusive) {
+	if errors.Is(err, lock.ErrNotExclusive) || errors.Is(err, lock.ErrUnsafeRelease) {
 		return &statusError{exitViolation, err}
 	}
 	if record == nil || a.anomalies == nil {

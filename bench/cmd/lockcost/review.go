@@ -176,6 +176,9 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	record, err := review.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
+	if errors.Is(err, review.ErrShortTTL) {
+		err = usage(err)
+	}
 	m.next = "Resume with: " + resumeCommand(c, f.out)
 	if record != nil && !record.Interrupted {
 		m.next = "Open " + filepath.Join(f.out, page.HTMLFile)

@@ -148,7 +148,7 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 // stackSpec adds the servers that the flags request to those that the paths need.
 func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	if f.env == envExternal {
-		need.Replicas = 0 // each path checks for its own, and a lock library needs none
+		need.Replicas = 0 // each path checks for its own
 		return need
 	}
 	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -41,7 +42,9 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),
 		Sentinels: len(d.stack.Redis.Sentinels), Shards: len(d.stack.Redis.Shards),
 	}
-	for _, step := range []func(context.Context) error{d.openLedger, d.checkPaths, d.namespace.Register, d.connect} {
+	for _, step := range []func(context.Context) error{
+		d.openLedger, d.checkPaths, d.namespace.Register, d.observeClients, d.connect,
+	} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -104,6 +107,12 @@ func (d *drill) checkPaths(ctx context.Context) error {
 	return nil
 }
 
+func (d *drill) observeClients(ctx context.Context) (err error) {
+	d.plan.Paths, err = workloads.Observe(ctx, d.stack, d.settings, d.plan.Paths)
+	d.record.Environment.Clients = experiment.Clients(d.plan.Paths)
+	return err
+}
+
 // connect starts the payment provider, creates each path's orders and connects its two clients.
 func (d *drill) connect(ctx context.Context) (err error) {
 	budget := d.stack.Budgets[env.KindRedis]
@@ -127,7 +136,9 @@ func (d *drill) connect(ctx context.Context) (err error) {
 		p.traffic, err = traffic.Open(ctx, traffic.Config{
 			Path: path, Stacks: [2]*env.Stack{d.stack, d.stack}, FirstOrder: p.firstOrder, Orders: orders,
 			Providers: [2]string{d.payments.Addr, d.payments.Addr},
-			Options:   client.Options{Settings: d.settings, GuaranteedTTL: d.plan.TTL, Timeout: d.plan.OpTimeout},
+			Options: client.Options{
+				Settings: d.settings, GuaranteedTTL: cmp.Or(path.Lease(d.plan.TTL), d.plan.TTL), Timeout: d.plan.OpTimeout,
+			},
 		})
 		if err != nil {
 			return err

@@ -51,6 +51,7 @@ func Run(
 	if err != nil {
 		return previous, err
 	}
+	environment.Clients = experiment.Clients(plan.Paths)
 	r := &runner{plan: plan, dir: dir, progress: progress, shared: common, cells: plan.cells()}
 	r.record = &results.Failover{
 		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,

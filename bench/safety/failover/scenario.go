@@ -53,7 +53,7 @@ type Scenario struct {
 	// For lists the lock services that the scenario applies to; a nil element stands for paths
 	// without a lock. The default is the replicated Redis.
 	For []*lock.Service
-	// Only, if set, further restricts the paths.
+	// Only, if set, further restricts the paths. For a lock client it counts once that has been observed.
 	Only func(workloads.Path) bool
 	// Requires, if set, returns why the servers cannot run the scenario.
 	Requires func(results.Environment) error
@@ -123,7 +123,7 @@ func (s Scenario) Label() string {
 // applies reports whether the scenario applies to the path.
 func (s Scenario) applies(p workloads.Path) bool {
 	switch {
-	case s.Only != nil && !s.Only(p):
+	case s.Only != nil && !p.Unobserved() && !s.Only(p):
 		return false
 	case s.For == nil:
 		return p.Service() == workloads.Redis

@@ -68,7 +68,8 @@ func (p *Plan) skip(path workloads.Path, reason error) {
 }
 
 // checkPaths checks that the servers have the features that each path needs.
-// Otherwise all trials of a path could fail.
+// Otherwise all trials of a path could fail. It also observes the lock clients, whose
+// behavior decides which scenarios they get.
 func (p *Plan) checkPaths(ctx context.Context, stack *env.Stack) error {
 	settings := p.settings()
 	settings.Prefix = "lockcost:check:"
@@ -84,6 +85,17 @@ func (p *Plan) checkPaths(ctx context.Context, stack *env.Stack) error {
 	}
 	if len(p.Paths) == 0 {
 		return errors.New("none of the paths can be run by these servers: " + p.Skipped[0])
+	}
+	observed, err := workloads.Observe(ctx, stack, settings, p.Paths)
+	if err != nil {
+		return err
+	}
+	p.Paths, p.Scenarios = observed, applicable(p.Scenarios, observed)
+	for _, path := range p.Paths {
+		if path.Behavior() != nil && !AnyApplies(p.Scenarios, path) {
+			return fmt.Errorf("path %s: none of the scenarios applies to what its client does, "+
+				"such as whether it renews its lease", path.Label())
+		}
 	}
 	return nil
 }

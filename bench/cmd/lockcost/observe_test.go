@@ -1,0 +1,83 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results/store"
+)
+
+const fixedTTLClient = "--client=mine=bash testdata/adapter.bash"
+
+const observedFixedTTL = "Observed: mine sends no WAIT, does not renew its lease of 30s and releases only its own lock."
+
+func TestRun_ObservesACustomClient(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Start(t, env.Spec{Replicas: 1}).Redis.Primary
+	_, output, record := shortRun(t, "--redis", addr, "--paths=mine", fixedTTLClient,
+		"--rate=10", "--duration=500ms", "--details")
+	if record == nil || !strings.Contains(output, observedFixedTTL) || !strings.Contains(output, "memory of 1/2") {
+		t.Errorf("want %q and memory of 1/2:\n%s", observedFixedTTL, output)
+	}
+	checkNoKeys(t, addr)
+}
+
+func TestRun_RefusesAReleaseThatIgnoresTheOwner(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	addr := processtest.Redis(t)
+	refused(t, exitViolation, "its release deleted that of the next holder",
+		"--redis", addr, "--paths=mine", fixedTTLClient+" del", "--ttl=30ms", "--hold=40ms")
+	checkNoKeys(t, addr)
+}
+
+func TestRun_SaysThatTheJobOutlastsTheTTL(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	status, output, _ := shortRun(t, "--redis", processtest.Redis(t), "--paths=setnx", "--ttl=30ms", "--hold=40ms",
+		"--rate=100", "--duration=500ms")
+	if want := "because a job with --hold 40ms outlasts the TTL of 30ms"; status != exitViolation ||
+		!strings.Contains(output, want) {
+		t.Errorf("exit status %d, want %d and %q:\n%s", status, exitViolation, want, output)
+	}
+}
+
+func TestRun_SlowWaitNamesItsFlag(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	s := processtest.Start(t, env.Spec{Replicas: 1})
+	if err := s.Faults.Pause("replica-1"); err != nil {
+		t.Fatal(err)
+	}
+	refused(t, exitFailed, "0 of 1 within 100ms.*raise --wait-timeout", "--redis", s.Redis.Primary, "--paths=setnx-wait")
+}
+
+func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	dir := t.TempDir()
+	_, stdout, stderr := call(t, "failover", "--out", dir, "--quick", "--scenario=holder-cut-off",
+		"--paths=mine", fixedTTLClient)
+	record, err := store.Failovers.Load(dir)
+	if err != nil || !strings.Contains(stdout, observedFixedTTL) {
+		t.Fatalf("got %v, want a record and %q:\n%s%s", err, observedFixedTTL, stdout, stderr)
+	}
+	for _, s := range record.Scenarios {
+		if s.Variant == "renewed" {
+			t.Errorf("ran %s, which is for clients that renew their lease", s.Label())
+		}
+	}
+}
+
+func TestReview_CustomClientWithAShortTTL(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	status, _, stderr := call(t, "review", "--out", t.TempDir(), "--lock=mine", fixedTTLClient, "--ttl=5s")
+	if want := "--ttl 5s: a payment of 10s outlasts it"; status != exitUsage || !strings.Contains(stderr, want) {
+		t.Errorf("exit status %d, want %d and %q:\n%s", status, exitUsage, want, stderr)
+	}
+}

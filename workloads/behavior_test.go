@@ -1,0 +1,84 @@
+package workloads
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/workloads/clients"
+)
+
+func mustObserve(t *testing.T, stack *env.Stack, path Path) Path {
+	t.Helper()
+	settings := Settings{Prefix: "lockcost:probe:", LockSettings: DefaultLockSettings()}
+	paths, err := Observe(t.Context(), stack, settings, []Path{path})
+	if errors.Is(err, clients.ErrNotInstalled) {
+		envtest.Missing(t, err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return paths[0]
+}
+
+func TestObserve_Libraries(t *testing.T) {
+	envtest.Long(t)
+	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3})
+	for _, c := range []struct {
+		spec, config  string
+		lease         time.Duration
+		waits, renews bool
+	}{
+		{"redisson", "", 30 * time.Second, true, true},
+		{"spring", "", 30 * time.Second, false, false},
+		{"redis-py", `{"lock": {"timeout": 7.5}}`, 7500 * time.Millisecond, false, false},
+		{"redis-py", `{"lock": {}}`, 0, false, false},
+		{"node-redlock", "", 30 * time.Second, false, true},
+		{"rueidislock", "", 30 * time.Second, false, true},
+	} {
+		t.Run(c.spec, func(t *testing.T) {
+			path := mustFind(t, c.spec)
+			if c.config != "" {
+				file := filepath.Join(t.TempDir(), "settings")
+				writeFile(t, file, c.config)
+				path = path.WithConfig(file)
+			}
+			path = mustObserve(t, stack, path)
+			want := &Behavior{Client: c.spec, Waits: &c.waits, Lease: &c.lease, Renews: &c.renews, ChecksOwner: new(true)}
+			if diff := cmp.Diff(want, path.Behavior()); diff != "" {
+				t.Errorf("Behavior() (-want +got):\n%s", diff)
+			}
+			if waits, renews := path.Replicated(), path.Renews(); waits != c.waits || renews != c.renews {
+				t.Errorf("got Replicated() %v and Renews() %v, want %v and %v", waits, renews, c.waits, c.renews)
+			}
+		})
+	}
+}
+
+// The WAITs of a server's other users must not be credited to a client that sends none.
+func TestObserve_OthersSendWait(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	stack := processtest.Start(t, env.Spec{})
+	other := envtest.Client(t, stack, stack.Redis.Primary)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	go func() {
+		for sleep(ctx, time.Millisecond) {
+			other.Wait(ctx, 0, time.Millisecond)
+		}
+	}()
+	slow := `echo - ready; while read id request; do case $request in ` +
+		`acquire*) sleep 0.002; echo $id granted;; release*) echo $id released;; *) echo $id done;; esac; done`
+	path := mustObserve(t, stack, clientPath(clients.Custom("elsewhere", slow)))
+	if b := path.Behavior(); path.Replicated() || b.Lease != nil || b.Renews != nil || b.ChecksOwner != nil {
+		t.Errorf("got %+v, want no WAIT, and nothing known about locks that are not in Redis", b)
+	}
+}

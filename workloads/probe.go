@@ -1,0 +1,198 @@
+package workloads
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"lockcost/env"
+	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/redis"
+)
+
+const (
+	probeLocks   = 5
+	probeTimeout = 5 * time.Second // of one acquire or release
+	// probeLease leaves a client that renews in time enough slack for a busy machine.
+	probeLease = 2 * time.Second
+	// maxWatchedLease is the longest lease to sit out, if a client does not accept probeLease.
+	maxWatchedLease = 30 * time.Second
+	// probeMargin is the time that Redis and a client's background work get to catch up.
+	probeMargin = 200 * time.Millisecond
+)
+
+// probe lets a client take one lock, and looks at its key in Redis. The methods that observe
+// something return nil if they cannot tell, for example because the client keeps its locks elsewhere.
+type probe struct {
+	redis     *redis.Client
+	name, key string // of the lock for the client, and in Redis
+}
+
+func (p probe) acquire(ctx context.Context, client lock.Locker) (lock.Lease, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return client.TryLock(ctx, p.name, 0)
+}
+
+// release ignores what the client reports, since only the key counts.
+func (p probe) release(ctx context.Context, held lock.Lease) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_ = held.Unlock(ctx)
+}
+
+// remove deletes the key, and reports whether it is gone.
+func (p probe) remove(ctx context.Context) bool {
+	return p.redis.Do(ctx, p.key, "del", p.key).Err() == nil
+}
+
+// lease returns the lease of the client's locks, or 0 if they never expire. Its error is that of
+// the last acquire: the first ones may fail while a new replica is slow to acknowledge.
+func (p probe) lease(ctx context.Context, client lock.Locker) (lease *time.Duration, err error) {
+	fastest := probeTimeout // the fastest acquire leaves the least doubt
+	for range probeLocks {
+		start := time.Now()
+		var held lock.Lease
+		if held, err = p.acquire(ctx, client); err != nil {
+			p.remove(ctx)
+			continue
+		}
+		if d, took := p.leaseOf(ctx, held, start), time.Since(start); d != nil && took < fastest {
+			lease, fastest = d, took
+		}
+		p.release(ctx, held)
+	}
+	return lease, err
+}
+
+// leaseOf returns the lease of a lock that was requested at start.
+func (p probe) leaseOf(ctx context.Context, held lock.Lease, start time.Time) *time.Duration {
+	const noExpiry, noKey = -1, -2
+	ms, err := p.redis.Do(ctx, p.key, "pttl", p.key).Int64()
+	left, reported := time.Duration(ms)*time.Millisecond, lock.LeaseTime(held)
+	longest := left + time.Since(start) + time.Millisecond
+	switch {
+	case err != nil && reported > 0: // the minimal ACL lacks PTTL
+		return &reported
+	case err != nil, ms == noKey:
+		return nil
+	case ms == noExpiry:
+		return new(time.Duration(0))
+	case reported > 0 && left <= reported && reported <= longest:
+		return &reported
+	}
+	// The lease is between left and longest, and people choose round numbers.
+	for unit := time.Second; ; unit /= 10 {
+		if round := longest.Truncate(unit); round >= left {
+			return &round
+		}
+	}
+}
+
+// waits reports whether Redis receives a WAIT for each of the client's locks.
+func (p probe) waits(ctx context.Context, client lock.Locker) *bool {
+	start := time.Now()
+	during, known := p.countWaits(ctx, func() bool {
+		for range probeLocks {
+			held, err := p.acquire(ctx, client)
+			if err != nil {
+				return false
+			}
+			p.release(ctx, held)
+		}
+		return true
+	})
+	switch {
+	case !known:
+		return nil
+	case during < probeLocks:
+		return new(false)
+	}
+	// Redis counts the commands of all its clients, so they are ours only if they stop when we do.
+	idle, known := p.countWaits(ctx, func() bool { return sleep(ctx, time.Since(start)+probeMargin) })
+	if !known || idle > 0 {
+		return nil
+	}
+	return new(true)
+}
+
+// countWaits returns how often the key's primary ran WAIT or WAITAOF during f, if f succeeds.
+func (p probe) countWaits(ctx context.Context, f func() bool) (n int64, known bool) {
+	read := func() (total int64, known bool) {
+		text, _ := p.redis.Do(ctx, p.key, "info", "commandstats").Text()
+		stats := env.ParseInfo(text)
+		for _, command := range []string{"wait", "waitaof"} {
+			var calls int64
+			_, _ = fmt.Sscanf(stats["cmdstat_"+command], "calls=%d", &calls) // absent until the first call
+			total += calls
+		}
+		return total, strings.Contains(text, "cmdstat_")
+	}
+	before, known := read()
+	if !known || !f() {
+		return 0, false
+	}
+	after, known := read()
+	return after - before, known
+}
+
+// renews reports whether a lock that the client holds outlives its lease.
+func (p probe) renews(ctx context.Context, client lock.Locker) *bool {
+	start := time.Now()
+	held, err := p.acquire(ctx, client)
+	if err != nil {
+		return nil
+	}
+	defer p.release(ctx, held)
+	lease := p.leaseOf(ctx, held, start)
+	if found, _ := p.redis.Exists(ctx, p.key); !found || lease == nil || *lease == 0 || *lease > maxWatchedLease {
+		return nil
+	}
+	sleep(ctx, *lease+probeMargin)
+	found, err := p.redis.Exists(ctx, p.key)
+	if err != nil {
+		return nil
+	}
+	return &found
+}
+
+// checksOwner takes a lock away from the client, lets another holder have it, and reports whether
+// it survives the client's release. That holder is another thread of the client if possible,
+// because threads may share their owner ID by mistake. Otherwise it is the other process.
+func (p probe) checksOwner(ctx context.Context, client, other lock.Locker) *bool {
+	first, err := p.acquire(ctx, client)
+	if err != nil {
+		return nil
+	}
+	var second lock.Lease
+	if p.remove(ctx) {
+		if second, err = p.acquire(ctx, client); err != nil {
+			second, _ = p.acquire(ctx, other)
+		}
+	}
+	if second == nil {
+		p.release(ctx, first)
+		return nil
+	}
+	defer p.release(ctx, second)
+	// An expiry must not look like a deletion.
+	extended, _ := p.redis.Do(ctx, p.key, "pexpire", p.key, (2 * probeTimeout).Milliseconds()).Bool()
+	p.release(ctx, first)
+	sleep(ctx, probeMargin)
+	found, err := p.redis.Exists(ctx, p.key)
+	if err != nil || !extended {
+		return nil
+	}
+	return &found
+}
+
+// sleep reports whether d has passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
