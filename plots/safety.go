@@ -51,7 +51,7 @@ func safetyCell(c analysis.SafetyCell) chart.GridCell {
 		return chart.GridCell{Text: name, Fill: chargedFill, Bold: true}
 	case c.Harms != nil:
 		return chart.GridCell{Text: name, Fill: harmFill}
-	case c.Tested && c.NoGrants:
+	case c.Tested && (c.NoGrants || c.NoReplica):
 		return chart.GridCell{Text: name, Fill: noGrantsFill}
 	case c.Tested:
 		return chart.GridCell{Text: name, Fill: cleanFill}

@@ -81,15 +81,15 @@ func (r review) matrix() text.Section {
 	}
 	for _, class := range r.classes() {
 		row := []string{faults[class].row}
-		if class == results.ClassHolderCutOff {
-			row[0] += map[bool]string{true: ", until its lease ends", false: ", but finishes within the TTL"}[r.today.Renews]
-		}
 		for _, c := range r.Compared() {
 			cell := r.cell(c.Safety.Cells[class])
 			if harmedIn(c, class) && !c.Safety.Cells[class].Twice() {
 				cell = text.Bold(r.twice())
 			}
 			row = append(row, cell)
+			if u := c.Safety.Cells[class].Unattributed; u != nil {
+				s.Notes = append(s.Notes, fmt.Sprintf("%s (%s): %s", row[0], s.Rows[0][len(row)-1], text.Unattributed(*u)))
+			}
 		}
 		s.Rows = append(s.Rows, row)
 	}

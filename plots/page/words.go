@@ -21,11 +21,13 @@ var faults = map[results.FaultClass]struct{ noun, row string }{
 	results.ClassDoubleCrash:     {"a crash of two servers", "The primary and a replica crash"},
 	results.ClassRestart:         {"a restart of Redis", "Redis restarts without its data"},
 	results.ClassEviction:        {"an eviction", "Redis runs out of memory and evicts locks"},
-	results.ClassHolderCutOff:    {"a client's loss of Redis", "A client that holds a lock cannot reach Redis"},
-	results.ClassSlowHolder:      {"a pause beyond the TTL", "A client pauses for longer than the lock's TTL"},
-	results.ClassHolderDies:      {"the death of a client", "A client dies just before its commit"},
-	results.ClassReplyLost:       {"a lost reply", "The reply of the payment provider is lost"},
-	results.ClassLedgerFailover:  {"a database failover", "The database fails over to a replica that lags"},
+	results.ClassHolderCutOff: {
+		"a client's loss of Redis", "A client that holds a lock cannot reach Redis, until its lease ends",
+	},
+	results.ClassSlowHolder:     {"a pause beyond the TTL", "A client pauses for longer than the lock's TTL"},
+	results.ClassHolderDies:     {"the death of a client", "A client dies just before its commit"},
+	results.ClassReplyLost:      {"a lost reply", "The reply of the payment provider is lost"},
+	results.ClassLedgerFailover: {"a database failover", "The database fails over to a replica that lags"},
 }
 
 // events names the events of a Risk.

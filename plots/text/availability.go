@@ -51,11 +51,13 @@ func crashSetup(s *results.Scenario) (setup string) {
 	return setup + "TTL " + time.Duration(s.TTLNS).String()
 }
 
+const untilOperator = "until an operator acts"
+
 // crashOutage describes how long no lock was granted.
 func crashOutage(s *results.Scenario) string {
 	switch median, worst := s.Times[results.Outage], slices.Max(s.Durations(results.Outage)); {
 	case analysis.NeedsOperator(s):
-		return "until an operator acts"
+		return untilOperator
 	case median.LowerBound:
 		return "over " + units.Duration(median.MedianNS)
 	case 2*worst > 3*median.MedianNS: // the median alone would hide a slow failover

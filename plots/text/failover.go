@@ -179,7 +179,9 @@ func timings(s results.Scenario) (texts []string) {
 	for _, timing := range results.Timings {
 		if median, ok := s.Times[timing]; ok {
 			value := units.Duration(median.MedianNS)
-			if median.LowerBound {
+			if timing == results.Outage && analysis.NeedsOperator(&s) {
+				value = untilOperator
+			} else if median.LowerBound {
 				value = "≥ " + value
 			}
 			texts = append(texts, timing.Title()+" "+value)

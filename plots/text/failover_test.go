@@ -1,6 +1,7 @@
 package text
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,18 +14,35 @@ import (
 func TestSafetyCell_Text(t *testing.T) {
 	type harms = []results.Event
 	for want, cell := range map[string]analysis.SafetyCell{
-		"not tested":                 {NoGrants: true},
-		"does not apply":             {NotApplicable: "no lock server"},
-		"no harm":                    {Tested: true},
-		"no grants":                  {Tested: true, NoGrants: true},
-		"paid, not recorded":         {Tested: true, NoGrants: true, Harms: harms{results.PaidNotRecorded, results.Stuck}},
-		"stuck or worse":             {Harms: harms{results.Stuck}},
-		"charged twice":              {Harms: harms{results.ChargedTwice}},
-		"charged and recorded twice": {Harms: harms{results.ChargedTwice, results.RecordedTwice}},
+		"not tested":                          {NoGrants: true},
+		"does not apply":                      {NotApplicable: "no lock server"},
+		"inconclusive":                        {Inconclusive: true},
+		"no lock until a replica is restored": {Tested: true, NoGrants: true, NoReplica: true},
+		"no harm":                             {Tested: true},
+		"no grants":                           {Tested: true, NoGrants: true},
+		"paid, not recorded":                  {Tested: true, NoGrants: true, Harms: harms{results.PaidNotRecorded, results.Stuck}},
+		"stuck or worse":                      {Harms: harms{results.Stuck}},
+		"charged twice":                       {Harms: harms{results.ChargedTwice}},
+		"charged and recorded twice":          {Harms: harms{results.ChargedTwice, results.RecordedTwice}},
 	} {
 		if got := SafetyCell(cell); got != want {
 			t.Errorf("%+v: got %q, want %q", cell, got, want)
 		}
+	}
+}
+
+func TestSafetyLegend_HarmWithOtherCause(t *testing.T) {
+	f := resultstest.Failover("setnx", resultstest.Events{results.ChargedTwice: 20})
+	f.Scenarios[0].Runs[0] = results.Trial{
+		Inconclusive: "the ledger timed out", Events: resultstest.Events{results.ChargedTwice: 38},
+	}
+	matrix := analysis.SafetyMatrix(f)
+	if got := SafetyCell(matrix[0].Cells[results.ClassCrash]); got != inconclusive {
+		t.Errorf("the cell is %q, want %q", got, inconclusive)
+	}
+	want := "setnx, primary crashes: orders were charged twice in an inconclusive trial: the ledger timed out."
+	if got := SafetyLegend(matrix); !slices.Contains(got, want) {
+		t.Errorf("the legend is %q, want it to have %q", got, want)
 	}
 }
 

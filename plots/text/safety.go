@@ -1,6 +1,7 @@
 package text
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -16,6 +17,9 @@ const (
 	bothTwice     = "charged and recorded twice"
 	bothTwiceMark = "charged twice*" // in a terminal
 	noGrants      = "no grants"
+	noReplica     = "no lock until a replica is restored"
+	noReplicaMark = "needs an operator" // in a terminal
+	inconclusive  = "inconclusive"
 	noHarm        = "no harm"
 	notApplicable = "does not apply"
 	notTested     = "not tested"
@@ -31,12 +35,16 @@ func SafetyCell(c analysis.SafetyCell) string {
 		return c.Harms[0].Title()
 	case c.Harms != nil:
 		return c.Harms[0].Title() + orWorse
+	case c.Tested && c.NoReplica:
+		return noReplica
 	case c.Tested && c.NoGrants:
 		return noGrants
 	case c.Tested:
 		return noHarm
 	case c.NotApplicable != "":
 		return notApplicable
+	case c.Inconclusive:
+		return inconclusive
 	}
 	return notTested
 }
@@ -78,7 +86,8 @@ func SafetyLegend(matrix []analysis.Safety) []string {
 		{"recorded", "Recorded: in the ledger."},
 		{results.Stuck.Title(), "Stuck: retries cannot pay the order."},
 		{noGrants, "No grants: no harm, but no lock was granted meanwhile."},
-		{orWorse, "Or worse: some scenarios were not run."},
+		{orWorse, "Or worse: some scenarios have no conclusive trial."},
+		{inconclusive, "Inconclusive: the trials do not show what the fault does."},
 		{notTested, "Not tested: it takes a conclusive trial of each core scenario."},
 	} {
 		if strings.Contains(cells, term[0]) {
@@ -87,13 +96,18 @@ func SafetyLegend(matrix []analysis.Safety) []string {
 	}
 	legend := nonEmpty([]string{strings.Join(terms, " ")})
 	for _, s := range matrix {
-		for _, harm := range s.Unattributed {
-			if s.With(harm) == nil {
-				legend = append(legend, s.Path+", in an inconclusive trial: "+harm.Title()+".")
+		for _, class := range results.FaultClasses {
+			if u := s.Cells[class].Unattributed; u != nil {
+				legend = append(legend, fmt.Sprintf("%s, %s: %s", s.Path, class.Title(), Unattributed(*u)))
 			}
 		}
 	}
 	return legend
+}
+
+// Unattributed describes a harm that no cell shows, with its reason.
+func Unattributed(u analysis.UnattributedHarm) string {
+	return fmt.Sprintf("orders were %s in an inconclusive trial: %s.", u.Harm.Title(), u.Reason)
 }
 
 // CompactSafety returns the matrix with its legend, in tables that fit a terminal.
@@ -102,8 +116,12 @@ func CompactSafety(matrix []analysis.Safety) (tables []Section) {
 		return nil
 	}
 	legend := SafetyLegend(matrix)
-	if slices.Contains(slices.Concat(SafetyRows(matrix)...), Bold(bothTwice)) {
+	cells := slices.Concat(SafetyRows(matrix)...)
+	if slices.Contains(cells, Bold(bothTwice)) {
 		legend[0] = "*: recorded twice too. " + legend[0]
+	}
+	if slices.Contains(cells, noReplica) {
+		legend = append(legend, "Needs an operator: no harm, but "+noReplica+".")
 	}
 	for len(matrix) > 0 {
 		n := len(matrix)
@@ -121,8 +139,11 @@ func compactRows(matrix []analysis.Safety) [][]string {
 	rows := SafetyRows(matrix)
 	for _, row := range rows {
 		for i, cell := range row {
-			if cell == Bold(bothTwice) {
+			switch cell {
+			case Bold(bothTwice):
 				row[i] = bothTwiceMark
+			case noReplica:
+				row[i] = noReplicaMark
 			}
 		}
 	}

@@ -13,10 +13,23 @@ type SafetyCell struct {
 	Harms    []results.Event `json:"harms,omitempty"`     // those of results.Harms that happened, the worst first
 	NoGrants bool            `json:"no_grants,omitempty"` // in all trials of a scenario: see results.Trial
 	LostLock bool            `json:"lost_lock,omitempty"` // the servers lost a lock, or granted it twice
+	// NoReplica means that the path granted nothing afterwards, and would not until an operator
+	// restores a replica.
+	NoReplica bool `json:"no_replica,omitempty"`
 	// Tested means that every core scenario of the class has a conclusive trial.
 	// Otherwise a harm may have been missed.
 	Tested        bool   `json:"tested"`
-	NotApplicable string `json:"not_applicable,omitempty"` // why the fault cannot happen to the path
+	NotApplicable string `json:"not_applicable,omitempty"` // why the fault cannot affect the path
+	// Inconclusive means that a core scenario was run, but has no conclusive trial.
+	Inconclusive bool `json:"inconclusive,omitempty"`
+	// Unattributed is the worst harm in the inconclusive trials, if they had any.
+	Unattributed *UnattributedHarm `json:"unattributed,omitempty"`
+}
+
+// UnattributedHarm is a harm that the scripted fault may not have caused.
+type UnattributedHarm struct {
+	Harm   results.Event `json:"harm"`
+	Reason string        `json:"reason"` // why its trial is inconclusive
 }
 
 // Has reports whether a harm happened.
@@ -25,7 +38,7 @@ func (c SafetyCell) Has(harm results.Event) bool { return slices.Contains(c.Harm
 // Twice reports whether an order was charged or recorded twice.
 func (c SafetyCell) Twice() bool { return c.Has(results.ChargedTwice) || c.Has(results.RecordedTwice) }
 
-// CellOf returns the harms in the conclusive trials of some scenarios.
+// CellOf returns what happened in the trials of some scenarios.
 func CellOf(scenarios ...*results.Scenario) (c SafetyCell) {
 	happened := func(match func(results.Trial) bool) bool {
 		return slices.ContainsFunc(scenarios, func(s *results.Scenario) bool {
@@ -44,7 +57,22 @@ func CellOf(scenarios ...*results.Scenario) (c SafetyCell) {
 	c.LostLock = happened(func(t results.Trial) bool {
 		return t.Events[results.LostGrant]+t.Events[results.DoubleGrant] > 0
 	})
+	c.NoReplica = happened(func(t results.Trial) bool { return unpaid(t, results.BlockedByNoReplica) > 0 })
+	c.Unattributed = worstUnattributed(scenarios)
 	return c
+}
+
+func worstUnattributed(scenarios []*results.Scenario) *UnattributedHarm {
+	for _, harm := range results.Harms {
+		for _, s := range scenarios {
+			for _, t := range s.Runs {
+				if t.Inconclusive != "" && t.Events[harm] > 0 {
+					return &UnattributedHarm{harm, t.Inconclusive}
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // Safety is one row of the safety matrix.
@@ -131,6 +159,10 @@ func SafetyOf(path string, records ...*results.Failover) Safety {
 		if len(core) > 0 {
 			cell.NotApplicable = ""
 			cell.Tested = !slices.ContainsFunc(core, func(id string) bool { return !conclusive[id] })
+			cell.Inconclusive = slices.ContainsFunc(core, func(id string) bool {
+				ok, ran := conclusive[id]
+				return ran && !ok
+			})
 		}
 		row.Cells[class] = cell
 	}

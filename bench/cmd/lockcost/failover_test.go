@@ -137,7 +137,7 @@ func TestFailover_Signals(t *testing.T) {
 				return err == nil && record.Count() > 0 && holder != 0
 			}
 			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--paths", "redlock",
-				"--scenario", "paused-holder:before-read,holder-cut-off", "--untimed", "--trials", "6", "--parallel", "3")
+				"--scenario", "paused-holder:before-read,eviction", "--untimed", "--trials", "6", "--parallel", "3")
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			envtest.Eventually(t, "the holder exits", func() error { return envtest.CheckExited(holder) })

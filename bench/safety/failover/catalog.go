@@ -34,11 +34,20 @@ func crashes() []Scenario {
 	return []Scenario{
 		{
 			Name: "crash-unreplicated", Class: results.ClassCrash, Core: true,
-			Summary: "replication is black-holed, locks are granted, the primary is killed",
+			Summary: "replication is black-holed until locks are granted or refused, then the primary is killed",
 			Needs:   Needs{Replicas: 1, Network: true},
 			Before:  []step{stallReplication(replicas)},
 			Fault:   []step{kill(primary)},
-			After:   []step{awaitFailover, restoreOldPrimary, awaitGrant, awaitAgreement},
+			After:   []step{awaitFailover, awaitGrant, awaitAgreement},
+		},
+		{
+			Name: "crash-disconnected", Class: results.ClassCrash, Core: true,
+			Summary: "the replicas are disconnected for at least 2 s, then the primary is killed",
+			// Sentinel promotes no replica whose link has been down for ten times down-after.
+			Needs:  Needs{Replicas: 1, Network: true, DownAfter: StableDownAfter},
+			Before: []step{disconnectReplicas},
+			Fault:  []step{kill(primary)},
+			After:  []step{awaitFailover, awaitGrant, awaitAgreement},
 		},
 		{
 			Name: steadyName, Timed: true, Class: results.ClassCrash, Core: true,
@@ -68,10 +77,11 @@ func crashes() []Scenario {
 		},
 		{
 			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
-			Summary: "the primary and the replicas that acknowledged are killed; the lagging replica is promoted",
-			Needs:   Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
-			Before:  []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
-			Fault:   []step{kill(union(primary, otherReplicas))},
+			Summary: "the primary and the replicas that acknowledged are killed; " +
+				"the lagging one is promoted, and an operator gives it a replica",
+			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
+			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
+			Fault:  []step{kill(union(primary, otherReplicas))},
 			// Without a replica no lock is granted at all, which would mask a double grant. An
 			// operator would restore the replica too.
 			After: []step{
@@ -101,7 +111,7 @@ func partitions() []Scenario {
 			network(blackHole, sentinels, primary),
 			network(blackHole, secondClient, primary),
 		},
-		After: []step{awaitFailover, wait(time.Second), heal, awaitDemotion, awaitAgreement},
+		After: []step{outlastPartition, heal, awaitDemotion, awaitAgreement},
 	}
 	guarded := partition
 	guarded.Variant = "min-replicas"
@@ -121,7 +131,8 @@ func plannedFailovers() []Scenario {
 		// Until clients know the new primary, the old one grants locks that
 		// the new one does not have.
 		After: []step{
-			awaitWrite(replicas), recordLost, awaitAnnouncement, recordLostNow, awaitReleases, awaitAgreement, awaitStragglers,
+			awaitWrite(replicas), recordLost, awaitAnnouncement, recordLostNow,
+			awaitAttempts, awaitReleases, awaitAgreement, awaitStragglers,
 		},
 	}
 	coordinated := manual

@@ -23,7 +23,9 @@ const (
 func clusterScenarios() []Scenario {
 	const lag = 200 * time.Millisecond
 	lagging := []step{network(env.RouteState{Delay: lag}, firstReplica, primary), wait(2 * lag)}
-	handover := []step{awaitWrite(firstReplica), awaitAnnouncement, recordLostNow, awaitReleases, awaitHealthy}
+	handover := []step{
+		awaitWrite(firstReplica), awaitAnnouncement, recordLostNow, awaitAttempts, awaitReleases, awaitHealthy,
+	}
 	return []Scenario{
 		{
 			Name: "minority-primary", Class: results.ClassIsolation, Core: true,
@@ -33,7 +35,7 @@ func clusterScenarios() []Scenario {
 				network(blackHole, firstClient, clusterPeers), network(blackHole, secondClient, primary),
 				isolate(primary, clusterPeers),
 			},
-			After: []step{awaitFailover, wait(time.Second), rejoin(heal)},
+			After: []step{outlastPartition, rejoin(heal)},
 		},
 		{
 			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,

@@ -42,26 +42,17 @@ func slowHolders() (all []Scenario) {
 }
 
 // isolatedHolders are the scenarios in which the holder cannot reach its lock service. Its
-// job would be safe otherwise: it outlasts a lease that is renewed, but not a fixed TTL.
+// job would be safe otherwise. A holder with a fixed TTL would not even notice: see notApplicable.
 func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
-			Name: "holder-cut-off", Variant: "renewed", Class: results.ClassHolderCutOff, Core: true,
+			Name: "holder-cut-off", Class: results.ClassHolderCutOff, Core: true,
 			Summary: "the holder cannot renew its lease until that has ended, but can reach the ledger",
 			For:     allServices, Only: workloads.Path.Renews,
 			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
 			Before: []step{holdLocks(client.BeforeWrite)},
 			Fault:  []step{network(blackHole, firstClient, lockNodes)},
 			After:  []step{takeOver(awaitExpiry), wait(noticeTime), chargeOrders, heal, releaseLocks, awaitHealthy},
-		},
-		{
-			Name: "holder-cut-off", Variant: "fixed-ttl", Class: results.ClassHolderCutOff, Core: true,
-			Summary: "the holder cannot reach the lock service, and finishes its job within the TTL",
-			For:     allServices, Only: func(p workloads.Path) bool { return !p.Renews() },
-			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true},
-			Before: []step{holdLocks(client.BeforeWrite)},
-			Fault:  []step{network(blackHole, firstClient, lockNodes)},
-			After:  []step{wait(holderTTL + noticeTime), requestOnce, chargeOrders, heal, releaseLocks, awaitHealthy},
 		},
 		{
 			// The ledger is the lock service of a path without one.

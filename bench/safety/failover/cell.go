@@ -11,7 +11,6 @@ import (
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
 
 // cell is one scenario for one path. Its trials are repeated.
@@ -56,7 +55,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 	rate := p.Rate
 	hold := p.outlastingHold(p.DownAfter)
-	if s.Needs.Replicas > 1 { // it fails over at its own down-after
+	if s.Needs.DownAfter == StableDownAfter { // it fails over by that; a longer one is meant to prevent a failover
 		hold = p.outlastingHold(max(p.DownAfter, s.Needs.DownAfter))
 	}
 	switch {
@@ -147,8 +146,15 @@ func (c *cell) waitsForIdleFsync() bool { return c.scenario.Needs.NoLoad && c.pa
 // machine. Without load, nothing has warmed it up.
 const coldStartMargin = 2 * time.Second
 
+// libraryTimeout is the least time that a lock library gets for an acquisition. It has its own timeouts
+// and retries, and its users get the lock however late it is granted.
+const libraryTimeout = 20 * time.Second
+
 // acquireTimeout is how long an acquisition may take.
 func (c *cell) acquireTimeout() time.Duration {
+	if c.path.Client() != nil && c.service == nil {
+		return max(c.plan.OpTimeout, libraryTimeout)
+	}
 	if c.waitsForIdleFsync() {
 		return c.plan.OpTimeout + idleFsyncDelay
 	}
@@ -323,7 +329,7 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	scenarios := Core(p.Topology, []workloads.Path{path})
 	all := map[results.FaultClass]results.Coverage{}
 	for _, class := range results.FaultClasses {
-		c := results.Coverage{NotApplicable: p.notApplicable(class, path.Service())}
+		c := results.Coverage{NotApplicable: p.notApplicable(class, path)}
 		for _, s := range scenarios {
 			if s = p.cell(s, path).scenario; s.Class == class {
 				c.Scenarios = append(c.Scenarios, s.Label())
@@ -334,14 +340,17 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	return all
 }
 
-// notApplicable returns why a class of faults cannot happen to a lock service, or
+// notApplicable returns why a class of faults cannot affect a path, or
 // "" if it can. The lack of a scenario is no such reason: that is "not tested".
-func (p Plan) notApplicable(class results.FaultClass, service *lock.Service) string {
+func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
+	service := path.Service()
 	is := func(classes ...results.FaultClass) bool { return slices.Contains(classes, class) }
 	replicated := is(results.ClassCrash, results.ClassIsolation, results.ClassPlannedFailover, results.ClassDoubleCrash)
 	switch {
 	case service == nil && (replicated || is(results.ClassRestart, results.ClassEviction)):
 		return "there is no lock service"
+	case is(results.ClassHolderCutOff) && service != nil && !path.Renews():
+		return "the lease is not renewed, so the holder does not need the lock service until it has finished"
 	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
 	case is(results.ClassPlannedFailover) && service == workloads.RedlockNodes:

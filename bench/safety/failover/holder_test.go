@@ -22,7 +22,7 @@ func TestHolder_WaitAOF(t *testing.T) {
 			continue // it may lack WAITAOF
 		}
 		common := newShared(t, v.Program(t))
-		for _, scenario := range []string{"paused-holder:before-read", "holder-cut-off"} {
+		for _, scenario := range []string{"paused-holder:before-read", "eviction"} {
 			o := mustRun(t, newCell(t, scenario, "waitaof"), common)
 			if o.trial.Granted+o.count(history.Held) < 2*holderOrders || o.count(history.Unreplicated) > 0 {
 				t.Errorf("%s, %s: got %d grants and %d unreplicated locks, want an answer for all %d orders per client",

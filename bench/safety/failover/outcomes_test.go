@@ -36,6 +36,7 @@ var expectations = map[string][]expectation{
 		{"crash-unreplicated", "idempotent", events{
 			results.DoubleGrant: some, results.RecordedTwice: none, results.LostCharge: none}, nil},
 		{"crash-unreplicated", keyed, unharmed, nil},
+		{"crash-disconnected", "setnx-wait", unharmed, blockedBy(results.BlockedByNoReplica)},
 		{"wait-residual", "setnx-wait", events{
 			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some}, nil},
 		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
@@ -54,7 +55,6 @@ var expectations = map[string][]expectation{
 		{beforeWrite, "optimistic", events{results.RecordedTwice: none}, nil},
 		// A holder that is cut off has paid already. If it is notified of the lost lock, it only
 		// records nothing.
-		{"holder-cut-off", "setnx", unharmed, noneNotified},
 		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
 		{"holder-cut-off", "watchdog:notify=yes", chargedTwiceOnly, allNotifiedAndAborted},
 		{"holder-cut-off", "watchdog:guard=conditional", chargedTwiceOnly, nil},
@@ -73,7 +73,6 @@ var expectations = map[string][]expectation{
 		{"node-killed", "redlock", nothingLost, nil},
 		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
 		{"node-isolated", "redlock", nothingLost, nil},
-		{"holder-cut-off", "redlock", unharmed, noneNotified},
 		{beforeWrite, "redlock", lateCharge, nil},
 	},
 	"etcd": {

@@ -147,7 +147,8 @@ func TestFind_LockService(t *testing.T) {
 		{"leader-killed", "redlock", false},
 		{"node-empty", "redlock", true},
 		{"server-restarted", "zookeeper", false},
-		{"holder-cut-off", "setnx", true},
+		{"holder-cut-off", "setnx", false},
+		{"holder-cut-off", "watchdog", true},
 		{"holder-cut-off", "zookeeper", true},
 		{"holder-cut-off", "optimistic", false},
 		{"paused-holder", "optimistic", true},
@@ -205,6 +206,16 @@ func TestPlan_ShortHold(t *testing.T) {
 		steady := c.scenario.Name == steadyName
 		if steady && c.load.Hold != p.Hold || !steady && c.load.Hold < time.Second {
 			t.Errorf("%s: hold = %v, want %v only in %s", c.label(), c.load.Hold, p.Hold, steadyName)
+		}
+	}
+}
+
+// A holder with a fixed TTL cannot fail this test, so it must not pass it either.
+func TestCoverage_HolderCutOffNeedsRenewal(t *testing.T) {
+	for path, applies := range map[string]bool{"setnx": false, "redlock": false, "watchdog": true, "row-lock": true} {
+		c := newPlan(t, nil).coverage(findPath(t, path))[results.ClassHolderCutOff]
+		if (c.NotApplicable == "") != applies {
+			t.Errorf("%s: coverage = %+v, want it to apply: %v", path, c, applies)
 		}
 	}
 }

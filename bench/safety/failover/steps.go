@@ -117,6 +117,11 @@ func beginFault(_ context.Context, t *trial) error {
 	return nil
 }
 
+func recordInjected(_ context.Context, t *trial) error {
+	t.injectedNS = t.clock.Now()
+	return nil
+}
+
 func recordWritable(_ context.Context, t *trial) error {
 	t.evidence.FirstWriteNS = t.clock.Now()
 	return nil

@@ -22,6 +22,10 @@ func replicated(t *trial) *topology.Replicated { return t.topology.(*topology.Re
 // which locks it lacks.
 var awaitFailover = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement, awaitSecondRequests)
 
+// outlastPartition waits until a replica is promoted, and every lock that the isolated primary has
+// granted so far has been requested on the other side.
+var outlastPartition = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement, awaitIsolatedClient, awaitReleases)
+
 // awaitWrite waits until one of the nodes accepts a write. If none does,
 // awaitAnnouncement says why.
 func awaitWrite(targets nodes) step {

@@ -105,13 +105,6 @@ func awaitPayments(ctx context.Context, t *trial) error {
 	})
 }
 
-func requestOnce(ctx context.Context, t *trial) error {
-	if t.takeover.RequestOnce(ctx) == 0 {
-		return inconclusive("no request of the second client was answered")
-	}
-	return nil
-}
-
 func releaseLocks(ctx context.Context, t *trial) error {
 	t.takeover.Release(ctx)
 	return nil

@@ -6,38 +6,29 @@ import (
 	"net"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/workloads/lock/redis"
 )
 
-// replicationLag is how long replication is stalled before the primary is killed.
+// replicationLag is how long a replica lags before the primary is killed.
 const replicationLag = 400 * time.Millisecond
 
-// stallReplication black-holes the replication to some replicas. It checks that
-// locks are granted meanwhile, and that these replicas lack them.
+// stallReplication black-holes the replication to some replicas until the clients have granted or
+// refused locks, and checks that these replicas lack them.
 func stallReplication(targets nodes) step {
-	return func(ctx context.Context, t *trial) error {
-		if err := sequence(network(blackHole, targets, primary), writeMarker)(ctx, t); err != nil {
-			return err
-		}
-		start := t.clock.Now()
-		if err := poll.Sleep(ctx, replicationLag); err != nil {
-			return err
-		}
-		mayRefuse := t.cell.path.Replicated() && len(targets(t)) == len(replicas(t))
-		if !mayRefuse && !t.traffic.GrantedSince(start) {
-			// Redisson waits for every connected replica. Disconnect the stalled
-			// ones, as repl-timeout would after a minute.
-			if err := sequence(network(reset, targets, primary), wait(2*time.Second))(ctx, t); err != nil {
-				return err
-			}
-			if !t.traffic.GrantedSince(start) {
-				return inconclusive("no lock was granted while replication was stalled")
-			}
-		}
-		return requireMarker(targets, false)(ctx, t)
-	}
+	return sequence(
+		network(blackHole, targets, primary), writeMarker, awaitDecision(replicationLag), requireMarker(targets, false),
+	)
 }
+
+// linkDownTime is the shortest time for which disconnectReplicas leaves the primary alone.
+const linkDownTime = 2 * time.Second
+
+// disconnectReplicas is like stallReplication, but the primary knows that it has no replica. The
+// clients decide twice, since Redisson counts the replicas again only after a wait has failed.
+var disconnectReplicas = sequence(
+	network(reset, replicas, primary), writeMarker,
+	awaitDecision(decisionWindow), awaitDecision(linkDownTime-decisionWindow), requireMarker(replicas, false),
+)
 
 const markerKey = "marker"
 
@@ -61,7 +52,7 @@ func requireMarker(targets nodes, want bool) step {
 			case want && len(keys) == 0:
 				return inconclusive("%s lacks a write, although its replication should work", node)
 			case !want && len(keys) > 0:
-				return inconclusive("%s received a write while its replication was black-holed", node)
+				return inconclusive("%s received a write while its replication was blocked", node)
 			}
 		}
 		return nil
@@ -86,21 +77,6 @@ func requireUnacknowledged(ctx context.Context, t *trial) error {
 		return inconclusive("%d replicas acknowledged a write although their acknowledgments were held back", n)
 	}
 	return requireMarker(firstReplica, true)(ctx, t)
-}
-
-// restoreOldPrimary restarts the old primary and waits until Sentinel has made it a
-// replica, if the path gets no lock without one.
-func restoreOldPrimary(ctx context.Context, t *trial) error {
-	if !t.cell.path.Replicated() || len(replicas(t)) > 1 {
-		return nil
-	}
-	if err := restart(primary)(ctx, t); err != nil {
-		return err
-	}
-	if err := replicated(t).AwaitReplicas(ctx, 1, 30*time.Second); err != nil {
-		return inconclusive("the old primary did not become a replica: %v", err)
-	}
-	return nil
 }
 
 // restoreSecondReplica restarts it as a replica of the new primary.

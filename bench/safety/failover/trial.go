@@ -40,6 +40,8 @@ type trial struct {
 	takeover *traffic.Takeover // nil under load
 	gone     map[int64]bool    // the orders of takeover whose locks have expired or were evicted
 	evidence *check.Evidence
+
+	injectedNS int64 // when the fault was in full effect
 }
 
 func (t *trial) startServers(ctx context.Context, servers env.Provider) (err error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -24,6 +25,7 @@ import (
 	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/store"
 )
 
@@ -150,13 +152,36 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.RecordedTwice]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
-	// The promoted replica grants nothing until Sentinel has made the old primary its replica.
-	write, outage := o.trial.Times[results.FirstWrite], o.trial.Times[results.Outage]
-	unreplicated := o.count(history.Unreplicated)
-	if write == 0 || outage < write+int64(time.Second) || o.trial.OutageOpen || unreplicated == 0 {
-		t.Errorf("first write after %v, outage %v (open: %v), %d unreplicated; want an outage that ends much later",
-			time.Duration(write), time.Duration(outage), o.trial.OutageOpen, unreplicated)
+	// The promoted replica has no replica of its own, and nothing but an operator gives it one.
+	entry := results.Scenario{Runs: []results.Trial{o.trial}}
+	if !analysis.CellOf(&entry).NoReplica || !o.trial.OutageOpen || o.count(history.Unreplicated) == 0 {
+		t.Errorf("liveness %+v, outage open: %v, %d unreplicated; want refusals until a replica is restored",
+			o.trial.Liveness, o.trial.OutageOpen, o.count(history.Unreplicated))
 	}
+}
+
+// Jobs that pay and then fail in the ledger are paid again by their retries, whatever the lock does.
+func TestCrash_HarmWithOtherCause(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	c := newCell(t, steadyName, "setnx")
+	c.scenario.Needs.LedgerProxy = true
+	// No lock is granted just before the crash, so none is lost.
+	c.scenario.Before = []step{setProxy(reset), wait(time.Second), heal, blockWrites}
+	o, err := runAttempt(t, c, newShared(t, ""), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.trial.Events[results.ChargedTwice] == 0 || !strings.Contains(o.trial.Inconclusive, "ledger-") {
+		t.Errorf("events %v, inconclusive %q; want double charges that are blamed on the ledger",
+			o.trial.Events, o.trial.Inconclusive)
+	}
+}
+
+// blockWrites makes the primary reject writes, and waits until its replica has all earlier ones.
+func blockWrites(ctx context.Context, t *trial) error {
+	admin := t.servers.Redis(t.servers.Primary())
+	return errors.Join(admin.ConfigSet(ctx, "min-replicas-to-write", "9").Err(), wait(replicationLag)(ctx, t))
 }
 
 func TestCrash_Times(t *testing.T) {

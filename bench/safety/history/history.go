@@ -24,6 +24,9 @@ type Op struct {
 	Order  int64  `json:"order"` // also names the lock's key
 	// The result of Acquire is Granted, Held, Unreplicated, or an error's kind.
 	Acquire Step `json:"acquire"`
+	// CutOff means that the trial's timeout ended the acquisition, so it is unknown what the
+	// client would have decided.
+	CutOff bool `json:"cut_off,omitempty"`
 	// TTLNS is the guaranteed lifetime of the lock, from when it was written. It is 0 if there
 	// is no guarantee; such a lock is never reported as granted twice.
 	TTLNS int64  `json:"ttl_ns"`

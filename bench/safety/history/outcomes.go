@@ -43,3 +43,6 @@ func Errors(ops []Op) map[string]int64 {
 func (o *Op) Answered() bool {
 	return o.granted() || o.Acquire.Result == Held || o.Acquire.Result == Unreplicated
 }
+
+// Refused reports whether the client itself gave up on a lock that nobody is known to hold.
+func (o *Op) Refused() bool { return !o.granted() && o.Acquire.Result != Held && !o.CutOff }

@@ -60,6 +60,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Granted = history.Count(ops, history.Granted)
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
+	r.Inconclusive = cmp.Or(otherCause(e), r.Inconclusive)
 	if !r.WrongData() || e.Counted { // these reasons only invalidate a clean result
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
 	}
@@ -80,6 +81,9 @@ func Trial(e *Evidence) results.Trial {
 	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
 		r.Times[results.Outage], r.OutageOpen = ns, open
 		r.NoGrants = r.NoGrants || !e.ShortHold && ns > int64(e.Hold)
+	}
+	if r.NoGrants && !r.WrongData() {
+		r.Inconclusive = cmp.Or(r.Inconclusive, undecided(e))
 	}
 	return r
 }
@@ -107,77 +111,6 @@ func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 		events[results.OrphanedLock] = *e.Orphans
 	}
 	return events
-}
-
-// maxFailedRatio is the share of steps that may fail without a fault.
-const maxFailedRatio = 0.05
-
-// unhealthyStart returns a reason if too many acquisitions failed before the fault.
-func unhealthyStart(e *Evidence, ops []history.Op) string {
-	if e.FaultNS == NoFault || e.Degraded {
-		return ""
-	}
-	var total, failed int
-	for _, op := range ops {
-		if op.Acquire.ReturnedNS >= e.FaultNS {
-			continue
-		}
-		total++
-		late := e.Counted && op.Acquire.Result == history.Granted && op.Acquire.InvokedNS > e.FaultNS-int64(2*time.Second) &&
-			op.Acquire.ReturnedNS-op.Acquire.InvokedNS > int64(maxStep) && op.Pay != nil
-		if late || !op.Answered() {
-			failed++
-		}
-	}
-	if total == 0 || float64(failed) > maxFailedRatio*float64(total) {
-		return fmt.Sprintf("too many acquisitions failed before the fault: %d of %d", failed, total)
-	}
-	return ""
-}
-
-// maxStep is when an acquire or a read is so late that the job is no longer that of the service.
-const maxStep = 500 * time.Millisecond
-
-// overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
-// ledger or the provider. A job that timed out may have been the duplicate.
-func overloaded(e *Evidence, ops []history.Op) string {
-	var total, failed int
-	for _, op := range ops {
-		if op.Read == nil {
-			continue
-		}
-		total++
-		op.Release = nil // the fault may well break that
-		late := e.Counted && op.Read.ReturnedNS-op.Read.InvokedNS > int64(maxStep)
-		if late || len(history.Errors([]history.Op{op})) > 0 {
-			failed++
-		}
-	}
-	if e.Load && float64(failed) > maxFailedRatio*float64(total) {
-		return fmt.Sprintf("too many jobs failed in the ledger or at the provider: %d of %d", failed, total)
-	}
-	return ""
-}
-
-// unexposedLoss returns a reason if a lost lock could not have led to a double grant, so
-// that the path would look safe by accident. A second request for a lost lock must have
-// returned Granted or Held. Unreplicated says nothing about the lock.
-func unexposedLoss(e *Evidence, ops []history.Op) string {
-	if !e.Load || e.ShortHold {
-		return ""
-	}
-	if e.Lost == nil && e.FirstWriteNS > 0 {
-		return "the failover took longer than locks were held, so a lost lock could not show"
-	}
-	answered := slices.ContainsFunc(ops, func(op history.Op) bool {
-		at, lost := e.Lost[op.Order]
-		return lost && op.Acquire.InvokedNS >= at &&
-			(op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held)
-	})
-	if len(e.Lost) == 0 || answered {
-		return ""
-	}
-	return fmt.Sprintf("%d locks were lost, but no second request for one of them was answered", len(e.Lost))
 }
 
 // withoutCharge returns the orders that were requested but have no charge, sorted.

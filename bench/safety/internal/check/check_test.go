@@ -3,6 +3,7 @@ package check
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"lockcost/bench/safety/history"
@@ -21,14 +22,16 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		second     history.Op
 		conclusive bool
 	}{
-		"before the loss": {attempt(160, history.Held), false},
-		"unanswered":      {attempt(250, "redis-timeout"), false},
-		"only a retry":    {retry, false},
-		"answered":        {attempt(250, history.Granted), true},
+		"before the loss":   {attempt(160, history.Held), false},
+		"unanswered":        {attempt(250, "redis-timeout"), false},
+		"only a retry":      {retry, false},
+		"after the release": {attempt(350, history.Granted), false},
+		"answered":          {attempt(250, history.Granted), true},
 	} {
 		e := &Evidence{FaultNS: NoFault, Locks: true, Load: true}
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
+		e.Ops[0].Release = &history.Step{InvokedNS: 300, Result: history.Lost}
 		if reason := Trial(e).Inconclusive; (reason == "") != c.conclusive {
 			t.Errorf("%s: reason = %q, want conclusive %v", name, reason, c.conclusive)
 		}
@@ -115,6 +118,45 @@ func TestTrial_Overloaded(t *testing.T) {
 		op.Acquire.Result = history.Granted
 		if e.Ops = []history.Op{op}; Trial(e).Inconclusive == "" {
 			t.Errorf("a trial whose %s timed out is conclusive", name)
+		}
+	}
+}
+
+func TestTrial_CauseOfDoubleCharge(t *testing.T) {
+	job := func(order, at int64, charge string) history.Op {
+		op := attempt(at, history.Granted)
+		op.Order, op.Read = order, &history.Step{Result: history.Unpaid}
+		op.Pay, op.Charge = &history.Step{InvokedNS: at, Result: history.Paid}, &history.Step{Result: charge}
+		return op
+	}
+	timedOut := []history.Op{job(1, 50, "ledger-timeout"), job(1, 150, history.Charged)}
+	lost := []history.Op{job(2, 50, history.Charged), job(2, 150, history.Charged)}
+	for name, c := range map[string]struct {
+		ops    []history.Op
+		reason string
+	}{
+		"the ledger":       {timedOut, "ledger-timeout"},
+		"the fault":        {lost, ""},
+		"both":             {slices.Concat(timedOut, lost), ""},
+		"before the fault": {[]history.Op{job(1, 40, history.Charged), job(1, 50, history.Charged)}, "before the fault"},
+	} {
+		e := &Evidence{FaultNS: 100, Load: true, Ops: c.ops, Payments: map[int64]int64{}}
+		for _, op := range c.ops {
+			e.Payments[op.Order]++
+		}
+		if got := Trial(e).Inconclusive; !strings.Contains(got, c.reason) || c.reason == "" && got != "" {
+			t.Errorf("%s: inconclusive %q, want %q", name, got, c.reason)
+		}
+	}
+}
+
+func TestTrial_NoGrantsNeedsRefusal(t *testing.T) {
+	for _, cutOff := range []bool{false, true} {
+		e := &Evidence{FaultNS: 100, EndNS: 1000, Hold: 200, Locks: true, Load: true}
+		e.Ops = []history.Op{attempt(50, history.Granted), attempt(150, "timeout")}
+		e.Ops[1].CutOff = cutOff
+		if got := Trial(e); !got.NoGrants || (got.Inconclusive != "") != cutOff {
+			t.Errorf("cut off %v: no grants %v, inconclusive %q", cutOff, got.NoGrants, got.Inconclusive)
 		}
 	}
 }

@@ -28,9 +28,15 @@ type Client struct {
 	Options
 	*workloads.Session
 
-	mu     sync.Mutex
-	held   map[int64]int64 // when each lock was granted, by order, until its release begins
-	latest int64           // when the latest granted lock was requested
+	mu      sync.Mutex
+	held    map[int64]int64      // when each lock was granted, by order, until its release begins
+	pending map[*history.Op]bool // the acquisitions that have not returned
+	latest  Attempts
+}
+
+// Attempts tells when the latest acquisition with each outcome was invoked; 0 if there was none.
+type Attempts struct {
+	Granted, Refused, CutOff int64
 }
 
 // Open connects a client to the servers.
@@ -39,7 +45,7 @@ func Open(ctx context.Context, path workloads.Path, stack *env.Stack, opts Optio
 	if err != nil {
 		return nil, err
 	}
-	return &Client{Options: opts, Session: session, held: map[int64]int64{}}, nil
+	return &Client{Options: opts, Session: session, held: map[int64]int64{}, pending: map[*history.Op]bool{}}, nil
 }
 
 // Held returns the orders whose lock was granted before a time and is still
@@ -56,17 +62,46 @@ func (c *Client) Held(before int64) (orders []int64) {
 }
 
 // GrantedSince reports whether a lock that was requested after a time was granted.
-func (c *Client) GrantedSince(ns int64) bool {
+func (c *Client) GrantedSince(ns int64) bool { return c.Latest().Granted > ns }
+
+// Latest returns the latest acquisitions that have returned.
+func (c *Client) Latest() Attempts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.latest > ns
+	return c.latest
 }
 
-func (c *Client) granted(op history.Op) {
+// Acquiring reports whether an acquisition that was invoked before a time has yet to return.
+func (c *Client) Acquiring(before int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.held[op.Order] = op.Acquire.ReturnedNS
-	c.latest = max(c.latest, op.Acquire.InvokedNS)
+	for op := range c.pending {
+		if op.Acquire.InvokedNS < before {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Client) invoked(op *history.Op) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending[op] = true
+}
+
+func (c *Client) returned(op *history.Op) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.pending, op)
+	switch invoked := op.Acquire.InvokedNS; {
+	case op.Acquire.Result == history.Granted:
+		c.held[op.Order] = op.Acquire.ReturnedNS
+		c.latest.Granted = max(c.latest.Granted, invoked)
+	case op.Refused():
+		c.latest.Refused = max(c.latest.Refused, invoked)
+	case op.CutOff:
+		c.latest.CutOff = max(c.latest.CutOff, invoked)
+	}
 }
 
 func (c *Client) releasing(order int64) {

@@ -57,11 +57,14 @@ func (o *observer) run(ctx context.Context) {
 
 func (o *observer) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	c := o.client
-	invoked := c.Clock.Now()
+	o.Op.Acquire.InvokedNS = c.Clock.Now()
+	c.invoked(&o.Op)
+	defer c.returned(&o.Op)
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	lease, err := c.Locker.TryLock(ctx, key, ttl)
-	o.Op.Acquire = history.Step{InvokedNS: invoked, ReturnedNS: c.Clock.Now(), Result: acquireResult(err)}
+	o.Op.Acquire.ReturnedNS, o.Op.Acquire.Result = c.Clock.Now(), acquireResult(err)
+	o.Op.CutOff = !o.Op.Answered() && lock.Expired(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +75,6 @@ func (o *observer) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	if alive := lease.Alive(); alive != nil {
 		o.stopWatching = context.AfterFunc(alive, func() { o.notified.CompareAndSwap(0, c.Clock.Now()) })
 	}
-	c.granted(o.Op)
 	return o, nil
 }
 

@@ -3,10 +3,12 @@ package traffic
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 )
 
@@ -25,7 +27,7 @@ var ErrExhausted = errors.New("the load ended before the scenario did")
 type Schedule struct {
 	Rate   float64       // orders per second
 	Hold   time.Duration // how long the payment of the first request takes
-	Second time.Duration // from the first request to the second
+	Second time.Duration // from the first request, or its grant, to the second
 }
 
 // Orders returns how many orders the load can use.
@@ -59,22 +61,49 @@ func (s Schedule) request(slot int64) (r request, ok bool) {
 // progress, and returns how many requests could not start in time. A precise load
 // spends CPU time on starting each request punctually.
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
+	timeout := t.config.Options.Timeout
 	plan := load.Plan{
 		Rate: 2 * s.Rate, Duration: maxDuration, Workers: 8192, // two requests for each order
-		Timeout: t.config.Options.Timeout, Hold: s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
+		Timeout: timeout, Hold: timeout + s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
+	var grants sync.Map // a *grant by order, from its first request until its second
 	return start(ctx, plan, func(ctx context.Context, o *load.Op) error {
 		r, ok := s.request(o.Slot)
 		if !ok {
 			return nil
 		}
-		var latency time.Duration
-		if r.first {
-			latency = s.Hold
+		c, order := t.Clients[r.client], t.config.FirstOrder+r.order
+		if !r.first {
+			if g, ok := grants.LoadAndDelete(order); ok {
+				g.(*grant).follow(ctx)
+			}
+			t.recorder.Add(c.Do(ctx, order, 0))
+			return nil
 		}
-		t.recorder.Add(t.Clients[r.client].Do(ctx, t.config.FirstOrder+r.order, latency))
+		g := &grant{decided: make(chan struct{})}
+		grants.Store(order, g)
+		job := c.Acquire(ctx, order, s.Hold)
+		if job.Granted() {
+			g.took = time.Duration(job.Op.Acquire.ReturnedNS - job.Op.Acquire.InvokedNS)
+		}
+		close(g.decided)
+		t.recorder.Add(job.Finish())
 		return nil
 	})
+}
+
+// grant is the answer to the first request for an order.
+type grant struct {
+	decided chan struct{}
+	took    time.Duration // 0 if the lock was not granted
+}
+
+// follow delays the second request by as long as the grant took. Otherwise it would come too early
+// to expose a lock that was granted late, for example after a long wait for replicas.
+func (g *grant) follow(ctx context.Context) {
+	start := time.Now()
+	<-g.decided
+	_ = poll.Sleep(ctx, g.took-time.Since(start)) // after a cancellation the request fails
 }
 
 // start runs a load in the background until stop is called.

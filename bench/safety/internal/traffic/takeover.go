@@ -94,19 +94,6 @@ func (o *Takeover) Release(ctx context.Context) {
 	})
 }
 
-// RequestOnce makes the second client request each locked order once. It returns how many of
-// these requests the lock service answered.
-func (o *Takeover) RequestOnce(ctx context.Context) (answered int) {
-	for _, order := range o.Locked {
-		op := o.traffic.Clients[1].Do(ctx, order, 0)
-		o.traffic.recorder.Add(op)
-		if op.Answered() {
-			answered++
-		}
-	}
-	return answered
-}
-
 // acquireBackoff is the pause between the second client's attempts.
 const acquireBackoff = 100 * time.Millisecond
 
