@@ -91,7 +91,7 @@ func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 
 func TestCluster_CoversEveryFaultClass(t *testing.T) {
 	p := newPlan(t, func(p *Plan) { p.Topology, p.Replicas = env.TopologyCluster, 2 })
-	for class, c := range p.coverage(findPath(t, "setnx")) {
+	for class, c := range p.coverage(findPath(t, "watchdog")) {
 		if len(c.Scenarios) == 0 {
 			t.Errorf("no core scenario for class %s", class)
 		}

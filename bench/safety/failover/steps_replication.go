@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -36,7 +37,7 @@ const markerKey = "marker"
 // replica without the marker has no later lock either.
 func writeMarker(ctx context.Context, t *trial) error {
 	if err := t.servers.Redis(t.servers.Primary()).Set(ctx, t.prefix+markerKey, 1, 0).Err(); err != nil {
-		return fmt.Errorf("writing a marker to the primary: %w", err)
+		return cmp.Or(requireNoFailover(ctx, t), fmt.Errorf("writing a marker to the primary: %w", err))
 	}
 	return nil
 }
