@@ -299,6 +299,9 @@ func (c *cell) spec() env.Spec {
 		if n.Network || c.rtt > 0 {
 			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
+		if n.Network && c.path.Client() != nil { // it has to start, and then to decide up to twice
+			spec.FailoverTimeout += 3 * libraryTimeout
+		}
 		if c.service != nil { // its warm-up can take that long
 			spec.FailoverTimeout += proxiedFailoverTimeout + c.service.LongestHold()
 		}
