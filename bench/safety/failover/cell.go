@@ -148,7 +148,7 @@ const coldStartMargin = 2 * time.Second
 
 // libraryTimeout is the least time that a lock library gets for an acquisition. It has its own timeouts
 // and retries, and its users get the lock however late it is granted.
-const libraryTimeout = 20 * time.Second
+const libraryTimeout = 30 * time.Second
 
 // acquireTimeout is how long an acquisition may take.
 func (c *cell) acquireTimeout() time.Duration {

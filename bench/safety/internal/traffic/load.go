@@ -73,10 +73,13 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 			return nil
 		}
 		c, order := t.Clients[r.client], t.config.FirstOrder+r.order
+		if g, ok := grants.LoadAndDelete(order); ok {
+			g.(*grant).follow(ctx)
+		}
+		if t.paused.Load() {
+			return nil
+		}
 		if !r.first {
-			if g, ok := grants.LoadAndDelete(order); ok {
-				g.(*grant).follow(ctx)
-			}
 			t.recorder.Add(c.Do(ctx, order, 0))
 			return nil
 		}
@@ -90,6 +93,12 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 		t.recorder.Add(job.Finish())
 		return nil
 	})
+}
+
+// PauseLoad makes the load of StartLoad skip its requests until resume is called.
+func (t *Traffic) PauseLoad() (resume func()) {
+	t.paused.Store(true)
+	return func() { t.paused.Store(false) }
 }
 
 // grant is the answer to the first request for an order.

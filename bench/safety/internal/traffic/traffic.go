@@ -10,6 +10,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
@@ -34,6 +35,7 @@ type Traffic struct {
 	config     Config
 	recorder   history.Recorder
 	background sync.WaitGroup // jobs that may be blocked in the ledger
+	paused     atomic.Bool    // see PauseLoad
 }
 
 // Open connects both clients.
