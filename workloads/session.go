@@ -77,6 +77,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
 		session.adapter, err = p.openClient(ctx, stack, s)
+		if err == nil && s.Clients == nil {
+			warmUp(ctx, session.adapter, s.Prefix)
+		}
 		session.Locker = session.adapter
 		session.sharedAdapter = s.Clients != nil
 	} else {
@@ -144,7 +147,9 @@ func (p Path) config(r env.Redis, s Settings) redis.Config {
 	if given := p.value("pool"); given != "" {
 		size, _ = strconv.Atoi(given) // checked when the option was parsed
 	}
-	config := redis.Config{Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin}
+	config := redis.Config{
+		Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin, RTT: s.RedisRTT,
+	}
 	if r.IsCluster() {
 		config.Cluster = r.Addrs()
 	}

@@ -39,6 +39,8 @@ func (p Plan) Check() error {
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
+		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return !path.Control }),
+			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
@@ -115,7 +117,7 @@ func (p Plan) checkNetworks() error {
 		for _, rtt := range rtts {
 			if err := cmp.Or(
 				experiment.ErrorIf(rtt < 0, "--%s %v: must not be negative", hop, rtt),
-				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && hop != results.LedgerRTT,
+				experiment.ErrorIf(rtt > 0 && rtt < minProxyRTT && p.proxyRTTs(results.Network{}.WithRTT(hop, rtt)).RTT(hop) > 0,
 					"--%s %v: is below a proxy's overhead: use 0, or about 200us or more", hop, rtt),
 				experiment.ErrorIf(rtt >= p.OpTimeout, "--%s %v: must be below --op-timeout %v", hop, rtt, p.OpTimeout),
 			); err != nil {
@@ -124,12 +126,13 @@ func (p Plan) checkNetworks() error {
 		}
 	}
 	waits := slices.ContainsFunc(p.Paths, workloads.Path.Replicated)
+	mayWait := waits || slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
 			experiment.ErrorIf(slices.Contains(networks[:i], n),
 				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
-			experiment.ErrorIf(replica > 0 && ledger == 0 && !waits,
+			experiment.ErrorIf(replica > 0 && ledger == 0 && !mayWait,
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
 			experiment.ErrorIf(replica >= p.WaitTimeout && waits, "--replica-rtt %v: must be below --wait-timeout %v",
 				replica, p.WaitTimeout),
