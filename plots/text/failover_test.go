@@ -20,7 +20,7 @@ func TestSafetyCell_Text(t *testing.T) {
 		"no lock until a replica is restored": {Tested: true, NoGrants: true, NoReplica: true},
 		"no harm":                             {Tested: true},
 		"no grants":                           {Tested: true, NoGrants: true},
-		"paid, not recorded":                  {Tested: true, NoGrants: true, Harms: harms{results.PaidNotRecorded, results.Stuck}},
+		"paid, not recorded":                  {Tested: true, Harms: harms{results.PaidNotRecorded, results.Stuck}},
 		"stuck or worse":                      {Harms: harms{results.Stuck}},
 		"charged twice":                       {Harms: harms{results.ChargedTwice}},
 		"charged and recorded twice":          {Harms: harms{results.ChargedTwice, results.RecordedTwice}},
