@@ -60,14 +60,14 @@ func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
-	_, stdout, stderr := call(t, "failover", "--out", dir, "--quick", "--scenario=holder-cut-off",
+	_, stdout, stderr := call(t, "failover", "--out", dir, "--quick", "--scenario=holder-cut-off,eviction",
 		"--paths=mine", fixedTTLClient)
 	record, err := store.Failovers.Load(dir)
 	if err != nil || !strings.Contains(stdout, observedFixedTTL) {
 		t.Fatalf("got %v, want a record and %q:\n%s%s", err, observedFixedTTL, stdout, stderr)
 	}
 	for _, s := range record.Scenarios {
-		if s.Variant == "renewed" {
+		if s.Scenario == "holder-cut-off" {
 			t.Errorf("ran %s, which is for clients that renew their lease", s.Label())
 		}
 	}

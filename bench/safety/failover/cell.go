@@ -352,7 +352,7 @@ func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) strin
 	switch {
 	case service == nil && (replicated || is(results.ClassRestart, results.ClassEviction)):
 		return "there is no lock service"
-	case is(results.ClassHolderCutOff) && service != nil && !path.Renews():
+	case is(results.ClassHolderCutOff) && service != nil && !path.Unobserved() && !path.Renews():
 		return "the lease is not renewed, so the holder does not need the lock service until it has finished"
 	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
