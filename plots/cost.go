@@ -74,7 +74,8 @@ func tailParts() []chart.Part {
 // the ledger hits whichever path has its turn.
 func tailBar(p *results.Path) chart.Cell {
 	cell := bar(p, results.SpanJob, results.P99, chart.LightGray)
-	if p99 := p.Summary[results.SpanJob][results.P99]; cell.Parts != nil && 0 < p99.TypicalNS && p99.TypicalNS < p99.ValueNS {
+	p99 := p.Summary[results.SpanJob][results.P99]
+	if cell.Parts != nil && 0 < p99.TypicalNS && p99.TypicalNS < p99.ValueNS {
 		cell.Parts = tailParts()
 		cell.Parts[0].Length, cell.Parts[1].Length = float64(p99.TypicalNS), float64(p99.ValueNS-p99.TypicalNS)
 	}

@@ -39,7 +39,7 @@ func (p Plan) Check() error {
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
-		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return !path.Control }),
+		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, isSubject),
 			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
@@ -61,6 +61,8 @@ func (p Plan) Check() error {
 	return experiment.ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: no operation would be scheduled",
 		p.Rate, p.Duration)
 }
+
+func isSubject(path workloads.Path) bool { return !path.Control }
 
 func (p Plan) checkPathNeeds() error {
 	for _, path := range p.Paths {

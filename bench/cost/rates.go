@@ -22,8 +22,8 @@ const (
 	maxHalvings = 6
 )
 
-// LowRate, per second, is too little load to cause a queue on any machine that can run the servers,
-// and enough for a P99 within seconds.
+// LowRate is a number of jobs per second that is too little load to cause a queue on any machine that
+// can run the servers, and enough for a P99 within seconds.
 const LowRate = 200
 
 // MaxSyncedRate is the highest rate, per second, at which Plan.LedgerSync measures.

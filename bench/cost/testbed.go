@@ -79,7 +79,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 			return err
 		}
 	}
-	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, func(p workloads.Path) bool { return !p.Control }) {
+	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, isSubject) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
 	if t.Paths, err = workloads.Observe(ctx, t.stack, t.namespace.settings(t.plan), t.Paths); err != nil {

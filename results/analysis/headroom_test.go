@@ -54,7 +54,7 @@ func TestQueued(t *testing.T) {
 			t.Errorf("%s: the acquire has no cost", name)
 		}
 		checks := CheckSLO(r, results.SLO{Span: results.SpanJob, Percentile: results.P50, LimitNS: int64(time.Second)})
-		if unknown := slices.ContainsFunc(checks, func(c SLOCheck) bool { return c.Outcome != SLOMet }); unknown != c.withheld {
+		if slices.ContainsFunc(checks, func(c SLOCheck) bool { return c.Outcome != SLOMet }) != c.withheld {
 			t.Errorf("%s: SLO checks %v, want one that is not met = %v", name, checks, c.withheld)
 		}
 	}
