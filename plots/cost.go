@@ -32,9 +32,11 @@ func (s *runPlotter) cost() chart.Page {
 func (s *runPlotter) costPanel(t results.Table) chart.Titled {
 	body := chart.Rows{Columns: []chart.Column{{Title: "acquire P50"}, {Title: "acquire P99"}}}
 	if s.hasJob() {
-		body.Columns = append(body.Columns,
-			chart.Column{Title: "job P50", Weight: 1.7, Legend: s.stages()},
-			chart.Column{Title: "job P99", Weight: 1.5, Legend: tailParts()})
+		tail := chart.Column{Title: "job P99", Weight: 1.5}
+		if t.Job.Paths[0].Summary[results.SpanJob][results.P99].TypicalNS > 0 { // a short round has no P99
+			tail.Legend = tailParts()
+		}
+		body.Columns = append(body.Columns, chart.Column{Title: "job P50", Weight: 1.7, Legend: s.stages()}, tail)
 	}
 	if t.Synced.Paths != nil {
 		title := "job P50, synced, at " + units.Rate(t.Synced.RatePerS) + " jobs/s"

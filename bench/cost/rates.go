@@ -103,6 +103,9 @@ func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]r
 	if err != nil || jobs[0].RatePerS == c.RatePerS || c.LedgerSync || t.plan.Keys > 0 || t.plan.OneRate {
 		return jobs, err
 	}
+	if i := slices.IndexFunc(t.Paths, isSubject); i >= 0 && t.Paths[i].NeedsLedger() {
+		return jobs, nil // without the ledger there would be no baseline
+	}
 	c.Effect = results.EffectNone
 	acquires, _, err := trySolo(ctx, t, c, true)
 	for i, job := range jobs {

@@ -106,7 +106,8 @@ func outcomes(c results.Comparison) Section {
 	return Section{Title: "Outcomes", Rows: rows}
 }
 
-// work has one row for each path, from its first comparison: the network does not change the counts.
+// work has one row for each path, from its first comparison with the job: the network
+// does not change the counts.
 func work(r *results.Record) Section {
 	count := func(n *float64) string {
 		if n == nil {
@@ -116,7 +117,8 @@ func work(r *results.Record) Section {
 	}
 	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
 	for _, p := range r.Paths {
-		if p.Control || slices.ContainsFunc(rows, func(row []string) bool { return row[0] == p.Name() }) {
+		listed := slices.ContainsFunc(rows, func(row []string) bool { return row[0] == p.Name() })
+		if listed || p.Control || p.Effect != r.Plan.Effect {
 			continue
 		}
 		w := analysis.WorkOf(p)

@@ -104,7 +104,7 @@ func LowerRate(r *results.Record) string {
 	case i < 0:
 		return ""
 	case r.Paths[i].NeedsHeadroom:
-		return fmt.Sprintf("this machine has no headroom at %s jobs/s", units.Rate(r.Plan.RatePerS))
+		return fmt.Sprintf("%s jobs/s leave no headroom on this machine", units.Rate(r.Plan.RatePerS))
 	}
 	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
 }

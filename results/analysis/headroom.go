@@ -29,9 +29,9 @@ const (
 const minServiceTime = 300 * time.Microsecond
 
 // NearLimit reports whether the jobs of a path's solo run queued, so that its rate is too high to
-// measure a cost.
+// measure a cost. A run that driver stalls have spoiled shows no headroom either.
 func NearLimit(p results.Path) bool {
-	return p.Solo != nil && queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p)
+	return p.Solo != nil && (p.Solo.Verdict == results.Invalid || queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p))
 }
 
 // Saturated reports whether the path did not sustain the rate alone. An overload that
