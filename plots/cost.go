@@ -23,7 +23,10 @@ func (s *runPlotter) cost() chart.Page {
 	if s.hasJob() {
 		page.Wide = true
 		caption += " The job's P50 is divided in the proportions of its stages' medians. " +
-			"± is a difference from " + text.BaselineName(s.record) + " with its 95 % confidence interval."
+			"+ is the difference from " + text.BaselineName(s.record) + ", and ± its 95 % confidence interval."
+	}
+	if analysis.Problems(s.record.Paths) != "" {
+		caption += " The summary of the run says why some results are inconclusive."
 	}
 	page.Notes = slices.Concat([]string{caption}, page.Notes)
 	return page

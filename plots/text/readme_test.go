@@ -19,11 +19,11 @@ func TestREADME_CostTable(t *testing.T) {
 	level := func(p *results.Path, span results.SpanName, at results.Percentile) string {
 		return Latency(p.Summary[span][at])
 	}
-	jobCost := func(p *results.Path) string {
+	cost := func(p *results.Path, span results.SpanName, at results.Percentile) string {
 		if p == nil || p.Cost == nil {
 			return ""
 		}
-		return Cost(p.Cost[results.SpanJob][results.P50])
+		return Cost(p.Cost[span][at])
 	}
 	var table string
 	for _, job := range network.Job.Paths {
@@ -32,7 +32,8 @@ func TestREADME_CostTable(t *testing.T) {
 			Code(job.Name()),
 			level(acquire, results.SpanAcquire, results.P50), level(acquire, results.SpanAcquire, results.P99),
 			level(job, results.SpanJob, results.P50), level(job, results.SpanJob, results.P99),
-			jobCost(job), jobCost(network.Synced.Find(job.Name())),
+			cost(acquire, results.SpanAcquire, results.P99), cost(job, results.SpanJob, results.P50),
+			cost(network.Synced.Find(job.Name()), results.SpanJob, results.P50),
 		}
 		table += "| " + strings.Join(cells, " | ") + " |\n"
 	}

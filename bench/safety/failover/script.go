@@ -85,7 +85,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 func (t *trial) runSteps(ctx context.Context) error {
 	s := t.cell.scenario
 	begin := []step{requireProxies, requireNoFailover, beginFault}
-	steps := sequence(slices.Concat(s.Before, begin, s.Fault, []step{recordInjected}, s.After)...)
+	steps := sequence(slices.Concat([]step{requireExpiry}, s.Before, begin, s.Fault, []step{recordInjected}, s.After)...)
 	if s.Needs.NoLoad {
 		ctx, cancel := context.WithCancel(ctx)
 		defer t.traffic.Wait()

@@ -117,6 +117,15 @@ func beginFault(_ context.Context, t *trial) error {
 	return nil
 }
 
+// requireExpiry keeps a scenario that shortens the lease from giving one to a client that has none.
+// The lock of a dead holder would expire in the trial, and stay forever in production.
+func requireExpiry(_ context.Context, t *trial) error {
+	if ttl := t.cell.scenario.Needs.TTL; ttl > 0 && t.cell.path.Lease(ttl) == 0 {
+		return inconclusive("the client's locks never expire, so a dead holder blocks its order until an operator acts")
+	}
+	return nil
+}
+
 func recordInjected(_ context.Context, t *trial) error {
 	t.injectedNS = t.clock.Now()
 	return nil

@@ -146,6 +146,12 @@ func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []v
 		}
 		area.Max.X = min(area.Max.X, right-style.Width(cells[i].Text))
 	}
+	if !slices.ContainsFunc(totals, func(total float64) bool { return total > 0 }) { // an axis would have no scale
+		for i, cell := range cells {
+			drawTextCentered(c, style, area.Min.X+4, centers[i], cell.Text)
+		}
+		return
+	}
 	p := newPlot(&plotter.Grid{Vertical: gridLine})
 	p.HideY()
 	p.Y.Min, p.Y.Max = 0, 1
