@@ -72,7 +72,7 @@ func TestPath_Needs(t *testing.T) {
 		"etcd:guard=token":         {NoRedis: true, Services: env.Services{etcd.Servers: 3}},
 		"zookeeper":                {NoRedis: true, Services: env.Services{zookeeper.Servers: 3}},
 		"fencing":                  {},
-		"redisson":                 {Replicas: 2},
+		"redisson":                 {},
 		"curator":                  {NoRedis: true, Services: env.Services{zookeeper.Servers: 3}},
 		"redis-py":                 {},
 		"node-redlock":             {},
