@@ -106,8 +106,8 @@ func outcomes(c results.Comparison) Section {
 	return Section{Title: "Outcomes", Rows: rows}
 }
 
-// work has one row for each path, from its first comparison with the job: the network
-// does not change the counts.
+// work lists the round trips and commits of each path's job. The network does not change them, so
+// each path has one row.
 func work(r *results.Record) Section {
 	count := func(n *float64) string {
 		if n == nil {
