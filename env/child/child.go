@@ -19,7 +19,9 @@ type Options struct {
 	CPUs   []int // CPU affinity; empty means this process's original affinity
 	Policy placement.Policy
 	// NewGroup gives the child its own process group, so that Ctrl-C does not reach it.
-	NewGroup   bool
+	NewGroup bool
+	// KillGroup kills that whole group if this process dies, as the children of a wrapper need.
+	KillGroup  bool
 	Credential *syscall.Credential // nil means the current user
 }
 
@@ -77,7 +79,7 @@ func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struc
 		started <- err
 		return
 	}
-	if !diesWithParent {
+	if !diesWithParent || o.KillGroup {
 		r, err := startReaper(cmd.Process.Pid, o.NewGroup)
 		if err != nil {
 			_ = cmd.Process.Kill()

@@ -39,6 +39,8 @@ type Connector interface {
 	// Open returns a pool without connecting. Parameters are interpolated by the client,
 	// so each statement takes exactly one round trip.
 	Open(Options) (*sql.DB, error)
+	// Credentials returns the user and the password.
+	Credentials() (user, password string)
 	// WithAddr returns a DSN that reaches the database through the proxy at host:port.
 	WithAddr(proxy string) string
 	// WithCA returns a DSN that verifies the server against the CAs in a PEM file. It may

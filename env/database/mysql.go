@@ -91,6 +91,8 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
+func (m mysqlConnector) Credentials() (user, password string) { return m.config.User, m.config.Passwd }
+
 func (m mysqlConnector) WithAddr(proxy string) string {
 	c := m.config.Clone()
 	c.Net = "tcp"

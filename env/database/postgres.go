@@ -54,6 +54,10 @@ func (p postgresConnector) Open(o Options) (*sql.DB, error) {
 	return stdlib.OpenDB(*c, stdlib.OptionShouldPing(isReadable)), nil
 }
 
+func (p postgresConnector) Credentials() (user, password string) {
+	return p.config.User, p.config.Password
+}
+
 func (p postgresConnector) WithAddr(proxy string) string {
 	u := p.url
 	u.Host = proxy

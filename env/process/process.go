@@ -63,6 +63,10 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return stack, nil
 }
 
+// FreeAddr returns a loopback address for a server of the caller's. No outgoing connection takes its
+// port, and no stack of this process.
+func FreeAddr() (string, error) { return assembly.FreeAddr() }
+
 // diskTempDir returns the system's temporary directory. If that is in memory, where a
 // durable commit costs nothing, and the user has not chosen it, it returns /var/tmp.
 func diskTempDir() string {

@@ -104,3 +104,17 @@ func PlusMinus(ns, margin int64) string {
 		}
 	}
 }
+
+// Lease formats a duration that somebody has configured, and that is therefore round: 10 ms, 2.5 s, 10 min, 24 h.
+func Lease(ns int64) string {
+	value, unit := float64(ns)/1e6, "ms"
+	switch seconds := float64(ns) / 1e9; {
+	case seconds >= 2*3600:
+		value, unit = seconds/3600, "h"
+	case seconds > 2*60:
+		value, unit = seconds/60, "min"
+	case seconds >= 1:
+		value, unit = seconds, "s"
+	}
+	return humanize.FtoaWithDigits(value, 1) + " " + unit
+}

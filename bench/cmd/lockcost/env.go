@@ -150,26 +150,8 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 // variables returns the LOCKCOST_* variables that describe the stack. A variable is empty
 // if the stack has no such server.
 func variables(s *env.Stack) map[string]string {
-	var natMap []string
-	for announced, dial := range s.Redis.NATMap {
-		natMap = append(natMap, announced+"="+dial)
-	}
-	slices.Sort(natMap)
-	set := map[string]string{
-		"LOCKCOST_REDIS":       s.Redis.Primary,
-		"LOCKCOST_REPLICAS":    strings.Join(s.Redis.Replicas, ","),
-		"LOCKCOST_SENTINEL":    strings.Join(s.Redis.Sentinels, ","),
-		"LOCKCOST_MASTER_NAME": s.Redis.MasterName,
-		"LOCKCOST_CLUSTER":     "",
-		"LOCKCOST_VIA":         strings.Join(natMap, ","),
-		"LOCKCOST_LEDGER":      s.Ledger,
-		"LOCKCOST_REDLOCK":     strings.Join(s.RedlockNodes, ","),
-		"LOCKCOST_SERVER_CPUS": placement.Format(s.Pinned),
-	}
-	if s.Redis.IsCluster() {
-		set["LOCKCOST_CLUSTER"] = strings.Join(s.Redis.Addrs(), ",")
-		set["LOCKCOST_REPLICAS"] = "" // discovered with CLUSTER SLOTS
-	}
+	set := s.Variables()
+	set["LOCKCOST_SERVER_CPUS"] = placement.Format(s.Pinned)
 	for _, service := range workloads.Services() {
 		set[service.Variable("")] = strings.Join(service.Addresses(s.Services[service.Name]), ",")
 	}
@@ -220,7 +202,7 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 
 	c := exec.Command(command[0], command[1:]...)
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, stdout, stderr
-	c.Env = environment(stack)
+	c.Env = env.WithVariables(placement.Environ(), variables(stack))
 	ended, err := child.Start(c, child.Options{})
 	if err != nil {
 		return exitFailed, err
@@ -239,23 +221,6 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 			return wait.ExitStatus(), nil
 		}
 	}
-}
-
-// environment returns this process's environment with the servers' addresses.
-// They replace any earlier ones.
-func environment(stack *env.Stack) []string {
-	set := variables(stack)
-	all := slices.DeleteFunc(placement.Environ(), func(v string) bool {
-		name, _, _ := strings.Cut(v, "=")
-		_, owned := set[name]
-		return owned
-	})
-	for name, value := range set {
-		if value != "" {
-			all = append(all, name+"="+value)
-		}
-	}
-	return all
 }
 
 // inForeground reports whether this process is in the terminal's foreground process group.

@@ -36,6 +36,7 @@ var briefFlags = map[string][]string{
 		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "duplicates", "duplicate-gap",
 		"retries", "retry-delay", "replicas", "replica-rtt", "ledger-rtt", "crashes-per-year", "planned-failovers-per-year",
 	},
+	"check":    {"config", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "accept", "junit"},
 	"run":      {"paths", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out"},
 	"sweep":    {"paths", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
 	"failover": {"paths", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},

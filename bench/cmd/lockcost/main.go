@@ -115,6 +115,7 @@ servers. A path is a lock together with its check in the ledger, the SQL databas
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
 system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
 		Example: `  lockcost review --lock redisson       # what should our service change, and what will it cost?
+  lockcost check --config lockcost.yaml # can our own code charge twice?
   lockcost run                          # what does each remedy cost?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
   lockcost failover --quick             # what goes wrong when the primary dies?
@@ -150,6 +151,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
 		newReview(),
+		newCheck(),
 		newRun(),
 		newFailover(),
 		newDrill(),

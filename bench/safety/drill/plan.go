@@ -9,6 +9,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
+	"lockcost/bench/safety/internal/shell"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -72,7 +73,7 @@ func (p Plan) Validate() error {
 		experiment.CheckWait(p.Paths, p.LockSettings, "--attempt-timeout"),
 		experiment.ErrorIf(p.TTL < minTTL, "--ttl %v: must be at least %v, and should outlast the failover", p.TTL, minTTL),
 		p.checkOpenFiles(),
-		checkTrigger(p.Trigger),
+		shell.CheckSyntax("--trigger", p.Trigger),
 	)
 }
 

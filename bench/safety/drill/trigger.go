@@ -6,11 +6,10 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"strings"
-	"sync"
 	"syscall"
 	"time"
 
+	"lockcost/bench/safety/internal/shell"
 	"lockcost/env/child"
 )
 
@@ -24,21 +23,10 @@ type trigger struct {
 	done   chan struct{} // closed when the shell has exited
 	gone   chan struct{} // closed when its children have exited too
 	err    error         // of the shell; valid once done is closed
-	output tail
+	output shell.Tail
 
 	stopped bool // it was still running when the drill ended
 	killed  bool // and also after the grace period
-}
-
-// checkTrigger checks the syntax of a command without running it.
-func checkTrigger(command string) error {
-	if command == "" {
-		return nil
-	}
-	if out, err := exec.Command("sh", "-n", "-c", command).CombinedOutput(); err != nil {
-		return fmt.Errorf("--trigger: %s (%w)", strings.TrimSpace(string(out)), err)
-	}
-	return nil
 }
 
 // exitOnTerm precedes the command, because dash runs no EXIT trap when a signal kills it.
@@ -61,6 +49,7 @@ func startTrigger(command string) (*trigger, error) {
 		return nil, errors.Join(err, output.Close())
 	}
 	t := &trigger{group: cmd.Process.Pid, done: make(chan struct{}), gone: make(chan struct{})}
+	t.output.Size = 400
 	go func() {
 		defer close(t.gone)
 		defer output.Close()
@@ -122,25 +111,4 @@ func (t *trigger) String() string {
 		return fmt.Sprintf("%s, last output %q", t.status(), output)
 	}
 	return t.status() + ", no output"
-}
-
-// tail is a writer that keeps the last bytes.
-type tail struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-func (t *tail) Write(p []byte) (int, error) {
-	const size = 400
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.text = append(t.text, p...)
-	t.text = t.text[max(0, len(t.text)-size):]
-	return len(p), nil
-}
-
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return strings.TrimSpace(strings.ToValidUTF8(string(t.text), ""))
 }

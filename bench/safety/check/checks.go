@@ -1,0 +1,351 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/workloads/provider"
+)
+
+// check is a fault, and the requests around it. What follows its steps is the same for all: see conclude.
+type check struct {
+	name, summary string
+	steps         []step
+}
+
+// step does something to a trial. An inconclusiveError or a notTestedError skips the remaining steps,
+// and any other error ends the run.
+type step func(context.Context, *trial) error
+
+// catalog returns the checks in the order in which they run. The holder is killed last, which saves a restart.
+func catalog() []check {
+	return []check{
+		{"repeat", "a second request, during and after the payment", []step{holdPayment, contend, askHolder, stallRead}},
+		{"simultaneous", "two requests at the same time", []step{askBoth}},
+		{"slow-payment", "the payment is slow", []step{holdPayment, prolongPayment}},
+		{"paused-holder", "the holder is paused past its lease, and then resumes",
+			[]step{requireLease, holdPayment, pauseHolder, endLeases, contend, resumeHolder}},
+		{"slow-commit", "the commit is slow", []step{holdPayment, stepQueries}},
+		{"lost-reply", "the provider's reply is lost", []step{dropReplies}},
+		{"decline", "a card is declined, and the customer tries another", []step{declineCard}},
+		{"redis-down", "Redis is down", []step{killRedis, askEach}},
+		{"planned-failover", "Redis fails over on request", []step{failOverAsPlanned, contendAfterFailover}},
+		{"crash-unreplicated", "the Redis primary crashes before it has replicated the lock",
+			[]step{crashPrimary, contendAfterFailover}},
+		{"holder-killed", "the holder is killed during the payment", []step{holdPayment, killHolder, endLeases, contend}},
+	}
+}
+
+// Names returns the names of all checks.
+func Names() (names []string) {
+	for _, c := range catalog() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// holdPayment asks for the payment, and leaves the holder waiting for the provider.
+func holdPayment(ctx context.Context, t *trial) error {
+	t.replies.shut()
+	t.ask(t.instances[0])
+	return t.awaitHolder(ctx)
+}
+
+func (t *trial) awaitHolder(ctx context.Context) error {
+	return t.await(ctx, "the service did not call the provider", t.findHolder)
+}
+
+// findHolder reports whether an instance has called the provider, and makes it the holder.
+func (t *trial) findHolder(l events) bool {
+	calls := l.of(called)
+	if !calls.any() {
+		return false
+	}
+	t.holder, t.other = t.instances[0], t.instances[1]
+	if calls[0].instance != t.holder.name {
+		t.holder, t.other = t.other, t.holder
+	}
+	return true
+}
+
+// contend asks the other instance to pay, and verifies that it was not turned away at the door, for
+// example by a rate limit.
+func contend(ctx context.Context, t *trial) error {
+	request := t.ask(t.other)
+	if err := t.awaitDecision(ctx, request); err != nil {
+		return err
+	}
+	l := t.events()
+	// Once the holder has moved on, the state of the order may be reason enough to refuse.
+	movedOn := l.of(delayed).any() || l.of(abandoned).any() && !l.of(killed).any()
+	if t.calls(l, request).any() || t.attempts(l, request).any() ||
+		(!t.contends || movedOn) && l.after(request).of(queried).any() {
+		return nil
+	}
+	return inconclusive("%s answered the second request before it got to the lock or the order%s",
+		request.instance, quoteAnswer(l.ending(request).last().answer))
+}
+
+func quoteAnswer(a answer) string {
+	switch {
+	case a.output != "":
+		return fmt.Sprintf(": %.100q", a.output)
+	case a.err != nil:
+		return ": " + a.err.Error()
+	}
+	return ""
+}
+
+// askHolder sends a second request to the holder too, since a reentrant lock might admit it. A server
+// with one thread does not even read it, so it need not decide.
+func askHolder(ctx context.Context, t *trial) error {
+	t.wait(ctx, max(2*patience, t.settle()), t.decided(t.ask(t.holder)))
+	return nil
+}
+
+// stallRead has the other instance read the unpaid order, and then stalls it just before it would try the
+// lock, until the holder is done. A request that waits for the lock is in that position by itself.
+func stallRead(ctx context.Context, t *trial) error {
+	if l := t.events(); !t.contends || len(l.of(called)) > 1 || l.unanswered().by(t.other.name).any() {
+		return nil
+	}
+	// Count on a request that, unlike the first, has no connection to open and no statement to prepare.
+	request := t.ask(t.other)
+	if err := t.awaitDecision(ctx, request); err != nil {
+		return err
+	}
+	l := t.events()
+	attempts := t.attempts(l, request)
+	if !attempts.any() {
+		return nil
+	}
+	reads := len(l.after(request).before(attempts[0]).of(queried).by(t.other.name))
+	if reads == 0 {
+		return nil
+	}
+	t.untilStall.Store(int64(reads))
+	t.slow.Store(t.other)
+	request = t.ask(t.other)
+	err := t.await(ctx, request.instance+" did not answer", func(l events) bool {
+		return l.of(stalled).any() || t.decided(request)(l)
+	})
+	if err != nil {
+		return err
+	}
+	t.replies.open()
+	return t.awaitHolderDone(ctx, t.mark())
+}
+
+// awaitHolderDone waits until the holder, which could go on since an event, has finished or is blocked.
+func (t *trial) awaitHolderDone(ctx context.Context, since event) error {
+	return t.await(ctx, t.holder.name+" did not finish the first request", func(l events) bool {
+		answer := l.ending(l.of(asked)[0])
+		return t.holder.ledger.blocked(since.at, patience) ||
+			answer.any() && min(time.Since(answer.last().at), time.Since(since.at)) >= t.settle()
+	})
+}
+
+// askBoth keeps two requests abreast, so that both have read before either writes, in Redis and in the ledger.
+func askBoth(ctx context.Context, t *trial) error {
+	const rtt, quiet = 50 * time.Millisecond, 300 * time.Millisecond
+	primary := t.redis.primary
+	if err := primary.Do(ctx, "client", "pause", serverTimeout.Milliseconds(), "write").Err(); err != nil {
+		return notTestedError{fmt.Errorf("it needs Redis 6.2 or later (%w)", err)}
+	}
+	t.replies.shut()
+	t.rtt.Store(int64(rtt))
+	t.ask(t.instances[0])
+	t.ask(t.instances[1])
+	t.wait(ctx, 2*patience, func(l events) bool { return time.Since(l.of(asked, queried).last().at) >= quiet+t.latency })
+	if err := primary.ClientUnpause(ctx).Err(); err != nil {
+		return err
+	}
+	if err := t.awaitHolder(ctx); err != nil {
+		return err
+	}
+	t.wait(ctx, max(patience, t.settle()), func(l events) bool {
+		return len(l.of(called)) > 1 || !t.asynchronous && l.of(answered).any()
+	})
+	return nil
+}
+
+// slowPayment returns how long the slow payment takes: a little longer than the lease.
+func (s *service) slowPayment() time.Duration {
+	switch {
+	case s.plan.SlowPayment > 0:
+		return s.plan.SlowPayment
+	case s.lock == nil || s.lock.lease == 0:
+		return 5 * time.Second
+	}
+	return min(s.lock.lease+time.Second, longestWait).Round(time.Second)
+}
+
+// prolongPayment lets real time pass, in which the holder may renew its lease or give up on the provider,
+// and a second request may give up on the lock.
+func prolongPayment(ctx context.Context, t *trial) error {
+	end := t.events().of(called)[0].at.Add(t.slowPayment())
+	t.summary = fmt.Sprintf("the payment takes %v", t.slowPayment())
+	if err := contend(ctx, t); err != nil {
+		return err
+	}
+	request := t.events().of(asked).last()
+	t.wait(ctx, time.Until(end), func(l events) bool {
+		return len(l.payments()) > 1 || l.of(abandoned).any() && t.idle(l)
+	})
+	// A request that waits for the lock may still pay without it.
+	t.wait(ctx, time.Until(request.at.Add(t.plan.Timeout)), func(l events) bool {
+		return l.ending(request).any() || t.calls(l, request).any()
+	})
+	if l := t.events(); len(l.payments()) > 1 || !l.ending(request).any() {
+		return nil
+	}
+	return contend(ctx, t)
+}
+
+func requireLease(_ context.Context, t *trial) error {
+	if t.lock != nil && t.lock.lease == 0 {
+		return notTestedError{errors.New("the lock has no lease")}
+	}
+	return nil
+}
+
+// pauseHolder stops the holder, and lets its payment finish. The reply waits in its socket.
+func pauseHolder(ctx context.Context, t *trial) error {
+	t.pause(t.holder)
+	if err := poll.Sleep(ctx, sameCommand); err != nil { // for what it had already sent
+		return err
+	}
+	t.note(paused, t.holder.name+" is paused")
+	t.replies.admit()
+	return poll.Sleep(ctx, retryInterval) // a process that has escaped the signal shows itself now
+}
+
+// resumeHolder lets the holder finish while the provider holds back the other instance, whose lock is
+// then at its mercy.
+func resumeHolder(ctx context.Context, t *trial) error {
+	l := t.events()
+	if l.after(l.of(paused).last()).by(t.holder.name).of(queried, answered).any() {
+		return inconclusive("SIGSTOP did not stop the process that pays; is it a child of --start?")
+	}
+	resumed := t.note(noted, t.holder.name+" resumes")
+	t.resume()
+	return t.awaitHolderDone(ctx, resumed)
+}
+
+func killHolder(ctx context.Context, t *trial) error {
+	t.record(event{kind: killed, instance: t.holder.name, text: t.holder.name + " is killed"})
+	t.holder.process.kill()
+	if !t.wait(ctx, probeWait, func(l events) bool { return l.of(abandoned).any() }) {
+		return inconclusive("SIGKILL did not end the process that pays; is it a child of --start?")
+	}
+	t.replies.open()
+	return nil
+}
+
+// endLeases skips the wait for the lock to expire. The holder must be stopped or dead, because a
+// running one might have renewed it.
+func endLeases(ctx context.Context, t *trial) error {
+	for _, k := range t.expiring(t.events()) {
+		if err := t.redis.expire(ctx, k); err != nil {
+			return err
+		}
+	}
+	t.redis.sync()
+	return nil
+}
+
+// expiring returns the keys that exist, and that would have expired after a wait for the lock. A marker
+// that lasts for a day would not.
+func (t *trial) expiring(l events) (keys []key) {
+	longest := longestWait
+	if t.lock != nil {
+		longest = max(longest, t.lock.lease)
+	}
+	for _, k := range t.lock.exclusive(l) {
+		if lease := l.use(k).lease; l.exists(k) && lease > 0 && (lease <= longest || t.lock.matches(k)) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// stepQueries lets the holder's queries after the payment pass one at a time. Whenever one is waiting and
+// the lock is free, the other instance is asked.
+func stepQueries(ctx context.Context, t *trial) error {
+	const (
+		delay = 100 * time.Millisecond
+		// A service that polls its ledger never runs out of queries.
+		maxRequestsAfterAnswer = 8
+	)
+	t.slow.Store(t.holder)
+	t.queries.shut()
+	passed := t.mark()
+	t.replies.open()
+	for deadline := time.Now().Add(t.plan.Timeout); time.Now().Before(deadline); {
+		pending := func(l events) bool { return l.after(passed).of(delayed).any() }
+		err := t.await(ctx, t.holder.name+" did not finish the first request", func(l events) bool {
+			return pending(l) || t.idle(l)
+		})
+		switch l := t.events(); {
+		case err != nil:
+			return err
+		case !l.of(delayed).any():
+			return notTestedError{errors.New("the service sends nothing to the ledger after the payment")}
+		case !pending(l):
+			return nil
+		}
+		if err := poll.Sleep(ctx, delay); err != nil {
+			return err
+		}
+		t.redis.sync()
+		if l := t.events(); !t.lock.held(l) && !l.unanswered().by(t.other.name).any() {
+			if err := contend(ctx, t); err != nil {
+				return err
+			}
+		}
+		l := t.events()
+		answer := l.ending(l.of(asked)[0])
+		if len(l.of(called)) > 1 || answer.any() && len(l.after(answer[0]).of(asked)) >= maxRequestsAfterAnswer {
+			return nil
+		}
+		passed = t.mark()
+		t.queries.admit()
+	}
+	return inconclusive("%s was still sending queries after %v (--timeout)", t.holder.name, t.plan.Timeout)
+}
+
+// dropReplies loses replies until the service gives up, since Stripe's libraries retry by themselves.
+func dropReplies(ctx context.Context, t *trial) error {
+	const most = 5 // some services never give up
+	t.drops.Store(most)
+	t.ask(t.instances[0])
+	return t.awaitAttempt(ctx)
+}
+
+// awaitAttempt waits until the service has called the provider, and is done with the request.
+func (t *trial) awaitAttempt(ctx context.Context) error {
+	if err := t.awaitHolder(ctx); err != nil {
+		return err
+	}
+	return t.awaitIdle(ctx)
+}
+
+func declineCard(ctx context.Context, t *trial) error {
+	if t.plan.PayOtherCard == "" {
+		return notTestedError{errors.New("it needs --pay-other-card")}
+	}
+	t.declines.Store(true)
+	t.ask(t.instances[0])
+	if err := t.awaitAttempt(ctx); err != nil {
+		return err
+	}
+	if outcome := t.events().of(called)[0].call.Outcome; outcome != provider.Declined {
+		return inconclusive("the first call to the provider was not declined, but %s", outcome)
+	}
+	t.card = t.plan.PayOtherCard
+	t.note(noted, "The customer changes the card")
+	return nil
+}

@@ -1,0 +1,114 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"lockcost/bench/internal/poll"
+)
+
+// killRedis kills the primary. Its data, such as a queue or a session, will be there after the restart.
+func killRedis(ctx context.Context, t *trial) error {
+	t.disturbed = true
+	if err := t.redis.primary.Save(ctx).Err(); err != nil {
+		return err
+	}
+	err := t.redis.kill()
+	t.note(redisDown, "Redis goes down")
+	return err
+}
+
+// askEach asks one instance after the other. A payment of the first lasts until the second has decided.
+func askEach(ctx context.Context, t *trial) error {
+	t.replies.shut()
+	for _, in := range t.instances {
+		if err := t.awaitDecision(ctx, t.ask(in)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// failOverAsPlanned sends the first request in the moment when the replica is already promoted, but clients
+// still use the old primary. That moment lasts about a second with Sentinel.
+func failOverAsPlanned(ctx context.Context, t *trial) error {
+	t.disturbed = true
+	if err := t.redis.promote(ctx); err != nil {
+		return err
+	}
+	t.note(noted, "The replica is promoted, but clients still use the old primary")
+	t.replies.shut()
+	request := t.ask(t.instances[0])
+	// Sentinel must take over soon, or it demotes the replica again.
+	t.wait(ctx, 5*time.Second, func(l events) bool { return t.lock.events(l).any() || t.decided(request)(l) })
+	if err := t.redis.announce(ctx); err != nil {
+		return err
+	}
+	undecided := t.awaitDecision(ctx, request)
+	if err := t.completeFailover(ctx); err != nil {
+		return err
+	}
+	return undecided
+}
+
+// crashPrimary has the lock taken while the replica is disconnected, and then kills the primary. A
+// client that waits only for the replicas that are connected, as Redisson does, is not protected from this.
+func crashPrimary(ctx context.Context, t *trial) error {
+	t.disturbed = true
+	if err := t.redis.disconnect(ctx); err != nil {
+		return err
+	}
+	t.note(noted, "The replica is disconnected")
+	t.replies.shut()
+	if err := t.awaitDecision(ctx, t.ask(t.instances[0])); err != nil {
+		return err
+	}
+	if err := t.redis.kill(); err != nil {
+		return err
+	}
+	t.note(noted, "The primary crashes")
+	if err := t.redis.announce(ctx); err != nil {
+		return err
+	}
+	return t.completeFailover(ctx)
+}
+
+// completeFailover moves the clients to the new primary, and logs the keys that it lacks.
+func (t *trial) completeFailover(ctx context.Context) error {
+	if err := t.redis.completeFailover(ctx); err != nil {
+		return err
+	}
+	t.note(noted, "Clients are sent to the new primary")
+	l := t.events()
+	for _, k := range l.createdKeys() {
+		exists, err := t.redis.exists(ctx, k)
+		if err != nil {
+			return err
+		}
+		if !exists && l.exists(k) {
+			t.record(event{kind: lost, key: k})
+		}
+	}
+	return nil
+}
+
+// contendAfterFailover asks the other instance until it has reached the new primary. A refusal because
+// it has not reconnected yet proves nothing.
+func contendAfterFailover(ctx context.Context, t *trial) error {
+	if !t.findHolder(t.events()) {
+		return nil // it has refused to pay with a lock that no replica has
+	}
+	for deadline := time.Now().Add(t.plan.Timeout); ; {
+		err := contend(ctx, t)
+		if !errors.As(err, new(inconclusiveError)) {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return inconclusive("%s did not reach the new primary within %v (--timeout)", t.other.name, t.plan.Timeout)
+		}
+		if err := poll.Sleep(ctx, retryInterval); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,7 @@
+# lockcost check --config lockcost.yaml           finds the bugs
+# FIXED=1 lockcost check --config lockcost.yaml   passes
+start: go run .
+create: curl -sSf -X POST localhost:$PORT/orders
+pay: curl -sS localhost:$PORT/orders/$ORDER/pay -d card=tok_visa
+pay-other-card: curl -sS localhost:$PORT/orders/$ORDER/pay -d card=tok_mastercard
+charges: curl -sSf localhost:$PORT/orders/$ORDER/charges

@@ -1,0 +1,253 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/workloads/provider"
+)
+
+// evidence is all that is known about a finished trial.
+type evidence struct {
+	profile
+	log      events
+	recorded *int // nil if the charges were not counted
+}
+
+// judge returns the verdict with its causes. doubt says why the fault may not have taken effect, and
+// unfinished why the retries were cut short. Either may be nil.
+func (e evidence) judge(doubt, unfinished error) results.Check {
+	c := results.Check{Payments: len(e.log.payments()), Recorded: e.recorded, Reason: e.duplicate()}
+	if c.Reason == "" && unfinished == nil {
+		c.Reason = e.shortfall()
+	}
+	c.Causes = e.causes()
+	if c.Reason == "" { // what no lock can prevent is no news if a key has covered it
+		c.Causes = slices.DeleteFunc(c.Causes, func(c results.Cause) bool { return c.Kind != results.CauseBug })
+	}
+	switch doubt = cmp.Or(doubt, unfinished); {
+	case c.Reason != "":
+		c.Verdict = results.CheckFailed
+	case doubt != nil:
+		c.Verdict, c.Reason = results.CheckInconclusive, doubt.Error()
+	case len(c.Causes) > 0:
+		c.Verdict = results.CheckWarning
+	default:
+		c.Verdict = results.CheckOK
+	}
+	c.Timeline = e.timeline()
+	return c
+}
+
+// duplicate returns the harm of a second payment or record, or "".
+func (e evidence) duplicate() string {
+	charged, recorded := len(e.log.payments()) > 1, e.recorded != nil && *e.recorded > 1
+	switch {
+	case charged && recorded:
+		return "charged and recorded twice"
+	case charged:
+		return "charged twice"
+	case recorded:
+		return "recorded twice"
+	}
+	return ""
+}
+
+// shortfall returns the harm of a missing payment or record, or "".
+func (e evidence) shortfall() string {
+	paid := e.log.payments().any()
+	switch {
+	case !paid && e.recorded != nil && *e.recorded > 0:
+		return "recorded, but never paid"
+	case !paid:
+		return "never paid"
+	case e.recorded != nil && *e.recorded == 0:
+		return "paid, but not recorded"
+	}
+	return ""
+}
+
+// causes returns the causes for which there is evidence: those in the lock first, then those in the guards.
+func (e evidence) causes() (all []results.Cause) {
+	for _, c := range []results.Cause{
+		e.secondCall(), e.shortLease(), e.foreignRelease(), e.paidWithoutRedis(), e.stuckLock(), e.key(), e.record(),
+	} {
+		if c.Name != "" && !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// secondCall explains how a second call got to the provider after a payment.
+func (e evidence) secondCall() (none results.Cause) {
+	payments := e.log.payments()
+	if !payments.any() || !e.log.after(payments[0]).of(called).any() {
+		return none
+	}
+	first, second := payments[0], e.log.after(payments[0]).of(called)[0]
+	l := e.log.before(second)
+	switch end := l.ending(first); {
+	case l.of(killed).any():
+		return holderKilled
+	case end.of(dropped).any():
+		return replyLost
+	case end.of(abandoned).any():
+		return gaveUp(end[0].at.Sub(first.at))
+	case e.lock != nil:
+		return e.lockFailure(l, first, second)
+	case !end.any() || l.of(delayed, paused).any():
+		return noExclusion
+	case e.paysAgain:
+		return noPaidCheck
+	}
+	return none
+}
+
+// lockFailure explains why the lock did not keep the second call out. l ends before that call.
+func (e evidence) lockFailure(l events, first, second event) (none results.Cause) {
+	locks := e.lock.events(l)
+	if l.of(redisDown).any() && !l.of(redisUp).any() {
+		return none // see paidWithoutRedis
+	}
+	if !locks.of(created).before(first).any() {
+		return ignoredLock
+	}
+	taken := locks.of(created).before(first).last()
+	ends := locks.on(taken.key).after(taken).of(deleted, expired, lost)
+	if !ends.any() {
+		switch {
+		case len(locks.createdKeys()) > 1:
+			return lockKeysDiffer(locks.createdKeys())
+		case !l.use(taken.key).conditional:
+			return lockNotAtomic
+		}
+		return ignoredLock
+	}
+	end := ends[0]
+	switch {
+	case !locks.after(end).of(created).any() && !l.ending(first).any():
+		return ignoredLock
+	case end.kind == lost:
+		return lostInFailover
+	case end.kind == expired && l.before(end).of(paused).any():
+		return holderPaused
+	case end.kind == expired && !l.before(end).of(leftOver).any():
+		if e.lock.lease < minLease {
+			return leaseTooShort(e.lock.lease)
+		}
+		return leaseEnded(e.lock.lease)
+	case end.kind == deleted && !l.before(end).ending(first).any():
+		if e.foreignRelease().Name != "" {
+			return none
+		}
+		return releasedEarly
+	}
+	return e.afterRelease(first, end, second)
+}
+
+// afterRelease explains a second call that came after the holder had its reply and had let go of the lock.
+func (e evidence) afterRelease(first, release, second event) (none results.Cause) {
+	holder := e.log.by(first.instance)
+	late := holder.after(release).before(holder.after(release).of(asked).firstOr(e.log.last())).of(queried)
+	switch {
+	case e.paysAgain:
+		return noPaidCheck
+	case holder.before(second).of(delayed).any(),
+		first.instance != second.instance && late.where(func(q event) bool { return q.commit }).any():
+		return releasedBeforeCommit
+	case e.log.before(release).unanswered().after(first).by(second.instance).any() && !late.any(),
+		e.log.before(release).of(stalled).any():
+		return staleRead
+	}
+	return none
+}
+
+// minLease is shorter than a payment can be expected to take.
+const minLease = time.Second
+
+// shortLease finds a lease that cannot be meant.
+func (e evidence) shortLease() (none results.Cause) {
+	if renewed := e.lock.renewed(e.log); renewed != nil && !*renewed && e.lock.lease < minLease {
+		return leaseTooShort(e.lock.lease)
+	}
+	return none
+}
+
+// foreignRelease finds a lock that was deleted while its owner was waiting for the provider, and another
+// request was running.
+func (e evidence) foreignRelease() (none results.Cause) {
+	locks := e.lock.events(e.log)
+	for _, release := range locks.of(deleted) {
+		l := e.log.before(release)
+		taken := locks.on(release.key).of(created).before(release).last()
+		calls := l.after(taken).of(called)
+		if !calls.any() {
+			continue
+		}
+		// A caller that gives up releases its lock at about the same time as it closes its connection.
+		end := e.log.ending(calls[0])
+		if end.before(release).any() || end.of(abandoned).any() && end[0].at.Sub(release.at) < retryInterval {
+			continue
+		}
+		// The former holder may release the lock, or a request that did not get it.
+		if l.before(taken).of(called).any() || len(l.unanswered()) > 1 || e.asynchronous && len(l.of(asked)) > 1 {
+			return releaseWithoutOwner
+		}
+	}
+	return none
+}
+
+// paidWithoutRedis finds a call to the provider while Redis was down.
+func (e evidence) paidWithoutRedis() (none results.Cause) {
+	down := e.log.of(redisDown)
+	if e.lock != nil && down.any() && e.log.after(down[0]).before(e.log.of(redisUp).last()).of(called).any() {
+		return ignoredRedisError
+	}
+	return none
+}
+
+// maxLease is longer than an order should stay locked after a crash.
+const maxLease = time.Hour
+
+// stuckLock finds a lock that keeps an order from being paid.
+func (e evidence) stuckLock() (none results.Cause) {
+	calls := e.log.of(called)
+	switch {
+	case e.lock == nil:
+	case e.log.of(killed).any() && e.lock.lease == 0 && e.lock.held(e.log):
+		return lockNeverExpires
+	case e.log.of(killed).any() && e.lock.lease >= maxLease:
+		return leaseTooLong(e.lock.lease)
+	case calls.any() && calls[0].call.Outcome == provider.Declined &&
+		e.log.before(e.log.payments().firstOr(e.log.last())).of(leftOver).any():
+		return lockNotReleased
+	}
+	return none
+}
+
+// key finds what is wrong with the idempotency keys.
+func (e evidence) key() (none results.Cause) {
+	payments := e.log.payments()
+	switch last := e.log.of(called).last().call.Outcome; {
+	case len(payments) > 1 && (payments[0].call.Key == "" || payments[1].call.Key == ""):
+		return noKey
+	case len(payments) > 1:
+		return keysDiffer
+	case !payments.any() && (last == provider.ReplayedDecline || last == provider.Mismatch):
+		return keyReusedAfterDecline
+	case last == provider.Mismatch:
+		return parametersDiffer
+	}
+	return none
+}
+
+// record finds a second record of one payment.
+func (e evidence) record() (none results.Cause) {
+	if len(e.log.payments()) == 1 && e.recorded != nil && *e.recorded > 1 {
+		return noUniqueRecord
+	}
+	return none
+}

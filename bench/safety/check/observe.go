@@ -1,0 +1,139 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/internal/poll"
+)
+
+// profile is what the service does without a fault. It tells the checks what to wait for.
+type profile struct {
+	observed     bool
+	lock         *lock         // nil if it has none
+	asynchronous bool          // it answers before it has paid
+	latency      time.Duration // from a request to its call to the provider
+	contends     bool          // a request during the payment gets as far as a key in Redis
+	paysAgain    bool          // a request for a paid order gets as far as the provider
+}
+
+// noLock is the value of Plan.LockKey for a service without a lock.
+const noLock = "none"
+
+// observedPayment is how long the payments of the observation take. An asynchronous service answers
+// within that time.
+const observedPayment = 500 * time.Millisecond
+
+// settle returns how long the service must be idle before it counts as done.
+func (s *service) settle() time.Duration {
+	if s.asynchronous {
+		return cmp.Or(s.plan.Settle, max(2*time.Second, 3*s.latency))
+	}
+	return cmp.Or(s.plan.Settle, 250*time.Millisecond)
+}
+
+// observe fills in the profile.
+func (s *service) observe(ctx context.Context) error {
+	// The monitor starts only now, because a service may configure keyspace notifications itself.
+	if err := s.redis.watch(ctx); err != nil {
+		return err
+	}
+	for _, observe := range []step{observePayment, observeRepeats} {
+		t, err := s.begin(ctx, s.instances[0])
+		if err == nil {
+			err = observe(ctx, t)
+			t.close()
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err != nil {
+			return s.instances[0].explain("without any fault: "+err.Error(), err)
+		}
+	}
+	s.observed = true
+	return nil
+}
+
+// observePayment finds the lock, and verifies that one request leads to one payment and one record.
+func observePayment(ctx context.Context, t *trial) error {
+	if err := cmp.Or(holdPayment(ctx, t), poll.Sleep(ctx, observedPayment)); err != nil {
+		return err
+	}
+	l := t.events()
+	t.asynchronous = l.of(answered).any() && !l.of(abandoned).any()
+	t.latency = l.of(called)[0].at.Sub(l.of(asked)[0].at)
+	t.replies.open()
+	if err := t.awaitIdle(ctx); err != nil {
+		return err
+	}
+	l = t.events()
+	if name := t.plan.LockKey; name != noLock {
+		if t.lock = findLock(l, t.order, name); t.lock == nil && name != "" {
+			return fmt.Errorf("no key matches --lock-key %s: %s", name, describeKeys(l.before(l.of(called)[0])))
+		}
+	}
+	// Payments by both instances are a double charge, which the checks will report.
+	switch n := len(l.payments().by(t.holder.name)); {
+	case n == 0:
+		return errors.New("the stub has refused the payment")
+	case n > 1 && !l.of(abandoned).any():
+		return fmt.Errorf("one request led to %d payments: name only the call that moves money in --payment-path", n)
+	}
+	return poll.Until(ctx, max(probeWait, t.settle()), func() error {
+		n, err := t.charges(ctx, t.order)
+		if err == nil && n != nil && *n == 0 {
+			return errors.New("the command of --charges prints 0 for an order that was paid")
+		}
+		return err
+	})
+}
+
+func describeKeys(l events) string {
+	var names []string
+	for _, k := range l.createdKeys() {
+		names = append(names, k.name)
+	}
+	if names == nil {
+		return "the service writes nothing to Redis before it pays"
+	}
+	return "before it pays, the service writes " + strings.Join(names[:min(len(names), 10)], ", ")
+}
+
+// observeRepeats finds out how far a second request gets, during the payment and after it.
+func observeRepeats(ctx context.Context, t *trial) error {
+	if err := holdPayment(ctx, t); err != nil {
+		return err
+	}
+	request := t.ask(t.other)
+	t.wait(ctx, t.plan.Timeout, t.decided(request))
+	t.contends = t.attempts(t.events(), request).any()
+	t.replies.open()
+	if err := t.awaitIdle(ctx); err != nil {
+		return err
+	}
+	if err := t.endLeftOverLeases(ctx); err != nil {
+		return err
+	}
+	request = t.ask(t.other)
+	err := t.awaitIdle(ctx)
+	t.paysAgain = t.events().after(request).of(called).any()
+	return err
+}
+
+// attempts selects the commands after a request that name an exclusive key, except for the holder's renewals.
+func (t *trial) attempts(l events, request event) events {
+	keys, renewals := t.lock.exclusive(l), t.lock.renewals(l)
+	return l.after(request).of(commanded).where(func(e event) bool {
+		return slices.Contains(keys, e.key) &&
+			!slices.ContainsFunc(renewals, func(r event) bool { return r.at.Sub(e.at).Abs() < sameScript })
+	})
+}
+
+// sameScript is how close in time the commands of one script arrive.
+const sameScript = 2 * time.Millisecond

@@ -1,0 +1,110 @@
+package check
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	ps "github.com/shirou/gopsutil/v4/process"
+
+	"lockcost/bench/safety/internal/shell"
+	"lockcost/env/child"
+)
+
+// tailSize is how much of a command's output an error shows: enough for the end of a Java stack trace.
+const tailSize = 1500
+
+// process is a running shell command, with the processes that it has started.
+type process struct {
+	cmd    *exec.Cmd
+	exited <-chan struct{}
+}
+
+func startProcess(command, dir string, environ []string, stdout, stderr io.Writer) (*process, error) {
+	cmd := exec.Command("sh", "-c", command)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environ, stdout, stderr
+	cmd.WaitDelay = time.Second // a child in the background may keep the output open
+	exited, err := child.Start(cmd, child.Options{NewGroup: true, KillGroup: true})
+	return &process{cmd, exited}, err
+}
+
+func (p *process) running() bool { return p != nil && !child.Wait(p.exited, 0) }
+
+// family is a process group, and the descendants of its leader, which may have left the group.
+type family []int
+
+func (p *process) family() family {
+	pid := p.cmd.Process.Pid
+	if !p.running() {
+		return family{-pid}
+	}
+	children := map[int][]int{}
+	all, _ := ps.Processes() // without the list, the group has to do
+	for _, other := range all {
+		if parent, err := other.Ppid(); err == nil {
+			children[int(parent)] = append(children[int(parent)], int(other.Pid))
+		}
+	}
+	f := append(family{-pid}, children[pid]...)
+	for i := 1; i < len(f); i++ {
+		f = append(f, children[f[i]]...)
+	}
+	return f
+}
+
+func (f family) signal(s syscall.Signal) {
+	for _, pid := range f {
+		_ = syscall.Kill(pid, s) // it may have exited
+	}
+}
+
+func (p *process) kill() {
+	p.family().signal(syscall.SIGKILL)
+	<-p.exited
+}
+
+// stop lets the command clean up for a moment, as docker run has to, and then kills what is left.
+func (p *process) stop() {
+	f := p.family()
+	f.signal(syscall.SIGTERM)
+	f.signal(syscall.SIGCONT)
+	child.Wait(p.exited, 2*time.Second)
+	f.signal(syscall.SIGKILL)
+	<-p.exited
+}
+
+// OutputError is an error of one of the user's commands.
+type OutputError struct {
+	Message string
+	Output  string // the end of what the commands have printed, in several lines; it may be empty
+}
+
+func (e *OutputError) Error() string { return e.Message }
+
+// runCommand runs the command of a flag until it exits or ctx ends, and returns its standard output.
+func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
+	var stdout bytes.Buffer
+	output := &shell.Tail{Size: tailSize}
+	p, err := startProcess(command, dir, environ, io.MultiWriter(&stdout, output), output)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", flag, err)
+	}
+	select {
+	case <-p.exited:
+	case <-ctx.Done():
+	}
+	finished := !p.running()
+	p.kill()
+	switch {
+	case !finished:
+		err = &OutputError{fmt.Sprintf("the command of %s did not finish in time", flag), output.String()}
+	case !p.cmd.ProcessState.Success():
+		err = &OutputError{fmt.Sprintf("the command of %s failed (%v)", flag, p.cmd.ProcessState), output.String()}
+	}
+	return strings.TrimSpace(stdout.String()), err
+}

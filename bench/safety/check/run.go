@@ -1,0 +1,216 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/workloads/provider"
+)
+
+// Run starts the servers and the service, runs the checks of a valid plan, and stops everything again.
+// After cancellation or an error it returns the checks that were finished, or nil if the service was not
+// ready by then. An error of one of the user's commands is an *OutputError.
+func Run(
+	ctx context.Context, plan Plan, servers env.Provider, progress func(experiment.Progress),
+) (report *results.CheckReport, err error) {
+	progress(experiment.Progress{Step: "starting the servers"})
+	stack, err := servers.Start(ctx, spec(plan.Topology))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, stack.Close()) }()
+	s, err := newService(plan, stack)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	progress(experiment.Progress{Step: "starting two instances of the service"})
+	for _, prepare := range []func(context.Context) error{s.setUp, s.startInstances, s.observe} {
+		if err := prepare(ctx); err != nil {
+			return nil, err
+		}
+	}
+
+	report = &results.CheckReport{Asynchronous: s.asynchronous, IgnoredCalls: s.gateway.Ignored()}
+	if s.lock != nil {
+		report.Lock = &results.ServiceLock{Key: s.lock.label, DB: s.lock.db, LeaseNS: int64(s.lock.lease)}
+	}
+	checks := plan.selected()
+	for i, c := range checks {
+		progress(experiment.Progress{Step: fmt.Sprintf("check %d of %d: %s", i+1, len(checks), c.name)})
+		if err := s.run(ctx, c, report); err != nil {
+			return report, fmt.Errorf("%s: %w", c.name, err)
+		}
+	}
+	return report, nil
+}
+
+// startInstances starts the instances that are not running. They start one after the other, because both
+// may want to create the schema.
+func (s *service) startInstances(ctx context.Context) error {
+	for _, in := range s.instances {
+		if in.running() {
+			continue
+		}
+		if err := in.ensureReady(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// run runs a check, and adds its result to the report.
+func (s *service) run(ctx context.Context, c check, report *results.CheckReport) error {
+	start := time.Now()
+	if err := s.startInstances(ctx); err != nil {
+		return err
+	}
+	t, err := s.begin(ctx, s.instances[0])
+	if err != nil {
+		return err
+	}
+	defer t.close()
+	t.summary = c.summary
+	result, err := t.perform(ctx, c.steps)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	result.Name, result.Summary, result.DurationNS = c.name, t.summary, int64(time.Since(start))
+	result.Accepted = slices.Contains(s.plan.Accept, c.name)
+	report.Checks = append(report.Checks, result)
+	if report.Lock != nil && report.Lock.Renewed == nil {
+		report.Lock.Renewed = s.lock.renewed(t.events())
+	}
+	return nil
+}
+
+// perform runs the steps, concludes the trial, and judges it.
+func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error) {
+	var doubt error
+	for _, step := range steps {
+		if doubt = step(ctx, t); doubt != nil {
+			break
+		}
+	}
+	if errors.As(doubt, new(notTestedError)) {
+		t.endFaults()
+		return results.Check{Verdict: results.CheckNotTested, Reason: doubt.Error()}, t.awaitIdle(ctx)
+	}
+	if doubt != nil && !errors.As(doubt, new(inconclusiveError)) {
+		return results.Check{}, doubt
+	}
+	unfinished := t.conclude(ctx)
+	if unfinished != nil && !errors.As(unfinished, new(inconclusiveError)) {
+		return results.Check{}, unfinished
+	}
+	recorded, err := t.charges(ctx, t.order)
+	if err != nil && unfinished == nil {
+		return results.Check{}, err
+	}
+	if unfinished != nil {
+		t.stopInstances() // a request that is stuck could pay during the next check
+	}
+	e := evidence{profile: t.profile, log: t.events(), recorded: recorded}
+	return e.judge(doubt, unfinished), nil
+}
+
+func (t *trial) stopInstances() {
+	for _, in := range t.instances {
+		in.process.kill()
+	}
+}
+
+// conclude ends the fault, and retries as a customer would: at least once at each instance, and until the
+// order is paid and recorded.
+func (t *trial) conclude(ctx context.Context) error {
+	t.endFaults()
+	if t.disturbed {
+		if err := t.redis.restore(ctx); err != nil {
+			return err
+		}
+		t.note(redisUp, "Redis has recovered")
+	}
+	if err := t.awaitIdle(ctx); err != nil {
+		return err
+	}
+	if err := t.retryUntilPaid(ctx); err != nil {
+		return err
+	}
+	// An instance that had crashed, or had not reconnected to Redis, has not had its retry yet.
+	again := false
+	for _, in := range t.instances {
+		if t.events().of(killed).by(in.name).any() || in.running() && !t.disturbed {
+			continue
+		}
+		if err := in.ensureReady(ctx); err != nil {
+			return inconclusive("after the fault, %v", err)
+		}
+		again = true
+	}
+	if !again {
+		return nil
+	}
+	return t.retryUntilPaid(ctx)
+}
+
+func (t *trial) retryUntilPaid(ctx context.Context) error {
+	for deadline := time.Now().Add(t.plan.Timeout); len(t.events().payments()) < 2; {
+		if err := t.retry(ctx); err != nil {
+			return err
+		}
+		recorded, err := t.charges(ctx, t.order)
+		l := t.events()
+		paid := l.payments().any() && err == nil && (recorded == nil || *recorded > 0)
+		outcome := l.of(called).last().call.Outcome
+		hopeless := outcome == provider.ReplayedDecline || outcome == provider.Mismatch ||
+			!slices.ContainsFunc(t.instances, (*instance).running)
+		if paid || hopeless || time.Now().After(deadline) {
+			break
+		}
+		if err := poll.Sleep(ctx, retryInterval); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retry asks each instance once.
+func (t *trial) retry(ctx context.Context) error {
+	if err := t.endLeftOverLeases(ctx); err != nil {
+		return err
+	}
+	for _, in := range t.instances {
+		if !in.running() {
+			continue
+		}
+		if err := t.awaitAnswer(ctx, t.ask(in)); err != nil {
+			return err
+		}
+	}
+	return t.awaitIdle(ctx)
+}
+
+// endLeftOverLeases skips the wait for a lock that the idle service has left behind. The retry that matters
+// is the one that comes after its lease.
+func (t *trial) endLeftOverLeases(ctx context.Context) error {
+	l := t.events()
+	if t.lock.held(l) && !l.of(leftOver).any() {
+		t.note(leftOver, "No request is running, but the lock still exists")
+	}
+	if len(t.expiring(l)) == 0 {
+		return nil
+	}
+	t.pause(t.instances...)
+	defer t.resume()
+	return endLeases(ctx, t)
+}

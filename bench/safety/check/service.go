@@ -1,0 +1,305 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/internal/shell"
+	"lockcost/env"
+	"lockcost/env/database"
+	servers "lockcost/env/process"
+	"lockcost/workloads/provider"
+)
+
+// service is the user's service, with everything that it talks to.
+type service struct {
+	plan      Plan
+	redis     *replicaSet
+	gateway   *provider.Gateway
+	instances []*instance
+	current   atomic.Pointer[trial] // receives all events; never nil
+	profile
+}
+
+// instance is one copy of the service. It has its own addresses for the provider and the ledger, so
+// that lockcost knows who has paid, and can delay one instance alone.
+type instance struct {
+	name      string // A or B
+	service   *service
+	variables map[string]string
+	provider  *http.Server
+	ledger    *relay
+	output    shell.Tail
+	log       io.WriteCloser // nil without Plan.Logs
+	process   *process       // nil until it is started
+}
+
+// newService prepares the surroundings of the instances, but does not start them.
+func newService(plan Plan, stack *env.Stack) (_ *service, err error) {
+	s := &service{plan: plan}
+	s.current.Store(newTrial(context.Background(), s, ""))
+	if s.gateway, err = provider.NewGateway(plan.Provider); err != nil {
+		return nil, err
+	}
+	if s.redis, err = newReplicaSet(stack, s); err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"A", "B"} {
+		in := &instance{name: name, service: s, output: shell.Tail{Size: tailSize}}
+		s.instances = append(s.instances, in)
+		if err := in.connect(stack); err != nil {
+			s.close()
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *service) command(c command)               { s.current.Load().command(c) }
+func (s *service) notification(name string, k key) { s.current.Load().notification(name, k) }
+
+// Declines implements provider.Controller.
+func (in *instance) Declines() bool { return in.service.current.Load().declines.Load() }
+
+// Reply implements provider.Controller.
+func (in *instance) Reply(ctx context.Context, c provider.Call) bool {
+	return in.service.current.Load().reply(ctx, in, c)
+}
+
+// connect gives the instance its port, and its addresses for the ledger and the provider.
+func (in *instance) connect(stack *env.Stack) error {
+	s := in.service
+	ledger, err := database.Parse(stack.Ledger)
+	if err != nil {
+		return err
+	}
+	in.ledger, err = startRelay(ledger.Addr, hooks{
+		request: func(data []byte) bool { return s.current.Load().query(in, data) },
+		reply:   func() { s.current.Load().result(in) },
+	})
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	in.provider = &http.Server{Handler: s.gateway.Handler(in)}
+	go func() { _ = in.provider.Serve(listener) }()
+	addr, err := servers.FreeAddr()
+	if err != nil {
+		return err
+	}
+	in.variables = (&env.Stack{Redis: s.redis.addresses(), Ledger: ledger.WithAddr(in.ledger.addr())}).Variables()
+	in.variables["LOCKCOST_PROVIDER"] = "http://" + listener.Addr().String()
+	_, in.variables["PORT"], _ = net.SplitHostPort(addr)
+	if s.plan.Logs == "" {
+		return nil
+	}
+	if err := os.MkdirAll(s.plan.Logs, 0o777); err != nil {
+		return fmt.Errorf("--logs: %w", err)
+	}
+	log, err := os.Create(filepath.Join(s.plan.Logs, in.name+".log"))
+	if err != nil {
+		return fmt.Errorf("--logs: %w", err)
+	}
+	in.log = log
+	return nil
+}
+
+// environ returns the environment of the instance's commands. The order may be "".
+func (in *instance) environ(order string) []string {
+	variables := maps.Clone(in.variables)
+	variables["ORDER"] = order
+	return env.WithVariables(os.Environ(), variables)
+}
+
+func (in *instance) running() bool { return in.process.running() }
+
+func (in *instance) start() (err error) {
+	if in.process != nil {
+		in.process.kill() // the rest of its group may still have the port
+	}
+	var output io.Writer = &in.output
+	if in.log != nil {
+		output = io.MultiWriter(output, in.log)
+	}
+	in.process, err = startProcess(in.service.plan.Start, in.service.plan.Dir, in.environ(""), output, output)
+	if err != nil {
+		in.process = nil
+		return fmt.Errorf("--start: %w", err)
+	}
+	return nil
+}
+
+// run runs a command that is expected to finish within Plan.Timeout.
+func (in *instance) run(ctx context.Context, flag, command, order string) (stdout string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, in.service.plan.Timeout)
+	defer cancel()
+	return runCommand(ctx, flag, command, in.service.plan.Dir, in.environ(order))
+}
+
+// explain adds the instance's output to an error.
+func (in *instance) explain(message string, err error) error {
+	var parts []string
+	if failed, ok := errors.AsType[*OutputError](err); ok && failed.Output != "" {
+		parts = append(parts, "The command's output ends with:\n"+indent(failed.Output))
+	}
+	if output := in.output.String(); output != "" {
+		parts = append(parts, "The output of instance "+in.name+" ends with:\n"+indent(output))
+	}
+	return &OutputError{message, strings.Join(parts, "\n")}
+}
+
+func indent(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }
+
+// setUp runs the user's setup command, if there is one.
+func (s *service) setUp(ctx context.Context) error {
+	if s.plan.Setup == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.plan.StartTimeout)
+	defer cancel()
+	_, err := runCommand(ctx, "--setup", s.plan.Setup, s.plan.Dir, s.instances[0].environ(""))
+	return err
+}
+
+// noPayment is the message for an instance that has accepted a request, but has not paid.
+const noPayment = "it answers, but does not call the provider at $LOCKCOST_PROVIDER"
+
+// ensureReady starts the instance if it is not running, and waits until it pays an order. A port that
+// accepts connections proves less, and a worker behind a queue has none.
+func (in *instance) ensureReady(ctx context.Context) error {
+	plan := in.service.plan
+	start, deadline := time.Now(), time.Now().Add(plan.Timeout)
+	if !in.running() {
+		deadline = start.Add(plan.StartTimeout)
+		if err := in.start(); err != nil {
+			return err
+		}
+	}
+	for {
+		err := in.probe(ctx)
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case !in.running():
+			return in.explain(fmt.Sprintf("instance %s has exited (%v), but --start must keep running in the foreground",
+				in.name, in.process.cmd.ProcessState), nil)
+		case time.Now().After(deadline):
+			return in.explain(fmt.Sprintf("instance %s has not paid an order after %v: %v%s",
+				in.name, time.Since(start).Round(time.Second), err, in.service.ignoredCalls()), err)
+		case err.Error() == noPayment && time.Until(deadline) > plan.Timeout:
+			deadline = time.Now().Add(plan.Timeout) // it has started
+		}
+		if err := poll.Sleep(ctx, retryInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// ignoredCalls returns the end of a sentence about the calls that were not taken for payments, if any.
+func (s *service) ignoredCalls() string {
+	calls := s.gateway.Ignored()
+	if len(calls) == 0 {
+		return ""
+	}
+	calls = calls[:min(len(calls), 5)]
+	return "; the provider did receive " + strings.Join(calls, ", ") + ": name the call that moves money in --payment-path"
+}
+
+// probeWait is how long a probe waits for a payment that follows the answer.
+const probeWait = 5 * time.Second
+
+// probe has the instance pay a new order. The current trial is suspended meanwhile.
+func (in *instance) probe(ctx context.Context) error {
+	s := in.service
+	defer s.current.Store(s.current.Load())
+	t, err := s.begin(ctx, in)
+	if err != nil {
+		return err
+	}
+	defer t.close()
+	request := t.ask(in)
+	if err := t.awaitAnswer(ctx, request); err != nil {
+		return err
+	}
+	answer := t.events().ending(request).last().answer
+	paid := func(l events) bool { return l.of(called).any() }
+	if answer.err == nil && (!s.observed || s.asynchronous) {
+		t.wait(ctx, max(probeWait, s.settle()), paid)
+	}
+	if !paid(t.events()) {
+		return cmp.Or[error](answer.err, &OutputError{noPayment, answer.output})
+	}
+	return t.awaitIdle(ctx)
+}
+
+// begin creates an order, and makes its trial the current one.
+func (s *service) begin(ctx context.Context, in *instance) (*trial, error) {
+	order, err := in.run(ctx, "--create", s.plan.Create, "")
+	if err == nil && (order == "" || order == "null" || strings.ContainsAny(order, " \n")) {
+		err = &OutputError{"the command of --create must print only the ID of the new order", order}
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.redis.sync() // what it has done in Redis is no part of the payment
+	t := newTrial(ctx, s, order)
+	s.current.Store(t)
+	return t, nil
+}
+
+// charges returns how many charges are recorded for an order, or nil if there is no command for that.
+func (s *service) charges(ctx context.Context, order string) (*int, error) {
+	if s.plan.Charges == "" {
+		return nil, nil
+	}
+	in := s.instances[0]
+	if !in.running() {
+		in = s.instances[1]
+	}
+	text, err := in.run(ctx, "--charges", s.plan.Charges, order)
+	if err != nil {
+		return nil, err
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 {
+		return nil, &OutputError{"the command of --charges must print only a number", text}
+	}
+	return &n, nil
+}
+
+// close stops the instances and their surroundings.
+func (s *service) close() {
+	for _, in := range s.instances {
+		if in.process != nil {
+			in.process.stop()
+		}
+		if in.provider != nil {
+			_ = in.provider.Close()
+		}
+		if in.ledger != nil {
+			in.ledger.close()
+		}
+		if in.log != nil {
+			_ = in.log.Close()
+		}
+	}
+	s.redis.close()
+}
