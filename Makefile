@@ -15,7 +15,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths failover capacity review bench build dist clients deps core-deps versions \
+.PHONY: help plots paths failover capacity review check bench build dist clients deps core-deps versions \
 	test-deps image driver-image test test-all fuzz lint clean
 
 help:
@@ -39,6 +39,13 @@ plots: core-deps build ## latency of the four paths, with figures (2 min; RUN_FL
 
 review: core-deps build ## one page for your service (5 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
+
+CHECK = $(BIN) check --config bench/safety/check/examples/go/lockcost.yaml --quiet
+
+check: core-deps build ## check a small service with two bugs, and then its fixed version (1 min)
+	@sh env/deps.sh curl=curl
+	$(CHECK); [ $$? -eq 4 ]
+	FIXED=1 $(CHECK)
 
 # Three JVMs and three etcd members share one CPU with the other servers, and sync every
 # write. A higher rate would measure that CPU's limit.

@@ -20,7 +20,10 @@ var verdictLabels = map[results.CheckVerdict]string{
 	results.CheckNotTested:    "skip",
 }
 
-const checkIndent = "      "
+const (
+	checkIndent = "      "
+	nameWidth   = len("crash-unreplicated  ")
+)
 
 // WriteCheck writes the results of `lockcost check`. A cause is explained where it first appears, with the
 // timeline of that check. With details, every check has its timeline.
@@ -28,7 +31,8 @@ func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
 	lines := append(Wrap("lock  ", checkIndent, describeLock(r.Lock)), "")
 	var explained []string
 	for _, c := range r.Checks {
-		lines = append(lines, Wrap(fmt.Sprintf("%-6s", verdictLabels[c.Verdict]), checkIndent, checkHeading(c))...)
+		columns := fmt.Sprintf("%-*s%-*s", len(checkIndent), verdictLabels[c.Verdict], nameWidth, c.Name)
+		lines = append(lines, Wrap(columns, strings.Repeat(" ", len(columns)), checkHeading(c))...)
 		var repeated []string
 		timeline := details || c.Verdict == results.CheckInconclusive || c.Verdict == results.CheckFailed && len(c.Causes) == 0
 		for _, cause := range c.Causes {
@@ -77,7 +81,7 @@ func describeLock(lock *results.ServiceLock) string {
 }
 
 func checkHeading(c results.Check) string {
-	heading := c.Name + ": " + c.Summary
+	heading := c.Summary
 	switch c.Verdict {
 	case results.CheckFailed:
 		heading += ": " + c.Reason

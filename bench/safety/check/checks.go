@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockcost/bench/internal/poll"
+	"lockcost/results/units"
 	"lockcost/workloads/provider"
 )
 
@@ -26,14 +27,14 @@ func catalog() []check {
 		{"repeat", "a second request, during and after the payment", []step{holdPayment, contend, askHolder, stallRead}},
 		{"simultaneous", "two requests at the same time", []step{askBoth}},
 		{"slow-payment", "the payment is slow", []step{holdPayment, prolongPayment}},
-		{"paused-holder", "the holder is paused past its lease, and then resumes",
+		{"paused-holder", "the holder is paused past its lease",
 			[]step{requireLease, holdPayment, pauseHolder, endLeases, contend, resumeHolder}},
 		{"slow-commit", "the commit is slow", []step{holdPayment, stepQueries}},
 		{"lost-reply", "the provider's reply is lost", []step{dropReplies}},
 		{"decline", "a card is declined, and the customer tries another", []step{declineCard}},
 		{"redis-down", "Redis is down", []step{killRedis, askEach}},
 		{"planned-failover", "Redis fails over on request", []step{failOverAsPlanned, contendAfterFailover}},
-		{"crash-unreplicated", "the Redis primary crashes before it has replicated the lock",
+		{"crash-unreplicated", "Redis crashes before it replicates the lock",
 			[]step{crashPrimary, contendAfterFailover}},
 		{"holder-killed", "the holder is killed during the payment", []step{holdPayment, killHolder, endLeases, contend}},
 	}
@@ -187,7 +188,7 @@ func (s *service) slowPayment() time.Duration {
 // and a second request may give up on the lock.
 func prolongPayment(ctx context.Context, t *trial) error {
 	end := t.events().of(called)[0].at.Add(t.slowPayment())
-	t.summary = fmt.Sprintf("the payment takes %v", t.slowPayment())
+	t.summary = "the payment takes " + units.Lease(int64(t.slowPayment()))
 	if err := contend(ctx, t); err != nil {
 		return err
 	}
