@@ -150,15 +150,21 @@ func (e evidence) lockFailure(l events, first, second event) (none results.Cause
 
 // afterRelease explains a second call that came after the holder had its reply and had let go of the lock.
 func (e evidence) afterRelease(first, release, second event) (none results.Cause) {
-	holder := e.log.by(first.instance)
-	late := holder.after(release).before(holder.after(release).of(asked).firstOr(e.log.last())).of(queried)
+	holder := e.log.by(first.instance).after(first)
+	commits := holder.where(func(q event) bool { return q.kind == queried && q.commit })
+	// The queries of the first request after the release. Those of another request to the holder follow
+	// its arrival, or its acquire if it was already waiting.
+	next := holder.after(release).of(asked)
+	if holder.before(release).unanswered().any() {
+		next = e.lock.events(e.log).after(release).of(created)
+	}
+	late := holder.after(release).before(next.firstOr(e.log.last())).of(queried)
 	switch {
 	case e.paysAgain:
 		return noPaidCheck
-	case holder.before(second).of(delayed).any(),
-		first.instance != second.instance && late.where(func(q event) bool { return q.commit }).any():
+	case holder.before(second).of(delayed).any(), commits.any() && !commits.before(release).any():
 		return releasedBeforeCommit
-	case e.log.before(release).unanswered().after(first).by(second.instance).any() && !late.any(),
+	case e.log.before(release).unanswered().after(first).by(second.instance).any() && (commits.any() || !late.any()),
 		e.log.before(release).of(stalled).any():
 		return staleRead
 	}
