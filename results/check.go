@@ -6,7 +6,7 @@ type CheckReport struct {
 	Lock *ServiceLock `json:"lock"`
 	// Asynchronous reports whether the service answers a request before it has paid.
 	Asynchronous bool `json:"asynchronous"`
-	// IgnoredCalls lists the calls to the provider that were not taken for payments, as "METHOD /path".
+	// IgnoredCalls lists the writes to the provider that were not taken for payments, as "METHOD /path".
 	IgnoredCalls []string `json:"ignored_calls,omitempty"`
 	Checks       []Check  `json:"checks"`
 }

@@ -38,6 +38,7 @@ const (
 // Call is a request to move money.
 type Call struct {
 	Key     string // the idempotency key; "" for none
+	Intent  string // the ID of the payment intent, if the call confirms one that was created before
 	Outcome Outcome
 }
 
@@ -162,7 +163,11 @@ func (g *Gateway) pay(r *request, c Controller) *response {
 			return stubFailure(err)
 		}
 	}
-	deliver := c.Reply(r.Context(), Call{Key: key, Outcome: answer.outcome})
+	call := Call{Key: key, Outcome: answer.outcome}
+	if r.matches(confirmPath) {
+		_, call.Intent = resource(r)
+	}
+	deliver := c.Reply(r.Context(), call)
 	if first {
 		g.finish(key, answer)
 	}

@@ -88,18 +88,26 @@ func gaveUp(after time.Duration) results.Cause {
 			"No lock can prevent that.", units.Duration(int64(after))))
 }
 
+const twoCards = "Create one payment intent for each order, and confirm it with either card. " +
+	"Or put an attempt number in the key, and raise it only when that attempt was declined."
+
 // Missing or wrong safeguards.
 var (
 	noExclusion = guard("no-lock",
 		"Nothing kept the second request out while the first was paying, and no lock was seen in Redis.")
 	noKey = guard("no-key",
-		"The provider got no idempotency key. Send one that is derived from the order and the card.")
+		"The provider got no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",
 		"The payments had different idempotency keys, as when a library makes one up for each call. "+
-			"Derive the key from the order and the card.")
+			"Derive the key from the order.")
+	intentsDiffer = guard("intents-differ",
+		"Each request created a payment intent of its own. Create it with an idempotency key that is derived from "+
+			"the order.")
+	keyChangesWithCard = guard("key-changes-with-card",
+		"The other card was sent with a new idempotency key, although the first had not been declined. "+twoCards)
 	keyReusedAfterDecline = guard("key-reused-after-decline",
 		"The second card was sent with the idempotency key of the declined one, which the provider does not accept. "+
-			"Derive the key from the order and the card.")
+			twoCards)
 	parametersDiffer = guard("parameters-differ",
 		"The retry had the same idempotency key but other parameters, which the provider rejects. "+
 			"Leave timestamps and request IDs out of the call.")

@@ -31,7 +31,9 @@ func catalog() []check {
 			[]step{requireLease, holdPayment, pauseHolder, endLeases, contend, resumeHolder}},
 		{"slow-commit", "the commit is slow", []step{holdPayment, stepQueries}},
 		{"lost-reply", "the provider's reply is lost", []step{dropReplies}},
-		{"decline", "a card is declined, and the customer tries another", []step{declineCard}},
+		{"decline", "a card is declined, and the customer tries another", []step{requireOtherCard, declineCard}},
+		{"other-card", "the reply is lost, and the customer tries another card",
+			[]step{requireOtherCard, dropReplies, tryOtherCard}},
 		{"redis-down", "Redis is down", []step{killRedis, askEach}},
 		{"planned-failover", "Redis fails over on request", []step{failOverAsPlanned, contendAfterFailover}},
 		{"crash-unreplicated", "Redis crashes before it replicates the lock",
@@ -334,10 +336,28 @@ func (t *trial) awaitAttempt(ctx context.Context) error {
 	return t.awaitIdle(ctx)
 }
 
-func declineCard(ctx context.Context, t *trial) error {
+func requireOtherCard(_ context.Context, t *trial) error {
 	if t.plan.PayOtherCard == "" {
 		return notTestedError{errors.New("it needs --pay-other-card")}
 	}
+	return nil
+}
+
+func (t *trial) changeCard() {
+	t.card = t.plan.PayOtherCard
+	t.note(cardChanged, "The customer changes the card")
+}
+
+// tryOtherCard does what a customer does who has seen an error. The later retries have the first card
+// again, since a service may well refuse the other one until it knows what became of the first.
+func tryOtherCard(ctx context.Context, t *trial) error {
+	t.endFaults()
+	t.changeCard()
+	defer func() { t.card = t.plan.Pay }()
+	return t.retry(ctx)
+}
+
+func declineCard(ctx context.Context, t *trial) error {
 	t.declines.Store(true)
 	t.ask(t.instances[0])
 	if err := t.awaitAttempt(ctx); err != nil {
@@ -346,7 +366,6 @@ func declineCard(ctx context.Context, t *trial) error {
 	if outcome := t.events().of(called)[0].call.Outcome; outcome != provider.Declined {
 		return inconclusive("the first call to the provider was not declined, but %s", outcome)
 	}
-	t.card = t.plan.PayOtherCard
-	t.note(noted, "The customer changes the card")
+	t.changeCard()
 	return nil
 }

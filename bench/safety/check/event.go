@@ -34,6 +34,7 @@ const (
 	killed
 	redisDown
 	redisUp
+	cardChanged
 	leftOver // the lock still exists although no request is running
 	noted    // anything else that belongs in the timeline
 )

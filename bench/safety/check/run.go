@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockcost/bench/internal/experiment"
@@ -38,7 +39,7 @@ func Run(
 		}
 	}
 
-	report = &results.CheckReport{Asynchronous: s.asynchronous, IgnoredCalls: s.gateway.Ignored()}
+	report = &results.CheckReport{Asynchronous: s.asynchronous, IgnoredCalls: s.suspectCalls()}
 	if s.lock != nil {
 		report.Lock = &results.ServiceLock{Key: s.lock.label, DB: s.lock.db, LeaseNS: int64(s.lock.lease)}
 	}
@@ -50,6 +51,13 @@ func Run(
 		}
 	}
 	return report, nil
+}
+
+// suspectCalls returns the calls to the provider that were not counted, but might have moved money.
+func (s *service) suspectCalls() []string {
+	return slices.DeleteFunc(s.gateway.Ignored(), func(call string) bool {
+		return strings.HasPrefix(call, "GET ") || call == "POST /v1/payment_intents"
+	})
 }
 
 // startInstances starts the instances that are not running. They start one after the other, because both

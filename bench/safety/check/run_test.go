@@ -138,7 +138,8 @@ func TestRun_Bugs(t *testing.T) {
 		"no-lease key":          {"paused-holder": "not-tested", "holder-killed": "paid, but not recorded, lock-never-expires"},
 		"short-lease impatient": {"slow-payment": "charged twice, provider-timeout, no-key"},
 		"key":                   {"paused-holder": "recorded twice, holder-paused, no-unique-record"},
-		"conditional order-key": {"decline": "never paid, key-reused-after-decline"},
+		"conditional order-key": {"decline": "never paid, key-reused-after-decline", "other-card": "ok"},
+		"conditional key":       {"decline": "ok", "other-card": "charged twice, reply-lost, key-changes-with-card"},
 		"conditional random-key": {
 			"lost-reply": "charged twice, reply-lost, keys-differ", "holder-killed": "charged twice, holder-killed, keys-differ",
 		},
@@ -179,7 +180,7 @@ func TestRun_FixedServices(t *testing.T) {
 	} {
 		t.Run(traits, func(t *testing.T) {
 			t.Parallel()
-			p := shop(t, "conditional key "+traits)
+			p := shop(t, "conditional intent "+traits)
 			p.Topology = topology
 			lock := expect(t, p, want).Lock
 			if (lock == nil) != strings.Contains(traits, "no-lock") {

@@ -57,7 +57,7 @@ func (e evidence) describe(x event) string {
 		if x.call.Outcome == provider.Charged && e.log.before(x).payments().any() {
 			text += " again"
 		}
-		if x.call.Outcome == provider.Charged && x.call.Key != "" {
+		if x.call.Outcome == provider.Charged && x.call.Key != "" && x.call.Intent == "" {
 			text += fmt.Sprintf(", with the key %.40s", x.call.Key)
 		}
 		return text

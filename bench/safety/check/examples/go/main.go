@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"net/url"
 	"os"
 
 	_ "github.com/go-sql-driver/mysql"
@@ -39,7 +40,7 @@ func main() {
 	}
 	handle("POST /orders", s.create)
 	handle("POST /orders/{id}/pay", func(r *http.Request) (any, error) {
-		return "paid", pay(r.Context(), r.PathValue("id"), r.FormValue("card"))
+		return "paid", pay(r.Context(), r.PathValue("id"), url.QueryEscape(r.FormValue("card")))
 	})
 	handle("GET /orders/{id}/charges", s.charges)
 	log.Fatal(http.ListenAndServe("localhost:"+os.Getenv("PORT"), nil))

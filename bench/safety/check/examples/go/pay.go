@@ -1,14 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -22,10 +21,10 @@ func (s *service) pay(ctx context.Context, order, card string) error {
 	})
 }
 
-// payFixed commits before it releases the lock, and repeats the key for as long as the card is the same.
+// payFixed commits before it releases the lock, and derives the key from the order.
 func (s *service) payFixed(ctx context.Context, order, card string) error {
 	return s.locked(ctx, order, func() error {
-		return s.transaction(ctx, func(tx *sql.Tx) error { return s.charge(ctx, tx, order, card, order+"-"+card) })
+		return s.transaction(ctx, func(tx *sql.Tx) error { return s.charge(ctx, tx, order, card, "order-"+order) })
 	})
 }
 
@@ -58,13 +57,22 @@ func (s *service) transaction(ctx context.Context, f func(*sql.Tx) error) error 
 // charge pays an order unless it is paid, and records the payment unless another request has.
 func (s *service) charge(ctx context.Context, tx *sql.Tx, order, card, key string) error {
 	var paid bool
-	if err := tx.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", order).Scan(&paid); err != nil || paid {
+	err := tx.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", order).Scan(&paid)
+	if err != nil || paid {
 		return err
 	}
-	payment, err := s.callProvider(ctx, card, key)
+
+	// The key yields the same payment intent each time. An intent can be confirmed again
+	// after a decline, with any card, but it succeeds only once.
+	intent, err := s.stripe(ctx, "/v1/payment_intents", key, "amount=1999&currency=eur")
 	if err != nil {
 		return err
 	}
+	intent, err = s.stripe(ctx, "/v1/payment_intents/"+intent.ID+"/confirm", "", "payment_method="+card)
+	if intent.Status != "succeeded" { // if it has succeeded before, there is an error too
+		return cmp.Or(err, errors.New("the payment is "+intent.Status))
+	}
+
 	result, err := tx.ExecContext(ctx, "UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)
 	if err != nil {
 		return err
@@ -72,27 +80,36 @@ func (s *service) charge(ctx context.Context, tx *sql.Tx, order, card, key strin
 	if changed, err := result.RowsAffected(); err != nil || changed == 0 {
 		return err
 	}
-	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, payment)
+	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, intent.ID)
 	return err
 }
 
-func (s *service) callProvider(ctx context.Context, card, key string) (payment string, err error) {
-	form := url.Values{"amount": {"1999"}, "currency": {"eur"}, "source": {card}}.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.provider+"/v1/charges", strings.NewReader(form))
+type paymentIntent struct{ ID, Status string }
+
+// stripe posts a form. An error about a payment intent comes with that intent.
+func (s *service) stripe(ctx context.Context, path, key, form string) (paymentIntent, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.provider+path, strings.NewReader(form))
 	if err != nil {
-		return "", err
+		return paymentIntent{}, err
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.Header.Set("Idempotency-Key", key)
+	if key != "" {
+		request.Header.Set("Idempotency-Key", key)
+	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return "", err
+		return paymentIntent{}, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("the provider answered %s", response.Status)
+	var body struct {
+		paymentIntent
+		Error *struct {
+			Message string
+			Intent  paymentIntent `json:"payment_intent"`
+		}
 	}
-	var charge struct{ ID string }
-	err = json.NewDecoder(response.Body).Decode(&charge)
-	return charge.ID, err
+	if err := json.NewDecoder(response.Body).Decode(&body); err != nil || body.Error == nil {
+		return body.paymentIntent, err
+	}
+	return body.Error.Intent, errors.New(body.Error.Message)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"errors"
+	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -77,6 +78,9 @@ func charge(tx *sql.Tx, order, card string) error {
 
 func callProvider(order, card string) error {
 	url := os.Getenv("LOCKCOST_PROVIDER") + "/v1/charges"
+	if has("intent") { // the provider takes an unknown intent to exist
+		url = os.Getenv("LOCKCOST_PROVIDER") + "/v1/payment_intents/pi_" + order + "/confirm"
+	}
 	request := must(http.NewRequest(http.MethodPost, url, strings.NewReader("amount=100&source="+card)))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	switch {
@@ -96,7 +100,7 @@ func callProvider(order, card string) error {
 		return err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
+	if body, _ := io.ReadAll(response.Body); !strings.Contains(string(body), `"status":"succeeded"`) {
 		return errors.New(response.Status)
 	}
 	return nil
