@@ -140,7 +140,7 @@ func TestGateway_HeldReply(t *testing.T) {
 	ctx, disconnect := context.WithCancel(t.Context())
 	defer disconnect()
 	go func() { _, _, _ = a.send(ctx, postCharge, "k", "amount=5") }()
-	if got, want := <-a.calls, (Call{"k", Charged}); got != want {
+	if got, want := <-a.calls, (Call{Key: "k", Outcome: Charged}); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	for range 2 { // the end of a repeat does not end the first call
