@@ -41,6 +41,8 @@ func TestObserve_Libraries(t *testing.T) {
 		{"redis-py", `{"lock": {"timeout": 7.5}}`, 7500 * time.Millisecond, false, false},
 		{"redis-py", `{"lock": {}}`, 0, false, false},
 		{"node-redlock", "", 30 * time.Second, false, true},
+		{"node-redlock", `{"client": {"path": "/theirs", "keyPrefix": "app:", "enableOfflineQueue": false},
+			"lock": {"automaticExtensionThreshold": 5000}}`, 30 * time.Second, false, true},
 		{"rueidislock", "", 30 * time.Second, false, true},
 	} {
 		t.Run(c.spec, func(t *testing.T) {

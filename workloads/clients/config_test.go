@@ -55,6 +55,7 @@ spring:
 func TestDescribe(t *testing.T) {
 	envtest.Long(t)
 	const replaced = "Replaced by those of the servers under test: "
+	const ownWait = "Ignored, because lockcost decides how long to wait for a lock: "
 	for _, c := range []struct {
 		name, library, text string
 		topology            env.Topology
@@ -77,6 +78,13 @@ func TestDescribe(t *testing.T) {
 			[]string{replaced + "host."}},
 		{"node-redlock", "node-redlock", `{"client": {"sentinels": [], "name": "theirs"}}`, env.TopologySentinel,
 			[]string{replaced + "sentinels, name."}},
+		{"redis-py's wait", "redis-py", `{"lock": {"blocking": true, "blocking_timeout": 5}}`, "",
+			[]string{ownWait + "blocking, blocking_timeout."}},
+		{"node-redlock's names and wait", "node-redlock",
+			`{"client": {"path": "/theirs", "keyPrefix": "app:"}, "lock": {"retryCount": 0}}`, "", []string{
+				replaced + "path.", "Ignored, because lockcost has to find a lock under its name: keyPrefix.",
+				ownWait + "retryCount.",
+			}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d, err := describe(t, c.library, c.text)
@@ -100,6 +108,7 @@ func TestDescribe_Mistakes(t *testing.T) {
 		{"redis-py", "{\n\"client\": secret}", "line 2"},
 		{"redis-py", `{"lock": {"timeuot": 1}}`, "timeuot"},
 		{"node-redlock", `{"client": secret}`, "not valid JSON"},
+		{"node-redlock", `{"lock": {"duration": 1}}`, "lock.duration is not a setting of Redlock"},
 		{"spring", "", "reads no file"},
 	} {
 		t.Run(c.want, func(t *testing.T) {

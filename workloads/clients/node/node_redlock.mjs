@@ -25,11 +25,18 @@ function describe() {
 	if (!config || Object.keys(config).some((key) => key !== "client" && key !== "lock")) {
 		return send("invalid", 'want an object whose only keys are "client" and "lock"');
 	}
+	const known = /^(driftFactor|retry(Count|Delay|Jitter)|automaticExtensionThreshold|db)$/;
+	const unknown = Object.keys(config.lock ?? {}).find((key) => !known.test(key));
+	if (unknown) return send("invalid", `lock.${unknown} is not a setting of Redlock`);
 	if (config.client?.sentinels) send("mode", "sentinel", "client.sentinels");
 	else if (config.client?.host) send("mode", "endpoint", "client.host");
-	const ofServers = /^(host|port|db|name|natMap|username|password|tls|sentinel(s|Username|Password|TLS))$/;
+	const ofServers = /^(host|port|path|db|name|natMap|username|password|tls|sentinel(s|Username|Password|TLS))$/;
 	const replaced = Object.keys(config.client ?? {}).filter((key) => ofServers.test(key));
 	if (replaced.length > 0) send("note", `Replaced by those of the servers under test: ${replaced.join(", ")}.`);
+	if (config.client?.keyPrefix) send("note", "Ignored, because lockcost has to find a lock under its name: keyPrefix.");
+	if (config.lock?.retryCount !== undefined) {
+		send("note", "Ignored, because lockcost decides how long to wait for a lock: retryCount.");
+	}
 }
 
 if (env.LOCKCOST_DESCRIBE) {
@@ -53,6 +60,7 @@ const tls = env.LOCKCOST_TLS && {
 
 const client = new Redis({
 	...config.client,
+	path: undefined, keyPrefix: "", lazyConnect: true,
 	...(env.LOCKCOST_SENTINELS && !oneAddress
 		? { sentinels: env.LOCKCOST_SENTINELS.split(",").map(address), name: env.LOCKCOST_MASTER, natMap: via }
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
@@ -64,10 +72,12 @@ if (env.LOCKCOST_PASSWORD_FILE) { // ioredis reads this option each time it conn
 	Object.defineProperty(client.options, "password", { get: () => read(env.LOCKCOST_PASSWORD_FILE).replace(/[\r\n]+$/, "") });
 }
 client.on("error", (e) => console.error(e.message));
-const redlock = new Redlock([client], {
-	...config.lock,
-	db: Number(env.LOCKCOST_DB), // it selects the database itself
-});
+await client.connect(); // with enableOfflineQueue: false, any earlier command would fail
+const settings = { ...config.lock, db: Number(env.LOCKCOST_DB) }; // Redlock selects the database itself
+if (env.LOCKCOST_FORCE_TTL && settings.automaticExtensionThreshold > ttl / 2) {
+	settings.automaticExtensionThreshold = ttl / 2; // it refuses every lock whose lease is below this
+}
+const redlock = new Redlock([client], settings);
 redlock.on("error", (e) => e instanceof ResourceLockedError || console.error(e.message));
 
 const since = (start) => process.hrtime.bigint() - start;

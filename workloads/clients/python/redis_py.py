@@ -92,6 +92,8 @@ def describe():
         send("mode endpoint client.host")
     if names := list(filter(replaced, client)):
         send(f"note Replaced by those of the servers under test: {', '.join(names)}.")
+    if names := [name for name in config.get("lock", {}) if name in ("blocking", "blocking_timeout")]:
+        send(f"note Ignored, because lockcost decides how long to wait for a lock: {', '.join(names)}.")
 
 
 def connect():
