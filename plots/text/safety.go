@@ -88,7 +88,7 @@ func SafetyLegend(matrix []analysis.Safety) []string {
 		{noGrants, "No grants: no harm, but no lock was granted meanwhile."},
 		{orWorse, "Or worse: some scenarios have no conclusive trial."},
 		{inconclusive, "Inconclusive: the trials do not show what the fault does."},
-		{notTested, "Not tested: it takes a conclusive trial of each core scenario."},
+		{notTested, "Not tested: it takes a trial of each scenario in failover --scenario core."},
 	} {
 		if strings.Contains(cells, term[0]) {
 			terms = append(terms, term[1])

@@ -36,11 +36,13 @@ var briefFlags = map[string][]string{
 		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "duplicates", "duplicate-gap",
 		"retries", "retry-delay", "replicas", "replica-rtt", "ledger-rtt", "crashes-per-year", "planned-failovers-per-year",
 	},
-	"check":    {"config", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "accept", "junit"},
-	"run":      {"paths", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out"},
-	"sweep":    {"paths", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
-	"failover": {"paths", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},
-	"drill":    {"redis", "sentinel", "trigger", "paths", "rate", "ledger", "timeout", "out"},
+	"check": {"config", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "accept", "junit"},
+	"run": {
+		"paths", "client-config", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out",
+	},
+	"sweep":    {"paths", "client-config", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
+	"failover": {"paths", "client-config", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},
+	"drill":    {"redis", "sentinel", "trigger", "paths", "client-config", "rate", "ledger", "timeout", "out"},
 	"env":      {"replicas", "sentinels", "topology", "ledger"},
 	"clean":    {"redis", "sentinel", "ledger"},
 }
