@@ -78,15 +78,15 @@ func crashes() []Scenario {
 		{
 			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
 			Summary: "the primary and the replicas that acknowledged are killed; " +
-				"the lagging one is promoted, and an operator gives it a replica",
+				"the lagging one is promoted, and has a replica only for a while",
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:  []step{kill(union(primary, otherReplicas))},
-			// Without a replica no lock is granted at all, which would mask a double grant. An
-			// operator would restore the replica too.
+			// A path that needs a replica would grant no lock at all, which masks a double grant. The
+			// replica is killed again before the retries, so that the result shows that need too.
 			After: []step{
 				awaitWrite(firstReplica), recordLost, restoreSecondReplica,
-				awaitAnnouncement, awaitSecondRequests, awaitAgreement,
+				awaitAnnouncement, awaitSecondRequests, awaitAgreement, kill(secondReplica),
 			},
 		},
 		{

@@ -68,9 +68,11 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	if s.Needs.Hold > 0 {
 		hold = s.Needs.Hold + p.clusterMargin(0)
 	}
+	var extra time.Duration
 	if path.Client() != nil {
 		rate = min(rate, libraryRate)
 		hold += reconnectMargin
+		extra = libraryDecisions
 	}
 	if path.Guard().HoldsTransaction {
 		rate = min(rate, math.Ceil(maxOpenTransactions/max(hold, p.Hold).Seconds()))
@@ -86,7 +88,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 	return &cell{
 		plan: p, scenario: s, path: path, downAfter: max(p.DownAfter, s.Needs.DownAfter), rtt: rtt,
-		load: traffic.Schedule{Rate: rate, Hold: hold, Second: hold - min(holdMargin, hold/2)},
+		load: traffic.Schedule{Rate: rate, Hold: hold, Second: hold - min(holdMargin, hold/2), Extra: extra},
 	}
 }
 
@@ -155,6 +157,9 @@ const coldStartMargin = 2 * time.Second
 // libraryTimeout is the least time that a lock library gets for an acquisition. It has its own timeouts
 // and retries, and its users get the lock however late it is granted.
 const libraryTimeout = 30 * time.Second
+
+// libraryDecisions is how much a library can prolong a trial, which waits for it up to three times.
+const libraryDecisions = 3 * libraryTimeout
 
 // acquireTimeout is how long an acquisition may take.
 func (c *cell) acquireTimeout() time.Duration {
@@ -305,8 +310,8 @@ func (c *cell) spec() env.Spec {
 		if n.Network || c.rtt > 0 {
 			spec.FailoverTimeout = proxiedFailoverTimeout
 		}
-		if n.Network && c.path.Client() != nil { // it has to start, and then to decide up to twice
-			spec.FailoverTimeout += 3 * libraryTimeout
+		if n.Network && c.path.Client() != nil {
+			spec.FailoverTimeout += libraryDecisions
 		}
 		if c.service != nil { // its warm-up can take that long
 			spec.FailoverTimeout += proxiedFailoverTimeout + c.service.LongestHold()

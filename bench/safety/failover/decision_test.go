@@ -7,8 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/workloads"
 )
 
 // Redisson waits for replicas, and yet grants locks that none has if the fault lasts long enough.
@@ -30,6 +33,32 @@ func TestRedisson_GrantsWithoutReplica(t *testing.T) {
 			c.path = c.path.WithConfig(file)
 			mustRun(t, c, common).expect(t, events{results.DoubleGrant: some, results.ChargedTwice: some})
 		})
+	}
+}
+
+// A scenario forces a short lease on a client. It must not do so if the client's own locks never expire.
+func TestRequireExpiry(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "redis-py.json")
+	if err := os.WriteFile(file, []byte(`{"lock": {"timeout": null}}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := newCell(t, "holder-killed", "redis-py")
+	settings := c.plan.settings()
+	settings.Prefix = "lockcost:probe:"
+	paths, err := workloads.Observe(t.Context(), processtest.Start(t, env.Spec{}), settings,
+		[]workloads.Path{c.path.WithConfig(file)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.path = paths[0]
+	o, err := runAttempt(t, c, newShared(t, ""), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(o.trial.Inconclusive, "never expire") {
+		t.Errorf("inconclusive %q with events %v, want the lease as the reason", o.trial.Inconclusive, o.trial.Events)
 	}
 }
 

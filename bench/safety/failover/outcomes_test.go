@@ -38,7 +38,8 @@ var expectations = map[string][]expectation{
 		{"crash-unreplicated", keyed, unharmed, nil},
 		{"crash-disconnected", "setnx-wait", unharmed, blockedBy(results.BlockedByNoReplica)},
 		{"wait-residual", "setnx-wait", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some}, nil},
+			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
+			blockedBy(results.BlockedByNoReplica)},
 		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
 		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
 			nil},

@@ -24,7 +24,18 @@ var awaitFailover = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement
 
 // outlastPartition waits until a replica is promoted, and every lock that the isolated primary has
 // granted so far has been requested on the other side.
-var outlastPartition = sequence(awaitWrite(replicas), recordLost, awaitAnnouncement, awaitIsolatedClient, awaitReleases)
+var outlastPartition = sequence(
+	awaitWrite(replicas), recordLost, awaitAnnouncement, awaitIsolatedClient, recordLateGrants, awaitReleases,
+)
+
+// recordLateGrants adds the locks that the old primary has granted since the promotion. Without them, a
+// second client that cannot reach the new primary in time would make a slow first one look safe.
+func recordLateGrants(ctx context.Context, t *trial) error {
+	if t.evidence.Lost == nil {
+		return nil // the promotion came too late for recordLost, and the trial must still say so
+	}
+	return recordLostNow(ctx, t)
+}
 
 // awaitWrite waits until one of the nodes accepts a write. If none does,
 // awaitAnnouncement says why.

@@ -84,14 +84,12 @@ func isolate(node, peers nodes) step {
 }
 
 // cutOffSentinels completes the partition of a first client that keeps its Sentinels: see
-// cell.needsSentinels. Such a library refuses locks only while the primary counts its replicas as
-// connected, so they are disconnected, as repl-timeout would do after a minute.
+// cell.needsSentinels.
 func cutOffSentinels(ctx context.Context, t *trial) error {
 	if !t.cell.needsSentinels() {
 		return nil
 	}
-	all := named(t.servers.Names(t.stack.Redis.Sentinels...)...)
-	return sequence(network(blackHole, firstClient, all), network(reset, replicas, primary))(ctx, t)
+	return network(blackHole, firstClient, named(t.servers.Names(t.stack.Redis.Sentinels...)...))(ctx, t)
 }
 
 // setProxy sets the state of the first client's proxy to the ledger or the provider.

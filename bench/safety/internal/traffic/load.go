@@ -28,10 +28,13 @@ type Schedule struct {
 	Rate   float64       // orders per second
 	Hold   time.Duration // how long the payment of the first request takes
 	Second time.Duration // from the first request, or its grant, to the second
+	Extra  time.Duration // how much longer than maxDuration the load may have to run
 }
 
+func (s Schedule) duration() time.Duration { return maxDuration + s.Extra }
+
 // Orders returns how many orders the load can use.
-func (s Schedule) Orders() int64 { return int64(s.Rate*maxDuration.Seconds()) + 2 }
+func (s Schedule) Orders() int64 { return int64(s.Rate*s.duration().Seconds()) + 2 }
 
 // request is one slot of a schedule.
 type request struct {
@@ -63,7 +66,7 @@ func (s Schedule) request(slot int64) (r request, ok bool) {
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	timeout := t.config.Options.Timeout
 	plan := load.Plan{
-		Rate: 2 * s.Rate, Duration: maxDuration, Workers: 8192, // two requests for each order
+		Rate: 2 * s.Rate, Duration: s.duration(), Workers: 8192, // two requests for each order
 		Timeout: timeout, Hold: timeout + s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
 	var grants sync.Map // a *grant by order, from its first request until its second
