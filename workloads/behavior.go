@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,8 +111,12 @@ func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Beh
 		b.ChecksOwner = probe.checksOwner(ctx, short, session.adapter)
 		b.Renews = probe.renews(ctx, short) // last, because a cold JVM might renew too late
 	}
-	if b.Lease != nil && *b.Lease == 0 {
+	switch {
+	case b.Lease != nil && *b.Lease == 0:
 		b.Renews = new(false)
+	case s.WatchLease && p.client.Language == "" && b.Renews != nil && !*b.Renews:
+		// The libraries in the catalog need no second look: they derive the interval from the lease.
+		b.Renews = cmp.Or(probe.renews(ctx, session.adapter), b.Renews)
 	}
 	return b, context.Cause(ctx)
 }

@@ -64,6 +64,30 @@ func TestObserve_Libraries(t *testing.T) {
 	}
 }
 
+// A client that renews every 3 s loses the probe's short lease, but not its own.
+func TestObserve_FixedRenewalInterval(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	const adapter = `redis() { redis-cli -u "redis://$LOCKCOST_REDIS" "$@"; }
+		echo - ready
+		while read id request worker key rest; do case $request in
+		acquire) [ "$(redis set $key $$.$worker nx px $LOCKCOST_TTL_MS)" = OK ] || { echo $id held; continue; }
+			(sleep 3; [ "$(redis get $key)" = $$.$worker ] && redis pexpire $key $LOCKCOST_TTL_MS) >/dev/null 2>&1 &
+			echo $id granted;;
+		release) kill $!; [ "$(redis get $key)" = $$.$worker ] && redis del $key >/dev/null; echo $id released;;
+		*) echo $id done;; esac; done`
+	settings := Settings{Prefix: "lockcost:probe:", LockSettings: DefaultLockSettings(), WatchLease: true}
+	settings.TTL = 5 * time.Second
+	paths, err := Observe(t.Context(), processtest.Start(t, env.Spec{}), settings,
+		[]Path{clientPath(clients.Custom("timer", adapter))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if renews := paths[0].Behavior().Renews; renews == nil || !*renews {
+		t.Errorf("got %+v, want a client that renews", paths[0].Behavior())
+	}
+}
+
 // The WAITs of a server's other users must not be credited to a client that sends none.
 func TestObserve_OthersSendWait(t *testing.T) {
 	envtest.Long(t)

@@ -37,6 +37,9 @@ type Settings struct {
 	LedgerRTT  time.Duration // added to each round trip, unless DB is set
 	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
+	// WatchLease lets Observe sit out the real lease of a user's own client that does not renew a short
+	// one, since it may renew at a fixed interval. That takes up to 30 s.
+	WatchLease bool `json:"-"`
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
 	Nodes map[string]int

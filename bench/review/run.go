@@ -114,7 +114,7 @@ func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	settings := workloads.Settings{LockSettings: p.lockSettings(), Prefix: "lockcost:check:"}
+	settings := workloads.Settings{LockSettings: p.lockSettings(), Prefix: "lockcost:check:", WatchLease: true}
 	if p.Candidates, err = workloads.Observe(ctx, stack, settings, p.Candidates); err != nil {
 		return err
 	}

@@ -61,10 +61,10 @@ func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	_, stdout, stderr := call(t, "failover", "--out", dir, "--quick", "--scenario=holder-cut-off,eviction",
-		"--paths=mine", fixedTTLClient)
+		"--paths=mine", fixedTTLClient, "--ttl=8s") // which is watched to its end
 	record, err := store.Failovers.Load(dir)
-	if err != nil || !strings.Contains(stdout, observedFixedTTL) {
-		t.Fatalf("got %v, want a record and %q:\n%s%s", err, observedFixedTTL, stdout, stderr)
+	if want := "does not renew its lease of 8s"; err != nil || !strings.Contains(stdout, want) {
+		t.Fatalf("got %v, want a record and %q:\n%s%s", err, want, stdout, stderr)
 	}
 	for _, s := range record.Scenarios {
 		if s.Scenario == "holder-cut-off" {

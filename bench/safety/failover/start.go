@@ -75,7 +75,7 @@ func (p *Plan) skip(path workloads.Path, reason error) {
 // behavior decides which scenarios they get.
 func (p *Plan) checkPaths(ctx context.Context, stack *env.Stack) error {
 	settings := p.settings()
-	settings.Prefix = "lockcost:check:"
+	settings.Prefix, settings.WatchLease = "lockcost:check:", true
 	for _, path := range p.Paths {
 		err := checkPath(ctx, stack, path, settings)
 		switch {
