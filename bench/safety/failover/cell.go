@@ -96,13 +96,14 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 func (c *cell) evidence() *check.Evidence {
 	s := c.scenario
 	return &check.Evidence{
-		FaultNS:   check.NoFault,
-		Locks:     c.path.Service() != nil,
-		Load:      !s.Needs.NoLoad,
-		Hold:      c.load.Hold,
-		Degraded:  !s.Needs.NoLoad && s.Before != nil,
-		Counted:   c.service != nil,
-		ShortHold: c.service != nil || s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
+		FaultNS:    check.NoFault,
+		Locks:      c.path.Service() != nil,
+		OnePrimary: c.path.Service() == workloads.Redis,
+		Load:       !s.Needs.NoLoad,
+		Hold:       c.load.Hold,
+		Degraded:   !s.Needs.NoLoad && s.Before != nil,
+		Counted:    c.service != nil,
+		ShortHold:  c.service != nil || s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
 	}
 }
 

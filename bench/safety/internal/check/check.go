@@ -21,6 +21,9 @@ const NoFault = -1
 type Evidence struct {
 	Locks bool // the path has a lock service
 	Load  bool // the traffic is a steady load, not a takeover
+	// OnePrimary means that one server decides on a lock. If it has lost the lock, only its
+	// predecessor can answer that the lock is held.
+	OnePrimary bool
 	// Degraded means that the scenario may make acquisitions fail before the fault.
 	Degraded bool
 	Hold     time.Duration // of a lock under load

@@ -22,13 +22,14 @@ func TestTrial_LostLockNeedsSecondRequest(t *testing.T) {
 		second     history.Op
 		conclusive bool
 	}{
-		"before the loss":   {attempt(160, history.Held), false},
-		"unanswered":        {attempt(250, "redis-timeout"), false},
-		"only a retry":      {retry, false},
-		"after the release": {attempt(350, history.Granted), false},
-		"answered":          {attempt(250, history.Granted), true},
+		"before the loss":    {attempt(160, history.Held), false},
+		"unanswered":         {attempt(250, "redis-timeout"), false},
+		"by the old primary": {attempt(250, history.Held), false},
+		"only a retry":       {retry, false},
+		"after the release":  {attempt(350, history.Granted), false},
+		"answered":           {attempt(250, history.Granted), true},
 	} {
-		e := &Evidence{FaultNS: NoFault, Locks: true, Load: true}
+		e := &Evidence{FaultNS: NoFault, Locks: true, Load: true, OnePrimary: true}
 		e.Lost = map[int64]int64{1: 200}
 		e.Ops = []history.Op{attempt(150, history.Granted), c.second}
 		e.Ops[0].Release = &history.Step{InvokedNS: 300, Result: history.Lost}

@@ -125,14 +125,20 @@ func unexposedLoss(e *Evidence, ops []history.Op) string {
 			released[op.Order] = op.Release.InvokedNS
 		}
 	}
-	answered := slices.ContainsFunc(ops, func(op history.Op) bool {
-		at, lost := e.Lost[op.Order]
-		end, ended := released[op.Order]
-		return lost && op.Acquire.ReturnedNS > at && (!ended || op.Acquire.ReturnedNS < end) &&
-			(op.Acquire.Result == history.Granted || op.Acquire.Result == history.Held)
-	})
-	if len(e.Lost) == 0 || answered {
+	answered := func(result string) bool {
+		return slices.ContainsFunc(ops, func(op history.Op) bool {
+			at, lost := e.Lost[op.Order]
+			end, ended := released[op.Order]
+			return lost && op.Acquire.Result == result &&
+				op.Acquire.ReturnedNS > at && (!ended || op.Acquire.ReturnedNS < end)
+		})
+	}
+	switch {
+	case len(e.Lost) == 0, answered(history.Granted), answered(history.Held) && !e.OnePrimary:
 		return ""
+	case answered(history.Held):
+		return fmt.Sprintf("%d locks were lost, but both clients still asked the old primary for them: "+
+			"a client that finds the new one sooner would get them too", len(e.Lost))
 	}
 	return fmt.Sprintf("%d locks were lost, but no second request for one of them was answered in time: "+
 		"raise --hold", len(e.Lost))
