@@ -40,7 +40,8 @@ Your commands get $PORT, $ORDER, $LOCKCOST_PROVIDER, $LOCKCOST_REDIS (or $LOCKCO
 $LOCKCOST_MASTER_NAME), and $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT. They run
 in the directory of --config, whose keys are the names of the flags.
 
-Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inconclusive.`,
+Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inconclusive;
+1 the service does not work even without a fault.`,
 		Example: `  lockcost check --config lockcost.yaml
   lockcost check --config lockcost.yaml --only slow-commit --details
   lockcost check --config lockcost.yaml --accept holder-killed --junit report.xml`,

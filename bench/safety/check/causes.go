@@ -98,8 +98,8 @@ var (
 	noKey = guard("no-key",
 		"The provider got no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",
-		"The payments had different idempotency keys, as when a library makes one up for each call. "+
-			"Derive the key from the order.")
+		"The payments had different idempotency keys. Derive the key from the order, and change it only after a "+
+			"decline. Without one of yours, Stripe's libraries make up a key for each call.")
 	intentsDiffer = guard("intents-differ",
 		"Each request created a payment intent of its own. Create it with an idempotency key that is derived from "+
 			"the order.")
@@ -111,6 +111,11 @@ var (
 	parametersDiffer = guard("parameters-differ",
 		"The retry had the same idempotency key but other parameters, which the provider rejects. "+
 			"Leave timestamps and request IDs out of the call.")
+	declineIgnored = guard("decline-ignored",
+		"The card was declined, but the charge was recorded. Record it only if the payment has succeeded.")
+	notResumed = guard("not-resumed",
+		"No retry finished the interrupted payment, as when a status such as \"processing\" is never reset. Let a retry "+
+			"repeat the call with the same key. If a job of yours reconciles such orders later, accept this check.")
 	noUniqueRecord = guard("no-unique-record",
 		"The ledger accepted a second record of one payment. Add a unique key, or record the charge only if "+
 			"UPDATE … WHERE paid = 0 has changed a row.")

@@ -23,8 +23,9 @@ func killRedis(ctx context.Context, t *trial) error {
 func askEach(ctx context.Context, t *trial) error {
 	t.replies.shut()
 	for _, in := range t.instances {
-		if err := t.awaitDecision(ctx, t.ask(in)); err != nil {
-			return err
+		if !t.wait(ctx, t.plan.Timeout, t.decided(t.ask(in))) {
+			return inconclusive("%s was still waiting for Redis after %v, so it is unknown whether it pays when it gives "+
+				"up. Raise --timeout, or let the Redis client give up sooner", in.name, t.plan.Timeout)
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	default:
 		c.Verdict = results.CheckOK
 	}
-	c.Timeline = e.timeline()
+	c.Timeline = e.timeline(c.Verdict == results.CheckFailed && e.duplicate() == "")
 	return c
 }
 
@@ -109,8 +109,8 @@ func (e evidence) secondCall() (none results.Cause) {
 // lockFailure explains why the lock did not keep the second call out. l ends before that call.
 func (e evidence) lockFailure(l events, first, second event) (none results.Cause) {
 	locks := e.lock.events(l)
-	if l.of(redisDown).any() && !l.of(redisUp).any() {
-		return none // see paidWithoutRedis
+	if l.of(redisDown).any() {
+		return none // see paidWithoutRedis; the first commands after a restart may escape the monitor
 	}
 	if !locks.of(created).before(first).any() {
 		return ignoredLock
@@ -254,10 +254,18 @@ func (e evidence) key() (none results.Cause) {
 	return none
 }
 
-// record finds a second record of one payment.
+// record finds what is wrong with the record of a payment.
 func (e evidence) record() (none results.Cause) {
-	if len(e.log.payments()) == 1 && e.recorded != nil && *e.recorded > 1 {
+	calls, payments := e.log.of(called), e.log.payments()
+	switch {
+	case e.recorded == nil:
+	case len(payments) == 1 && *e.recorded > 1:
 		return noUniqueRecord
+	case len(payments) == 0 && *e.recorded > 0 && calls.last().call.Outcome == provider.Declined:
+		return declineIgnored
+	case len(payments) == 1 && *e.recorded == 0 && e.log.of(killed, dropped, abandoned).any() &&
+		calls.last().seq == payments[0].seq && !e.lock.held(e.log):
+		return notResumed
 	}
 	return none
 }

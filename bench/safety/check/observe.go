@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lockcost/bench/internal/poll"
+	"lockcost/workloads/provider"
 )
 
 // profile is what the service does without a fault. It tells the checks what to wait for.
@@ -80,8 +81,12 @@ func observePayment(ctx context.Context, t *trial) error {
 	}
 	// Payments by both instances are a double charge, which the checks will report.
 	switch n := len(l.payments().by(t.holder.name)); {
-	case n == 0:
+	case n == 0 && l.of(called)[0].call.Outcome == provider.Declined:
 		return errors.New("the stub has refused the payment")
+	case n == 0:
+		call := l.of(called)[0].call
+		return fmt.Errorf("a new order was not charged, because an earlier order had the same idempotency key or "+
+			"payment intent, %s", cmp.Or(call.Intent, call.Key))
 	case n > 1 && !l.of(abandoned).any():
 		return fmt.Errorf("one request led to %d payments: name only the call that moves money in --payment-path", n)
 	}

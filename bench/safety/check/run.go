@@ -142,11 +142,13 @@ func (t *trial) stopInstances() {
 // order is paid and recorded.
 func (t *trial) conclude(ctx context.Context) error {
 	t.endFaults()
+	if t.events().of(redisDown).any() {
+		t.note(redisUp, "Redis is restarted") // first, since a client may reconnect before restore returns
+	}
 	if t.disturbed {
 		if err := t.redis.restore(ctx); err != nil {
 			return err
 		}
-		t.note(redisUp, "Redis has recovered")
 	}
 	if err := t.awaitIdle(ctx); err != nil {
 		return err

@@ -143,6 +143,8 @@ func TestRun_Bugs(t *testing.T) {
 		"conditional random-key": {
 			"lost-reply": "charged twice, reply-lost, keys-differ", "holder-killed": "charged twice, holder-killed, keys-differ",
 		},
+		"ignore-decline":                     {"decline": "recorded, but never paid, decline-ignored"},
+		"processing":                         {"lost-reply": "paid, but not recorded, not-resumed"},
 		"asynchronous release-before-commit": {"slow-commit": twice + "released-before-commit, no-key"},
 
 		// The key and the conditional UPDATE cover these bugs.
@@ -202,6 +204,7 @@ func TestRun_ServiceErrors(t *testing.T) {
 	}{
 		"exits":      {func(p *Plan) { p.Start = "echo no such table; exit 7" }, "instance A has exited", "no such table"},
 		"never pays": {func(p *Plan) { p.Start += "never-pays" }, "does not call the provider", "<nil>"},
+		"one key":    {func(p *Plan) { p.Start += "card-key" }, "the same idempotency key", ""},
 		"setup":      {func(p *Plan) { p.Setup = "echo bad schema >&2; false" }, "--setup failed", "bad schema"},
 		"charges":    {func(p *Plan) { p.Charges = "echo 1 row" }, "must print only a number", "1 row"},
 		"lock key":   {func(p *Plan) { p.LockKey = "mutex:*" }, "no key matches --lock-key mutex:*", ""},

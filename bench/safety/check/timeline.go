@@ -9,10 +9,11 @@ import (
 )
 
 // maxTimeline is the number of lines after which a timeline is cut off.
-const maxTimeline = 20
+const maxTimeline = 16
 
-// timeline tells what happened, up to the last event that matters.
-func (e evidence) timeline() (steps []results.CheckStep) {
+// timeline tells what happened, up to the last event that matters. If the order is unfinished, it ends with
+// the service's last answer, which may say why.
+func (e evidence) timeline(unfinished bool) (steps []results.CheckStep) {
 	l := e.log
 	if payments := l.payments(); len(payments) > 1 && e.foreignRelease().Name == "" {
 		l = l[:payments[1].seq]
@@ -30,6 +31,10 @@ func (e evidence) timeline() (steps []results.CheckStep) {
 		if len(steps) == maxTimeline {
 			break
 		}
+	}
+	if last := l.of(answered).last(); unfinished && quoteAnswer(last.answer) != "" {
+		text := last.instance + " answers the last retry" + quoteAnswer(last.answer)
+		steps = append(steps, results.CheckStep{AtNS: int64(last.at.Sub(start)), Text: text})
 	}
 	return steps
 }
@@ -58,7 +63,7 @@ func (e evidence) describe(x event) string {
 			text += " again"
 		}
 		if x.call.Outcome == provider.Charged && x.call.Key != "" && x.call.Intent == "" {
-			text += fmt.Sprintf(", with the key %.40s", x.call.Key)
+			text += ", with the key " + x.call.Key
 		}
 		return text
 	case dropped:

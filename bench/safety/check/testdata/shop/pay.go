@@ -66,7 +66,10 @@ func charge(tx *sql.Tx, order, card string) error {
 	if !has("stale-read") && isPaid(tx, order) && !has("no-paid-check") {
 		return nil
 	}
-	if err := callProvider(order, card); err != nil {
+	if has("processing") && !cache.SetNX(ctx, "processing:"+order, 1, 24*time.Hour).Val() {
+		return errBusy
+	}
+	if err := callProvider(order, card); err != nil && !has("ignore-decline") {
 		return err
 	}
 	changed := must(must(tx.Exec("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)).RowsAffected())
@@ -88,6 +91,8 @@ func callProvider(order, card string) error {
 		request.Header.Set("Idempotency-Key", order+card)
 	case has("order-key"):
 		request.Header.Set("Idempotency-Key", order)
+	case has("card-key"):
+		request.Header.Set("Idempotency-Key", card)
 	case has("random-key"):
 		request.Header.Set("Idempotency-Key", rand.Text())
 	}
