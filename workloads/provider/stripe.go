@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,6 +25,7 @@ type object map[string]any
 type stripe struct {
 	mu      sync.Mutex
 	objects map[string]object // by ID
+	created []object          // the same, in order
 }
 
 func isStripePayment(r *request) bool {
@@ -65,19 +67,31 @@ func (s *stripe) post(r *request) *response {
 	return jsonResponse(http.StatusOK, s.target(r))
 }
 
-// get answers a call that reads. Lists and searches find nothing.
+// get answers a call that reads. A search finds nothing, since Stripe's index lags behind.
 func (s *stripe) get(r *request) *response {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	kind := "list"
-	switch _, id := resource(r); id {
+	list := object{"object": "list", "data": []object{}, "has_more": false, "url": r.URL.Path}
+	switch kind, id := resource(r); id {
 	case "":
+		list["data"] = s.list(kind, r.params.Get("customer"))
 	case "search":
-		kind = "search_result"
+		list["object"] = "search_result"
 	default:
 		return jsonResponse(http.StatusOK, s.target(r))
 	}
-	return jsonResponse(http.StatusOK, object{"object": kind, "data": []any{}, "has_more": false, "url": r.URL.Path})
+	return jsonResponse(http.StatusOK, list)
+}
+
+// list returns the objects of a kind, the newest first. If customer is not empty, only theirs count.
+func (s *stripe) list(kind, customer string) []object {
+	found := []object{}
+	for _, o := range slices.Backward(s.created) {
+		if o["object"] == kind && (customer == "" || o["customer"] == customer) {
+			found = append(found, o)
+		}
+	}
+	return found
 }
 
 // target returns the object that a path names, or a new one if it names only a collection. An
@@ -121,7 +135,7 @@ func (s *stripe) create(kind, id string, r *request) object {
 			o["status"] = "requires_confirmation"
 		}
 	}
-	s.objects[id] = o
+	s.objects[id], s.created = o, append(s.created, o)
 	return o
 }
 

@@ -42,6 +42,9 @@ var (
 			"and stop if it is paid.")
 	lockNeverExpires = bug("lock-never-expires",
 		"The lock has no lease, so the order stays locked after its holder has died. Take it with SET … NX PX.")
+	lockRenewedForever = bug("lock-renewed-forever",
+		"After the payment had failed, the lock was not released, and its lease is still renewed. "+
+			"Release it on every path.")
 	lockNotReleased = bug("lock-not-released",
 		"The lock was not released after the decline, so another card has to wait for its lease. "+
 			"Release it on every path.")
@@ -111,6 +114,9 @@ var (
 	parametersDiffer = guard("parameters-differ",
 		"The retry had the same idempotency key but other parameters, which the provider rejects. "+
 			"Leave timestamps and request IDs out of the call.")
+	recordNeedsRedis = guard("record-needs-redis",
+		"Redis failed after the payment, and the charge was not recorded. Commit it before the next call to Redis, "+
+			"or catch that error.")
 	declineIgnored = guard("decline-ignored",
 		"The card was declined, but the charge was recorded. Record it only if the payment has succeeded.")
 	notResumed = guard("not-resumed",

@@ -28,13 +28,14 @@ func catalog() []check {
 		{"simultaneous", "two requests at the same time", []step{askBoth}},
 		{"slow-payment", "the payment is slow", []step{holdPayment, prolongPayment}},
 		{"paused-holder", "the holder is paused past its lease",
-			[]step{requireLease, holdPayment, pauseHolder, endLeases, contend, resumeHolder}},
+			[]step{requireLease, holdPayment, pauseHolder, endLeases, takeOver, resumeHolder}},
 		{"slow-commit", "the commit is slow", []step{holdPayment, stepQueries}},
 		{"lost-reply", "the provider's reply is lost", []step{dropReplies}},
 		{"decline", "a card is declined, and the customer tries another", []step{requireOtherCard, declineCard}},
 		{"other-card", "the reply is lost, and the customer tries another card",
 			[]step{requireOtherCard, dropReplies, tryOtherCard}},
 		{"redis-down", "Redis is down", []step{killRedis, askEach}},
+		{"redis-goes-down", "Redis goes down during the payment", []step{holdPayment, killRedis, finishPayment}},
 		{"planned-failover", "Redis fails over on request", []step{failOverAsPlanned, contendAfterFailover}},
 		{"crash-unreplicated", "Redis crashes before it replicates the lock",
 			[]step{crashPrimary, contendAfterFailover}},
@@ -189,23 +190,54 @@ func (s *service) slowPayment() time.Duration {
 // prolongPayment lets real time pass, in which the holder may renew its lease or give up on the provider,
 // and a second request may give up on the lock.
 func prolongPayment(ctx context.Context, t *trial) error {
-	end := t.events().of(called)[0].at.Add(t.slowPayment())
-	t.summary = "the payment takes " + units.Lease(int64(t.slowPayment()))
+	start := t.events().of(called)[0].at
 	if err := contend(ctx, t); err != nil {
 		return err
 	}
 	request := t.events().of(asked).last()
-	t.wait(ctx, time.Until(end), func(l events) bool {
-		return len(l.payments()) > 1 || l.of(abandoned).any() && t.idle(l)
-	})
+	over := func(l events) bool { return len(l.payments()) > 1 || l.of(abandoned).any() && t.idle(l) }
+	duration := t.slowPayment()
+	if !t.wait(ctx, time.Until(start.Add(duration)), over) && t.plan.SlowPayment == 0 {
+		// The holder may have extended its lease once, or have a second lock with a longer one.
+		duration = max(duration, min(t.lastExpiry(t.events()).Sub(start)+time.Second, longestWait).Round(time.Second))
+		t.wait(ctx, time.Until(start.Add(duration)), over)
+	}
+	t.summary = "the payment takes " + units.Lease(int64(duration))
+	if t.lock != nil && t.lock.lease >= duration {
+		t.summary += ", which is less than the lease"
+	}
 	// A request that waits for the lock may still pay without it.
-	t.wait(ctx, time.Until(request.at.Add(t.plan.Timeout)), func(l events) bool {
+	if !t.wait(ctx, time.Until(request.at.Add(t.plan.Timeout)), func(l events) bool {
 		return l.ending(request).any() || t.calls(l, request).any()
-	})
+	}) {
+		t.summary = fmt.Sprintf("the payment takes %s, and %s still waits for it",
+			units.Lease(int64(time.Since(start).Round(time.Second))), request.instance)
+	}
 	if l := t.events(); len(l.payments()) > 1 || !l.ending(request).any() {
 		return nil
 	}
 	return contend(ctx, t)
+}
+
+// lastExpiry returns when the last of the leases ends that are not renewed again and again.
+func (t *trial) lastExpiry(l events) (last time.Time) {
+	const watchdog = 3 // the first lease, and two renewals
+	for _, k := range t.expiring(l) {
+		leases := l.on(k).of(commanded).where(func(e event) bool {
+			return e.command.lease(e.at) > 0 && !e.command.sets()
+		})
+		if len(l.on(k).of(leased)) >= watchdog {
+			continue
+		}
+		end := l.on(k).of(created).last().at.Add(l.use(k).lease)
+		if e := leases.last(); leases.any() {
+			end = e.at.Add(e.command.lease(e.at))
+		}
+		if end.After(last) {
+			last = end
+		}
+	}
+	return last
 }
 
 func requireLease(_ context.Context, t *trial) error {
@@ -224,6 +256,29 @@ func pauseHolder(ctx context.Context, t *trial) error {
 	t.note(paused, t.holder.name+" is paused")
 	t.replies.admit()
 	return poll.Sleep(ctx, retryInterval) // a process that has escaped the signal shows itself now
+}
+
+// takeOver asks the other instance once the lease has ended. If that does not get to the provider, something
+// else keeps it out, such as a status in the ledger. That may be a lease too, which only real time can end.
+func takeOver(ctx context.Context, t *trial) error {
+	pause := t.events().of(paused).last()
+	tookOver := func(l events) bool {
+		return l.after(pause).of(called).any() || t.other.ledger.blocked(pause.at, patience)
+	}
+	if err := contend(ctx, t); err != nil || tookOver(t.events()) {
+		return err
+	}
+	t.wait(ctx, time.Until(pause.at.Add(t.slowPayment())), tookOver)
+	if err := contend(ctx, t); err != nil || tookOver(t.events()) {
+		return err
+	}
+	duration := units.Lease(int64(t.slowPayment()))
+	t.summary = "the holder is paused for " + duration
+	if t.plan.SlowPayment > 0 {
+		return nil
+	}
+	return inconclusive("something other than a lock in Redis still kept %s out. If that ends after some time, set "+
+		"--slow-payment above it; if it never does, to any duration", t.other.name)
 }
 
 // resumeHolder lets the holder finish while the provider holds back the other instance, whose lock is

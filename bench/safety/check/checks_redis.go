@@ -19,16 +19,48 @@ func killRedis(ctx context.Context, t *trial) error {
 	return err
 }
 
-// askEach asks one instance after the other. A payment of the first lasts until the second has decided.
+// askEach asks one instance after the other. A payment of the first lasts until the second has decided. It
+// keeps asking for a while, because a circuit breaker may give up the lock only after several errors.
 func askEach(ctx context.Context, t *trial) error {
+	const rounds = 20
+	outage := 4 * time.Second
+	if t.asynchronous { // its answer does not say when it has given up on Redis
+		outage = max(15*time.Second, t.settle())
+	}
 	t.replies.shut()
-	for _, in := range t.instances {
-		if !t.wait(ctx, t.plan.Timeout, t.decided(t.ask(in))) {
-			return inconclusive("%s was still waiting for Redis after %v, so it is unknown whether it pays when it gives "+
-				"up. Raise --timeout, or let the Redis client give up sooner", in.name, t.plan.Timeout)
+	end := time.Now().Add(outage)
+	for range rounds {
+		for _, in := range t.instances {
+			if !t.wait(ctx, t.plan.Timeout, t.decided(t.ask(in))) {
+				return inconclusive("%s was still waiting for Redis after %v, so it is unknown whether it pays when it "+
+					"gives up. Raise --timeout, or let the Redis client give up sooner", in.name, t.plan.Timeout)
+			}
+		}
+		if t.events().of(called).any() || time.Now().After(end) {
+			break
 		}
 	}
 	return nil
+}
+
+// finishPayment lets the holder go on without Redis. Once its charge is recorded, it may wait for Redis forever.
+func finishPayment(ctx context.Context, t *trial) error {
+	t.replies.open()
+	for deadline := time.Now().Add(t.plan.Timeout); time.Now().Before(deadline); {
+		if t.wait(ctx, patience, t.idle) && !t.asynchronous {
+			return nil
+		}
+		if n, err := t.charges(ctx, t.order); err == nil && n != nil && *n > 0 || ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err := poll.Sleep(ctx, retryInterval); err != nil {
+			return err
+		}
+	}
+	if t.asynchronous {
+		return nil // it has had the time to give up
+	}
+	return inconclusive("%s was still waiting for Redis after %v (--timeout)", t.holder.name, t.plan.Timeout)
 }
 
 // failOverAsPlanned sends the first request in the moment when the replica is already promoted, but clients
@@ -97,8 +129,11 @@ func (t *trial) completeFailover(ctx context.Context) error {
 // contendAfterFailover asks the other instance until it has reached the new primary. A refusal because
 // it has not reconnected yet proves nothing.
 func contendAfterFailover(ctx context.Context, t *trial) error {
-	if !t.findHolder(t.events()) {
-		return nil // it has refused to pay with a lock that no replica has
+	if l := t.events(); !t.findHolder(l) {
+		if t.lock.events(l).any() {
+			return nil // it has refused to pay with a lock that no replica has
+		}
+		return inconclusive("A answered before it got to the lock%s", quoteAnswer(l.of(answered).last().answer))
 	}
 	for deadline := time.Now().Add(t.plan.Timeout); ; {
 		err := contend(ctx, t)

@@ -35,8 +35,9 @@ const (
 	redisDown
 	redisUp
 	cardChanged
-	leftOver // the lock still exists although no request is running
-	noted    // anything else that belongs in the timeline
+	leftOver  // the lock still exists although no request is running
+	keptAlive // and its lease is renewed
+	noted     // anything else that belongs in the timeline
 )
 
 // event is something that happened to the order of a trial.

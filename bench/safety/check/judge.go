@@ -27,7 +27,7 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	if c.Reason == "" { // what no lock can prevent is no news if a key has covered it
 		c.Causes = slices.DeleteFunc(c.Causes, func(c results.Cause) bool { return c.Kind != results.CauseBug })
 	}
-	switch doubt = cmp.Or(doubt, unfinished); {
+	switch doubt = cmp.Or(doubt, unfinished, e.unresolved()); {
 	case c.Reason != "":
 		c.Verdict = results.CheckFailed
 	case doubt != nil:
@@ -39,6 +39,15 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	}
 	c.Timeline = e.timeline(c.Verdict == results.CheckFailed && e.duplicate() == "")
 	return c
+}
+
+// unresolved returns why one payment proves nothing if it was interrupted, no retry got as far as the
+// provider, and the records were not counted. The order may be stuck until something expires.
+func (e evidence) unresolved() error {
+	if e.recorded != nil || !e.log.of(killed, dropped).any() || len(e.log.of(called)) > 1 {
+		return nil
+	}
+	return inconclusive("no retry got to the provider, and without --charges it is unknown whether the order was finished")
 }
 
 // duplicate returns the harm of a second payment or record, or "".
@@ -96,6 +105,8 @@ func (e evidence) secondCall() (none results.Cause) {
 		return replyLost
 	case end.of(abandoned).any():
 		return gaveUp(end[0].at.Sub(first.at))
+	case l.after(first).of(redisDown).any() && !e.paysAgain:
+		return recordNeedsRedis
 	case e.lock != nil:
 		return e.lockFailure(l, first, second)
 	case !end.any() || l.of(delayed, paused).any():
@@ -121,7 +132,9 @@ func (e evidence) lockFailure(l events, first, second event) (none results.Cause
 		switch {
 		case len(locks.createdKeys()) > 1:
 			return lockKeysDiffer(locks.createdKeys())
-		case !l.use(taken.key).conditional:
+		case locks.where(func(c event) bool { return c.kind == commanded && c.command.is("getset") }).any():
+			return none // a takeover of a lock that has its expiry in its value
+		case !l.use(taken.key).conditional && !e.lock.counter:
 			return lockNotAtomic
 		}
 		return ignoredLock
@@ -209,7 +222,8 @@ func (e evidence) foreignRelease() (none results.Cause) {
 // paidWithoutRedis finds a call to the provider while Redis was down.
 func (e evidence) paidWithoutRedis() (none results.Cause) {
 	down := e.log.of(redisDown)
-	if e.lock != nil && down.any() && e.log.after(down[0]).before(e.log.of(redisUp).last()).of(called).any() {
+	if e.lock != nil && down.any() && !e.log.before(down[0]).of(called).any() &&
+		e.log.after(down[0]).before(e.log.of(redisUp).last()).of(called).any() {
 		return ignoredRedisError
 	}
 	return none
@@ -223,6 +237,8 @@ func (e evidence) stuckLock() (none results.Cause) {
 	calls := e.log.of(called)
 	switch {
 	case e.lock == nil:
+	case e.log.of(keptAlive).any():
+		return lockRenewedForever
 	case e.log.of(killed).any() && e.lock.lease == 0 && e.lock.held(e.log):
 		return lockNeverExpires
 	case e.log.of(killed).any() && e.lock.lease >= maxLease:

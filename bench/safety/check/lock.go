@@ -77,7 +77,7 @@ func findLock(l events, order, name string) *lock {
 // lockScore rates how much a key looks like a lock, given what happened to it after the call to the
 // provider. It is 0 for a cache entry or a rate limit.
 func lockScore(later events, use keyUse, label string) (score int) {
-	if !use.excludes() {
+	if !use.excludes() && (!use.counter || !later.of(deleted).any()) { // a rate limit is never deleted
 		return 0
 	}
 	if later.of(commanded).any() {
@@ -105,7 +105,17 @@ var identifier = regexp.MustCompile(`\{order\}|[[:xdigit:]]{8}(-[[:xdigit:]]{4})
 	`[[:alnum:]]*\d[[:alnum:]]*`)
 
 // shape replaces everything in the name of a key that may differ between orders with *.
-func shape(label string) string { return identifier.ReplaceAllString(label, "*") }
+func shape(label string) string {
+	label = base64Hash.ReplaceAllStringFunc(label, func(s string) string {
+		if s == strings.ToLower(s) || s == strings.ToUpper(s) || strings.Contains(label, "{order}") {
+			return s
+		}
+		return "*"
+	})
+	return identifier.ReplaceAllString(label, "*")
+}
+
+var base64Hash = regexp.MustCompile(`[\w+/-]{22,}=*`)
 
 // keyPattern compiles a name in which * stands for an ID. An ID has no colon, so that order:* does
 // not match order:7:cache.

@@ -17,6 +17,7 @@ import (
 type profile struct {
 	observed     bool
 	lock         *lock         // nil if it has none
+	renews       *bool         // nil until a check has shown it
 	asynchronous bool          // it answers before it has paid
 	latency      time.Duration // from a request to its call to the provider
 	contends     bool          // a request during the payment gets as far as a key in Redis

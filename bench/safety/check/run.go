@@ -56,7 +56,7 @@ func Run(
 // suspectCalls returns the calls to the provider that were not counted, but might have moved money.
 func (s *service) suspectCalls() []string {
 	return slices.DeleteFunc(s.gateway.Ignored(), func(call string) bool {
-		return strings.HasPrefix(call, "GET ") || call == "POST /v1/payment_intents"
+		return strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "POST /v1/payment_intents")
 	})
 }
 
@@ -97,7 +97,8 @@ func (s *service) run(ctx context.Context, c check, report *results.CheckReport)
 	result.Accepted = slices.Contains(s.plan.Accept, c.name)
 	report.Checks = append(report.Checks, result)
 	if report.Lock != nil && report.Lock.Renewed == nil {
-		report.Lock.Renewed = s.lock.renewed(t.events())
+		s.renews = s.lock.renewed(t.events())
+		report.Lock.Renewed = s.renews
 	}
 	return nil
 }
@@ -183,7 +184,7 @@ func (t *trial) retryUntilPaid(ctx context.Context) error {
 		paid := l.payments().any() && err == nil && (recorded == nil || *recorded > 0)
 		outcome := l.of(called).last().call.Outcome
 		hopeless := outcome == provider.ReplayedDecline || outcome == provider.Mismatch ||
-			!slices.ContainsFunc(t.instances, (*instance).running)
+			l.of(keptAlive).any() || !slices.ContainsFunc(t.instances, (*instance).running)
 		if paid || hopeless || time.Now().After(deadline) {
 			break
 		}
@@ -215,12 +216,26 @@ func (t *trial) retry(ctx context.Context) error {
 func (t *trial) endLeftOverLeases(ctx context.Context) error {
 	l := t.events()
 	if t.lock.held(l) && !l.of(leftOver).any() {
-		t.note(leftOver, "No request is running, but the lock still exists")
+		t.watchLeftOver(ctx, t.note(leftOver, "No request is running, but the lock still exists"))
 	}
-	if len(t.expiring(l)) == 0 {
+	if l = t.events(); len(t.expiring(l)) == 0 || l.of(keptAlive).any() {
 		return nil
 	}
 	t.pause(t.instances...)
 	defer t.resume()
 	return endLeases(ctx, t)
+}
+
+// watchLeftOver finds out whether a lock that a failed payment has left behind is still renewed, in which
+// case it would never end.
+func (t *trial) watchLeftOver(ctx context.Context, since event) {
+	l := t.events()
+	failed := l.of(dropped, abandoned).any() || l.of(called).any() && !l.payments().any()
+	if !failed || l.of(killed).any() || t.renews != nil && !*t.renews {
+		return
+	}
+	renewed := func(l events) bool { return t.lock.renewals(l).after(since).any() }
+	if t.wait(ctx, min(t.lock.lease, longestWait)*2/3, renewed) {
+		t.note(keptAlive, "Its lease is renewed")
+	}
 }

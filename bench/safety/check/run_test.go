@@ -109,6 +109,7 @@ func TestRun_CorrectLock(t *testing.T) {
 		"lost-reply":         "charged twice, reply-lost, no-key",
 		"decline":            "ok",
 		"redis-down":         "ok",
+		"redis-goes-down":    "ok",
 		"planned-failover":   twice + "lost-in-failover, no-key",
 		"crash-unreplicated": twice + "lost-in-failover, no-key",
 		"holder-killed":      "charged twice, holder-killed, no-key",
@@ -143,9 +144,12 @@ func TestRun_Bugs(t *testing.T) {
 		"conditional random-key": {
 			"lost-reply": "charged twice, reply-lost, keys-differ", "holder-killed": "charged twice, holder-killed, keys-differ",
 		},
-		"ignore-decline":                     {"decline": "recorded, but never paid, decline-ignored"},
-		"processing":                         {"lost-reply": "paid, but not recorded, not-resumed"},
-		"asynchronous release-before-commit": {"slow-commit": twice + "released-before-commit, no-key"},
+		"ignore-decline":                         {"decline": "recorded, but never paid, decline-ignored"},
+		"cache-before-commit":                    {"redis-goes-down": "charged twice, record-needs-redis, no-key"},
+		"short-lease extends":                    {"slow-payment": twice + "lease-ended, no-key"},
+		"short-lease renews no-release-on-error": {"decline": "never paid, lock-renewed-forever"},
+		"short-lease processing":                 {"lost-reply": "paid, but not recorded, not-resumed", "paused-holder": "inconclusive"},
+		"asynchronous release-before-commit":     {"slow-commit": twice + "released-before-commit, no-key"},
 
 		// The key and the conditional UPDATE cover these bugs.
 		"conditional key plain-delete release-before-commit ignore-errors no-release-on-error lease-in-hours": {

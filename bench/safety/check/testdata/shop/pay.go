@@ -72,6 +72,11 @@ func charge(tx *sql.Tx, order, card string) error {
 	if err := callProvider(order, card); err != nil && !has("ignore-decline") {
 		return err
 	}
+	if has("cache-before-commit") {
+		if err := cache.Del(ctx, "seen:"+order).Err(); err != nil {
+			return err
+		}
+	}
 	changed := must(must(tx.Exec("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)).RowsAffected())
 	if changed > 0 || !has("conditional") {
 		must(tx.Exec("INSERT INTO charges VALUES (?)", order))
@@ -146,6 +151,9 @@ func acquire(order string) (release func(), err error) {
 	}
 	if err != nil && (errors.Is(err, errBusy) || !has("ignore-errors")) && !has("ignore-result") {
 		return nil, err
+	}
+	if has("extends") {
+		renewScript.Run(ctx, cache, []string{key}, owner, 2*lease().Milliseconds())
 	}
 	renewal := time.NewTicker(500 * time.Millisecond)
 	if has("renews") {
