@@ -21,16 +21,22 @@ func startReaper(pid int, group bool) (*reaper, error) {
 	if group {
 		target = "-" + target
 	}
-	cmd := exec.Command("/bin/sh", "-c", `read -r nothing; kill -9 "$1"`, "sh", target)
+	r, err := startReaperScript(`kill -9 "$1"`, target)
+	if err != nil {
+		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
+	}
+	return r, nil
+}
+
+// startReaperScript starts a reaper that kills with a script, which gets target as $1.
+func startReaperScript(script, target string) (*reaper, error) {
+	cmd := exec.Command("/bin/sh", "-c", "read -r nothing; "+script, "sh", target)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	pipe, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
-	if err != nil {
-		return nil, fmt.Errorf("starting the reaper for process %d: %w", pid, err)
-	}
-	return &reaper{cmd: cmd, pipe: pipe}, nil
+	return &reaper{cmd: cmd, pipe: pipe}, err
 }
 
 // stop terminates the reaper without killing the child.

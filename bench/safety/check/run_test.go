@@ -232,6 +232,7 @@ func TestRun_Cancel(t *testing.T) {
 	t.Parallel()
 	p, pids := shop(t, ""), filepath.Join(t.TempDir(), "pids")
 	p.Start = fmt.Sprintf("setsid sleep 300 & echo $! >>%[1]s; ./shop & echo $! >>%[1]s; wait", pids)
+	p.Setup = "setsid sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
 	p.Only = []string{"simultaneous", "paused-holder"}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -244,8 +245,8 @@ func TestRun_Cancel(t *testing.T) {
 		t.Errorf("got %+v and %v, want one check and the cancellation", report, err)
 	}
 	data, _ := os.ReadFile(pids)
-	if n := len(strings.Fields(string(data))); n != 4 {
-		t.Fatalf("got %d processes, want 4", n)
+	if n := len(strings.Fields(string(data))); n != 5 {
+		t.Fatalf("got %d processes, want 5", n)
 	}
 	for field := range strings.FieldsSeq(string(data)) {
 		pid, _ := strconv.Atoi(field)

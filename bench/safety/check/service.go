@@ -19,6 +19,7 @@ import (
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/shell"
 	"lockcost/env"
+	"lockcost/env/child"
 	"lockcost/env/database"
 	servers "lockcost/env/process"
 	"lockcost/workloads/provider"
@@ -30,6 +31,7 @@ type service struct {
 	redis     *replicaSet
 	gateway   *provider.Gateway
 	instances []*instance
+	tag       *child.Tag            // of all the user's commands
 	current   atomic.Pointer[trial] // receives all events; never nil
 	profile
 }
@@ -55,6 +57,10 @@ func newService(plan Plan, stack *env.Stack) (_ *service, err error) {
 		return nil, err
 	}
 	if s.redis, err = newReplicaSet(stack, s); err != nil {
+		return nil, err
+	}
+	if s.tag, err = child.NewTag(); err != nil {
+		s.redis.close()
 		return nil, err
 	}
 	for _, name := range []string{"A", "B"} {
@@ -124,7 +130,7 @@ func (in *instance) connect(stack *env.Stack) error {
 func (in *instance) environ(order string) []string {
 	variables := maps.Clone(in.variables)
 	variables["ORDER"] = order
-	return env.WithVariables(os.Environ(), variables)
+	return append(env.WithVariables(os.Environ(), variables), in.service.tag.Variable)
 }
 
 func (in *instance) running() bool { return in.process.running() }
@@ -301,5 +307,6 @@ func (s *service) close() {
 			_ = in.log.Close()
 		}
 	}
+	s.tag.Close()
 	s.redis.close()
 }
