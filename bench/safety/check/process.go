@@ -1,10 +1,11 @@
 package check
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -33,7 +34,17 @@ func startProcess(command, dir string, environ []string, stdout, stderr io.Write
 	return &process{cmd, exited}, err
 }
 
-func (p *process) running() bool { return p != nil && !child.Wait(p.exited, 0) }
+// running reports whether the shell is running, whatever it has left in the background.
+func (p *process) running() bool {
+	if p == nil {
+		return false
+	}
+	if errors.Is(p.cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone) {
+		<-p.exited // for the rest of its output, and its status
+		return false
+	}
+	return true
+}
 
 // family is a process group, and the descendants of its leader, which may have left the group.
 type family []int
@@ -82,13 +93,29 @@ func (p *process) stop() {
 type OutputError struct {
 	Message string
 	Output  string // the end of what the commands have printed, in several lines; it may be empty
+	status  int    // of the command, if it has failed
 }
 
 func (e *OutputError) Error() string { return e.Message }
 
-// runCommand runs the command of a flag until it exits or ctx ends, and returns its standard output.
+// notFound reports whether err is that of a command for which the shell has not found the program.
+func notFound(err error) bool {
+	const statusNotFound = 127
+	failed, ok := errors.AsType[*OutputError](err)
+	return ok && failed.status == statusNotFound
+}
+
+// head is a writer that keeps the first tailSize bytes.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), tailSize-len(*h))]...)
+	return len(p), nil
+}
+
+// runCommand runs the command of a flag until it exits or ctx ends, and returns the start of its standard output.
 func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
-	var stdout bytes.Buffer
+	var stdout head
 	output := &shell.Tail{Size: tailSize}
 	p, err := startProcess(command, dir, environ, io.MultiWriter(&stdout, output), output)
 	if err != nil {
@@ -102,9 +129,10 @@ func runCommand(ctx context.Context, flag, command, dir string, environ []string
 	p.kill()
 	switch {
 	case !finished:
-		err = &OutputError{fmt.Sprintf("the command of %s did not finish in time", flag), output.String()}
+		err = &OutputError{Message: fmt.Sprintf("the command of %s did not finish in time", flag), Output: output.String()}
 	case !p.cmd.ProcessState.Success():
-		err = &OutputError{fmt.Sprintf("the command of %s failed (%v)", flag, p.cmd.ProcessState), output.String()}
+		state := p.cmd.ProcessState
+		err = &OutputError{fmt.Sprintf("the command of %s failed (%v)", flag, state), output.String(), state.ExitCode()}
 	}
-	return strings.TrimSpace(stdout.String()), err
+	return strings.TrimSpace(string(stdout)), err
 }

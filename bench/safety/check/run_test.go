@@ -209,6 +209,8 @@ func TestRun_ServiceErrors(t *testing.T) {
 		"exits":      {func(p *Plan) { p.Start = "echo no such table; exit 7" }, "instance A has exited", "no such table"},
 		"never pays": {func(p *Plan) { p.Start += "never-pays" }, "does not call the provider", "<nil>"},
 		"one key":    {func(p *Plan) { p.Start += "card-key" }, "the same idempotency key", ""},
+		"background": {func(p *Plan) { p.Start += "&" }, "must keep running in the foreground", ""},
+		"typo":       {func(p *Plan) { p.Pay = "./shopp" }, "the command of --pay failed (exit status 127)", "shopp"},
 		"setup":      {func(p *Plan) { p.Setup = "echo bad schema >&2; false" }, "--setup failed", "bad schema"},
 		"charges":    {func(p *Plan) { p.Charges = "echo 1 row" }, "must print only a number", "1 row"},
 		"lock key":   {func(p *Plan) { p.LockKey = "mutex:*" }, "no key matches --lock-key mutex:*", ""},

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -167,7 +168,7 @@ func (in *instance) explain(message string, err error) error {
 	if output := in.output.String(); output != "" {
 		parts = append(parts, "The output of instance "+in.name+" ends with:\n"+indent(output))
 	}
-	return &OutputError{message, strings.Join(parts, "\n")}
+	return &OutputError{Message: message, Output: strings.Join(parts, "\n")}
 }
 
 func indent(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }
@@ -197,25 +198,30 @@ func (in *instance) ensureReady(ctx context.Context) error {
 			return err
 		}
 	}
+	var last error // why the instance was not ready; somebody who has lost patience wants to know
 	for {
 		err := in.probe(ctx)
 		switch {
-		case err == nil:
-			return nil
+		case ctx.Err() != nil && last != nil:
+			message := fmt.Sprintf("instance %s had not paid an order yet: %v%s", in.name, last, in.service.ignoredCalls())
+			return errors.Join(context.Cause(ctx), in.explain(message, last))
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case !in.running():
 			return in.explain(fmt.Sprintf("instance %s has exited (%v), but --start must keep running in the foreground",
 				in.name, in.process.cmd.ProcessState), nil)
+		case err == nil:
+			return nil
+		case notFound(err):
+			return in.explain(err.Error(), err)
 		case time.Now().After(deadline):
 			return in.explain(fmt.Sprintf("instance %s has not paid an order after %v: %v%s",
 				in.name, time.Since(start).Round(time.Second), err, in.service.ignoredCalls()), err)
 		case err.Error() == noPayment && time.Until(deadline) > plan.Timeout:
 			deadline = time.Now().Add(plan.Timeout) // it has started
 		}
-		if err := poll.Sleep(ctx, retryInterval); err != nil {
-			return err
-		}
+		last = err
+		_ = poll.Sleep(ctx, retryInterval) // after cancellation, the next probe fails at once
 	}
 }
 
@@ -251,16 +257,19 @@ func (in *instance) probe(ctx context.Context) error {
 		t.wait(ctx, max(probeWait, s.settle()), paid)
 	}
 	if !paid(t.events()) {
-		return cmp.Or[error](answer.err, &OutputError{noPayment, answer.output})
+		return cmp.Or[error](answer.err, &OutputError{Message: noPayment, Output: answer.output})
 	}
 	return t.awaitIdle(ctx)
 }
 
+// orderID matches an ID, but not the JSON or HTML that a command prints by mistake.
+var orderID = regexp.MustCompile(`^[^\s"{<]+$`)
+
 // begin creates an order, and makes its trial the current one.
 func (s *service) begin(ctx context.Context, in *instance) (*trial, error) {
 	order, err := in.run(ctx, "--create", s.plan.Create, "")
-	if err == nil && (order == "" || order == "null" || strings.ContainsAny(order, " \n")) {
-		err = &OutputError{"the command of --create must print only the ID of the new order", order}
+	if err == nil && (order == "null" || !orderID.MatchString(order)) {
+		err = &OutputError{Message: "the command of --create must print only the ID of the new order", Output: order}
 	}
 	if err != nil {
 		return nil, err
@@ -286,7 +295,7 @@ func (s *service) charges(ctx context.Context, order string) (*int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 {
-		return nil, &OutputError{"the command of --charges must print only a number", text}
+		return nil, &OutputError{Message: "the command of --charges must print only a number", Output: text}
 	}
 	return &n, nil
 }
