@@ -112,8 +112,11 @@ func NewGateway(o GatewayOptions) (*Gateway, error) {
 	return g, nil
 }
 
+// StubFailed is the end of an entry of Ignored for a payment that could not be forwarded to the stub.
+const StubFailed = " (the stub did not answer)"
+
 // Ignored returns the distinct "METHOD /path" of the requests that were not taken for
-// payments, sorted. A payment that could not be forwarded to the stub is among them, and says so.
+// payments, sorted. Payments that the stub did not answer are among them.
 func (g *Gateway) Ignored() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -159,7 +162,7 @@ func (g *Gateway) pay(r *request, c Controller) *response {
 		var err error
 		if answer, err = g.charge(r, c); err != nil {
 			g.finish(key, nil)
-			g.ignore(r, " (the stub did not answer)")
+			g.ignore(r, StubFailed)
 			return stubFailure(err)
 		}
 	}

@@ -45,7 +45,9 @@ func Run(
 	}
 	checks := plan.selected()
 	for i, c := range checks {
-		progress(experiment.Progress{Step: fmt.Sprintf("check %d of %d: %s", i+1, len(checks), c.name)})
+		progress(experiment.Progress{
+			Step: fmt.Sprintf("check %d of %d: %s", i+1, len(checks), c.name), Done: i, Total: len(checks),
+		})
 		if err := s.run(ctx, c, report); err != nil {
 			return report, fmt.Errorf("%s: %w", c.name, err)
 		}
@@ -121,6 +123,10 @@ func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error
 	unfinished := t.conclude(ctx)
 	if unfinished != nil && !errors.As(unfinished, new(inconclusiveError)) {
 		return results.Check{}, unfinished
+	}
+	// Only --pay-other-card has not run before. A typo in it must not count as an order that was never paid.
+	if typos := t.events().where(func(e event) bool { return notFound(e.answer.err) }); typos.any() {
+		return results.Check{}, typos[0].answer.err
 	}
 	recorded, err := t.charges(ctx, t.order)
 	if err != nil && unfinished == nil {

@@ -211,6 +211,8 @@ func TestRun_ServiceErrors(t *testing.T) {
 		"one key":    {func(p *Plan) { p.Start += "card-key" }, "the same idempotency key", ""},
 		"background": {func(p *Plan) { p.Start += "&" }, "must keep running in the foreground", ""},
 		"typo":       {func(p *Plan) { p.Pay = "./shopp" }, "the command of --pay failed (exit status 127)", "shopp"},
+		"other card": {func(p *Plan) { p.PayOtherCard, p.Only = "./shopp", []string{"decline"} }, "-card failed", "shopp"},
+		"stub":       {func(p *Plan) { p.Provider.Stub = "http://127.0.0.1:1" }, "--stub at http://127.0.0.1:1 did not", "502"},
 		"setup":      {func(p *Plan) { p.Setup = "echo bad schema >&2; false" }, "--setup failed", "bad schema"},
 		"charges":    {func(p *Plan) { p.Charges = "echo 1 row" }, "must print only a number", "1 row"},
 		"lock key":   {func(p *Plan) { p.LockKey = "mutex:*" }, "no key matches --lock-key mutex:*", ""},

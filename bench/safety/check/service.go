@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -230,6 +231,9 @@ func (s *service) ignoredCalls() string {
 	calls := s.gateway.Ignored()
 	if len(calls) == 0 {
 		return ""
+	}
+	if slices.ContainsFunc(calls, func(call string) bool { return strings.HasSuffix(call, provider.StubFailed) }) {
+		return "; the provider received the payment, but the --stub at " + s.plan.Provider.Stub + " did not answer"
 	}
 	calls = calls[:min(len(calls), 5)]
 	return "; the provider did receive " + strings.Join(calls, ", ") + ": name the call that moves money in --payment-path"

@@ -133,8 +133,12 @@ func (t *trial) notification(name string, k key) {
 // ask starts the command that asks an instance to pay the order.
 func (t *trial) ask(in *instance) event {
 	request, command := t.record(event{kind: asked, instance: in.name}), t.card
+	flag := "--pay"
+	if command != t.plan.Pay {
+		flag = "--pay-other-card"
+	}
 	t.requests.Go(func() {
-		output, err := runCommand(t.ctx, "--pay", command, t.plan.Dir, in.environ(t.order))
+		output, err := runCommand(t.ctx, flag, command, t.plan.Dir, in.environ(t.order))
 		t.record(event{kind: answered, instance: in.name, start: request.seq, answer: answer{output, err}})
 	})
 	return request
