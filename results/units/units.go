@@ -116,5 +116,5 @@ func Lease(ns int64) string {
 	case seconds >= 1:
 		value, unit = seconds, "s"
 	}
-	return humanize.FtoaWithDigits(value, 1) + " " + unit
+	return humanize.Ftoa(math.Round(value*10)/10) + " " + unit
 }

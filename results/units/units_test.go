@@ -1,6 +1,9 @@
 package units
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestDuration(t *testing.T) {
 	for ns, want := range map[int64]string{
@@ -25,6 +28,18 @@ func TestFormat_Rounding(t *testing.T) {
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLease(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		10 * time.Millisecond: "10 ms", 999 * time.Millisecond: "999 ms", time.Second: "1 s", 2500 * time.Millisecond: "2.5 s",
+		2 * time.Minute: "120 s", 150 * time.Second: "2.5 min", time.Hour: "60 min", 2 * time.Hour: "2 h",
+		24 * time.Hour: "24 h", 10000 * time.Second: "2.8 h", 29998 * time.Millisecond: "30 s",
+	} {
+		if got := Lease(int64(d)); got != want {
+			t.Errorf("%v: %q, want %q", d, got, want)
 		}
 	}
 }
