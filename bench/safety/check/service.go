@@ -209,8 +209,11 @@ func (in *instance) ensureReady(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case !in.running():
-			return in.explain(fmt.Sprintf("instance %s has exited (%v), but --start must keep running in the foreground",
-				in.name, in.process.cmd.ProcessState), nil)
+			message := fmt.Sprintf("instance %s has exited (%v)", in.name, in.process.cmd.ProcessState)
+			if in.process.cmd.ProcessState.Success() {
+				message += ", but --start must keep running in the foreground"
+			}
+			return in.explain(message, nil)
 		case err == nil:
 			return nil
 		case notFound(err):
