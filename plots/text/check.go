@@ -34,7 +34,8 @@ func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
 		columns := fmt.Sprintf("%-*s%-*s", len(checkIndent), verdictLabels[c.Verdict], nameWidth, c.Name)
 		lines = append(lines, Wrap(columns, strings.Repeat(" ", len(columns)), checkHeading(c))...)
 		var repeated []string
-		timeline := details || c.Verdict == results.CheckInconclusive || c.Verdict == results.CheckFailed && len(c.Causes) == 0
+		timeline := details || c.Verdict == results.CheckInconclusive ||
+			c.Verdict == results.CheckFailed && len(c.Causes) == 0
 		for _, cause := range c.Causes {
 			if slices.Contains(explained, cause.Name) {
 				repeated = append(repeated, cause.Name)
@@ -125,7 +126,8 @@ func checkNotes(r *results.CheckReport) []string {
 		text    string
 	}{
 		{results.CheckFailed, "failed"}, {results.CheckInconclusive, "inconclusive"},
-		{results.CheckWarning, "with a bug that did no harm"}, {results.CheckOK, "ok"}, {results.CheckNotTested, "not tested"},
+		{results.CheckWarning, "with a bug that did no harm"}, {results.CheckOK, "ok"},
+		{results.CheckNotTested, "not tested"},
 	} {
 		if n := counts[v.verdict]; n > 0 {
 			tally = append(tally, fmt.Sprintf("%d %s", n, v.text))

@@ -34,8 +34,9 @@ func TestFormat_Rounding(t *testing.T) {
 
 func TestLease(t *testing.T) {
 	for d, want := range map[time.Duration]string{
-		10 * time.Millisecond: "10 ms", 999 * time.Millisecond: "999 ms", time.Second: "1 s", 2500 * time.Millisecond: "2.5 s",
-		2 * time.Minute: "120 s", 150 * time.Second: "2.5 min", time.Hour: "60 min", 2 * time.Hour: "2 h",
+		10 * time.Millisecond: "10 ms", 999 * time.Millisecond: "999 ms", time.Second: "1 s",
+		2500 * time.Millisecond: "2.5 s",
+		2 * time.Minute:         "120 s", 150 * time.Second: "2.5 min", time.Hour: "60 min", 2 * time.Hour: "2 h",
 		24 * time.Hour: "24 h", 10000 * time.Second: "2.8 h", 29998 * time.Millisecond: "30 s",
 	} {
 		if got := Lease(int64(d)); got != want {
