@@ -20,6 +20,12 @@ import (
 // ready by then. An error of one of the user's commands is an *OutputError.
 func Run(
 	ctx context.Context, plan Plan, servers env.Provider, progress func(experiment.Progress),
+) (*results.CheckReport, error) {
+	return runChecks(ctx, plan, plan.selected(), servers, progress)
+}
+
+func runChecks(
+	ctx context.Context, plan Plan, checks []check, servers env.Provider, progress func(experiment.Progress),
 ) (report *results.CheckReport, err error) {
 	progress(experiment.Progress{Step: "starting the servers"})
 	stack, err := servers.Start(ctx, spec(plan.Topology))
@@ -43,7 +49,6 @@ func Run(
 	if s.lock != nil {
 		report.Lock = &results.ServiceLock{Key: s.lock.label, DB: s.lock.db, LeaseNS: int64(s.lock.lease)}
 	}
-	checks := plan.selected()
 	for i, c := range checks {
 		progress(experiment.Progress{
 			Step: fmt.Sprintf("check %d of %d: %s", i+1, len(checks), c.name), Done: i, Total: len(checks),
