@@ -15,8 +15,8 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths failover capacity review check bench build dist clients deps core-deps versions \
-	test-deps image driver-image test test-all fuzz lint clean
+.PHONY: help plots paths failover capacity review check bench build dist clients examples deps core-deps \
+	versions test-deps image driver-image test test-all fuzz lint clean
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
@@ -94,6 +94,22 @@ deps: core-deps ## the servers of all paths: ZooKeeper and PostgreSQL by apt, et
 clients: ## lock libraries such as Redisson and redis-py
 	@sh workloads/clients/install.sh
 
+EXAMPLES := bench/safety/check/examples
+
+examples: $(EXAMPLES)/spring/target/shop.jar $(EXAMPLES)/python/.venv/installed ## the Spring Boot and Python services for lockcost check
+	@sh env/deps.sh curl=curl
+
+$(EXAMPLES)/spring/target/shop.jar: $(EXAMPLES)/spring/pom.xml $(shell find $(EXAMPLES)/spring/src -type f)
+	@sh env/deps.sh mvn=maven javac=default-jdk-headless
+	mvn -B -q -f $< package
+
+$(EXAMPLES)/python/.venv/installed: $(EXAMPLES)/python/requirements.txt
+	@python3 -c 'import ensurepip' 2>/dev/null || \
+		sh env/deps.sh python3=python3 /var/lib/dpkg/info/python3-venv.list=python3-venv
+	python3 -m venv $(@D)
+	$(@D)/bin/python -m pip install -q --disable-pip-version-check -r $<
+	@touch $@
+
 # Debian's mirror has some of these suites, and Ubuntu's has the others. A version that is
 # in neither is skipped, except in CI.
 SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
@@ -132,7 +148,7 @@ RACE = $(addprefix lockcost/,bench/cost bench/safety/failover bench/load env/pro
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
 
-test-all: deps test-deps clients ## all tests: every server and library, containers, the race detector (25 min)
+test-all: deps test-deps clients examples ## all tests: every server and library, containers, the race detector (25 min)
 	$(if $(DOCKER),@$(MAKE) image,@echo "No Docker engine is running: containers are not tested.")
 	@.ci/test '$(filter-out $(RACE) $(if $(DOCKER),,lockcost/env/container%),$(shell go list ./...))'
 	@.ci/test '$(RACE)' -race
@@ -148,5 +164,5 @@ lint: ## golangci-lint, actionlint, and a build for macOS
 	$(ACTIONLINT)
 	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build -trimpath ./...
 
-clean: ## remove bin; results and figures stay
-	rm -rf bin
+clean: ## remove bin and the built examples; results and figures stay
+	rm -rf bin $(EXAMPLES)/spring/target $(EXAMPLES)/python/.venv $(EXAMPLES)/python/__pycache__

@@ -1,0 +1,13 @@
+# python3 -m venv .venv && .venv/bin/pip install -r requirements.txt
+# lockcost check --config lockcost.yaml            # fails
+# FIXED=1 lockcost check --config lockcost.yaml    # passes
+ledger: postgres
+setup: DATABASE_URL=$LOCKCOST_LEDGER .venv/bin/flask create-tables
+start: >-
+  DATABASE_URL=$LOCKCOST_LEDGER REDIS_URL=redis://$LOCKCOST_REDIS
+  STRIPE_API_BASE=$LOCKCOST_PROVIDER STRIPE_API_KEY=sk_test_any
+  .venv/bin/flask run --port $PORT
+create: curl -fsS -X POST 127.0.0.1:$PORT/orders
+pay: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_visa
+pay-other-card: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_mastercard
+charges: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/charges/count

@@ -1,0 +1,10 @@
+package shop;
+
+import com.stripe.exception.StripeException;
+
+/** Pays orders. */
+interface Checkout {
+  enum Result { PAID, DECLINED, IN_PROGRESS }
+
+  Result pay(long id, String card) throws StripeException;
+}

@@ -1,0 +1,39 @@
+package shop;
+
+import com.stripe.exception.StripeException;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+@RestController
+class OrderController {
+  private final Orders orders;
+  private final Checkout checkout;
+
+  OrderController(Orders orders, Checkout checkout) {
+    this.orders = orders;
+    this.checkout = checkout;
+  }
+
+  @PostMapping("/orders")
+  long create() {
+    return orders.create(1999);
+  }
+
+  @PostMapping("/orders/{id}/pay")
+  ResponseEntity<String> pay(@PathVariable long id, @RequestParam String card) throws StripeException {
+    return switch (checkout.pay(id, card)) {
+      case PAID -> ResponseEntity.ok("paid");
+      case DECLINED -> ResponseEntity.status(402).body("the card was declined");
+      case IN_PROGRESS -> ResponseEntity.status(409).body("a payment is in progress");
+    };
+  }
+
+  @GetMapping("/orders/{id}/charges/count")
+  long countCharges(@PathVariable long id) {
+    return orders.countCharges(id);
+  }
+}

@@ -1,0 +1,12 @@
+CREATE TABLE IF NOT EXISTS orders (
+  id       BIGINT AUTO_INCREMENT PRIMARY KEY,
+  cents    BIGINT NOT NULL,
+  paid     BOOLEAN NOT NULL DEFAULT FALSE,
+  declines INT NOT NULL DEFAULT 0
+);
+
+CREATE TABLE IF NOT EXISTS charges (
+  order_id BIGINT NOT NULL,
+  payment  VARCHAR(255) NOT NULL,
+  INDEX (order_id)
+);
