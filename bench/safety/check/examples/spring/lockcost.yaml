@@ -3,7 +3,7 @@
 # FIXED=1 lockcost check --config lockcost.yaml    # passes
 ledger: mysql
 topology: sentinel
-# The JVM's flags only shorten the start, which happens several times.
+# The JVM's flags only shorten the start, which happens twice.
 start: >-
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -jar target/shop.jar --server.port=$PORT
   --spring.datasource.url=jdbc:mysql://$LOCKCOST_LEDGER_HOST:$LOCKCOST_LEDGER_PORT/$LOCKCOST_LEDGER_DATABASE
