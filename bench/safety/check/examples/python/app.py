@@ -113,4 +113,7 @@ def read_order(order):
 
 
 def charge(cents, card, **options):
-    return stripe.PaymentIntent.create(amount=cents, currency="usd", payment_method=card, confirm=True, **options)
+    """Charges a card at once. A card that needs the customer's confirmation counts as declined."""
+    return stripe.PaymentIntent.create(
+        amount=cents, currency="usd", payment_method=card, confirm=True, error_on_requires_action=True, **options
+    )

@@ -2,6 +2,7 @@ package shop;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.CardException;
+import com.stripe.exception.IdempotencyException;
 import com.stripe.exception.StripeException;
 import com.stripe.net.RequestOptions;
 import org.redisson.api.RLock;
@@ -60,11 +61,8 @@ class FixedCheckout implements Checkout {
     } catch (CardException e) {
       orders.countDecline(order);
       return Result.DECLINED;
-    } catch (StripeException e) {
-      if (e.getStripeError() != null && "idempotency_error".equals(e.getStripeError().getType())) {
-        return Result.IN_PROGRESS; // an earlier payment is not settled
-      }
-      throw e;
+    } catch (IdempotencyException e) {
+      return Result.IN_PROGRESS; // an earlier payment, with another card, is not settled
     }
   }
 }
