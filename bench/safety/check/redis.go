@@ -38,6 +38,7 @@ type replicaSet struct {
 
 	observer observer
 	monitor  atomic.Pointer[monitor] // of the primary
+	next     atomic.Pointer[monitor] // of the promoted replica, while clients can use both nodes
 	own      sync.Map                // has the address of each of lockcost's own connections
 }
 
@@ -94,8 +95,12 @@ func (r *replicaSet) notification(name string, k key) { r.observer.notification(
 // watch monitors the current primary.
 func (r *replicaSet) watch(ctx context.Context) error {
 	r.unwatch()
-	m, err := startMonitor(ctx, r.primary.addr, r)
+	m, err := r.next.Load(), error(nil)
+	if m == nil {
+		m, err = startMonitor(ctx, r.primary.addr, r)
+	}
 	r.monitor.Store(m)
+	r.next.Store(nil)
 	return err
 }
 
@@ -108,8 +113,10 @@ func (r *replicaSet) unwatch() {
 
 // sync returns when the observer has received everything that the primary has done so far.
 func (r *replicaSet) sync() {
-	if m := r.monitor.Load(); m != nil {
-		m.sync()
+	for _, m := range []*monitor{r.monitor.Load(), r.next.Load()} {
+		if m != nil {
+			m.sync()
+		}
 	}
 }
 
@@ -155,7 +162,8 @@ func (r *replicaSet) kill() error {
 	return r.stack.Faults.Kill(r.primary.name)
 }
 
-// announce promotes the replica, and sends clients to it. It leaves the monitor where it is.
+// announce promotes the replica, and sends clients to it. Both nodes are monitored until completeFailover,
+// because a client of Sentinel may retry on the new primary at any time.
 func (r *replicaSet) announce(ctx context.Context) error {
 	if r.endpoint != nil {
 		return r.promote(ctx)
@@ -163,7 +171,24 @@ func (r *replicaSet) announce(ctx context.Context) error {
 	sentinel := redis.NewSentinelClient(r.stack.Redis.SentinelOptions(r.stack.Redis.Sentinels[0]))
 	defer sentinel.Close()
 	// For a moment after a failover, Sentinel knows too little about the new replica to promote it.
-	return poll.Until(ctx, serverTimeout, func() error { return sentinel.Failover(ctx, r.stack.Redis.MasterName).Err() })
+	err := poll.Until(ctx, serverTimeout, func() error { return sentinel.Failover(ctx, r.stack.Redis.MasterName).Err() })
+	if err != nil {
+		return err
+	}
+	// The promotion closes all connections, so the monitor has to start after it.
+	err = poll.Until(ctx, serverTimeout, func() error {
+		addr, err := sentinel.GetMasterAddrByName(ctx, r.stack.Redis.MasterName).Result()
+		if err == nil && net.JoinHostPort(addr[0], addr[1]) != r.replica.addr {
+			err = errors.New("the Sentinel has not promoted the replica")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	m, err := startMonitor(ctx, r.replica.addr, r)
+	r.next.Store(m)
+	return err
 }
 
 // completeFailover follows announce. It returns when clients can find only the new primary.
@@ -243,6 +268,9 @@ func (r *replicaSet) restore(ctx context.Context) error {
 
 func (r *replicaSet) close() {
 	r.unwatch()
+	if m := r.next.Load(); m != nil {
+		m.close()
+	}
 	if r.endpoint != nil {
 		r.endpoint.close()
 	}
