@@ -135,6 +135,8 @@ func observeRepeats(ctx context.Context, t *trial) error {
 // attempts selects the commands after a request that name an exclusive key, except for the holder's renewals.
 func (t *trial) attempts(l events, request event) events {
 	keys, renewals := t.lock.exclusive(l), t.lock.renewals(l)
+	// The holder also tries to renew a lock that was lost. Any attempt to take that would have succeeded.
+	keys = slices.DeleteFunc(keys, func(k key) bool { return l.on(k).of(created, lost).last().kind == lost })
 	return l.after(request).of(commanded).where(func(e event) bool {
 		return slices.Contains(keys, e.key) &&
 			!slices.ContainsFunc(renewals, func(r event) bool { return r.at.Sub(e.at).Abs() < sameScript })
