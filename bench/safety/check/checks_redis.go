@@ -73,8 +73,10 @@ func failOverAsPlanned(ctx context.Context, t *trial) error {
 	t.note(noted, "The replica is promoted, but clients still use the old primary")
 	t.replies.shut()
 	request := t.ask(t.instances[0])
-	// Sentinel must take over soon, or it demotes the replica again.
-	t.wait(ctx, 5*time.Second, func(l events) bool { return t.lock.events(l).any() || t.decided(request)(l) })
+	// The first attempt at the lock proves too little: Redisson's fails for lack of an acknowledgement, but
+	// then it stops waiting for the replica, also for other orders. Sentinel must take over soon, though, or
+	// it demotes the replica again.
+	t.wait(ctx, 5*time.Second, t.decided(request))
 	if err := t.redis.announce(ctx); err != nil {
 		return err
 	}
