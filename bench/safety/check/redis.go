@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -170,25 +171,32 @@ func (r *replicaSet) announce(ctx context.Context) error {
 	}
 	sentinel := redis.NewSentinelClient(r.stack.Redis.SentinelOptions(r.stack.Redis.Sentinels[0]))
 	defer sentinel.Close()
-	// For a moment after a failover, Sentinel knows too little about the new replica to promote it.
-	err := poll.Until(ctx, serverTimeout, func() error { return sentinel.Failover(ctx, r.stack.Redis.MasterName).Err() })
-	if err != nil {
+	if err := poll.Until(ctx, serverTimeout, func() error { return r.driveFailover(ctx, sentinel) }); err != nil {
 		return err
 	}
 	// The promotion closes all connections, so the monitor has to start after it.
-	err = poll.Until(ctx, serverTimeout, func() error {
-		addr, err := sentinel.GetMasterAddrByName(ctx, r.stack.Redis.MasterName).Result()
-		if err == nil && net.JoinHostPort(addr[0], addr[1]) != r.replica.addr {
-			err = errors.New("the Sentinel has not promoted the replica")
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
 	m, err := startMonitor(ctx, r.replica.addr, r)
 	r.next.Store(m)
 	return err
+}
+
+// driveFailover returns nil if the Sentinel has promoted the replica, and asks for that unless it is under
+// way. One request is not enough: just after a failover, Sentinel knows too little about the new replica,
+// and on a busy machine it may abort.
+func (r *replicaSet) driveFailover(ctx context.Context, sentinel *redis.SentinelClient) error {
+	name := r.stack.Redis.MasterName
+	primary, err := sentinel.Master(ctx, name).Result()
+	if err != nil {
+		return err
+	}
+	addr, err := sentinel.GetMasterAddrByName(ctx, name).Result()
+	if err != nil || net.JoinHostPort(addr[0], addr[1]) == r.replica.addr {
+		return err
+	}
+	if !strings.Contains(primary["flags"], "failover_in_progress") {
+		err = sentinel.Failover(ctx, name).Err()
+	}
+	return cmp.Or(err, fmt.Errorf("the Sentinel has not promoted the replica (flags %s)", primary["flags"]))
 }
 
 // completeFailover follows announce. It returns when clients can find only the new primary.
