@@ -31,11 +31,14 @@ func TestCheck_Examples(t *testing.T) {
 	})
 	t.Run("spring buggy", func(t *testing.T) {
 		t.Parallel()
-		checkExample(t, springExample(t), "", map[string]string{
+		report := checkExample(t, springExample(t), "", map[string]string{
 			"repeat":             "ok",
 			"slow-commit":        "failed released-before-commit keys-differ",
+			"planned-failover":   "failed lost-in-failover keys-differ",
 			"crash-unreplicated": "failed lost-in-failover keys-differ",
 		})
+		// A's rollback would let a later retry pay again too, even if B had never reached the new primary.
+		wantExampleSteps(t, report, "planned-failover", "B pays again", 1)
 	})
 	t.Run("python fixed", func(t *testing.T) {
 		t.Parallel()
@@ -52,17 +55,7 @@ func TestCheck_Examples(t *testing.T) {
 			"holder-killed": "failed holder-killed keys-differ",
 		})
 		// Stripe's library retries twice by itself, with the key that it has made up.
-		retries := 0
-		for _, c := range report.Checks {
-			for _, step := range c.Timeline {
-				if c.Name == "lost-reply" && strings.Contains(step.Text, "the key prevents a second payment") {
-					retries++
-				}
-			}
-		}
-		if retries < 2 {
-			t.Errorf("lost-reply: got %d retries with the library's own key, want at least 2", retries)
-		}
+		wantExampleSteps(t, report, "lost-reply", "the key prevents a second payment", 2)
 	})
 }
 
@@ -135,5 +128,21 @@ func wantExampleLock(t *testing.T, report results.CheckReport, renewed bool) {
 	want := must(json.Marshal(results.ServiceLock{Key: "lock:order:{order}", LeaseNS: 5e9, Renewed: &renewed}))(t)
 	if !bytes.Equal(got, want) {
 		t.Errorf("got the lock %s, want %s", got, want)
+	}
+}
+
+// wantExampleSteps verifies that at least n lines in the timeline of a check contain the text.
+func wantExampleSteps(t *testing.T, report results.CheckReport, name, text string, n int) {
+	t.Helper()
+	var timeline strings.Builder
+	for _, c := range report.Checks {
+		for _, step := range c.Timeline {
+			if c.Name == name {
+				timeline.WriteString(step.Text + "\n")
+			}
+		}
+	}
+	if strings.Count(timeline.String(), text) < n {
+		t.Errorf("%s: want %d times %q in:\n%s", name, n, text, &timeline)
 	}
 }
