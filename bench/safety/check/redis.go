@@ -171,7 +171,8 @@ func (r *replicaSet) announce(ctx context.Context) error {
 	}
 	sentinel := redis.NewSentinelClient(r.stack.Redis.SentinelOptions(r.stack.Redis.Sentinels[0]))
 	defer sentinel.Close()
-	if err := poll.Until(ctx, serverTimeout, func() error { return r.driveFailover(ctx, sentinel) }); err != nil {
+	const tilt = 30 * time.Second // Sentinel does nothing for this long after it has stalled for 2 s
+	if err := poll.Until(ctx, tilt+serverTimeout, func() error { return r.driveFailover(ctx, sentinel) }); err != nil {
 		return err
 	}
 	// The promotion closes all connections, so the monitor has to start after it.
