@@ -101,13 +101,11 @@ var (
 	noKey = guard("no-key",
 		"The provider got no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",
-		"The payments had different idempotency keys. Derive the key from the order, and change it only after a "+
-			"decline. Without one of yours, Stripe's libraries make up a key for each call.")
+		"The payments had different idempotency keys. Derive the key from the order, not from the card or the time, "+
+			"and change it only after a decline. Without one of yours, Stripe's libraries make up a key for each call.")
 	intentsDiffer = guard("intents-differ",
 		"Each request created a payment intent of its own. Create it with an idempotency key that is derived from "+
 			"the order.")
-	keyChangesWithCard = guard("key-changes-with-card",
-		"The other card was sent with a new idempotency key, although the first had not been declined. "+twoCards)
 	keyReusedAfterDecline = guard("key-reused-after-decline",
 		"The second card was sent with the idempotency key of the declined one, which the provider does not accept. "+
 			twoCards)

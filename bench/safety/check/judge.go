@@ -258,8 +258,6 @@ func (e evidence) key() (none results.Cause) {
 		return intentsDiffer
 	case len(payments) > 1 && (payments[0].call.Key == "" || payments[1].call.Key == ""):
 		return noKey
-	case len(payments) > 1 && e.log.after(payments[0]).before(payments[1]).of(cardChanged).any():
-		return keyChangesWithCard
 	case len(payments) > 1:
 		return keysDiffer
 	case !payments.any() && (last == provider.ReplayedDecline || last == provider.Mismatch):

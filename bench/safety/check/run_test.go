@@ -142,7 +142,7 @@ func TestRun_Bugs(t *testing.T) {
 		"short-lease impatient": {"slow-payment": "charged twice, provider-timeout, no-key"},
 		"key":                   {"paused-holder": "recorded twice, holder-paused, no-unique-record"},
 		"conditional order-key": {"decline": "never paid, key-reused-after-decline", "other-card": "ok"},
-		"conditional key":       {"decline": "ok", "other-card": "charged twice, reply-lost, key-changes-with-card"},
+		"conditional key":       {"decline": "ok", "other-card": "charged twice, reply-lost, keys-differ"},
 		"conditional random-key": {
 			"lost-reply": "charged twice, reply-lost, keys-differ", "holder-killed": "charged twice, holder-killed, keys-differ",
 		},
@@ -150,8 +150,10 @@ func TestRun_Bugs(t *testing.T) {
 		"cache-before-commit":                    {"redis-goes-down": "charged twice, record-needs-redis, no-key"},
 		"short-lease extends":                    {"slow-payment": twice + "lease-ended, no-key"},
 		"short-lease renews no-release-on-error": {"decline": "never paid, lock-renewed-forever"},
-		"short-lease processing":                 {"lost-reply": "paid, but not recorded, not-resumed", "paused-holder": "inconclusive"},
-		"asynchronous release-before-commit":     {"slow-commit": twice + "released-before-commit, no-key"},
+		"short-lease processing": {
+			"lost-reply": "paid, but not recorded, not-resumed", "paused-holder": "inconclusive",
+		},
+		"asynchronous release-before-commit": {"slow-commit": twice + "released-before-commit, no-key"},
 
 		// The key and the conditional UPDATE cover these bugs.
 		"conditional key plain-delete release-before-commit ignore-errors no-release-on-error lease-in-hours": {
