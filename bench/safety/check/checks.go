@@ -263,7 +263,7 @@ func pauseHolder(ctx context.Context, t *trial) error {
 func takeOver(ctx context.Context, t *trial) error {
 	pause := t.events().of(paused).last()
 	tookOver := func(l events) bool {
-		return l.after(pause).of(called).any() || t.other.ledger.blocked(pause.at, patience)
+		return l.after(pause).of(contacted).any() || t.other.ledger.blocked(pause.at, patience)
 	}
 	if err := contend(ctx, t); err != nil || tookOver(t.events()) {
 		return err

@@ -40,6 +40,9 @@ func askEach(ctx context.Context, t *trial) error {
 			break
 		}
 	}
+	if t.asynchronous && t.events().of(called).any() { // the other instance may still be trying Redis
+		t.wait(ctx, outage, func(l events) bool { return len(l.of(called)) > 1 })
+	}
 	return nil
 }
 

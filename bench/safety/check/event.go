@@ -14,6 +14,7 @@ const (
 	asked    kind = iota // an instance is asked to pay
 	answered             // the command that asked it has returned
 
+	contacted // the provider has received any call
 	called    // the provider has received a payment
 	replied   // and has sent its reply
 	dropped   // or has closed the connection instead

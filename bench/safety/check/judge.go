@@ -44,7 +44,8 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 // unresolved returns why one payment proves nothing if it was interrupted, no retry got as far as the
 // provider, and the records were not counted. The order may be stuck until something expires.
 func (e evidence) unresolved() error {
-	if e.recorded != nil || !e.log.of(killed, dropped).any() || len(e.log.of(called)) > 1 {
+	if e.recorded != nil || !e.log.of(killed, dropped).any() ||
+		e.log.after(e.log.of(killed, dropped)[0]).of(contacted).any() {
 		return nil
 	}
 	return inconclusive("no retry got to the provider, and without --charges it is unknown whether the order was finished")
@@ -278,7 +279,7 @@ func (e evidence) record() (none results.Cause) {
 	case len(payments) == 0 && *e.recorded > 0 && calls.last().call.Outcome == provider.Declined:
 		return declineIgnored
 	case len(payments) == 1 && *e.recorded == 0 && e.log.of(killed, dropped, abandoned).any() &&
-		calls.last().seq == payments[0].seq && !e.lock.held(e.log):
+		!e.log.after(payments[0]).of(contacted).any() && !e.lock.held(e.log):
 		return notResumed
 	}
 	return none

@@ -105,7 +105,11 @@ func (in *instance) connect(stack *env.Stack) error {
 	if err != nil {
 		return err
 	}
-	in.provider = &http.Server{Handler: s.gateway.Handler(in)}
+	gateway := s.gateway.Handler(in)
+	in.provider = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.current.Load().record(event{kind: contacted, instance: in.name})
+		gateway.ServeHTTP(w, r)
+	})}
 	go func() { _ = in.provider.Serve(listener) }()
 	addr, err := servers.FreeAddr()
 	if err != nil {
