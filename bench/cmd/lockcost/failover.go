@@ -66,7 +66,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.Rate, "rate", p.Rate,
-			"jobs per second of each path in timed scenarios; the summary names those that must run lower")
+			"most jobs per second of a path in timed scenarios")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
